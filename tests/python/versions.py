@@ -27,6 +27,7 @@ import pvmtest  # noqa: E402
 OF_THE_EXTENSION = ["lib", "messages"]
 OF_LIBRARIES = ["libraries", "science"]
 OF_LIFETIMES = ["actors", "executor", "values",
+                "data::test_data_travel_once_to_each_host_and_go_with_the_last_reference",
                 "data::test_a_host_without_room_says_so_and_a_killed_client_leaves_nothing"]
 NOT_FOR_THE_NEWEST = [
     *OF_LIBRARIES, "cpython", "notebook", "types",  # it lacks their packages

@@ -117,7 +117,7 @@ class ObjectCache:
             self._channel.watch(self._object_server[0])
             self._tell(p.KEEPING, self._channel.context)
             while True:
-                for message in self._channel.receive():
+                for message in self._channel.receive(timeout=_process.SLEEP_S):
                     if message.tag == p.READ:
                         send_piece(self._channel, message._source, message.obj, self._regions.get)
                     elif message.tag == p.FETCH:

@@ -18,7 +18,7 @@ from queue import Empty, SimpleQueue
 from .. import _core, errors, lib
 from .._api import _protocol as p
 from .._api._failure import ValueLost
-from .._base import _blob, _launch, _session
+from .._base import _blob, _launch, _process, _session
 from .._base._blob import Blob
 from .._base._regions import Location, Region
 from .._deploy._installer import Place
@@ -222,7 +222,7 @@ class ObjectServer:
                 while self.channel.receive(timeout=0):
                     pass
                 return
-            for message in self.channel.receive():
+            for message in self.channel.receive(timeout=_process.SLEEP_S):
                 self._handle(message)
 
     def _run(self) -> None:

@@ -14,7 +14,7 @@ from typing import Any
 
 from .. import errors, lib, machine
 from .._api import _protocol as p
-from .._base import _host_marks, _lifetime, _logs, _session
+from .._base import _host_marks, _lifetime, _logs, _process, _session
 from .._deploy._installer import Installer
 from ..messages import Message
 from ..task import write_output
@@ -182,7 +182,7 @@ class Loop(ABC):
         while True:
             while self._posted:
                 self._posted.popleft()()
-            sleep_s = self.advance()
+            sleep_s = min(self.advance(), _process.SLEEP_S)
             for wait in self._waits and [wait for wait in self._waits if wait[0]()]:
                 self._waits.remove(wait)
                 wait[1].set()
