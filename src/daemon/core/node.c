@@ -168,6 +168,7 @@ static const struct peer_rule {
     [DM_ASK_ALL_APPLIED] = {all_applied_question, FROM_HOST},
     [DM_SPAWN] = {start_request, FROM_HOST},
     [DM_SPAWNED] = {spawn_answer, FROM_HOST},
+    [DM_SPAWNED_TRACED] = {spawn_traced_answer, FROM_HOST},
     [DM_TASKS] = {tasks_question, FROM_HOST},
     [DM_TASKLIST] = {tasks_answer, FROM_HOST},
     [DM_PSTAT] = {pstat_question, FROM_HOST},
@@ -247,6 +248,13 @@ static void peer_message(struct node *node, const struct event *event)
     dispatch_peer_message(node, event->peer, event->bytes);
 }
 
+static void peer_frame(struct node *node, const struct event *event)
+{
+    route_from_peer(node, event);
+    if (tid_is_daemon(event->frame.source))
+        spawn_frame_routed(node, event->peer, &event->frame);
+}
+
 /* Handles the messages that arrived before this host had joined. */
 static void dispatch_held(struct node *node)
 {
@@ -309,6 +317,7 @@ static void (*const fire[TIMER_KINDS])(struct node *node, struct timer *timer) =
     [TIMER_WAIT] = wait_timer, [TIMER_JOIN] = fire_join,         [TIMER_HALT] = fire_halt,
     [TIMER_ADD] = add_timer,   [TIMER_PEER] = member_peer_timer, [TIMER_LINGER] = life_linger_timer,
     [TIMER_CLAIM] = laptop_timer, [TIMER_PATIENCE] = view_barriers_timer,
+    [TIMER_TRACED] = spawn_traced_timer,
 };
 
 static void deadline(struct node *node, const struct event *event)
@@ -341,7 +350,7 @@ static void (*const handlers[EVENT_KINDS])(struct node *node, const struct event
     [EVENT_PEER_UP] = member_peer_up,
     [EVENT_PEER_DOWN] = member_peer_down,
     [EVENT_PEER_MESSAGE] = peer_message,
-    [EVENT_PEER_FRAME] = route_from_peer,
+    [EVENT_PEER_FRAME] = peer_frame,
     [EVENT_PEER_ACKED] = flow_acked,
     [EVENT_PEER_RESET] = flow_reset,
     [EVENT_PEER_NOTE] = alive_note,

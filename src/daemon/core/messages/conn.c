@@ -323,6 +323,7 @@ void conn_destroy(struct node *node, struct conn *conn)
     node->conns_waiting -= (size_t)conn->waits_for_queue + conn->pair_is_paused;
     share_forget(node, conn);
     downloads_fini(conn);
+    map_free_values(&conn->routed);
     mem_free(conn->sent);
     mem_free(conn);
 }

@@ -42,6 +42,7 @@ struct conn {
     bool is_far;             /* on another machine */
     bool is_socket_only;     /* the daemon cannot keep the descriptors of its shared memory */
     bool is_tracer;          /* it needs all messages in one order, so they take the socket */
+    struct map routed;       /* as a tracer: epoch -> the number of that daemon's last message */
     struct task *task;       /* NULL before enrolment and after TM_EXIT */
     bool has_left;           /* by TM_EXIT */
     struct sent_frame *sent; /* [sent_first, sent_count): oldest first */

@@ -27,6 +27,7 @@ enum timer_kind {
     TIMER_LAUNCH,   /* the next batch of processes may start */
     TIMER_HOLDERS,  /* the wait for a holder is over */
     TIMER_CLAIM,    /* the founder did not get the master's place */
+    TIMER_TRACED,   /* the trace events that a spawn waits for are late */
     TIMER_KINDS
 };
 

@@ -16,6 +16,7 @@ struct wait *wait_create(struct node *node, enum wait_kind kind, struct asker as
     list_init(&wait->aside);
     arena_init(&wait->arena);
     timer_init(&wait->timer, TIMER_WAIT);
+    timer_init(&wait->traced, TIMER_TRACED);
     do {
         wait->number = ++node->waits.last_number;
     } while (wait->number == 0 || map_get(&node->waits.by_number, wait->number));
@@ -37,6 +38,7 @@ void wait_destroy(struct node *node, struct wait *wait)
     list_remove(&wait->link);
     list_splice_back(&node->launches.queue, &wait->aside);
     timer_stop(node, &wait->timer);
+    timer_stop(node, &wait->traced);
     slice_drop(&wait->recipe);
     arena_fini(&wait->arena);
     mem_free(wait->parts);

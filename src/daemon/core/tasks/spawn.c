@@ -42,6 +42,15 @@ static void start_own_part(struct node *node, const struct wait *wait,
     start_part(node, asker, spawn, is_found ? found : NULL);
 }
 
+/* Those of the new tasks: output, then trace. */
+static void get_sinks(struct node *node, const struct wait *wait, struct wire_sink sinks[2])
+{
+    const struct wire_sink_list *given = &wait->request.tm_spawn.sinks;
+    for (size_t i = 0; i < 2; i++)
+        sinks[i] = i < given->count ? given->items[i] : (struct wire_sink){0};
+    tracing_default(node, sinks);
+}
+
 static void send_part(struct node *node, const struct wait *wait, struct wait_part part)
 {
     const struct wire_tm_spawn *request = &wait->request.tm_spawn;
@@ -66,6 +75,9 @@ static void send_part(struct node *node, const struct wait *wait, struct wait_pa
         start_own_part(node, wait, &message.dm_spawn);
         return;
     }
+    struct wire_sink sinks[2];
+    get_sinks(node, wait, sinks);
+    tracing_expect(node, &sinks[1]);
     message.dm_spawn.program = wait->program.description;
     node_send(node, part.host, &message);
 }
@@ -282,6 +294,12 @@ static struct wait_part *find_part(struct wait *wait, uint64_t host, uint32_t fi
     return NULL;
 }
 
+static void take_tids(struct wait *wait, const struct wait_part *part, const struct wire_i32s *tids)
+{
+    for (uint32_t i = 0; i < part->count; i++)
+        wait->tids[part->first + i] = i < tids->count ? tids->items[i] : STATUS_DSYS_ERR;
+}
+
 void spawn_part_done(struct node *node, uint32_t number, uint64_t host, uint32_t first,
                      const struct wire_i32s *tids)
 {
@@ -294,8 +312,7 @@ void spawn_part_done(struct node *node, uint32_t number, uint64_t host, uint32_t
         wait_answered(node, wait, place_again(node, wait, part));
         return;
     }
-    for (uint32_t i = 0; i < part->count; i++)
-        wait->tids[part->first + i] = i < tids->count ? tids->items[i] : STATUS_DSYS_ERR;
+    take_tids(wait, part, tids);
     wait_answered(node, wait, part);
 }
 
@@ -303,6 +320,51 @@ void spawn_answer(struct node *node, uint64_t peer, const struct message *messag
 {
     const struct wire_dm_spawned *spawned = &message->dm_spawned;
     spawn_part_done(node, spawned->wait, peer, spawned->instance, &spawned->tids);
+}
+
+void spawn_traced_answer(struct node *node, uint64_t peer, const struct message *message)
+{
+    const struct wire_dm_spawned_traced *spawned = &message->dm_spawned_traced;
+    struct wait_part *part;
+    struct wait *wait = wait_find(node, spawned->wait, WAIT_SPAWN, peer, &part);
+    part = wait ? find_part(wait, peer, spawned->instance) : NULL;
+    if (!part)
+        return;
+    take_tids(wait, part, &spawned->tids);
+    part->tracer = spawned->tracer;
+    part->after = spawned->after;
+    if (!tracing_is_coming(node, peer, part->tracer, part->after) ||
+        timer_set(node, &wait->traced, node->now_ns + node->config.dead_after_ns) < 0)
+        wait_answered(node, wait, part);
+}
+
+/* Closes the answered parts whose events are no longer worth waiting for. May free |wait|. */
+static void close_traced(struct node *node, struct wait *wait, bool is_late)
+{
+    wait->is_started = false; /* the wait must not end in this loop */
+    for (size_t i = 0; i < wait->part_count; i++) {
+        struct wait_part *part = &wait->parts[i];
+        if (part->tracer && !part->is_done &&
+            (is_late || !tracing_is_coming(node, part->host, part->tracer, part->after)))
+            wait_answered(node, wait, part);
+    }
+    wait_start(node, wait);
+}
+
+void spawn_frame_routed(struct node *node, uint64_t peer, const struct frame *frame)
+{
+    if (!tracing_routed(node, peer, frame))
+        return;
+    LIST_EACH(pos, following, &node->waits.all) {
+        struct wait *wait = LIST_ENTRY(pos, struct wait, link);
+        if (wait->kind == WAIT_SPAWN)
+            close_traced(node, wait, false);
+    }
+}
+
+void spawn_traced_timer(struct node *node, struct timer *timer)
+{
+    close_traced(node, CONTAINER_OF(timer, struct wait, traced), true);
 }
 
 /* Tids of those that started first, in the order of the call, then the errors (API-26). */
@@ -340,10 +402,8 @@ void spawn_finish(struct node *node, struct wait *wait)
         return;
     }
     sort_results(wait, sorted);
-    struct wire_sink sinks[2] = {{0}};
-    for (size_t i = 0; i < wait->request.tm_spawn.sinks.count && i < ARRAY_LEN(sinks); i++)
-        sinks[i] = wait->request.tm_spawn.sinks.items[i];
-    tracing_default(node, sinks);
+    struct wire_sink sinks[2];
+    get_sinks(node, wait, sinks);
     for (size_t i = 0; i < wait->tid_count && sorted[i] > 0; i++) {
         tracing_spawned(node, &sinks[1], (uint32_t)sorted[i], wait->parent);
         output_tell(node, &sinks[0], (uint32_t)sorted[i], OUTPUT_SPAWNED, wait->parent);

@@ -5,7 +5,11 @@
  *
  * No task starts twice. A part is placed again only if its host refuses it, as a leaving one does.
  * A host that is lost before it answers may have started its part, which therefore gets
- * PvmHostFail. */
+ * PvmHostFail.
+ *
+ * An answered part may stay open for its trace events (core/tasks/tracing.h). The order is given up
+ * if the tracer is gone or does not read. Other tasks that do not read can hold up the whole link,
+ * so it is also given up after config.dead_after_ns. */
 #ifndef CORE_TASKS_SPAWN_H
 #define CORE_TASKS_SPAWN_H
 
@@ -13,9 +17,13 @@
 
 enum { SPAWN_COUNT_MAX = 262143 };
 
-/* TM_SPAWN, DM_SPAWNED. */
+/* TM_SPAWN, DM_SPAWNED, DM_SPAWNED_TRACED, TIMER_TRACED. */
 void spawn_request(struct node *node, struct conn *conn, const struct message *message);
 void spawn_answer(struct node *node, uint64_t peer, const struct message *message);
+void spawn_traced_answer(struct node *node, uint64_t peer, const struct message *message);
+void spawn_traced_timer(struct node *node, struct timer *timer);
+/* Closes the parts that waited for |frame|, which the daemon |peer| itself has sent to a task. */
+void spawn_frame_routed(struct node *node, uint64_t peer, const struct frame *frame);
 
 /* Spawns one task for |vacancy| on |host|, as the local task |model| was spawned. |spawned| gets
  * its tid or an error, also before the call returns. Returns false without memory. */

@@ -309,7 +309,15 @@ static void answer(struct node *node, const struct asker *asker, uint32_t first,
 void start_finish(struct node *node, struct wait *wait)
 {
     struct wire_i32s tids = {.count = wait->tid_count, .items = wait->tids};
-    answer(node, &wait->asker, wait->first, &tids);
+    const struct asker *asker = &wait->asker;
+    const uint64_t after = tracing_last_sent(node, asker->peer, wait->tracer);
+    const struct message traced = {
+        .type = DM_SPAWNED_TRACED,
+        .dm_spawned_traced = {asker->wait, tids, wait->first, wait->tracer, after}};
+    if (after && asker->peer != node->config.epoch && level_allows(node->level, &traced))
+        node_send(node, asker->peer, &traced);
+    else
+        answer(node, asker, wait->first, &tids);
 }
 
 void start_part_lost(struct node *node, struct wait *wait, struct wait_part *part)
@@ -444,6 +452,9 @@ void start_resolved(struct node *node, uint32_t number, uint32_t part, int32_t r
     struct wait *wait = map_get(&node->waits.by_number, number);
     if (!wait || wait->kind != WAIT_START || part >= wait->part_count || wait->parts[part].is_done)
         return;
+    const struct task *task = result > 0 ? task_find(&node->tasks, (uint32_t)result) : NULL;
+    if (task)
+        wait->tracer = (uint32_t)task->sinks[1].tid;
     wait->tids[wait->parts[part].first] = result;
     launch_resolved(node, wait);
     wait_answered(node, wait, &wait->parts[part]);

@@ -15,11 +15,22 @@ static bool is_same(const struct wire_sink *a, const struct wire_sink *b)
     return a->tid == b->tid && a->context == b->context && a->tag == b->tag;
 }
 
+static struct conn *conn_of(const struct node *node, uint32_t tid)
+{
+    const struct task *task = task_find(&node->tasks, tid);
+    return task ? task->conn : NULL;
+}
+
+void tracing_expect(struct node *node, const struct wire_sink *sink)
+{
+    struct conn *conn = conn_of(node, (uint32_t)sink->tid);
+    if (conn)
+        conn->is_tracer = true;
+}
+
 static void send(struct node *node, const struct wire_sink *sink, struct wr *body)
 {
-    const struct task *tracer = task_find(&node->tasks, (uint32_t)sink->tid);
-    if (tracer && tracer->conn)
-        tracer->conn->is_tracer = true;
+    tracing_expect(node, sink);
     if (body->bad)
         node_log(node, LOG_LEVEL_WARN, "a trace event for t%x lost, no memory", sink->tid);
     else
@@ -120,4 +131,35 @@ void tracing_moved(struct node *node, const struct task *task, const struct wire
     there.sinks[1] = *before;
     tracing_ended(node, &there);
     tracing_began(node, task);
+}
+
+/* ---- the order of events from two hosts ---- */
+
+uint64_t tracing_last_sent(const struct node *node, uint64_t peer, uint32_t tracer)
+{
+    const struct host *host = tid_is_task(tracer) ? host_by_tid(&node->hosts, tracer) : NULL;
+    if (!host || host->info.epoch != peer || sink_is_slow(node, tracer))
+        return 0;
+    return sender_last(node->own, tracer);
+}
+
+bool tracing_routed(struct node *node, uint64_t peer, const struct frame *frame)
+{
+    struct conn *conn = conn_of(node, frame->destination);
+    if (conn && !conn->is_tracer)
+        return false;
+    uint64_t *last = conn ? map_make(&conn->routed, peer, sizeof(*last)) : NULL;
+    if (last && (frame->flags & FRAME_LAST))
+        *last = frame->sequence;
+    return true;
+}
+
+/* The link returns credit by quarters of a window, so a flow can stall before it is full. */
+bool tracing_is_coming(const struct node *node, uint64_t peer, uint32_t tracer, uint64_t number)
+{
+    const struct conn *conn = conn_of(node, tracer);
+    if (!conn || !conn->is_tracer || conn->untaken_bytes > node->config.flow_window_bytes / 2)
+        return false;
+    const uint64_t *last = map_get(&conn->routed, peer);
+    return number > (last ? *last : 0);
 }

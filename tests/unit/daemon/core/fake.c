@@ -80,6 +80,8 @@ static bool is_ready(const struct fake *fake, const struct fake_item *item)
     int from = fake_index_of(fake, item->event.peer);
     if (node->is_behind || node->is_dark || (from >= 0 && fake->nodes[from].is_dark))
         return false;
+    if (node->lacks_frames && item->event.kind == EVENT_PEER_FRAME)
+        return false;
     int at = fake_known_at(node, item->event.peer);
     return at >= 0 && (!item->as || node->self[at] == item->as);
 }

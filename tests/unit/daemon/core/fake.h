@@ -113,6 +113,7 @@ struct fake_node {
     bool is_dark;          /* the same for a while: links keep what is under way, notes are lost */
     bool drops_notes;      /* notes to it are lost */
     bool is_behind;        /* messages to it are delayed */
+    bool lacks_frames;     /* only the frames are, so messages overtake them */
     bool keeps_acks;       /* nothing it sends is acknowledged for now */
     int shm_barriers;             /* made and not closed */
     int shm_barrier_generation;         /* that was opened last */

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Trace events from daemons: begin, spawn and end of a task, field names sent once, a change of
- * sink, and the registered tracer as the default sink. */
+ * sink, the registered tracer as the default sink, and their order between two hosts. */
 #include "fake.h"
 
 #include "core/replicated/service.h"
 #include "core/state/state.h"
+#include "core/tables/place.h"
 #include "tap.h"
 #include "wire/packed.h"
 #include "wire/trace.h"
@@ -165,11 +166,149 @@ static void test_a_tracer_that_does_not_read(void)
     fake_destroy(fake);
 }
 
+/* ---- a task on another host, whose answer overtakes its events ---- */
+
+struct far {
+    struct fake *fake;
+    struct fake_task *spawner, *tracer;
+};
+
+static struct far far_begin(uint32_t level_of_other)
+{
+    struct far far = {.fake = fake_create_unstarted()};
+    far.fake->flow_window_bytes = 20000;
+    fake_start(far.fake);
+    far.fake->version = version_make(LEVEL_OLDEST, level_of_other, "");
+    far.spawner = fake_machine(far.fake, 3);
+    far.tracer = fake_task(far.fake, 0, 0, 0);
+    far.fake->nodes[0].lacks_frames = true;
+    return far;
+}
+
+/* Returns the tid or an error; 0 = no answer has come. */
+static int32_t result_of(struct message answer)
+{
+    return answer.type == TM_SPAWNED ? answer.tm_spawned.tids.items[0] : 0;
+}
+
+/* |sink| gets output and trace. */
+static int32_t far_spawn(const struct far *far, uint32_t sink)
+{
+    const struct wire_sink sinks[2] = {{(int32_t)sink, 0, TAG_TRACE + 1},
+                                       {(int32_t)sink, 0, TAG_TRACE}};
+    struct message request = {.type = TM_SPAWN};
+    request.tm_spawn = (struct wire_tm_spawn){.file = "worker",
+                                              .flags = SPAWN_HOST,
+                                              .where = far->fake->nodes[1].name,
+                                              .count = 1,
+                                              .sinks = {2, sinks}};
+    return result_of(fake_request(far->fake, far->spawner, &request));
+}
+
+static int32_t far_result(const struct far *far)
+{
+    return result_of(fake_answer(far->fake, far->spawner));
+}
+
+static void far_let_frames_come(const struct far *far)
+{
+    far->fake->nodes[0].lacks_frames = false;
+    fake_run(far->fake);
+}
+
+static bool is_told_a_life(struct fake_task *tracer)
+{
+    static const uint32_t events[] = {TRACE_newtask, TRACE_spntask, TRACE_endtask};
+    bool is_in_order = true;
+    for (size_t i = 0; i < ARRAY_LEN(events); i++) {
+        struct told told = next_told(tracer);
+        is_in_order &= told.event == events[i];
+        frame_drop(&told.frame);
+    }
+    return is_in_order;
+}
+
+static void test_the_order_between_hosts(void)
+{
+    struct far far = far_begin(LEVEL_NEWEST);
+    EQUAL(far_spawn(&far, far.tracer->tid), 0, "a spawn waits for the event of another host");
+    fake_exit(far.fake, fake_child_of(far.fake, 0));
+    far_let_frames_come(&far);
+    OK(far_result(&far) > 0, "and ends with it");
+    OK(is_told_a_life(far.tracer), "between the task's beginning and its end");
+    OK(far_spawn(&far, far.tracer->tid) > 0, "it does not wait for an event that has come");
+    fake_exit(far.fake, fake_child_of(far.fake, 1));
+    OK(is_told_a_life(far.tracer), "and the order is the same");
+    fake_destroy(far.fake);
+}
+
+static void test_spawns_that_do_not_wait(void)
+{
+    struct far far = far_begin(LEVEL_NEWEST);
+    OK(far_spawn(&far, 0) > 0, "a spawn without a tracer does not wait");
+    OK(far_spawn(&far, far.tracer->tid + 100) > 0, "nor one whose tracer does not exist");
+    OK(far_spawn(&far, fake_task(far.fake, 2, 0, 0)->tid) > 0, "or is on a third host");
+    EQUAL(far_spawn(&far, far.tracer->tid), 0, "while another one waits,");
+    far.fake->start_status = STATUS_NO_FILE;
+    EQUAL(far_spawn(&far, far.tracer->tid), STATUS_NO_FILE, "one that starts nothing does not");
+    far.fake->start_status = 0;
+    for (int i = 0; i < 500; i++)
+        fake_print(far.fake, fake_child_of(far.fake, 3), "output\n");
+    OK(far_spawn(&far, far.tracer->tid) > 0, "nor one whose flow is full, so that it may drop");
+    fake_destroy(far.fake);
+
+    far = far_begin(9);
+    OK(far_spawn(&far, far.tracer->tid) > 0, "nor one at level 9");
+    fake_destroy(far.fake);
+}
+
+static void test_a_tracer_that_ends_or_lags(void)
+{
+    struct far far = far_begin(LEVEL_NEWEST);
+    EQUAL(far_spawn(&far, far.tracer->tid), 0, "a spawn waits");
+    fake_close(far.fake, far.tracer);
+    far_let_frames_come(&far);
+    OK(far_result(&far) > 0, "and ends when the events find their tracer gone");
+
+    far.tracer = fake_task(far.fake, 0, 0, 0);
+    far.tracer->takes_nothing = true;
+    OK(far_spawn(&far, far.tracer->tid) > 0, "a tracer need not read");
+    for (int i = 0; i < 250; i++)
+        fake_print(far.fake, fake_child_of(far.fake, 1), "output\n");
+    far.fake->nodes[0].lacks_frames = true;
+    OK(far_spawn(&far, far.tracer->tid) > 0, "also when that has stalled its flow");
+    fake_destroy(far.fake);
+}
+
+static void test_events_that_never_come(void)
+{
+    struct far far = far_begin(LEVEL_NEWEST);
+    EQUAL(far_spawn(&far, far.tracer->tid), 0, "a spawn waits");
+    fake_advance(far.fake, far.fake->dead_after_ns);
+    OK(far_result(&far) > 0, "but not for ever");
+
+    EQUAL(far_spawn(&far, far.tracer->tid), 0, "another one waits");
+    fake_close(far.fake, far.spawner);
+    EQUAL(node_wait_count(far.fake->nodes[0].node), 0, "until its spawner ends");
+    fake_advance(far.fake, far.fake->dead_after_ns);
+
+    far.spawner = fake_task(far.fake, 0, 0, 0);
+    EQUAL(far_spawn(&far, far.tracer->tid), 0, "a third waits");
+    fake_crash(far.fake, 1);
+    fake_advance(far.fake, far.fake->dead_after_ns / 2);
+    EQUAL(far_result(&far), STATUS_HOST_FAIL, "and fails with its host");
+    fake_destroy(far.fake);
+}
+
 int main(void)
 {
     test_a_life();
     test_another_sink();
     test_the_registered_tracer();
     test_a_tracer_that_does_not_read();
+    test_the_order_between_hosts();
+    test_spawns_that_do_not_wait();
+    test_a_tracer_that_ends_or_lags();
+    test_events_that_never_come();
     return tap_done();
 }
