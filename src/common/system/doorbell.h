@@ -13,7 +13,7 @@ int doorbell_open(int ends[2]);
 void doorbell_close(int ends[2]);
 /* True if |fd|, which another process has sent, is an end to ring. */
 bool doorbell_is_valid(int fd);
-/* Returns false if that failed, mostly because it is full and so rings already. Raises no signal.
+/* Returns false if that failed, mostly because sockets are full and ring already. Raises no signal.
  * Blocks only if another holder has cleared O_NONBLOCK and filled it. */
 bool doorbell_ring(int fd);
 /* Silences a doorbell. Returns false if it was silent. */

@@ -25,7 +25,7 @@ bool doorbell_is_valid(int fd)
            fcntl(fd, F_SETFL, flags | O_NONBLOCK) == 0 && write(fd, &nothing, 8) == 8;
 }
 
-bool doorbell_ring(int fd)
+static bool add_one(int fd)
 {
     const uint64_t one = 1;
     ssize_t written;
@@ -33,6 +33,13 @@ bool doorbell_ring(int fd)
         written = write(fd, &one, sizeof(one));
     while (written < 0 && errno == EINTR);
     return written > 0;
+}
+
+/* A full counter wakes no edge-triggered waiter, who never clears it. 255 rings fill it where qemu
+ * emulates the other byte order, since it does not swap for a descriptor that was passed on. */
+bool doorbell_ring(int fd)
+{
+    return add_one(fd) || (errno == EAGAIN && doorbell_clear(fd) && add_one(fd));
 }
 
 bool doorbell_clear(int fd)

@@ -378,9 +378,8 @@ static void full_doorbell(void)
     OK(share_peer_open(&peer, fds, true) == 0, "a doorbell that would block");
     OK(write(theirs, &all, sizeof(all)) == sizeof(all), "is filled");
     alarm(60);
-    doorbell_ring(peer.doorbell);
+    OK(doorbell_ring(peer.doorbell), "and neither blocks nor refuses who rings it");
     alarm(0);
-    OK(1, "and does not block who rings it");
     close(theirs);
     share_peer_close(&peer, true);
     share_own_close(&good);
