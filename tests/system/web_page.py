@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The page of `pvm web` in Chromium. Arguments choose stories by name.
 
-Some run only if named or in `make check-all`. Of those `night` writes its screenshots into the
-build folder. `pictures` and `run_pictures` run only if named, and do the same; the second
+Some run only if named or in `make check-all`. Of those `night` writes its screenshots into
+`Build.cache()`. `pictures` and `run_pictures` run only if named, and do the same; the second
 renews docs/web-run.png. Times are measured by bench/web.py."""
 import json
 import os
@@ -136,7 +136,7 @@ def other_runs(web, page):
 def night(web, page):
     """a detached run loses its controller and then its user, who looks after a reboot"""
     def shoot(name):
-        page.screenshot(web.build.folder / f"web-{name}.png")
+        page.screenshot(web.build.cache() / f"web-{name}.png")
 
     def gate(name):
         (web.tmp / name).touch()
@@ -354,7 +354,7 @@ def seven_tabs(web, page):
 def pictures(web, page):
     """screenshots of every view"""
     def shoot(name):
-        page.screenshot(web.build.folder / f"web-{name}.png")
+        page.screenshot(web.build.cache() / f"web-{name}.png")
     web.add("local:15")
     (web.tmp / "ring").symlink_to(web.load)
     (web.tmp / "solve").symlink_to(web.build.helpers / "waits")
@@ -391,7 +391,7 @@ def pictures(web, page):
 def run_pictures(web, page):
     """screenshots of one run on four hosts with some failures"""
     def shoot(name):
-        page.screenshot(web.build.folder / f"web-{name}.png")
+        page.screenshot(web.build.cache() / f"web-{name}.png")
     web.add("'local gpus=2'", "'local gpus=4'", "local")
     page.open(web)
     (web.tmp / "solve").symlink_to(web.build.helpers / "waits")
@@ -427,7 +427,7 @@ def run_pictures(web, page):
     process.wait(pvmtest.STEP_LIMIT_S)
     page.see("#runs", "finished")
     shoot("ended")
-    shutil.copy(web.build.folder / "web-light.png",
+    shutil.copy(web.build.cache() / "web-light.png",
                 pathlib.Path(__file__).resolve().parents[2] / "docs/web-run.png")
 
 
