@@ -43,6 +43,7 @@ def why(machine, hosts):
     out = until(machine, ('why', one), 'each other')
     ok(len(out.splitlines()) == 3 and 'tag 7' in out and 'tag 8' in out and
        'These wait for each other: none of them can go on.' in out, 'why: a deadlock is told', out)
+    ok(not re.search(r'for 0\.[01] s', out), 'why: but not of waits that have just begun', out)
     missing = spawn(machine, WAITS, 'meet', '3')
     come = spawn(machine, WAITS, 'meet', '9')
     out = until(machine, ('why', come), r'not yet .*\n.* any tag')

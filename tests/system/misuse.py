@@ -51,9 +51,8 @@ def explain_hang(machine, story):
                            re.M)
     if not at_barrier or not re.search("waits in " + HANGS[story], cycle):
         raise Failure(cycle)
-    chain = machine.console("why " + at_barrier[1]).out
-    if "These wait for each other" not in chain:
-        raise Failure(chain)
+    wait_until(lambda: "These wait for each other" in machine.console("why " + at_barrier[1]).out,
+               "the deadlock of one member's chain")
     program.kill()
     program.wait()
     machine.console("reset")

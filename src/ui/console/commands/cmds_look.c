@@ -9,6 +9,7 @@
 #include "console/status/overview.h"
 #include "console/status/reach.h"
 #include "console/common/versions.h"
+#include "health/waits.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -363,8 +364,8 @@ static void unread_print(struct facts *facts)
 }
 
 /* Prints the state of |tid|. Returns the one task that it waits for without a time limit, 0 if
- * there is no such task, or -1 if the inquiry failed. */
-static int wait_print(const char *command, int tid)
+ * there is no such task, or -1 if the inquiry failed. |age_s| is that of the wait, or -1. */
+static int wait_print(const char *command, int tid, double *age_s)
 {
     char text[512];
     char since[DURATION_BYTES];
@@ -379,6 +380,7 @@ static int wait_print(const char *command, int tid)
         const char *sender = facts_text(&facts, "from", NULL);
         const double seconds = facts_number(&facts, "for", -1);
         const double left = facts_number(&facts, "left", -1);
+        *age_s = seconds;
         from = ++rows == 1 && sender && left < 0 ? tid_parse(sender) : 0;
         str_copy(group, sizeof(group), facts_text(&facts, "group", ""));
         str_copy(call, sizeof(call), facts_text(&facts, "call", ""));
@@ -401,21 +403,34 @@ static int wait_print(const char *command, int tid)
 
 enum { CHAIN_MAX = 32 };
 
-/* Follows the chain of waiting tasks until it ends or forms a cycle, which is a deadlock. Each task
- * is asked separately, so a message may arrive between two answers. */
+/* Each task was asked separately since |began_ms|, so a cycle is a deadlock only if its waits
+ * overlap (health/waits.h). */
+static void cycle_print(const double *ages_s, int count, int64_t began_ms)
+{
+    const double needed_s = (double)(console_now_ms() - began_ms) / 1000 + WAITS_OVERLAP_S;
+    bool is_proven = true;
+    for (int i = 0; i < count; i++)
+        is_proven &= ages_s[i] < 0 || ages_s[i] > needed_s;
+    out_say(is_proven ? "These wait for each other: none of them can go on.\n"
+                      : "These waits have just begun, and a message may be under way.\n");
+}
+
+/* Follows the chain of waiting tasks until it ends or forms a cycle. */
 static int chain_print(const char *command, int tid)
 {
+    const int64_t began_ms = console_now_ms();
     int chain[CHAIN_MAX];
+    double ages_s[CHAIN_MAX] = {0};
     int count = 0;
     while (tid > 0 && count < CHAIN_MAX) {
         for (int i = 0; i < count; i++) {
             if (chain[i] == tid) {
-                out_say("These wait for each other: none of them can go on.\n");
+                cycle_print(ages_s + i, count - i, began_ms);
                 return 0;
             }
         }
-        chain[count++] = tid;
-        tid = wait_print(command, tid);
+        chain[count] = tid;
+        tid = wait_print(command, tid, &ages_s[count++]);
         if (tid < 0 && count == 1)
             return 1;
     }
