@@ -6,6 +6,7 @@
 `drawn_kills` draws them, for `make check-all`; PVM_TEST_SEED chooses other ones.
 """
 import fcntl
+import itertools
 import os
 import random
 import signal
@@ -214,7 +215,10 @@ def drawn_kills(desk):
     kinds, portion = VICTIMS * pvmtest.size(2, 2, 10), 200
     chance.shuffle(kinds)
     sweep = Sweep(desk, "echo")
-    for index, kind in enumerate(kinds):
+    # Jobs are so short that all those kills may find their workers idle.
+    until_busy = ("worker" for _ in range(50)
+                  if "back in the queue" not in (desk.tmp / "err").read_text())
+    for index, kind in enumerate(itertools.chain(kinds, until_busy)):
         sweep.advance(index * portion + 1, index * portion + 1)
         targets = pvmtest.wait_until(lambda: sweep.targets(kind), "a " + kind)
         sweep.advance((index + 1) * portion, index * portion + chance.randrange(2, portion // 4))
@@ -223,7 +227,7 @@ def drawn_kills(desk):
         else:
             pvmtest.end_pid(chance.choice(targets))
             sweep.repair(kind)
-    sweep.give(len(kinds) * portion)
+    sweep.give((index + 1) * portion)
     sweep.expect_results()
 
 
