@@ -135,14 +135,14 @@ file /usr/share/keyrings/debian-archive-keyring.* debian-archive-keyring debian?
 cmd  xz             xz-utils            dist
 cmd  mpirun.openmpi openmpi-bin         ci? bench?  | the test and the benchmarks with MPI
 cmd  mpirun.mpich   mpich               ci? bench?
-cmd  NPopenmpi      netpipe-openmpi     bench?      | the columns of other systems in the benchmark
+cmd  NPopenmpi      netpipe-openmpi     all? bench? | the columns of other systems in the benchmark
 cmd  NPmpich2       netpipe-mpich2      bench?
-lib  ompi           libopenmpi-dev      bench?
+lib  ompi           libopenmpi-dev      all? bench?
 lib  mpich          libmpich-dev        all? bench?
 cmd  ucx_perftest   ucx-utils           bench?
 cmd  fi_pingpong    libfabric-bin       bench?
 py   distributed    python3-distributed bench?
-py   mpi4py         python3-mpi4py      bench?
+py   mpi4py         python3-mpi4py      all? bench?
 END
 }
 
