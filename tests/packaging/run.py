@@ -19,6 +19,7 @@ import forms
 from computer import SOURCE, pvmtest
 
 LIMIT_S = 1200
+NOBODY = 65534  # root would make a /var/tmp on the bare host, and copy there
 INSTALLED = ("gcc libc6-dev pkgconf python3 openssh-client pvm pvm-dev pvm-examples tablix2 "
              "slang-pvm slsh netpipe-pvm").split()
 # Only downloaded, so that a form which needs one of them and does not say so fails.
@@ -77,7 +78,7 @@ def run_test(name, dist, base):
                     "-b", f"{base}:/srv/base", "linters",
                     "python3", "-B", "/srv/source/tests/packaging/linters.py")
     elif name == "busybox":
-        said = output_of("env", "PVM_ALLOW_ROOT=1", SOURCE / "tests/system/bare_host.py",
+        said = output_of("env", f"PVM_TEST_UID={NOBODY}", SOURCE / "tests/system/bare_host.py",
                          *dist.glob(f"pvm-*-linux-{forms.MACHINE}.tar.gz"))
     else:
         said = test_form(name, dist)
