@@ -7,8 +7,8 @@ if plain and not get_option('fuzz') and is_variable('pvm3_dep') and host_machine
        protocol: 'tap', env: test_env, timeout: 900)
   test('packet-counts', python, args: files('packets.py'), suite: 'bench', protocol: 'tap',
        env: test_env, timeout: 1200, priority: 10)
-  test('manual-figures', python, args: files('manual_figures.py'), suite: 'bench', protocol: 'tap',
-       env: test_env, timeout: 1800)
+  test('manual-figures', python, args: files('manual_figures.py'), suite: ['bench', 'root'],
+       protocol: 'tap', env: test_env, timeout: 1800)
   growth_program = executable('growth', 'growth.c', '../unit/daemon/core/fake.c',
     '../unit/daemon/core/fake_effects.c', '../unit/daemon/core/fake_requests.c',
                               c_args: '-DFAKE_ROOM=16',
