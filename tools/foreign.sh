@@ -23,10 +23,11 @@ root=$dir/root
 
 triple=$arch-linux-gnu
 case $arch in
-s390x) endian=big family=s390x emulator="qemu-s390x -L '$root'" link= ;;
+# qemu 7.2 gets MDEBR wrong, the product of two floats as a double, which inlining brings about.
+s390x) endian=big family=s390x emulator="qemu-s390x -L '$root'" compile="'-fno-inline'" link= ;;
 # Not emulated: qemu 7.2 writes the errors of UDP sockets to wrong places in programs of 32 bits.
 i386)
-    endian=little family=x86 emulator=
+    endian=little family=x86 emulator='' compile=
     link="'-Wl,--dynamic-linker=$root/lib/ld-linux.so.2',
           '-Wl,-rpath,$root/lib/$triple:$root/usr/lib/$triple'" ;;
 *) usage ;;
@@ -73,6 +74,7 @@ write_cross_file() {
 [constants]
 target = ['--target=$triple', '--sysroot=$root']
 [built-in options]
+c_args = [$compile]
 c_link_args = [$link]
 [binaries]
 c = ['clang'] + target
