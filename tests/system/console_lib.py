@@ -60,10 +60,9 @@ class Machine:
         self.directory = tempfile.mkdtemp(prefix='pvmcons')
         self.environment = dict(os.environ, PVM_TMP=self.directory, HOME=self.directory,
                                 PVM_ALLOW_ROOT='1', LC_ALL='C', TERM='xterm', COLUMNS='80')
-        for name in ('PVM_VMID', 'PVM_EXPORT', 'PVMSOCK', 'PVMHOSTFILE'):
+        # Each console takes the library of its installation, which finds the daemon beside it.
+        for name in ('PVM_VMID', 'PVM_EXPORT', 'PVMSOCK', 'PVMHOSTFILE', 'LD_LIBRARY_PATH'):
             self.environment.pop(name, None)
-        if program == ORIGINAL:
-            self.environment.pop('LD_LIBRARY_PATH', None)  # with its own library
         self.environment.update(variables or {})
         atexit.register(self.close)
 
