@@ -3,6 +3,7 @@
 """`bench/run --write-docs` writes all figures of the manual from one quiet run, or none. The
 samples are made up; `make check-all` also runs the real measures in a short form."""
 import contextlib
+import os
 import pathlib
 import re
 import shutil
@@ -128,7 +129,8 @@ def lacking():
 def expect_real_run():
     with tempfile.TemporaryDirectory(prefix="pvmbench-") as out:
         run = subprocess.run([sys.executable, SOURCE / "bench" / "run", pvmtest.Build().folder,
-                              "--page", "--quick", "--out", out], capture_output=True, text=True)
+                              "--page", "--quick", "--out", out], capture_output=True, text=True,
+                             env=dict(os.environ, PVM_TEST_UID="0"))  # as --write-docs, by root
     assert run.returncode == 0, run.stderr[-3000:]
     lines = run.stdout.splitlines()
     if all(map(pools.absent, pools.PEERS)):  # the checks install neither Ray nor Dask
