@@ -330,6 +330,23 @@ def missing_input(user):
         assert status and len(lacks) == len(told) and all(map(re.match, told, lacks)), said
 
 
+def script_without_its_data(user):
+    """a host that gets the script but lacks its inputs is dropped, and no job fails for it"""
+    folder = user.new_folder()
+    here = user.view(None, folder)
+    user.view("south", folder)
+    for name in "abc":
+        (here / name).write_text(name)
+    # The jobs here wait, so that one is left for another host.
+    (here / "show").write_text('#!/bin/sh\ncat "$1" || exit\n'
+                               "until grep -q ' lacks ' told; do sleep .02; done\n")
+    (here / "show").chmod(0o755)
+    for options in "", "--halt now,fail=1":
+        status, _, said = user.run_in(folder, "pvm run -kj1 %s ./show ::: a b c 2>told" % options)
+        told = (here / "told").read_text()
+        assert (status, said) == (0, "abc") and "gets no jobs: it lacks their" in told, (said, told)
+
+
 def python_of_a_venv(user):
     """a venv does not travel, and the message says what does"""
     folder = user.new_folder()
@@ -426,8 +443,8 @@ def main():
         for story in [] if sys.argv[1:] else (
                 waits_alone, one_warning, same_bytes, spawns_itself, cannot_start,
                 one_build_in_a_run, behind_the_first_word, made_by_the_job, files_of_some_hosts,
-                missing_input, python_of_a_venv, linked_by_path, empty_hostfile, cache_ages,
-                other_system, passed_on):
+                missing_input, script_without_its_data, python_of_a_venv, linked_by_path,
+                empty_hostfile, cache_ages, other_system, passed_on):
             try:
                 with tap.story(story.__doc__):
                     story(user)

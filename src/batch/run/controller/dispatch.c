@@ -168,7 +168,15 @@ static void act_on_verdict(struct dispatch *dispatch, struct job *job, enum verd
         tell_aside(dispatch, job, true);
 }
 
-static void attempt_ended(struct dispatch *dispatch, const struct remote *remote, struct job *job)
+static void repeat_elsewhere(struct dispatch *dispatch, const struct attempt *attempt,
+                             struct job *job)
+{
+    pvmjobs_set_aside(dispatch->queue, attempt->worker, attempt->job, attempt->run_us);
+    if (pvmjobs_repeat(dispatch->queue, attempt->job, 0))
+        display_retry(dispatch->output->display, job);
+}
+
+static void attempt_ended(struct dispatch *dispatch, struct remote *remote, struct job *job)
 {
     const double factor = options_of(dispatch)->timeout.factor;
     const struct attempt attempt = {remote->id, job->binding.number, job->result.run_us,
@@ -177,9 +185,12 @@ static void attempt_ended(struct dispatch *dispatch, const struct remote *remote
         const double timeout_us = factor * (double)median_add(&dispatch->median, attempt.run_us);
         dispatch->timeout_us = (uint64_t)MIN_OF(MAX_OF(timeout_us, TIMEOUT_US_MIN), 1e15);
     }
+    remote->has_succeeded |= attempt.has_succeeded;
     if (job->is_given_up) /* its host is not to blame */
         pvmjobs_result(dispatch->queue, remote->id, attempt.job, attempt.has_succeeded,
                        attempt.run_us);
+    else if (remote->lacks_files && !attempt.has_succeeded && !dispatch->is_stopping)
+        repeat_elsewhere(dispatch, &attempt, job);
     else
         act_on_verdict(dispatch, job, health_take(&dispatch->health, &attempt, now_us()));
 }
@@ -417,6 +428,27 @@ static void remote_misfit(struct dispatch *dispatch, struct remote *remote, stru
     strbuf_fini(&problem);
 }
 
+static bool is_last_fit(const struct dispatch *dispatch, const struct remote *remote)
+{
+    for (size_t i = 0; i < dispatch->workers.count; i++)
+        if (remote_at(dispatch, i) != remote && remote_at(dispatch, i)->state != UNFIT)
+            return false;
+    return true;
+}
+
+/* A job is failing there for a file of the user. Programs travel by themselves and data do not, so
+ * a host that has got the program may still be of no use. */
+static void remote_lacks_file(struct dispatch *dispatch, struct remote *remote)
+{
+    struct strbuf problem = {0};
+    if (remote->state != READY || remote->has_succeeded ||
+        options_pin_jobs(options_of(dispatch)) || is_last_fit(dispatch, remote))
+        return;
+    remote->lacks_files = true;
+    text_addf(&problem, "it lacks their files, so those that fail there run on another host");
+    remote_unfit(dispatch, remote, problem);
+}
+
 /* Equal for the workers of one host, or of one of its compute nodes. */
 static uint64_t place_of(const struct remote *remote)
 {
@@ -594,8 +626,8 @@ static void take_record(struct dispatch *dispatch, struct remote *remote,
         notes_take_kept(&dispatch->notes, dispatch->plan, &remote->site, record->body);
         break;
     case RECORD_LACKS:
-        if (job)
-            notes_take_lacks(&dispatch->notes, display, dispatch->plan, job, record);
+        if (job && notes_take_lacks(&dispatch->notes, display, dispatch->plan, job, record))
+            remote_lacks_file(dispatch, remote);
         break;
     case RECORD_OUTPUT: take_output(dispatch, remote, job, record->body); break;
     case RECORD_WANT:

@@ -63,24 +63,27 @@ static bool is_users_file(const struct plan *plan, const struct job *job, const 
     return stat(name, &status) == 0 && (is_value || S_ISREG(status.st_mode));
 }
 
-void notes_take_lacks(struct notes *notes, struct display *display, const struct plan *plan,
+bool notes_take_lacks(struct notes *notes, struct display *display, const struct plan *plan,
                       const struct job *job, const struct record *record)
 {
     struct strbuf names = record_text(record), sent = {0};
+    bool is_lacking = false;
     plan_list_files(plan, &job->binding, &sent);
     WORDS_EACH(name, &names) {
-        if (notes->has_told_lack || words_have(&sent, name) || words_have(&plan->basefiles, name) ||
+        if (words_have(&sent, name) || words_have(&plan->basefiles, name) ||
             !is_users_file(plan, job, name))
             continue;
-        notes->has_told_lack = true;
-        display_say(display, "%s lacks %.200s, which job %" PRIu64 " names; %s", job->host, name,
-                    job->binding.number,
-                    words_have(&job->binding.values, name)
-                        ? "--transfer sends each job's input from here"
-                        : "--basefile sends a file for all jobs, --transferfile one for each");
+        if (!notes->has_told_lack)
+            display_say(display, "%s lacks %.200s, which job %" PRIu64 " names; %s", job->host,
+                        name, job->binding.number,
+                        words_have(&job->binding.values, name)
+                            ? "--transfer sends each job's input from here"
+                            : "--basefile sends a file for all jobs, --transferfile one for each");
+        notes->has_told_lack = is_lacking = true;
     }
     strbuf_fini(&names);
     strbuf_fini(&sent);
+    return is_lacking;
 }
 
 void notes_fini(struct notes *notes)

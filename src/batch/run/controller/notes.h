@@ -20,8 +20,9 @@ void notes_take_kept(struct notes *notes, const struct plan *plan, const struct 
                      struct rd body);
 /* At the end of the run, one line names all hosts that have sent one. */
 void notes_tell_kept(struct notes *notes, struct display *display);
-/* A RECORD_LACKS. Tells of the run's first name that the user has and has not sent. */
-void notes_take_lacks(struct notes *notes, struct display *display, const struct plan *plan,
+/* A RECORD_LACKS. True if the user has one of its names and has not sent it; the run's first such
+ * name is told. */
+bool notes_take_lacks(struct notes *notes, struct display *display, const struct plan *plan,
                       const struct job *job, const struct record *record);
 /* After notes_tell_kept(). */
 void notes_fini(struct notes *notes);

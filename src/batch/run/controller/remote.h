@@ -17,6 +17,8 @@ struct remote {
     uint64_t edition;     /* of its files; 0 if an earlier controller has sent them */
     struct receipt receipt;
     bool is_old; /* its RECORD_ADOPTED is awaited */
+    bool has_succeeded;
+    bool lacks_files; /* it is unfit for that, and its failures do not count */
 };
 
 #endif
