@@ -225,6 +225,8 @@ static void pass(struct client *client, struct msg *msg)
         queue_push_late(&client->queue, msg);
     else
         queue_push(&client->queue, msg);
+    if (msg->context == TID_CONTEXT_GROUPS)
+        parts_queued(client, msg);
 }
 
 /* While a handler runs, queues the staged messages that have no handler. Returns 1 if there were

@@ -114,7 +114,7 @@ static int find(struct client *client, const struct part_id *id, struct channel 
 
 /* ---- receiving ---- */
 
-/* Older messages of its channel count first. While some wait for handlers, a receive does that. */
+/* Older messages of its channel count first. Those that wait for handlers count once queued. */
 static COLD bool is_unwanted(struct client *client, const struct msg *msg)
 {
     const struct part_id id = id_of(client, msg);
@@ -134,6 +134,18 @@ bool parts_arrive(struct client *client, struct msg *msg)
     if (peer)
         msg->wait_id = (int)peer_take_stamp(peer, (uint32_t)msg->wait_id);
     return client->parts.channels.count == 0 || !is_unwanted(client, msg);
+}
+
+void parts_queued(struct client *client, const struct msg *msg)
+{
+    if (client->parts.channels.count == 0)
+        return;
+    const struct part_id id = id_of(client, msg);
+    struct channel *channel = channel_find(client, &id);
+    struct msg *oldest = NULL;
+    if (channel && (channel->forgone || channel->hidden))
+        find(client, &id, channel, &oldest);
+    channel_tidy(client, channel);
 }
 
 /* As any receive, it sees the messages up to its own (client/queue.h). */

@@ -73,6 +73,8 @@ static inline bool parts_are_in_step(const struct parts *parts)
 /* Completes the stamp of a message in the context of groups. Call it in the sender's order. Returns
  * false if the message is forgone: the caller then frees it. */
 bool parts_arrive(struct client *client, struct msg *msg);
+/* Such a message has waited for handlers, and is in the queue now. It is freed if it is forgone. */
+void parts_queued(struct client *client, const struct msg *msg);
 /* Nothing more comes from |tid|. Returns true if parts of it are set aside. */
 bool parts_retire(struct client *client, int tid);
 void parts_clear(struct client *client);

@@ -83,6 +83,25 @@ static void parts_that_are_forgone(void)
        "a tid that is used again owes nothing");
 }
 
+static int ignore(int mid)
+{
+    return mid;
+}
+
+static void forgone_beside_a_handler(void)
+{
+    const int handler = client_add_handler(room.tasks[0], -1, TAG + 1, 0, ignore);
+    give(1, GROUP, STAMP, 1);
+    forgo(from(1, GROUP), true);
+    forgo(from(1, GROUP), false);
+    for (int value = 2; value <= 3; value++)
+        give(1, GROUP, STAMP, value);
+    client_run_handlers(room.tasks[0], NULL);
+    EQUAL(client_stats(room.tasks[0]).messages_queued, 1, "no receive of the program sees them");
+    EQUAL(take(from(1, GROUP)), 3, "and the next call gets its own");
+    client_delete_handler(room.tasks[0], handler);
+}
+
 static void parts_of_an_earlier_build(void)
 {
     forgo(from(2, GROUP), true);
@@ -122,6 +141,7 @@ int main(void)
     parts_count_group(room.tasks[0], 1);
     TEST(groups_with_one_tag);
     TEST(parts_that_are_forgone);
+    TEST(forgone_beside_a_handler);
     TEST(parts_of_an_earlier_build);
     TEST(lost_count);
     TEST(stamps);
