@@ -218,6 +218,19 @@ static void call_and_leave(struct member *member, bool is_frozen)
     WANT(pvm_lvgroup(member->group), 0);
 }
 
+/* True if a part of a reduction in the frozen group passes another member on its way to |root|. */
+static bool has_relay(struct member *member, int root)
+{
+    int hosts[TASKS_MAX];
+    for (int i = 0; i < size; i++)
+        hosts[i] = pvm_tidtohost(pvm_gettid(member->group, i));
+    for (int i = 0; i < size * size; i++)
+        if (i / size != i % size && hosts[i / size] == hosts[i % size] &&
+            hosts[i / size] != hosts[root])
+            return true;
+    return false;
+}
+
 static void *play(void *argument)
 {
     struct member *member = argument;
@@ -230,7 +243,10 @@ static void *play(void *argument)
         WANT(pvm_barrier(member->group, size), 0);
         WANT(is_frozen ? pvm_freezegroup(member->group, size) : size, size);
         for (int i = 0; i < ROUND_CALLS; i++, member->step++) {
-            const struct call call = draw(&member->rng, true);
+            struct call call = draw(&member->rng, true);
+            /* A gather does not go that way, so nobody would notice it: see pvm_group(7). */
+            if (call.fault == OTHER_CALL && is_frozen && has_relay(member, call.root))
+                call.fault = OTHER_FUNCTION;
             check(member, &call);
         }
         if (round % 2 == 0)
