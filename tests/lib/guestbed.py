@@ -15,8 +15,9 @@ The guests g1, g2, ... have the system of guestimage.py, and PVM with its Python
 own ext4 disk, and outlast a cut; all else, such as /etc, is as new after a boot. The disk has no
 cache that a cut would lose. The network is a bridge in a namespace of the bed, with no way out.
 
-Without /dev/kvm the processor is emulated, about twenty times slower, so start few programs. Only
-one guest of each shape ever boots. Its memory is saved, and all others begin there.
+The processor is emulated, because a virtual computer may have a /dev/kvm under which no guest ever
+boots. That is about twenty times slower, so start few programs. Only one guest of each shape ever
+boots. Its memory is saved, and all others begin there.
 """
 import ctypes
 import json
@@ -238,9 +239,7 @@ class Bed:
     def __init__(self, build, count=1, processors=1, numa_nodes=1, programs=()):
         self.build, self.count, self.programs = build, count, programs
         self.image = guestimage.get(build)
-        has_kvm = os.access("/dev/kvm", os.R_OK | os.W_OK)
-        self.shape = [*(("-accel", "kvm", "-cpu", "host") if has_kvm else EMULATED),
-                      "-smp", f"{processors},sockets={processors}", "-m", MEGABYTES,
+        self.shape = [*EMULATED, "-smp", f"{processors},sockets={processors}", "-m", MEGABYTES,
                       "-append", KERNEL_OPTIONS]
         each = processors // numa_nodes
         for node in range(numa_nodes if numa_nodes > 1 else 0):
