@@ -22,7 +22,6 @@ import re
 import shutil
 import sys
 import tempfile
-import threading
 import zlib
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator, Mapping
@@ -37,6 +36,7 @@ from . import _memmap, errors
 from ._api._digest import digest
 from ._api._pickling import ForClient
 from ._base import _blob, _logs
+from ._base._locks import Lock
 from ._objects import _object_cache
 from ._pool._call import Call, Options
 from ._serialize._object_refs import JobRefs, ObjectRefs, Reduced, Ref
@@ -336,7 +336,7 @@ def _same(value: object) -> object:
 class Remote:
     """A Store, with what dask uses of a partd.File."""
 
-    lock = threading.Lock()
+    lock = Lock()
 
     def __init__(self, key: int) -> None:
         self._key = key

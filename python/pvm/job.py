@@ -7,7 +7,6 @@ order, gets the finished results at once, and waits for the rest. The tasks of d
 order, and are found by their content. So a call's index in a run need not be its number in the job.
 """
 import os
-import threading
 import time
 from collections.abc import Callable, Iterable, Mapping
 from concurrent.futures import CancelledError
@@ -19,6 +18,7 @@ from ._api import _protocol as p
 from ._api._digest import digest
 from ._api._failure import exception_of
 from ._base import _host_marks, _launch, _lifetime, _logs, _session
+from ._base._locks import Lock
 from ._deploy._installer import Installer
 from ._job._leader import POLL_S, Candidates, Streak, is_foreign
 from ._job._store import CALLS, RESULTS, Batch, Result, Unclaimed, enter, open_store
@@ -56,7 +56,7 @@ class Client(Loop):
         super().__init__(installer)
         self._store = open_store(job, folder)
         self._max_workers, self._setup, self._origin = max_workers, setup, origin
-        self._submit_lock = threading.Lock()
+        self._submit_lock = Lock()
         from ._serialize._reachable_code import Code  # with cloudpickle
         self._code = Code(initializer, initargs)
         self._changed_values: set[str] = set()  # of which the user has been told

@@ -19,6 +19,7 @@ import pytest
 import pvm
 import work
 from helpers import need, only_in_full
+from pvm._base import _locks
 from pvmtest import await_end, size, wait_until
 
 
@@ -217,6 +218,21 @@ def test_ctrl_c_at_any_moment_keeps_the_pool(ex):
             sum(ex.map(abs, itertools.count()))
         assert list(ex.map(abs, range(200), timeout=60)) == list(range(200))
     ex.shutdown()
+
+
+@pytest.mark.parametrize("kind", [_locks.Lock, _locks.RLock])
+def test_ctrl_c_leaves_no_lock_locked(kind):
+    previous = signal.signal(signal.SIGALRM, signal.default_int_handler)
+    for _ in range(100):
+        lock = kind()
+        with pytest.raises(KeyboardInterrupt):
+            signal.setitimer(signal.ITIMER_REAL, 0.0002)
+            while True:
+                with lock:
+                    pass
+        with pytest.raises(RuntimeError):
+            lock.release()
+    signal.signal(signal.SIGALRM, previous)
 
 
 def test_threads_callbacks_and_asyncio(ex):

@@ -5,9 +5,9 @@ import re
 import sys
 from array import array
 from collections.abc import Sequence
-from threading import Lock
 
 from .. import _core, errors, lib
+from ._locks import Lock
 
 VERSION = "4.0.0"
 REVISION = 4  # of _protocol.py; the first one does not name itself

@@ -6,12 +6,12 @@ JOBS hold it too.
 """
 import atexit
 import os
-import threading
 import time
 from contextlib import suppress
 
 from .. import _core, errors, lib
 from . import _session
+from ._locks import RLock
 
 PREFIX = "pvm."
 TEMPORARY, JOBS = PREFIX + "temporary", PREFIX + "job."
@@ -22,7 +22,7 @@ POLL_S = 0.02
 
 class _State:
     def __init__(self) -> None:
-        self.lock = threading.RLock()
+        self.lock = RLock()
         self.holds = 0
         self.holds_until_exit = False
         self.enrolment = 0  # that holds

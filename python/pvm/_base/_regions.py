@@ -9,7 +9,6 @@ under a mapping. So a user first takes a lease (src/common/system/memfile.h) and
 region's stamp, which lies behind its bytes; the owner first erases the stamp and then looks for
 leases. On a system without leases each region has a file of its own, which only its owner can map.
 """
-import _thread
 import math
 import mmap
 import os
@@ -24,6 +23,7 @@ from typing import Any, NamedTuple
 
 from .. import _core, errors
 from . import _memory, _process
+from ._locks import Lock
 
 CHECKED_BYTES = 16 << 20  # for less, asking for the free memory takes longer than writing
 MARGIN_BYTES = 64 << 20  # stay free for the rest of the computer
@@ -117,7 +117,7 @@ class _Range(NamedTuple):
 
 class _Allocator:
     def __init__(self) -> None:
-        self._lock, self._sweeping = _thread.allocate_lock(), _thread.allocate_lock()
+        self._lock, self._sweeping = Lock(), Lock()
         self._files: weakref.WeakSet[_File] = weakref.WeakSet()
         self._lanes: weakref.WeakValueDictionary[int, _File] = weakref.WeakValueDictionary()
         self._turn = self._unchecked_bytes = 0

@@ -13,6 +13,7 @@ from contextlib import contextmanager, suppress
 from typing import Any, TypeVar
 
 from .. import _core, errors, lib
+from ._locks import RLock
 
 T = TypeVar("T")
 
@@ -25,7 +26,7 @@ OUTPUT_INTERVAL_S = 0.25
 
 class _State:
     def __init__(self) -> None:
-        self.lock = threading.RLock()
+        self.lock = RLock()
         self.enrolment = 0  # the last one, also when it has ended
         self.lost_enrolment = 0
         self.host = 0

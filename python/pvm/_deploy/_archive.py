@@ -13,7 +13,6 @@ import stat
 import struct
 import sys
 import sysconfig
-import threading
 import zlib
 from collections.abc import Callable, Iterator
 from contextlib import suppress
@@ -22,6 +21,7 @@ from itertools import chain
 from typing import NamedTuple
 
 from .. import _core, errors
+from .._base._locks import Lock
 from ._cache import DIGEST, END, FILE, FOLDER, LINK, PIECE_BYTES, PROGRAM
 
 BYTES_MAX = 16 * 10**9
@@ -48,7 +48,7 @@ class Archive:
         """An archive that is passed on keeps its `digest`, though its scripts have been adapted."""
         self.title, self._entries, self._digest = title, entries, digest
         self._is_passed_on = bool(digest)
-        self._lock = threading.Lock()
+        self._lock = Lock()
         self.size = self.stamp = 0  # the stamp is of the sizes and times of an environment's code
         for entry in entries():
             self.size += entry.value if isinstance(entry.value, int) else 0

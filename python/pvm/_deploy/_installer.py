@@ -21,13 +21,14 @@ import signal
 import sys
 import threading
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import AbstractContextManager, contextmanager, suppress
 from typing import TYPE_CHECKING, NamedTuple
 
 from .. import _core, errors, lib
 from .._api import _protocol as p
 from .._api._starts import Starts
 from .._base import _launch, _session
+from .._base._locks import Lock
 
 if TYPE_CHECKING:
     from ._archive import Environment, Archive
@@ -79,7 +80,7 @@ class Installer:
         self.environment = environment
         self._places: dict[str, Place] = {}
         self._lacking: set[str] = set()
-        self._locks: dict[str, threading.Lock] = {}
+        self._locks: dict[str, AbstractContextManager[bool]] = {}
         self._room = threading.Semaphore(COPIES_AT_ONCE_MAX)
         self._is_stopped = False
 
@@ -147,7 +148,7 @@ class Installer:
     def provide(self, host: str, is_wanted: IsWanted = lambda: True) -> Place:
         """Blocks. Raises Unfit, or another Error if the copy was interrupted or is not wanted."""
         visit = _Session(host, lambda: not self._is_stopped and is_wanted())
-        with self._locks.setdefault(host, threading.Lock()):
+        with self._locks.setdefault(host, Lock()):
             if place := self.place(host):
                 return place
             try:

@@ -20,6 +20,7 @@ from .._api import _protocol as p
 from .._api._failure import ValueLost
 from .._base import _blob, _launch, _process, _session
 from .._base._blob import Blob
+from .._base._locks import Lock
 from .._base._regions import Location, Region
 from .._deploy._installer import Place
 from ..messages import Message
@@ -240,7 +241,7 @@ class ObjectServer:
 
 class _State:
     def __init__(self) -> None:
-        self.lock = threading.Lock()
+        self.lock = Lock()
         self.server: ObjectServer | None = None
         self.users: dict[object, OnFailure] = {}  # the engines that run
 

@@ -11,6 +11,7 @@ from .. import _core, errors
 from .._api import _protocol as p
 from .._api._failure import Failure, exception_of
 from .._api._pickling import Parts
+from .._base._locks import RLock
 from .._serialize._code import Function
 
 T = TypeVar("T")
@@ -42,7 +43,7 @@ def _log_unread(name: str, error: BaseException) -> None:
                                    exc_info=error)
 
 
-class _Condition(_thread.RLock):  # type: ignore[misc, name-defined]
+class _Condition(RLock):  # type: ignore[misc]
     """The part of a threading.Condition that a future uses, for a fraction of its cost."""
 
     _sleepers: Sequence[Any] = ()

@@ -22,6 +22,7 @@ from .._api._failure import class_names, exception_of
 from .._api._starts import Starts
 from .._base import _blob, _host_marks, _launch, _session
 from .._base._blob import SMALL_BYTES
+from .._base._locks import Lock
 from .._deploy._installer import Place, Installer, Unfit
 from .._objects import _object_server
 from .._serialize import _code
@@ -91,7 +92,7 @@ class Engine(Loop):
         self._failing: set[Call] = set()  # out of the pool, and not yet finished
         self._requests: SimpleQueue[tuple[p.Channel, Callable[[], Event]] | None] = SimpleQueue()
         self._requester: threading.Thread | None = None
-        self._receiving = threading.Lock()  # the thread holds it, except while it stands aside
+        self._receiving = Lock()  # the thread holds it, except while it stands aside
         self._receiving.acquire()
         self._has_collector = False
         self._resume = threading.Event()

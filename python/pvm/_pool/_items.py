@@ -9,7 +9,6 @@ import io
 import itertools
 import pickle
 import sys
-import threading
 import time
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, MappingView, Sized
@@ -18,6 +17,7 @@ from types import FunctionType, GeneratorType, ModuleType
 from typing import Any
 
 from .._api._pickling import ATOMS, CACHED, PROTOCOL
+from .._base._locks import RLock
 from .._serialize._code import Arguments, Packer, name_of
 from ._loop import log
 
@@ -94,7 +94,7 @@ class Input:
         self.ready: deque[Item] = deque()
         self.is_private = False  # any thread may read on, at any time
         self.is_read = False
-        self.lock = threading.RLock()
+        self.lock = RLock()
         self._iterables = iterables
         self._iterators = [iter(items) for items in iterables]
         self._source: Iterator[tuple[Any, ...]] = zip(*self._iterators)

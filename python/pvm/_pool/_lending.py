@@ -27,6 +27,7 @@ from .._api import _protocol as p
 from .._api._failure import exception_of, failure_of
 from .._base import _process, _session
 from .._base._blob import Blob
+from .._base._locks import Lock
 from .._serialize._by_value import Pickler, ToClient, ToWorker
 from .._serialize._object_refs import JobRefs
 from .._serialize._remote_main import Variable, remote_main, script_globals
@@ -198,7 +199,7 @@ class _Peer:
         self._calls: dict[int, Call] = {}
         self.failed: dict[int, Call] = {}  # until the borrower has read or dropped its future
         self._script, self._stamps = Script(), set[bytes]()  # the globals that it has got
-        self._lock = threading.Lock()
+        self._lock = Lock()
 
     def call(self, actor: Owned, number: int, context: int, method: str, arguments: Packed,
              timeout: float | None) -> bool:
@@ -413,7 +414,7 @@ class Borrowed(Link):
 
 class _State:
     def __init__(self) -> None:
-        self._lock = threading.Lock()
+        self._lock = Lock()
         self.kept: dict[object, Link] = {}
         self.own_lender: _Lender | None = None
         self._borrower: _Borrower | None = None

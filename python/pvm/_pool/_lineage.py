@@ -5,7 +5,6 @@ A value's Recipe has its call, with the recipes of those arguments that were suc
 does not keep their data alive: one that is gone when it is needed is computed again in its turn.
 Lineage has the rule that bounds the memory of all recipes; it has no I/O, thread or clock.
 """
-import threading
 import weakref
 from collections import Counter, OrderedDict, deque
 from collections.abc import Callable, Hashable, Mapping
@@ -17,6 +16,7 @@ from .._api import _protocol as p
 from .._api._pickling import Parts
 from .._base import _blob
 from .._base._blob import Blob
+from .._base._locks import RLock
 from .._serialize._code import Function
 from .._serialize._object_refs import ObjectRefs, Pack, PartsWithRefs, Value, blobs_in
 from ._call import Call
@@ -63,7 +63,7 @@ class Lineage:
 
 
 _lineage = Lineage(LINEAGE_BYTES)
-_lock = threading.RLock()
+_lock = RLock()
 
 
 class _Steps(NamedTuple):

@@ -15,6 +15,7 @@ from typing import Any
 from .. import errors, lib, machine
 from .._api import _protocol as p
 from .._base import _host_marks, _lifetime, _logs, _process, _session
+from .._base._locks import Lock
 from .._deploy._installer import Installer
 from ..messages import Message
 from ..task import write_output
@@ -31,7 +32,7 @@ class Broken(errors.Error, BrokenProcessPool):
 class Loop(ABC):
     def __init__(self, installer: Installer) -> None:
         self.installer = installer
-        self.lock = threading.Lock()
+        self.lock = Lock()
         self.is_closing = False
         self.failure: BaseException | None = None
         self.hosts: dict[int, str] = {}
@@ -237,7 +238,7 @@ def kill(call: Call) -> None:
 def _after_fork() -> None:
     while running:
         loop = running.pop()
-        loop.lock, loop._thread = threading.Lock(), None
+        loop.lock, loop._thread = Lock(), None
         loop.failure = Broken("this executor belongs to the parent process; create a new one")
 
 

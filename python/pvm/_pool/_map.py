@@ -2,7 +2,6 @@
 """Executor.map(): keeps the workers supplied with the items of _items.py, short ones in chunks."""
 import pickle
 import sys
-import threading
 import time
 from collections import deque
 from collections.abc import Generator, Iterable
@@ -15,6 +14,7 @@ from .. import _core
 from .._api import _protocol as p
 from .._api._failure import exception_of
 from .._api._pickling import PROTOCOL, Parts
+from .._base._locks import RLock
 from .._serialize._code import Arguments, Function, Packer
 from .._serialize._object_refs import Value
 from ._call import Call, Options
@@ -235,7 +235,7 @@ class Map(Results):
                            not engine.counts_tasks)
         self._size = 1
         self._sent = self._running = self._held_bytes = 0  # items, calls, results not taken
-        self._lock = threading.RLock()  # never held while the caller's iterators run
+        self._lock = RLock()  # never held while the caller's iterators run
         self._unread = unread
         unread.add(self)
 

@@ -3,7 +3,6 @@
 import io
 import itertools
 import pickle
-import threading
 import weakref
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
@@ -15,6 +14,7 @@ from .. import errors
 from .._api import _pickling
 from .._api._pickling import ATOMS, PROTOCOL, Parts, is_importable, script_name
 from .._base._blob import Blob
+from .._base._locks import Lock
 from . import _remote_main
 from ._object_refs import (LARGE_BYTES, Contents, Copies, Held, JobRefs, ObjectRefs,
                            PartsWithRefs, Pickled, PutContents)
@@ -226,7 +226,7 @@ class Functions:
         imports.doubt()
         self._is_job, self._copies = is_job, Copies()
         self._held: Held = weakref.WeakKeyDictionary()
-        self._lock = threading.Lock()
+        self._lock = Lock()
         self._fixed: dict[int, tuple[object, list[Reading], Function]] = {}
         self._known: dict[object, Function] = {}
         self._sizes: dict[object, int] = {}

@@ -3,9 +3,10 @@
 
 Each call looks at them, unless calls are so dense that this would take more than SHARE of all time.
 """
-import threading
 from collections.abc import Callable
 from time import monotonic, time_ns
+
+from .._base._locks import Lock
 
 SHARE, SAVINGS_S, PAUSE_MAX_S = 0.05, 0.05, 1.0  # as in _sources.py
 FOLDER_S, FILE_S = 20e-6, 5e-6  # the costs of a look
@@ -33,7 +34,7 @@ class DataWatch:
     def __init__(self, list_data: Callable[[str], Files]) -> None:
         self._list, self._serial, self._paid_until_s = list_data, 0, 0.0
         self._folders: dict[str, _Folder] = {}
-        self._lock = threading.Lock()
+        self._lock = Lock()
 
     def add(self, path: str) -> int:
         """Returns the serial number for edits()."""

@@ -11,7 +11,6 @@ import io
 import logging
 import os
 import pickle
-import threading
 from collections.abc import Callable, Collection, Iterable
 from hashlib import sha256
 from types import CodeType, FunctionType, ModuleType
@@ -20,6 +19,7 @@ from typing import Any
 from .._api import _pickling
 from .._api._pickling import ATOMS, CACHED, script_name
 from .._base._blob import Blob
+from .._base._locks import RLock
 from ._module_merge import is_source
 from ._module_objects import index, value_of
 from ._by_value import ToWorker
@@ -143,7 +143,7 @@ class Script:
     """The globals that one executor has pickled."""
 
     def __init__(self) -> None:
-        self.lock = threading.RLock()
+        self.lock = RLock()
         self.sent: dict[str, _Sent] = {}
         self.owners: dict[int, tuple[_Sent, int]] = {}  # by an object's id; with its index there
         self.initialized: set[str] = set()  # the initializer sets these, so they need not travel

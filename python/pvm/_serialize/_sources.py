@@ -9,7 +9,6 @@ runs with the modules of the epoch in which it was made.
 import marshal
 import os
 import sys
-import threading
 import weakref
 from collections.abc import Sequence
 from contextlib import suppress
@@ -21,6 +20,7 @@ from types import CodeType, ModuleType
 from typing import Any, NamedTuple
 
 from .._base._imported import find_on_host
+from .._base._locks import Lock
 from ._data_watch import DataWatch
 from ._live_code import Names, Text
 from ._patches import Watch
@@ -260,7 +260,7 @@ class Imports:
         self.history: dict[str, list[tuple[int, Version]]] = {}  # each with its first epoch
         self.began_s = time()
         self._epoch = self._count = 0
-        self._lock = threading.Lock()
+        self._lock = Lock()
         self._specs: dict[str, object] = {}
         self._coming: dict[str, Version] = {}
         self._watches: dict[str, Watch] = {}
@@ -404,4 +404,4 @@ class Imports:
 imports = Imports()
 sys.meta_path.insert(0, imports)
 imports.take_news()
-os.register_at_fork(after_in_child=lambda: setattr(imports, "_lock", threading.Lock()))
+os.register_at_fork(after_in_child=lambda: setattr(imports, "_lock", Lock()))
