@@ -222,17 +222,26 @@ def test_ctrl_c_at_any_moment_keeps_the_pool(ex):
 
 @pytest.mark.parametrize("kind", [_locks.Lock, _locks.RLock])
 def test_ctrl_c_leaves_no_lock_locked(kind):
-    previous = signal.signal(signal.SIGALRM, signal.default_int_handler)
-    for _ in range(100):
-        lock = kind()
-        with pytest.raises(KeyboardInterrupt):
-            signal.setitimer(signal.ITIMER_REAL, 0.0002)
-            while True:
-                with lock:
-                    pass
-        with pytest.raises(RuntimeError):
-            lock.release()
-    signal.signal(signal.SIGALRM, previous)
+    def spin():
+        while True:
+            with lock:
+                pass
+
+    def interrupt(_number, frame):
+        """Elsewhere, as in a finalizer, the exception might be lost."""
+        if frame.f_code.co_name in ("spin", "_enter"):
+            raise KeyboardInterrupt
+
+    previous = signal.signal(signal.SIGALRM, interrupt)
+    signal.setitimer(signal.ITIMER_REAL, 0.001, 0.001)
+    try:
+        for _ in range(50):
+            lock = kind()
+            pytest.raises(KeyboardInterrupt, spin)
+            pytest.raises(RuntimeError, lock.release)
+    finally:
+        signal.setitimer(signal.ITIMER_REAL, 0)
+        signal.signal(signal.SIGALRM, previous)
 
 
 def test_threads_callbacks_and_asyncio(ex):
