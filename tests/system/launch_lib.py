@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Runs probe.c under a launcher, and compares what its tasks observe."""
+import contextlib
 import os
 import pathlib
 import re
@@ -56,7 +57,11 @@ def run_with(site, folder, command, streams):
             keyboard.write(TYPED + b"\x04")
             status = process.wait(pvmtest.STEP_LIMIT_S)
             os.set_blocking(keyboard.fileno(), False)
-            return status, (keyboard.read(4096) or b"").count(TYPED.strip()) == 3  # with the echo
+            shown = b""
+            with contextlib.suppress(OSError):  # EIO is the end of a terminal's output
+                while part := keyboard.read(4096):
+                    shown += part
+            return status, shown.count(TYPED.strip()) == 3  # with the echo
     if streams == "pipes":
         process = site.popen(command, stdin=subprocess.PIPE)
         got = process.communicate(DATA, pvmtest.STEP_LIMIT_S)
