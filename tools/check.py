@@ -12,6 +12,7 @@ import signal
 import subprocess
 import sys
 import time
+from collections.abc import Callable
 
 from runner import changes, listing, pool, process, result, skips, summary
 from runner.listing import Test
@@ -19,6 +20,7 @@ from runner.progress import Progress
 from runner.result import Result
 
 PROGRESS_S = 30
+BUILDS_AT_ONCE = 2  # each has a pool of its own; one fills the pauses of the other
 
 
 def arguments() -> argparse.Namespace:
@@ -123,12 +125,19 @@ class Check:
             self.progress.add(done)
         if done.failed:
             summary.tell_failure(done)
-        if self.options.verbose or done.test.suite == "builds":
+        if self.options.verbose or done.test.is_build:
             print(f"{done.cpu_seconds:7.1f} CPU s {done.seconds:7.1f} s  {done.test.title}")
         elif time.monotonic() - self.told > PROGRESS_S:
             self.told = time.monotonic()
             print(f"{len(self.results)} of {len(self.tests)} tests are done")
         sys.stdout.flush()
+
+    def run_batch(self, tests: list[Test], width: int,
+                  has_room: Callable[[], bool] = lambda: False) -> None:
+        with contextlib.closing(pool.run(tests, self.starter.run, width, has_room)) as outcomes:
+            for done in outcomes:
+                self.take(done)
+        result.store(self.stored, self.results)  # the next test may want to read them
 
     def run(self) -> bool:
         """Whether all have passed."""
@@ -138,14 +147,12 @@ class Check:
         print(f"running {len(tests)} tests, the longest first" +
               f"; {len(passed)} have passed on this source" * options.resume, flush=True)
         seconds = self.progress.seconds() if self.progress else result.stored_seconds(self.stored)
-        together = sorted((t for t in tests if not t.is_alone),
-                          key=lambda t: -seconds.get(t.title, t.usual_s))
-        for batch in together, *([test] for test in tests if test.is_alone):
-            with contextlib.closing(pool.run(batch, self.starter.run, options.jobs,
-                                             pool.Load().has_room)) as outcomes:
-                for done in outcomes:
-                    self.take(done)
-            result.store(self.stored, self.results)  # the next test may want to read them
+        longest = sorted(tests, key=lambda t: -seconds.get(t.title, t.usual_s))
+        self.run_batch([t for t in longest if not t.is_alone and not t.is_build], options.jobs,
+                       pool.Load().has_room)
+        for test in (t for t in tests if t.is_alone):
+            self.run_batch([test], 1)
+        self.run_batch([t for t in longest if t.is_build], min(options.jobs, BUILDS_AT_ONCE))
         summary.tell_costs(self.results, has_budget=not (
             options.all or options.quick or options.changed or options.tests or options.suite))
         summary.tell_counts(self.results, self.logs, time.monotonic() - begin)

@@ -156,24 +156,34 @@ def the_whole_check_tells_its_budget(build):
 
 def the_full_check_runs_in_parts_and_resumes(build):
     tests = [listed(name, f"echo {name} >>ran; [ ! -e {name}-fails ] && {GOOD}",
-                    suite=[suite, "all", "caller"], is_parallel=False)
+                    suite=[suite, "all", "caller"])
              for name, suite in (("small", "unit"), ("asan", "builds"), ("tsan", "builds"))]
 
     def ran(*options, status=0):
         (build / "ran").write_text("")
         last = check(build, tests, "--all", *options, status=status)[-1]
-        return (build / "ran").read_text().split(), last.split()[0]
+        return sorted((build / "ran").read_text().split()), last.split()[0]
 
     assert ran("--part=tests", "--part=tsan") == (["small", "tsan"], "2")
     (build / "tsan-fails").touch()
     assert ran("--part=tsan", status=1) == (["tsan"], "0")
     (build / "tsan-fails").unlink()
     has_git = (SOURCE / ".git").exists()
-    assert ran("--resume") == (["small"] * (not has_git) + ["asan", "tsan"], "3")
+    assert ran("--resume") == (["asan", *["small"] * (not has_git), "tsan"], "3")
     journal = build / "check/all.jsonl"
     journal.write_text(journal.read_text().replace('asan", "', 'asan", "other source') + '["ha')
-    assert ran("--resume")[0] == (["asan"] if has_git else ["small", "asan", "tsan"])
+    assert ran("--resume")[0] == (["asan"] if has_git else ["asan", "small", "tsan"])
     check(build, tests, "--all", "--part=moon", status=1)
+
+
+def other_builds_run_last_and_two_at_a_time(build):
+    """Each build waits for the other one."""
+    tests = [listed(name, f"touch {name}; [ -e lone ] || exit 1; "
+                    f"until [ -e {other} ]; do sleep 0.05; done; {GOOD}",
+                    suite=["builds", "all", "caller"], priority=100)
+             for name, other in (("asan", "tsan"), ("tsan", "asan"))]
+    tests.append(listed("lone", "touch lone; " + GOOD, is_parallel=False))
+    assert check(build, tests, "--all", "--jobs", 2)[-1] == "3 passed, 0 failed, 0 skipped"
 
 
 def the_targets_are_the_product_and_what_the_tests_need(build):
@@ -249,7 +259,7 @@ def main():
                   the_cpu_seconds_of_a_test_include_its_orphans,
                   a_test_runs_as_an_ordinary_user_even_below_a_closed_folder,
                   a_repeated_check_stops_at_its_first_failure, the_whole_check_tells_its_budget,
-                  the_full_check_runs_in_parts_and_resumes,
+                  the_full_check_runs_in_parts_and_resumes, other_builds_run_last_and_two_at_a_time,
                   the_targets_are_the_product_and_what_the_tests_need,
                   a_change_chooses_by_ninja_and_by_the_table,
                   each_row_of_the_table_of_changes_fits_files_and_tests,
