@@ -110,8 +110,8 @@ def main():
         sleeper(build, 1, "enrolled")
     with tap.story("a task that only sends opens a direct route that is accepted late"):
         only_sends(build)
-        with tap.story("a send beyond the task's shared memory names the setting"):
-            own_limit(build)
+    with tap.story("a send beyond the task's shared memory names the setting"):
+        own_limit(build)
     return tap.done()
 
 
