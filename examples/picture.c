@@ -62,7 +62,7 @@ struct job {
     int worker_count, alive_count;
     long messages, bytes, redone;
     double begin_s, shown_s;
-    int lines_shown, on_terminal;
+    int lines_shown, on_terminal, has_status;
 };
 
 static double now_s(void)
@@ -312,13 +312,17 @@ static void show(struct job *job, int last)
     fflush(stdout);
 }
 
-static void write_status(const struct job *job)
+/* Only the first line empties the file, so that a script finds one whenever it looks. Each later
+ * line is long enough to cover the last. */
+static void write_status(struct job *job)
 {
-    FILE *file = job->status_file ? fopen(job->status_file, "w") : NULL;
+    const char *mode = job->has_status ? "r+" : "w";
+    FILE *file = job->status_file ? fopen(job->status_file, mode) : NULL;
     if (!file)
         return;
     fprintf(file, "%d %d\n", job->done_count, job->tile_count);
     fclose(file);
+    job->has_status = 1;
 }
 
 static void show_table(const struct job *job)

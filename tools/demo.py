@@ -52,6 +52,8 @@ def draw(machine, picture):
                         stdout=None, stderr=None, start_new_session=False)
     pvmtest.wait_until(lambda: progress_of(status) > 0.4 or job.poll() is not None,
                        "the picture is half done", JOB_LIMIT_S)
+    if job.poll() == 0:
+        raise pvmtest.Failure("the picture was done before a host could be killed; try again")
     if job.poll() is None:
         pvmtest.end_pid(victim_of(machine)[1])
     try:

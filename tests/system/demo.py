@@ -44,6 +44,22 @@ def with_fewer_rays(build, folder):
     return folder
 
 
+def status_stays(build):
+    """The demo kills by this line, so it must be there at every look after the first."""
+    with pvmtest.Machine(build) as machine:
+        machine.start()
+        status, lines = machine.tmp / "status", []
+        status.touch()
+        job = machine.popen([build.examples / "picture", "-q", "1", "-s", status,
+                             "-o", machine.tmp / "picture.png"])
+        while job.poll() is None:
+            if (line := status.read_text()) or lines:
+                lines.append(line)
+        assert job.returncode == 0 and status.read_text() == "600 600\n"
+        assert all(lines), "%d of %d looks found no line" % (lines.count(""), len(lines))
+        machine.halt()
+
+
 def main():
     pvmtest.end_on_signals()
     build = pvmtest.require_build()
@@ -66,6 +82,8 @@ def main():
                 line = rows[top * (width * 3 + 1) + 1:(top + 1) * (width * 3 + 1)]
                 black = [x for x in range(0, width, 32) if not any(line[x * 3:x * 3 + 96])]
                 assert not black, "black tiles in row %d: %s" % (top, black)
+    with tap.story("the file of the progress is never empty again"):
+        status_stays(build)
     return tap.done()
 
 
