@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Measures each tuning on and off in turns, and prints the table of docs/dev/datapath.md.
 
-The product has a switch only for the single copy. For the others this program compiles four
+The product has a switch only for the single copy. For the others this program compiles five
 sources once more, with a test of BENCH_OFF in them, and links the two libraries again. Both figures
 of a row come from these libraries.
 """
@@ -34,6 +34,7 @@ SWITCHES: dict[str, dict[str, tuple[str, ...]]] = {
         "choice": ("choice_learn(", "if (!OFF) choice_learn("),
         "bulk_copy": ("else\n        bulk_copy(",
                       "else if (OFF) memcpy(to, from, length); else bulk_copy(")},
+    "libpvm/busy_wait.c": {"read_first": ("if (is_far && plan", "if (!OFF && is_far && plan")},
     "libgpvm/reduce.c": {"relay": ("relay.is_on = ", "relay.is_on = !OFF && ")},
     "libgpvm/planned.c": {
         "in_place": ("if (bytes >= FAR_BYTES_MIN", "if (!OFF && bytes >= FAR_BYTES_MIN",
@@ -64,6 +65,7 @@ ROWS = (
     Row("choice", "32 MiB, packed raw", f"ping size={32 << 20} mode=raw", ms=300),
     Row("single_copy", "4 MiB, `pvm_psend`", f"ping size={4 << 20}", ms=150),
     Row("single_copy", "`pvm_scatter` of 1 MiB, 2 members", "data", f"scatter{1 << 20}", 25),
+    Row("read_first", "transpose by sends, 8 hosts", "oldtranspose@8", "us", 300),
     Row("relay", f"`pvm_reduce` of 256 KiB, {HOSTS} hosts at {MBIT} Mbit/s", "", "us"),
     Row("in_place", "`pvm_allreduce` of 1 MiB, 4 hosts", "vector@4", "us", 500))
 

@@ -42,6 +42,7 @@ CALL_STORIES = (
     ("replies", "a reply leaves before the socket is emptied", {}, {"peeks": (90, 100)}),
     ("getfds", "unless the program has called pvm_getfds", {}, {"peeks": NONE, "readable": NONE}),
     ("notified", "or has the descriptor from a notice", {}, {"peeks": NONE}),
+    ("arrived", "a message that has come costs no yield", {}, {"yields": NONE}),
     ("distant", "a long round trip diverts nothing to the daemons", {}, {"percent": (100, 100)}),
 )
 # The same for direct_often.c. These count routes, the others packets for 100 messages.

@@ -20,9 +20,11 @@
 
 #define REPLACES __attribute__((visibility("default")))
 
-enum { TAG_ECHO = 1, TAG_PAUSE, TAG_LONG, TAG_ROUTE, TAG_END, TRIPS = 100, LONG_BYTES = 32 << 20 };
+enum { TAG_ECHO = 1, TAG_PAUSE, TAG_SHARE, TAG_LONG, TAG_ROUTE, TAG_END };
+enum { TRIPS = 100, LONG_BYTES = 32 << 20 };
 
-static long peeks, peeked_bytes, received_bytes, sent_bytes;
+static long peeks, peeked_bytes, received_bytes, sent_bytes, yields;
+static int incoming;  /* the socket */
 static int is_peeked; /* the last message is still in the socket */
 
 static int is_tcp(int fd)
@@ -36,6 +38,7 @@ REPLACES ssize_t recv(int fd, void *bytes, size_t length, int flags)
 {
     const ssize_t got = recvfrom(fd, bytes, length, flags, NULL, NULL);
     if (got > 0 && is_tcp(fd)) {
+        incoming = fd;
         received_bytes += got;
         is_peeked = (flags & MSG_PEEK) && (is_peeked || got > peeked_bytes);
         peeked_bytes = flags & MSG_PEEK ? got : 0;
@@ -55,8 +58,29 @@ REPLACES ssize_t send(int fd, const void *bytes, size_t length, int flags)
 }
 
 #ifdef __linux__
+#include <sched.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+
+REPLACES int sched_yield(void)
+{
+    yields++;
+    return (int)syscall(SYS_sched_yield);
+}
+
+/* Tasks that take turns on one processor learn to yield. */
+static void use_first_processor(void)
+{
+    cpu_set_t allowed;
+    size_t first = 0;
+    if (sched_getaffinity(0, sizeof(allowed), &allowed) < 0)
+        return;
+    while (!CPU_ISSET(first, &allowed))
+        first++;
+    CPU_ZERO(&allowed);
+    CPU_SET(first, &allowed);
+    sched_setaffinity(0, sizeof(allowed), &allowed);
+}
 
 /* Every connection seems to have a round trip of 10 s. */
 REPLACES int getsockopt(int fd, int level, int name, void *value, socklen_t *length)
@@ -65,6 +89,10 @@ REPLACES int getsockopt(int fd, int level, int name, void *value, socklen_t *len
     if (level == IPPROTO_TCP && name == TCP_INFO)
         ((struct tcp_info *)value)->tcpi_rtt = 10 * 1000 * 1000;
     return status;
+}
+#else
+static void use_first_processor(void)
+{
 }
 #endif
 
@@ -88,6 +116,8 @@ static int echo(int parent)
     int tag;
     while (pvm_bufinfo(pvm_recv(parent, -1), NULL, &tag, NULL) == 0 && tag != TAG_END) {
         put(parent, TAG_ECHO);
+        if (tag == TAG_SHARE)
+            use_first_processor();
         if (tag == TAG_PAUSE)
             nanosleep(&pause, NULL);
     }
@@ -103,6 +133,24 @@ static void send_during_pause(int tid)
     pvm_psend(tid, TAG_LONG, bytes, LONG_BYTES, PVM_BYTE);
     pvm_recv(tid, TAG_ECHO);
     printf("percent %ld\n", sent_bytes / (LONG_BYTES / 100));
+}
+
+/* Prints how often the task yields for a message that lies in its socket already. */
+static void receive_arrived(int tid)
+{
+    long needless = 0;
+    use_first_processor();
+    trips(tid, TAG_SHARE, 1);
+    for (int tried = 0; tried < TRIPS;) {
+        trips(tid, TAG_ECHO, 4);
+        put(tid, TAG_ECHO); /* it may read the answer itself, so the poll has a limit */
+        const int has_come = poll(&(struct pollfd){.fd = incoming, .events = POLLIN}, 1, 100) == 1;
+        yields = 0;
+        pvm_recv(tid, TAG_ECHO);
+        needless += has_come ? yields : 0;
+        tried += has_come;
+    }
+    printf("yields %ld\n", needless);
 }
 
 int main(int argc, char **argv)
@@ -121,6 +169,8 @@ int main(int argc, char **argv)
         printf("readable %d\n", poll(&(struct pollfd){.fd = fds[1], .events = POLLIN}, 1, 0));
     if (strcmp(argv[1], "distant") == 0)
         send_during_pause(tid);
+    if (strcmp(argv[1], "arrived") == 0)
+        receive_arrived(tid);
     peeks = is_peeked = 0;
     trips(tid, TAG_ECHO, TRIPS);
     printf("peeks %ld\nok\n", peeks);

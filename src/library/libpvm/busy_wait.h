@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The first part of a wait: the task spins or yields for a bounded time (wait/budget.h) before it
- * sleeps (wait/wait.h). */
+ * sleeps (wait/wait.h). It reads the socket of a sender on another host before it yields. */
 #ifndef LIBPVM_BUSY_WAIT_H
 #define LIBPVM_BUSY_WAIT_H
 
