@@ -57,6 +57,11 @@ static void decide(struct pending_barrier *pending, int32_t status)
     pending->status = status;
 }
 
+static bool can_fill(const struct group *group, uint32_t count)
+{
+    return !group->lost || group->size >= count;
+}
+
 /* ---- arriving ---- */
 
 /* True if the caller is still a member and this call is unanswered. */
@@ -78,11 +83,16 @@ static bool is_known(const struct list *pending_barriers, uint64_t group,
 }
 
 /* A call whose count differs from the first caller's fails without affecting the others. */
-static int arrive(struct list *pending_barriers, const struct wire_dm_barrier *arrived,
-                  const struct wire_group_call *call)
+static int arrive(struct list *pending_barriers, const struct group *group,
+                  const struct wire_dm_barrier *arrived, const struct wire_group_call *call)
 {
     struct pending_barrier *pending = find(pending_barriers, arrived->group,
                                            (enum group_call_kind)arrived->kind);
+    if (pending && pending->count != arrived->count && !pending->grace_ns &&
+        !can_fill(group, pending->count)) {
+        decide(pending, STATUS_NO_TASK); /* as the next review would */
+        pending = NULL;
+    }
     const bool is_mismatch = pending && pending->count != arrived->count;
     if (!pending || is_mismatch)
         pending = create(pending_barriers, arrived);
@@ -99,7 +109,7 @@ static int arrive(struct list *pending_barriers, const struct wire_dm_barrier *a
         pending->grace_ns = arrived->grace_ms * NS_PER_MS;
     pending->calls[pending->call_count++] = *call;
     if (is_mismatch)
-        decide(pending, STATUS_MISMATCH);
+        decide(pending, can_fill(group, pending->count) ? STATUS_MISMATCH : STATUS_NO_TASK);
     else if (pending->call_count >= pending->count)
         decide(pending, pending->kind == GROUP_CALL_FREEZE ? (int32_t)pending->count : STATUS_OK);
     return 0;
@@ -112,7 +122,7 @@ int pending_barriers_arrive(struct list *pending_barriers, const struct group *g
     for (size_t i = 0; i < arrived->calls.count; i++) {
         const struct wire_group_call *call = &arrived->calls.items[i];
         if (is_open(group, call) && !is_known(pending_barriers, group->id, call) &&
-            arrive(pending_barriers, arrived, call) < 0)
+            arrive(pending_barriers, group, arrived, call) < 0)
             return -1;
     }
     return 0;
@@ -151,7 +161,7 @@ static void drop_closed_calls(struct pending_barrier *pending, const struct grou
 
 static void review(struct pending_barrier *pending, const struct group *group, uint64_t now_ns)
 {
-    const bool cannot_fill = pending->call_count && group->lost && group->size < pending->count;
+    const bool cannot_fill = pending->call_count && !can_fill(group, pending->count);
     if (!cannot_fill)
         pending->fails_at_ns = 0;
     else if (!pending->fails_at_ns)

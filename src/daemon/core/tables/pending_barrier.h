@@ -4,7 +4,8 @@
  * not replicated: daemons resend their open calls to a new master (core/groups/group_call.h).
  *
  * A call counts while its caller is a member. A barrier cannot fill if members were lost, no task
- * has replaced them, and too few remain. It then fails with PvmNoTask after a grace period.
+ * has replaced them, and too few remain. It then fails with PvmNoTask after a grace period. A
+ * caller that comes late gets the same error, also if the others have begun a barrier of fewer.
  *
  * These functions send nothing. The list passed to them owns its elements. */
 #ifndef CORE_TABLES_PENDING_BARRIER_H

@@ -11,6 +11,7 @@ struct desk {
     struct groups groups;
     struct list pending_barriers;
     struct group *group;
+    uint32_t grace_ms;
 };
 
 static void begin(struct desk *desk, uint32_t members)
@@ -21,6 +22,7 @@ static void begin(struct desk *desk, uint32_t members)
     for (uint32_t i = 0; i < members; i++)
         groups_join(&desk->groups, 0x40001 + i, "g", &instance);
     desk->group = group_find(&desk->groups, "g");
+    desk->grace_ms = 500;
 }
 
 static void end(struct desk *desk)
@@ -33,7 +35,8 @@ static void arrive(struct desk *desk, enum group_call_kind kind, uint32_t count,
 {
     const struct wire_group_call call = {seat, desk->group->seats[seat].number + 1};
     const struct wire_dm_barrier pending = {.group = desk->group->id, .kind = (uint8_t)kind,
-                                      .count = count, .grace_ms = 500, .calls = {1, &call}};
+                                      .count = count, .grace_ms = desk->grace_ms,
+                                      .calls = {1, &call}};
     pending_barriers_arrive(&desk->pending_barriers, desk->group, &pending);
 }
 
@@ -123,6 +126,22 @@ static void test_lost_callers(void)
     end(&desk);
 }
 
+/* Survivors call the barrier of all, and after its failure one of those who are left. */
+static void test_survivors_go_on(void)
+{
+    struct desk desk;
+    begin(&desk, 4);
+    desk.grace_ms = 0;
+    groups_task_ended(&desk.groups, 0x40004, true);
+    arrive(&desk, GROUP_CALL_BARRIER, 4, 0);
+    arrive(&desk, GROUP_CALL_BARRIER, 3, 1);
+    EQUAL(decided(&desk, 0), STATUS_NO_TASK, "a barrier that cannot fill gives way");
+    arrive(&desk, GROUP_CALL_BARRIER, 4, 2);
+    EQUAL(decided(&desk, 2), STATUS_NO_TASK, "who comes late to it gets the same error");
+    EQUAL(decided(&desk, 1), 1000, "who went on still waits");
+    end(&desk);
+}
+
 static void test_over(void)
 {
     struct desk desk;
@@ -151,6 +170,7 @@ int main(void)
     TEST(test_kinds);
     TEST(test_hopeless);
     TEST(test_lost_callers);
+    TEST(test_survivors_go_on);
     TEST(test_over);
     return tap_done();
 }
