@@ -65,7 +65,7 @@ bool busy_wait(const struct want *want)
     const int tid = want->tid;
     const bool is_far = routes_is_far(tid), is_beside = routes_share_processor(tid);
     struct wait_plan plan = wait_plan(is_beside, want->has_yielded);
-    /* The poll before a wait leaves out the sockets. What was there says nothing about the plan. */
+    /* The poll before a wait leaves out the sockets. Input found here does not rate the plan. */
     if (is_far && plan.way == WAIT_YIELDS && routes_look(tid))
         return true;
     if (is_beside && plan.way != WAIT_SPINS)
