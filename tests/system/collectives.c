@@ -6,6 +6,7 @@
  *   collectives faults MEMBERS
  *   collectives again MEMBERS WAY           a loss leaves the members at different steps
  *   collectives leave MEMBERS               they go straight after their calls
+ *   collectives fail MEMBERS                the same after calls that fail
  *
  * The first task spawns the others, and all run the same code. */
 #include "base/check.h"
@@ -655,6 +656,20 @@ static void leave_at_once(void)
     WANT(count_off(LONG_COUNT), members);
 }
 
+/* A failed call waits for nobody, so the others are two calls ahead when they exit. */
+static void fail_and_exit(void)
+{
+    WANT(count_off(1), members);
+    while (me == 0 && pvm_gsize(group) > 1)
+        pvm_trecv(-1, TAG_GO, &(struct timeval){.tv_usec = 1000});
+    for (int i = 0; i < 2; i++)
+        WANT(count_off(me == 0), PvmBadParam);
+    if (me == 0) {
+        WANT(count_off(1), PvmNoTask);
+        WANT(count_off(1), 1);
+    }
+}
+
 int main(int argc, char **argv)
 {
     const int parent = pvm_parent();
@@ -679,6 +694,8 @@ int main(int argc, char **argv)
         sum_long_parts();
     else if (strcmp(argv[1], "leave") == 0)
         leave_at_once();
+    else if (strcmp(argv[1], "fail") == 0)
+        fail_and_exit();
     else
         meet_faults();
     printf("member %d is well\n", me);

@@ -37,6 +37,7 @@ def play_all(tap, machine, where, groups, seed):
         play(machine, groups[-1] - 2 - (groups[-1] > 6), "faults", groups[-1])
     with tap.story(f"on {where} a member may go as soon as its own call has returned"):
         play(machine, groups[-1], "leave", groups[-1])
+        play(machine, groups[-1], "fail", groups[-1])
     machine.halt()
 
 

@@ -82,6 +82,7 @@ int main(int argc, char **argv)
     WANT(pvm_allreduce(PvmSum, &one, 1, PVM_INT, TAG, group), PvmNoTask);
     work(me, members);
     try_new_calls(me);
+    WANT(pvm_barrier(group, members), 0); /* a slow old member takes an exit for a new group */
     printf("member %d is well\n", me);
     return pvm_exit();
 }

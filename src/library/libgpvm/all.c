@@ -26,6 +26,7 @@ struct series {
     unsigned view; /* its number; 0 = none */
     bool is_frozen;
     bool has_gap;
+    bool has_shrunk; /* untold; its next calls also go on in the view, until that ends */
     bool is_ordered;
     int calls;
     int exited;         /* a member that the view lacks, and of which this task must warn; or 0 */
@@ -109,7 +110,7 @@ static NOINLINE int adopt(struct series *series, const struct pvmi_view *view)
     series->is_frozen = view->group.is_frozen;
     series->calls = 0;
     series->end = (struct failure){0};
-    series->has_gap = false;
+    series->has_gap = series->has_shrunk = false;
     for (int i = 0; i < series->circle.line.members; i++)
         series->has_gap |= !view->group.tids[i];
     return status;
@@ -210,9 +211,9 @@ static int prepare(struct series *series, struct failure *failure)
         *failure = series->end;
         return 0;
     }
-    const bool goes_on = has_shrunk_untold(series); /* first, since a roll call settles that */
+    series->has_shrunk |= has_shrunk_untold(series); /* first, since a roll call settles that */
     *failure = find_loss(series->name);
-    if (failure->status == 0 && !goes_on)
+    if (failure->status == 0 && !series->has_shrunk)
         failure->status = RUN_STALE;
     return 0;
 }
