@@ -27,10 +27,13 @@ static struct flock lock_of(const struct host_dir *dir, short type)
 void presence_declare(const struct host_dir *dir)
 {
     struct flock lock = lock_of(dir, F_RDLCK);
+    const int fd = open(dir->tmp_path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd >= 0)
+        (void)fcntl(fd, SET_LOCK, &lock); /* before the old lock goes, so that there is no gap */
     presence_withdraw();
-    held_fd = open(dir->tmp_path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (held_fd >= 0)
-        (void)fcntl(held_fd, SET_LOCK, &lock);
+    held_fd = fd;
+    if (fd >= 0)
+        (void)fcntl(fd, SET_LOCK, &lock); /* a classic one has gone with it */
 }
 
 void presence_withdraw(void)

@@ -2,11 +2,13 @@
 /* The daemon's directory: locking, refusals and cleanup. */
 #include "os/dir.h"
 
+#include "os/presence.h"
 #include "tap.h"
 #include "until.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -310,6 +312,29 @@ static void test_odd_host_names(void)
     dir_close(&dir);
 }
 
+#ifdef F_OFD_SETLK
+/* A daemon declares itself again while it restores its names, and a starting one waits for that. */
+static void test_presence_has_no_gap(void)
+{
+    struct host_dir dir;
+    int gaps = 0;
+    dir_locate(&dir, tmp, "vm", "host", error);
+    presence_declare(&dir);
+    const pid_t parent = getpid(), child = fork();
+    if (child == 0) {
+        while (getppid() == parent)
+            presence_declare(&dir);
+        _exit(0);
+    }
+    presence_withdraw();
+    for (int i = 0; i < 5000; i++)
+        gaps += !presence_of_others(&dir);
+    EQUAL(gaps, 0, "a daemon is present all the time");
+    if (child > 0 && kill(child, SIGKILL) == 0)
+        waitpid(child, NULL, 0);
+}
+#endif
+
 int main(void)
 {
     umask(022);
@@ -325,6 +350,9 @@ int main(void)
     TEST(test_taken_over);
     TEST(test_refusals);
     TEST(test_odd_host_names);
+#ifdef F_OFD_SETLK
+    TEST(test_presence_has_no_gap);
+#endif
     remove_tree(tmp);
     return tap_done();
 }
