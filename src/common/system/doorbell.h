@@ -14,7 +14,8 @@ void doorbell_close(int ends[2]);
 /* True if |fd|, which another process has sent, is an end to ring. */
 bool doorbell_is_valid(int fd);
 /* Returns false if that failed, mostly because sockets are full and ring already. Raises no signal.
- * Blocks only if another holder has cleared O_NONBLOCK and filled it. */
+ * Blocks only while the system lacks buffers, or if another holder has cleared O_NONBLOCK and
+ * filled it. */
 bool doorbell_ring(int fd);
 /* Silences a doorbell. Returns false if it was silent. */
 bool doorbell_clear(int fd);

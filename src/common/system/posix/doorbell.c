@@ -4,6 +4,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
+#include <stddef.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 
@@ -27,13 +29,16 @@ bool doorbell_is_valid(int fd)
            fcntl(fd, F_SETFL, O_NONBLOCK) == 0;
 }
 
+/* Nobody repeats a ring, so it outlasts a lack of buffers. A full stream gives EAGAIN instead. */
 bool doorbell_ring(int fd)
 {
-    ssize_t sent;
-    do
-        sent = send(fd, "", 1, MSG_NOSIGNAL);
-    while (sent < 0 && errno == EINTR);
-    return sent > 0;
+    while (send(fd, "", 1, MSG_NOSIGNAL) < 0) {
+        if (errno == ENOBUFS || errno == ENOMEM)
+            poll(NULL, 0, 1);
+        else if (errno != EINTR)
+            return false;
+    }
+    return true;
 }
 
 bool doorbell_clear(int fd)

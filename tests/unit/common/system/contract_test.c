@@ -24,6 +24,7 @@
 #include <netinet/in.h>
 #include <poll.h>
 #include <sys/mman.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 
@@ -43,6 +44,16 @@ static void test_closing(void)
         EQUAL(close(FIRST + i) == 0, i == 0 || i == 3, "only the range is closed");
 }
 
+static int shortages; /* so many sends fail */
+
+ssize_t send(int fd, const void *buf, size_t n, int flags)
+{
+    if (shortages == 0)
+        return sendto(fd, buf, n, flags, NULL, 0);
+    errno = --shortages ? ENOBUFS : ENOMEM;
+    return -1;
+}
+
 static void test_doorbell(void)
 {
     int ends[2];
@@ -51,6 +62,9 @@ static void test_doorbell(void)
     OK(!doorbell_clear(ends[0]), "a silent doorbell does not block");
     OK(doorbell_ring(ends[1]) && is_readable(ends[0], 0), "a ring makes it readable");
     OK(doorbell_clear(ends[0]) && !is_readable(ends[0], 0), "until it is cleared");
+    shortages = 2;
+    OK(doorbell_ring(ends[1]) && doorbell_clear(ends[0]), "a lack of buffers loses no ring");
+    shortages = 0;
     OK(doorbell_is_valid(ends[1]) && !doorbell_is_valid(STDIN_FILENO), "others are no doorbells");
     const int copy = dup(ends[1]);
     doorbell_close(ends);
