@@ -186,6 +186,8 @@ static void fail_spawn(struct request *request, int manager)
 
 void requests_task_ended(struct client *client, int tid)
 {
+    if (client->identity.manager == tid) /* TM_SERVICES follows only when the log has the end */
+        client->identity.manager = 0;
     for (size_t i = 0; i < client->requests.count; i++) {
         struct request *request = client->requests.entries[i].value;
         if (request->manager != tid || request->is_answered)

@@ -8,7 +8,7 @@
 /* Handles a control message from the daemon. Returns 0 or PvmNoMem. */
 int request_answered(struct client *client, const struct slice *body);
 void requests_clear(struct client *client);
-/* If |tid| was the resource manager, resends its open requests to the daemon. */
+/* If |tid| was the resource manager, its open and later requests go to the daemon. */
 void requests_task_ended(struct client *client, int tid);
 /* Returns true if |msg| is the manager's answer to a request. The caller still owns it. */
 bool request_takes(struct client *client, const struct msg *msg);

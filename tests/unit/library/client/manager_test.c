@@ -221,6 +221,9 @@ static void end(void)
     OK(sent_to_daemon().type == MESSAGE_NONE, "a spawn is not repeated");
     EQUAL(client_answer(task, spawn, &arena, &got), 1, "it ends");
     EQUAL(got.tm_spawned.status, CLIENT_PvmHostFail, "with the code for tasks that may have run");
+    client_spawn(task, "worker", NULL, 0, "", 2, NULL);
+    OK(sent_to_daemon().type == TM_SPAWN, "the next spawn goes to the daemon at once");
+    say_manager(room_tid(1));
     say_manager(0);
     client_request(task, &request);
     OK(sent_to_daemon().type == TM_CONFIG, "without a manager it is asked at once");
