@@ -47,7 +47,7 @@ WITH_MACHINE = [
     ('pvm spawn ./folder', 1, 'folder is a directory', 'name the program in it'),
     ('pvm spawn --follow ./dos', 127, 'interpreter is missing', 'DOS line end'),
     ('pvm spawn --follow ./bare', 127, 'Exec format error', 'begin a script with #!'),
-    ('wrong no-worker', 1, r'no program "worker" in \S+/pvm3/bin/', 'give its full path'),
+    ('wrong no-worker', 1, r'no program "worker" in \S+/pvm3/bin/', r'path or "\./worker"'),
     ('wrong relative-worker', 1, 'the working directory of the daemon', 'give its full path'),
     ('wrong long-argument', 1, 'Argument list too long', 'pass long data in a file'),
     ('wrong huge-argument', 1, 'longer than 1 MiB', 'pass long data in a file'),
