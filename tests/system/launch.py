@@ -419,8 +419,8 @@ def waits_after_end(site):
 @story("hosts")
 def deadlocks(site):
     """while none has ended, a deadlock is named or ended by the same rule, and servers are not"""
-    servers, calls = [start(site, "-np", 3, launched(site), "hang", mode)
-                      for mode in ("servers", "calls")]
+    servers, calls, few = [start(site, "-np", 3, launched(site), "hang", mode)
+                           for mode in ("servers", "calls", "few")]
     # It begins to wait later, so the others have been judged by its end.
     outcome = pvm(site, "-np", 3, "sh", "-c", 'sleep 2; exec "$@"', "sh", launched(site), "hang",
                   "roots")
@@ -429,7 +429,9 @@ def deadlocks(site):
     lines = b"".join(calls.stderr.readline() for _ in range(4))
     assert re.search(rb"deadlock.*they go on", lines), lines
     assert (lines.count(b"in pvm_allreduce"), lines.count(b"in pvm_barrier")) == (2, 1), lines
-    for program in servers, calls:
+    lines = b"".join(few.stderr.readline() for _ in range(4))
+    assert re.search(rb'needs 4 members, its group has 3.*they go on(.*\n.*"few"){3}', lines), lines
+    for program in servers, calls, few:
         program.terminate()
         assert program.communicate(timeout=STEP_LIMIT_S)[1] == b""
         assert program.returncode == -signal.SIGTERM

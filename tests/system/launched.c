@@ -88,7 +88,7 @@ static int before_end(const char *mode)
     int *tids, one = 1;
     char *group = (char *)mode;
     const int count = pvm_siblings(&tids), instance = pvm_joingroup(group);
-    if (pvm_barrier(group, count) < 0 || strcmp(mode, "servers") == 0)
+    if (pvm_barrier(group, count + (strcmp(mode, "few") == 0)) < 0 || strcmp(mode, "servers") == 0)
         return pvm_recv(-1, TAG) < 0;
     if (strcmp(mode, "roots") == 0)
         return pvm_reduce(PvmSum, &one, 1, PVM_INT, TAG, group, instance) < 0;

@@ -121,9 +121,9 @@ static bool are_passive(const struct owned *owned)
     return true;
 }
 
-static bool has_deadlock(const struct waits *waits)
+static bool has_deadlock(const struct waits *waits, const char *barriers)
 {
-    waits_take_barriers(&waits->seen, inquire_quietly("gates", 0));
+    waits_take_barriers(&waits->seen, barriers);
     waits_find_deadlocks(&waits->seen, now_s());
     for (size_t i = 0; i < waits->seen.count; i++) {
         if (((const struct seen_task *)waits->seen.entries[i].value)->wait.is_deadlocked)
@@ -132,12 +132,42 @@ static bool has_deadlock(const struct waits *waits)
     return false;
 }
 
+static bool is_awaited(const struct waits *waits, uint64_t group)
+{
+    for (size_t i = 0; i < waits->seen.count; i++) {
+        if (((const struct seen_task *)waits->seen.entries[i].value)->wait.group == group)
+            return true;
+    }
+    return false;
+}
+
+/* Returns why the tasks are unlikely to go on, or NULL. The result may lie in |text|. */
+static const char *suspicion(const struct owned *owned, const struct waits *waits,
+                             char text[WAIT_BYTES])
+{
+    if (owned->has_seen_end)
+        return "all tasks that have not ended wait";
+    const char *barriers = inquire_quietly("gates", 0), *found = NULL;
+    if (has_deadlock(waits, barriers))
+        return "some tasks are in a deadlock, and all wait";
+    FACTS_EACH(facts, barriers) {
+        const double count = facts_number(&facts, "count", 0);
+        const double members = facts_number(&facts, "members", count);
+        if (members >= count || !is_awaited(waits, waits_group_key(&facts)))
+            continue;
+        str_format(text, WAIT_BYTES, "a call needs %.0f members, its group has %.0f, and all wait",
+                   count, members);
+        found = text;
+    }
+    return found;
+}
+
 static bool explain_without_failure(struct owned *owned, const struct waits *waits)
 {
-    if (!owned->has_seen_end && !has_deadlock(waits))
+    char text[WAIT_BYTES];
+    const char *state = suspicion(owned, waits, text);
+    if (!state)
         return false;
-    const char *state = owned->has_seen_end ? "all tasks that have not ended wait"
-                                            : "some tasks are in a deadlock, and all wait";
     const bool is_certain = !waits->is_open && are_passive(owned);
     if (is_certain)
         out_explain("%s for good, so they are ended; send them what they wait for, or give "
