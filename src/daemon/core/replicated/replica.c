@@ -237,6 +237,8 @@ static void forget_removed(struct node *node, const struct hosts_change *change)
         commands_host_removed(node, info->epoch);
         mboxes_host_gone(&node->mboxes, info->number, info->epoch);
         teams_host_gone(&node->teams, info);
+        if (level_has(node->level, RULE_LOST_LEAVERS))
+            groups_lose_leavers(&node->groups, info->number);
         groups_host_gone(&node->groups, info->number);
         group_calls_changed(node);
         if (change->reason == REMOVAL_FAILED ||

@@ -219,6 +219,21 @@ void groups_task_ended(struct groups *groups, uint32_t tid, bool is_lost)
     }
 }
 
+void groups_lose_leavers(struct groups *groups, uint32_t number)
+{
+    LIST_EACH(pos, following, &groups->all) {
+        struct group *group = GROUP_OF(pos);
+        const struct view *view = &group->view;
+        for (size_t i = 0; view->state != VIEW_ENDED && i < view->count; i++) {
+            struct group_seat *seat = &group->seats[i];
+            if (seat->tid || seat->was_lost || tid_host_number(view->tids[i]) != number)
+                continue;
+            seat->was_lost = true;
+            group->lost++;
+        }
+    }
+}
+
 void groups_host_gone(struct groups *groups, uint32_t number)
 {
     LIST_EACH(pos, following, &groups->all) {

@@ -113,6 +113,9 @@ int groups_join(struct groups *groups, uint32_t tid, const char *name, int32_t *
 int32_t groups_leave(struct groups *groups, uint32_t tid, const char *name);
 /* Removes |tid| from all groups. |is_lost|: it ended without pvm_exit(). */
 void groups_task_ended(struct groups *groups, uint32_t tid, bool is_lost);
+/* Call when host |number| is removed. Its members that have left a view which has not ended count
+ * as lost: they may have passed a barrier in which the others wait, and nobody can report that. */
+void groups_lose_leavers(struct groups *groups, uint32_t number);
 /* Removes all tasks of host |number| as lost. */
 void groups_host_gone(struct groups *groups, uint32_t number);
 /* Records the result of the calls in |pass|, except those of former members, and makes its step

@@ -669,6 +669,53 @@ static void test_barrier_in_rounds_that_does_not_fill(void)
     fake_destroy(fake);
 }
 
+/* Five hosts, of which the master and the next have the two members of an open view. */
+static struct fake *open_view(struct fake_task *tasks[2])
+{
+    struct fake *fake = fake_create("");
+    tasks[0] = fake_machine(fake, 5);
+    tasks[1] = fake_task(fake, 1, 0, 0);
+    for (int i = 0; i < 2; i++)
+        join(fake, tasks[i], "g");
+    for (int i = 0; i < 2; i++)
+        call(fake, tasks[i], GROUP_CALL_BARRIER, 2);
+    OK(answered(fake, tasks[0]) == 0 && answered(fake, tasks[1]) == 0, "a view opens");
+    return fake;
+}
+
+static void test_member_leaves_long_before_its_host_is_lost(void)
+{
+    struct fake_task *tasks[2];
+    struct fake *fake = open_view(tasks);
+    leave(fake, tasks[0], "g");
+    fake_crash(fake, 0);
+    call(fake, tasks[1], GROUP_CALL_BARRIER, 2);
+    fake_advance(fake, 5 * second);
+    EQUAL(answered(fake, tasks[1]), 1000, "a barrier waits for another to join");
+    fake_destroy(fake);
+}
+
+/* Its token and its report are lost with its host, so no survivor knows that it has passed. */
+static void test_member_passes_and_leaves_before_its_host_is_lost(void)
+{
+    struct fake_task *tasks[2];
+    struct fake *fake = open_view(tasks);
+    struct message leaves = {.type = TM_LVGROUP, .tm_lvgroup = {.name = "g"}};
+    call(fake, tasks[1], GROUP_CALL_BARRIER, 2);
+    fake->nodes[1].is_cut = true;
+    call(fake, tasks[0], GROUP_CALL_BARRIER, 2);
+    EQUAL(answered(fake, tasks[0]), 0, "one passes");
+    fake_ask(fake, tasks[0], &leaves);
+    fake_run(fake);
+    fake_crash(fake, 0);
+    fake->nodes[1].is_cut = false;
+    fake_advance(fake, 5 * second);
+    EQUAL(answered(fake, tasks[1]), STATUS_NO_TASK, "the other does not wait for ever");
+    call(fake, tasks[1], GROUP_CALL_BARRIER, 2);
+    EQUAL(answered(fake, tasks[1]), STATUS_NO_TASK, "nor when it asks again, as after tokens");
+    fake_destroy(fake);
+}
+
 static void test_barriers_of_a_released_library_stay_in_the_log(void)
 {
     struct fake *fake = fake_create("");
@@ -702,6 +749,8 @@ int main(void)
     TEST(test_shm_barrier_of_some);
     TEST(test_shm_barrier_is_left);
     TEST(test_barrier_in_rounds_that_does_not_fill);
+    TEST(test_member_leaves_long_before_its_host_is_lost);
+    TEST(test_member_passes_and_leaves_before_its_host_is_lost);
     TEST(test_barriers_of_a_released_library_stay_in_the_log);
     TEST(test_older_library_keeps_the_rounds_of_the_daemons);
     TEST(test_call_among_tasks_sets_the_count);
