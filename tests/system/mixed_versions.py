@@ -31,6 +31,7 @@ PROMISED = ("7c5368b", "ad275017", "cb905f9f", "f62fb806")
 BETWEEN = ("94cf1c89", "22b44357", "7f6cdc14")  # the simulator has their levels, too
 USUAL = pvmtest.size(PROMISED, PROMISED, PROMISED + BETWEEN)
 AT_ONCE = 3
+PROGRAMS_LEVEL = 10
 # As with ssh, the daemon is no child of its master.
 RSH = '#!/bin/sh\nshift\nsh -c "$*"\nexit $?\n'
 
@@ -130,6 +131,19 @@ def programs(sides, own, other):
         machine.begin(other + "1")
         machine.talk(other + "1", sides.shared, sides.static, sides.program)
         machine.finish(other + "1")
+
+
+def uncompared(sides):
+    """a spawn or a run whose program an old host cannot compare warns once"""
+    with Machine(sides, "new") as machine:
+        machine.begin("old1")
+        script = write_script(machine.tmp / "script", "#!/bin/sh\n")
+        expected = 1 if sides.release.protocol < PROGRAMS_LEVEL else 0
+        for words in ("spawn", "-4", script), ("run", script, ":::", "1", "2"):
+            said = machine.pvm("new0", *words).err
+            assert said.count("neither compared nor copied") == expected, said
+        assert "compared" not in machine.pvm("new0", "spawn", "-4", "/bin/true").err
+        machine.finish("new0")
 
 
 def large_group(sides, own):
@@ -378,7 +392,7 @@ def stories(tap, sides, only):
         runs += [(large_group, (side,)) for side in ("old", "new")]
     if (sides.old.include / "pvmall.h").exists():
         runs += [(old_members, ())]
-    runs += [(story, ()) for story in (temporary, upgrade, trace_file, installed)]
+    runs += [(story, ()) for story in (temporary, upgrade, trace_file, installed, uncompared)]
     side_by_side(tap, [("%s%s: %s" % (sides.release.commit, ", %s master" % roles[0] if roles else
                                       "", story.__doc__), functools.partial(story, sides, *roles))
                        for story, roles in runs if not only or story.__name__ in only], AT_ONCE)

@@ -121,6 +121,16 @@ static void ask_shell(struct node *node, struct wait *wait, enum effect_kind kin
     effect->query = query;
 }
 
+/* Daemons from before RULE_PROGRAMS take no description. A task gets this line once. */
+static void warn_of_older_hosts(struct node *node, uint32_t tid)
+{
+    if (node->config.has_files && !level_has(node->level, RULE_PROGRAMS))
+        terminal_tell(node, tid,
+                      "your program is neither compared nor copied, because some hosts run an "
+                      "older PVM, so each host runs its own file; update the older hosts in "
+                      "`pvm conf` to %s", node->config.version.release);
+}
+
 bool programs_describe(struct node *node, struct wait *spawn, bool has_other_hosts)
 {
     const struct wire_tm_spawn *request = &spawn->request.tm_spawn;
@@ -129,6 +139,8 @@ bool programs_describe(struct node *node, struct wait *spawn, bool has_other_hos
 
     if (spawn->program.state == PROGRAM_ASKED)
         return true;
+    if (has_other_hosts && (script_of(spawn) || program_needs_look(request->file, false, true, 1)))
+        warn_of_older_hosts(node, (uint32_t)spawn->parent);
     if (!node->config.has_files || spawn->program.description.length > 0 ||
         (spawn->program.state == PROGRAM_KNOWN && !is_for_others))
         return false;
@@ -178,10 +190,12 @@ void program_request(struct node *node, struct conn *conn, const struct message 
         return;
     }
     take_description(wait, wait->request.tm_program.program, origin ? origin->info.epoch : 0);
-    if (wait->program.description.length > 0)
+    if (wait->program.description.length > 0) {
         ask_shell(node, wait, EFFECT_PROGRAM_PROVIDE, false);
-    else
-        ask_shell(node, wait, EFFECT_PROGRAM_DESCRIBE, true);
+        return;
+    }
+    warn_of_older_hosts(node, conn->task->tid);
+    ask_shell(node, wait, EFFECT_PROGRAM_DESCRIBE, true);
 }
 
 /* ---- answers ---- */
