@@ -6,7 +6,7 @@
 #   release.sh VERSION KEY [STEP...]  a release, signed with this ssh key
 set -eu
 forms='archive debian rpm image python' # each is built offline by packaging/FORM/build.sh
-steps="fetch source $forms conda again sign portable install"
+steps="fetch source $forms conda lgpl again sign portable install"
 
 die() {
     echo "release.sh: $*" >&2
@@ -55,11 +55,15 @@ build_form() {
 
 step_conda() { packaging/conda/build.sh "$dist" "$work"; }
 
+step_lgpl() {
+    $root fetch -b "$dist:/dist" -b "$PWD/packaging/archive:/src" archive /src/lgpl.py /dist
+}
+
 step_again() {
     dist=$work/again folder=/srv/another/folder
     step_source
     for form in $forms; do build_form "$form"; done
-    diff -qs -x '*.conda' -x 'SHA256SUMS*' -x allowed_signers dist "$dist"
+    diff -qs -x '*.conda' -x '*-lgpl-*' -x 'SHA256SUMS*' -x allowed_signers dist "$dist"
 }
 
 step_sign() {

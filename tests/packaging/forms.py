@@ -266,6 +266,9 @@ def wheel():
         assert brought == set(WHEEL_LIBRARIES), brought
         for name in *WHEEL_LIBRARIES.values(), "Apache-2.0", "LGPL-2.1":
             assert (runtime / f"licenses/{name}.txt").stat().st_size
+        metadata, = runtime.parents[1].glob("pvm-*.dist-info/METADATA")
+        assert "LGPL-2.1-or-later" in metadata.read_text()
+        assert "LicenseRef" not in metadata.read_text()
     with tap.story("removing it leaves no file"):
         user("~/env/bin/pip uninstall -y pvm")
         expect_files(before)

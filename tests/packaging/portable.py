@@ -140,6 +140,16 @@ def installer(tree, other):
         assert left.split() == ["./.local/bin/tracer", "./pvm/lib/pvm3/bin/LINUX64/mine"], left
 
 
+def lgpl_sources(dist, tree):
+    with tap.story("the sources of glibc and libmicrohttpd unpack, in the versions of the SBOM"):
+        sh(f"tar xf {dist}/pvm-*-lgpl-sources.tar")
+        parts = {part["name"]: part["versionInfo"]
+                 for part in json.loads((tree / "SBOM.spdx.json").read_text())["packages"]
+                 if "pkg:deb/" in part["externalRefs"][0]["referenceLocator"]}
+        for name in "glibc", "libmicrohttpd":
+            sh(f"dpkg-source --skip-patches -x lgpl-sources/{name}_{parts[name]}.dsc {name}")
+
+
 def main():
     dist = pathlib.Path(sys.argv[1]).resolve()
     with tempfile.TemporaryDirectory() as folder:
@@ -149,6 +159,7 @@ def main():
             trees.append(pathlib.Path(folder, f"pvm-{os.environ['VERSION']}-linux-{processor}"))
             sh(f"tar xf {dist}/{trees[-1].name}.tar.gz")
             contents(trees[-1], processor)
+        lgpl_sources(dist, trees[0])
         direct_routes(trees[0])
         two_processors(*trees)
         names()

@@ -75,27 +75,34 @@ def test_every_module_is_listed():
 @pytest.mark.parametrize("suffix, given, tag", [
     ("abi3", "cp313-cp313", "cp311-abi3"), ("abi3", "cp311-abi3", "cp311-abi3"),
     ("cpython-314t-x86_64-linux-gnu", "cp314-cp314t", "cp314-cp314t")])
-def test_tag_of_the_wheel(monkeypatch, suffix, given, tag):
-    def build_wheel(folder, *settings):
-        with zipfile.ZipFile(f"{folder}/pvm-1-{given}-linux_x86_64.whl", "w") as wheel:
-            wheel.writestr(f"pvm/_core.{suffix}.so", "")
-            about = f"Tag: {given}-linux_x86_64\n".encode()
-            wheel.writestr("pvm-1.dist-info/WHEEL", about)
-            wheel.writestr("pvm-1.dist-info/RECORD", record_of(about))
-        return os.path.basename(wheel.filename)
+def test_tag_and_licences_of_the_wheel(monkeypatch, suffix, given, tag):
+    def about(tag, licence):
+        return {"pvm-1.dist-info/WHEEL": f"Tag: {tag}-linux_x86_64\n".encode(),
+                "pvm-1.dist-info/METADATA": f"License: {licence}\nSummary: s\n".encode()}
 
-    def record_of(about):
-        digest = base64.urlsafe_b64encode(hashlib.sha256(about).digest()).rstrip(b"=")
-        return b"pvm-1.dist-info/WHEEL,sha256=%s,%d\n" % (digest, len(about))
+    def record_of(files):
+        digests = {name: base64.urlsafe_b64encode(hashlib.sha256(text).digest()).decode()
+                   for name, text in files.items()}
+        return "".join(f"{name},sha256={digests[name].rstrip('=')},{len(text)}\n"
+                       for name, text in files.items()).encode()
+
+    def build_wheel(folder, *settings):
+        files = about(given, "Copyright\n        \n        Redistribution")
+        with zipfile.ZipFile(f"{folder}/pvm-1-{given}-linux_x86_64.whl", "w") as wheel:
+            for name in f"_core.{suffix}", "lib/libmicrohttpd-pvm", "lib/libother-pvm":
+                wheel.writestr(f"pvm/{name}.so", "")
+            for name, text in {**files, "pvm-1.dist-info/RECORD": record_of(files)}.items():
+                wheel.writestr(name, text)
+        return os.path.basename(wheel.filename)
 
     monkeypatch.setitem(sys.modules, "mesonpy", types.SimpleNamespace(build_wheel=build_wheel))
     os.mkdir("dist")
     name = runpy.run_path(str(SOURCE / "python/backend.py"))["build_wheel"]("dist")
     assert [name] == os.listdir("dist") == [f"pvm-1-{tag}-linux_x86_64.whl"]
+    expected = about(tag, "BSD-3-Clause AND LGPL-2.1-or-later AND LicenseRef-libother")
     with zipfile.ZipFile("dist/" + name) as wheel:
-        about = wheel.read("pvm-1.dist-info/WHEEL")
-        assert about == f"Tag: {tag}-linux_x86_64\n".encode()
-        assert wheel.read("pvm-1.dist-info/RECORD") == record_of(about)
+        assert {name: wheel.read(name) for name in expected} == expected
+        assert wheel.read("pvm-1.dist-info/RECORD") == record_of(expected)
 
 
 @builds_packages
