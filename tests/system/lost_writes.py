@@ -39,14 +39,14 @@ def failing_disk(desk):
 
 
 def own_loss(desk):
-    """a job whose file is lost is not logged, also if another run has got the disk's error first"""
+    """a job whose file ../out is lost is not logged, also if another run got the error first"""
     with failing_disk(desk) as lose:
-        run = desk.begin("env -C disk/a pvm run --log log '%sout; %s #' ::: 1" % (WRITE, HOLD))
+        run = desk.begin("env -C disk/a pvm run --log log '%s../out; %s #' ::: 1" % (WRITE, HOLD))
         desk.wait_for("a.on")
-        lose("disk/a/out")
-        desk.sh("cd disk/b && pvm run --log log true ::: 1")
+        lose("disk/out")
+        desk.sh("cd disk/b && pvm run --log log true ::: 1", status=255, err="disk/out")
         desk.go()
-        desk.end(run, status=255, err="./out")
+        desk.end(run, status=255, err="disk/out")
         assert len((desk.tmp / "disk/a/log").read_text().splitlines()) == 1
 
 

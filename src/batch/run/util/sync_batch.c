@@ -105,6 +105,23 @@ static void sync_if_recent(void *context, const char *path, const char *name,
         sync_file(path, search->error);
 }
 
+/* Climbs from the working directory while the folder above is the user's and on |device|. Returns
+ * the folder that it has reached, usually the home. */
+static const char *find_top_folder(dev_t device, char top[PATH_BYTES])
+{
+    struct stat above;
+    if (!getcwd(top, PATH_BYTES))
+        return ".";
+    for (char *slash; (slash = strrchr(top, '/')) > top;) {
+        *slash = '\0';
+        if (stat(top, &above) < 0 || above.st_dev != device || above.st_uid != geteuid()) {
+            *slash = '/';
+            break;
+        }
+    }
+    return top;
+}
+
 enum folder_state { FOLDER_UNSEEN, FOLDER_DONE, FOLDER_BY_FILES };
 
 /* Synchronises the folders that lead to |path|, unless their disk is vouched for. A folder that the
@@ -150,11 +167,14 @@ static void sync_disk(struct sync_batch *syncs, size_t index, struct strbuf *err
     syncs->goes_by_files = true;
     if (errno == ENOSYS || !syncs->has_job_files)
         return;
+    const char *cause = strerror(errno);
+    const dev_t device = syncs->statuses[index].st_dev;
+    char path[PATH_BYTES];
+    const char *top = find_top_folder(device, path);
     text_fail(&syncs->warning,
               "a write to a disk of the results has failed (%s), perhaps another program's; no "
-              "loss was found in the working directory, but check files written elsewhere",
-              strerror(errno));
-    file_each(".", sync_if_recent, &(struct search){syncs, syncs->statuses[index].st_dev, error});
+              "loss was found below %s, but check files written elsewhere", cause, top);
+    file_each(top, sync_if_recent, &(struct search){syncs, device, error});
 }
 
 static void sync_all(struct sync_batch *syncs, struct strbuf *error)

@@ -20,7 +20,7 @@ enum { SYNC_BATCH_FDS = 6 }; /* two folders and four files */
 /* Begins as zeros. */
 struct sync_batch {
     /* Set by the caller. */
-    bool has_job_files;    /* jobs may write files of their own below the working directory */
+    bool has_job_files;    /* jobs may write files of their own */
     struct strbuf paths;   /* word list: files and folders that were made, or removed */
     struct strbuf renames; /* word list: each draft, which is among |paths|, and its name */
 
