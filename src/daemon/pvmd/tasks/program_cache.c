@@ -166,10 +166,12 @@ static bool find_entry(const struct program *program, char folder[PLACE_PATH_BYT
 
 bool program_cache_take(const struct program *program, char folder[PLACE_PATH_BYTES])
 {
+    char path[PLACE_PATH_BYTES];
     if (!find_entry(program, folder))
         return false;
     program_holds_take(folder);
-    return true;
+    /* Until it was held, another host or `pvm clean` could still remove the entry. */
+    return access(program_cache_path(program, folder, path), F_OK) == 0;
 }
 
 /* Hosts that share the cache may have different installations. The link to the folder of the
