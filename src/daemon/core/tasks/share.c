@@ -7,6 +7,8 @@
 #include "core/tasks/child.h"
 #include "core/tasks/life.h"
 
+#include <string.h>
+
 /* An offer to a task that has not enrolled yet. */
 struct waiting_attach {
     struct list link; /* task->attaches, oldest first */
@@ -20,13 +22,11 @@ struct waiting_attach {
 /* Returns the lowest free index, or 0 if there is none. Index 0 is the daemon's. */
 static uint32_t take_index(struct node *node)
 {
-    for (uint32_t index = 1; index < SHARE_INDEX_MAX; index++) {
-        if (!node->share_is_used[index]) {
-            node->share_is_used[index] = true;
-            return index;
-        }
-    }
-    return 0;
+    bool *unused = memchr(node->share_is_used + 1, false, SHARE_INDEX_MAX - 1);
+    if (!unused)
+        return 0;
+    *unused = true;
+    return (uint32_t)(unused - node->share_is_used);
 }
 
 void share_begin(struct node *node, struct conn *conn, uint32_t signature)
