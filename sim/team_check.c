@@ -160,8 +160,8 @@ void sim_team_failed(const struct sim_team_member *member, int error)
     const char *reason = member_reason(member->rules);
     if (record->error ? record->error != error : !has_cause(member->team, error))
         BROKEN(member, "ends with %d (others: %d): %s", error, record->error, reason);
-    if (!strstr(reason, "seat"))
-        BROKEN(member, "ends with %d, and no seat is named: %s", error, reason);
+    if (!strstr(reason, "member ") && !strstr(reason, "of members "))
+        BROKEN(member, "ends with %d, and no member is named: %s", error, reason);
     record->error = error;
 }
 

@@ -40,7 +40,7 @@ def _parts_of(state: object) -> list[memoryview]:
 
 
 class Team(groups.Membership):
-    """This task's seat. `rank` and `size` hold at once, and the calls of a Group within run()."""
+    """One member. `rank` and `size` hold at once, and the calls of a Group within run()."""
 
     def __init__(self, name: str) -> None:
         siblings = lib.siblings()
@@ -75,7 +75,8 @@ class Team(groups.Membership):
     def revoke(self) -> NoReturn:
         """Takes all members back to the last version."""
         _core.calls["revoke"](self.name)
-        raise errors.Revoked(f"team {self.name!r}: rank {self.rank} has called revoke()", "revoke")
+        raise errors.Revoked(f"team {self.name!r}: member {self.rank} has called revoke()",
+                             "revoke")
 
     def _call_with(self, parts: Sequence[memoryview], call: str, *args: object) -> int:
         head = MARK + struct.pack(f"<{1 + len(parts)}Q", len(parts), *map(len, parts))

@@ -73,7 +73,7 @@ def test_a_state_that_grows_survives_kills_and_a_revoke(vm):
 def test_an_exception_ends_the_team_in_all(vm):
     outcome = launch(vm, "3:1:raise", options=("-K0", "-np", 3))
     assert outcome.status == 1 and "ValueError: a bug" in outcome.err, str(outcome)
-    assert len(re.findall(r"TaskEnded: .*seat 1", outcome.err)) == 2, str(outcome)
+    assert len(re.findall(r"TaskEnded: .*member 1", outcome.err)) == 2, str(outcome)
 
 
 def test_the_example_of_the_manual_goes_on_from_a_checkpoint(vm):

@@ -135,6 +135,7 @@ def node_dies(site):
     assert any("compute node c2 was lost" in line for line in console.stdout)
     (site.tmp / "go").touch()
     assert console.stdout.read().count("] done") == 2 and console.wait() == 128 + signal.SIGKILL
+    assert "lost with its compute node" in (said := console.stderr.read()) and "memory" not in said
 
 
 @story

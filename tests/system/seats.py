@@ -29,7 +29,7 @@ def recoveries(tap, site):
         os.kill(job.pids[0], signal.SIGKILL)
         pvmtest.eventually(lambda: team_of(site).get("missing"), "2", "the others have come")
         team = team_of(site)
-        waits = r"is recovering at version 3, and waits for seat 2 \(%s on \w+\)\. Cause: .*seat 0"
+        waits = r"is recovering at version 3, and waits for member 2 \(%s on \w+\).*: member 0"
         waits %= team["members"].split()[2]
         assert (team["state"], team["version"]) == ("recovering", 3), team
         assert re.search(waits, said := site.pvm("status").out), said
@@ -54,8 +54,8 @@ def recoveries(tap, site):
         head = r'pvm: team "seats" has recovered at version 3: task t\w+ on '
         tail = r", and is replaced by t\w+ on \w+\n"
         assert re.fullmatch(
-            head + r"\w+ \(number 0\) (ended by signal 9 \(Killed\)|was lost)" + tail +
-            head + r"north \(number \d\) was lost( with its host)?" + tail,
+            head + r"\w+ \(member 0\) (ended by signal 9 \(Killed\)|was lost)" + tail +
+            head + r"north \(member \d\) was lost( with its host)?" + tail,
             re.sub(r"pvm: .*directory.*\n", "", ended.err)), ended
 
 
@@ -68,7 +68,7 @@ def failures(tap, site):
             os.kill(job.pids[seat], signal.SIGKILL)
         ended = job.end()
         assert ended.status in (137, 3) and ended.err.count("has recovered") == 1, ended
-        assert re.search(r"\(number 1\) ended by signal 9", ended.err), ended
+        assert re.search(r"\(member 1\) ended by signal 9", ended.err), ended
     with tap.story("-K ends a team at its first loss"):
         job = site.start("-np", "2", "-K", "./seats", GATE="wait")
         job.await_gate(2)

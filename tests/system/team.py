@@ -39,31 +39,32 @@ def recoveries(tap, machine, bits):
     with tap.story("members that are killed, also before their first call, are replaced"):
         outcome = run(machine, "-1:2:kill", "2:1:kill", "7:0:kill", "12:3:kill", "12:1:kill")
         assert result_of(outcome) == bits, outcome
-        assert re.search(r'"solver": seat 0 \(t\w+ on host "h0"\) was ended by signal 9; call '
-                         r'pvm_recover', outcome.err), outcome
-    with tap.story("a revoke takes all back, and each member says so at most once"):
+        assert re.search(r"\(member 2\) (ended by signal 9|was lost)", outcome.err), outcome
+        assert not re.search("recovered.*number|seat|libpvm.*broken", outcome.err), outcome
+    with tap.story("a revoke takes all back, and only pvm says so"):
         outcome = run(machine, "7:2:revoke")
         assert (result_of(outcome), outcome.status) == (bits, 0), outcome
-        assert 1 <= outcome.err.count("Team is broken") <= 4, outcome
+        assert re.fullmatch(r"pvm: .* member 2 .* has called pvm_revoke..\n", outcome.err), outcome
     with tap.story("it ends the waits of other threads"):
         assert result_of(run(machine, TEAM_THREAD="1")) == bits
     with tap.story("a message under way fails the commit in all, and the recovery drops it"):
         outcome = run(machine, "7:2:stray")
-        assert result_of(outcome) == bits and "the tag 3 of seat 2" in outcome.err, outcome
+        assert result_of(outcome) == bits and "the tag 3 of member 2" in outcome.err, outcome
         assert outcome.err.count("pvm_commit(): Parameter mismatch") == 4, outcome
 
 
 def errors(tap, machine):
     with tap.story("a member that exits or gets pvm_kill() is not replaced"):
-        expect_error(run(machine, "7:1:exit"), NO_TASK, 3, r"seat 1 .* has exited with status 3")
-        expect_error(run(machine, "-1:3:term"), NO_TASK, 3, r"seat 3 .* was ended by signal 15")
+        expect_error(run(machine, "7:1:exit"), NO_TASK, 3, r"member 1 .* has exited with status 3")
+        expect_error(run(machine, "-1:3:term"), NO_TASK, 3, r"member 3 .* was ended by signal 15")
     with tap.story("a crash that repeats ends the team"):
         expect_error(run(machine, "7:1:always", PVM_RECOVERIES="1"), OUT_OF_RES, 3,
-                     r"seat 1 .* after 1 recoveries without a new version")
+                     r"member 1 .* after 1 recoveries without a new version")
     with tap.story("the loss of both copies is told"):
-        expect_error(run(machine, "5:1:kill", "5:2:kill"), NO_DATA, 4, "1 of seat 1 is gone")
+        expect_error(run(machine, "5:1:kill", "5:2:kill"), NO_DATA, 4,
+                     "State of the team is lost\n.* 1 of member 1 is gone")
     with tap.story("regions and sizes that differ are refused"):
-        expect_error(run(machine, "2:1:more", "7:1:kill"), MISMATCH, 4, "seat 1 keeps 3 regions")
+        expect_error(run(machine, "2:1:more", "7:1:kill"), MISMATCH, 4, "member 1 keeps 3 regions")
         expect_error(run(machine, tasks=3), MISMATCH, 3, "asks for 4 members, but 3 tasks")
     with tap.story("a task from a shell joins no team"):
         expect_error(machine.run([machine.build.helpers / "team", 1, 1, 0]), DENIED, 1, "pvm -np")

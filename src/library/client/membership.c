@@ -161,7 +161,6 @@ int membership_resume(struct client *client)
         move_threads(client, membership->first_context, context);
     }
     membership->context = context;
-    membership->has_reported = false;
     return context;
 }
 

@@ -24,7 +24,6 @@ struct membership {
     int first_context;  /* the one before the first */
     int64_t sent, delivered, last_sent;
     bool has_talked; /* since the last version */
-    bool has_reported;
 };
 
 /* Call before TEAM_JOIN. Returns 0, PvmNoMem, or PvmBadVersion with a reason. */

@@ -225,7 +225,7 @@ static COLD void explain_unread(void)
     int seat = 0;
     while (member_tids(team.member)[seat] != team.unread_tid)
         seat++;
-    explain_error(PvmMismatch, "this member has not received the tag %d of seat %d (t%x)",
+    explain_error(PvmMismatch, "this member has not received the tag %d of member %d (t%x)",
                   team.unread_tag, seat, (unsigned)team.unread_tid);
 }
 

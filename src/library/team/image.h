@@ -53,7 +53,7 @@ const uint8_t *regions_piece(const struct regions *regions, size_t offset, size_
 /* Overwrites |image|, which has room. */
 void regions_capture(const struct regions *regions, struct image *image);
 /* Copies |image| to the regions. Returns 0; or PvmMismatch, PvmOverflow or PvmBadMsg, with the
- * cause in |why|, to follow "seat 3 ". */
+ * cause in |why|, to follow "member 3 ". */
 int regions_restore(const struct regions *regions, const struct image *image, char *why,
                     size_t why_bytes);
 

@@ -90,11 +90,12 @@ static int copy_reason(struct member *member, int status, const struct wire_team
 static int give_up(struct member *member, int status, const char *why)
 {
     char text[TEAM_REASON_BYTES];
-    if (!member->join)
-        return send_call(member, (struct wire_team_call){TEAM_REVOKE, .text = why}, PHASE_VERDICT);
-    str_format(text, sizeof(text), "seat %u %s", member->copies.seat, why);
-    return send_call(member, (struct wire_team_call){TEAM_FAIL, .status = status, .text = text},
-                     PHASE_VERDICT);
+    str_format(text, sizeof(text), "member %u %s", member->copies.seat, why);
+    if (member->join)
+        return send_call(member, (struct wire_team_call){TEAM_FAIL, .status = status, .text = text},
+                         PHASE_VERDICT);
+    member->port->warn(member->context, text); /* PvmRevoked is not printed */
+    return send_call(member, (struct wire_team_call){TEAM_REVOKE, .text = why}, PHASE_VERDICT);
 }
 
 /* Follows a step that has returned |status|, which is negative. */

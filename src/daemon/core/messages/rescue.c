@@ -71,7 +71,7 @@ static void log_lines(struct node *node, struct rescue *rescue)
     }
     drop_first(&rescue->kept, done);
     if (*rescue->how)
-        node_log(node, LOG_LEVEL_INFO, "task t%x, seat %u of team \"%s\": ended, %s", rescue->tid,
+        node_log(node, LOG_LEVEL_INFO, "task t%x, member %u of team \"%s\": ended, %s", rescue->tid,
                  rescue->seat, rescue->team, rescue->how);
 }
 
@@ -79,7 +79,7 @@ static void begin_logging(struct node *node, struct rescue *rescue)
 {
     rescue->is_logged = true;
     node_log(node, LOG_LEVEL_INFO,
-             "task t%x, seat %u of team \"%s\": its pvm is lost, so its output follows here%s",
+             "task t%x, member %u of team \"%s\": its pvm is lost, so its output follows here%s",
              rescue->tid, rescue->seat, rescue->team,
              rescue->is_cut ? ", without the beginning" : "");
     log_lines(node, rescue);

@@ -147,6 +147,7 @@ struct event {
     bool is_far;            /* on another machine: it shares no memory */
     bool is_socket_only;    /* EVENT_CONN_OPENED: no descriptors are left for its shared memory */
     bool is_orderly;        /* EVENT_PEER_DOWN: the peer has closed the link */
+    bool is_node_lost;      /* EVENT_CHILD_EXITED: killed with its compute node */
     bool is_errors;         /* EVENT_CHILD_OUTPUT: from a standard error that is kept apart */
     bool is_missed;         /* EVENT_JOB_ENDING: the tasks have not got the signal */
     const char *text;       /* may be NULL */

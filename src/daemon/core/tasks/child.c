@@ -144,7 +144,7 @@ void child_started(struct node *node, const struct event *event)
         node_signal(node, child->pid, node->halting.tasks_are_killed ? SIGNAL_KILL : SIGNAL_TERM);
 }
 
-static void output_eof(struct node *node, struct child *child, const int32_t *wait_status);
+static void output_eof(struct node *node, struct child *child, const struct event *exit_event);
 
 void child_exited(struct node *node, const struct event *event)
 {
@@ -152,9 +152,9 @@ void child_exited(struct node *node, const struct event *event)
     if (!child)
         return;
     if (!child->is_at_eof)
-        output_eof(node, child, &event->wait_status);
+        output_eof(node, child, event);
     if (child->owned.owner && !owner_hears(child)) /* else the end of the output tells the owner */
-        owner_tell_ended(node, child, event->wait_status);
+        owner_tell_ended(node, child, event);
     char how[32];
     ended_how(event->wait_status, how, sizeof(how));
     rescue_exited(node, child->ticket, how);
@@ -206,24 +206,29 @@ static bool wants_status(const struct wire_sink *sink)
            sink->tag <= OUTPUT_STATUS_TAG_LAST;
 }
 
-/* |argument| may be NULL. */
-static void send_operation(struct node *node, const struct wire_sink *sink, uint32_t tid,
-                           int32_t operation, const int32_t *argument)
+void output_tell(struct node *node, const struct wire_sink *sink, uint32_t tid, int32_t operation,
+                 int32_t parent)
 {
     struct wr body = {0};
     if (!has_sink(sink))
         return;
     wr_u32(&body, tid);
     wr_u32(&body, (uint32_t)operation);
-    if (argument)
-        wr_u32(&body, (uint32_t)*argument);
+    if (operation != OUTPUT_EOF)
+        wr_u32(&body, (uint32_t)parent);
     output_send(node, sink, &body);
 }
 
-void output_tell(struct node *node, const struct wire_sink *sink, uint32_t tid, int32_t operation,
-                 int32_t parent)
+void output_tell_exit(struct node *node, const struct wire_sink *sink, uint32_t tid,
+                      const struct event *exit_event)
 {
-    send_operation(node, sink, tid, operation, operation == OUTPUT_EOF ? NULL : &parent);
+    struct wr body = {0};
+    wr_u32(&body, tid);
+    wr_u32(&body, OUTPUT_EOF);
+    wr_u32(&body, (uint32_t)exit_event->wait_status);
+    if (exit_event->is_node_lost)
+        wr_u32(&body, 1);
+    output_send(node, sink, &body);
 }
 
 static void send_piece(struct node *node, const struct child *child, const uint8_t *bytes,
@@ -278,13 +283,16 @@ static void collect_lines(struct node *node, struct child *child, const uint8_t 
     }
 }
 
-static void output_eof(struct node *node, struct child *child, const int32_t *wait_status)
+/* |exit_event| may be NULL. */
+static void output_eof(struct node *node, struct child *child, const struct event *exit_event)
 {
     child->is_at_eof = true;
     if (child->line_length)
         flush_line(node, child);
-    send_operation(node, &child->sink, child->tid, OUTPUT_EOF,
-                   wants_status(&child->sink) ? wait_status : NULL);
+    if (exit_event && wants_status(&child->sink))
+        output_tell_exit(node, &child->sink, child->tid, exit_event);
+    else
+        output_tell(node, &child->sink, child->tid, OUTPUT_EOF, 0);
 }
 
 static uint32_t sink_of(const struct child *child)

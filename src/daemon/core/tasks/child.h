@@ -72,6 +72,9 @@ void output_pack(struct wr *body, const uint8_t *bytes, size_t length);
 /* Sends (tid, |operation|, parent) to |sink|. */
 void output_tell(struct node *node, const struct wire_sink *sink, uint32_t tid, int32_t operation,
                  int32_t parent);
+/* Sends (tid, OUTPUT_EOF, wait status) to |sink|, and a 1 if the task was lost with its node. */
+void output_tell_exit(struct node *node, const struct wire_sink *sink, uint32_t tid,
+                      const struct event *exit_event);
 
 /* As EFFECT_CHILD_SIGNAL; to a child that does not run yet, once it does. */
 void child_send_signal(struct node *node, struct child *child, int32_t signal);

@@ -31,7 +31,7 @@ static void launch_child(struct node *node, struct wait *wait, const struct chil
 {
     wait->launched_count++;
     if (node->state == NODE_HALTING || child->is_unwanted) {
-        const char *text = child->is_unwanted ? "its seat is not vacant" : "this host is halting";
+        const char *text = child->is_unwanted ? "its team refuses it" : "this host is halting";
         const struct event refusal = {.kind = EVENT_CHILD_STARTED, .ticket = child->ticket,
                                       .status = STATUS_HOST_FAIL, .text = text};
         child_started(node, &refusal);

@@ -86,11 +86,10 @@ void owner_tell_output(struct node *node, const struct child *child, const struc
     }
 }
 
-void owner_tell_ended(struct node *node, const struct child *child, int32_t wait_status)
+void owner_tell_ended(struct node *node, const struct child *child, const struct event *event)
 {
-    struct wr body = begin_notice(child->tid, OUTPUT_EOF);
-    pack_int(&body, wait_status);
-    send_notice(node, child->owned.owner, &body);
+    const struct wire_sink sink = {.tid = (int32_t)child->owned.owner, .tag = OWNER_TAG};
+    output_tell_exit(node, &sink, child->tid, event);
 }
 
 void owner_tell_halt(struct node *node)

@@ -26,7 +26,7 @@ bool owner_hears(const struct child *child);
 
 void owner_tell_started(struct node *node, const struct child *child);
 void owner_tell_output(struct node *node, const struct child *child, const struct event *event);
-void owner_tell_ended(struct node *node, const struct child *child, int32_t wait_status);
+void owner_tell_ended(struct node *node, const struct child *child, const struct event *event);
 /* Call before a halt signals the children. */
 void owner_tell_halt(struct node *node);
 /* The team of |child|, which may be NULL, has become whole. Tells the owner, once for each host.

@@ -45,7 +45,7 @@ static void report_missing(const struct teams *teams, const struct team *team,
         strbuf_addf(&seats, "%s%u", count ? " " : "", i);
         if (count++ >= NAMED_MAX)
             continue;
-        strbuf_addf(&words, "%sseat %u (", count > 1 ? ", " : "", i);
+        strbuf_addf(&words, "%smember %u (", count > 1 ? ", " : "", i);
         describe_seat(teams, &team->seats[i], &words);
         strbuf_addf(&words, ")");
     }

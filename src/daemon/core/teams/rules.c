@@ -173,9 +173,9 @@ static void plan_spawns(struct teams *teams, struct team *team)
         seat->spawner = team->seats[waiting].tid;
         seat->attempt++;
         if (!seat->host)
-            fail_team(
-                teams, team, STATUS_NO_HOST,
-                "no host is left on which a replacement for seat %u starts; `pvm log` says why", i);
+            fail_team(teams, team, STATUS_NO_HOST,
+                      "no host is left that starts a replacement for member %u; `pvm log` says why",
+                      i);
     }
 }
 
@@ -219,7 +219,7 @@ int teams_fill(struct teams *teams, const struct wire_cmd_vacancy *command)
         return -1;
     if (!emptiest_host(teams, team))
         fail_team(teams, team, command->status < 0 ? command->status : STATUS_DSYS_ERR,
-                  "no host starts a replacement for seat %u: %s", vacancy->seat, command->text);
+                  "no host starts a replacement for member %u: %s", vacancy->seat, command->text);
     conclude_change(teams, team);
     return 0;
 }
@@ -233,10 +233,10 @@ static void name_member(const struct teams *teams, const struct team *team, uint
     const uint32_t tid = team->seats[seat].tid;
     const struct host *known = host_by_tid(teams->hosts, tid);
     if (host || known)
-        str_format(who, WHO_BYTES, "seat %u (t%x on host \"%s\")", seat, tid,
-                   host ? host : known->info.name);
+        str_format(who, WHO_BYTES, "member %u (t%x on %shost \"%s\")", seat, tid,
+                   tid_is_node(tid) ? "a compute node of " : "", host ? host : known->info.name);
     else
-        str_format(who, WHO_BYTES, "seat %u (t%x)", seat, tid);
+        str_format(who, WHO_BYTES, "member %u (t%x)", seat, tid);
 }
 
 /* Also gives up the replacements that this member was to spawn: its daemon needs it as a model. */
@@ -408,10 +408,10 @@ static int note_join(struct teams *teams, struct team *team, uint32_t seat,
     team->seats[seat].has_joined = true;
     if (!str_equal(call->name, team->name))
         fail_team(teams, team, STATUS_MISMATCH,
-                  "seat %u calls it \"%.200s\"; all tasks of one spawn must pass the same name",
+                  "member %u calls it \"%.200s\"; all tasks of one spawn must pass the same name",
                   seat, call->name);
     else if (call->status < 0)
-        fail_team(teams, team, call->status, "seat %u %s", seat, call->text);
+        fail_team(teams, team, call->status, "member %u %s", seat, call->text);
     return note_arrival(teams, team, &team->seats[seat]);
 }
 

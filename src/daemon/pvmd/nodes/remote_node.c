@@ -84,13 +84,14 @@ static void task_failed(struct remote_task *task, int32_t status, const char *wh
     daemon_event(daemon, &event);
 }
 
-static void task_exited(struct remote_task *task, const struct wire_nm_exit *end)
+static void task_exited(struct remote_task *task, const struct wire_nm_exit *end, bool is_node_gone)
 {
     struct daemon *daemon = task->node->remotes->daemon;
     const struct event event = {.kind = EVENT_CHILD_EXITED,
                                 .ticket = task->ticket,
                                 .pid = task->pid,
                                 .wait_status = end->wait_status,
+                                .is_node_lost = is_node_gone && end->wait_status == SIGKILL,
                                 .usage = {end->user_us, end->system_us, end->memory_kib}};
     task_destroy(task);
     daemon_event(daemon, &event);
@@ -125,7 +126,7 @@ static void task_lost(struct remote_task *task)
         return;
     }
     task_explain(task, "was lost");
-    task_exited(task, &(struct wire_nm_exit){.wait_status = SIGKILL});
+    task_exited(task, &(struct wire_nm_exit){.wait_status = SIGKILL}, true);
 }
 
 /* The connection may overtake NM_STARTED. */
@@ -294,7 +295,7 @@ static void got_message(void *context, const struct message *message)
     } else if (message->type == NM_EXIT) {
         if (node->state == REMOTE_ENDING && message->nm_exit.wait_status != 0)
             task_explain(task, "was taken back: its job was cancelled or ran out of time");
-        task_exited(task, &message->nm_exit);
+        task_exited(task, &message->nm_exit, node->state == REMOTE_ENDING);
     } else if (message->nm_started.status < 0) {
         task_failed(task, message->nm_started.status, message->nm_started.text);
     } else {

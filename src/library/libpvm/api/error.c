@@ -3,7 +3,6 @@
 #include "libpvm/api/error.h"
 
 #include "base/str.h"
-#include "client/membership.h"
 #include "libpvm/common/lock.h"
 #include "libpvm/common/state.h"
 
@@ -42,6 +41,8 @@ static atomic_bool was_revoked;
 
 static const char *text_of(int code)
 {
+    if (code == PvmNoData && str_has_prefix(pvm_reason(), "team \""))
+        return "State of the team is lost";
     if (code <= 0 && code > -ERROR_TEXTS)
         return pvm_errlist[-code];
     return was_revoked && client_error_text(code) ? client_error_text(code) : "Unknown Error";
@@ -104,24 +105,14 @@ int result_of_parts(const char *call, int status)
     return status;
 }
 
-/* True if PvmRevoked was printed already. Every call fails with it until the recovery. */
-static bool repeats_revocation(void)
-{
-    lock_enter();
-    struct membership *membership = routes.client ? membership_of(routes.client) : NULL;
-    const bool has_reported = membership && membership->has_reported;
-    if (membership)
-        membership->has_reported = true;
-    lock_leave();
-    return has_reported;
-}
-
+/* A break is a normal event for a team, and `pvm` or the log names its cause. So PvmRevoked is
+ * printed only if it ends the program. */
 int lpvmerr(const char *call, int code)
 {
     char subject[128];
     store_error(code);
     const int mode = pvmautoerr;
-    if (mode == 0 || (code == CLIENT_PvmRevoked && repeats_revocation()))
+    if (mode == 0 || (mode == 1 && code == CLIENT_PvmRevoked))
         return code;
     str_format(subject, sizeof(subject), "%s()", call ? call : "(null)");
     print_error(subject, code);

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 
+#include <signal.h>
 #include <string.h>
 #include <sys/wait.h>
 
@@ -116,6 +117,8 @@ static int text_take(struct job *job, struct job_task *task, const char *bytes, 
 
 int job_exit_status(int how)
 {
+    if (how == JOB_END_NODE_LOST)
+        return 128 + SIGKILL;
     if (how < 0)
         return how == JOB_END_HOST_LOST;
     return WIFSIGNALED(how) ? 128 + WTERMSIG(how) : WEXITSTATUS(how);

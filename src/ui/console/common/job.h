@@ -23,7 +23,7 @@ enum {
 enum job_output { JOB_OUTPUT_EOF = 0, JOB_OUTPUT_SPAWNED = -1, JOB_OUTPUT_NEW = -2 };
 
 /* Values of |how| other than a status of waitpid(). */
-enum { JOB_END_UNKNOWN = -1, JOB_END_HOST_LOST = -2 };
+enum { JOB_END_UNKNOWN = -1, JOB_END_HOST_LOST = -2, JOB_END_NODE_LOST = -3 };
 
 /* Takes whole lines. |close| (may be NULL) is called once, when the job ends; it returns 0, or -1
  * if lines were lost. */

@@ -8,7 +8,6 @@
 #include "console/launch/inherit.h"
 #include "console/launch/recoveries.h"
 #include "console/common/out.h"
-#include "console/common/versions.h"
 #include "wire/tid.h"
 
 #include <signal.h>
@@ -73,7 +72,8 @@ const char *owned_name(const struct owned *owned, const struct owned_task *task,
     const size_t used = str_format(name, OWNED_NAME_BYTES, "task t%x%s%s", (unsigned)task->tid,
                                    *place ? " on " : "", place);
     if (task->index >= 0 && owned->count > 1)
-        str_format(name + used, OWNED_NAME_BYTES - used, " (number %d)", task->index);
+        str_format(name + used, OWNED_NAME_BYTES - used, " (%s %d)",
+                   task->is_member || task->is_candidate ? "member" : "number", task->index);
     return name;
 }
 
@@ -278,16 +278,6 @@ struct owned_task *owned_replace(struct owned *owned, int lost, int tid, int ind
     return task;
 }
 
-static void got_end(struct owned *owned, struct owned_task *task)
-{
-    int how;
-    if (pvm_upkint(&how, 1, 1) < 0) {
-        how = JOB_END_UNKNOWN;
-        versions_explain_no_status(task->tid);
-    }
-    note_end(owned, task, how);
-}
-
 static void got_message(struct owned *owned, int tid, int operation)
 {
     struct owned_task *task = task_of(owned, tid);
@@ -298,7 +288,7 @@ static void got_message(struct owned *owned, int tid, int operation)
     } else if (operation == TO_NEW) {
         got_start(owned, task);
     } else if (operation == TO_EOF) {
-        got_end(owned, task);
+        note_end(owned, task, ends_unpack(tid));
     } else if (operation == TO_SPAWN) {
         task->is_announced = true;
         await_task(owned, task);

@@ -36,14 +36,20 @@ static void unpack_text(char text[TEXT_BYTES])
  * report of the task's end is still on its way. */
 static void describe_loss(struct owned *owned, int tid, struct strbuf *line)
 {
-    struct failure failure;
+    struct failure failure = {.how = JOB_END_UNKNOWN};
     const struct owned_task *task = map_get(&owned->tasks, (uint32_t)tid);
     if (owned->is_ending || !verdict_forgive(&owned->verdict, tid, &failure))
-        strbuf_addf(line, "%s was lost",
-                    owned_name(owned, task ? task : &(struct owned_task){.tid = tid, .index = -1},
-                               failure.name));
-    else if (failure.how == JOB_END_HOST_LOST)
-        strbuf_addf(line, "%s was lost with its host", failure.name);
+        owned_name(owned, task ? task : &(struct owned_task){.tid = tid, .index = -1},
+                   failure.name);
+    /* A task that ends before its team has formed is not yet known as a member. */
+    char *word = strstr(failure.name, "(number ");
+    if (word)
+        memmove(word, "(member ", strlen("(member "));
+    if (failure.how == JOB_END_UNKNOWN)
+        strbuf_addf(line, "%s was lost", failure.name);
+    else if (failure.how < 0)
+        strbuf_addf(line, "%s was lost with its %s", failure.name,
+                    failure.how == JOB_END_HOST_LOST ? "host" : "compute node");
     else if (WIFSIGNALED(failure.how))
         strbuf_addf(line, "%s ended by signal %d (%s)", failure.name, WTERMSIG(failure.how),
                     strsignal(WTERMSIG(failure.how)));

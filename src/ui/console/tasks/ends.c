@@ -4,6 +4,7 @@
 
 #include "console/common/console.h"
 #include "console/common/out.h"
+#include "console/common/versions.h"
 
 #include <signal.h>
 #include <string.h>
@@ -27,6 +28,16 @@ static const char *signal_remedy(int number)
     }
 }
 
+int ends_unpack(int tid)
+{
+    int how, is_node_lost;
+    if (pvm_upkint(&how, 1, 1) < 0) {
+        versions_explain_no_status(tid);
+        return JOB_END_UNKNOWN;
+    }
+    return pvm_upkint(&is_node_lost, 1, 1) == 0 && is_node_lost ? JOB_END_NODE_LOST : how;
+}
+
 void ends_print(void *context, int tid, int how)
 {
     struct console *console = context;
@@ -44,6 +55,9 @@ void ends_explain(const char *task, int how)
     if (how == JOB_END_HOST_LOST)
         out_explain("%s was lost with its host; `pvm log` shows why it failed, `pvm add` "
                     "brings it back",
+                    task);
+    else if (how == JOB_END_NODE_LOST)
+        out_explain("%s was lost with its compute node; `pvm log` and the scheduler show why",
                     task);
     else if (WIFSIGNALED(how))
         out_explain("%s ended by signal %d (%s)%s", task, WTERMSIG(how), strsignal(WTERMSIG(how)),

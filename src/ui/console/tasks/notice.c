@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "console/common/versions.h"
+#include "console/tasks/ends.h"
 #include "wire/tid.h"
 #include "console/tasks/events.h"
 
@@ -176,11 +177,8 @@ static void task_gone(struct console *console)
 static int output_apply(struct console *console, struct job *job, int tid, int op,
                         const char *bytes)
 {
-    int how;
-    if (op == JOB_OUTPUT_EOF && pvm_upkint(&how, 1, 1) == 0)
-        return job_task_ended(&console->jobs, job, tid, how);
     if (op == JOB_OUTPUT_EOF)
-        versions_explain_no_status(tid);
+        return job_task_ended(&console->jobs, job, tid, ends_unpack(tid));
     if (op < 0)
         notice_watch_host(console, tid);
     return job_output(&console->jobs, job, tid, op, bytes);

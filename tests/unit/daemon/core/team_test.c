@@ -103,7 +103,7 @@ static void replacement_fails(void)
     const struct wire_team *team = team_of(0);
     OK(team->unfit.count == 2 && team->status == STATUS_NO_FILE,
        "each host is tried, and then the team ends with the error of the spawn");
-    OK(strstr(team->reason, "replacement for seat 1"), "its reason names the seat");
+    OK(strstr(team->reason, "replacement for member 1"), "its reason names the member");
     fake_destroy(fake);
 }
 
