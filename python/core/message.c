@@ -16,7 +16,7 @@
 #define SLICE_S 0.25
 #define FOREVER_S 1e9
 
-enum { TID_LOCAL = 0x3ffff, OUTPUT_INTERVAL_NS = 10 * 1000 * 1000 };
+enum { OUTPUT_INTERVAL_NS = 10 * 1000 * 1000 };
 
 struct message {
     PyObject_HEAD
@@ -132,12 +132,14 @@ struct wanted {
     int tid, tag;
     double timeout_s;
     const Py_buffer *target; /* where the body is going, or NULL */
+    bool is_later;           /* a slice of a wait, and not the first */
+    double waited_s;         /* as in pvmi_recv_slice() */
 };
 
 /* From source, tag and timeout, each of which may be NULL or None. */
 static int parse_wanted(PyObject *const *values, struct wanted *wanted)
 {
-    *wanted = (struct wanted){-1, -1, INFINITY, NULL};
+    *wanted = (struct wanted){-1, -1, .timeout_s = INFINITY};
     if (optional_int(values[0], &wanted->tid) < 0 || optional_int(values[1], &wanted->tag) < 0)
         return -1;
     if (!values[2] || values[2] == Py_None)
@@ -155,9 +157,12 @@ static int receive(struct wanted wanted)
     const bool has_limit = wanted.timeout_s < FOREVER_S;
     const int64_t limit_us = has_limit ? (int64_t)(wanted.timeout_s * 1e6) : 0;
     struct timeval limit = {(time_t)(limit_us / 1000000), (suseconds_t)(limit_us % 1000000)};
-    if (wanted.target && wanted.target->len > LARGE_BYTES)
-        return pvmi_trecv_into(wanted.tid, wanted.tag, has_limit ? &limit : NULL,
-                               wanted.target->buf, (size_t)wanted.target->len);
+    void *memory = wanted.target && wanted.target->len > LARGE_BYTES ? wanted.target->buf : NULL;
+    const size_t room = memory ? (size_t)wanted.target->len : 0;
+    if (wanted.is_later)
+        return pvmi_recv_slice(wanted.tid, wanted.tag, &limit, memory, room, wanted.waited_s);
+    if (memory)
+        return pvmi_trecv_into(wanted.tid, wanted.tag, has_limit ? &limit : NULL, memory, room);
     return has_limit ? pvm_trecv(wanted.tid, wanted.tag, &limit) : pvm_recv(wanted.tid, wanted.tag);
 }
 
@@ -169,22 +174,6 @@ static int wait_once(struct wanted wanted)
     if (mid < 0)
         fail("recv", mid);
     return Py_MAX(mid, -1);
-}
-
-/* Asks the local daemon only, so that a silent host does not block the caller. The notice has a
- * reserved context; *|is_watching| tells whether it is still to come. */
-static bool has_ended(int tid, bool *is_watching, bool is_last)
-{
-    enum { WATCH_CONTEXT = 0x3fff1 };
-    const int context = pvm_setcontext(WATCH_CONTEXT), previous = pvm_setrbuf(0);
-    struct timeval now = {0};
-    if (!*is_watching || is_last)
-        pvm_notify(PvmTaskExit | (is_last ? PvmNotifyCancel : 0), tid, 1, &tid);
-    const int mid = pvm_trecv(-1, tid, is_last ? NULL : &now);
-    *is_watching = mid == 0;
-    pvm_freebuf(pvm_setrbuf(previous));
-    pvm_setcontext(context);
-    return mid > 0;
 }
 
 /* Has the package print the output of spawned tasks: now, or if it has not for a while. A message
@@ -205,31 +194,24 @@ static int print_output(bool is_due)
 }
 
 /* As wait_once(). A signal ends no wait of the library, so the main thread waits in slices and
- * runs Python's handlers in between. pvm_trecv() does not notice that the sender has ended; once
- * it has, pvm_recv() returns its last message or the error. */
+ * runs Python's handlers in between. */
 static int wait_interruptibly(struct wanted wanted)
 {
     if (print_output(false) < 0)
         return -1;
     if (!is_main_thread())
         return wait_once(wanted);
-    struct wanted slice = {wanted.tid, wanted.tag, SLICE_FIRST_S, wanted.target};
-    const int enrolment = current_enrolment();
-    bool is_watching = false;
-    int mid;
-    for (;;) {
-        slice.timeout_s = Py_MIN(slice.timeout_s, wanted.timeout_s);
+    const bool is_endless = wanted.timeout_s >= FOREVER_S || wanted.is_later;
+    struct wanted slice = wanted;
+    for (;; slice.is_later = true) {
+        slice.timeout_s = Py_MIN(slice.is_later ? SLICE_S : SLICE_FIRST_S, wanted.timeout_s);
         wanted.timeout_s -= slice.timeout_s;
-        if ((mid = wait_once(slice)) || wanted.timeout_s <= 0 || (mid = PyErr_CheckSignals()) ||
+        int mid = wait_once(slice);
+        if (mid || wanted.timeout_s <= 0 || (mid = PyErr_CheckSignals()) ||
             (mid = print_output(true)))
-            break;
-        slice.timeout_s = SLICE_S;
-        if (wanted.tid > 0 && wanted.tid & TID_LOCAL && has_ended(wanted.tid, &is_watching, false))
-            return wait_once((struct wanted){wanted.tid, wanted.tag, INFINITY, NULL});
+            return mid;
+        slice.waited_s += is_endless ? slice.timeout_s : 0;
     }
-    if (is_watching && enrolment == current_enrolment())
-        has_ended(wanted.tid, &is_watching, true);
-    return mid;
 }
 
 /* After a wait without a message: |mid| is 0 for the timeout, and -1 with an exception. */
@@ -238,6 +220,15 @@ static PyObject *fail_wait(int mid, PyObject *timeout)
     if (mid < 0)
         return NULL;
     return PyErr_Format(PyExc_TimeoutError, "no message came within %S s", timeout);
+}
+
+static PyObject *take_next(struct wanted wanted, PyObject *timeout)
+{
+    const int previous = pvm_setrbuf(0), mid = wait_interruptibly(wanted);
+    PyObject *message = mid > 0 ? message_take(mid) : fail_wait(mid, timeout);
+    if (previous > 0)
+        pvm_setrbuf(previous);
+    return message;
 }
 
 /* ---- for users ---- */
@@ -278,11 +269,19 @@ static PyObject *core_recv(PyObject *module, PyObject *const *args, Py_ssize_t c
     if (bind_arguments(&signature, args, count, keywords, values) < 0 ||
         parse_wanted(values, &wanted) < 0 || ensure_joined() < 0)
         return NULL;
-    const int previous = pvm_setrbuf(0), mid = wait_interruptibly(wanted);
-    PyObject *message = mid > 0 ? message_take(mid) : fail_wait(mid, values[2]);
-    if (previous > 0)
-        pvm_setrbuf(previous);
-    return message;
+    return take_next(wanted, values[2]);
+}
+
+/* recv() for a caller that waits in slices itself. */
+static PyObject *core_recv_slice(PyObject *module, PyObject *args)
+{
+    struct wanted wanted = {0};
+    if (!PyArg_ParseTuple(args, "iidd", &wanted.tid, &wanted.tag, &wanted.timeout_s,
+                          &wanted.waited_s) ||
+        ensure_joined() < 0)
+        return NULL;
+    wanted.is_later = wanted.waited_s > 0;
+    return take_next(wanted, PyTuple_GetItem(args, 2));
 }
 
 /* Field names stand between colons in the format of a record. */
@@ -516,6 +515,7 @@ static PyMethodDef methods[] = {
      "recv_into(array, source=None, tag=None, timeout=None)\n--\n\n"
      "Receives into an array, as pvm_precv() does. Returns a Message with source, tag and nbytes.\n"
      "Raises TypeError if Python has sent items of another type. A bytearray takes any."},
+    {"recv_slice", core_recv_slice, METH_VARARGS, NULL},
     {"send_parts", core_send_parts, METH_VARARGS, NULL},
     {"receive", core_receive, METH_VARARGS, NULL},
     {"multicast_parts", core_multicast_parts, METH_VARARGS, NULL},

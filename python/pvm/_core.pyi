@@ -59,6 +59,8 @@ def pack_parts(parts: _Parts, /) -> int: ...
 def receive(enrolment: int, context: int, tid: int, tag: int, timeout: float, limit: int,
             messages: list[Message], /) -> list[Message]:
     """Waits for one message, ignoring signals. Appends it and those that have come behind it."""
+def recv_slice(tid: int, tag: int, slice_s: float, waited_s: float, /) -> Message:
+    """recv() for one slice of an endless wait, whose former slices took `waited_s`."""
 def wait(tid: int, tag: int, timeout: float | None = None, /) -> int:
     """pvm_trecv() that Ctrl-C can end."""
 def take() -> Message:

@@ -98,9 +98,11 @@ class _Exchange:
                     _core.send(tid, (RuntimeError(repr(self.failure)), None), self.tag)
 
     def _next_from(self, tid: int) -> messages.Message:
+        waited_s = 0.0
         while True:
             with suppress(TimeoutError):
-                return _core.recv(tid, self.tag, FAILURE_CHECK_S)
+                return _core.recv_slice(tid, self.tag, FAILURE_CHECK_S, waited_s)
+            waited_s += FAILURE_CHECK_S
             if _is_member(self.name, tid):
                 continue
             if messages.try_recv(tid, self.tag ^ 1):  # so all that it sent has come

@@ -76,6 +76,20 @@ def test_an_exception_ends_the_team_in_all(vm):
     assert len(re.findall(r"TaskEnded: .*member 1", outcome.err)) == 2, str(outcome)
 
 
+def test_members_that_wait_for_each_other_are_named(vm):
+    script = """
+import pvm
+team = pvm.team("t")
+team.run(lambda _: team.rank and (team.reduce(1) if team.rank == 1 else pvm.recv(tag=5)), 0)
+"""
+    job = vm.popen([vm.build.pvm, "-np", 3, sys.executable, vm.write("x.py", script)], text=True)
+    said = "".join(job.stderr.readline() for _ in range(5))
+    job.terminate()
+    for words in ("wait for each other", "(member 0) waits in pvm_commit",
+                  "(member 1) waits in a collective call", "(member 2) waits for a message"):
+        assert words in said, said
+
+
 def test_the_example_of_the_manual_goes_on_from_a_checkpoint(vm):
     page = (SOURCE / "docs/man/pvm.team.3").read_text()
     example = re.search(r"(?s)-offset indent\n(.*?)\.Ed", page)[1]

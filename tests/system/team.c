@@ -62,6 +62,8 @@ static int suffer(const char *fault)
         pvm_psend(tids[0], TAG_STRAY, &step, 1, PVM_INT);
     if (strcmp(fault, "more") == 0)
         pvm_keep(team, &outside, 1, PVM_INT);
+    if (strcmp(fault, "commit") == 0) /* which the others do not call */
+        return pvm_commit(team);
     if (strcmp(fault, "revoke") != 0)
         return 0;
     cells[0] = -1;
@@ -168,12 +170,27 @@ static int run_era(bool has_thread)
         return heard;
     }
     int status = pvm_joingroup(row);
+    if (status >= 0 && getenv("TEAM_COMMITS_FIRST"))
+        status = pvm_commit(team);
     if (status >= 0)
         status = solve();
     require(status > 0 || status == PvmRevoked || status == PvmMismatch, "no other error comes");
     if (status == PvmRevoked)
         expect_all_revoked();
     return status;
+}
+
+static void talk_early(const char *way, int *siblings)
+{
+    if (way && strcmp(way, "barrier") == 0 && pvm_joingroup(row) >= 0) {
+        pvm_barrier(row, size);
+        pvm_lvgroup(row);
+    } else if (way && me == 0) {
+        pvm_initsend(PvmDataDefault);
+        pvm_mcast(siblings, size, TAG_NEVER);
+    } else if (way) {
+        pvm_recv(siblings[0], TAG_NEVER);
+    }
 }
 
 int main(int argc, char **argv)
@@ -191,6 +208,7 @@ int main(int argc, char **argv)
     bool has_thread = getenv("TEAM_THREAD");
     outside = pvm_getcontext();
     suffer_at(-1);
+    talk_early(getenv("TEAM_EARLY"), siblings);
     pvm_keep(team, &step, 1, PVM_INT);
     pvm_keep(team, ballast, (int)ballast_bytes, PVM_BYTE);
     pvm_keep(team, cells, CELLS, PVM_DOUBLE);

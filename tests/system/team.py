@@ -8,7 +8,7 @@ import shutil
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-from pvmtest import Machine, Tap, end_on_signals, require_build, size
+from pvmtest import Machine, Tap, end_on_signals, require_build, size, wait_until
 
 MISMATCH, NO_DATA, DENIED, OUT_OF_RES, NO_TASK = -3, -5, -8, -27, -31
 STEPS, KIB = 20, size(40, 9000)
@@ -59,7 +59,15 @@ def errors(tap, machine):
         expect_error(run(machine, "-1:3:term"), NO_TASK, 3, r"member 3 .* was ended by signal 15")
     with tap.story("a crash that repeats ends the team"):
         expect_error(run(machine, "7:1:always", PVM_RECOVERIES="1"), OUT_OF_RES, 3,
-                     r"member 1 .* after 1 recoveries without a new version")
+                     r"member 1 .* after 1 recoveries without a new state")
+    with tap.story("also if the program commits the restored state again"):
+        for fault in "7:0:always", "2:1:always":
+            outcome = run(machine, fault, PVM_RECOVERIES="2", TEAM_COMMITS_FIRST="1")
+            expect_error(outcome, OUT_OF_RES, 3, r"member . .* 2 recoveries without a new state")
+            assert outcome.err.count("has recovered") == 2, outcome
+    with tap.story("but each new state earns it further recoveries"):
+        result_of(run(machine, "2:1:kill", "7:1:kill", "12:0:kill", PVM_RECOVERIES="1",
+                      TEAM_COMMITS_FIRST="1"))
     with tap.story("the loss of both copies is told"):
         expect_error(run(machine, "5:1:kill", "5:2:kill"), NO_DATA, 4,
                      "State of the team is lost\n.* 1 of member 1 is gone")
@@ -68,6 +76,33 @@ def errors(tap, machine):
         expect_error(run(machine, tasks=3), MISMATCH, 3, "asks for 4 members, but 3 tasks")
     with tap.story("a task from a shell joins no team"):
         expect_error(machine.run([machine.build.helpers / "team", 1, 1, 0]), DENIED, 1, "pvm -np")
+
+
+def waits(tap, machine):
+    with tap.story("a message or a barrier before the first recovery gives one warning"):
+        for way in "message", "barrier":
+            outcome = run(machine, TEAM_EARLY=way)
+            assert outcome.status == 0 and result_of(outcome), outcome
+            assert re.fullmatch(r".*member 0 has communicated before .*\n", outcome.err), outcome
+
+    def start(fault, **variables):
+        return machine.popen([machine.build.pvm, "-np", 4, machine.build.helpers / "team", 4, STEPS,
+                              0, fault], env={**machine.env, **variables}, text=True)
+    with tap.story("a death is reported, though the replacement waits for such a message"):
+        job = start("8:1:kill", TEAM_EARLY="message", PVM_PATIENCE="1")
+        assert any("(member 1) ended by signal 9" in line for line in job.stderr)
+    with tap.story("pvm then names the waits, and ends the tasks"):
+        said = job.stderr.read()
+        assert job.wait() == 137 and "must reach pvm_recover()" in said, said
+        assert said.count("waits in pvm_commit or pvm_recover for t") == 3, said
+    with tap.story("so it does if one member commits and the others wait for their halos"):
+        job = start("8:2:commit")
+        wait_until(lambda: "deadlock" in machine.run([machine.build.pvm, "why"]).out.lower(),
+                   "pvm why finds them", step_s=0.5)
+        said = job.stderr.read()
+        assert job.wait() == 1 and "wait for each other for good" in said, said
+        assert re.search(r"\(member 2\) waits in pvm_commit", said), said
+        assert re.search(r"\(member 3\) waits for a message of t\w+, tag 1\n", said), said
 
 
 def fortran(tap, machine):
@@ -105,6 +140,7 @@ def main():
             assert (result_of(outcome), outcome.status, outcome.err) == (bits, 0, ""), outcome
         recoveries(tap, machine, bits)
         errors(tap, machine)
+        waits(tap, machine)
         fortran(tap, machine)
         with tap.story("a third copy survives the loss of two"):
             assert result_of(run(machine, "5:1:kill", "5:2:kill", PVM_COPIES="3")) == bits

@@ -17,7 +17,7 @@ from ._locks import RLock
 
 T = TypeVar("T")
 
-# Contexts of host 0, which does not exist. core/ uses 0x3fff0 and 0x3fff1.
+# Contexts of host 0, which does not exist. core/ uses 0x3fff0.
 GROUP_CONTEXT, OUTPUT_CONTEXT, JOB_CONTEXT, EMPTY_CONTEXT = range(0x3fff2, 0x3fff6)
 WAKE_TAG = 0
 SIGNAL_DELAY_S = 0.02

@@ -22,6 +22,11 @@ enum {
     TEAM_REASON_BYTES = 1024
 };
 
+/* Takes the cause of the last break, and PVM_RECOVERIES. */
+#define TEAM_FRUITLESS_FORMAT                                                                      \
+    "%s, after %u recoveries without a new state; mend the cause, commit more often, or raise "    \
+    "PVM_RECOVERIES"
+
 enum team_state { TEAM_GATHERING, TEAM_RESTORING, TEAM_WHOLE, TEAM_CLOSED, TEAM_FAILED };
 
 /* |kind| of a team_call, and the fields that it has besides |era|. A call that names another era
@@ -29,12 +34,15 @@ enum team_state { TEAM_GATHERING, TEAM_RESTORING, TEAM_WHOLE, TEAM_CLOSED, TEAM_
 enum team_call_kind {
     TEAM_JOIN,   /* the first arrival of a task: name, roster, copies, limit */
     TEAM_ARRIVE, /* in pvm_recover() */
-    TEAM_SETTLE, /* the result of a vote: status, and if that is 0, version and has_state */
+    TEAM_SETTLE, /* the result of a vote: status; unless that is an error, version and has_state */
     TEAM_REVOKE, /* text */
     TEAM_FAIL,   /* status, text */
     TEAM_LEAVE,  /* status is 0 if the member has not communicated since its version */
     TEAM_CALL_KINDS
 };
+
+/* A |status| of TEAM_SETTLE: the new version only repeats the state of the last recovery. */
+enum { TEAM_SAME_STATE = 1 };
 
 /* |how| of CMD_TASKS_ENDED is one of the first two, or team_end_of() a status of waitpid(2). */
 enum { TEAM_END_UNKNOWN = 0, TEAM_END_UNSTARTED = 1, TEAM_END_PROCESS = 0x10000 };

@@ -342,10 +342,24 @@ static void report_collective(const struct node *node, const struct wire_want *w
         report_text(report, "collective", group->name);
 }
 
+static void report_member(const struct node *node, const struct task *task,
+                          const struct wire_want *want, struct strbuf *report)
+{
+    uint32_t seat;
+    const struct team *team = team_of_task(&node->teams, task->tid, &seat);
+    if (!team)
+        return;
+    report_text(report, "team", team->name);
+    report_number(report, "member", seat);
+    if (want->request == TM_TEAM && team_awaited(team, seat))
+        report_tid(report, "from", team_awaited(team, seat));
+}
+
 static void report_want(const struct node *node, const struct conn *conn,
                         const struct wire_want *want, struct strbuf *report)
 {
     report_state(node, conn->task, "waits", report);
+    report_member(node, conn->task, want, report);
     if (want->request) {
         report_request(node, conn, want->request, report);
         if (want->tag == TAG_CONTROL_RECEIPT && want->tid > 0)

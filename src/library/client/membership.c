@@ -33,6 +33,17 @@ const struct wire_team *membership_team(const struct client *client)
     return client->team ? client->team->news.team.items : NULL;
 }
 
+int membership_first_partner(const struct client *client, const int *tids, int count)
+{
+    for (int i = 0; i < count; i++) {
+        const struct peer *peer = map_get(&client->peers, (uint32_t)tids[i]);
+        if (peer && tids[i] != client->identity.tid &&
+            (peer->sent > 0 || (peer->next > 1 && peer->next != SEQUENCE_CUT)))
+            return i;
+    }
+    return -1;
+}
+
 static bool has_group(const struct wire_team *team)
 {
     return team->state != TEAM_GATHERING && team->state != TEAM_FAILED;
@@ -107,7 +118,7 @@ static int follow_news(struct client *client, const struct wire_team *team)
     const struct wire_team *before = membership_team(client);
     if (team->state == TEAM_RESTORING && (!before || before->group != team->group))
         return begin_era(client, team);
-    if (before && before->decisions != team->decisions && team->verdict == 0)
+    if (before && before->decisions != team->decisions && team->verdict >= 0)
         membership->has_talked = false;
     if (has_group(team) || !team->group)
         return 0;

@@ -35,6 +35,10 @@ struct membership *membership_of(const struct client *client);
 /* The team by the last news, or NULL. */
 const struct wire_team *membership_team(const struct client *client);
 
+/* The place among |tids| of the first other task with which this task has exchanged a message, or
+ * -1. */
+int membership_first_partner(const struct client *client, const int *tids, int count);
+
 /* Call after a recovery. Returns the program's new context. The first call also moves each thread
  * from the caller's former context to the new one. */
 int membership_resume(struct client *client);

@@ -41,6 +41,7 @@ int pvm_lvgroup(char *group)
 int pvm_barrier(char *group, int count)
 {
     const int status = pvmi_group_gate(group, PVMI_BARRIER, count);
+    atomic_store_explicit(&team_has_met, true, memory_order_relaxed);
     if (status == 0)
         all_note_barrier(group, count);
     return status;

@@ -26,6 +26,7 @@ static struct {
     int size;                   /* 0 until it has joined */
     int unread_tid, unread_tag; /* at its last vote */
 } team;
+atomic_bool team_has_met;
 static atomic_flag is_busy = ATOMIC_FLAG_INIT; /* a call owns |team| */
 
 static PRINTF_LIKE(2, 3) int explain_error(int status, const char *format, ...)
@@ -178,6 +179,25 @@ static int keep_region(void *data, int count, int type)
     return status;
 }
 
+/* Of members that have talked to each other only the first warns, so one line tells of a broadcast.
+ * A program that serves its replacements does work, so this is no error. */
+static void warn_of_early_talk(const int *siblings, int count)
+{
+    char text[TEAM_REASON_BYTES];
+    const int partner = pvmi_team_first_partner(siblings, count);
+    int seat = 0;
+    while (seat < count && siblings[seat] != pvm_mytid())
+        seat++;
+    if (partner < seat && !(seat == 0 && count > 1 && team_has_met))
+        return;
+    str_format(text, sizeof(text),
+               "member %d has communicated before its first pvm_recover(), and a replacement would "
+               "wait there for ever; pass parameters as arguments, or send them after that call "
+               "and keep them in the state",
+               seat);
+    port_warn(NULL, text);
+}
+
 /* A wrong |size| travels with the join through the replicated log, so that all members get the
  * error. */
 static int fill_join(struct wire_team_call *join, int size, char text[TEAM_REASON_BYTES])
@@ -188,6 +208,7 @@ static int fill_join(struct wire_team_call *join, int size, char text[TEAM_REASO
         return explain_error(PvmOutOfRes, "a team has at most %d members", TEAM_SIZE_MAX);
     if (count < 0)
         return count;
+    warn_of_early_talk(siblings, count);
     join->roster = (struct wire_u32s){(size_t)count, (const uint32_t *)siblings};
     if (size != count)
         join->status = text_put(PvmMismatch, text, TEAM_REASON_BYTES,

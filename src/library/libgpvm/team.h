@@ -3,8 +3,12 @@
 #ifndef LIBGPVM_TEAM_H
 #define LIBGPVM_TEAM_H
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
+
+/* This task has called pvm_barrier(). */
+extern __attribute__((visibility("hidden"))) atomic_bool team_has_met;
 
 /* If |name| is this task's team, it gives up the seat, frees the copies and returns true. The group
  * is gone already if that ends the team with an error. */

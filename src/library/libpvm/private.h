@@ -68,6 +68,11 @@ int pvmi_psend_marked(int tid, int tag, void *bytes, int length, int wait_id);
  * it to there is free. The caller frees the buffer before it changes that memory. The package
  * cannot wait in pvm_precv(), because it must notice Ctrl-C. */
 int pvmi_trecv_into(int tid, int tag, struct timeval *timeout, void *memory, size_t room);
+/* The same for a later slice of a wait; |memory| may be NULL. It fails as pvm_recv() does if the
+ * sender has ended. |waited_s| is the length of the former slices, so that `pvm why` sees one wait
+ * without a time limit; or 0 if the whole wait has a limit. */
+int pvmi_recv_slice(int tid, int tag, struct timeval *slice, void *memory, size_t room,
+                    double waited_s);
 /* Merges |brought| with this process's variables. Returns the bytes of the result, and writes it to
  * |merged| if they fit; -1 without memory. */
 long pvmi_merge_environment(char *merged, size_t size_bytes, const char *const *brought,

@@ -10,7 +10,14 @@
 #include "team/vote.h"
 #include "wire/status.h"
 
+#include <string.h>
+
 enum { GOES_ON = MEMBER_WAITS + 1 };
+
+/* A program may commit the restored state again and then crash as before. The log takes each
+ * version for progress, so the members compare this many commits after a recovery with the restored
+ * state. Later commits count in any case, because a program may keep its progress elsewhere. */
+enum { COMPARED_COMMITS = 3 };
 
 enum phase {
     PHASE_JOIN,
@@ -42,7 +49,9 @@ struct member {
     uint32_t eras; /* one more than the last era in which it has begun to restore */
     uint32_t decisions;
     uint32_t version;
-    int end; /* the final error, or 0 */
+    uint32_t fruitless;          /* its recoveries since the last new state */
+    uint32_t commits_to_compare; /* with the restored state */
+    int end;                     /* the final error, or 0 */
 };
 
 struct member *member_create(const struct member_port *port, void *context)
@@ -166,6 +175,16 @@ static int end_membership(struct member *member, const struct wire_team *team)
     return member->end;
 }
 
+static int end_fruitless_team(struct member *member, const struct wire_team *team)
+{
+    char text[TEAM_REASON_BYTES];
+    str_format(text, sizeof(text), TEAM_FRUITLESS_FORMAT, team->reason, team->limit);
+    const int status = member->port->ask(
+        member->context,
+        &(struct wire_team_call){TEAM_FAIL, team->era, .status = STATUS_OUT_OF_RES, .text = text});
+    return status < 0 ? status : GOES_ON;
+}
+
 static int gather_members(struct member *member)
 {
     const struct wire_tm_team_state *news;
@@ -180,6 +199,8 @@ static int gather_members(struct member *member)
         return begin_restoring(member, news);
     if (is_gathering && news->has_arrived)
         return GOES_ON;
+    if (is_gathering && member->was_whole && member->fruitless >= team->limit)
+        return end_fruitless_team(member, team);
     const int asked = member->port->ask(
         member->context, &(struct wire_team_call){is_gathering ? TEAM_ARRIVE : TEAM_REVOKE,
                                                   team->era, .text = "has called pvm_recover()"});
@@ -228,6 +249,29 @@ static int revoke_era(struct member *member)
 
 /* ---- the three steps ---- */
 
+static bool is_image_current(const struct member *member)
+{
+    const struct image *own = &member->copies.own;
+    bool is_equal = own->length == member->regions.image_bytes;
+    for (size_t offset = 0, length; is_equal && offset < own->length; offset += length) {
+        const uint8_t *piece = regions_piece(&member->regions, offset, &length);
+        is_equal = memcmp(piece, own->bytes + offset, length) == 0;
+    }
+    return is_equal;
+}
+
+/* A replacement's first commit proves no progress. A new process may give the same state other
+ * bytes, as Python does with a set. */
+static enum vote_state judge_state(const struct member *member)
+{
+    if (!image_has_regions(member->join ? member->copies.own.length : member->regions.image_bytes))
+        return VOTE_NO_STATE;
+    if (member->join || member->commits_to_compare == 0)
+        return VOTE_NEW_STATE;
+    const bool is_first = member->fruitless == 0 && member->commits_to_compare == COMPARED_COMMITS;
+    return is_first || is_image_current(member) ? VOTE_SAME_STATE : VOTE_NEW_STATE;
+}
+
 static int transfer_images(struct member *member)
 {
     char why[TEAM_REASON_BYTES];
@@ -238,11 +282,11 @@ static int transfer_images(struct member *member)
     if (member->join && (status = regions_restore(&member->regions, own, why, sizeof(why))) < 0)
         return give_up(member, status, why);
     const uint32_t version = member->join ? member->version : member->version % INT32_MAX + 1;
-    member->vote = (struct vote){
-        .balance = member->join ? 0 : member->port->balance(member->context),
-        .oldest = version,
-        .newest = version,
-        .has_state = image_has_regions(member->join ? own->length : member->regions.image_bytes)};
+    member->vote = (struct vote){.balance = member->join ? 0
+                                                         : member->port->balance(member->context),
+                                 .oldest = version,
+                                 .newest = version,
+                                 .state = judge_state(member)};
     member->phase = PHASE_VOTE;
     return GOES_ON;
 }
@@ -264,11 +308,24 @@ static int collect_votes(struct member *member)
                    sum->oldest, sum->newest);
         return give_up(member, STATUS_MISMATCH, why);
     }
+    const int success = sum->state == VOTE_SAME_STATE ? TEAM_SAME_STATE : 0;
     return send_call(member,
                      (struct wire_team_call){TEAM_SETTLE, .version = sum->newest,
-                                             .has_state = sum->has_state,
-                                             .status = sum->balance ? STATUS_MISMATCH : 0},
+                                             .has_state = sum->state != VOTE_NO_STATE,
+                                             .status = sum->balance ? STATUS_MISMATCH : success},
                      PHASE_VERDICT);
+}
+
+static void note_progress(struct member *member, const struct wire_team *team)
+{
+    if (member->join) {
+        member->fruitless += member->was_whole ? 1 : 0;
+        member->commits_to_compare = member->eras > 1 ? COMPARED_COMMITS : 0;
+    } else if (team->verdict != TEAM_SAME_STATE) {
+        member->fruitless = member->commits_to_compare = 0;
+    } else if (member->commits_to_compare > 0) {
+        member->commits_to_compare--;
+    }
 }
 
 static int accept_verdict(struct member *member, const struct wire_team *team)
@@ -278,6 +335,7 @@ static int accept_verdict(struct member *member, const struct wire_team *team)
         return text_put(team->verdict, member->reason, sizeof(member->reason),
                         "a message between members was sent and not received, so no version was "
                         "made; receive all before pvm_commit()");
+    note_progress(member, team);
     copies_adopt(&member->copies);
     if (!member->join)
         regions_capture(&member->regions, &member->copies.own);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The message of a vote: i64 balance, u32 oldest, u32 newest, u8 has_state. */
+/* The message of a vote: i64 balance, u32 oldest, u32 newest, u8 state. */
 #include "team/vote.h"
 
 #include "base/check.h"
@@ -8,13 +8,16 @@
 
 enum { VOTE_BYTES = 17 };
 
+/* Converts a state to its byte, and back. Released libraries send 1 for any state. */
+static const uint8_t state_bytes[] = {0, 2, 1};
+
 static void merge_vote(struct vote *vote, const uint8_t *at)
 {
     vote->balance += (int64_t)number_get(&at, 8);
     const uint32_t oldest = (uint32_t)number_get(&at, 4), newest = (uint32_t)number_get(&at, 4);
     vote->oldest = MIN_OF(vote->oldest, oldest);
     vote->newest = MAX_OF(vote->newest, newest);
-    vote->has_state |= number_get(&at, 1) != 0;
+    vote->state = MAX_OF(vote->state, (enum vote_state)state_bytes[*at % ARRAY_LEN(state_bytes)]);
 }
 
 int vote_advance(struct vote *vote, const int *tids, uint32_t size, uint32_t seat,
@@ -34,6 +37,6 @@ int vote_advance(struct vote *vote, const int *tids, uint32_t size, uint32_t sea
     number_put(&at, (uint64_t)vote->balance, 8);
     number_put(&at, vote->oldest, 4);
     number_put(&at, vote->newest, 4);
-    number_put(&at, vote->has_state, 1);
+    number_put(&at, state_bytes[vote->state], 1);
     return port->send(context, tids[(seat - 1) / VOTE_FAN], TAG_VOTE, bytes, sizeof(bytes));
 }

@@ -7,10 +7,17 @@
 
 enum { VOTE_FAN = 8 };
 
+/* The contents of a version. Of two votes the higher value counts. */
+enum vote_state {
+    VOTE_NO_STATE,
+    VOTE_SAME_STATE, /* as the last recovery has restored it */
+    VOTE_NEW_STATE
+};
+
 struct vote {
     int64_t balance;         /* as in struct member_port */
     uint32_t oldest, newest; /* versions */
-    bool has_state;
+    enum vote_state state;
     uint32_t heard; /* children; initially 0 */
 };
 

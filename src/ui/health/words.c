@@ -3,6 +3,7 @@
 #include "health/words.h"
 
 #include "wire/reserved.h"
+#include "wire/team.h"
 
 const char *duration_text(double seconds, char text[DURATION_BYTES])
 {
@@ -36,6 +37,18 @@ static void describe_collective(struct facts *facts, char *text, size_t size_byt
         str_format(text, size_bytes, "waits in a collective call for %s", from);
 }
 
+static bool is_team_context(double context)
+{
+    return context >= TID_GROUP;
+}
+
+bool want_is_in_team(struct facts *facts)
+{
+    const char *group = facts_text(facts, "group", NULL);
+    return is_team_context(facts_number(facts, "context", 0)) ||
+           (group && str_equal(group, facts_text(facts, "team", "")));
+}
+
 void want_describe(struct facts *facts, char *text, size_t size_bytes)
 {
     const char *call = facts_text(facts, "call", NULL);
@@ -47,6 +60,8 @@ void want_describe(struct facts *facts, char *text, size_t size_bytes)
     const double tag = facts_number(facts, "tag", -1);
     /* only a wait for a message has one */
     const double context = facts_number(facts, "context", -1);
+    /* In the library's context of a team, higher tags belong to Python's collective calls. */
+    const bool is_of_library = is_team_context(context) && (uint32_t)context % 2 == 1;
     if (mailbox) {
         str_format(text, size_bytes, "waits for something in mailbox \"%s\"", mailbox);
     } else if (context == TID_CONTEXT_GROUPS || (call && str_equal(call, "allreduce"))) {
@@ -55,8 +70,11 @@ void want_describe(struct facts *facts, char *text, size_t size_bytes)
         str_format(text, size_bytes, "waits in pvm_barrier for its messages to reach %s", receiver);
     } else if (group) {
         str_format(text, size_bytes, "waits in pvm_%s for others of group \"%s\"", call, group);
-    } else if (call && str_equal(call, "team")) {
-        str_copy(text, size_bytes, "waits for the other members of its team");
+    } else if (is_of_library && tag > 2 * TEAM_SIZE_MAX) {
+        str_format(text, size_bytes, "waits in a collective call for %s", from ? from : "others");
+    } else if (is_of_library || (call && str_equal(call, "team"))) {
+        str_format(text, size_bytes, "waits in pvm_commit or pvm_recover for %s",
+                   from ? from : "the other members");
     } else if (call) {
         str_format(text, size_bytes, "waits for the answer to %s%s%s", call,
                    owes ? ", owed by " : "", owes ? owes : "");
@@ -67,7 +85,7 @@ void want_describe(struct facts *facts, char *text, size_t size_bytes)
                                  from ? from : "anybody");
         used += tag < 0 ? str_format(text + used, size_bytes - used, "any tag")
                         : str_format(text + used, size_bytes - used, "tag %.0f", tag);
-        if (context > 0)
+        if (context > 0 && !is_team_context(context))
             str_format(text + used, size_bytes - used, ", context %.0f", context);
     }
 }

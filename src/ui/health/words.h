@@ -11,7 +11,9 @@ enum { DURATION_BYTES = 32, PATH_TEXT_BYTES = 400 };
 const char *duration_text(double seconds, char text[DURATION_BYTES]);
 /* Writes "waits for a message of t40001, tag 7" for a record of the topic "wait". */
 void want_describe(struct facts *facts, char *text, size_t size_bytes);
-/* The same for any state, such as "runs code of its own". */
+/* True if only a member of the task's team can end that wait. */
+bool want_is_in_team(struct facts *facts);
+/* As want_describe() for any state, such as "runs code of its own". */
 void state_describe(struct facts *facts, char *text, size_t size_bytes);
 /* The words for a state of the topics "wait" or "tasks", or |state| itself. */
 const char *state_words(const char *state);

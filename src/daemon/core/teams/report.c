@@ -55,6 +55,18 @@ static void report_missing(const struct teams *teams, const struct team *team,
     report_and_free(report, "waits_for", &words);
 }
 
+/* While the team gathers, all wait for the missing members. Else they wait for seat 0's verdict. */
+uint32_t team_awaited(const struct team *team, uint32_t seat)
+{
+    if (team->info.state != TEAM_GATHERING)
+        return seat > 0 && !team_is_over(&team->info) ? team->seats[0].tid : 0;
+    for (uint32_t i = 0; team->seats[seat].has_arrived && i < team->info.size; i++) {
+        if (team->seats[i].tid && !team->seats[i].has_arrived)
+            return team->seats[i].tid;
+    }
+    return 0;
+}
+
 void teams_report(const struct teams *teams, struct strbuf *report)
 {
     LIST_EACH(pos, following, &teams->all) {

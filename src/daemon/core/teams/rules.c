@@ -46,11 +46,7 @@ static PRINTF_LIKE(4, 5) void fail_team(struct teams *teams, struct team *team, 
 
 static void give_up(struct teams *teams, struct team *team, const char *cause)
 {
-    fail_team(
-        teams, team, STATUS_OUT_OF_RES,
-        "%s, after %u recoveries without a new version; mend the cause, commit more often, or "
-        "raise PVM_RECOVERIES",
-        cause, team->info.limit);
+    fail_team(teams, team, STATUS_OUT_OF_RES, TEAM_FRUITLESS_FORMAT, cause, team->info.limit);
 }
 
 static void break_up(struct teams *teams, struct team *team, const char *cause)

@@ -128,7 +128,7 @@ struct receive {
 };
 
 /* Waits for a message. Fails instead of blocking for ever if the sender has ended. */
-static int wait_for_message(struct client *client, const struct want *want)
+static int wait_for_message(struct client *client, const struct want *want, int64_t end_ns)
 {
     int status = client_end(client, want->tid, false);
     if (status < 0) {
@@ -136,7 +136,7 @@ static int wait_for_message(struct client *client, const struct want *want)
         return guard_ended(want, status);
     }
     status = client_watch(client, want->tid);
-    return status < 0 ? status : task_wait_for(want, TASK_FOREVER);
+    return status < 0 ? status : task_wait_for(want, end_ns);
 }
 
 /* Waits while the program has a matcher. Tid and tag are only its arguments then, so the wait is
@@ -209,8 +209,8 @@ static int search_and_wait(const struct receive *call)
             status = wait_for_new(client, end_ns);
         else if (!is_pumped)
             status = is_endless ? task_pump_before_wait() : task_pump();
-        else if (is_endless)
-            status = wait_for_message(client, want);
+        else if (is_endless || (want->is_slice && tid_is_task(want->tid)))
+            status = wait_for_message(client, want, end_ns);
         else if ((status = client_end(client, want->tid, true)) == 0)
             status = task_wait_for(want, end_ns);
     }
@@ -277,26 +277,35 @@ int pvm_trecv(int tid, int tag, struct timeval *timeout)
     return api_leave("pvm_trecv", receive_message(tid, tag, length_of(timeout)));
 }
 
-/* As receive_message(), but a long body may be in the buffer of |want| already. */
-static int receive_into(const struct want *want, int64_t timeout_ns)
+/* As pvm_trecv(), but a long body may be in the buffer of |want| already. */
+static int receive_into(struct want want, const struct timeval *timeout)
 {
-    routes_post(want);
-    int status = receive_fast(want->tid, want->tag, timeout_ns);
+    const int64_t timeout_ns = length_of(timeout);
+    lock_enter();
+    /* A time limit that ends within a transfer of a direct route would cost that route. */
+    const bool may_land = want.memory && !routes_have_direct();
+    if (may_land)
+        routes_post(&want);
+    int status = receive_fast(want.tid, want.tag, timeout_ns);
     if (status == 0)
         status = receive_by(
-            &(struct receive){.search = search_buffer, .want = *want, .timeout_ns = timeout_ns});
-    routes_reclaim();
-    return status;
+            &(struct receive){.search = search_buffer, .want = want, .timeout_ns = timeout_ns});
+    if (may_land)
+        routes_reclaim();
+    return api_leave("pvm_trecv", status);
 }
 
 int pvmi_trecv_into(int tid, int tag, struct timeval *timeout, void *memory, size_t room)
 {
-    const struct want want = {.tid = tid, .tag = tag, .memory = memory, .memory_bytes = room};
-    lock_enter();
-    /* A time limit that ends within a transfer of a direct route would cost that route. */
-    const int status = routes_have_direct() ? receive_message(tid, tag, length_of(timeout))
-                                            : receive_into(&want, length_of(timeout));
-    return api_leave("pvm_trecv", status);
+    return receive_into((struct want){tid, tag, .memory = memory, .memory_bytes = room}, timeout);
+}
+
+int pvmi_recv_slice(int tid, int tag, struct timeval *slice, void *memory, size_t room,
+                    double waited_s)
+{
+    return receive_into((struct want){tid, tag, .is_slice = true, .memory = memory,
+                                      .memory_bytes = room, .waited_s = (float)waited_s},
+                        slice);
 }
 
 void pvmi_keep_arrived(int is_on)

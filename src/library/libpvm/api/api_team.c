@@ -125,6 +125,12 @@ int64_t pvmi_team_balance(int *tid, int *tag)
     return balance;
 }
 
+int pvmi_team_first_partner(const int *tids, int count)
+{
+    lock_enter();
+    return api_unlock(task_tid() ? membership_first_partner(task_client(), tids, count) : -1);
+}
+
 static int resume_program(const int *tids)
 {
     struct client *client = task_client();

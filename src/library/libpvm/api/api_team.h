@@ -14,6 +14,8 @@ int pvmi_team_send(int tid, int tag, const void *bytes, size_t length);
 int pvmi_team_receive(int tid, int tag, void *bytes, size_t room);
 /* Also gets a message of a member that has come and was not received; |*tid| 0 = there is none. */
 int64_t pvmi_team_balance(int *tid, int *tag);
+/* As membership_first_partner(). */
+int pvmi_team_first_partner(const int *tids, int count);
 
 /* A recovery has returned these |tids|: the program goes on in their group and a new context.
  * Returns 0 or an error. */

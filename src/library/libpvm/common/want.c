@@ -44,7 +44,9 @@ void want_note(struct client *client, const struct want *want, int64_t deadline_
     struct noted *noted = mine();
     if (noted->since_ns)
         return;
-    *noted = (struct noted){.since_ns = task_now_ns(), .deadline_ns = deadline_ns, .want = *want};
+    *noted = (struct noted){.since_ns = task_now_ns() - (int64_t)(want->waited_s * 1e9),
+                            .deadline_ns = want->waited_s > 0 ? TASK_FOREVER : deadline_ns,
+                            .want = *want};
     noted->context = want->context ? want->context : client_getcontext(client);
     want_flags.is_noted = true;
 }

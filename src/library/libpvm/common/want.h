@@ -25,9 +25,11 @@ struct want {
     enum message_type request; /* the request whose answer is awaited, or 0 */
     bool is_other;             /* neither a message nor an answer */
     bool has_yielded;          /* for as long as that pays, so the wait sleeps at once */
+    bool is_slice;             /* it has a time limit, but fails if the sender has ended */
     void *memory;              /* the buffer of pvm_precv() */
     size_t memory_bytes;       /* 0 = none */
     int context;               /* 0 = the current one */
+    float waited_s;            /* above 0: a later slice of a wait without a time limit */
 };
 extern const struct want want_anything;
 

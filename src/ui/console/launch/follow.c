@@ -18,6 +18,7 @@
 #include "console/launch/stuck.h"
 #include "libpvm/private.h"
 #include "run/util/kept_hosts.h"
+#include "settings/settings.h"
 #include "system/clock.h"
 #include "system/kept_files.h"
 #include "system/signals.h"
@@ -40,6 +41,7 @@ enum {
     FIRST_ASK_MS = 6000, /* the same while none has ended, since asking may delay their output */
     ASK_MS_MAX = 60000,  /* without a failure they are asked ever more rarely */
     KILL_MS = 5000,      /* between SIGTERM and SIGKILL; also the patience with a reader then */
+    RECOVERY_MS = 5000,  /* after which a loss is reported before its recovery */
     SCHEDULER_MS = 1000, /* see pass_signal() */
     REPEAT_MS = 300,     /* timeout(1) sends each signal twice */
     MESSAGES_PER_TURN = 16,
@@ -290,6 +292,7 @@ static void check_tasks(struct follower *follower)
         follower->was_heard = false;
         owned_show_prompt(owned);
     }
+    owned_explain_losses(owned, RECOVERY_MS * settings_number_or(SETTING_PVM_PATIENCE, 1));
     if (owned->is_ending || is_over(owned) || !is_hopeless(follower))
         return;
     if (!owned->verdict.status)

@@ -8,6 +8,7 @@
 #include "console/launch/inherit.h"
 #include "console/launch/recoveries.h"
 #include "console/common/out.h"
+#include "system/clock.h"
 #include "wire/tid.h"
 
 #include <signal.h>
@@ -128,12 +129,13 @@ static void flush_output(struct owned *owned, struct owned_task *task)
         lines_end(&owned->lines[i], &task->held[i], label_of(owned, task, label));
 }
 
-static void explain_losses(struct owned *owned)
+void owned_explain_losses(struct owned *owned, int64_t age_ms)
 {
     for (size_t i = 0; i < owned->verdict.count; i++) {
         struct failure *failure = &owned->verdict.failures[i];
-        if (!failure->is_told)
-            ends_explain(failure->name, failure->how);
+        if (failure->is_told || clock_monotonic_ms() - failure->noted_ms < age_ms)
+            continue;
+        ends_explain(failure->name, failure->how);
         failure->is_told = true;
     }
 }
@@ -145,7 +147,7 @@ void owned_fini(struct owned *owned)
         flush_output(owned, task);
         mem_free(task->node);
     }
-    explain_losses(owned);
+    owned_explain_losses(owned, 0);
     for (size_t i = 0; owned->teams.count > 0 && !owned->awaited && i < owned->hosts.count; i++)
         if (pvm_initsend(PvmDataDefault) >= 0)
             pvm_send(daemon_of((int)owned->hosts.entries[i].key), OWNER_TAG_DONE);
@@ -219,6 +221,7 @@ static void note_failure(struct owned *owned, const struct owned_task *task)
     const bool is_ours = is_by_signal(task->how, owned->sent_signal);
     struct failure failure = {.tid = task->tid,
                               .how = task->how,
+                              .noted_ms = clock_monotonic_ms(),
                               .is_first = task->index >= 0,
                               .is_member = task->is_member,
                               .is_culprit = !is_ours &&
@@ -229,7 +232,7 @@ static void note_failure(struct owned *owned, const struct owned_task *task)
     owned_name(owned, task, failure.name);
     if (failure.is_told && !is_ours && is_news) {
         if (!task->is_candidate)
-            explain_losses(owned);
+            owned_explain_losses(owned, 0);
         ends_explain(failure.name, task->how);
     }
     if (!task->is_candidate)

@@ -67,6 +67,8 @@ void owned_handle(struct owned *owned, int tag, int source);
 /* Lets |tid| take the place of the member |lost|, with |index| or -1. Returns the entry of |tid|;
  * NULL without memory. */
 struct owned_task *owned_replace(struct owned *owned, int lost, int tid, int index);
+/* Reports the members that were lost at least |age_ms| ago, and that no recovery has named. */
+void owned_explain_losses(struct owned *owned, int64_t age_ms);
 /* Shows an unfinished line of the first task where somebody may wait for it. */
 void owned_show_prompt(struct owned *owned);
 /* Sends a piece of input, or with |length| 0 its end. Call only while there is |input_room|. */

@@ -6,9 +6,10 @@
 #include "console/common/inquire.h"
 #include "console/common/out.h"
 #include "health/waits.h"
+#include "health/words.h"
 #include "system/clock.h"
 
-enum { NAMED_MAX = 8, WAIT_BYTES = 512 };
+enum { NAMED_MAX = 8, WAIT_BYTES = 512, MASTER_ANSWER_S = 1 };
 
 struct waits {
     struct strbuf list;    /* a line for each task */
@@ -17,12 +18,12 @@ struct waits {
     struct map seen;       /* struct seen_task by tid */
 };
 
-/* True for a receive, and for a wait on a group or a mailbox. Other calls are answered by daemons,
- * so they end by themselves. */
+/* True for a receive, and for a wait on a member, a group or a mailbox. Other calls are answered by
+ * daemons, so they end by themselves. */
 static bool depends_on_tasks(struct facts *facts)
 {
-    return !facts_text(facts, "call", NULL) || facts_text(facts, "group", NULL) ||
-           facts_text(facts, "mailbox", NULL);
+    return !facts_text(facts, "call", NULL) || facts_text(facts, "from", NULL) ||
+           facts_text(facts, "group", NULL) || facts_text(facts, "mailbox", NULL);
 }
 
 static bool waits_for_stranger(const struct owned *owned, struct facts *facts)
@@ -70,7 +71,7 @@ static bool is_stuck(const struct owned *owned, const struct owned_task *task, d
         if (!is_waiting)
             break;
         want_describe(&facts, waits->last, WAIT_BYTES);
-        waits->is_open |= !facts_text(&facts, "from", NULL);
+        waits->is_open |= !facts_text(&facts, "from", NULL) && !want_is_in_team(&facts);
     }
     return is_waiting;
 }
@@ -145,6 +146,8 @@ static bool is_awaited(const struct waits *waits, uint64_t group)
 static const char *find_suspicion(const struct owned *owned, const struct waits *waits,
                                   char text[WAIT_BYTES])
 {
+    if (owned->teams.count > 0 && !waits->is_open)
+        return "the members of a team wait for each other";
     if (owned->has_seen_end)
         return "all tasks that have not ended wait";
     const char *barriers = inquire_quietly("gates", 0), *found = NULL;
@@ -170,9 +173,11 @@ static bool explain_without_failure(struct owned *owned, const struct waits *wai
         return false;
     const bool is_certain = !waits->is_open && are_passive(owned);
     if (is_certain)
-        out_explain("%s for good, so they are ended; send them what they wait for, or give "
-                    "--kill-on-bad-exit=0 if they are servers%s",
-                    state, strbuf_text(&waits->list));
+        out_explain("%s for good, so they are ended; %s%s", state,
+                    owned->teams.count > 0 ? "all members must make the same calls"
+                                           : "send them what they wait for, or give "
+                                             "--kill-on-bad-exit=0 if they are servers",
+                    strbuf_text(&waits->list));
     else if (!owned->has_told_waits)
         out_explain("%s; they go on, since another program or a thread may wake them; if none "
                     "will, press Ctrl-C or kill this pvm%s",
@@ -181,16 +186,28 @@ static bool explain_without_failure(struct owned *owned, const struct waits *wai
     return is_certain;
 }
 
+/* While the master is lost, a team cannot learn of a break, and its members seem to be stuck. */
+static bool is_master_there(void)
+{
+    const double asked_s = now_s();
+    (void)inquire_quietly("gates", 0);
+    return now_s() - asked_s < MASTER_ANSWER_S;
+}
+
 bool stuck_explain(struct owned *owned)
 {
     struct waits waits = {0};
-    bool must_end = do_all_wait(owned, &waits);
+    bool must_end = (owned->teams.count == 0 || is_master_there()) && do_all_wait(owned, &waits);
     if (must_end && !owned->verdict.culprit_status)
         must_end = explain_without_failure(owned, &waits);
     else if (must_end)
-        out_explain("%s has failed, and all others wait for good, so they are ended; call "
-                    "pvm_notify() to survive a loss, or give --kill-on-bad-exit=0%s",
-                    owned->verdict.culprit, strbuf_text(&waits.list));
+        out_explain("%s has failed, and all others wait for good, so they are ended; %s%s",
+                    owned->verdict.culprit,
+                    owned->teams.count > 0
+                        ? "a replacement runs the program from its start, and must reach "
+                          "pvm_recover() without the other members"
+                        : "call pvm_notify() to survive a loss, or give --kill-on-bad-exit=0",
+                    strbuf_text(&waits.list));
     strbuf_fini(&waits.list);
     map_free_values(&waits.seen);
     return must_end;

@@ -6,6 +6,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 enum { VERDICT_NAME_BYTES = 400 };
 
@@ -16,6 +17,7 @@ struct failure {
     bool is_member;
     bool is_culprit; /* else it was ended on purpose */
     bool is_told;
+    int64_t noted_ms;
     char name[VERDICT_NAME_BYTES];
 };
 
