@@ -48,10 +48,11 @@ static void node_random(void *context, uint8_t *bytes, size_t length)
 
 static void write_log(void *context, enum log_level level, const char *line)
 {
+    static const char *const names[] = {"error", "warn", "info", "debug", "trace"};
     struct sim_host *host = context;
     if (host->disk_full)
         return;
-    SIM_TELL(host->world, SIM_TRACE_LOG, host->name, "%s: %s", log_level_name(level), line);
+    SIM_TELL(host->world, SIM_TRACE_LOG, host->name, "%s: %s", names[level], line);
 }
 
 static int create_mesh(struct sim_host *host)
@@ -162,7 +163,6 @@ int sim_host_begin(struct sim_host *host, struct node_config *config)
     config->numbers_left = (uint32_t)settings->numbers_left;
     config->dead_after_ns = settings->dead_after_ns;
     config->majority_wait_ns = settings->majority_wait_ns;
-    config->request_timeout_ns = settings->request_timeout_ns;
     config->shares_memory = settings->shares_memory != 0;
     config->mpp.policy = settings->nodes ? pool_policy_find(settings->policy) : NULL;
     config->mpp.partition_min = 1;

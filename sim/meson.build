@@ -9,7 +9,7 @@ if is_variable('core_dep') and is_variable('link_dep') and is_variable('client_d
   sim_lib = static_library('simulator',
     files('attach.c', 'barrier.c', 'barrier_call.c', 'barrier_cost.c', 'carrier.c', 'collective.c',
       'context.c', 'detached.c', 'fault.c', 'group.c', 'host.c', 'mbox.c', 'net.c', 'outage.c',
-      'page.c', 'plans.c', 'processor.c',
+      'message_text.c', 'page.c', 'plans.c', 'processor.c',
       'pool.c', 'proc.c', 'program.c', 'promise.c', 'promise_host.c', 'random_faults.c',
       'release.c', 'scale.c', 'script.c', 'shell.c', 'soak.c', 'spawn.c', 'starter.c',
       'ssh.c', 'swarm.c', 'task.c', 'team.c', 'team_check.c', 'team_member.c',

@@ -35,7 +35,8 @@ size_t node_wait_count(const struct node *node);  /* unfinished requests */
 size_t node_mcast_count(const struct node *node); /* own multicasts that forwarders still owe */
 size_t node_watch_count(const struct node *node); /* armed notifications */
 
-/* Two parts of node_table_hash(). */
+/* Parts of node_table_hash(). */
+uint64_t hosts_hash(const struct host_table *table);
 uint64_t groups_hash(const struct groups *groups);
 uint64_t mboxes_hash(const struct mboxes *mboxes);
 

@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "sim/attach.h"
+#include "sim/message_text.h"
 #include "sim/program.h"
 #include "sim/shell.h"
 #include "sim/spawn.h"

@@ -150,7 +150,6 @@ static int world_set(struct command *command)
         {"majority-wait-ms", &settings->majority_wait_ns, SIM_NS_PER_MS},
         {"dead-after-ms", &settings->dead_after_ns, SIM_NS_PER_MS},
         {"join-timeout-ms", &settings->join_timeout_ns, SIM_NS_PER_MS},
-        {"request-timeout-ms", &settings->request_timeout_ns, SIM_NS_PER_MS},
         {"rekey-after-ms", &settings->rekey_after_ns, SIM_NS_PER_MS},
         {"receive-buffer-bytes", &settings->receive_buffer_bytes, 1},
         {"datagram-work-us", &settings->datagram_work_ns, SIM_NS_PER_US},

@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "sim/barrier_call.h"
+#include "sim/message_text.h"
 #include "sim/page.h"
 #include "sim/pool.h"
 #include "sim/proc.h"

@@ -8,6 +8,7 @@
 #include "sim/context.h"
 #include "sim/group.h"
 #include "sim/mbox.h"
+#include "sim/message_text.h"
 #include "sim/program.h"
 #include "sim/spawn.h"
 #include "sim/world.h"

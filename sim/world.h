@@ -52,7 +52,6 @@ struct sim_settings {
     uint64_t majority_wait_ns;     /* 0 = default */
     uint64_t rekey_after_ns;
     uint64_t join_timeout_ns;
-    uint64_t request_timeout_ns;
     uint64_t shares_memory;        /* 1: tasks may attach */
     uint64_t shares_always;        /* 1: they attach to each receiver */
     uint64_t drift_ppm_max;        /* for the clocks of new hosts */

@@ -265,7 +265,7 @@ static void world_init(struct world *world, const uint8_t *data, size_t size)
     world->heap = shm_heap_create(own, OWN_BYTES, RESERVED_BYTES, OWN_BYTES, &ops);
     CHECK(world->peer && world->heap);
     memset(world->peer, 0, PEER_BYTES);
-    world->pair = shm_pair_create(world->heap, NULL);
+    world->pair = shm_pair_create(world->heap);
     const struct shm_view view = {world->peer, PEER_BYTES, world, view_gone};
     CHECK(world->pair && shm_pair_join(world->pair, &view, &offer) == SHM_OK);
     shm_pair_extend(world->pair);

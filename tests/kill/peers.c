@@ -202,7 +202,7 @@ bool group_attach(struct group *group)
     shm_ready_init(&group->ready, group->own.inbox, group->own.header);
     for (int i = 0; i < group->count; i++)
         if (i != group->self) {
-            group->peers[i].pair = shm_pair_create(group->own.heap, NULL);
+            group->peers[i].pair = shm_pair_create(group->own.heap);
             CHECK(group->peers[i].pair);
             const struct shm_offer offer = shm_pair_offer(group->peers[i].pair);
             send_offer(group, i, &offer);

@@ -14,6 +14,14 @@ static uint64_t hash_text(uint64_t hash, const char *text)
     return hash_bytes(hash, text, strlen(text) + 1);
 }
 
+uint64_t hosts_hash(const struct host_table *table)
+{
+    uint64_t hash = hash_number(HASH_BEGIN, table->hash);
+    hash = hash_bytes(hash, table->psk, sizeof(table->psk));
+    hash = hash_number(hash, table->psk_epoch);
+    return hash_number(hash, table->last_number);
+}
+
 static uint64_t hash_classes(uint64_t hash, const struct mboxes *mboxes)
 {
     LIST_EACH(pos, following, &mboxes->classes) {

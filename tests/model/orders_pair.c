@@ -135,7 +135,7 @@ static void place_init(struct place *place, uint8_t *base)
     memset(base, 0, RESERVED_BYTES);
     place->heap = shm_heap_create(base, SEGMENT_BYTES, RESERVED_BYTES, SEGMENT_BYTES, &ops);
     shm_ready_init(&place->ready, &place->inbox, (struct shm_header *)(void *)base);
-    place->pair = shm_pair_create(place->heap, NULL);
+    place->pair = shm_pair_create(place->heap);
 }
 
 static void places_join(void)

@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Formats log lines and names their levels. */
+/* Formats log lines. */
 #include "base/log.h"
 
 #include "base/str.h"
 
 #include <stdarg.h>
-
-static const char *const level_names[] = {"error", "warn", "info", "debug", "trace"};
 
 void log_line(const struct log_sink *sink, enum log_level level, const char *format, ...)
 {
@@ -18,10 +16,4 @@ void log_line(const struct log_sink *sink, enum log_level level, const char *for
     str_format_args(line, sizeof(line), format, args);
     va_end(args);
     sink->write(sink->context, level, line);
-}
-
-const char *log_level_name(enum log_level level)
-{
-    CHECK((size_t)level < ARRAY_LEN(level_names));
-    return level_names[level];
 }

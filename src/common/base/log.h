@@ -27,7 +27,5 @@ struct log_sink {
 /* |sink| may be NULL: nothing is logged. The line carries no newline. */
 void log_line(const struct log_sink *sink, enum log_level level, const char *format, ...)
     PRINTF_LIKE(3, 4);
-/* "error", "warn", ...; and back: returns 0 or -1. */
-const char *log_level_name(enum log_level level);
 
 #endif

@@ -173,8 +173,5 @@ int message_decode_at(uint8_t level, const void *bytes, size_t length, struct ar
                       struct message *message);
 /* "DM_SPAWN", or "?" */
 const char *message_name(enum message_type type);
-/* One line for logs and simulated stories: `DM_WATCH subject=40001 watcher=80001`. Keys are left
- * out. */
-void message_describe(const struct message *message, struct strbuf *text);
 
 #endif

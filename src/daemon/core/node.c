@@ -308,17 +308,17 @@ static const struct command_rule command_rules[] = {
 };
 
 static const struct wait_rule wait_rules[WAIT_KINDS] = {
-    [WAIT_SPAWN] = {spawn_part_lost, spawn_finish, true},
-    [WAIT_TASKS] = {NULL, tasklist_finish, true},
-    [WAIT_PSTAT] = {status_part_lost, status_finish, true},
-    [WAIT_MSTAT] = {status_part_lost, status_finish, true},
-    [WAIT_CLOCK] = {status_part_lost, clock_finish, true},
-    [WAIT_ALL_APPLIED] = {NULL, all_applied_finish, false},
-    [WAIT_GROUPS] = {status_part_lost, groups_finish, true},
-    [WAIT_INQUIRY] = {inquiry_part_lost, inquiry_finish, false},
-    [WAIT_HOSTFILE] = {status_part_lost, addfile_finish, false},
-    [WAIT_START] = {NULL, start_finish, false},
-    [WAIT_RETIRE] = {NULL, retire_finish, false},
+    [WAIT_SPAWN] = {spawn_part_lost, spawn_finish},
+    [WAIT_TASKS] = {NULL, tasklist_finish},
+    [WAIT_PSTAT] = {status_part_lost, status_finish},
+    [WAIT_MSTAT] = {status_part_lost, status_finish},
+    [WAIT_CLOCK] = {status_part_lost, clock_finish},
+    [WAIT_ALL_APPLIED] = {NULL, all_applied_finish},
+    [WAIT_GROUPS] = {status_part_lost, groups_finish},
+    [WAIT_INQUIRY] = {inquiry_part_lost, inquiry_finish},
+    [WAIT_HOSTFILE] = {status_part_lost, addfile_finish},
+    [WAIT_START] = {NULL, start_finish},
+    [WAIT_RETIRE] = {NULL, retire_finish},
 };
 
 /* ---- deadlines ---- */

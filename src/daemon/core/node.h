@@ -73,7 +73,6 @@ struct node_config {
     uint32_t tid_count;          /* local numbers for tasks */
     uint32_t numbers_left;       /* before each counter comes round for the first time */
     struct mpp_config mpp;
-    uint64_t request_timeout_ns; /* longest wait for another host's answer; 0 = no limit */
     /* random bytes fit for keys and cookies */
     void (*random_bytes)(void *context, uint8_t *bytes, size_t length);
     void *random_context;

@@ -10,7 +10,7 @@ enum { CLAIMED_SLOTS = 8 };
 
 /* ---- life ---- */
 
-struct shm_pair *shm_pair_create(struct shm_heap *own, void *cookie)
+struct shm_pair *shm_pair_create(struct shm_heap *own)
 {
     void *allocation = mem_calloc(1, sizeof(struct shm_pair) + SHM_LINE_BYTES);
     if (!allocation)
@@ -19,7 +19,6 @@ struct shm_pair *shm_pair_create(struct shm_heap *own, void *cookie)
     struct shm_pair *pair = (void *)((uint8_t *)allocation + (SHM_LINE_BYTES - past));
     pair->allocation = allocation;
     pair->heap = own;
-    pair->cookie = cookie;
     pair->out_back = &shm_no_back;
     pair->in_slot = pair->in_ring = &shm_no_slot;
     pair->in_idle = SHM_NONE;
@@ -34,11 +33,6 @@ struct shm_pair *shm_pair_create(struct shm_heap *own, void *cookie)
     pair->first_ring_offset = shm_heap_offset(shm_heap_base(own), pair->out_ring);
     memset(pair->back_buf->data, 0, sizeof(struct shm_back));
     return pair;
-}
-
-void *shm_pair_cookie(const struct shm_pair *pair)
-{
-    return pair->cookie;
 }
 
 struct shm_offer shm_pair_offer(const struct shm_pair *pair)
@@ -62,11 +56,6 @@ enum shm_result shm_pair_join(struct shm_pair *pair, const struct shm_view *view
     shm_ring_enter(pair, offer->ring_offset, offer->ring_slots);
     pair->is_joined = true;
     return SHM_OK;
-}
-
-bool shm_pair_is_joined(const struct shm_pair *pair)
-{
-    return pair->is_joined;
 }
 
 void shm_pair_free(struct shm_pair *pair)
@@ -442,11 +431,6 @@ void shm_pair_taken(struct shm_pair *pair)
 bool shm_pair_has_input(const struct shm_pair *pair)
 {
     return shm_slot_is_published(pair);
-}
-
-const void *shm_pair_next_slot(const struct shm_pair *pair)
-{
-    return pair->is_joined ? pair->in_slot : NULL;
 }
 
 /* ---- loans ---- */

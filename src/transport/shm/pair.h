@@ -46,16 +46,13 @@ struct shm_view {
 
 struct shm_pair;
 
-/* Allocates a ring and a back block in |own|. |cookie| is for the caller's use. Returns NULL
- * without memory. */
-struct shm_pair *shm_pair_create(struct shm_heap *own, void *cookie);
-void *shm_pair_cookie(const struct shm_pair *pair);
+/* Allocates a ring and a back block in |own|. Returns NULL without memory. */
+struct shm_pair *shm_pair_create(struct shm_heap *own);
 struct shm_offer shm_pair_offer(const struct shm_pair *pair);
 /* Connects to the peer's side. Returns SHM_OK, or SHM_BAD for an invalid offer; gone() is then
  * never called. */
 enum shm_result shm_pair_join(struct shm_pair *pair, const struct shm_view *view,
                               const struct shm_offer *offer);
-bool shm_pair_is_joined(const struct shm_pair *pair);
 
 /* Publishes |desc|, even before joining; the caller then calls shm_doorbell_ring(). Pieces in the
  * own segment are lent and hold a reference until they are returned. Other pieces are copied. If
@@ -72,8 +69,6 @@ enum shm_result shm_pair_receive(struct shm_pair *pair, struct msg_desc *desc);
 void shm_pair_taken(struct shm_pair *pair);
 /* Has the peer published another slot? Reads one cache line. */
 bool shm_pair_has_input(const struct shm_pair *pair);
-/* The address of the peer's next slot, for prefetching. NULL before joining. */
-const void *shm_pair_next_slot(const struct shm_pair *pair);
 
 /* Returns finished loans to the peer and frees rings that it has left. Call it before a sleep. The
  * pair also returns loans by itself, without ringing, after SHM_RELEASES_MAX handles or

@@ -82,7 +82,6 @@ struct shm_pair {
     struct slice in_span; /* the copy of the last SHM_SPAN */
     struct shm_heap *heap;
     struct shm_view view;
-    void *cookie;
     void *allocation; /* this struct is aligned inside of it */
     struct buf *back_buf;
     uint64_t first_ring_offset; /* for the offer: the reader begins there */

@@ -19,9 +19,7 @@ struct wait *wait_create(struct node *node, enum wait_kind kind, struct asker as
     do {
         wait->number = ++node->waits.last_number;
     } while (wait->number == 0 || map_get(&node->waits.by_number, wait->number));
-    uint64_t timeout = node->waits.rules[kind].has_timeout ? node->config.request_timeout_ns : 0;
-    if (map_put(&node->waits.by_number, wait->number, wait) < 0 ||
-        (timeout && timer_set(node, &wait->timer, node->now_ns + timeout) < 0)) {
+    if (map_put(&node->waits.by_number, wait->number, wait) < 0) {
         wait_destroy(node, wait);
         return NULL;
     }
@@ -135,10 +133,7 @@ void waits_host_gone(struct node *node, uint64_t host)
 
 void wait_timer(struct node *node, struct timer *timer)
 {
-    struct wait *wait = CONTAINER_OF(timer, struct wait, timer);
-    if (node->waits.rules[wait->kind].has_timeout)
-        node_log(node, LOG_LEVEL_WARN, "request %u: no answer in time", wait->number);
-    lose_parts(node, wait, 0);
+    lose_parts(node, CONTAINER_OF(timer, struct wait, timer), 0);
 }
 
 void waits_forget_conn(struct node *node, const struct conn *conn)

@@ -4,8 +4,8 @@
  * wait_answered() as answers arrive.
  *
  * Each wait ends exactly once (tests/README.md, promise 2): with its last answer, with the
- * removal of the hosts it waits for, after request_timeout_ns, or silently when the requester ends.
- * The node owns the wait and frees it then.
+ * removal of the hosts it waits for, at a timer that its kind sets, or silently when the requester
+ * ends. The node owns the wait and frees it then.
  *
  * The table in core/node.c names two functions for each kind: *_part_lost handles a part that will
  * get no answer, and *_finish sends the final answer. */
@@ -103,7 +103,6 @@ struct wait {
 struct wait_rule {
     void (*part_lost)(struct node *node, struct wait *wait, struct wait_part *part); /* or NULL */
     void (*finish)(struct node *node, struct wait *wait);
-    bool has_timeout;
 };
 
 /* NULL without memory. */

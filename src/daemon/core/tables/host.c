@@ -298,11 +298,3 @@ int hosts_save(const struct host_table *table, struct arena *arena, struct wire_
     state->psk_epoch = table->psk_epoch;
     return 0;
 }
-
-uint64_t hosts_hash(const struct host_table *table)
-{
-    uint64_t hash = hash_number(HASH_BEGIN, table->hash);
-    hash = hash_bytes(hash, table->psk, sizeof(table->psk));
-    hash = hash_number(hash, table->psk_epoch);
-    return hash_number(hash, table->last_number);
-}

@@ -74,7 +74,6 @@ int hosts_restore(struct host_table *table, const struct wire_cmd_state *state,
 /* Writes the table into |state|, for hosts_restore(); points into |table| and |arena|. 0, -1
  * without memory. */
 int hosts_save(const struct host_table *table, struct arena *arena, struct wire_cmd_state *state);
-uint64_t hosts_hash(const struct host_table *table);
 
 void hosts_change_init(struct hosts_change *change);
 void hosts_change_fini(struct hosts_change *change);

@@ -187,7 +187,7 @@ bool mpp_is_meant(const struct node *node, uint32_t flags)
 void mpp_start(struct node *node, struct wait *wait)
 {
     wait->wants_nodes = true;
-    timer_init(&wait->timer, TIMER_CANCELLED); /* a WAIT_START has no timeout */
+    timer_init(&wait->timer, TIMER_CANCELLED); /* a WAIT_START has no other use for it */
     if (node->mpp.state == MPP_BROKEN)
         mpp_begin(node);
     serve_waiting(node);

@@ -199,7 +199,7 @@ static int32_t create_pair(struct daemon *daemon, struct share *share, uint32_t 
         return STATUS_NO_MEM;
     /* Clear the bit that the previous owner of this index may have left. */
     shm_ready_remove(&daemon->sharing->ready, index);
-    struct shm_pair *pair = shm_pair_create(daemon->sharing->own.heap, share);
+    struct shm_pair *pair = shm_pair_create(daemon->sharing->own.heap);
     if (!pair)
         return STATUS_NO_MEM;
     if (shm_pair_join(pair, &share->peer.view, &offer) != SHM_OK) {

@@ -73,7 +73,7 @@ struct pair *pair_create(int tid, client_send_f send)
     list_init(&pair->due_link);
     list_init(&pair->unsettled_link);
     pair->pace_every = PACE_EVERY_MIN;
-    pair->shm = shm_pair_create(pairs.own.heap, pair);
+    pair->shm = shm_pair_create(pairs.own.heap);
     if (pair->shm && map_put(&pairs.by_tid, (uint32_t)tid, pair) == 0) {
         pairs.asked++;
         return pair;

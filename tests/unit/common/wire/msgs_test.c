@@ -115,11 +115,9 @@ static void check_message(enum message_type type, uint8_t level)
     struct message message;
     struct message back;
     struct arena arena;
-    struct strbuf text;
     struct wr wr;
     struct wr again;
     arena_init(&arena);
-    strbuf_init(&text);
     wr_init(&wr);
     wr_init(&again);
     fill(&message, type);
@@ -132,8 +130,6 @@ static void check_message(enum message_type type, uint8_t level)
     OK(cut_is_refused(&wr), "cut anywhere it is refused");
     wr_u8(&wr, 0);
     EQUAL(message_decode(wr.bytes, wr.length, &arena, &back), -1, "with a byte too many too");
-    message_describe(&message, &text);
-    OK(str_has_prefix(strbuf_text(&text), message_name(type)), strbuf_text(&text));
     mem_fail_at(1, 0);
     struct arena none;
     arena_init(&none);
@@ -144,7 +140,6 @@ static void check_message(enum message_type type, uint8_t level)
     arena_fini(&none);
     wr_fini(&wr);
     wr_fini(&again);
-    strbuf_fini(&text);
     arena_fini(&arena);
 }
 

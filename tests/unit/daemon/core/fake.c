@@ -255,7 +255,6 @@ struct fake_node *fake_node_new(struct fake *fake, const char *name, uint64_t ep
     config->shares_memory = fake->shares_memory;
     config->is_temporary = fake->is_temporary;
     config->is_mobile = fake->is_mobile;
-    config->request_timeout_ns = fake->request_timeout_ns;
     config->random_bytes = random_bytes;
     config->random_context = fake;
     config->log = &node->sink;

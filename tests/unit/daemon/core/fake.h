@@ -150,7 +150,6 @@ struct fake {
     uint64_t queue_bytes_max;
     uint32_t mcast_width;
     uint32_t mcast_chains;
-    uint64_t request_timeout_ns;
     uint32_t tasks_max;
     uint32_t signature;        /* of the next tasks; 0 = the daemon's */
     uint32_t task_protocol;    /* of the next tasks; 0 = the newest */

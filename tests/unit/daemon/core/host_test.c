@@ -3,6 +3,7 @@
 #include "core/tables/host.h"
 
 #include "base/mem.h"
+#include "sim/probe.h"
 #include "tap.h"
 
 static struct wire_host info(uint32_t number, const char *name)

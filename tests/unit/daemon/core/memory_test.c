@@ -197,7 +197,6 @@ static void run(story_f story, uint64_t step, uint64_t nth, int repeat, int *wro
 {
     struct fake *fake = fake_create_unstarted();
     fake->hostfile = "* ep=/x\n";
-    fake->request_timeout_ns = 20 * UINT64_C(1000000000);
     fake->fail_step = step;
     fake->fail_nth = nth;
     fake->fail_repeat = repeat;

@@ -178,13 +178,12 @@ static void test_lost_host_by_name(void)
 static void test_silence_ends(void)
 {
     struct fake *fake = fake_create_unstarted();
-    fake->request_timeout_ns = 5 * UINT64_C(1000000000);
-    fake->dead_after_ns = 60 * UINT64_C(1000000000);
+    fake->dead_after_ns = 5 * UINT64_C(1000000000);
     fake_start(fake);
     struct fake_task *task = fake_machine(fake, 2);
     fake->nodes[1].is_cut = true;
     ask_spawn(fake, task, 0, "", 2);
-    fake_advance(fake, 6 * UINT64_C(1000000000));
+    fake_advance(fake, 30 * UINT64_C(1000000000));
     struct message answer = fake_answer(fake, task);
     EQUAL(answer.type, TM_SPAWNED, "a host that says nothing is not waited for for ever");
     EQUAL(answer.tm_spawned.tids.items[1], STATUS_HOST_FAIL, "its task counts as lost");

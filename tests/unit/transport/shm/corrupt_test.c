@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "base/rng.h"
 #include "bodies.h"
+#include "shm/pair_state.h"
 #include "tap.h"
 
 static struct pair_pair both;
@@ -181,7 +182,7 @@ static void test_offers(void)
 {
     struct pair_side *b = &both.b;
     pair_pair_open(&both, 8);
-    struct shm_pair *pair = shm_pair_create(b->ground.heap, NULL);
+    struct shm_pair *pair = shm_pair_create(b->ground.heap);
     const struct shm_view view = view_of(b, &both.a);
     const uint64_t size_bytes = view.size_bytes;
     const struct shm_offer bad[] = {
@@ -191,7 +192,7 @@ static void test_offers(void)
         {4096, 8, UINT64_MAX - 63},  {4096, UINT32_C(1) << 31, 8192}};
     for (size_t i = 0; i < ARRAY_LEN(bad); i++)
         EQUAL(shm_pair_join(pair, &view, &bad[i]), SHM_BAD, "an offer without sense");
-    OK(!shm_pair_is_joined(pair) && shm_pair_next_slot(pair) == NULL, "is not taken");
+    OK(!pair->is_joined, "is not taken");
     both.b.view_is_gone = false;
     shm_pair_close(pair);
     OK(!both.b.view_is_gone, "so the view was never needed");

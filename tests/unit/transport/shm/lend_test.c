@@ -227,8 +227,8 @@ static void test_shared_body(void)
     struct msg_desc got;
     pair_pair_open(&both, 8);
     pair_pair_open(&others, 8);
-    struct shm_pair *second = shm_pair_create(both.a.ground.heap, NULL);
-    struct shm_pair *reader = shm_pair_create(others.b.ground.heap, NULL);
+    struct shm_pair *second = shm_pair_create(both.a.ground.heap);
+    struct shm_pair *reader = shm_pair_create(others.b.ground.heap);
     const struct shm_view views[2] = {view_of(&both.a, &others.b), view_of(&others.b, &both.a)};
     const struct shm_offer offers[2] = {shm_pair_offer(second), shm_pair_offer(reader)};
     OK(shm_pair_join(second, &views[0], &offers[1]) == SHM_OK &&

@@ -153,7 +153,7 @@ static inline bool side_open(struct pair_side *side, size_t areas, uint64_t limi
     if (!ground_open(&side->ground, areas, limit_bytes))
         return false;
     shm_ready_init(&side->ready, side->inbox, side->ground.header);
-    side->pair = shm_pair_create(side->ground.heap, side);
+    side->pair = shm_pair_create(side->ground.heap);
     return side->pair != NULL;
 }
 

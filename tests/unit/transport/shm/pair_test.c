@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "pair_pair.h"
+#include "shm/pair_state.h"
 #include "tap.h"
 
 static struct pair_pair both;
@@ -136,7 +137,7 @@ static void test_before_joining(void)
     int failed = 0;
     side_open(&both.a, 8, 8 * SHM_AREA_BYTES);
     side_open(&both.b, 8, 8 * SHM_AREA_BYTES);
-    OK(!shm_pair_is_joined(both.a.pair) && !shm_pair_next_slot(both.a.pair), "not joined");
+    OK(!both.a.pair->is_joined, "not joined");
     EQUAL(shm_pair_receive(both.a.pair, &got), SHM_NONE, "nothing comes yet");
     OK(!shm_pair_has_input(both.a.pair), "no news");
     EQUAL(shm_pair_release(both.a.pair), SHM_NONE, "nothing to give back");
@@ -147,7 +148,7 @@ static void test_before_joining(void)
     }
     EQUAL(side_join(&both.b, &both.a), SHM_OK, "the other side joins");
     EQUAL(side_join(&both.a, &both.b), SHM_OK, "then this one");
-    OK(shm_pair_next_slot(both.b.pair) != NULL && shm_pair_cookie(both.b.pair) == &both.b, "so");
+    OK(both.b.pair->is_joined, "so");
     for (uint64_t i = 0; i < 1000; i++) {
         failed += shm_pair_receive(both.b.pair, &got) != SHM_OK || got.sequence != i;
         shm_pair_taken(both.b.pair);
@@ -172,7 +173,7 @@ static void test_cost(void)
     pair_pair_open(&both, 8);
     const uint64_t used = shm_heap_stats(both.a.ground.heap).used_bytes;
     for (size_t i = 0; i < 100; i++)
-        pairs[i] = shm_pair_create(both.a.ground.heap, NULL);
+        pairs[i] = shm_pair_create(both.a.ground.heap);
     const uint64_t cost = shm_heap_stats(both.a.ground.heap).used_bytes - used;
     OK(cost <= 100 * 1280, "a pair costs 1280 bytes");
     for (size_t i = 0; i < 100; i++)
