@@ -8,6 +8,7 @@
 #include "core/node.h"
 
 struct groups;
+struct host_table;
 struct log_voters;
 struct mboxes;
 

@@ -36,7 +36,6 @@ struct job {
     uint64_t ticket;
     char host[256];
     char **argv;
-    char **environment;
     struct command *command; /* NULL while pending */
     bool keeps_input;
     int input;               /* the pipe to its stdin, or -1 */
@@ -77,21 +76,19 @@ static void schedule_turn(struct starters *starters)
     loop_timer_set(starters->kick, 0);
 }
 
-/* Takes over |argv| and |environment|. Returns a pending job, or NULL without memory. */
+/* Takes over |argv|. Returns a pending job, or NULL without memory. */
 static struct job *job_create(struct starters *starters, uint64_t ticket, const char *host,
-                              char **argv, char **environment)
+                              char **argv)
 {
     struct job *job = mem_calloc(1, sizeof(*job));
     if (!job) {
         word_list_free(argv);
-        word_list_free(environment);
         return NULL;
     }
     job->starters = starters;
     job->ticket = ticket;
     job->input = -1;
     job->argv = argv;
-    job->environment = environment;
     str_copy(job->host, sizeof(job->host), host);
     list_push_back(&starters->pending, &job->link);
     return job;
@@ -136,7 +133,6 @@ static void job_free(struct job *job)
     strbuf_fini(&job->notices);
     word_list_free(job->probe_argv);
     word_list_free(job->argv);
-    word_list_free(job->environment);
     mem_free(job);
 }
 
@@ -282,10 +278,8 @@ static void job_begin(struct job *job)
     struct starters *starters = job->starters;
     struct command_handler handler = {.context = job, .line = job_line, .ended = job_ended};
     int failure;
-    char **of_ssh = job->environment ? NULL : starter_ssh_environment(job->argv);
-    char *const *environment = job->environment ? job->environment : of_ssh;
-    if (!environment)
-        environment = environ;
+    char **of_ssh = starter_ssh_environment(job->argv);
+    char *const *environment = of_ssh ? of_ssh : environ;
     if (job->keeps_input)
         job->command = command_start_fed(starters->loop, starters->watcher, job->argv, environment,
                                          &job->input, STARTER_LIMIT_NS, &handler, &failure);
@@ -314,7 +308,7 @@ static void job_begin(struct job *job)
 static void probe_begin(struct job *job)
 {
     struct starters *starters = job->starters;
-    struct job *probe = job_create(starters, PROBE_TICKET, job->host, job->probe_argv, NULL);
+    struct job *probe = job_create(starters, PROBE_TICKET, job->host, job->probe_argv);
     job->probe_argv = NULL;
     if (!probe)
         return;
@@ -406,10 +400,9 @@ void starters_destroy(struct starters *starters)
     mem_free(starters);
 }
 
-int starters_add(struct starters *starters, uint64_t ticket, const char *host, char **argv,
-                 char **environment)
+int starters_add(struct starters *starters, uint64_t ticket, const char *host, char **argv)
 {
-    if (!job_create(starters, ticket, host, argv, environment))
+    if (!job_create(starters, ticket, host, argv))
         return -1;
     schedule_turn(starters);
     return 0;

@@ -53,10 +53,9 @@ struct starters *starters_create(struct loop *loop, struct pid_watcher *watcher,
                                  const struct log_sink *log, const struct starter_handler *handler);
 /* Kills all running commands. */
 void starters_destroy(struct starters *starters);
-/* Queues a command; |host| names it in messages. Takes over |argv| and |environment| (NULL = ours)
- * with their strings, even on failure. Returns 0, or -1 if out of memory. Never calls back. */
-int starters_add(struct starters *starters, uint64_t ticket, const char *host, char **argv,
-                 char **environment);
+/* Queues a command; |host| names it in messages. Takes over |argv| with its strings, even on
+ * failure. Returns 0, or -1 if out of memory. Never calls back. */
+int starters_add(struct starters *starters, uint64_t ticket, const char *host, char **argv);
 /* Gives the queued command of |ticket| a pipe as its stdin, which stays open until the answer. A
  * command may wait for the end of its input, so it also ends at a report of progress, and after
  * STARTER_INPUT_NS.

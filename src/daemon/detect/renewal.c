@@ -2,6 +2,7 @@
 /* Starts, routes, confirms and retries lease renewals. */
 #include "detect/renewal.h"
 
+#include "base/ids.h"
 #include "base/mem.h"
 #include "detect/lease.h"
 
@@ -189,13 +190,7 @@ struct chosen {
 static bool is_chosen(const void *context, uint64_t id)
 {
     const struct chosen *chosen = context;
-    if (id == chosen->self)
-        return true;
-    for (size_t i = 0; i < chosen->count; i++) {
-        if (chosen->ids[i] == id)
-            return true;
-    }
-    return false;
+    return id == chosen->self || ids_contain(chosen->ids, chosen->count, id);
 }
 
 /* Picks enough responsive voters for a majority; returns 0 if there are too few. On a good network

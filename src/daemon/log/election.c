@@ -2,6 +2,8 @@
 /* Elections: timeouts, pre-votes and votes (sections 3.4, 3.10, 6.2, 9.6). */
 #include "log/state.h"
 
+#include "base/ids.h"
+
 #include <string.h>
 
 enum { RANK_STEPS = 8 }; /* slots in election_spread_ns, after a death notice */
@@ -158,11 +160,7 @@ static bool may_campaign(const struct log *log)
 static uint64_t has_granted(const void *context, uint64_t id)
 {
     const struct log *log = context;
-    for (size_t i = 0; i < log->granted_count; i++) {
-        if (log->granted[i] == id)
-            return 1;
-    }
-    return 0;
+    return ids_contain(log->granted, log->granted_count, id) ? 1 : 0;
 }
 
 static void ask_for_vote(struct log *log, uint64_t id)

@@ -3,6 +3,8 @@
  * 6.4, 3.6.2, 6.2, 3.10). */
 #include "log/state.h"
 
+#include "base/ids.h"
+
 bool log_is_leader(const struct log *log)
 {
     return log->role == LOG_LEADER;
@@ -51,11 +53,7 @@ static void begin_follower(const struct log *log, struct follower *follower)
 
 static bool voted_here(const struct log *log, uint64_t id)
 {
-    for (size_t i = 0; i < log->granted_count; i++) {
-        if (log->granted[i] == id)
-            return true;
-    }
-    return false;
+    return ids_contain(log->granted, log->granted_count, id);
 }
 
 static int begin_followers(struct log *log)

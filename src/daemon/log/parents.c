@@ -7,18 +7,11 @@
  * Their entries introduce the parent. */
 #include "log/state.h"
 
+#include "base/ids.h"
+
 #include <string.h>
 
 /* ---- children ---- */
-
-static bool is_named(const uint64_t *ids, size_t count, uint64_t id)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (ids[i] == id)
-            return true;
-    }
-    return false;
-}
 
 int log_set_children(struct log *log, const uint64_t *ids, size_t count)
 {
@@ -32,7 +25,7 @@ int log_set_children(struct log *log, const uint64_t *ids, size_t count)
     }
     for (size_t i = log->followers.count; i-- > 0;) {
         struct follower *follower = log->followers.entries[i].value;
-        if (!is_named(ids, count, follower->id))
+        if (!ids_contain(ids, count, follower->id))
             follower_release(log, follower, FOLLOWS_IN_TREE);
     }
     return 0;

@@ -3,18 +3,11 @@
  * voters. */
 #include "log/state.h"
 
+#include "base/ids.h"
+
 #include <string.h>
 
 /* ---- sets ---- */
-
-static bool set_has(const uint64_t *ids, size_t count, uint64_t id)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (ids[i] == id)
-            return true;
-    }
-    return false;
-}
 
 bool voters_are_joint(const struct log_voters *voters)
 {
@@ -23,8 +16,8 @@ bool voters_are_joint(const struct log_voters *voters)
 
 bool voters_contain(const struct log_voters *voters, uint64_t id)
 {
-    return set_has(voters->ids, voters->count, id) ||
-           set_has(voters->old_ids, voters->old_count, id);
+    return ids_contain(voters->ids, voters->count, id) ||
+           ids_contain(voters->old_ids, voters->old_count, id);
 }
 
 size_t voters_all(const struct log_voters *voters, uint64_t ids[LOG_UNION_MAX])
@@ -32,7 +25,7 @@ size_t voters_all(const struct log_voters *voters, uint64_t ids[LOG_UNION_MAX])
     size_t count = voters->count;
     memcpy(ids, voters->ids, count * sizeof(*ids));
     for (size_t i = 0; i < voters->old_count; i++) {
-        if (!set_has(voters->ids, voters->count, voters->old_ids[i]))
+        if (!ids_contain(voters->ids, voters->count, voters->old_ids[i]))
             ids[count++] = voters->old_ids[i];
     }
     return count;
@@ -40,10 +33,10 @@ size_t voters_all(const struct log_voters *voters, uint64_t ids[LOG_UNION_MAX])
 
 bool voters_are_sound(const uint64_t *ids, size_t count, uint64_t tie)
 {
-    if (count < 1 || count > LOG_VOTERS_MAX || !set_has(ids, count, tie))
+    if (count < 1 || count > LOG_VOTERS_MAX || !ids_contain(ids, count, tie))
         return false;
     for (size_t i = 0; i < count; i++) {
-        if (ids[i] == 0 || set_has(ids, i, ids[i]))
+        if (ids[i] == 0 || ids_contain(ids, i, ids[i]))
             return false;
     }
     return true;
@@ -191,7 +184,7 @@ static bool is_same_set(const struct log_voters *voters, const uint64_t *ids, si
     if (voters->count != count || voters->tie != tie)
         return false;
     for (size_t i = 0; i < count; i++) {
-        if (!set_has(voters->ids, voters->count, ids[i]))
+        if (!ids_contain(voters->ids, voters->count, ids[i]))
             return false;
     }
     return true;

@@ -116,20 +116,20 @@ static void write_arrow(struct trc_writer *writer, const struct trc_event *event
 }
 
 /* The number in the field |name|, or |otherwise|. */
-static int field_number(const struct trc_event *event, const char *name, int otherwise)
+static int field_number(const struct trc_event *event, const char *name)
 {
     for (int i = 0; i < event->field_count; i++)
         if (str_equal(event->fields[i].name, name) && event->fields[i].ints &&
             event->fields[i].count > 0)
             return (int)event->fields[i].ints[0];
-    return otherwise;
+    return 0;
 }
 
 static void write_sent(struct trc_writer *writer, const struct trc_event *event)
 {
-    struct pair pair = {.from = event->tid, .to = field_number(event, "DST", 0)};
-    pair.context = field_number(event, "MCX", 0);
-    pair.tag = field_number(event, "MC", 0);
+    struct pair pair = {.from = event->tid, .to = field_number(event, "DST")};
+    pair.context = field_number(event, "MCX");
+    pair.tag = field_number(event, "MC");
     write_arrow(writer, event, false, pair);
     for (int i = 0; i < event->field_count; i++) {
         const struct trc_field *field = &event->fields[i];
@@ -144,10 +144,10 @@ static void write_sent(struct trc_writer *writer, const struct trc_event *event)
 
 static void write_received(struct trc_writer *writer, const struct trc_event *event)
 {
-    const struct pair pair = {.from = field_number(event, "SRC", 0),
+    const struct pair pair = {.from = field_number(event, "SRC"),
                               .to = event->tid,
-                              .context = field_number(event, "MCX", 0),
-                              .tag = field_number(event, "MC", 0)};
+                              .context = field_number(event, "MCX"),
+                              .tag = field_number(event, "MC")};
     write_arrow(writer, event, true, pair);
 }
 

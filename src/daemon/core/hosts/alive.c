@@ -2,6 +2,7 @@
 /* Passes input to the failure detector and acts on its output. */
 #include "core/hosts/alive.h"
 
+#include "base/ids.h"
 #include "core/hosts/master.h"
 #include "core/hosts/suspend.h"
 #include "core/state/state.h"
@@ -29,11 +30,9 @@ void alive_fini(struct node *node)
 
 static uint32_t vote_weight(const uint64_t *ids, size_t count, uint64_t tie, uint64_t id)
 {
-    for (size_t i = 0; i < count; i++) {
-        if (ids[i] == id)
-            return id == tie ? LOG_WEIGHT_TIE : LOG_WEIGHT;
-    }
-    return 0;
+    if (!ids_contain(ids, count, id))
+        return 0;
+    return id == tie ? LOG_WEIGHT_TIE : LOG_WEIGHT;
 }
 
 /* Lists the union of the old and the new voters. */
@@ -236,11 +235,8 @@ static size_t add_recipient(const struct node *node, uint64_t *peers, size_t cou
 {
     if (epoch == node->config.epoch || !peer_find(node, epoch) || count == DEATH_NOTICES_MAX)
         return count;
-    for (size_t i = 0; i < count; i++) {
-        if (peers[i] == epoch)
-            return count;
-    }
-    peers[count++] = epoch;
+    if (!ids_contain(peers, count, epoch))
+        peers[count++] = epoch;
     return count;
 }
 

@@ -2,6 +2,7 @@
 /* Removes hosts in an orderly way, and transfers leadership if the master is one of them. */
 #include "core/hosts/leave.h"
 
+#include "base/ids.h"
 #include "base/mem.h"
 #include "core/hosts/halt.h"
 #include "core/hosts/member.h"
@@ -43,11 +44,7 @@ int leave_begin(struct node *node, const struct command_id *id, int32_t reason,
 
 static bool has_host(const struct leave *leave, uint64_t epoch)
 {
-    for (size_t i = 0; i < leave->count; i++) {
-        if (leave->epochs[i] == epoch)
-            return true;
-    }
-    return false;
+    return ids_contain(leave->epochs, leave->count, epoch);
 }
 
 bool leave_includes(const struct node *node, uint64_t epoch)

@@ -2,25 +2,18 @@
 /* The rule for choosing voters. */
 #include "core/tables/voters.h"
 
-#include <string.h>
+#include "base/ids.h"
 
-static bool has(const uint64_t *ids, size_t count, uint64_t id)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (ids[i] == id)
-            return true;
-    }
-    return false;
-}
+#include <string.h>
 
 bool voters_have(const struct log_voters *now, uint64_t epoch)
 {
-    return has(now->ids, now->count, epoch);
+    return ids_contain(now->ids, now->count, epoch);
 }
 
 static bool is_steady(const struct voters_wish *wish, uint64_t id, const struct voters_judge *judge)
 {
-    return has(wish->ids, wish->count, id) && !judge->is_mobile(judge->context, id);
+    return ids_contain(wish->ids, wish->count, id) && !judge->is_mobile(judge->context, id);
 }
 
 static uint64_t choose_tie(const struct voters_wish *wish, uint64_t now, uint64_t leader,
@@ -34,9 +27,9 @@ static uint64_t choose_tie(const struct voters_wish *wish, uint64_t now, uint64_
         if (is_steady(wish, wish->ids[i], judge) && judge->answers(judge->context, wish->ids[i]))
             return wish->ids[i];
     }
-    if (has(wish->ids, wish->count, now))
+    if (ids_contain(wish->ids, wish->count, now))
         return now;
-    return has(wish->ids, wish->count, leader) ? leader : wish->ids[0];
+    return ids_contain(wish->ids, wish->count, leader) ? leader : wish->ids[0];
 }
 
 /* Where all places are taken, the last voter that neither leads nor holds the tie gives way. */
@@ -44,7 +37,7 @@ static void seat_claimant(struct voters_wish *wish, uint64_t tie, uint64_t leade
                           const struct voters_judge *judge)
 {
     const uint64_t id = judge->claimant;
-    if (!id || has(wish->ids, wish->count, id) || !judge->stays(judge->context, id) ||
+    if (!id || ids_contain(wish->ids, wish->count, id) || !judge->stays(judge->context, id) ||
         !judge->is_caught_up(judge->context, id))
         return;
     if (wish->count < LOG_VOTERS_MAX) {
@@ -86,7 +79,7 @@ struct voters_wish voters_choose(const struct host_table *table, const struct lo
         uint64_t epoch = HOST_OF(pos)->info.epoch;
         if (wish.count == LOG_VOTERS_MAX || behind == LOG_VOTERS_MAX)
             break;
-        if (has(wish.ids, wish.count, epoch) || !judge->stays(judge->context, epoch))
+        if (ids_contain(wish.ids, wish.count, epoch) || !judge->stays(judge->context, epoch))
             continue;
         if (judge->is_caught_up(judge->context, epoch))
             wish.ids[wish.count++] = epoch;

@@ -63,7 +63,7 @@ static int queue_command(struct daemon *daemon, uint64_t ticket, const char *hos
         result |= word_list_add(&list, *at);
     word_list_free(more);
     if (result == 0)
-        return starters_add(daemon->starters, ticket, host, list.words, NULL);
+        return starters_add(daemon->starters, ticket, host, list.words);
     word_list_free(list.words);
     return -1;
 }

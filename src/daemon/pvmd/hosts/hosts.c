@@ -350,7 +350,7 @@ static int start_by_login(struct daemon *daemon, uint64_t ticket, const char *na
     struct starter_target again = *target;
     again.arguments = LOGIN_ARGUMENTS;
     char **argv = remote_argv(daemon, target);
-    if (!argv || starters_add(daemon->starters, ticket, name, argv, NULL) < 0)
+    if (!argv || starters_add(daemon->starters, ticket, name, argv) < 0)
         return -1;
     if (!node_for_srun(daemon, target) &&
         logins_expect(daemon, ticket, name, remote_argv(daemon, &again)))
@@ -384,7 +384,7 @@ static int start_daemon(struct daemon *daemon, const struct effect *effect, cons
     if (!is_local)
         return start_by_login(daemon, effect->ticket, spec->name, &target);
     char **argv = starter_local_argv(&target);
-    return argv ? starters_add(daemon->starters, effect->ticket, spec->name, argv, NULL) : -1;
+    return argv ? starters_add(daemon->starters, effect->ticket, spec->name, argv) : -1;
 }
 
 void perform_host_start(struct daemon *daemon, struct effect *effect)

@@ -67,7 +67,7 @@ static bool ask_ssh(struct lookup *lookup)
     if (map_put(&aliases->at_ssh, lookup->ticket, lookup) < 0)
         return false;
     char **argv = starter_ssh_settings_argv(lookup->name, settings_text(SETTING_PVM_RSH));
-    if (argv && starters_add(aliases->commands, lookup->ticket, lookup->name, argv, NULL) == 0)
+    if (argv && starters_add(aliases->commands, lookup->ticket, lookup->name, argv) == 0)
         return true;
     map_remove(&aliases->at_ssh, lookup->ticket);
     return false;

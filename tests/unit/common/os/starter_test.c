@@ -63,7 +63,7 @@ static void add(uint64_t ticket, const char *script)
     word_list_add(&list, "-c");
     word_list_add(&list, script);
     memset(&results[ticket], 0, sizeof(results[ticket]));
-    OK(starters_add(starters, ticket, "node7", list.words, NULL) == 0, "queued");
+    OK(starters_add(starters, ticket, "node7", list.words) == 0, "queued");
 }
 
 static void begin(int count)
@@ -102,7 +102,7 @@ static void test_failures(void)
     struct word_list list = {0};
     word_list_add(&list, "no-such-rsh");
     memset(&results[4], 0, sizeof(results[4]));
-    starters_add(starters, 4, "node7", list.words, NULL);
+    starters_add(starters, 4, "node7", list.words);
     OK(until(loop, all_ended, NULL) && strstr(results[4].words, "no-such-rsh cannot be started"),
        "a command that is not there");
 }
