@@ -58,7 +58,7 @@ python_core_inc = include_directories(pvm_source / 'src/common', pvm_source / 's
 foreach name : ['common/base/arena', 'common/base/elf', 'common/base/program',
                 'common/base/word_list',
                 'common/base/check', 'common/base/mem', 'common/base/str', 'common/wire/rw',
-                'common/system/disk',
+                'common/system/disk', 'common/system/self',
                 'common/system/proctable', 'common/system/rand', 'compute/resources/account',
                 'compute/resources/capacity', 'compute/resources/job_environment',
                 'compute/resources/gpu_kind', 'compute/resources/gpu_set',

@@ -165,6 +165,14 @@ static struct hop take_last_gateway(char **via)
     return (struct hop){at ? at + 1 : gateway, at ? gateway : NULL, .is_gateway = true};
 }
 
+/* Returns the words of |list|. If making it has |failed|, frees them and returns NULL. */
+static char **take_words(struct word_list *list, bool failed)
+{
+    if (failed)
+        word_list_fini(list);
+    return list->words;
+}
+
 char **starter_ssh_argv(const struct starter_target *target, const char *rsh)
 {
     struct word_list list = {0};
@@ -180,10 +188,7 @@ char **starter_ssh_argv(const struct starter_target *target, const char *rsh)
                         word_list_add(&list, strbuf_text(&command)) < 0;
     strbuf_fini(&command);
     mem_free(via);
-    if (!failed)
-        return list.words;
-    word_list_free(list.words);
-    return NULL;
+    return take_words(&list, failed);
 }
 
 char **starter_ssh_probe_argv(const struct starter_target *target, const char *rsh)
@@ -201,10 +206,7 @@ char **starter_ssh_unshared_argv(char *const *argv)
                   word_list_add(&list, "-oControlPath=none") < 0;
     while (!failed && *++argv)
         failed = word_list_add(&list, *argv) < 0;
-    if (!failed)
-        return list.words;
-    word_list_free(list.words);
-    return NULL;
+    return take_words(&list, failed);
 }
 
 char **starter_local_argv(const struct starter_target *target)
@@ -221,21 +223,16 @@ char **starter_local_argv(const struct starter_target *target)
     const bool failed = command.failed || add_words(&list, "/bin/sh -c") < 0 ||
                         word_list_add(&list, strbuf_text(&command)) < 0;
     strbuf_fini(&command);
-    if (!failed)
-        return list.words;
-    word_list_free(list.words);
-    return NULL;
+    return take_words(&list, failed);
 }
 
 char **starter_ssh_settings_argv(const char *name, const char *rsh)
 {
     struct word_list list = {0};
-    if (add_words(&list, rsh && *rsh ? rsh : "ssh") == 0 && list.count > 0 &&
-        is_ssh(list.words[0]) && add_words(&list, "-T -G --") == 0 &&
-        word_list_add(&list, name) == 0)
-        return list.words;
-    word_list_free(list.words);
-    return NULL;
+    const bool failed = add_words(&list, rsh && *rsh ? rsh : "ssh") < 0 || list.count == 0 ||
+                        !is_ssh(list.words[0]) || add_words(&list, "-T -G --") < 0 ||
+                        word_list_add(&list, name) < 0;
+    return take_words(&list, failed);
 }
 
 /* ---- prompts ---- */
@@ -266,10 +263,7 @@ char **starter_ssh_environment(char *const *argv)
         if (!str_has_prefix(*variable, "SSH_ASKPASS"))
             result |= word_list_add(&list, *variable);
     }
-    if (result == 0)
-        return list.words;
-    word_list_free(list.words);
-    return NULL;
+    return take_words(&list, result != 0);
 }
 
 bool starter_ssh_is_asking(int argc, char **argv)

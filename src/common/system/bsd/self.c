@@ -4,7 +4,6 @@
 
 #include "base/str.h"
 
-#include <dlfcn.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -24,12 +23,6 @@ bool self_program(char *path, size_t size_bytes)
     if (!*told || !realpath(told, own) || str_copy(path, size_bytes, own) < 0)
         *path = '\0';
     return *path;
-}
-
-const char *self_library(const void *address)
-{
-    Dl_info info;
-    return dladdr(address, &info) ? info.dli_fname : NULL;
 }
 
 void self_set_name(const char *name)

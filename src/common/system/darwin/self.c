@@ -4,7 +4,6 @@
 
 #include "base/str.h"
 
-#include <dlfcn.h>
 #include <libproc.h>
 #include <sys/sysctl.h>
 #include <unistd.h>
@@ -15,12 +14,6 @@ bool self_program(char *path, size_t size_bytes)
     if (proc_pidpath(getpid(), own, sizeof(own)) <= 0 || str_copy(path, size_bytes, own) < 0)
         *path = '\0';
     return *path;
-}
-
-const char *self_library(const void *address)
-{
-    Dl_info info;
-    return dladdr(address, &info) ? info.dli_fname : NULL;
 }
 
 void self_set_name(const char *name)

@@ -4,7 +4,6 @@
 
 #include "system/linux/text_file.h"
 
-#include <dlfcn.h>
 #include <sys/prctl.h>
 
 bool self_program(char *path, size_t size_bytes)
@@ -12,12 +11,6 @@ bool self_program(char *path, size_t size_bytes)
     const ssize_t length = readlink("/proc/self/exe", path, size_bytes - 1);
     path[length > 0 ? length : 0] = '\0';
     return length > 0;
-}
-
-const char *self_library(const void *address)
-{
-    Dl_info info;
-    return dladdr(address, &info) ? info.dli_fname : NULL;
 }
 
 void self_set_name(const char *name)

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Asks dladdr(), of POSIX 2024. For a program it may give the name by which that was called. */
+/* Asks self_library(). For a program that may give the name by which that was called. */
 #include "system/self.h"
 
 #include "base/str.h"
 
-#include <dlfcn.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -44,12 +43,6 @@ bool self_program(char *path, size_t size_bytes)
     if (str_copy(path, size_bytes, own_path) < 0)
         *path = '\0';
     return *path;
-}
-
-const char *self_library(const void *address)
-{
-    Dl_info info;
-    return dladdr(address, &info) ? info.dli_fname : NULL;
 }
 
 void self_set_name(const char *name)
