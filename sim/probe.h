@@ -7,6 +7,7 @@
 
 #include "core/node.h"
 
+struct applied;
 struct groups;
 struct host_table;
 struct log_voters;
@@ -37,6 +38,7 @@ size_t node_mcast_count(const struct node *node); /* own multicasts that forward
 size_t node_watch_count(const struct node *node); /* armed notifications */
 
 /* Parts of node_table_hash(). */
+uint64_t applied_hash(const struct applied *applied);
 uint64_t hosts_hash(const struct host_table *table);
 uint64_t groups_hash(const struct groups *groups);
 uint64_t mboxes_hash(const struct mboxes *mboxes);

@@ -22,6 +22,23 @@ uint64_t hosts_hash(const struct host_table *table)
     return hash_number(hash, table->last_number);
 }
 
+uint64_t applied_hash(const struct applied *applied)
+{
+    uint64_t hash = HASH_BEGIN;
+    LIST_EACH(pos, following, &applied->askers) {
+        hash = hash_number(hash, APPLIED_ASKER_OF(pos)->asker);
+        for (size_t i = 0; i < COMMAND_LANES; i++) {
+            const struct applied_lane *lane = &APPLIED_ASKER_OF(pos)->lanes[i];
+            hash = hash_number(hash, lane->floor);
+            for (size_t k = 0; k < lane->count; k++) {
+                hash = hash_number(hash, lane->known[k].number);
+                hash = hash_bytes(hash, lane->known[k].answer, lane->known[k].length);
+            }
+        }
+    }
+    return hash;
+}
+
 static uint64_t hash_classes(uint64_t hash, const struct mboxes *mboxes)
 {
     LIST_EACH(pos, following, &mboxes->classes) {

@@ -3,32 +3,9 @@
 #include "core/tables/applied.h"
 
 #include "base/check.h"
-#include "base/hash.h"
 #include "base/mem.h"
 
 #include <string.h>
-
-/* A request above the floor. */
-struct known {
-    uint64_t number;
-    uint8_t *answer; /* NULL = none is kept */
-    size_t length;
-};
-
-struct applied_lane {
-    uint64_t floor;
-    struct known *known; /* ascending number, fewer than COMMANDS_OPEN_MAX */
-    size_t count;
-    size_t capacity;
-};
-
-struct applied_asker {
-    struct list link;
-    uint64_t asker;
-    struct applied_lane lanes[COMMAND_LANES];
-};
-
-#define ASKER_OF(pos) LIST_ENTRY(pos, struct applied_asker, link)
 
 void applied_init(struct applied *applied)
 {
@@ -58,7 +35,7 @@ static void asker_destroy(struct applied_asker *asker)
 void applied_fini(struct applied *applied)
 {
     LIST_EACH(pos, following, &applied->askers)
-        asker_destroy(ASKER_OF(pos));
+        asker_destroy(APPLIED_ASKER_OF(pos));
     map_fini(&applied->by_asker);
     applied_init(applied);
 }
@@ -84,7 +61,7 @@ static size_t place_of(const struct applied_lane *lane, uint64_t number)
     return at;
 }
 
-static struct known *known_find(struct applied_lane *lane, uint64_t number)
+static struct applied_request *known_find(struct applied_lane *lane, uint64_t number)
 {
     size_t at = place_of(lane, number);
     return at < lane->count && lane->known[at].number == number ? &lane->known[at] : NULL;
@@ -131,7 +108,7 @@ int applied_note(struct applied *applied, const struct command_id *id)
         return -1;
     size_t at = place_of(lane, id->number);
     memmove(lane->known + at + 1, lane->known + at, (lane->count - at) * sizeof(*lane->known));
-    lane->known[at] = (struct known){.number = id->number};
+    lane->known[at] = (struct applied_request){.number = id->number};
     lane->count++;
     return 0;
 }
@@ -140,7 +117,7 @@ int applied_keep_answer(struct applied *applied, const struct command_id *id, co
                         size_t length)
 {
     struct applied_lane *lane = lane_of(applied, id);
-    struct known *known = lane ? known_find(lane, id->number) : NULL;
+    struct applied_request *known = lane ? known_find(lane, id->number) : NULL;
     CHECK(known && !known->answer);
     known->answer = mem_dup(answer, length);
     known->length = length;
@@ -150,7 +127,7 @@ int applied_keep_answer(struct applied *applied, const struct command_id *id, co
 struct wire_bytes applied_answer(const struct applied *applied, const struct command_id *id)
 {
     struct applied_lane *lane = lane_of(applied, id);
-    const struct known *known = lane ? known_find(lane, id->number) : NULL;
+    const struct applied_request *known = lane ? known_find(lane, id->number) : NULL;
     return known && known->answer ? (struct wire_bytes){known->answer, known->length}
                                   : (struct wire_bytes){NULL, 0};
 }
@@ -171,7 +148,7 @@ static int save_lane(const struct applied_lane *lane, struct arena *arena,
     if (!answers)
         return -1;
     for (size_t i = 0; i < lane->count; i++) {
-        const struct known *known = &lane->known[i];
+        const struct applied_request *known = &lane->known[i];
         answers[i] = (struct wire_answer){known->number, {known->answer, known->length}};
     }
     record->floor = lane->floor;
@@ -189,9 +166,9 @@ int applied_save(const struct applied *applied, struct arena *arena,
         return -1;
     LIST_EACH(pos, following, &applied->askers) {
         for (size_t i = 0; i < COMMAND_LANES; i++, count++) {
-            records[count].asker = ASKER_OF(pos)->asker;
+            records[count].asker = APPLIED_ASKER_OF(pos)->asker;
             records[count].lane = (uint8_t)i;
-            if (save_lane(&ASKER_OF(pos)->lanes[i], arena, &records[count]) < 0)
+            if (save_lane(&APPLIED_ASKER_OF(pos)->lanes[i], arena, &records[count]) < 0)
                 return -1;
         }
     }
@@ -230,21 +207,4 @@ int applied_restore(struct applied *applied, const struct wire_applied_list *ask
             return -1;
     }
     return 0;
-}
-
-uint64_t applied_hash(const struct applied *applied)
-{
-    uint64_t hash = HASH_BEGIN;
-    LIST_EACH(pos, following, &applied->askers) {
-        hash = hash_number(hash, ASKER_OF(pos)->asker);
-        for (size_t i = 0; i < COMMAND_LANES; i++) {
-            const struct applied_lane *lane = &ASKER_OF(pos)->lanes[i];
-            hash = hash_number(hash, lane->floor);
-            for (size_t k = 0; k < lane->count; k++) {
-                hash = hash_number(hash, lane->known[k].number);
-                hash = hash_bytes(hash, lane->known[k].answer, lane->known[k].length);
-            }
-        }
-    }
-    return hash;
 }

@@ -29,6 +29,28 @@ struct command_id {
     uint64_t floor;
 };
 
+/* A request above the floor. */
+struct applied_request {
+    uint64_t number;
+    uint8_t *answer; /* NULL = none is kept */
+    size_t length;
+};
+
+struct applied_lane {
+    uint64_t floor;
+    struct applied_request *known; /* ascending number, fewer than COMMANDS_OPEN_MAX */
+    size_t count;
+    size_t capacity;
+};
+
+struct applied_asker {
+    struct list link;
+    uint64_t asker;
+    struct applied_lane lanes[COMMAND_LANES];
+};
+
+#define APPLIED_ASKER_OF(pos) LIST_ENTRY(pos, struct applied_asker, link)
+
 struct applied {
     struct list askers;     /* struct applied_asker, in the order of their first request */
     struct map by_asker;
@@ -54,6 +76,5 @@ int applied_save(const struct applied *applied, struct arena *arena,
                  struct wire_applied_list *askers);
 /* Replaces the set. Returns 0, or -1 without memory or for invalid records. */
 int applied_restore(struct applied *applied, const struct wire_applied_list *askers);
-uint64_t applied_hash(const struct applied *applied);
 
 #endif
