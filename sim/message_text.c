@@ -50,13 +50,13 @@
 #define DESCRIBE_LIST_want DESCRIBE_COUNT
 #define DESCRIBE_LIST_unread DESCRIBE_COUNT
 
-#define DESCRIBE_FIELD(kind, name)                                                                \
-    strbuf_addf(text, " %s=", #name);                                                             \
+#define DESCRIBE_FIELD(kind, name)                                                                 \
+    strbuf_addf(text, " %s=", #name);                                                              \
     DESCRIBE_##kind(value->name);
-#define DESCRIBE_MESSAGE(TYPE, message, number)                                                   \
-    static void describe_##message(const struct wire_##message *value, struct strbuf *text)       \
-    {                                                                                             \
-        MSG_##message(DESCRIBE_FIELD)                                                             \
+#define DESCRIBE_MESSAGE(TYPE, message, number)                                                    \
+    static void describe_##message(const struct wire_##message *value, struct strbuf *text)        \
+    {                                                                                              \
+        MSG_##message(DESCRIBE_FIELD)                                                              \
     }
 MSG_TABLE(DESCRIBE_MESSAGE)
 
@@ -64,9 +64,9 @@ void message_describe(const struct message *message, struct strbuf *text)
 {
     strbuf_addf(text, "%s", message_name(message->type));
     switch (message->type) {
-#define DESCRIBE_CASE(TYPE, member, number)                                                       \
-    case TYPE:                                                                                    \
-        describe_##member(&message->member, text);                                                \
+#define DESCRIBE_CASE(TYPE, member, number)                                                        \
+    case TYPE:                                                                                     \
+        describe_##member(&message->member, text);                                                 \
         break;
         MSG_TABLE(DESCRIBE_CASE)
     case MESSAGE_NONE:
