@@ -4,6 +4,7 @@
 
 #include "base/word_list.h"
 #include "core/hostfile/hostfile.h"
+#include "os/program_files.h"
 #include "os/starter_ssh.h"
 #include "run/protocol/leader_lock.h"
 #include "system/disk.h"

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, Literal, ParamSpec, Protocol, TypeVar, ov
 from . import _core, _dask, errors, machine
 from ._api._failure import class_names
 from ._api._protocol import Setup
-from ._base import _logs
+from ._base import _imported, _logs
 from ._deploy._installer import Installer
 from ._pool import _actor, _loop
 from ._pool._call import Call, Future, Options
@@ -24,7 +24,7 @@ from ._pool._engine import Engine
 from ._pool._items import Args
 from ._pool._map import Map, Progress, Results
 from ._pool._status import check_name
-from ._serialize import _code, _sources, _versions
+from ._serialize import _code, _versions
 from ._serialize._object_refs import MisplacedFuture, ObjectRefs, Ref
 from ._worker import _origin
 from ._worker._needs import Size, needs_of
@@ -371,7 +371,7 @@ class Executor(Submitter):
         initargs = tuple(initargs) if initializer else ()
         start, blobs = (functions.initializer(partial(initializer, *initargs)) if initializer
                         else (None, []))
-        setup = Setup(_sources.own_path(), _logs.levels(), output, start, max_tasks_per_child,
+        setup = Setup(_imported.own_path(), _logs.levels(), output, start, max_tasks_per_child,
                       _versions.installed(), self._kind == "actor")
         origin = _origin.of_this_process(self._variables, needs, job is not None)
         installer = Installer(_environment(ship))

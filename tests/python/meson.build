@@ -41,6 +41,8 @@ foreach name, files : {
   test('python ' + name, python, args: [files('run.py'), files], suite: suites, protocol: 'tap',
        env: test_env, priority: 25, timeout: 600)
 endforeach
+test('python accounts', python, args: [files('run.py'), 'test_accounts.py'],
+     suite: ['python', 'root'], protocol: 'tap', env: test_env, priority: 10, timeout: 600)
 test('python sshd', python, args: [files('run.py'), 'test_sshd.py'],
      suite: ['python', 'root', 'all'], protocol: 'tap', env: test_env, priority: 10, timeout: 600)
 foreach name : ['apart', 'notebook', 'types']

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Finds modules without importing them, and adapts one when it is imported, if ever."""
+import os
 import sys
 from collections.abc import Callable
 from importlib.machinery import ModuleSpec
@@ -31,6 +32,16 @@ class _Watch:
         module.__loader__ = module.__spec__.loader = self._loader
         self._loader.exec_module(module)
         self._action(module)
+
+
+def is_installed(path: str) -> bool:
+    path += os.sep
+    return ("/site-packages/" in path or "/dist-packages/" in path or
+            path.startswith(os.path.dirname(os.__file__) + os.sep))
+
+
+def own_path() -> list[str]:
+    return [os.path.abspath(entry) for entry in sys.path if not is_installed(str(entry))]
 
 
 def find_on_host(name: str, path: Any) -> ModuleSpec | None:

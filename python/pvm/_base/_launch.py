@@ -8,7 +8,7 @@ from array import array
 from collections.abc import Sequence
 
 from .. import _core, errors, lib
-from . import _session
+from . import _accounts, _session
 from ._locks import Lock
 
 VERSION = "4.1.0"
@@ -39,7 +39,7 @@ del sys.path[0]
 __import__(module, fromlist=["main"]).main(*sys.argv)
 """
 
-SCRIPT_VARIABLE = b"PVM_SCRIPT"  # its text, for a host that lacks the file
+SCRIPT_VARIABLE = b"PVM_SCRIPT"  # its text, for a host that lacks the file or has another
 CONDA_VARIABLE = b"PVM_BROUGHT_CONDA"  # for a worker in a shipped environment, its folder
 _Decoder = codecs.getincrementaldecoder("utf-8")
 _ABSENT = os.devnull + "/python"
@@ -175,13 +175,16 @@ def main(script: str, *args: str) -> None:
     import runpy
     source = os.environb.pop(SCRIPT_VARIABLE, None)
     sys.stdout = open(1, "w", buffering=1, encoding="utf-8", closefd=False)
+    _accounts.guard()
     sys.path.insert(0, os.path.dirname(script))
-    if source is None or os.path.exists(script):
+    if source is None:
+        if _accounts.is_foreign(script):
+            sys.exit(_accounts.explain(script))
         runpy.run_path(script, run_name="__main__")
         return
     import linecache
     from importlib.util import decode_source
     linecache.cache[script] = len(source), None, decode_source(source).splitlines(True), script
     module = sys.modules["__main__"] = type(sys)("__main__")
-    module.__file__ = script
+    module.__file__ = sys.argv[0] = script
     exec(compile(source, script, "exec"), vars(module))

@@ -11,7 +11,7 @@ from contextlib import suppress
 from itertools import count as numbers
 
 from .. import _core, errors, lib
-from .._base import _launch, _session
+from .._base import _accounts, _launch, _session
 from ._installer import VARIABLE_BYTES, Place, Installer, is_local
 
 SURVEYS_AT_ONCE_MAX = 16
@@ -43,11 +43,12 @@ def _has_bare_host(hosts: list[lib.HostInfo]) -> bool:
 
 def _variables(script: str) -> list[bytes]:
     """A script that does not fit into one must be on the hosts."""
+    variables = [_accounts.describe([os.path.dirname(script)])]
     with suppress(OSError), open(script, "rb") as file:
         text = file.read(VARIABLE_BYTES + 1)
         if len(text) <= VARIABLE_BYTES and b"\0" not in text:
-            return [_launch.SCRIPT_VARIABLE + b"=" + text]
-    return []
+            variables.append(_launch.SCRIPT_VARIABLE + b"=" + text)
+    return variables
 
 
 def spawn_script(script: str, args: list[str], where: str | None, count: int,

@@ -21,12 +21,12 @@ from typing import Any, NamedTuple
 from .. import _core
 from .._api import _protocol as p
 from .._base import _logs
-from .._base._imported import find_on_host
+from .._base._imported import find_on_host, is_installed
 from . import _compiled, _sources
 from ._module_merge import note_import
 from ._modules import (FILES_MIB, Listing, digest_of_file, folder_of, is_apart, may_read_neighbours,
                        name_some, other_neighbours)
-from ._sources import Source, imports, is_installed
+from ._sources import Source, imports
 from ._upgrade import Upgrader
 from ._versions import Comparison
 

@@ -19,7 +19,7 @@ from time import monotonic, time
 from types import CodeType, ModuleType
 from typing import Any, NamedTuple
 
-from .._base._imported import find_on_host
+from .._base._imported import find_on_host, is_installed
 from .._base._locks import Lock
 from ._data_watch import DataWatch
 from ._live_code import Names, Text
@@ -76,16 +76,6 @@ def _distributions(folder: str) -> set[str]:
         return {name.partition("-")[0].lower() for name in os.listdir(folder)
                 if name.endswith(".dist-info")}
     return set()
-
-
-def is_installed(path: str) -> bool:
-    path += os.sep
-    return ("/site-packages/" in path or "/dist-packages/" in path or
-            path.startswith(os.path.dirname(os.__file__) + os.sep))
-
-
-def own_path() -> list[str]:
-    return [os.path.abspath(entry) for entry in sys.path if not is_installed(str(entry))]
 
 
 def mapped_files() -> set[str]:

@@ -21,9 +21,11 @@ Tracker = tuple[int, int]  # a process, and its descriptor of the resource track
 
 # A child that multiprocessing has started as a new interpreter runs this first.
 _RESUME = """import sys
-sys.path[:] = [home, *path]
+sys.path.insert(0, home)
 from pvm._worker._children import resume
-del sys.path[0]
+from pvm._base._accounts import guard
+guard()
+sys.path[:] = path
 resume(*arguments)
 """
 

@@ -12,7 +12,8 @@ from contextlib import suppress
 from typing import NamedTuple
 
 from .. import _core
-from .._base import _launch
+from .._base import _accounts, _launch
+from .._base._imported import own_path
 from ._needs import Needs
 
 # A worker is spawned with each of the client's variables as the value of one of these, and with
@@ -71,6 +72,7 @@ def of_this_process(changes: Mapping[str, str] = {}, needs: Needs | None = None,
            if os.fsdecode(entry.partition(b"=")[0]) not in changes]
     own += [os.fsencode(f"{name}={value}") for name, value in changes.items()]
     variables = [b"%s%d=%s" % (_BROUGHT, *pair) for pair in enumerate(own)]
+    variables.append(_accounts.describe([*own_path(), _launch.current_folder() or "/"]))
     computer = this_computer()
     limits = {kind: resource.getrlimit(kind)[0] for name, kind in vars(resource).items()
               if name.startswith("RLIMIT_")}
@@ -146,6 +148,15 @@ def _put_first(prefix: bytes, brought: list[bytes], merged: Variables) -> None:
     merged[b"PATH"] = b":".join(folders)
 
 
+def _leave_out_foreign(merged: Variables) -> None:
+    """Another account's folders must not be on the search path of any new interpreter."""
+    for name in merged.keys() & _SEARCH_PATHS:
+        merged[name] = b":".join(entry for entry in merged[name].split(b":")
+                                 if not _accounts.may_have_foreign(os.fsdecode(entry)))
+    if _accounts.may_have_foreign(_launch.current_folder() or "/"):
+        merged[b"PYTHONSAFEPATH"] = b"1"
+
+
 def adopt_environment() -> None:
     """Must run before the process is a task, since it may execute a new interpreter."""
     own = os.environb
@@ -153,6 +164,8 @@ def adopt_environment() -> None:
         return
     # A node's agent gives each task its part of the GPUs, also on the client's own node.
     is_same_computer = own.pop(_COMPUTER) == this_computer() and b"PVM_NODE" not in own
+    if is_same_computer:
+        del os.environ[_accounts.VARIABLE]
     conda = own.pop(_launch.CONDA_VARIABLE, None)
     brought = [own.pop(name) for name in list(own) if name.startswith(_BROUGHT)]
     at_start = dict(own)
@@ -162,6 +175,7 @@ def adopt_environment() -> None:
     if conda:
         _put_first(conda, brought, merged)
         at_start = {name: value for name, value in at_start.items() if value or name in merged}
+    _leave_out_foreign(merged)
     if any(name.startswith(_ACT_AT_START) for name, _ in merged.items() ^ at_start.items()):
         os.execve(sys.executable, _launch.with_own_home(sys.orig_argv), merged)
     for name in own.keys() - merged.keys():

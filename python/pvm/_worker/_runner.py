@@ -18,6 +18,7 @@ from .._api import _pickling
 from .._api import _protocol as p
 from .._api._failure import Failure, ValueLost
 from .._api._pickling import ATOMS, Namespace, Parts
+from .._base import _accounts
 from .._serialize._importer import Importer
 from .._serialize._remote_main import Code, remote_main, script_globals
 from .._serialize._to_client import failure_of, make_pickler
@@ -102,6 +103,7 @@ class Runner:
         self._moves = 0
         self._chunk: tuple[int, list[object], deque[Any]] | None = None  # number, values, items
         sys.modules["__main__"] = ModuleType("__main__")
+        _accounts.guard()
         sys.path[:0] = setup.path
         self.importer = Importer(channel, host, setup)
         sys.meta_path.insert(0, self.importer)

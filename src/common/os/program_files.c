@@ -22,7 +22,6 @@
 
 enum {
     PATH_BYTES = 4096,
-    LINKS_MAX = 40,
     ANSWERS_KEPT = 256,
     SETTLED_S = 2 /* file times may be this coarse, and hide a second change */
 };
@@ -78,39 +77,6 @@ bool program_files_have_changed(const struct program_found *found)
 }
 
 /* ---- whose it is ---- */
-
-/* In a user namespace root and all other accounts have one number. It counts as root's from / down
- * to the first folder in which others can have made a file. */
-bool program_files_are_trusted(const char *path)
-{
-    char way[PATH_BYTES], part[PATH_BYTES], target[PATH_BYTES];
-    struct stat status;
-    uid_t root = 0;
-    str_copy(way, sizeof(way), path);
-    for (size_t length = 1, links = 0; length <= strlen(way); length++) {
-        if (length > 1 && way[length] && way[length] != '/')
-            continue;
-        str_format(part, sizeof(part), "%.*s", (int)length, way);
-        if (lstat(part, &status) < 0)
-            return false;
-        if (length == 1)
-            root = status.st_uid;
-        if (status.st_uid != 0 && status.st_uid != root && status.st_uid != geteuid())
-            return false;
-        if (status.st_uid != root || (status.st_mode & S_IWOTH))
-            root = 0;
-        if (!S_ISLNK(status.st_mode))
-            continue;
-        const ssize_t got = readlink(part, target, sizeof(target));
-        if (got <= 0 || ++links > LINKS_MAX)
-            return false;
-        const size_t kept = *target == '/' ? 0 : (size_t)(program_last_name(part) - part);
-        str_format(part + kept, sizeof(part) - kept, "%.*s%s", (int)got, target, way + length);
-        str_copy(way, sizeof(way), part);
-        length = 0; /* the walk begins again, along the link's target */
-    }
-    return true;
-}
 
 /* A file of another account counts too, since the user has chosen to run it. realpath() takes a
  * system call for each folder, which an ordinary user's own file does not need. */

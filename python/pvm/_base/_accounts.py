@@ -1,0 +1,100 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Keeps a task from importing another account's files, which its host has at the client's paths.
+
+The client describes the folders of its search path in a variable. Where the host has the very same
+folder, as on a shared disk, the user has chosen all that is in it. In any other such folder a file
+counts by the rule for programs (src/common/os/program_files.h). Without the variable, as on the
+client's computer, every file counts.
+"""
+import os
+import stat
+import sys
+from collections.abc import Iterable
+from contextlib import suppress
+from importlib import machinery
+from typing import Any
+
+from .. import _core
+from ._imported import is_installed
+
+VARIABLE = "PVM_CLIENT_FOLDERS"
+
+_refused: dict[str, str] = {}  # by a module's name: the file that another account has for it
+
+
+def _identity(folder: str) -> str:
+    """Empty if anybody can write there. Owners compare only where the user has one number."""
+    with suppress(OSError):
+        if not (status := os.stat(folder)).st_mode & stat.S_IWOTH:
+            return f"{status.st_ino}.{status.st_uid}.{os.geteuid()}"
+    return ""
+
+
+def describe(folders: Iterable[str]) -> bytes:
+    """In the client: VARIABLE and its value, for a spawn."""
+    lines = (f"{_identity(folder)} {os.path.abspath(folder)}" for folder in folders)
+    return os.fsencode(VARIABLE + "=" + "\n".join(lines))
+
+
+def _needs_check(path: str) -> bool:
+    """True below the client's folders, unless the host shares one of those."""
+    is_below = False
+    for line in os.getenv(VARIABLE, "").splitlines():
+        identity, _, folder = line.partition(" ")
+        if os.path.join(path, "").startswith(os.path.join(folder, "")):
+            if identity and identity == _identity(folder):
+                return False
+            is_below = True
+    return is_below and not is_installed(path)
+
+
+def is_foreign(path: str) -> bool:
+    path = os.path.abspath(path)
+    return _needs_check(path) and os.path.lexists(path) and not _core.calls["is_trusted"](path)
+
+
+def may_have_foreign(folder: str) -> bool:
+    """For the search path of a new interpreter, which has no guard()."""
+    return is_foreign(folder) or (_needs_check(os.path.abspath(folder)) and
+                                  os.path.isdir(folder) and not _identity(folder))
+
+
+def explain(path: str) -> str:
+    return (f"on {os.uname().nodename} another account owns {path}, or a folder above it, so the "
+            "file does not run; move your code to a folder of your own")
+
+
+class _OwnFiles(machinery.FileFinder):
+    """Hides the other accounts' files of one folder."""
+
+    def find_spec(self, name: str, target: Any = None) -> machinery.ModuleSpec | None:
+        spec = super().find_spec(name, target)
+        for path in filter(None, (spec.origin, spec.cached) if spec else ()):
+            if is_foreign(path):
+                _refused[name] = path
+                return None
+        return spec
+
+
+class _Refusal:
+    """Stands last in sys.meta_path, and tells why a module was not found."""
+
+    def find_spec(self: Any, name: str, *_: object) -> None:
+        if name in _refused:
+            raise ModuleNotFoundError(explain(_refused[name]), name=name)
+
+
+def _make_finder(entry: str) -> _OwnFiles:
+    """A path hook. For a zip file the finder finds nothing."""
+    if not (is_foreign(entry) or os.path.isdir(entry) and _needs_check(os.path.abspath(entry))):
+        raise ImportError("Python's own hooks serve this entry")
+    return _OwnFiles(entry, (machinery.ExtensionFileLoader, machinery.EXTENSION_SUFFIXES),
+                     (machinery.SourceFileLoader, machinery.SOURCE_SUFFIXES),
+                     (machinery.SourcelessFileLoader, machinery.BYTECODE_SUFFIXES))
+
+
+def guard() -> None:
+    """Must run before the client's folders enter sys.path."""
+    if VARIABLE in os.environ:
+        sys.path_hooks.insert(0, _make_finder)
+        sys.meta_path.append(_Refusal())
