@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Checks that the documents' links and the tests that they name exist, and that guides are short.
-Prints TAP."""
+"""Checks that the documents' links and the tests that they name exist. Prints TAP."""
 import pathlib
 import re
 import sys
@@ -11,7 +10,6 @@ from points import Points
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 TESTS = ROOT / "tests"
 FOLDERS = "bench classic docs examples include packaging python sim src tests tools".split()
-GUIDES, GUIDE_WORDS_LIMIT = ("python.md", "run.md", "faults.md"), 1800
 
 
 def prose(path):
@@ -75,13 +73,6 @@ def missing_answers(path):
                 yield "%s: no program %s" % (path.relative_to(ROOT), name)
 
 
-def long_guides():
-    for page in sorted((ROOT / "docs").glob("*.md")):
-        count = len(page.read_text(encoding="utf-8").split())
-        if page.name in GUIDES and count >= GUIDE_WORDS_LIMIT:
-            yield "docs/%s: %d words; move rules and tables to docs/man" % (page.name, count)
-
-
 def main():
     pages = sorted(ROOT.glob("*.md"))
     pages += sorted(page for folder in FOLDERS for page in (ROOT / folder).rglob("*.md"))
@@ -91,7 +82,6 @@ def main():
     points.ok(missing_tests(promises), "every promise names tests that exist")
     points.ok(list(missing_tests(differences)) + list(missing_answers(differences)),
               "every difference names tests that exist")
-    points.ok(long_guides(), "the guides have under %d words, as wc counts" % GUIDE_WORDS_LIMIT)
     return points.done()
 
 

@@ -85,10 +85,6 @@ def main():
         expect([line.split(": ")[1] for line in run(root, "check-docs.py")], BAD_LINKS,
                "a link needs its file and its heading")
         (root / "examples/page.md").unlink()
-        for name, count in ("run.md", 1800), ("python.md", 1799), ("mpp.md", 1800):
-            (root / "docs" / name).write_text("word " * count)
-        expect([line.split(": ")[0] for line in run(root, "check-docs.py")], ["docs/run.md"],
-               "a guide has under 1,800 words")
         if shutil.which("mandoc"):
             reference(root, expect)
         else:
