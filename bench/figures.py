@@ -111,7 +111,7 @@ PERFORMANCE: Table = {
 # By file and section.
 TABLES: dict[tuple[str, str], Table] = {
     ("docs/performance.md", "figures"): PERFORMANCE,
-    ("README.md", "figures"): {"": (*JOBS, CALLS, *FUTURES, SMALL, *SOLVERS, HOSTS, TAKEOVER)},
+    ("README.md", "figures"): {"": (*JOBS, CALLS, FUTURES[0], SMALL, TAKEOVER)},
     ("docs/mpp.md", "streams"): {"": (
         beside("200 MB through standard input and output", "streams", "ours", "srun", "srun",
                "MB/s"),)},

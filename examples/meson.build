@@ -8,7 +8,8 @@ if is_variable('pvm3_dep')
                override_options: ['optimization=2']) # or the demo takes a minute to draw
   endforeach
   install_data('hello.c', 'hello_other.c', 'hosts.c', 'picture.c', 'scene.c', 'scene.h', 'png.c',
-               'png.h', 'slurm.sh', install_dir: get_option('datadir') / 'doc' / 'pvm' / 'examples')
+               'png.h', 'hello.f90', 'slurm.sh',
+               install_dir: get_option('datadir') / 'doc' / 'pvm' / 'examples')
   subdir('farm')
   subdir('services')
   subdir('tutorial')

@@ -22,9 +22,9 @@ static int me, size, tids[HEIGHT], rows;
 static int step;
 static grid_row *height, *speed;
 
-static int first_row(int seat)
+static int first_row(int member)
 {
-    return seat * HEIGHT / size;
+    return member * HEIGHT / size;
 }
 
 static int is_wall(int x, int y)
@@ -41,16 +41,17 @@ static float damping(int x, int y)
     return depth > 0 && y > WALL ? 1 - (float)depth / 150 : 1;
 }
 
-static int send_row(int seat, float *row)
+static int send_row(int member, float *row)
 {
-    return seat < 0 || seat >= size ? 0 : pvm_psend(tids[seat], TAG_ROW, row, WIDTH, PVM_FLOAT);
+    return member < 0 || member >= size ? 0
+                                        : pvm_psend(tids[member], TAG_ROW, row, WIDTH, PVM_FLOAT);
 }
 
-static int receive_row(int seat, float *row)
+static int receive_row(int member, float *row)
 {
-    if (seat < 0 || seat >= size)
+    if (member < 0 || member >= size)
         return 0;
-    return pvm_precv(tids[seat], TAG_ROW, row, WIDTH, PVM_FLOAT, NULL, NULL, NULL);
+    return pvm_precv(tids[member], TAG_ROW, row, WIDTH, PVM_FLOAT, NULL, NULL, NULL);
 }
 
 /* One step of the wave equation. The top row of the grid swings, and makes the waves. */
@@ -99,17 +100,17 @@ static void write_picture(const char *name, grid_row *grid)
     printf("%s is on %s\n", name, host);
 }
 
-/* Seat 0 collects the strips. */
+/* Member 0 collects the strips. */
 static int draw(const char *name)
 {
     static grid_row grid[HEIGHT];
 
     if (pvm_psend(tids[0], TAG_STRIP, height[1], rows * WIDTH, PVM_FLOAT) < 0)
         return -1;
-    for (int seat = 0; me == 0 && seat < size; seat++) {
-        int first = first_row(seat), count = (first_row(seat + 1) - first) * WIDTH;
+    for (int member = 0; me == 0 && member < size; member++) {
+        int first = first_row(member), count = (first_row(member + 1) - first) * WIDTH;
 
-        if (pvm_precv(tids[seat], TAG_STRIP, grid[first], count, PVM_FLOAT, NULL, NULL, NULL) < 0)
+        if (pvm_precv(tids[member], TAG_STRIP, grid[first], count, PVM_FLOAT, NULL, NULL, NULL) < 0)
             return -1;
     }
     if (me == 0)

@@ -2,7 +2,6 @@
 """The surroundings of the tests of the Python package."""
 import os
 import pathlib
-import re
 import subprocess
 import sys
 import textwrap
@@ -16,17 +15,24 @@ HERE = pathlib.Path(__file__).resolve().parent
 SOURCE = HERE.parent.parent
 
 REFUSAL = "echo 'me@node3: Permission denied (publickey).' >&2; exit 255"
-# No call ends before two hosts have begun one.
-FIT = """import pathlib
+# Uses a pool, hosts that join, and the worker solver.c. No fit() ends before two hosts have begun.
+GALLERY = """import array, pathlib, time, pvm
 def fit(x, here=pathlib.Path.cwd()):
     (here / f"fits-on-{pvm.me().host}").touch()
     while len(list(here.glob("fits-on-*"))) < 2:
         time.sleep(0.01)
-    return pvm.me().host"""
-
-
-def snippets(path):
-    return re.findall(r"(?ms)^```python\n(.*?)^```", (SOURCE / path).read_text())
+    return pvm.me().host
+with pvm.Executor() as ex:
+    assert list(ex.map(lambda x: x ** 2, range(1000))) == [x * x for x in range(1000)]
+ex = pvm.Executor(hosts=["node1", "node2"])
+scores = list(ex.map(fit, range(64), progress=True))
+assert len(scores) == 64 and len(set(scores)) > 1, scores
+pvm.add_hosts("node3")
+worker, = pvm.spawn("solver")
+worker.send(pvm.pack(2, array.array("d", [1, 2.5])), tag=1)
+assert list(pvm.recv(worker, tag=2).array(2, "f8")) == [2, 5]
+assert ex.options(host="node3").submit(fit, 0).result() == "node3"
+"""
 
 
 class Sandbox(pvmtest.Machine):
@@ -104,14 +110,3 @@ def only_in_full(test):
 def need(module):
     """Imports an optional module, or skips the test."""
     return pytest.importorskip(module, reason=f"the Python module {module} is not installed")
-
-
-def gallery_script():
-    """The first three examples of the manual, with the names that they take for granted."""
-    return "\n".join([
-        "import array, time", "settings, scores, a = range(64), [], array.array('d', [1, 2.5])",
-        "plot = scores.append", FIT,
-        *snippets("docs/python.md")[:3],
-        "assert results == [x * x for x in range(1000)] and list(x) == [2, 5]",
-        "assert len(scores) == 64 and len(set(scores)) > 1, scores",
-        "assert ex.options(host='node3').submit(fit, 0).result() == 'node3'"])

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The worker in C of docs/python.md: doubles an array. */
+/* A worker in C that doubles an array. */
 #include <pvm3.h>
 #include <stdlib.h>
 

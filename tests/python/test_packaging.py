@@ -21,7 +21,7 @@ import pytest
 
 import pvm
 import pvmtest
-from helpers import SOURCE, gallery_script
+from helpers import GALLERY, SOURCE
 
 NOBODY = "65534"
 MISSING = [*(name for name in ("mesonpy", "build", "pip") if not importlib.util.find_spec(name)),
@@ -63,7 +63,7 @@ def run_gallery(box):
         run("chown", "-hR", NOBODY, box.tmp)
         box.wrap = ["setpriv", "--reuid", NOBODY, "--regid", NOBODY, "--clear-groups"]
     del box.env["PVM_ALLOW_ROOT"]
-    library = box.python(gallery_script() + "\nprint(pvm._core.library_path())", "env/bin/python")
+    library = box.python(GALLERY + "print(pvm._core.library_path())", "env/bin/python")
     return os.path.relpath(library.strip())
 
 

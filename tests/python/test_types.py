@@ -2,18 +2,8 @@
 """The examples of the documents pass `mypy --strict`, and mistakes do not."""
 import sys
 
-from helpers import need, snippets
-
-# The names that the examples take for granted.
-GIVEN = """import array, numpy, numpy.typing, pvm
-class Search:
-    def fit(self, X: object, y: object) -> None: ...
-def fit(setting: int) -> float: return 0
-def plot(score: float) -> None: ...
-def save(results: list[float]) -> None: ...
-simulate, settings, cases, search, X, y, a = fit, [1], [1], Search(), 0, 0, array.array("d")
-local: numpy.typing.NDArray[numpy.float64]
-"""
+from helpers import need
+from transcripts import blocks_of
 
 # Under --strict an ignore that is not needed is an error too.
 USES = """import pvm
@@ -41,9 +31,11 @@ async def use(ex: pvm.Executor) -> None:
 
 def test_examples(box):
     need("mypy")
-    texts = [GIVEN + text for path in ("docs/python.md", "README.md", "python/README.md")
-             for text in snippets(path)]
+    pages = "docs/python.md", "docs/teams.md", "README.md", "python/README.md"
+    texts = [block.text for page in pages for block in blocks_of(page)
+             if block.language == "python"]
     files = [box.write(f"example{number}.py", text) for number, text in enumerate([USES, *texts])]
-    box.write("mypy.ini", "[mypy]\n[mypy-joblib]\nignore_missing_imports = True\n")
+    box.write("mypy.ini", "[mypy]\n[mypy-joblib]\nignore_missing_imports = True\n"
+                          "[mypy-dask.*]\nignore_missing_imports = True\nfollow_imports = skip\n")
     outcome = box.run([sys.executable, "-m", "mypy", "--strict", *files], 500)
     assert outcome.status == 0, outcome.out

@@ -6,12 +6,12 @@ import contextlib
 import json
 import os
 import re
-import shlex
 import shutil
 import signal
 import sys
 
 from walls_lib import main, pvmtest, wallbed
+import transcripts  # walls_lib has put its folder into the path
 
 STEPS = ["name", "login", "daemon", "udp", "ssh", "direct", "clock", "folder"]
 GOOD = "ok ok ok ok - ok ok ok"
@@ -208,21 +208,13 @@ def usual_hostfile(tap):
 def manual(tap):
     with hosts_with_docs(["laptop", "north", "south", "login", "gpu1", "gpu7"]) as site:
         machine = site.machine
-        page = (machine.build.source / "docs/hosts.md").read_text()
         site.wall("south")
         for node in "gpu1", "gpu7":
             site.wall(node, ["laptop"], passes_ssh=False)
         machine.env["PATH"] = "%s:%s" % (machine.build.pvm.parent, machine.env["PATH"])
-        for language, block in re.findall(r"(?ms)^```(\w*)\n(.*?)^```", page):
-            if language == "sshconfig":
-                site.configure(block)
-            for line, shown in re.findall(r"(?m)^\$ (.*)\n((?:[^$].*\n)*)", block):
-                with tap.story("docs/hosts.md: " + line.split("#")[0].strip()):
-                    folder = shlex.quote(str(DOCS))
-                    outcome = machine.run(["sh", "-c", "cd %s; %s" % (folder, line)], LIMIT_S)
-                    printed = [row.split()[:3] for row in outcome.out.splitlines()]
-                    assert outcome.status == 0, outcome
-                    assert all(row.split()[:3] in printed for row in shown.splitlines()), outcome
+        reader = transcripts.Reader(machine, DOCS)
+        reader.save = lambda _name, text: site.configure(text)  # the page has only ~/.ssh/config
+        reader.follow(tap, "docs/hosts.md")
 
 
 if __name__ == "__main__":

@@ -121,7 +121,7 @@ if is_variable('pvm3_dep')
 endif
 # The seconds of the slow ones.
 system_seconds = {'run_generated': 40, 'run_detach': 30, 'run_detach_kills': 20,
-                  'run_detach_ssh': 30, 'failing_calls': 15,
+                  'run_detach_ssh': 30, 'failing_calls': 15, 'guides': 40,
                   'attack': 35, 'direct': 20, 'injection': 35, 'injection_links': 35,
                   'lease': 15, 'lent': 15,
                   'manual': 20, 'mixed': 200, 'mixed_versions': 120, 'native': 40, 'networks': 15,
@@ -154,10 +154,10 @@ system_tags = {
 }
 # These try rules, texts and tools that are the same on all systems. The others get the tag generic.
 same_everywhere = ['bare_host', 'check_hosts', 'classic', 'cluster_jobs', 'console_compare',
-                   'console_hosts', 'console_table', 'farm', 'fips', 'hostfile', 'injection_links',
-                   'laptop', 'logins', 'lost_writes', 'mailbox_size', 'manual', 'mistakes',
-                   'misuse', 'nodes_lost',
-                   'readme_lines', 'run_drain', 'run_generated', 'run_habits', 'run_hosts',
+                   'console_hosts', 'console_table', 'farm', 'fips', 'guides', 'hostfile',
+                   'injection_links', 'laptop', 'logins', 'lost_writes', 'mailbox_size', 'manual',
+                   'mistakes', 'misuse', 'nodes_lost',
+                   'run_drain', 'run_generated', 'run_habits', 'run_hosts',
                    'run_scripts', 'services', 'setup_deps', 'setup_make', 'start_reasons', 'token',
                    'workload', 'workload_checks', 'wrong_numbers']
 found = run_command(names_in, meson.current_source_dir(), '.py', check: true)
