@@ -237,7 +237,7 @@ def token(sides, own, other):
 def master_killed(sides, own, other):
     """the other release takes over from a killed master, and adds a host"""
     with Machine(sides, own) as machine:
-        if sides.release.protocol == 4:  # docs/upgrading.md: it cannot be inferred here
+        if sides.release.protocol == 4:  # pvm-releases(7): it cannot be inferred here
             machine.env["PVM_MASTER_PROTOCOL"] = "4"
         machine.begin(other + "1", other + "2")
         machine.settle(own + "0", other + "1", other + "2")
