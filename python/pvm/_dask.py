@@ -152,6 +152,8 @@ def call_for(executor: "Submitter", runner: Callable[..., object], execute: obje
     call = executor._call(runner, (execute, batch), {}, executor._functions.with_futures(refs))
     if refs.has_mapped:
         call.host, call.hosts = me().host, ()
+        call.options = call.options._replace(host=call.host, hosts=())  # for a repeat
+    call.name = sys.modules["dask"].utils.key_split(batch[0][0])
     return call
 
 

@@ -3,7 +3,7 @@
 
 Each value is the serial one. Only what depends on an actor, a named host or retries=0 may fail
 instead, after a loss and with an error of pvm. Afterwards no task, thread or shared byte is left.
---seeds=25 is the long form.
+--seeds=25 is the long form. generated/losses.py draws unrepeatable calls and dask's operations.
 """
 import concurrent.futures
 import contextlib
@@ -14,9 +14,13 @@ import random
 import threading
 from typing import NamedTuple
 
+import pytest
+
 import pvm
 import pvmtest
 import work
+from generated import losses
+from helpers import need
 from pvm._base import _blob
 
 STEPS = 60
@@ -122,7 +126,8 @@ def left_behind(box):
 
 
 def pytest_generate_tests(metafunc):
-    metafunc.parametrize("seed", range(2 + 4 * metafunc.config.getoption("seeds")))
+    if "seed" in metafunc.fixturenames:
+        metafunc.parametrize("seed", range(2 + 4 * metafunc.config.getoption("seeds")))
 
 
 def test_the_serial_result_or_a_loud_failure(vm, seed):
@@ -146,3 +151,11 @@ def test_the_serial_result_or_a_loud_failure(vm, seed):
         pvmtest.wait_until(is_clean, "nothing is left")
     finally:
         print(before, now)
+
+
+@pytest.mark.parametrize("kind, count", [("graphs", pvmtest.size(20, 200, 2000)),
+                                         *[("dask", pvmtest.size(0, 6, 60))] * pvmtest.FULL])
+def test_a_future_has_one_value_and_one_loss_is_survived(vm, kind, count):
+    if kind == "dask":
+        need("dask.dataframe")
+    assert [outcome for outcome in losses.failures(vm, kind, range(count)) if outcome[1]] == []

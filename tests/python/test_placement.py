@@ -41,20 +41,26 @@ def test_the_deepest_call_goes_first_unless_the_order_is_kept():
         assert taken == expected and placement.expire(9) == [3] * keeps_order
 
 
-class Recipe:
-    is_forgotten = False
-
-    def forget(self):
-        self.is_forgotten = True
+def kept(pins):
+    return [bool(pin.things) for pin in pins]
 
 
-def test_the_oldest_recipes_are_forgotten_and_shared_data_count_once():
-    lineage, recipes = Lineage(100), [Recipe() for _ in range(14)]
-    for number, recipe in enumerate(recipes):
-        lineage.add(recipe, {number: 10, "a huge table": 5000})
-    assert [recipe.is_forgotten for recipe in recipes] == [True] * 3 + [False] * 11
-    del recipe, recipes[4:]
-    lineage.add(last := Recipe(), {"own": 1, "a huge table": 5000})
-    assert lineage.total == 5011
-    lineage.add(Recipe(), {"other": 1})
-    assert recipes[3].is_forgotten and last.is_forgotten and lineage.total == 1
+def test_the_oldest_pins_are_released_and_shared_memory_counts_once():
+    lineage = Lineage(100)
+    pins = [lineage.pin(number, 10, 0, object()) for number in range(12)]
+    assert all(lineage.pin(0, 10, key, object()) is pins[0] for key in range(1, 20))
+    lineage.trim()
+    assert kept(pins) == [True, False, False] + [True] * 9 and len(pins[0].things) == 20
+    del pins[3:8]
+    pins.append(lineage.pin("new", 50, 0, object()))
+    lineage.trim()
+    assert kept(pins) == [True, False, False] + [True] * 5
+
+
+def test_data_that_the_program_holds_push_out_no_others():
+    lineage, tables = Lineage(100), [object(), object()]
+    pins = [lineage.pin("call", 60, 0, object()), lineage.pin("small table", 30, 0, tables[0]),
+            lineage.pin("large table", 90, 0, tables[1])]
+    lineage.trim()
+    assert kept(pins) == [True, True, False]
+    assert not lineage.pin("large table", 90, 0, tables[1]).things

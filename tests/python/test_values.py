@@ -198,7 +198,7 @@ def lose_host(vm, ex):
     wait_until(lambda: isinstance(there.submit(abs, 1).exception(60), pvm.HostLost), "it is lost")
 
 
-def test_a_lost_value_is_computed_again_within_retries(vm):
+def test_a_lost_value_is_computed_again(vm):
     def lose_the_values():
         lose_cache(*vm.started("pvm._porter"))
 

@@ -2,6 +2,7 @@
 """Functions for workers. They are not in the tests, so that workers need not import pytest."""
 import itertools
 import os
+import random
 import time
 import zlib
 
@@ -127,6 +128,27 @@ def block(name, *earlier, until="."):
     """A large value that counts the blocks behind it. Notes its run in the file `name`."""
     hold(name, until)
     return bytearray([1 + sum(each[0] for each in earlier)]) * 300_000
+
+
+def drawn_block(name, seed=None, size=300_000):
+    """Is repeatable only with a seed."""
+    hold(name, ".")
+    return bytearray(random.Random(seed).randbytes(size))
+
+
+def stamped_block(name):
+    """Differs in one byte each time."""
+    hold(name, ".")
+    return bytearray(299_998) + bytes([len(runs(name)), 0])
+
+
+def part(name, whole, *_):
+    hold(name, ".")
+    return bytearray(whole[:300_000])
+
+
+def set_buffer(value):
+    _buffer[0] = value[0]
 
 
 def note(name, value):

@@ -66,6 +66,7 @@ PIECE = 57  # from it, there: the bytes alone
 OFFER = 58  # from a worker: an Offer. DATA answers with a Verdict, an error or a context
 RESERVE = 59  # to an object cache: (key, size, headroom). FETCHED answers
 MISSING = 62  # from a worker, in place of a RESULT: (the item's number, the key of a lost value)
+FINGERPRINT = 63  # from a worker, if the Verdict asks for it: (the item's number, a Fingerprint)
 # Between _installer.py and the same file on a host.
 WANT_SHIPMENT = 60  # one more piece
 SHIPMENT = 61  # its bytes

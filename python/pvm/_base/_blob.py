@@ -51,6 +51,9 @@ class Blob:
     region: Region | None = None
     size = 0
     hosts: frozenset[str] = frozenset()  # that are likely to have the bytes
+    is_used = False  # a call or the program has read it
+    recipe: Any = None  # of _lineage.py, for a value that can be lost
+    holds_actor = False  # see Anchor in _lending.py
 
     def __init__(self, key: int | None = None) -> None:
         self.key = next(self._keys) if key is None else key

@@ -16,7 +16,7 @@ import threading
 from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from .. import _core, errors, lib
 from .._api import _protocol as p
@@ -25,6 +25,9 @@ from .._api._pickling import Parts
 from .._base._blob import laid_out, parts_of, size_of
 from .._base._regions import Location, Region
 from ._directory import Address
+
+if TYPE_CHECKING:
+    from ._fingerprint import Inspection
 
 PIECE_BYTES = 1 << 20
 PIECES_AHEAD = 8
@@ -64,6 +67,7 @@ class Offer(NamedTuple):
 class Verdict(NamedTuple):
     room: Location | None  # for the result to stay in
     must_send: bool
+    inspection: "Inspection | None" = None  # if the client needs a fingerprint
 
 
 def own_place() -> str:
@@ -159,14 +163,17 @@ def _ask_client(tag: int, request: Want | Offer) -> Any:
         _process.start_thread(ObjectCache(request.place, (channel.parent, answer)).serve)
 
 
-def offer(number: int, parts: Parts, names: tuple[str, ...]) -> bool:
+def offer(number: int, value: object, parts: Parts, names: tuple[str, ...]) -> bool:
     """Leaves the result of a call in this place if the client wants that. True if it must be sent,
     instead or as well."""
     request = Offer(number, size_of(parts), names, own_place(), not lib.mytid() & TID_NODE)
-    room, must_send = _ask_client(p.OFFER, request)
+    verdict: Verdict = _ask_client(p.OFFER, request)
+    if verdict.inspection and (channel := _session.to_parent):
+        from ._fingerprint import fingerprint_of
+        channel.tell(p.FINGERPRINT, (number, fingerprint_of(value, parts, verdict.inspection)))
     with suppress(errors.NoMemory):
-        if room is None or _regions.write(room, laid_out(parts)):
-            return bool(must_send)
+        if verdict.room is None or _regions.write(verdict.room, laid_out(parts)):
+            return verdict.must_send
     return bool(_ask_client(p.OFFER, request._replace(place="")).must_send)
 
 

@@ -1,4 +1,5 @@
-foreach name : ['__init__.py', '_directory.py', '_object_cache.py', '_object_server.py']
+foreach name : ['__init__.py', '_directory.py', '_fingerprint.py', '_object_cache.py',
+                '_object_server.py']
   if python_installs
     install_data(name, install_dir: python_package_dir / subpackage)
   else

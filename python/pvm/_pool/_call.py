@@ -11,8 +11,10 @@ from .. import _core, errors
 from .._api import _protocol as p
 from .._api._failure import Failure, exception_of
 from .._api._pickling import Parts
+from .._base._blob import Blob
 from .._base._locks import RLock
 from .._serialize._code import Function
+from .._serialize._object_refs import blobs_in
 
 T = TypeVar("T")
 
@@ -83,6 +85,7 @@ class Call(Future[Any]):
     # For _results.py:
     keeps = False  # a large result is to stay on its host, and the future gets a Ref
     stay: Any = None
+    fingerprint: Any = None  # of its result
     convert: Callable[[Any], Any] | None = None  # makes the future's result of the call's
     is_large = False  # whether other calls wait for a large result of this call
     depth = rank = 0  # see Claim
@@ -113,6 +116,10 @@ class Call(Future[Any]):
         self.flags |= p.MAY_STAY
         handle._call, handle.__dict__ = self, self.__dict__
         return handle
+
+    def blobs(self) -> list[Blob]:
+        """The shared data of its arguments and its function, each once."""
+        return [*{*blobs_in(self.parts), *self.function.blobs}] if self.function else []
 
     def disown(self) -> None:
         """The program will not read its result."""

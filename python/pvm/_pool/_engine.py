@@ -254,8 +254,8 @@ class Engine(Loop):
             if function.key not in self._functions[tid]:
                 self._send_function(function, tid)
             call.attempt += 1
-            if call.stay or call.depth:
-                call.stay = None
+            if call.stay or call.depth or call.fingerprint:
+                call.stay = call.fingerprint = None
                 self.results.note_assignment(call, self.pool.workers[tid].host.name)
             head = p.ITEM_HEAD.pack(call.number, function.key, call.flags, call.attempt)
             self.channel.send_parts(tid, p.ITEM, (head, *call.parts))
@@ -500,8 +500,12 @@ class Engine(Loop):
             if not self._is_dispatch_due:
                 self.pool.dispatch()
         for call, parts, succeeded, run_us, host in finished:
-            if succeeded and (call.stay or call.options.keep):
-                self.results.prepare(call, parts, host)
+            try:
+                if succeeded and (call.stay or call.options.keep):
+                    self.results.prepare(call, parts, host)
+            except errors.WorkerLost as error:
+                self._fail_later(call, error.with_traceback(None), host)
+                continue
             call.deliver(parts, succeeded, run_us)
             self.run_status.delivered(call, parts, succeeded, run_us, host)
         if defers:
@@ -566,8 +570,11 @@ class Engine(Loop):
             self._deadlines[tid] = time.monotonic() + (call.options.timeout or 0), call.number
         elif tag == p.RAISED:
             self._take_raised(tid, *message.obj)
-        elif tag == p.WANT_DATA:
-            _object_server.want(self.channel, message, self._places[tid])
+        elif tag == p.WANT_DATA:  # an initializer cannot be given back, as a call can
+            may_wait = not self._has_started(tid)
+            _object_server.want(self.channel, message, self._places[tid], may_wait)
+        elif tag == p.FINGERPRINT and (call := self.pool.calls.get(message.obj[0])):
+            call.fingerprint = message.obj[1]
         elif tag == p.OFFER:
             self._deadlines.pop(tid, None)
             self.results.take_offer(tid, self._places[tid], message.obj)

@@ -97,6 +97,8 @@ class Owned(Link):
 class Anchor(Blob):
     """Lives as long as the data of a pickle do."""
 
+    holds_actor = True
+
     def __init__(self, link: Owned) -> None:
         super().__init__()
         self.link = link

@@ -222,6 +222,11 @@ class Loop(ABC):
             self.channel.close()
 
 
+def is_own_thread() -> bool:
+    """True in the thread of any executor or actor, which also runs the callbacks of futures."""
+    return any(loop._thread is threading.current_thread() for loop in list(running))
+
+
 def kill(call: Call) -> None:
     """Only the executor or actor that has the call acts."""
     call.cancel()

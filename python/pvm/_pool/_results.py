@@ -9,6 +9,10 @@
 
 A worker whose host lacks the room waits while other calls run, since those may free some. After
 that the result goes to the client, and if that has no room either, the call fails.
+
+A result that stays gets a recipe and a fingerprint (_lineage.py), unless there is only the client's
+own place. The fingerprint covers the whole value if two readers could disagree about it. If one
+call is the only reader, a sample is enough: that call has one result, which is compared in turn.
 """
 import math
 import time
@@ -25,8 +29,9 @@ from .._base._blob import Blob
 from .._base._regions import Location
 from .._deploy._installer import Place
 from .._objects import _object_server
-from .._objects._object_cache import Offer, Verdict
-from .._serialize._object_refs import Pack, Ref, Value, awaiting_value, blobs_in, value_of
+from .._objects._fingerprint import Inspection
+from .._objects._object_cache import Offer, Verdict, own_place
+from .._serialize._object_refs import Pack, Ref, Value, awaiting_value, value_of
 from ._call import Call
 from ._lineage import Recipe
 from ._placement import Claim
@@ -48,11 +53,12 @@ class Stay:
         self.offer, self.must_send = offer, must_send
         self.blob: Blob | None = None
         self.is_last_attempt = False
+        self.needs_recipe = False
+        self.inspection: Inspection | None = None
 
 
 def _values(call: Call) -> list[Value]:
-    blobs = (*blobs_in(call.parts), *call.function.blobs) if call.function else ()
-    return list({blob.key: blob for blob in blobs if type(blob) is Value}.values())
+    return [blob for blob in call.blobs() if type(blob) is Value]
 
 
 def _large(values: list[Value]) -> list[Blob]:
@@ -103,8 +109,15 @@ class LargeResults:
         if (call := engine.pool.calls.get(offer.number)) is None:
             return engine.channel.send(tid, p.DATA, Verdict(None, False))
         is_held = call.is_held()  # first: a future that is not held gets no further dependants
-        is_needed = is_held and call.keeps or awaiting_value(call) is not None
+        value = awaiting_value(call)
+        is_needed = is_held and call.keeps or value is not None
         stay = Stay(engine.channel, tid, python, offer, is_held and not call.keeps)
+        stay.needs_recipe = is_needed and (len(engine.hosts) > 1 or offer.place != own_place())
+        if value and value.recipe:
+            first = value.recipe.fingerprint
+            stay.inspection = Inspection(bool(first and first.is_sample), True)
+        elif stay.needs_recipe and call.options.retries:
+            stay.inspection = Inspection(bool(value and value.mentions == 1 and not is_held), False)
         call.stay = None
         if is_needed and offer.place and (offer.can_spawn or self._workers_last):
             call.stay = stay
@@ -135,7 +148,8 @@ class LargeResults:
         if isinstance(outcome, Location):
             if not stay.is_last_attempt:
                 self._give_up_at = math.inf
-            return stay.channel.send(stay.tid, p.DATA, Verdict(outcome, stay.must_send))
+            return stay.channel.send(stay.tid, p.DATA,
+                                     Verdict(outcome, stay.must_send, stay.inspection))
         stay.blob = None
         if isinstance(outcome, MemoryError) and not (stay.must_send or stay.is_last_attempt):
             self.short.append(stay)
@@ -148,7 +162,7 @@ class LargeResults:
                    shortage: MemoryError | None = None) -> None:
         """Tells the worker to send the result if the client has room for `size` bytes."""
         call.stay = None
-        answer: object = Verdict(None, True)
+        answer: object = Verdict(None, True, stay.inspection)
         try:
             _regions.require_room(size)
         except errors.NoMemory as error:
@@ -177,16 +191,21 @@ class LargeResults:
     # ---- results; in any thread ----
 
     def prepare(self, call: Call, parts: Parts, host: str) -> None:
-        """Before the delivery of a call that has succeeded, and has a Stay or was told to keep."""
+        """Before the delivery of a call that has succeeded, and has a Stay or was told to keep.
+        Raises WorkerLost if a repeat has made another value."""
         stay, value = call.stay, value_of(call, self.pack)
+        if value.recipe:
+            value.recipe.check(value, call.fingerprint)
+        value.is_used |= len(parts) > 1
         if stay and (blob := stay.blob):
             if len(parts) > 1 and blob.is_elsewhere:
                 with suppress(errors.NoMemory):
                     blob.fill(parts[1:])
             blob.hosts = frozenset([host])
-            value.recipe = value.recipe or Recipe(call, self.pack,
-                                                  weakref.WeakMethod(self._engine.run_again))
-            value.recipe.host = host
+            if stay.needs_recipe:
+                value.recipe = value.recipe or Recipe(call, self.pack,
+                                                      weakref.WeakMethod(self._engine.run_again))
+                value.recipe.host = host
             call.convert = partial(_adopted, value, blob, stay.offer.names, call.keeps)
         else:
             call.convert = partial(_copied, value)

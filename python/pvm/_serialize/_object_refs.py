@@ -44,9 +44,10 @@ def _read_blob(key: int) -> Any:
     wanted = _blob.by_key[key]
     while (blob := wanted.holder()) is None or blob.is_elsewhere:
         if type(wanted) is Value and wanted.is_lost():
-            wanted.recipe.restore(wanted).result()
+            wanted.recipe.wait_for(wanted)
         elif blob:
             _object_server.await_home(blob)
+    wanted.is_used = True
     if blob.region is None:
         return bytearray(blob.content)
     if (mapping := _regions.map_region(blob.region.location, True)) is None:
@@ -111,7 +112,9 @@ class Value(Blob):
     variables: tuple[Variable, ...] = ()
     inner: Sequence[Blob] = ()
     depth = 0  # the longest chain of calls that has led to it
-    recipe: Any = None  # of _lineage.py, if a worker has left it on its host
+    inputs: list[Blob] | None = None  # of its recipe, while it is lost
+    future: Callable[[], Future[Any] | None] = staticmethod(lambda: None)  # a weak reference
+    mentions = 0  # of its future, in the arguments of calls
     _is_awaited = False
 
     def __init__(self, pack: Pack, key: int | None = None) -> None:
@@ -279,6 +282,9 @@ class ObjectRefs:
             raise MisplacedFuture("no call waits for a future in a global, in initargs or in a "
                                   "value; pass it as an argument, or use its result()", "submit")
         value = value_of(future, self.pack, self.held)
+        value.mentions += 1
+        if not getattr(future, "keeps", False):  # else the future has only a Ref
+            value.future = weakref.ref(future)
         self.blobs.append(value)
         self.futures.append(getattr(future, "_call", future))  # see Handle in _call.py
         return _object_cache.load, (value.key, True)

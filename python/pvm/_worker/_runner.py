@@ -205,9 +205,9 @@ def _must_send(number: int, value: object, result: Parts) -> bool:
     if type(value) is _pickling.ForClient or b"pvm._pool._lending" in result[0]:  # holds an actor
         return True
     if b"__main__" not in result[0]:
-        return offer(number, result, ())
+        return offer(number, value, result, ())
     from .._serialize._by_value import script_names
-    return (names := script_names(value)) is None or offer(number, result, names)
+    return (names := script_names(value)) is None or offer(number, value, result, names)
 
 
 def _pickled(value: object, copy: bool = False) -> Parts:
