@@ -3,6 +3,7 @@
 """`pvm --checkpoint`: signals, refusals, and the same command after all hosts were killed at drawn
 moments and after power cuts (lib/powercut.py). Arguments: how many kills, and a seed."""
 import os
+import pathlib
 import random
 import re
 import shutil
@@ -16,6 +17,8 @@ from powercut import NO_RECORDER, Recording, frozen, recorder
 
 JOB = "--checkpoint", "deep/saved", "-np", "2", "./seats"
 LARGE = "--checkpoint=large", "--checkpoint-every", "0", "-np", "3", "./seats", "1100000"
+
+SAMPLE = pathlib.Path(__file__).resolve().parent / "stored/f62fb806/pvm.checkpoint"
 
 
 def expect_restart(site, words, version, size):
@@ -113,6 +116,44 @@ def refusals(tap, site, saved):
         assert "had no effect" in site.pvm("--checkpoint", "none", "-np", "1", "true").err
 
 
+def stop_at_gate(site, *words, **variables):
+    job = site.start(*words, GATE="wait", **variables)
+    job.await_gate(2)
+    job.process.terminate()
+    assert "goes on from version 3" in (ended := job.end()).err, ended
+
+
+def builds(tap, site):
+    (site.tmp / "bin").mkdir()
+    for index, (command, path) in enumerate([("sh start.sh", site.tmp / "start.sh"),
+                                             ("env A=1 ./start.sh", site.tmp / "start.sh"),
+                                             ("mine", site.tmp / "bin/mine")]):
+        with tap.story("the checkpoint of `%s` is refused after an edit, unless forced" % command):
+            words = "--checkpoint", "build%d" % index, "-np", "2", *command.split()
+            path.write_text("#!/bin/sh\nexec %s/seats\n" % site.tmp)
+            path.chmod(0o755)
+            stop_at_gate(site, *words)
+            stop_at_gate(site, *words)
+            path.write_text(path.read_text() + "# edited\n")
+            ended = site.pvm(*words, status=1)
+            assert re.search("another program or build.*--checkpoint-force", ended.err), ended
+            expect_restart(site, ("--checkpoint-force", *words), 3, 2)
+
+
+def stored_sample(tap, site):
+    what = "a checkpoint of f62fb806 goes on, and only with its own program"
+    if sys.byteorder != "little":
+        return tap.skip(what, "its state is in little-endian bytes")
+    with tap.story(what):
+        words = "--checkpoint", "sample", "-np", "2", "./start.sh"
+        (site.tmp / "sample").mkdir()
+        (site.tmp / "sample/pvm.checkpoint").write_bytes(SAMPLE.read_bytes())
+        (site.tmp / "start.sh").write_text("#!/bin/sh\nexec ./seats # edited\n")
+        assert "another program or build" in site.pvm(*words, status=1).err
+        (site.tmp / "start.sh").write_text("#!/bin/sh\nexec ./seats\n")
+        expect_restart(site, words, 3, 2)
+
+
 def power_cuts(tap, site, count, draw):
     what = "after a power cut the job goes on, at least from the version that was told"
     if not recorder(site.machine.build):
@@ -205,9 +246,12 @@ def main():
     print("# seed %d" % seed)
     with pvmtest.Machine(pvmtest.require_build()) as machine:
         site = Site(machine)
+        machine.env["PVM_PATH"] = str(site.tmp / "bin")
         machine.start()
         signals(tap, site)
         site.pvm("reset")
+        builds(tap, site)
+        stored_sample(tap, site)
         power_cuts(tap, site, 5 * count, random.Random(seed))
         machine.end_all()
         kills(tap, site, count, random.Random(seed))

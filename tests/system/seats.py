@@ -5,11 +5,13 @@ and the page show, and the output when the host of `pvm` is lost."""
 import json
 import os
 import re
+import shutil
 import signal
 import sys
 
 from seats_lib import Site, pvmtest, result_of
 
+import fakessh
 import webbed
 
 
@@ -59,6 +61,40 @@ def recoveries(tap, site):
             re.sub(r"pvm: .*directory.*\n", "", ended.err)), ended
 
 
+def builds(tap, site):
+    def write_script(path, build):
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text("echo build %s; exec %s\n" % (build, site.machine.build.helpers / "seats"))
+
+    site.pvm("reset")
+    script = site.tmp / "start.sh"
+    with tap.story("without a copy, a changed script ends the recovery and is named"):
+        write_script(script, "first")
+        write_script(fakessh.own_view(site.tmp, "south", script.name), "stale")
+        write_script(fakessh.own_view(site.tmp, "east", script.name), "stale")
+        job = site.start("-np", "2", "sh", script.name, GATE="wait", PVM_COPY="0")
+        job.await_gate(2)
+        write_script(script, "edited")
+        os.kill(job.pids[1], signal.SIGKILL)
+        ended = job.end()
+        assert ended.status and "edited" not in ended.out, ended
+        assert "start.sh is not the build with which the team has started" in ended.err, ended
+    with tap.story("a host that ran its own equal script passes it to a stale host after an edit"):
+        for host in "south", "east":
+            write_script(fakessh.own_view(site.tmp, host, script.name), "edited")
+        job = site.start("-np", "2", "sh", script.name, GATE="wait")
+        job.await_gate(2)
+        for host in "south", "east":
+            write_script(fakessh.own_view(site.tmp, host, script.name), "stale")
+        write_script(script, "third")
+        shutil.rmtree(site.tmp / ".cache/pvm/programs")
+        os.kill(job.pids[0], signal.SIGKILL)
+        job.await_gate(2)
+        site.open_gate()
+        ended = job.end()
+        assert ended.status == 0 and re.findall(r"build (\w+)", ended.out) == ["edited"] * 3, ended
+
+
 def failures(tap, site):
     site.pvm("reset")
     with tap.story("a loss that the team cannot make good is named, and gives the status"):
@@ -102,7 +138,7 @@ def main():
     tap = pvmtest.Tap()
     with webbed.Web(pvmtest.require_build()) as machine:
         site = Site(machine)
-        for part in recoveries, failures, lost_launcher:
+        for part in recoveries, builds, failures, lost_launcher:
             part(tap, site)
     return tap.done()
 

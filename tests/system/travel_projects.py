@@ -12,6 +12,7 @@ import random
 import re
 import shlex
 import shutil
+import signal
 import struct
 import sys
 
@@ -24,7 +25,13 @@ LIBRARY_C = r"""#include <stdio.h>
 __attribute__((constructor)) static void tell(void) { printf("<%%s>", "%s"); }
 """ % IDENTITY
 MAIN_C = LIBRARY_C + r"""#include <stdlib.h>
-int main(void) { return printf("@%s\n", getenv("PVM_TMP")) < 0; }"""
+#include <unistd.h>
+int main(void)
+{
+    const char *member = getenv("MEMBER");
+    return printf("@%s\n", getenv("PVM_TMP")) < 0 || fflush(stdout) ||
+           (member && execl(member, member, (char *)NULL));
+}"""
 DT_RPATH, DT_RUNPATH, DT_IGNORED = 15, 29, 0x60000010
 
 PROGRAMS = ["sim", "julia", "python3", "R", "a.out", "sim ü"]
@@ -32,10 +39,12 @@ PROGRAMS = ["sim", "julia", "python3", "R", "a.out", "sim ü"]
 LIBRARIES = ["liba.so", "libb.so.1", "libutil.so", "libm.so", "ld-model.so", "lib (ü).so",
              "libpcre2-8.so.0"]
 FOLDERS = ["bin", "lib", "v1", "v2", "my libs"]
-# PROGRAM stands for the first program, COMMAND for all, and COPY for --copy or nothing.
+# PROGRAM stands for the first program, COMMAND for all, COPY for --copy or nothing, and RUNNER
+# for env or nothing.
 WAYS = {
     "pvm_spawn": "PVM_EXPORT=LD_LIBRARY_PATH travel spawn 2 PROGRAM",
     "launch": "pvm COPY -np 2 PROGRAM",
+    "replacement": "MEMBER=$(command -v seats) GATE=wait exec pvm COPY -np 2 RUNNER PROGRAM",
     "run": "pvm run COPY --no-local PROGRAM ::: 1",
     "shell": "pvm run COPY --no-local COMMAND ::: 1",
     "detached": "pvm run COPY --detach --name d --no-local COMMAND ::: 1 && "
@@ -178,6 +187,31 @@ def files_of_host(state, files, seed):
     return {name: rebuilt(name, content) for name, content in files.items()}
 
 
+def replace_member(user, draw, folder, line, files, seed):
+    """Starts a team, compiles a part of the project again on some hosts, and kills a member.
+    Returns what its replacement has loaded."""
+    job = user.popen(["bash", "-c", line], cwd=user.tmp / folder)
+    lines = pvmtest.Lines(job)
+
+    def await_team():
+        said = ""
+        while said.count("gate") < 2:
+            said += lines.next() + "\n"
+        return said
+
+    try:
+        pids = re.findall(r"pid (\d+)", await_team())
+        for top in user.tmp / folder, fakessh.own_view(user.tmp, "north", folder):
+            for path in [top / name for name in files if draw.random() < 0.6]:
+                if path.is_file() and not path.is_symlink():
+                    path.write_bytes(path.read_bytes().replace(b"new %d" % seed, b"mod %d" % seed))
+        os.kill(int(draw.choice(sorted(pids))), signal.SIGKILL)
+        return re.findall("(<.*>)@", await_team())
+    finally:
+        job.terminate()
+        job.communicate(timeout=pvmtest.STEP_LIMIT_S)
+
+
 def drawn_case(user, tap, seed):
     draw = random.Random(seed)
     way, state = list(WAYS)[seed % len(WAYS)], draw.choice(STATES)
@@ -200,6 +234,11 @@ def drawn_case(user, tap, seed):
         line = variables + line.replace("COMMAND", shlex.quote(command + " #"))
         if flag and way == "pvm_spawn":
             line = "export PVM_COPY=always; " + line
+        if way == "replacement":
+            line = line.replace("RUNNER", draw.choice(["", "env A=1"]))
+            got = replace_member(user, draw, folder, line, files, seed)
+            assert got == [wanted[0][1]], (line, wanted, got)
+            return shutil.rmtree(user.tmp / folder)
         status, results, said = user.run_in(folder, line)
         outcome = line, wanted, status, results, said
         got = [loaded for is_north, loaded in results if is_north]
@@ -306,7 +345,7 @@ def main():
         pvmtest.skip_all("no user namespaces, or cc is not installed")
     if os.geteuid() == NOBODY:
         pvmtest.skip_all("in a user namespace, the files of all other accounts are this user's")
-    first, count = map(int, sys.argv[1:] or (0, pvmtest.size(25, 300, 2000)))
+    first, count = map(int, sys.argv[1:] or (0, pvmtest.size(24, 300, 2000)))
     with User(build) as user:
         user.start()
         user.sh("pvm add north")

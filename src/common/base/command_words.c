@@ -99,14 +99,17 @@ enum word_role command_read(struct command_reader *reader, const char *word)
 size_t command_find_code(const char *file, const char *const *argv, size_t count)
 {
     struct command_reader reader = {0};
+    size_t runner = count; /* the user's own program may have the name of a runner */
     if (command_read(&reader, file) != WORD_RUNNER)
         return count;
     for (size_t i = 0; i < count && reader.next != WORD_ARGUMENT; i++) {
         const enum word_role role = command_read(&reader, argv[i]);
         if (role == WORD_SCRIPT || (role == WORD_PROGRAM && strchr(argv[i], '/')))
             return i;
+        if (role == WORD_RUNNER && strchr(argv[i], '/'))
+            runner = i;
     }
-    return count;
+    return runner;
 }
 
 bool command_is_script_name(const char *name)

@@ -4,6 +4,7 @@
 
 #include "core/state/reason.h"
 #include "core/tasks/owner.h"
+#include "core/tasks/programs.h"
 #include "core/tasks/spawn.h"
 
 /* ---- calls ---- */
@@ -29,27 +30,41 @@ static int32_t check_join(struct node *node, const struct asker *asker)
     return STATUS_OK;
 }
 
+static void propose_call(struct node *node, struct conn *conn, const struct wire_tm_team *request)
+{
+    const uint32_t tid = conn->task->tid;
+    const struct message command = {.type = CMD_TEAM, .cmd_team = {tid, request->call}};
+    const struct command_ask ask = {.conn = conn,
+                                    .wait = request->wait,
+                                    .lane = COMMAND_SHORT,
+                                    .order = tid,
+                                    .outlives_conn = request->call.items->kind == TEAM_LEAVE};
+    conn->task->is_in_log = true;
+    if (command_ask(node, &ask, &command) < 0)
+        node_answer_done(node, conn, request->wait, STATUS_NO_MEM);
+}
+
+/* Without a copy the member joins too: a replacement may still find the build on its own host. */
+static void program_stored(struct node *node, const struct wait *wait, int32_t status)
+{
+    (void)status;
+    if (wait->asker.conn->task)
+        propose_call(node, wait->asker.conn, &wait->answer.tm_team);
+}
+
 void team_request(struct node *node, struct conn *conn, const struct message *message)
 {
     const struct wire_tm_team *request = &message->tm_team;
     const struct wire_team_call *call = request->call.items;
-    const uint32_t tid = conn->task->tid;
-    const struct message command = {.type = CMD_TEAM, .cmd_team = {tid, request->call}};
+    const struct asker asker = {.conn = conn, .wait = request->wait};
     int32_t status = request->call.count == 1 && call->kind < TEAM_CALL_KINDS ? STATUS_OK
                                                                               : STATUS_BAD_PARAM;
     if (status == STATUS_OK && call->kind == TEAM_JOIN)
-        status = check_join(node, &(struct asker){.conn = conn, .wait = request->wait});
-    if (status == STATUS_OK) {
-        const struct command_ask ask = {.conn = conn,
-                                        .wait = request->wait,
-                                        .lane = COMMAND_SHORT,
-                                        .order = tid,
-                                        .outlives_conn = call->kind == TEAM_LEAVE};
-        conn->task->is_in_log = true;
-        status = command_ask(node, &ask, &command) < 0 ? STATUS_NO_MEM : STATUS_OK;
-    }
+        status = check_join(node, &asker);
     if (status < 0)
         node_answer_done(node, conn, request->wait, status);
+    else if (call->kind != TEAM_JOIN || !programs_store(node, asker, program_stored))
+        propose_call(node, conn, request);
 }
 
 /* ---- telling members ---- */

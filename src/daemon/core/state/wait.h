@@ -93,7 +93,7 @@ struct wait {
     struct slice recipe;    /* start: shared by its tasks (core/state/task.h) */
     uint32_t tracer;        /* start: the trace sink of the tasks that run, or 0 */
     struct timer traced;    /* spawn: TIMER_TRACED */
-    /* The rest is for spawn_again(). */
+    /* The rest is for spawn_again(), and |spawned| also for programs_store(). */
     void (*spawned)(struct node *node, const struct wait *wait, int32_t result);
     struct wire_vacancy vacancy;
     const char *reason; /* the last reason, in the arena; or NULL */

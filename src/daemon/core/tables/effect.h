@@ -142,8 +142,10 @@ struct program_query {
     const char *file;
     const char *const *environment; /* of its tasks; NULL-terminated */
     bool is_for_nodes;
-    bool is_for_others; /* other hosts will compare, so it needs digests */
-    bool is_for_task;   /* TM_PROGRAM: |file| is the whole path, and the origin keeps a copy */
+    bool is_compared;   /* by other hosts or for replacements, so it needs digests */
+    bool is_for_others; /* without a description other hosts could not start it */
+    bool is_for_task;   /* TM_PROGRAM: the origin keeps a copy */
+    bool is_for_team;   /* no other build may run; with |is_for_task|, only a copy is wanted */
 };
 
 /* A daemon to start for a new host. */

@@ -102,6 +102,25 @@ static const char *const *environment_for(struct node *node, const struct wait *
     return start_list(node, &(struct wire_texts){count, items});
 }
 
+static bool is_replacement(const struct wait *wait)
+{
+    return wait->kind == WAIT_START && wait->request.dm_spawn.vacancy.count > 0;
+}
+
+/* A spawn's description is of the file for compute nodes only if no other host could get it. */
+static bool is_for_nodes(const struct node *node, const struct wait *wait)
+{
+    if (wait->kind == WAIT_SPAWN)
+        return node->hosts.count == 1 && mpp_is_meant(node, wait->request.tm_spawn.flags);
+    return wait->kind == WAIT_START && mpp_is_meant(node, wait->request.dm_spawn.flags);
+}
+
+/* Tasks with siblings may form a team, whose replacements need the description. */
+static bool is_compared(const struct wait *wait, bool is_for_others)
+{
+    return is_for_others || (wait->kind == WAIT_SPAWN && wait->tid_count > 1);
+}
+
 static void ask_shell(struct node *node, struct wait *wait, enum effect_kind kind,
                       bool is_for_others)
 {
@@ -110,12 +129,13 @@ static void ask_shell(struct node *node, struct wait *wait, enum effect_kind kin
     if (!query)
         return;
     query->file = node_text(node, command_of(wait).file);
+    query->is_compared = is_compared(wait, is_for_others);
     query->environment = environment_for(
-        node, wait, (is_for_others && script_of(wait)) || is_script_described(wait));
+        node, wait, (query->is_compared && script_of(wait)) || is_script_described(wait));
     query->is_for_others = is_for_others;
     query->is_for_task = wait->kind == WAIT_PROGRAM;
-    query->is_for_nodes = wait->kind == WAIT_START &&
-                          mpp_is_meant(node, wait->request.dm_spawn.flags);
+    query->is_for_team = is_replacement(wait) || (query->is_for_task && wait->spawned);
+    query->is_for_nodes = is_for_nodes(node, wait);
     struct effect *effect = node_effect(node, kind);
     effect->ticket = wait->number;
     effect->query = query;
@@ -144,7 +164,7 @@ bool programs_describe(struct node *node, struct wait *spawn, bool has_other_hos
     if (!node->config.has_files || spawn->program.description.length > 0 ||
         (spawn->program.state == PROGRAM_KNOWN && !is_for_others))
         return false;
-    const bool needs_look = (is_for_others && script_of(spawn)) ||
+    const bool needs_look = (is_compared(spawn, is_for_others) && script_of(spawn)) ||
                             program_needs_look(request->file, has_caller, is_for_others,
                                                (uint32_t)spawn->tid_count);
 
@@ -165,12 +185,14 @@ static void take_description(struct wait *wait, struct wire_bytes description, u
 }
 
 /* A program for compute nodes is searched even without a description: the nodes need its whole
- * path, and a misspelt name must fail before the wait in a scheduler's queue. */
+ * path, and a misspelt name must fail before the wait in a scheduler's queue. The host that has
+ * just described the program need not compare it. */
 bool programs_provide(struct node *node, struct wait *start)
 {
     const struct wire_dm_spawn *spawn = &start->request.dm_spawn;
-    take_description(start, spawn->program, start->asker.peer);
-    if (is_script_described(start) && mpp_is_meant(node, spawn->flags))
+    if (start->asker.peer != node->config.epoch || is_replacement(start))
+        take_description(start, spawn->program, start->asker.peer);
+    if (is_script_described(start) && mpp_is_meant(node, spawn->flags) && !is_replacement(start))
         start->program.description = (struct wire_bytes){0};
     if (!node->config.has_files || start->program.found.path ||
         (start->program.description.length == 0 && !mpp_is_meant(node, spawn->flags)))
@@ -198,6 +220,27 @@ void program_request(struct node *node, struct conn *conn, const struct message 
     ask_shell(node, wait, EFFECT_PROGRAM_DESCRIBE, true);
 }
 
+bool programs_store(struct node *node, struct asker asker,
+                    void (*stored)(struct node *node, const struct wait *wait, int32_t status))
+{
+    const struct task *task = asker.conn->task;
+    const struct slice recipe = task->recipe;
+    struct message message;
+    struct wait *wait = recipe.buf ? wait_create(node, WAIT_PROGRAM, asker) : NULL;
+    if (wait && wait_keep_request(node, wait) == 0 &&
+        message_decode(recipe.data, recipe.length, &wait->arena, &message) == 0)
+        take_description(wait, message.dm_spawn.program, task->origin);
+    if (!wait || wait->program.description.length == 0) {
+        wait_destroy(node, wait);
+        return false;
+    }
+    wait->spawned = stored;
+    wait->answer = wait->request;
+    wait->request = (struct message){.type = TM_PROGRAM, .tm_program.file = ""};
+    ask_shell(node, wait, EFFECT_PROGRAM_PROVIDE, false);
+    return true;
+}
+
 /* ---- answers ---- */
 
 static void answer_task(struct node *node, struct wait *wait, const struct event *event)
@@ -213,7 +256,10 @@ static void answer_task(struct node *node, struct wait *wait, const struct event
                              .files = found.files,
                              .stamp = found.stamp,
                              .text = event->text}};
-    node_answer(node, wait->asker.conn, &answer);
+    if (wait->spawned)
+        wait->spawned(node, wait, event->status);
+    else
+        node_answer(node, wait->asker.conn, &answer);
     wait_destroy(node, wait);
 }
 
@@ -234,8 +280,9 @@ static void fail_wait(struct node *node, struct wait *wait, int32_t status, cons
 
 static void fail_to_copy(struct node *node, struct wait *wait, const char *cause)
 {
-    const char *text = arena_format(&node->scratch, "your program cannot be copied here: %s",
-                                    cause);
+    const char *what = is_replacement(wait) ? "the build with which the team has started"
+                                            : "your program";
+    const char *text = arena_format(&node->scratch, "%s cannot be copied here: %s", what, cause);
     fail_wait(node, wait, STATUS_NO_FILE, text ? text : cause);
 }
 

@@ -8,6 +8,10 @@
  *   WAIT_START    has it provided, if need be after a copy (core/tasks/copy.h), and then starts
  *   WAIT_PROGRAM  does either step for a task that starts processes itself, as `pvm run` does
  *
+ * The replacement of a team's member gets the description of the first spawn, and runs no other
+ * build. The daemon that spawns it is then the origin. So the daemon of each member stores a copy,
+ * before the user can compile again or the first origin is lost.
+ *
  * In a spawn of `python3 s.py` the script stands for the program (base/command_words.h). */
 #ifndef CORE_TASKS_PROGRAMS_H
 #define CORE_TASKS_PROGRAMS_H
@@ -17,6 +21,11 @@
 /* Each returns true if the wait must rest: until spawn_described(), or start_provided(). */
 bool programs_describe(struct node *node, struct wait *spawn, bool has_other_hosts);
 bool programs_provide(struct node *node, struct wait *start);
+/* Gets the program of the asking task into this host's cache. Returns false if there is nothing to
+ * wait for. Else |stored| is called later, also after a failure, with the message that is being
+ * handled in wait->answer. */
+bool programs_store(struct node *node, struct asker asker,
+                    void (*stored)(struct node *node, const struct wait *wait, int32_t status));
 /* Copies |found| into the wait. Returns false without memory. */
 bool programs_keep(struct wait *wait, const struct program_found *found);
 /* The copy of the program |id| from |origin| has succeeded, or has failed by |cause|. */

@@ -69,6 +69,7 @@ static void send_part(struct node *node, const struct wait *wait, struct wait_pa
         .instance = part.first,
         .total = (uint32_t)wait->tid_count,
         .spawner = (uint32_t)wait->parent,
+        .program = wait->program.description,
         .vacancy = {wait->spawned != NULL, &wait->vacancy},
     };
     if (part.host == node->config.epoch) {
@@ -78,7 +79,6 @@ static void send_part(struct node *node, const struct wait *wait, struct wait_pa
     struct wire_sink sinks[2];
     get_sinks(node, wait, sinks);
     tracing_expect(node, &sinks[SINK_TRACE]);
-    message.dm_spawn.program = wait->program.description;
     node_send(node, part.host, &message);
 }
 
@@ -224,8 +224,8 @@ void spawn_request(struct node *node, struct conn *conn, const struct message *m
     wait_start(node, wait);
 }
 
-/* Gives |wait| a request for one task like those of the DM_SPAWN |recipe|, without its placement.
- * Returns false if there is no recipe, or no memory. */
+/* Gives |wait| a request for one task like those of the DM_SPAWN |recipe|, of the same build but
+ * without its placement. Returns false if there is no recipe, or no memory. */
 static bool follow_recipe(struct wait *wait, struct slice recipe)
 {
     const uint32_t placement = SPAWN_HOST | SPAWN_ARCH | SPAWN_COMPLEMENT;
@@ -234,6 +234,7 @@ static bool follow_recipe(struct wait *wait, struct slice recipe)
     if (!recipe.buf || message_decode(recipe.data, recipe.length, &wait->arena, &message) < 0)
         return false;
     wait->parent = (int32_t)spawn->spawner;
+    wait->program.description = spawn->program;
     wait->request = (struct message){
         .type = TM_SPAWN,
         .tm_spawn = {.file = spawn->file,

@@ -216,21 +216,6 @@ static struct task *begin_task(struct node *node, uint32_t tid, const char *name
 
 /* ---- members of teams ---- */
 
-/* Any task with siblings may become a member, and then the model of a replacement. Its recipe names
- * the file that runs here, because the program's origin may be lost. Without memory it has none. */
-static struct slice recipe_of(struct wait *wait)
-{
-    struct message message = {.type = DM_SPAWN, .dm_spawn = wait->request.dm_spawn};
-    struct wire_dm_spawn *spawn = &message.dm_spawn;
-    const char *path = wait->program.found.path;
-    if (path && (program_is_copy(path) || strchr(spawn->file, '/')))
-        spawn->file = path;
-    spawn->program = (struct wire_bytes){0};
-    if (!wait->recipe.buf && spawn->total > 1)
-        wait->recipe = node_encode(&message);
-    return slice_hold(wait->recipe);
-}
-
 /* Sends a replacement the tids of its team as its siblings, as the library of a spawner would. */
 static void tell_siblings(struct node *node, uint32_t tid, const struct team *team)
 {
@@ -277,7 +262,8 @@ static int32_t start_one(struct node *node, struct wait *wait, uint32_t instance
     task->was_forked = true;
     task->parent = spawn->parent;
     task->spawn_flags = spawn->flags;
-    task->recipe = recipe_of(wait);
+    task->recipe = slice_hold(wait->recipe);
+    task->origin = wait->asker.peer;
     take_sinks(task, &spawn->sinks);
     tracing_default(node, task->sinks);
     struct child *child = make_child(node, task, seat);
@@ -385,7 +371,8 @@ void start_on_nodes(struct node *node, struct wait *wait, const struct pool_plac
     wait_start(node, wait);
 }
 
-/* Keeps a copy of |spawn| for later. 0, -1 without memory. */
+/* Keeps a copy of |spawn| for later. Any task with siblings may become a member of a team, and then
+ * the model of a replacement, so it gets a recipe. Returns 0, or -1 without memory. */
 static int keep_request(struct wait *wait, const struct wire_dm_spawn *spawn)
 {
     struct message message = {.type = DM_SPAWN, .dm_spawn = *spawn};
@@ -393,6 +380,8 @@ static int keep_request(struct wait *wait, const struct wire_dm_spawn *spawn)
         message.dm_spawn.instance = spawn->vacancy.items->seat;
         message.dm_spawn.total = spawn->vacancy.items->size;
     }
+    if (message.dm_spawn.total > 1)
+        wait->recipe = node_encode(&message);
     return node_copy_message(&wait->arena, &wait->request, &message);
 }
 

@@ -98,6 +98,19 @@ static void answer_with_copy(const struct program_question *question, const stru
     answer_with(answer, program_cache_path(program, folder, path), libraries, NULL);
 }
 
+/* Copies the program from its sources into the cache. Returns false if it may not be copied. */
+static bool keep_copy(const struct program_question *question, const struct program *program)
+{
+    struct strbuf ignored = {0};
+    if (program_decide(program, PROGRAM_ABSENT, program->kind,
+                       question->copy != PROGRAM_COPY_OFF) != PROGRAM_RUN_COPY)
+        return false;
+    program_cache_keep(
+        &(struct program_draft){.program = program, .writer = question->writer, .cause = &ignored});
+    strbuf_fini(&ignored);
+    return true;
+}
+
 /* ---- the origin ---- */
 
 /* True if a running copy asks for its own program. It may use the path that the program has on its
@@ -138,7 +151,7 @@ static void describe_system_program(const struct program_question *question, con
 {
     const struct program program = {
         .copy = PROGRAM_OF_SYSTEM, .kind = "", .count = 1, .files = {{.name = path, .source = ""}}};
-    if (program_is_relative_path(question->query.file) && question->query.is_for_others)
+    if (program_is_relative_path(question->query.file) && question->query.is_compared)
         program_write(&program, &answer->description);
     answer_with(answer, path, "", NULL);
 }
@@ -157,24 +170,20 @@ static void describe_user_program(const struct program_question *question, const
     struct program program;
     int failure = list_files(question, path, NULL, &program, answer);
     program.copy = question->copy;
-    for (size_t i = 0; !failure && question->query.is_for_others && i < program.count; i++)
+    for (size_t i = 0; !failure && question->query.is_compared && i < program.count; i++)
         failure = program_cache_digest(&program.files[i]);
     if (failure == EACCES || (failure == E2BIG && question->copy == PROGRAM_COPY_OFF) ||
-        (failure && !question->query.is_for_others)) {
+        (failure && failure != ESTALE && !question->query.is_for_others)) {
         describe_system_program(question, path, answer); /* it may run, but not be compared */
     } else if (failure) {
         answer->status = STATUS_NO_FILE;
         strbuf_addf(&answer->text, "%s cannot be read for other hosts: %s", path,
                     explain_unread(failure));
     } else {
-        struct strbuf ignored = {0};
-        if (question->query.is_for_others)
+        if (question->query.is_compared)
             program_write(&program, &answer->description);
-        if (question->query.is_for_task &&
-            program_decide(&program, PROGRAM_ABSENT, question->kind, true) == PROGRAM_RUN_COPY)
-            program_cache_keep(&(struct program_draft){
-                .program = &program, .writer = question->writer, .cause = &ignored});
-        strbuf_fini(&ignored);
+        if (question->query.is_for_task)
+            keep_copy(question, &program);
         answer_with(answer, path, "", &program);
     }
 }
@@ -205,10 +214,10 @@ static void describe_script(const struct program_question *question, struct prog
 
 void program_search_describe(const struct program_question *question, struct program_answer *answer)
 {
-    if (!question->query.is_for_task)
-        describe_program(question, answer);
-    else if (*question->query.file == '/')
+    if (question->query.is_for_task && *question->query.file == '/' && !question->script)
         describe_user_program(question, question->query.file, answer);
+    else
+        describe_program(question, answer);
     if (question->script && answer->status == 0 && answer->description.length == 0)
         describe_script(question, answer);
 }
@@ -414,7 +423,13 @@ void program_search_provide(const struct program_question *question, struct prog
             refuse_program(question, NULL, PROGRAM_NOT_USERS, &result, answer);
         return;
     }
-    if (question->copy == PROGRAM_COPY_ALWAYS && program.copy == PROGRAM_COPY_ON)
+    if (question->query.is_for_team && question->query.is_for_task) {
+        if (keep_copy(question, &program) && !program_cache_take(&program, result.path))
+            answer->status = PROGRAM_MUST_BE_FETCHED;
+        return;
+    }
+    if ((question->copy == PROGRAM_COPY_ALWAYS || question->query.is_for_team) &&
+        program.copy == PROGRAM_COPY_ON)
         program.copy = PROGRAM_COPY_ALWAYS;
     compare_with_own(question, &program, &result, answer);
     if (result.match != PROGRAM_SAME) {
@@ -425,6 +440,14 @@ void program_search_provide(const struct program_question *question, struct prog
     }
     const enum program_verdict verdict = program_decide(&program, result.match, question->kind,
                                                         may_copy);
+    if (verdict == PROGRAM_RUN_OWN_AND_WARN && question->query.is_for_team) {
+        answer->status = STATUS_NO_FILE;
+        strbuf_addf(&answer->text,
+                    "its %s is not the build with which the team has started, and PVM_COPY=0 or "
+                    "its size forbids a copy; leave the file as it is while a team runs",
+                    result.ours->source);
+        return;
+    }
     if (verdict == PROGRAM_RUN_OWN_AND_WARN && result.ours)
         warn_of_difference(&result,
                            program_decide(&program, PROGRAM_ABSENT, question->kind, may_copy) ==

@@ -253,8 +253,8 @@ static uint64_t lane_of(const struct effect *effect, const struct program_query 
 
 static void fill_job(struct job *job, const struct effect *effect)
 {
-    const bool is_kept = effect->kind == EFFECT_PROGRAM_DESCRIBE;
-    job->question.writer = hash_number(job->epoch, is_kept ? effect->ticket : effect->peer);
+    const bool is_fetched = effect->kind == EFFECT_PROGRAM_STORE;
+    job->question.writer = hash_number(job->epoch, is_fetched ? effect->peer : effect->ticket);
     job->folder = keep_text(job, effect->text);
     job->piece = slice_hold(effect->bytes);
     if (effect->kind != EFFECT_PROGRAM_READ)

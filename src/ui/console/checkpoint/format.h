@@ -12,7 +12,7 @@ enum { CHECKPOINT_FORMAT = 1, CHECKPOINT_SEATS_MAX = 1 << 20 };
 /* The job to which a checkpoint belongs. */
 struct checkpoint_job {
     uint32_t size;
-    uint64_t digest;     /* of the program's file; 0 = unknown */
+    uint64_t digest;     /* the program_id(); 0 = unknown */
     struct strbuf words; /* the program's name and its arguments, each with its NUL */
     struct strbuf team;
 };

@@ -2,13 +2,21 @@
 /* Reads the options for checkpoints, and compares a job with a stored one. */
 #include "console/checkpoint/request.h"
 
+#include "base/arena.h"
+#include "base/command_words.h"
 #include "base/hash.h"
-#include "base/program.h"
+#include "console/common/console.h"
 #include "console/common/out.h"
+#include "libpvm/private.h"
 #include "run/util/quantity.h"
+#include "system/file.h"
 
-#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
+
+#pragma weak pvmi_has_programs /* the original's library lacks these */
+#pragma weak pvmi_program
 
 #define OTHER_FOLDER "name another folder"
 #define FORCE "add --checkpoint-force if its state has the same meaning"
@@ -58,36 +66,51 @@ bool request_check(struct checkpoint_request *request)
 
 /* ---- the job ---- */
 
-/* Returns the hash of the file at |path|, or 0 if the file cannot be read. */
-static uint64_t digest_of_program(const char *path)
+static const char *make_absolute(struct arena *arena, const char *folder, const char *path)
 {
-    char bytes[CHUNK_BYTES];
-    uint64_t digest = HASH_BEGIN;
-    FILE *file = fopen(path, "rb");
-    if (!file)
-        return 0;
-    for (size_t got; (got = fread(bytes, 1, sizeof(bytes), file)) > 0;)
-        digest = hash_bytes(digest, bytes, got);
-    if (ferror(file))
-        digest = 0;
-    fclose(file);
-    return digest;
+    const char *whole = *path == '/' ? path : arena_format(arena, "%s/%s", folder, path);
+    need_memory(whole != NULL);
+    return whole;
 }
 
-/* A program of the system, such as an interpreter, differs from host to host. Its digest is not
- * stored, or the job could not go on from another host. */
-static bool is_of_system(const char *path)
+/* Returns the program_id() of the command's program or script, or 0 if there is no description. The
+ * system's programs have none, or the job could not go on from another host. */
+static uint64_t identify_program(const struct checkpoint_request *request)
 {
-    return !strchr(path, '/') || str_has_prefix(path, "/usr/bin/") || str_has_prefix(path, "/bin/");
+    char folder[PATH_BYTES] = "", *variables[4] = {0};
+    struct arena arena = {0};
+    struct pvmi_program answer = {0};
+    struct program program;
+    size_t count = 0;
+    while (request->arguments[count])
+        count++;
+    const char *file = request->program, *libraries = getenv("LD_LIBRARY_PATH");
+    const char *script =
+        request->arguments[command_find_code(file, (const char *const *)request->arguments, count)];
+    (void)!getcwd(folder, sizeof(folder));
+    variables[0] = arena_format(&arena, PROGRAM_CALLER_FOLDER "%s", folder);
+    variables[1] = arena_format(&arena, "LD_LIBRARY_PATH=%s", libraries ? libraries : "");
+    if (script)
+        variables[2] = arena_format(&arena, PROGRAM_CALLER_SCRIPT "%s",
+                                    make_absolute(&arena, folder, script));
+    if (strchr(file, '/'))
+        file = make_absolute(&arena, folder, file);
+    const bool is_described = (script || !program_is_in_system(file)) && pvmi_has_programs() &&
+                              pvmi_program(&answer, file, 0, variables) == 0 &&
+                              program_read(&program, answer.description, answer.length);
+    arena_fini(&arena);
+    return is_described ? program_id(&program) : 0;
 }
 
-void request_describe(struct checkpoint_job *job, const char *program, char **arguments, int size)
+/* PVM 4.0.0 has stored the hash of the program's file in place of its id. */
+static bool is_same_build(uint64_t stored, uint64_t id, const char *program)
 {
-    *job = (struct checkpoint_job){
-        .size = (uint32_t)size, .digest = is_of_system(program) ? 0 : digest_of_program(program)};
-    words_add(&job->words, program_last_name(program));
-    for (; *arguments; arguments++)
-        words_add(&job->words, *arguments);
+    struct strbuf bytes = {0};
+    const bool is_same = !stored || stored == id ||
+                         (file_read(program, SIZE_MAX, &bytes) == 0 &&
+                          stored == hash_bytes(HASH_BEGIN, bytes.text, bytes.length));
+    strbuf_fini(&bytes);
+    return is_same;
 }
 
 /* Writes the job's command to |text| as a user would type it, and returns the text. */
@@ -100,8 +123,8 @@ static const char *format_command(const struct checkpoint_job *job, struct strbu
     return strbuf_text(text);
 }
 
-bool request_fits(const struct checkpoint_request *request, const struct checkpoint_job *job,
-                  const struct checkpoint_store *store)
+static bool fits_checkpoint(const struct checkpoint_request *request,
+                            const struct checkpoint_job *job, const struct checkpoint_store *store)
 {
     const struct checkpoint_job *found = &store->found.job;
     struct strbuf found_command = {0}, own_command = {0};
@@ -115,13 +138,23 @@ bool request_fits(const struct checkpoint_request *request, const struct checkpo
         out_explain("%s is of %u tasks of %s, not of %u; write -np %u, or " OTHER_FOLDER,
                     store->path, (unsigned)found->size, found->words.text, (unsigned)job->size,
                     (unsigned)found->size);
-    else if (!request->is_forced && found->digest && job->digest && found->digest != job->digest)
-        out_explain("%s is of another program or build with the name %s; " OTHER_FOLDER
-                    ", or " FORCE,
-                    store->path, job->words.text);
+    else if (!request->is_forced && !is_same_build(found->digest, job->digest, request->program))
+        out_explain("%s is of another program or build of `%s`: its file, script or libraries "
+                    "differ; " OTHER_FOLDER ", or " FORCE,
+                    store->path, format_command(job, &own_command));
     else
         fits = true;
     strbuf_fini(&found_command);
     strbuf_fini(&own_command);
     return fits;
+}
+
+bool request_describe(const struct checkpoint_request *request, int size,
+                      const struct checkpoint_store *store, struct checkpoint_job *job)
+{
+    *job = (struct checkpoint_job){.size = (uint32_t)size, .digest = identify_program(request)};
+    words_add(&job->words, program_last_name(request->program));
+    for (char **word = request->arguments; *word; word++)
+        words_add(&job->words, *word);
+    return !store->found.version || fits_checkpoint(request, job, store);
 }

@@ -10,7 +10,9 @@ struct checkpoint_request {
     const char *folder; /* NULL = no checkpoints */
     const char *every;  /* NULL = the default */
     bool is_forced;
-    double every_s; /* after request_check(); -1 = the default */
+    double every_s;      /* after request_check(); -1 = the default */
+    const char *program; /* the caller sets these two for request_describe() */
+    char **arguments;
 };
 
 /* Reads a --checkpoint option at the start of the NULL-terminated |words|. Returns the number of
@@ -19,10 +21,10 @@ int request_take(struct checkpoint_request *request, char **words);
 /* Returns false after printing what is wrong with the options. */
 bool request_check(struct checkpoint_request *request);
 
-/* Describes |size| tasks of the file |program| with the NULL-terminated |arguments|. */
-void request_describe(struct checkpoint_job *job, const char *program, char **arguments, int size);
-/* Returns false after printing why |job| must not go on from the checkpoint that was found. */
-bool request_fits(const struct checkpoint_request *request, const struct checkpoint_job *job,
-                  const struct checkpoint_store *store);
+/* Fills |job| for |size| tasks of the request's command. The daemon describes its program, as it
+ * does for a spawn (base/program.h). Returns false after printing why the job must not go on from
+ * the checkpoint in |store|. */
+bool request_describe(const struct checkpoint_request *request, int size,
+                      const struct checkpoint_store *store, struct checkpoint_job *job);
 
 #endif

@@ -109,19 +109,18 @@ static void saver_free(struct saver *saver)
     mem_free(saver);
 }
 
-struct saver *saver_open(const struct checkpoint_request *request, struct checkpoint_job *job)
+struct saver *saver_open(const struct checkpoint_request *request, int size)
 {
     struct strbuf error = {0};
     struct saver *saver = allocate(1, sizeof(*saver));
     const struct checkpoint *found = &saver->store.found;
     saver->request = request;
-    saver->job = *job;
     const bool is_open = store_open(&saver->store, request->folder, &error) == 0;
     if (!is_open)
         out_explain("%s", error.text);
     strbuf_fini(&error);
-    if (!is_open || (found->version && !request_fits(request, job, &saver->store)) ||
-        !export_variable(saver)) {
+    if (!is_open || !export_variable(saver) ||
+        !request_describe(request, size, &saver->store, &saver->job)) {
         saver_free(saver);
         return NULL;
     }

@@ -9,9 +9,9 @@
 
 struct saver;
 
-/* Call before the spawn, whose variable it sets. |job| is taken over. Returns NULL after printing
- * why the tasks must not start. */
-struct saver *saver_open(const struct checkpoint_request *request, struct checkpoint_job *job);
+/* Call before the spawn, whose variable it sets. Returns NULL after printing why the |size| tasks
+ * must not start. */
+struct saver *saver_open(const struct checkpoint_request *request, int size);
 /* |is_good|: all has ended with status 0, and no signal has asked for that. */
 void saver_close(struct saver *saver, bool is_good);
 

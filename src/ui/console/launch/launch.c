@@ -263,12 +263,12 @@ static void explain_python(const char *program)
 /* Returns false after printing why the tasks must not start. */
 static bool open_saver(struct launch *launch, int count)
 {
-    struct checkpoint_job job;
     unsetenv(CHECKPOINT_VARIABLE); /* this console may be a task of another */
     if (!launch->checkpoint.folder)
         return true;
-    request_describe(&job, launch->program, launch->argv, count);
-    launch->saver = saver_open(&launch->checkpoint, &job);
+    launch->checkpoint.program = launch->program;
+    launch->checkpoint.arguments = launch->argv;
+    launch->saver = saver_open(&launch->checkpoint, count);
     return launch->saver != NULL;
 }
 

@@ -21,6 +21,7 @@ static void test_find(void)
                  {"./m", {"timeout", "-s", "KILL", "9s", "./m", "./n"}},
                  {"s.py", {"env", "A=/b", "nice", "-n", "5", "python", "s.py"}},
                  {"s.py", {"conda", "run", "-n", "e", "python", "s.py"}},
+                 {"./julia", {"env", "A=1", "./julia"}},
                  {"", {"time", "-p", "cat", "./m"}},
                  {"", {"sha256sum", "s.sh"}},
                  {"", {"./m", "s.py"}},
