@@ -18,6 +18,7 @@ from powercut import NO_RECORDER, Recording, frozen, recorder
 JOB = "--checkpoint", "deep/saved", "-np", "2", "./seats"
 LARGE = "--checkpoint=large", "--checkpoint-every", "0", "-np", "3", "./seats", "1100000"
 
+WRAPPED = "sh", "-c", "./seats; s=$?; echo wrapper has $s; exit $s"
 SAMPLE = pathlib.Path(__file__).resolve().parent / "stored/f62fb806/pvm.checkpoint"
 
 
@@ -46,8 +47,9 @@ def signals(tap, site):
         ended = site.pvm(*JOB)
         assert "has ended well, so this one starts from the beginning" in ended.err, ended
         assert result_of(2) in ended.out and not saved.exists(), ended
-    with tap.story("a warning stores a version, also through a recovery, and the job goes on"):
-        job = site.start(*JOB, GATE="wait")
+    with tap.story("a warning stores a version, also through a recovery; wrappers and the job go "
+                   "on, and the finished job leaves no checkpoint"):
+        job = site.start(*JOB[:-1], *WRAPPED, GATE="wait")
         job.await_gate(2)
         os.kill(job.pids[1], signal.SIGKILL)
         job.await_gate(2)
@@ -56,9 +58,21 @@ def signals(tap, site):
         site.open_gate()
         ended = job.end()
         assert ended.status == 0 and "version 3 is stored" in ended.err, ended
-        assert "the same command goes on" in ended.err and saved.exists(), ended
+        assert "signal 10" not in ended.err and ended.out.count("wrapper has 0") == 2, ended
+        assert "the same command goes on" not in ended.err and not saved.exists(), ended
+    for command in JOB[-1:], WRAPPED:
+        site.pvm("reset")
+        with tap.story("the handler of `%s` gets it, so its checkpoint stays" % command[0]):
+            job = site.start(*JOB[:-1], *command, GATE="wait", CATCH="1")
+            job.await_gate(2)
+            job.process.send_signal(signal.SIGUSR1)
+            assert [job.lines.next(), job.lines.next()] == ["caught"] * 2
+            pvmtest.wait_until(saved.exists, "it is stored")
+            site.open_gate()
+            ended = job.end()
+            assert ended.status == 0 and "may have stopped early" in ended.err, ended
+            saved.unlink()
     site.pvm("reset")
-    saved.unlink()
     with tap.story("in a Slurm job the members outlive SIGTERM until it is stored"):
         job = site.start(*JOB[:-1], "env", "SLURM_JOB_ID=false", "./seats", GATE="commit")
         job.await_gate(2)

@@ -4,8 +4,10 @@
  * with 9 if the states are not all of one version.
  *
  * With GATE set the team waits after half of its steps until the mailbox "go" has an entry; with
- * GATE=commit it goes on committing meanwhile. A member prints when it has reached the gate. */
+ * GATE=commit it goes on committing meanwhile. A member prints when it has reached the gate.
+ * With CATCH set it prints "caught" at SIGUSR1. */
 #include <pvmteam.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,6 +22,12 @@ static struct {
 static unsigned char *filler;
 static int filler_bytes, size, seat, tids[SIZE_LIMIT];
 static char *team = "seats";
+
+static void tell_caught(int number)
+{
+    (void)number;
+    (void)!write(STDOUT_FILENO, "caught\n", strlen("caught\n"));
+}
 
 static int commit(void)
 {
@@ -85,6 +93,8 @@ int main(int argc, char **argv)
     filler = calloc((size_t)filler_bytes, 1);
     setvbuf(stdout, NULL, _IOLBF, 0);
     pvm_setopt(PvmAutoErr, 0);
+    if (getenv("CATCH"))
+        sigaction(SIGUSR1, &(struct sigaction){.sa_handler = tell_caught}, NULL);
     if (size > SIZE_LIMIT || pvm_keep(team, &state, sizeof(state), PVM_BYTE) < 0 ||
         pvm_keep(team, filler, filler_bytes, PVM_BYTE) < 0)
         return 2;

@@ -13,6 +13,10 @@
  *           not send its copy
  *   PIECE   the words below, then the bytes. From a member its mark is the round.
  *   WARNED  none: the member has got a scheduler's signal, and wants a checkpoint
+ *   HANDLES int handling: what the program does with SIGUSR1 and SIGUSR2. A member says so before
+ *           its first FETCH, and after a commit if it has risen. PVM 4.0.0 does not.
+ *   SIGNAL  int number: the member sends it to itself. On a compute node pvm_sendsig() would reach
+ *           a wrapping script instead.
  *   DONE    int is_last: SIGTERM may now end the member; and from now on, if |is_last|
  *
  * No member waits for the saver after its start. Members commit while an ASK travels, so one of
@@ -29,7 +33,16 @@ enum checkpoint_tag {
     CHECKPOINT_TAG_AT,
     CHECKPOINT_TAG_PIECE,
     CHECKPOINT_TAG_WARNED,
-    CHECKPOINT_TAG_DONE
+    CHECKPOINT_TAG_DONE,
+    CHECKPOINT_TAG_HANDLES,
+    CHECKPOINT_TAG_SIGNAL
+};
+
+enum checkpoint_handling {
+    CHECKPOINT_HANDLING_UNKNOWN,
+    CHECKPOINT_HANDLING_NONE, /* so the program cannot stop early at such a signal */
+    CHECKPOINT_HANDLING_OWN,
+    CHECKPOINT_HANDLING_OWN_WRAPPED /* and the member is not the process that was started */
 };
 
 enum checkpoint_word {

@@ -58,6 +58,40 @@ static int pack_words(unsigned *words, int count)
     return mid < 0 ? mid : pvm_pkuint(words, count, 1);
 }
 
+/* ---- the program's own handlers ---- */
+
+static void note_signal(int number)
+{
+    if (number == SIGTERM)
+        is_terminated = true;
+    is_warned = true;
+}
+
+/* A program may block a signal in order to take it by sigwait(). */
+static bool is_seen_by_program(int number)
+{
+    struct sigaction action;
+    sigset_t blocked;
+    return sigaction(number, NULL, &action) < 0 ||
+           pthread_sigmask(SIG_BLOCK, NULL, &blocked) != 0 || sigismember(&blocked, number) ||
+           (action.sa_handler != note_signal && action.sa_handler != SIG_IGN);
+}
+
+static void tell_handling(void)
+{
+    static unsigned told;
+    unsigned handling = CHECKPOINT_HANDLING_NONE;
+    if (is_seen_by_program(SIGUSR1) || is_seen_by_program(SIGUSR2))
+        handling = getpgrp() == getpid() ? CHECKPOINT_HANDLING_OWN
+                                         : CHECKPOINT_HANDLING_OWN_WRAPPED;
+    if (handling <= told)
+        return;
+    const struct aside aside = save_surroundings();
+    if (pack_words(&handling, 1) == 0 && pvm_send(saver, CHECKPOINT_TAG_HANDLES) == 0)
+        told = handling;
+    restore_surroundings(aside);
+}
+
 /* ---- the stored image ---- */
 
 /* Appends piece |number| to |image|. Returns the version, 0 or an error. */
@@ -106,6 +140,7 @@ int checkpoint_load(const char *name, uint32_t seat, uint32_t size, struct image
     int status;
     if (!saver)
         return 0;
+    tell_handling();
     const struct aside aside = save_surroundings();
     const unsigned place = pvm_parent() < 0 ? seat : UINT32_MAX; /* a descendant is refused */
     image->length = 0;
@@ -184,11 +219,13 @@ static int handle_ask(int mid)
 
 /* ---- signals ---- */
 
-static void note_signal(int number)
+static int handle_signal(int mid)
 {
-    if (number == SIGTERM)
-        is_terminated = true;
-    is_warned = true;
+    int number;
+    (void)mid;
+    if (pvm_upkint(&number, 1, 1) == 0)
+        kill(getpid(), number);
+    return 0;
 }
 
 /* Changes the action of a signal only if it is |from|. */
@@ -220,6 +257,7 @@ void checkpoint_offer(void)
 {
     if (!saver)
         return;
+    tell_handling();
     answer_saver();
     if (!atomic_exchange(&is_warned, false))
         return;
@@ -246,6 +284,7 @@ int checkpoint_attach(const struct member *own)
     saver_context = (int)strtol(end, NULL, 10);
     int status = pvm_addmhf(tid, CHECKPOINT_TAG_ASK, saver_context, handle_ask);
     if (status < 0 ||
+        (status = pvm_addmhf(tid, CHECKPOINT_TAG_SIGNAL, saver_context, handle_signal)) < 0 ||
         (status = pvm_addmhf(tid, CHECKPOINT_TAG_DONE, saver_context, handle_done)) < 0)
         return status;
     saver = tid;

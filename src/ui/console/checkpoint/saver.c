@@ -45,13 +45,14 @@ struct saver {
     int context;
     const int *tids; /* NULL until the team has formed */
     int stored;      /* the version on the disk; 0 = none */
+    int handling;    /* the highest enum checkpoint_handling of the members */
     int round;
     int wanted;      /* the version of this round; 0 = none is under way */
     int misses;      /* rounds in a row in which a member was ahead */
     uint32_t behind; /* members that have nothing newer than |stored| */
     int64_t due_ms, began_ms, heard_ms;
     bool is_hurried, is_last;
-    bool was_hurried; /* so an end with status 0 may be an early one */
+    bool was_hurried;
     bool is_failing, has_refused;
     uint8_t bytes[CHECKPOINT_PIECE_BYTES];
 };
@@ -150,13 +151,18 @@ void saver_close(struct saver *saver, bool is_good)
     if (!saver)
         return;
     const char *folder = saver->store.folder;
-    const bool is_over = is_good && saver->tids && !saver->was_hurried;
+    const bool may_be_early = saver->was_hurried && saver->handling != CHECKPOINT_HANDLING_NONE;
+    const bool is_over = is_good && saver->tids && !may_be_early;
     if (is_over && saver->stored &&
         (sync_results(saver, &error) < 0 || store_retire(&saver->store, &error) < 0))
         out_explain("%s", error.text);
     if (is_good && !saver->tids)
         out_explain("warning: --checkpoint had no effect, because the tasks have formed no team; "
                     "see pvm_recover(3)");
+    else if (is_good && saver->stored && may_be_early)
+        out_explain("the program may have stopped early at the signal, so the same command goes on "
+                    "from version %d; if the job has finished, remove %s",
+                    saver->stored, saver->store.path);
     else if (saver->stored && (!is_over || error.length > 0))
         out_explain("the same command goes on from version %d in %s", saver->stored, folder);
     else if (!is_over && saver->tids)
@@ -319,7 +325,7 @@ static void got_piece(struct saver *saver, int source)
 
 int saver_take_messages(struct saver *saver)
 {
-    int count = 0, length, tag, source;
+    int count = 0, length, tag, source, handling;
     if (!saver)
         return 0;
     const int context = pvm_setcontext(saver->context);
@@ -332,6 +338,8 @@ int saver_take_messages(struct saver *saver)
             got_at(saver, source);
         else if (tag == CHECKPOINT_TAG_PIECE)
             got_piece(saver, source);
+        else if (tag == CHECKPOINT_TAG_HANDLES && pvm_upkint(&handling, 1, 1) == 0)
+            saver->handling = MAX_OF(saver->handling, handling);
         else if (tag == CHECKPOINT_TAG_WARNED && !saver->is_last)
             saver_hurry(saver, false);
         else if (tag == CHECKPOINT_TAG_WARNED && !saver->is_hurried)
@@ -396,6 +404,19 @@ void saver_hurry(struct saver *saver, bool is_last)
     saver->heard_ms = clock_monotonic_ms();
     if (!saver->store.draft.seats) /* else its pieces are coming */
         begin_checkpoint(saver);
+}
+
+bool saver_pass_signal(const struct saver *saver, int number)
+{
+    const bool is_urgent = saver->handling == CHECKPOINT_HANDLING_OWN ||
+                           saver->handling == CHECKPOINT_HANDLING_UNKNOWN;
+    for (uint32_t i = 0; saver->tids && i < saver->job.size; i++) {
+        if (is_urgent)
+            pvm_sendsig(saver->tids[i], number);
+        else
+            send_words(saver, saver->tids[i], CHECKPOINT_TAG_SIGNAL, number, 0);
+    }
+    return saver->tids != NULL;
 }
 
 bool saver_is_hurried(const struct saver *saver)

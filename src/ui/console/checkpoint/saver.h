@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The console's side of base/checkpoint.h: gives the members their stored state at the start, and
  * collects a committed version now and then. It prints what the user must know. All calls but
- * saver_open() do nothing for a |saver| that is NULL. */
+ * saver_open() and saver_pass_signal() do nothing for a |saver| that is NULL. */
 #ifndef CONSOLE_CHECKPOINT_SAVER_H
 #define CONSOLE_CHECKPOINT_SAVER_H
 
@@ -26,6 +26,9 @@ int saver_take_messages(struct saver *saver);
 
 /* Stores the last version now. |is_last|: the job is about to be ended. */
 void saver_hurry(struct saver *saver, bool is_last);
+/* Passes SIGUSR1 or SIGUSR2 on to the members alone, since the signal would end their wrapping
+ * scripts and children. Returns false while the team has not formed: it would end members too. */
+bool saver_pass_signal(const struct saver *saver, int number);
 /* True until saver_hurry() has succeeded, failed, or made no progress for a while. */
 bool saver_is_hurried(const struct saver *saver);
 /* Ends the hurry, although the version is not stored. */

@@ -116,18 +116,27 @@ static void take_signal(struct follower *follower, int number)
     }
 }
 
+/* Returns false if the signal must wait. */
+static bool deliver_signal(struct follower *follower, int number)
+{
+    const struct saver *saver = follower->launch->saver;
+    if (saver && (number == SIGUSR1 || number == SIGUSR2))
+        return saver_pass_signal(saver, number);
+    if (catch_asks_for_end(number) && saver_is_hurried(saver))
+        return false;
+    owned_signal(&follower->owned, number);
+    return true;
+}
+
 static void serve_signals(struct follower *follower)
 {
     for (int number; (number = catch_next());)
         take_signal(follower, number);
     const int64_t now_ms = clock_monotonic_ms();
     for (int number = 1; number < SIGNALS; number++) {
-        const bool must_wait = catch_asks_for_end(number) &&
-                               saver_is_hurried(follower->launch->saver);
-        if (follower->pass_ms[number] && follower->pass_ms[number] <= now_ms && !must_wait) {
+        if (follower->pass_ms[number] && follower->pass_ms[number] <= now_ms &&
+            deliver_signal(follower, number))
             follower->pass_ms[number] = 0;
-            owned_signal(&follower->owned, number);
-        }
     }
     if (follower->kill_ms && follower->kill_ms <= now_ms)
         end_tasks(follower, SIGKILL);
