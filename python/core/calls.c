@@ -165,7 +165,7 @@ static int keep_only(const char *name, PyObject *views)
             status = PvmBadParam;
             break;
         }
-        regions[i] = (struct region){view.buf, (uint32_t)view.len, PVM_BYTE};
+        regions[i] = (struct region){view.buf, (uint32_t)view.len, .type = PVM_BYTE};
         PyBuffer_Release(&view);
     }
     PyErr_Clear();

@@ -154,6 +154,17 @@ def builds(tap, site):
             expect_restart(site, ("--checkpoint-force", *words), 3, 2)
 
 
+def larger_problem(tap, site):
+    with tap.story("a smaller problem's checkpoint fills no larger region, unless forced"):
+        words = "--checkpoint", "grid", "-np", "2", "sh", "-c", "exec ./seats $(cat input)"
+        (site.tmp / "input").write_text("100")
+        stop_at_gate(site, *words)
+        (site.tmp / "input").write_text("200")
+        ended = site.pvm(*words, status=3)
+        assert re.search("keeps 200 .* has 100 .*--checkpoint-force", ended.err), ended
+        site.pvm("--checkpoint-force", *words, status=9)  # the program finds the rest unfilled
+
+
 def stored_sample(tap, site):
     what = "a checkpoint of f62fb806 goes on, and only with its own program"
     if sys.byteorder != "little":
@@ -265,6 +276,7 @@ def main():
         signals(tap, site)
         site.pvm("reset")
         builds(tap, site)
+        larger_problem(tap, site)
         stored_sample(tap, site)
         power_cuts(tap, site, 5 * count, random.Random(seed))
         machine.end_all()

@@ -270,7 +270,7 @@ void checkpoint_offer(void)
 
 /* ---- start and end ---- */
 
-int checkpoint_attach(const struct member *own)
+int checkpoint_attach(struct member *own)
 {
     char *end;
     const char *value = getenv(CHECKPOINT_VARIABLE);
@@ -281,7 +281,8 @@ int checkpoint_attach(const struct member *own)
     if (!own || saver || !value)
         return 0;
     const int tid = (int)strtol(value, &end, 10);
-    saver_context = (int)strtol(end, NULL, 10);
+    saver_context = (int)strtol(end, &end, 10);
+    member_regions(own)->is_forced = strtol(end, NULL, 10) != 0;
     int status = pvm_addmhf(tid, CHECKPOINT_TAG_ASK, saver_context, handle_ask);
     if (status < 0 ||
         (status = pvm_addmhf(tid, CHECKPOINT_TAG_SIGNAL, saver_context, handle_signal)) < 0 ||

@@ -11,7 +11,7 @@
 
 /* Call before the first recovery of |own|, and with NULL before it is freed. Returns 0 or an
  * error. */
-int checkpoint_attach(const struct member *own);
+int checkpoint_attach(struct member *own);
 /* As |load| of struct member_port, for the team |name|. */
 int checkpoint_load(const char *name, uint32_t seat, uint32_t size, struct image *image,
                     uint32_t *version, char why[TEAM_REASON_BYTES]);

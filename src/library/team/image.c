@@ -10,6 +10,7 @@
 #include <string.h>
 
 enum { FRONT_BYTES = 16, ENTRY_BYTES = 8, TYPE_LONG = 8 };
+enum { SHAPE_FACTOR = 251, SHAPE_PRIME = 65521 };
 
 /* By the numbers of pvm3.h and pvmall.h. An item has one or two words; 0 bytes stand for a long. */
 static const struct {
@@ -52,26 +53,40 @@ static size_t region_bytes(const struct region *region)
 static struct region *find_region(const struct regions *regions, const void *data)
 {
     for (size_t i = 0; i < regions->count; i++) {
-        if (regions->items[i].data == data)
+        if (regions->items[i].data == data && !regions->items[i].is_dropped)
             return &regions->items[i];
     }
     return NULL;
 }
 
+/* The place for a new region: the first that was just dropped, or else the first empty one. */
+static struct region *find_place(const struct regions *regions)
+{
+    struct region *place = NULL;
+    for (size_t i = regions->count; i-- > 0;) {
+        struct region *region = &regions->items[i];
+        if (region->count == 0 && (!place || region->is_dropped || !place->is_dropped))
+            place = region;
+    }
+    return place;
+}
+
 int regions_keep(struct regions *regions, void *data, int count, int type)
 {
+    struct region *region = find_region(regions, data);
     if (count == 0) {
-        struct region *dropped = data ? find_region(regions, data) : NULL;
-        if (dropped)
-            *dropped = (struct region){0};
+        if (region) {
+            region->is_dropped = region->count > 0;
+            region->count = 0;
+        }
         return 0;
     }
     if (!data || count < 0 || type < 1 || type >= (int)ARRAY_LEN(types) ||
         bytes_of(type, (uint32_t)count, own_layout()) > SIZE_MAX / 2)
         return STATUS_BAD_PARAM;
-    struct region *region = find_region(regions, data);
+    const uint32_t room = region && region->type == type ? region->room : 0;
     if (!region)
-        region = find_region(regions, NULL); /* the place of a dropped region */
+        region = find_place(regions);
     if (!region) {
         if (regions->count == REGIONS_MAX)
             return STATUS_OUT_OF_RES;
@@ -80,7 +95,7 @@ int regions_keep(struct regions *regions, void *data, int count, int type)
             return STATUS_NO_MEM;
         region = &regions->items[regions->count++];
     }
-    *region = (struct region){data, (uint32_t)count, type};
+    *region = (struct region){data, (uint32_t)count, type, .room = MAX_OF(room, (uint32_t)count)};
     return 0;
 }
 
@@ -103,20 +118,27 @@ void regions_fini(struct regions *regions)
     *regions = (struct regions){0};
 }
 
-static size_t count_kept(const struct regions *regions)
+/* Call before an image is made or restored. From now on an empty region keeps its place for its own
+ * address. Returns the number of regions that are not empty. */
+static size_t settle_regions(struct regions *regions)
 {
-    size_t count = 0;
+    size_t filled = 0;
+    uint64_t shape = 0;
     for (size_t i = 0; i < regions->count; i++) {
+        regions->items[i].is_dropped = false;
         if (regions->items[i].count > 0)
-            count++;
+            filled++;
+        shape = (shape * SHAPE_FACTOR + regions->items[i].count) % SHAPE_PRIME;
     }
-    return count;
+    if (!regions->shape)
+        regions->shape = (uint16_t)(shape + 1);
+    return filled;
 }
 
 bool regions_measure(struct regions *regions)
 {
-    const size_t count = count_kept(regions);
-    regions->head_bytes = FRONT_BYTES + count * ENTRY_BYTES;
+    settle_regions(regions);
+    regions->head_bytes = FRONT_BYTES + regions->count * ENTRY_BYTES;
     uint64_t length = regions->head_bytes;
     for (size_t i = 0; i < regions->count; i++)
         length += region_bytes(&regions->items[i]);
@@ -128,11 +150,9 @@ bool regions_measure(struct regions *regions)
     number_put(&at, length, IMAGE_LENGTH_BYTES);
     number_put(&at, own_layout().is_little, 1);
     number_put(&at, sizeof(long), 1);
-    number_put(&at, 0, 2);
-    number_put(&at, count, 4);
+    number_put(&at, regions->shape, 2);
+    number_put(&at, regions->count, 4);
     for (size_t i = 0; i < regions->count; i++) {
-        if (regions->items[i].count == 0)
-            continue;
         number_put(&at, (uint64_t)regions->items[i].type, 4);
         number_put(&at, regions->items[i].count, 4);
     }
@@ -194,65 +214,95 @@ static bool convert_words(uint8_t *to, const uint8_t *from, size_t words, int ty
     return true;
 }
 
-/* Checks |image| and reads its maker's layout. Returns the number of regions, or -1 for damage. */
-static int read_head(const struct image *image, struct layout *made)
+struct head {
+    struct layout made;
+    uint16_t shape;
+    size_t count, filled; /* of all regions, and of those that are not empty */
+};
+
+/* Checks |image| and reads its head. Returns false for damage. */
+static bool read_head(const struct image *image, struct head *head)
 {
     const uint8_t *at = image->bytes;
+    *head = (struct head){0};
     if (image->length < FRONT_BYTES || number_get(&at, IMAGE_LENGTH_BYTES) != image->length)
-        return -1;
-    made->is_little = number_get(&at, 1);
-    made->long_bytes = (size_t)number_get(&at, 1);
-    at += 2;
-    const uint64_t count = number_get(&at, 4);
-    uint64_t length = FRONT_BYTES + count * ENTRY_BYTES;
-    if ((made->long_bytes != 4 && made->long_bytes != 8) || count > REGIONS_MAX ||
+        return false;
+    head->made.is_little = number_get(&at, 1);
+    head->made.long_bytes = (size_t)number_get(&at, 1);
+    head->shape = (uint16_t)number_get(&at, 2);
+    head->count = (size_t)number_get(&at, 4);
+    uint64_t length = FRONT_BYTES + (uint64_t)head->count * ENTRY_BYTES;
+    if ((head->made.long_bytes != 4 && head->made.long_bytes != 8) || head->count > REGIONS_MAX ||
         length > image->length)
-        return -1;
-    for (uint64_t i = 0; i < count; i++) {
+        return false;
+    for (size_t i = 0; i < head->count; i++) {
         const uint64_t type = number_get(&at, 4), items = number_get(&at, 4);
         if (type < 1 || type >= ARRAY_LEN(types))
-            return -1;
-        length += bytes_of((int)type, (uint32_t)items, *made);
+            return false;
+        if (items > 0)
+            head->filled++;
+        length += bytes_of((int)type, (uint32_t)items, head->made);
     }
-    return length == image->length ? (int)count : -1;
+    return length == image->length;
 }
 
-int regions_restore(const struct regions *regions, const struct image *image, char *why,
-                    size_t why_bytes)
+/* Regions and entries match by their places. If their numbers differ, as after a region was given
+ * up for good, the empty ones of both are passed over. */
+static int copy_items(struct regions *regions, const struct image *image, const struct head *head,
+                      char *why, size_t why_bytes)
 {
-    struct layout made;
-    const int count = read_head(image, &made);
-    if (count < 0)
-        return text_put(STATUS_BAD_MSG, why, why_bytes, "has a stored version that is damaged");
-    if (regions->is_loose)
-        return 0;
-    if ((size_t)count != count_kept(regions))
-        return text_put(STATUS_MISMATCH, why, why_bytes,
-                        "keeps %zu regions, but its stored version has %d; call pvm_keep() for all "
-                        "of them before the first pvm_recover()",
-                        count_kept(regions), count);
-    const uint8_t *entry = image->bytes + FRONT_BYTES, *items = entry + (size_t)count * ENTRY_BYTES;
-    for (size_t i = 0, number = 1; i < regions->count; i++) {
-        const struct region *region = &regions->items[i];
-        if (region->count == 0)
-            continue;
+    const bool is_by_place = head->count == regions->count;
+    const uint8_t *entry = image->bytes + FRONT_BYTES, *items = entry + head->count * ENTRY_BYTES;
+    struct region *region = regions->items;
+    for (size_t number = 1; number <= head->count; number++) {
         const int type = (int)number_get(&entry, 4);
         const uint32_t stored = (uint32_t)number_get(&entry, 4);
-        if (type != region->type || stored > region->count)
-            return text_put(STATUS_MISMATCH, why, why_bytes,
-                            "keeps %u of PVM_%s as region %zu, but its stored version has %u of "
-                            "PVM_%s; keep room for the largest size before pvm_recover()",
-                            region->count, type_names[region->type], number, stored,
-                            type_names[type]);
-        if (!convert_words(region->data, items, (size_t)stored * types[type].words, type, made))
+        if (!is_by_place && stored == 0)
+            continue;
+        while (!is_by_place && region->count == 0)
+            region++;
+        const bool fits = stored == 0 || (type == region->type && stored <= region->room);
+        const bool is_of_other_problem = stored != region->count && head->shape != regions->shape &&
+                                         !regions->is_forced;
+        if (!fits || is_of_other_problem)
+            text_put(
+                0, why, why_bytes,
+                "keeps %u of PVM_%s as region %zu, but its stored version has %u of PVM_%s; %s",
+                region->count, type_names[region->type], number, stored, type_names[type],
+                fits ? "if the sizes of the problem have changed, start from the beginning; "
+                       "if only their limits have, add --checkpoint-force"
+                     : "keep room for the largest size before pvm_recover()");
+        if (!fits || (is_of_other_problem && head->shape))
+            return STATUS_MISMATCH;
+        if (!convert_words(region->data, items, (size_t)stored * types[type].words, type,
+                           head->made))
             return text_put(STATUS_OVERFLOW, why, why_bytes,
                             "has longs of 32 bits, and one of region %zu does not fit; keep them "
                             "as PVM_INT64",
                             number);
-        items += bytes_of(type, stored, made);
-        number++;
+        items += bytes_of(type, stored, head->made);
+        region->count = MAX_OF(region->count, stored);
+        region++;
     }
     return 0;
+}
+
+int regions_restore(struct regions *regions, const struct image *image, char *why, size_t why_bytes)
+{
+    struct head head;
+    const size_t filled = settle_regions(regions);
+    *why = '\0';
+    if (!read_head(image, &head))
+        return text_put(STATUS_BAD_MSG, why, why_bytes, "has a stored version that is damaged");
+    if (regions->is_loose)
+        return 0;
+    if (head.count != regions->count && head.filled != filled)
+        return text_put(
+            STATUS_MISMATCH, why, why_bytes,
+            "keeps %zu regions, but its stored version has %zu; call pvm_keep() for all "
+            "of them before the first pvm_recover()",
+            regions->count, head.count);
+    return copy_items(regions, image, &head, why, why_bytes);
 }
 
 /* ---- images ---- */
@@ -282,8 +332,9 @@ uint64_t image_length(const uint8_t *start)
 
 const uint8_t *image_items(const struct image *image, size_t *length)
 {
-    struct layout made;
-    const size_t head_bytes = FRONT_BYTES + (size_t)read_head(image, &made) * ENTRY_BYTES;
+    struct head head;
+    read_head(image, &head);
+    const size_t head_bytes = FRONT_BYTES + head.count * ENTRY_BYTES;
     *length = image->length - head_bytes;
     return image->bytes + head_bytes;
 }

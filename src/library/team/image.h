@@ -2,7 +2,8 @@
 /* The regions that a member keeps, and their image: one version of them as flat bytes.
  *
  *   u64 the length of the image
- *   u8 1 if its maker is little-endian, u8 the bytes of its long, u16 0
+ *   u8 1 if its maker is little-endian, u8 the bytes of its long
+ *   u16 the |shape| of its maker's regions; 0 from PVM 4.0.0
  *   u32 the number of regions; for each u32 its type (PVM_BYTE and so on) and u32 its count
  *   the items of each region, as they lay in its maker's memory
  *
@@ -19,8 +20,10 @@ enum { IMAGE_LENGTH_BYTES = 8, REGIONS_MAX = 4096 };
 
 struct region {
     void *data;
-    uint32_t count; /* 0 = the region was dropped, and the next new region takes its place */
+    uint32_t count; /* 0 = it is empty, and a new region may take its place */
     int type;
+    uint32_t room;   /* its largest count so far */
+    bool is_dropped; /* it was emptied after the last image, so its address counts as a new one */
 };
 
 /* Initially zero. */
@@ -30,7 +33,11 @@ struct regions {
     uint8_t *head; /* of their image */
     size_t head_bytes, head_capacity;
     size_t image_bytes;
-    bool is_loose; /* see regions_replace() */
+    /* A hash of the counts at the first recovery. It tells a region that has shrunk since then from
+     * the region of a smaller problem. */
+    uint16_t shape;
+    bool is_forced; /* an image of another shape is taken if it fits */
+    bool is_loose;  /* see regions_replace() */
 };
 
 /* Initially zero. It owns |bytes|, which come from base/mem.h. */
@@ -53,8 +60,8 @@ const uint8_t *regions_piece(const struct regions *regions, size_t offset, size_
 /* Overwrites |image|, which has room. */
 void regions_capture(const struct regions *regions, struct image *image);
 /* Copies |image| to the regions. Returns 0; or PvmMismatch, PvmOverflow or PvmBadMsg, with the
- * cause in |why|, to follow "member 3 ". */
-int regions_restore(const struct regions *regions, const struct image *image, char *why,
+ * cause in |why|, to follow "member 3 ". After a success |why| is a warning, or "". */
+int regions_restore(struct regions *regions, const struct image *image, char *why,
                     size_t why_bytes);
 
 /* Makes room for |length| bytes and keeps the contents. False without memory. */

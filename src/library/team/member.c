@@ -281,6 +281,11 @@ static int transfer_images(struct member *member)
         return handle_failure(member, status);
     if (member->join && (status = regions_restore(&member->regions, own, why, sizeof(why))) < 0)
         return give_up(member, status, why);
+    if (member->join && *why) {
+        char text[TEAM_REASON_BYTES];
+        str_format(text, sizeof(text), "member %u %s", member->copies.seat, why);
+        member->port->warn(member->context, text);
+    }
     const uint32_t version = member->join ? member->version : member->version % INT32_MAX + 1;
     member->vote = (struct vote){.balance = member->join ? 0
                                                          : member->port->balance(member->context),

@@ -92,9 +92,10 @@ static void explain_start(const struct saver *saver)
 
 static bool export_variable(struct saver *saver)
 {
-    char value[32];
+    char value[64];
     saver->context = pvmi_take_arrived ? pvm_newcontext() : PvmNotImpl;
-    str_format(value, sizeof(value), "%d %d", pvm_mytid(), saver->context);
+    str_format(value, sizeof(value), "%d %d %d", pvm_mytid(), saver->context,
+               saver->request->is_forced ? 1 : 0);
     if (saver->context >= 0 && setenv(CHECKPOINT_VARIABLE, value, 1) == 0)
         return true;
     out_explain("--checkpoint cannot reach the tasks: %s; it needs the library of this PVM",

@@ -21,7 +21,7 @@ static struct image capture(struct regions *regions)
     return image;
 }
 
-static int restore(const struct regions *regions, const struct image *image)
+static int restore(struct regions *regions, const struct image *image)
 {
     return regions_restore(regions, image, why, sizeof(why));
 }
@@ -35,12 +35,13 @@ static void order_and_sizes(void)
     regions_keep(&regions, &second, 1, PVM_DOUBLE);
     struct image image = capture(&regions);
     second = 0;
+    OK(restore(&(struct regions){0}, &image) == PvmMismatch && strstr(why, "keeps 0 regions"),
+       "missing regions are refused");
     regions_keep(&regions, first, 0, PVM_INT);
-    OK(restore(&regions, &image) == PvmMismatch && strstr(why, "keeps 1 regions"),
-       "one is missing");
     regions_keep(&regions, moved, 3, PVM_INT);
     OK(restore(&regions, &image) == 0 && moved[1] == 2 && moved[2] == 9 && second == 0.5,
        "a new region takes the place of a dropped one, and may be larger");
+    regions_keep(&regions, moved, 0, PVM_INT);
     regions_keep(&regions, moved, 1, PVM_INT);
     OK(restore(&regions, &image) == PvmMismatch && strstr(why, "has 2 of PVM_INT"),
        "a stored one that is larger is refused with its size");
@@ -53,6 +54,101 @@ static void order_and_sizes(void)
        "invalid arguments are refused");
     image_fini(&image);
     regions_fini(&regions);
+}
+
+enum { ARRAYS = 3, MOST = 4 };
+
+struct cloud {
+    struct regions regions;
+    int items[ARRAYS][MOST];
+};
+
+static void begin_cloud(struct cloud *cloud, int count)
+{
+    *cloud = (struct cloud){0};
+    for (int i = 0; i < ARRAYS; i++)
+        regions_keep(&cloud->regions, cloud->items[i], count, PVM_INT);
+}
+
+static void change_cloud(struct cloud *cloud, struct rng *rng, int counts[ARRAYS])
+{
+    for (int i = ARRAYS; i-- > 0;) {
+        counts[i] = (int)rng_below(rng, MOST + 1);
+        for (int k = 0; k < MOST; k++)
+            cloud->items[i][k] = (int)rng_below(rng, INT32_MAX);
+        regions_keep(&cloud->regions, cloud->items[i], counts[i], PVM_INT);
+    }
+}
+
+static void changing_sizes(void)
+{
+    struct cloud survivor, replacement;
+    struct rng rng;
+    bool are_equal = true;
+    rng_seed(&rng, 1);
+    begin_cloud(&survivor, MOST);
+    regions_measure(&survivor.regions);
+    for (int turn = 0; turn < 1000; turn++) {
+        int counts[ARRAYS], later[ARRAYS];
+        change_cloud(&survivor, &rng, counts);
+        const struct cloud committed = survivor;
+        struct image image = capture(&survivor.regions);
+        change_cloud(&survivor, &rng, later);
+        begin_cloud(&replacement, MOST);
+        are_equal &= restore(&survivor.regions, &image) == 0 &&
+                     restore(&replacement.regions, &image) == 0 && !*why;
+        for (int i = 0; i < ARRAYS; i++) {
+            const size_t length = (size_t)counts[i] * sizeof(int);
+            are_equal &= memcmp(survivor.items[i], committed.items[i], length) == 0 &&
+                         memcmp(replacement.items[i], committed.items[i], length) == 0 &&
+                         (int)survivor.regions.items[i].count >= counts[i];
+        }
+        regions_fini(&replacement.regions);
+        image_fini(&image);
+    }
+    OK(are_equal, "regions that shrink, grow and are empty come back in survivor and replacement");
+    regions_fini(&survivor.regions);
+}
+
+static void dropped_regions(void)
+{
+    struct cloud cloud, other;
+    int scratch = 0;
+    begin_cloud(&cloud, MOST);
+    begin_cloud(&other, MOST);
+    regions_measure(&cloud.regions);
+    cloud.items[1][0] = 7;
+    regions_keep(&cloud.regions, &scratch, 1, PVM_INT);
+    regions_keep(&cloud.regions, cloud.items[0], 0, PVM_INT);
+    regions_keep(&cloud.regions, cloud.items[1], 0, PVM_INT);
+    regions_keep(&cloud.regions, cloud.items[1], MOST, PVM_INT);
+    regions_keep(&cloud.regions, cloud.items[0], MOST, PVM_INT);
+    regions_keep(&cloud.regions, &scratch, 0, PVM_INT);
+    struct image image = capture(&cloud.regions);
+    EQUAL(restore(&other.regions, &image), 0, "a region that was dropped for good does not count");
+    EQUAL(other.items[0][0], 7, "two that are dropped and kept again may change places");
+    image_fini(&image);
+    regions_fini(&cloud.regions);
+    regions_fini(&other.regions);
+}
+
+static void other_problem(void)
+{
+    struct cloud small, large;
+    begin_cloud(&small, MOST / 2);
+    begin_cloud(&large, MOST);
+    struct image image = capture(&small.regions);
+    OK(restore(&large.regions, &image) == PvmMismatch && strstr(why, "has 2 of PVM_INT"),
+       "the image of a smaller problem is refused");
+    large.regions.is_forced = true;
+    OK(restore(&large.regions, &image) == 0 && !*why, "unless it is forced");
+    large.regions.is_forced = false;
+    memset(image.bytes + IMAGE_LENGTH_BYTES + 2, 0, 2);
+    OK(restore(&large.regions, &image) == 0 && strstr(why, "has 2 of PVM_INT"),
+       "an image of PVM 4.0.0 does not tell, and gives a warning");
+    image_fini(&image);
+    regions_fini(&small.regions);
+    regions_fini(&large.regions);
 }
 
 static void limit(void)
@@ -114,6 +210,9 @@ static void damage(void)
 int main(void)
 {
     TEST(order_and_sizes);
+    TEST(changing_sizes);
+    TEST(dropped_regions);
+    TEST(other_problem);
     TEST(limit);
     TEST(other_host);
     TEST(damage);
