@@ -95,6 +95,22 @@ def builds(tap, site):
         assert ended.status == 0 and re.findall(r"build (\w+)", ended.out) == ["edited"] * 3, ended
 
 
+def namesakes(tap, site):
+    site.pvm("reset")
+    with tap.story("two runs have teams of one name, and each recovers by itself"):
+        jobs = {size: site.start("-np", str(size), "./seats", GATE="wait") for size in (2, 3)}
+        for size, job in jobs.items():
+            job.await_gate(size)
+        for size, job in jobs.items():
+            os.kill(job.pids[1], signal.SIGKILL)
+            assert job.await_gate(size) == 3
+        site.pvm("add", "north")  # it gets both in a snapshot
+        site.open_gate()
+        for size, job in jobs.items():
+            ended = job.end()
+            assert ended.status == 0 and result_of(size) in ended.out, ended
+
+
 def failures(tap, site):
     site.pvm("reset")
     with tap.story("a loss that the team cannot make good is named, and gives the status"):
@@ -138,7 +154,7 @@ def main():
     tap = pvmtest.Tap()
     with webbed.Web(pvmtest.require_build()) as machine:
         site = Site(machine)
-        for part in recoveries, builds, failures, lost_launcher:
+        for part in recoveries, builds, namesakes, failures, lost_launcher:
             part(tap, site)
     return tap.done()
 

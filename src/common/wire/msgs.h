@@ -51,7 +51,7 @@ enum {
     PROTOCOL_TASK_ROUNDS = 6,   /* the first with TM_ROUNDS */
     PROTOCOL_TASK_TIMES = 7,    /* the first with FRAME_TIMED */
     PROTOCOL_TASK_VERSION = 7,
-    PROTOCOL_DAEMON_VERSION = 10, /* the newest: wire/level.h */
+    PROTOCOL_DAEMON_VERSION = 11, /* the newest: wire/level.h */
     WIRE_KEY_BYTES = 32,
     WIRE_TEXT_BYTES_MAX = 1024 * 1024,
     WIRE_MESSAGE_BYTES_MAX = 16 * 1024 * 1024,

@@ -567,7 +567,7 @@ struct node *node_create(const struct node_config *config)
     commands_init(&node->commands);
     mboxes_init(&node->mboxes);
     groups_init(&node->groups);
-    teams_init(&node->teams, &node->groups, &node->hosts);
+    teams_init(&node->teams, &node->groups, &node->hosts, &node->level);
     group_calls_init(&node->group_calls);
     list_init(&node->shm_barriers);
     holders_init(&node->holders);

@@ -221,7 +221,7 @@ static bool resume_counted_call(struct node *node, const struct conn *conn, uint
 void barrier_request(struct node *node, struct conn *conn, const struct message *message)
 {
     struct wire_tm_barrier request = message->tm_barrier;
-    const struct group *group = group_find(&node->groups, request.name);
+    const struct group *group = teams_find_group(&node->teams, conn->task->tid, request.name);
     if (group && group_instance(group, conn->task->tid) >= 0) {
         shm_barrier_withdraw(node, group->id);
         if (resume_counted_call(node, conn, group->id, &request))
@@ -280,7 +280,7 @@ static bool answers_at_once(const struct group *group, uint32_t tid,
 void view_request(struct node *node, struct conn *conn, const struct message *message)
 {
     const struct wire_tm_view *view = &message->tm_view;
-    const struct group *group = group_find(&node->groups, view->name);
+    const struct group *group = teams_find_group(&node->teams, conn->task->tid, view->name);
     const bool is_try = view->kind == WIRE_VIEW_TRY;
     const struct wire_tm_barrier request = {.wait = view->wait,
                                             .kind = is_try ? GROUP_CALL_TRY : GROUP_CALL_AGREE,
@@ -317,7 +317,7 @@ static void call_for_members(struct node *node, const struct group *group,
 void all_here_request(struct node *node, struct conn *conn, const struct message *message)
 {
     const struct wire_tm_all_here *all = &message->tm_all_here;
-    const struct group *group = group_find(&node->groups, all->name);
+    const struct group *group = teams_find_group(&node->teams, conn->task->tid, all->name);
     struct shm_barrier_record *shm_barrier = group ? shm_barrier_find(node, group->id) : NULL;
     struct local_arrivals *arrivals = shm_barrier ? arrivals_of(node, group->id) : NULL;
     const struct wire_tm_barrier request = {.count = -1,

@@ -86,7 +86,8 @@ static int32_t write_roll(struct node *node, const struct group *group, const st
 
 void roll_request(struct node *node, struct conn *conn, const struct message *message)
 {
-    const struct group *group = group_find(&node->groups, message->tm_roll.name);
+    const struct group *group =
+        teams_find_group(&node->teams, conn->task->tid, message->tm_roll.name);
     struct message answer = {.type = TM_ROLLED, .tm_rolled = {.wait = message->tm_roll.wait}};
     answer.tm_rolled.status = group ? write_roll(node, group, conn, &answer.tm_rolled)
                                     : STATUS_NO_GROUP;
@@ -162,7 +163,7 @@ static void answer_info(struct node *node, struct conn *conn, struct message *an
 
 static void answer_one(struct node *node, struct conn *conn, const struct wire_tm_group *request)
 {
-    const struct group *group = group_find(&node->groups, request->name);
+    const struct group *group = teams_find_group(&node->teams, conn->task->tid, request->name);
     struct message answer = {.type = TM_GROUPINFO, .tm_groupinfo = {.wait = request->wait}};
     struct wire_group_info info;
     if (!group)
@@ -260,7 +261,7 @@ static int apply_join(struct node *node, struct command_origin *origin,
 static int apply_leave(struct node *node, struct command_origin *origin,
                        const struct wire_cmd_group_leave *leave)
 {
-    const struct group *group = group_find(&node->groups, leave->name);
+    const struct group *group = group_find_own(&node->groups, leave->tid, leave->name);
     const int32_t instance = group ? group_instance(group, leave->tid) : -1;
     if (instance >= 0 && roll_gave(&node->groups.rolls, group, (size_t)instance, &leave->gifts) < 0)
         return -1;

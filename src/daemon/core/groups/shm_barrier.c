@@ -197,7 +197,8 @@ void shm_barrier_invite(struct node *node, const struct group *group,
 
 void rounds_ready_request(struct node *node, struct conn *conn, const struct message *message)
 {
-    const struct group *group = group_find(&node->groups, message->tm_rounds_ready.name);
+    const struct group *group =
+        teams_find_group(&node->teams, conn->task->tid, message->tm_rounds_ready.name);
     struct shm_barrier_record *shm_barrier = group ? shm_barrier_find(node, group->id) : NULL;
     if (shm_barrier && group_instance(group, conn->task->tid) >= 0)
         shm_barrier->ready++;

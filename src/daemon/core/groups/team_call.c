@@ -3,6 +3,7 @@
 #include "core/groups/team_call.h"
 
 #include "core/state/reason.h"
+#include "core/tasks/child.h"
 #include "core/tasks/owner.h"
 #include "core/tasks/programs.h"
 #include "core/tasks/spawn.h"
@@ -33,7 +34,9 @@ static int32_t check_join(struct node *node, const struct asker *asker)
 static void propose_call(struct node *node, struct conn *conn, const struct wire_tm_team *request)
 {
     const uint32_t tid = conn->task->tid;
-    const struct message command = {.type = CMD_TEAM, .cmd_team = {tid, request->call}};
+    const struct child *child = conn->task->child;
+    const struct message command = {
+        .type = CMD_TEAM, .cmd_team = {tid, request->call, child && child->owned.is_first}};
     const struct command_ask ask = {.conn = conn,
                                     .wait = request->wait,
                                     .lane = COMMAND_SHORT,

@@ -82,7 +82,7 @@ static int apply_team(struct node *node, struct command_origin *origin,
     if (command->type == CMD_VACANCY)
         status = teams_fill(&node->teams, &command->cmd_vacancy);
     else if (team->call.count == 1)
-        status = teams_call(&node->teams, team->tid, team->call.items, &result);
+        status = teams_call(&node->teams, team, &result);
     return status < 0 ? -1 : command_answer_status(node, origin, result);
 }
 

@@ -11,6 +11,7 @@ bool negotiate_state_fits(const struct node *node, uint32_t level)
 {
     return (level_has(level, RULE_LARGE_MAILBOXES) || mboxes_fit_small(&node->mboxes)) &&
            (level_has(level, RULE_VIEWS) || !groups_have_views(&node->groups)) &&
+           (level_has(level, RULE_NAMESAKES) || !teams_have_namesakes(&node->teams)) &&
            (level_has(level, RULE_TEAMS) || list_is_empty(&node->teams.all));
 }
 
@@ -118,6 +119,12 @@ static enum admission change_level(struct node *node, const char *name,
     if (!level_has(level, RULE_TEAMS) && !list_is_empty(&node->teams.all)) {
         str_format(why, LOG_LINE_BYTES_MAX,
                    "it runs %s, which knows no teams, and one is at work; update PVM on \"%s\"",
+                   version_words(version, words[0]), name);
+        return ADMISSION_REFUSED;
+    }
+    if (!level_has(level, RULE_NAMESAKES) && teams_have_namesakes(&node->teams)) {
+        str_format(why, LOG_LINE_BYTES_MAX,
+                   "it runs %s, which allows no two teams of one name; update PVM on \"%s\"",
                    version_words(version, words[0]), name);
         return ADMISSION_REFUSED;
     }

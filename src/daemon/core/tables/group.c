@@ -40,6 +40,17 @@ int32_t group_instance(const struct group *group, uint32_t tid)
     return membership ? membership->instance : -1;
 }
 
+struct group *group_find_own(const struct groups *groups, uint32_t tid, const char *name)
+{
+    struct group *newest = group_find(groups, name);
+    for (struct name_link *link = newest ? newest->by_name.next : NULL; link; link = link->next) {
+        struct group *group = CONTAINER_OF(link, struct group, by_name);
+        if (group_instance(group, tid) >= 0 && strcmp(link->name, name) == 0)
+            return group;
+    }
+    return newest;
+}
+
 static int index_member(struct groups *groups, struct group *group, uint32_t tid, size_t instance)
 {
     struct membership *membership = map_make(&group->members, tid, sizeof(*membership));
@@ -162,7 +173,12 @@ static int reuse_seat(struct groups *groups, struct group *group, size_t instanc
 
 int groups_join(struct groups *groups, uint32_t tid, const char *name, int32_t *instance)
 {
-    struct group *group = group_find(groups, name);
+    return groups_enter(groups, group_find(groups, name), tid, name, instance);
+}
+
+int groups_enter(struct groups *groups, struct group *group, uint32_t tid, const char *name,
+                 int32_t *instance)
+{
     *instance = check_join(groups, group, tid, name);
     if (*instance < 0)
         return 0;
@@ -204,7 +220,7 @@ static void free_seat(struct groups *groups, struct group *group, int32_t instan
 
 int32_t groups_leave(struct groups *groups, uint32_t tid, const char *name)
 {
-    struct group *group = group_find(groups, name);
+    struct group *group = group_find_own(groups, tid, name);
     if (!group)
         return *name ? STATUS_NO_GROUP : STATUS_NULL_GROUP;
     const int32_t instance = group_instance(group, tid);

@@ -103,15 +103,22 @@ static inline void group_set_viewing(struct group *group, size_t instance, bool 
 void groups_init(struct groups *groups);
 void groups_fini(struct groups *groups);
 
-/* These three take constant time. */
+/* These three take constant time. Groups of teams may share a name; group_find() then returns the
+ * newest. */
 struct group *group_find(const struct groups *groups, const char *name);
 struct group *group_by_id(const struct groups *groups, uint64_t id);
 /* The instance, or -1. */
 int32_t group_instance(const struct group *group, uint32_t tid);
 
+/* As group_find(), but a group that has |tid| as a member goes first. */
+struct group *group_find_own(const struct groups *groups, uint32_t tid, const char *name);
+
 /* Sets |*instance| to the lowest free instance, or to PvmNullGroup, PvmBadParam (name too long),
  * PvmDupGroup, PvmNotInGroup (frozen) or PvmNoMem. Returns 0 or -1. */
 int groups_join(struct groups *groups, uint32_t tid, const char *name, int32_t *instance);
+/* The same for |group|, or with NULL for a new group, whichever others have that name. */
+int groups_enter(struct groups *groups, struct group *group, uint32_t tid, const char *name,
+                 int32_t *instance);
 /* Returns 0, PvmNullGroup, PvmNoGroup or PvmNotInGroup. Frees a group that becomes empty. */
 int32_t groups_leave(struct groups *groups, uint32_t tid, const char *name);
 /* Removes |tid| from all groups. |is_lost|: it ended without pvm_exit(). */

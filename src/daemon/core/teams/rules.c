@@ -2,7 +2,9 @@
 /* The moves of a team between its states, and the places of its replacements. */
 #include "core/teams/rules.h"
 
+#include "base/check.h"
 #include "base/mem.h"
+#include "wire/level.h"
 #include "wire/status.h"
 
 #include <string.h>
@@ -78,22 +80,25 @@ static void fail_by_name(struct teams *teams, struct team *team)
 /* Makes a frozen group of the members, once all have arrived. Returns 0 or -1. */
 static int form_group(struct teams *teams, struct team *team)
 {
-    if (group_find(teams->groups, team->name)) {
+    struct group *group = NULL;
+    const struct group *other = group_find(teams->groups, team->name);
+    if (other && (other->state == GROUP_OPEN || !level_has(*teams->level, RULE_NAMESAKES))) {
         fail_by_name(teams, team);
         return 0;
     }
     set_state(teams, team, TEAM_RESTORING);
     for (uint32_t i = 0; i < team->info.size; i++) {
         int32_t instance;
-        if (groups_join(teams->groups, team->seats[i].tid, team->name, &instance) < 0)
+        if (groups_enter(teams->groups, group, team->seats[i].tid, team->name, &instance) < 0)
             return -1;
         if (instance < 0) {
             fail_team(teams, team, instance, "there is no room for its group; leave other groups");
             return 0;
         }
-        group_set_viewing(group_find(teams->groups, team->name), i, true);
+        group = group_find(teams->groups, team->name);
+        group_set_viewing(group, i, true);
     }
-    struct group *group = group_find(teams->groups, team->name);
+    CHECK(group);
     group->state = GROUP_FROZEN;
     team->info.group = group->id;
     return 0;
@@ -348,19 +353,9 @@ static bool is_valid(const struct teams *teams, uint32_t tid, const struct wire_
            join->copies >= 1 && join->copies <= TEAM_COPIES_MAX;
 }
 
-static bool is_name_taken(const struct teams *teams, const struct team *team)
-{
-    LIST_EACH(pos, following, &teams->all) {
-        const struct team *other = TEAM_OF(pos);
-        if (other != team && !team_is_over(&other->info) && str_equal(other->name, team->name))
-            return true;
-    }
-    return false;
-}
-
 /* Seats the whole roster. Each host then reports its tasks of the roster that have ended already
  * (core/groups/team_call.c). Returns 0 or -1. */
-static int found_team(struct teams *teams, const struct wire_team_call *join)
+static int found_team(struct teams *teams, const struct wire_team_call *join, bool is_launched)
 {
     const uint32_t size = (uint32_t)join->roster.count;
     struct wire_team_seat *seats = mem_calloc(size, sizeof(*seats));
@@ -376,7 +371,8 @@ static int found_team(struct teams *teams, const struct wire_team_call *join)
                                                                .limit = join->limit,
                                                                .seats = {size, seats}});
     mem_free(seats);
-    if (team && is_name_taken(teams, team))
+    const bool may_share = is_launched && level_has(*teams->level, RULE_NAMESAKES);
+    if (team && !may_share && team_named(teams, team->name) != team)
         fail_by_name(teams, team);
     for (uint32_t i = 0; team && i < size; i++) {
         if (!host_by_tid(teams->hosts, team->seats[i].tid))
@@ -430,13 +426,14 @@ static int call_in_era(struct teams *teams, struct team *team, uint32_t seat,
     return 0;
 }
 
-int teams_call(struct teams *teams, uint32_t tid, const struct wire_team_call *call,
-               int32_t *status)
+int teams_call(struct teams *teams, const struct wire_cmd_team *command, int32_t *status)
 {
+    const struct wire_team_call *call = command->call.items;
+    const uint32_t tid = command->tid;
     uint32_t seat = 0;
     int result = 0;
     if (call->kind == TEAM_JOIN && !team_of_task(teams, tid, NULL) && is_valid(teams, tid, call) &&
-        found_team(teams, call) < 0)
+        found_team(teams, call, command->is_launched) < 0)
         return -1;
     struct team *team = team_of_task(teams, tid, &seat);
     *status = team ? STATUS_OK : STATUS_BAD_PARAM;

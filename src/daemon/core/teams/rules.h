@@ -14,10 +14,9 @@
 
 #include "core/teams/table.h"
 
-/* CMD_TEAM. Sets |*status| to 0, or to PvmBadParam if |tid| has no seat and gets none.
- * Returns 0 or -1. */
-int teams_call(struct teams *teams, uint32_t tid, const struct wire_team_call *call,
-               int32_t *status);
+/* CMD_TEAM. Sets |*status| to 0, or to PvmBadParam if its task has no seat and gets none.
+ * |command| has one call. Returns 0 or -1. */
+int teams_call(struct teams *teams, const struct wire_cmd_team *command, int32_t *status);
 /* CMD_VACANCY. Returns 0 or -1. */
 int teams_fill(struct teams *teams, const struct wire_cmd_vacancy *command);
 /* Call these before groups_task_ended() and groups_host_gone(). |host| has left the table. */

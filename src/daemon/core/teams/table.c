@@ -6,9 +6,10 @@
 
 #include <string.h>
 
-void teams_init(struct teams *teams, struct groups *groups, const struct host_table *hosts)
+void teams_init(struct teams *teams, struct groups *groups, const struct host_table *hosts,
+                const uint8_t *level)
 {
-    *teams = (struct teams){.groups = groups, .hosts = hosts};
+    *teams = (struct teams){.groups = groups, .hosts = hosts, .level = level};
     list_init(&teams->all);
 }
 
@@ -65,6 +66,42 @@ bool team_add_unfit(struct team *team, uint32_t number)
     team->unfit[unfit->count++] = number;
     unfit->items = team->unfit;
     return true;
+}
+
+/* ---- names ---- */
+
+struct team *team_named(const struct teams *teams, const char *name)
+{
+    LIST_EACH(pos, following, &teams->all) {
+        struct team *team = TEAM_OF(pos);
+        if (!team_is_over(&team->info) && str_equal(team->name, name))
+            return team;
+    }
+    return NULL;
+}
+
+/* A broken team has no group, and its members must not find the group of a namesake. */
+struct group *teams_find_group(const struct teams *teams, uint32_t tid, const char *name)
+{
+    struct group *group = group_find_own(teams->groups, tid, name);
+    if (!group || group->state == GROUP_OPEN || group_instance(group, tid) >= 0)
+        return group;
+    const struct team *team = team_of_task(teams, tid, NULL);
+    if (!team || !str_equal(team->name, name))
+        team = team_named(teams, name);
+    return team ? group_by_id(teams->groups, team->info.group) : group;
+}
+
+bool teams_have_namesakes(const struct teams *teams)
+{
+    bool has_any = false;
+    LIST_EACH(pos, following, &teams->all) {
+        const struct team *team = TEAM_OF(pos);
+        has_any |= !team_is_over(&team->info) && team_named(teams, team->name) != team;
+    }
+    LIST_EACH(pos, following, &teams->groups->all)
+        has_any |= group_find(teams->groups, GROUP_OF(pos)->name) != GROUP_OF(pos);
+    return has_any;
 }
 
 /* ---- teams ---- */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Teams beside older hosts, and the errors of their replacements. sim/team.h has the losses. */
 #include "core/state/state.h"
+#include "core/tasks/child.h"
 #include "fake.h"
 #include "tap.h"
 
@@ -91,6 +92,48 @@ static void name_is_taken(void)
     fake_destroy(fake);
 }
 
+/* Forms a further team, as if `pvm -np` had started it. */
+static void launch_team(void)
+{
+    spawn_members();
+    for (int seat = 0; seat < SIZE; seat++) {
+        const struct node *node = fake->nodes[members[seat]->node].node;
+        task_find(&node->tasks, roster[seat])->child->owned.is_first = true;
+        join(seat);
+    }
+}
+
+static void namesakes(void)
+{
+    const struct version single = {LEVEL_OLDEST, RULE_NAMESAKES - 1, "4.0.0"};
+    start();
+    join(0);
+    join(1);
+    const struct teams *teams = &fake->nodes[0].node->teams;
+    const struct group *first = teams_find_group(teams, roster[0], "t");
+    launch_team();
+    EQUAL(team_of(0)->state, TEAM_RESTORING, "the team of a pvm may have the name of another");
+    OK(teams_find_group(teams, roster[0], "t")->id == team_of(0)->group &&
+           first->id != team_of(0)->group,
+       "its members find their own group");
+    OK(teams_find_group(teams, launcher->tid, "t") == first, "and other tasks that of the first");
+    OK(add("old", single) == STATUS_BAD_VERSION && fake_logged(fake, "no two teams of one name"),
+       "an older host is refused meanwhile");
+    fake_crash(fake, fake->node_count - 1);
+    OK(add("new", current) > 0 && fake_tables_agree(fake), "a new host gets both");
+    call(members[0], (struct wire_team_call){.kind = TEAM_SETTLE});
+    call(members[0], (struct wire_team_call){.kind = TEAM_REVOKE, .text = ""});
+    OK(!teams_find_group(teams, roster[0], "t"), "a broken team finds no group");
+    fake_destroy(fake);
+
+    start();
+    add("old", single);
+    join(0);
+    launch_team();
+    EQUAL(team_of(0)->status, STATUS_DUP_GROUP, "beside an older host the name is taken");
+    fake_destroy(fake);
+}
+
 static void replacement_fails(void)
 {
     start();
@@ -124,6 +167,7 @@ int main(void)
 {
     TEST(older_hosts);
     TEST(name_is_taken);
+    TEST(namesakes);
     TEST(replacement_fails);
     TEST(invalid_calls);
     return tap_done();
