@@ -5,7 +5,7 @@
  *
  * With GATE set the team waits after half of its steps until the mailbox "go" has an entry; with
  * GATE=commit it goes on committing meanwhile. A member prints when it has reached the gate.
- * With CATCH set it prints "caught" at SIGUSR1. */
+ * With CATCH set it prints "caught" at SIGUSR1. `seats teams` prints the report on teams. */
 #include <pvmteam.h>
 #include <signal.h>
 #include <stdio.h>
@@ -86,6 +86,9 @@ static int solve(void)
 
 int main(int argc, char **argv)
 {
+    char *report;
+    if (argc > 1 && strcmp(argv[1], "teams") == 0)
+        return pvm_inquire("teams", pvm_mytid(), 0, &report) < 0 || fputs(report, stdout) < 0;
     const char *count = getenv("PVM_COUNT");
     size = count ? (int)strtol(count, NULL, 10) : 1;
     filler_bytes = argc > 1 ? (int)strtol(argv[1], NULL, 10) : 2;

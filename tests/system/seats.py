@@ -9,7 +9,7 @@ import shutil
 import signal
 import sys
 
-from seats_lib import Site, pvmtest, result_of
+from seats_lib import HOSTS, Site, pvmtest, result_of
 
 import fakessh
 import webbed
@@ -111,6 +111,30 @@ def namesakes(tap, site):
             assert ended.status == 0 and result_of(size) in ended.out, ended
 
 
+def open_replacement(tap, site):
+    def teams():  # `pvm status` would wait for the stopped daemon
+        return site.machine.run([site.tmp / "seats", "teams"]).out
+
+    site.pvm("reset")
+    with tap.story("pvm stays while a replacement is being started, although all members are gone"):
+        job = site.start("-np", "2", "./seats", GATE="wait")
+        job.await_gate(2)
+        os.kill(job.pids[0], signal.SIGSTOP)
+        host = next(name for name in HOSTS if job.pids[1] in site.machine.spawned("seats", name))
+        os.kill(job.pids[1], signal.SIGKILL)
+        pvmtest.eventually(lambda: team_of(site)["state"], "recovering", "the loss is known")
+        os.kill(daemon := site.machine.daemons()[host], signal.SIGSTOP)
+        try:
+            os.kill(job.pids[0], signal.SIGCONT)
+            pvmtest.wait_until(lambda: "starts on " + host in teams(), "it is asked")
+            os.kill(job.pids[0], signal.SIGKILL)
+            pvmtest.wait_until(lambda: not teams(), "the team is gone")
+            assert job.process.poll() is None, job.end()
+        finally:
+            os.kill(daemon, signal.SIGCONT)
+        assert job.end().status == 137 and not site.machine.tasks("seats")
+
+
 def failures(tap, site):
     site.pvm("reset")
     with tap.story("a loss that the team cannot make good is named, and gives the status"):
@@ -154,7 +178,7 @@ def main():
     tap = pvmtest.Tap()
     with webbed.Web(pvmtest.require_build()) as machine:
         site = Site(machine)
-        for part in recoveries, builds, namesakes, failures, lost_launcher:
+        for part in recoveries, builds, namesakes, open_replacement, failures, lost_launcher:
             part(tap, site)
     return tap.done()
 

@@ -24,6 +24,11 @@
  *                name, string reason: the task's team has formed or recovered (wire/team.h). One
  *                member of each host is named, before any of them ends.
  *
+ * The daemon that spawns the replacement of a team's member may lose its own members meanwhile. So
+ * it sends this first with 1, and with -1 after a failure or the TO_SPAWN of the task:
+ *
+ *   OWNER_TAG_REPLACING  int change
+ *
  * An owner sends the following only to a daemon whose TO_NEW was that long:
  *
  *   OWNER_TAG_INPUT   u64 ticket, int piece_number, int count, byte data[count]; 0 bytes = the end
@@ -56,6 +61,7 @@ enum {
     OWNER_TAG_MEET,
     OWNER_TAG_PASSIVE,
     OWNER_TAG_DONE,
+    OWNER_TAG_REPLACING,
     OWNER_TAKEN = -3,
     OWNER_MET = -4,
     OWNER_HALTS = -5,

@@ -92,6 +92,17 @@ void owner_tell_ended(struct node *node, const struct child *child, const struct
     output_tell_exit(node, &sink, child->tid, event);
 }
 
+void owner_tell_replacing(struct node *node, const struct wire_sink_list *sinks, int32_t change)
+{
+    struct wr body = {0};
+    if (sinks->count <= SINK_OUTPUT || sinks->items[SINK_OUTPUT].tag != OWNER_TAG)
+        return;
+    pack_int(&body, change);
+    output_send(
+        node, &(struct wire_sink){.tid = sinks->items[SINK_OUTPUT].tid, .tag = OWNER_TAG_REPLACING},
+        &body);
+}
+
 void owner_tell_halt(struct node *node)
 {
     for (size_t i = 0; i < node->children.count; i++) {

@@ -27,6 +27,8 @@ bool owner_hears(const struct child *child);
 void owner_tell_started(struct node *node, const struct child *child);
 void owner_tell_output(struct node *node, const struct child *child, const struct event *event);
 void owner_tell_ended(struct node *node, const struct child *child, const struct event *event);
+/* OWNER_TAG_REPLACING, if the output of a spawn with these |sinks| goes to an owner. */
+void owner_tell_replacing(struct node *node, const struct wire_sink_list *sinks, int32_t change);
 /* Call before a halt signals the children. */
 void owner_tell_halt(struct node *node);
 /* The team of |child|, which may be NULL, has become whole. Tells the owner, once for each host.

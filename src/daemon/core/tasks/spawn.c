@@ -260,6 +260,7 @@ bool spawn_again(struct node *node, const struct task *model, const struct host 
     }
     wait->vacancy = *vacancy;
     wait->spawned = spawned;
+    owner_tell_replacing(node, &wait->request.tm_spawn.sinks, 1);
     add_part(node, wait, host, 0, 1);
     describe_and_send(node, wait);
     wait_start(node, wait);
@@ -399,11 +400,8 @@ static void fail_lost_parts(struct node *node, struct wait *wait)
     }
 }
 
-void spawn_finish(struct node *node, struct wait *wait)
+static void announce_tasks(struct node *node, struct wait *wait)
 {
-    fail_lost_parts(node, wait);
-    if (wait->spawned)
-        wait->spawned(node, wait, wait->status < 0 ? wait->status : wait->tids[0]);
     int32_t *sorted = arena_calloc(&wait->arena, wait->tid_count, sizeof(*sorted));
     if (!sorted || wait->status < 0) {
         refuse_spawn(node, wait->asker.conn, wait->asker.wait,
@@ -423,4 +421,14 @@ void spawn_finish(struct node *node, struct wait *wait)
     if (wait->asker.conn)
         holders_spawned(node, wait->asker.conn->task, &answer.tm_spawned.tids);
     node_answer(node, wait->asker.conn, &answer);
+}
+
+void spawn_finish(struct node *node, struct wait *wait)
+{
+    fail_lost_parts(node, wait);
+    announce_tasks(node, wait);
+    if (!wait->spawned)
+        return;
+    wait->spawned(node, wait, wait->status < 0 ? wait->status : wait->tids[0]);
+    owner_tell_replacing(node, &wait->request.tm_spawn.sinks, -1);
 }

@@ -258,7 +258,7 @@ static int take_messages(struct follower *follower)
 static bool is_over(const struct owned *owned)
 {
     const bool needs_all = owned->is_ending || owned->launch->ending == LAUNCH_END_AT_ONCE;
-    return (needs_all ? owned->living : owned->awaited) == 0;
+    return (needs_all ? owned->living : owned->awaited) == 0 && owned->replacing.count == 0;
 }
 
 /* When to ask next whether the tasks are stuck. Unless a task has failed, the pause between two
@@ -302,7 +302,7 @@ static void check_tasks(struct follower *follower)
         owned_show_prompt(owned);
     }
     owned_explain_losses(owned, RECOVERY_MS * settings_number_or(SETTING_PVM_PATIENCE, 1));
-    if (owned->is_ending || is_over(owned) || !is_hopeless(follower))
+    if (owned->is_ending || is_over(owned) || owned->living == 0 || !is_hopeless(follower))
         return;
     if (!owned->verdict.status)
         owned->verdict.status = owned->verdict.culprit_status ? owned->verdict.culprit_status : 1;

@@ -155,6 +155,7 @@ void owned_fini(struct owned *owned)
     map_free_values(&owned->teams);
     map_free_values(&owned->tasks);
     map_fini(&owned->hosts);
+    map_fini(&owned->replacing);
     map_fini(&owned->met);
 }
 
@@ -314,7 +315,18 @@ static void got_host_gone(struct owned *owned, int host)
             note_end(owned, task, JOB_END_HOST_LOST);
     }
     map_remove(&owned->hosts, (uint32_t)host & TID_HOST);
+    map_remove(&owned->replacing, (uint32_t)host & TID_HOST);
     notice_host_deleted(owned->console, notice_host_name(owned->console, host));
+}
+
+static void got_replacing(struct owned *owned, int daemon, int change)
+{
+    const uint32_t host = (uint32_t)daemon & TID_HOST;
+    const int count = (int)map_get_flags(&owned->replacing, host) + change;
+    if (count > 0 && map_get(&owned->hosts, host))
+        owned->has_lost |= map_put_flags(&owned->replacing, host, (unsigned)count) < 0;
+    else
+        map_remove(&owned->replacing, host);
 }
 
 /* A group has tasks of two owners. This is only a warning, because programs may meet on purpose. */
@@ -346,6 +358,8 @@ void owned_handle(struct owned *owned, int tag, int source)
         recoveries_take(owned);
     else if (is_of_task)
         got_message(owned, words[0], words[1]);
+    else if (tag == OWNER_TAG_REPLACING && pvm_upkint(words, 1, 1) == 0)
+        got_replacing(owned, source, words[0]);
     else if (tag == CONSOLE_TAG_HOST_GONE && pvm_upkint(words, 1, 1) == 0)
         got_host_gone(owned, words[0]);
 }

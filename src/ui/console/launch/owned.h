@@ -2,8 +2,8 @@
 /* The tasks of `pvm PROGRAM` and their descendants, as the daemons report them (base/owner.h).
  *
  * A task is awaited if its output comes here. The daemon announces a new task before its parent's
- * end, so the count of awaited tasks does not reach 0 too early. In the same way it announces the
- * replacement of a team's member before the ends of the survivors. */
+ * end, so the count of awaited tasks does not reach 0 too early. In the same way it says that it
+ * spawns the replacement of a team's member, before the end of the survivor that is the model. */
 #ifndef CONSOLE_LAUNCH_OWNED_H
 #define CONSOLE_LAUNCH_OWNED_H
 
@@ -37,6 +37,7 @@ struct owned {
     struct map teams;                  /* by id: console/launch/recoveries.h */
     struct map tasks;                  /* by tid */
     struct map hosts;                  /* the daemons that take an owner's messages */
+    struct map replacing;              /* by host: how many such spawns are open, if any */
     struct map met;                    /* other owners that were told of */
     size_t living, awaited;            /* counts of the tasks that have not ended */
     struct lines lines[OWNED_STREAMS]; /* the caller sets them up */
