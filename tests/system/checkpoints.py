@@ -225,6 +225,25 @@ def power_cuts(tap, site, count, draw):
             break
 
 
+def living_team(tap, site):
+    words = "--checkpoint", "living", "-np", "2", "./seats"
+    with tap.story("no second job starts beside one whose pvm was killed, also from another "
+                   "virtual machine"):
+        job = site.start(*words, GATE="wait")
+        job.await_gate(2)
+        job.process.kill()
+        job.end()
+        for ended in site.pvm(*words, status=1), site.start(*words, PVM_VMID="other").end():
+            assert ended.status == 1 and not ended.out.strip(), ended
+            assert re.search('still runs without its pvm.*on host "', ended.err), ended
+    with tap.story("it does once that has ended"):
+        site.open_gate()
+        pvmtest.wait_until(lambda: not site.machine.tasks("seats"), "the first job ends")
+        assert "has not seen the end" in site.pvm(*words).err
+        assert "has not seen the end" not in site.pvm(*words).err
+    site.pvm("reset")
+
+
 def stop_while_writing(job, draft):
     pvmtest.wait_until(draft.exists, "a draft", step_s=0.001)
     job.process.send_signal(signal.SIGSTOP)
@@ -278,6 +297,7 @@ def main():
         builds(tap, site)
         larger_problem(tap, site)
         stored_sample(tap, site)
+        living_team(tap, site)
         power_cuts(tap, site, 5 * count, random.Random(seed))
         machine.end_all()
         kills(tap, site, count, random.Random(seed))

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The exchange between `pvm --checkpoint`, the saver, and the members of its team. The saver
- * exports PVMCHECKPOINT: its tid, a context, and 1 for --checkpoint-force or else 0. All these
- * messages have that context and the default encoding.
+ * exports PVMCHECKPOINT: its tid, a context, 1 for --checkpoint-force or else 0, and a number that
+ * tells the job's processes from all others. All these messages have that context and the default
+ * encoding.
  *
  *   FETCH   int seat, int size, int number, string team: while the team forms, a member asks for
  *           the pieces of its seat, one by one. The mark of each is their version; 0 if there is

@@ -6,6 +6,7 @@
 #include "core/add/addjob.h"
 #include "core/hosts/losses.h"
 #include "core/tasks/notify.h"
+#include "core/tasks/owner.h"
 #include "core/state/wait.h"
 #include "core/teams/report.h"
 #include "wire/reserved.h"
@@ -248,6 +249,20 @@ static void kept_look(struct node *node, struct wait *wait, struct wait_part *pa
         answer_part(node, wait, part, STATUS_OK, NULL);
     else
         ask_shell(node, wait, question, start_ns);
+}
+
+/* The shell sees the processes of other virtual machines, but not those on compute nodes. */
+static void marked_look(struct node *node, struct wait *wait, struct wait_part *part,
+                        const struct question *question)
+{
+    struct strbuf report = {0};
+    if (!owner_has_marked_child(node, question->topic + strlen("marked "))) {
+        ask_shell(node, wait, question, 0);
+        return;
+    }
+    report_text(&report, "host", node->config.name);
+    report_end(&report);
+    answer_report(node, wait, part, &report);
 }
 
 /* The topic "unqueue": the spawns of the task stop waiting for compute nodes. */
@@ -552,13 +567,13 @@ static const struct topic {
     {"nodes", OF_HOST, mpp_report_nodes, NULL}, {"mixed", OF_HOST, report_mixed, NULL},
     {"lost", OF_HOST, report_losses, NULL},     {"teams", OF_HOST, report_teams, NULL},
     {"absent", OF_MASTER, report_absent, NULL}, {"added", OF_MASTER, addjobs_report, NULL},
-    {"gates", OF_MASTER, report_barriers, NULL},
+    {"gates", OF_MASTER, report_barriers, NULL}, {"marked ", OF_HOST, NULL, marked_look},
 };
 
 static const struct topic *topic_find(const char *name)
 {
     for (size_t i = 0; i < ARRAY_LEN(topics); i++)
-        if (topics[i].look == kept_look ? str_has_prefix(name, topics[i].name)
+        if (strchr(topics[i].name, ' ') ? str_has_prefix(name, topics[i].name)
                                         : str_equal(name, topics[i].name))
             return &topics[i];
     return NULL;

@@ -14,6 +14,8 @@
  *     ended   its recently ended tasks and their resource usage
  *     kept MARK FOLDER: a file (system/kept_files.h) that was written since the first task began
  *             that the task |limit| owns or has spawned; without the hosts that take over 5 s
+ *     marked VARIABLE=VALUE: its name, if a task or another process of the user's there has that
+ *             variable of base/checkpoint.h
  *     paths   the hosts that it does not reach by plain UDP (pvmd/carry/paths.h)
  *     log     the last lines of its log file
  *     wait    the call in which a task is blocked

@@ -117,6 +117,7 @@ struct owned {
     bool is_first;  /* the owner has spawned it */
     bool has_input;
     uint32_t input_pieces; /* that have come */
+    uint64_t checkpoint;   /* a hash of the value of its CHECKPOINT_VARIABLE; 0 = it has none */
 };
 
 /* A process to start (API-30, API-31). */

@@ -2,6 +2,8 @@
 /* Exchanges the messages of base/owner.h with the owners of children. */
 #include "core/tasks/owner.h"
 
+#include "base/checkpoint.h"
+#include "base/hash.h"
 #include "base/owner.h"
 #include "core/messages/rescue.h"
 #include "core/tasks/child.h"
@@ -17,6 +19,21 @@ bool owner_is_spawning(uint32_t flags, const struct wire_texts *environment)
     return flags & SPAWN_NO_PARENT && start_find_variable(environment, OWNER_FIRST "=");
 }
 
+static uint64_t hash_mark(const struct wire_texts *environment)
+{
+    const char *value = start_find_variable(environment, CHECKPOINT_VARIABLE "=");
+    return value ? hash_bytes(HASH_BEGIN, value, strlen(value)) : 0;
+}
+
+bool owner_has_marked_child(const struct node *node, const char *variable)
+{
+    const uint64_t mark = hash_mark(&(struct wire_texts){1, &variable});
+    for (size_t i = 0; mark && i < node->children.count; i++)
+        if (((const struct child *)node->children.entries[i].value)->owned.checkpoint == mark)
+            return true;
+    return false;
+}
+
 void owner_adopt(struct node *node, struct child *child, const struct wire_dm_spawn *spawn,
                  uint32_t index)
 {
@@ -28,6 +45,7 @@ void owner_adopt(struct node *node, struct child *child, const struct wire_dm_sp
     const bool is_first = owner_is_spawning(spawn->flags, &spawn->environment);
     child->owned = (struct owned){.owner = owner.tid,
                                   .index = index,
+                                  .checkpoint = hash_mark(&spawn->environment),
                                   .is_first = is_first,
                                   .has_input = is_first && index == 0 && first && *first &&
                                                !child->vacancy.team};

@@ -19,6 +19,7 @@
 #include "system/kept_files.h"
 #include "system/machine.h"
 #include "system/paths.h"
+#include "system/proctable.h"
 #include "accounting/measure.h"
 #include "wire/status.h"
 
@@ -266,7 +267,8 @@ static void find_kept(struct path_errand *errand)
     report_number(&errand->text, "mtime_us", (int64_t)file.mtime_us);
 }
 
-static void kept_was_sought(struct path_errand *errand)
+/* Names this host in a report that is not empty. */
+static void report_finding(struct path_errand *errand)
 {
     struct strbuf *text = &errand->text;
     if (text->length > 0) {
@@ -280,7 +282,7 @@ static void look_at_kept(struct daemon *daemon, const struct effect *effect)
 {
     const char *mark = effect->text + strlen("kept "), *blank = strchr(mark, ' ');
     struct path_errand errand = {.work = find_kept,
-                                 .finish = kept_was_sought,
+                                 .finish = report_finding,
                                  .ticket = effect->ticket,
                                  .count = effect->count};
     if (!blank) {
@@ -289,6 +291,28 @@ static void look_at_kept(struct daemon *daemon, const struct effect *effect)
     }
     strbuf_add(&errand.text, mark, (size_t)(blank - mark));
     if (!path_errand_submit(daemon, &errand, blank + 1))
+        report_result(daemon, effect->ticket, STATUS_NO_MEM, NULL);
+}
+
+/* ---- the processes of an earlier job ---- */
+
+static void note_marked(void *report, pid_t pid)
+{
+    if (((struct strbuf *)report)->length == 0)
+        report_number(report, "pid", pid);
+}
+
+/* The errand's |path| is the variable. */
+static void find_marked(struct path_errand *errand)
+{
+    proctable_find((const char *const[]){errand->path, errand->path}, note_marked, &errand->text);
+}
+
+static void look_at_marked(struct daemon *daemon, const struct effect *effect)
+{
+    struct path_errand errand = {
+        .work = find_marked, .finish = report_finding, .ticket = effect->ticket};
+    if (!path_errand_submit(daemon, &errand, effect->text + strlen("marked ")))
         report_result(daemon, effect->ticket, STATUS_NO_MEM, NULL);
 }
 
@@ -400,7 +424,7 @@ void perform_look(struct daemon *daemon, struct effect *effect)
     } looks[] = {{"host", begin_host}, {"log", look_at_log}, {"stack", look_at_stack},
                  {"tasks", look_at_tasks}, {"changes", look_at_tasks},
                  {"paths", look_at_paths}, {"kept ", look_at_kept},
-                 {"settings", look_at_settings}};
+                 {"settings", look_at_settings}, {"marked ", look_at_marked}};
     for (size_t i = 0; i < ARRAY_LEN(looks); i++) {
         if (str_has_prefix(effect->text, looks[i].topic)) {
             looks[i].look(daemon, effect);

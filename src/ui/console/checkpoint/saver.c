@@ -15,6 +15,7 @@
 #include "base/mem.h"
 #include "base/units.h"
 #include "console/common/console.h"
+#include "console/common/inquire.h"
 #include "console/common/out.h"
 #include "libpvm/private.h"
 #include "run/util/sync_batch.h"
@@ -92,14 +93,31 @@ static void explain_start(const struct saver *saver)
 
 static bool export_variable(struct saver *saver)
 {
-    char value[64];
+    char value[STORE_MARK_BYTES];
     saver->context = pvmi_take_arrived ? pvm_newcontext() : PvmNotImpl;
-    str_format(value, sizeof(value), "%d %d %d", pvm_mytid(), saver->context,
-               saver->request->is_forced ? 1 : 0);
+    str_format(value, sizeof(value), "%d %d %d %lld.%ld", pvm_mytid(), saver->context,
+               saver->request->is_forced ? 1 : 0, (long long)time(NULL), (long)getpid());
     if (saver->context >= 0 && setenv(CHECKPOINT_VARIABLE, value, 1) == 0)
         return true;
     out_explain("--checkpoint cannot reach the tasks: %s; it needs the library of this PVM",
                 pvm_text(saver->context < 0 ? saver->context : PvmNoMem));
+    return false;
+}
+
+/* A team outlives the loss of its pvm, perhaps in another virtual machine than this one. So each
+ * host looks for a process with the earlier job's variable. Returns true after printing where. */
+static bool find_earlier_team(const struct checkpoint_store *store)
+{
+    char topic[2 * STORE_MARK_BYTES];
+    str_format(topic, sizeof(topic), "marked " CHECKPOINT_VARIABLE "=%s", store->mark);
+    const char *report = *store->mark ? inquire_quietly(topic, 0) : "";
+    FACTS_EACH(facts, report) {
+        out_explain("the last job in %s still runs without its pvm, so no second one is started; "
+                    "on host \"%s\", follow it with `pvm status` and `pvm log`, or end it with "
+                    "`pvm ps -a` and `pvm kill`",
+                    store->folder, facts_text(&facts, "host", ""));
+        return true;
+    }
     return false;
 }
 
@@ -121,7 +139,7 @@ struct saver *saver_open(const struct checkpoint_request *request, int size)
     if (!is_open)
         out_explain("%s", error.text);
     strbuf_fini(&error);
-    if (!is_open || !export_variable(saver) ||
+    if (!is_open || find_earlier_team(&saver->store) || !export_variable(saver) ||
         !request_describe(request, size, &saver->store, &saver->job)) {
         saver_free(saver);
         return NULL;
@@ -133,6 +151,13 @@ struct saver *saver_open(const struct checkpoint_request *request, int size)
     sync_batch_begin(&saver->syncs, NULL);
     sync_batch_watch(&saver->syncs, STDOUT_FILENO);
     explain_start(saver);
+    if (*saver->store.mark)
+        out_explain("the last pvm in %s has not seen the end of its job; that job runs on none of "
+                    "the present hosts, and no others were asked",
+                    request->folder);
+    if (store_mark(&saver->store, getenv(CHECKPOINT_VARIABLE), &error) < 0)
+        out_explain("warning: %s", error.text);
+    strbuf_fini(&error);
     return saver;
 }
 
@@ -146,7 +171,7 @@ static int sync_results(struct saver *saver, struct strbuf *error)
     return status;
 }
 
-void saver_close(struct saver *saver, bool is_good)
+void saver_close(struct saver *saver, bool is_good, bool may_go_on)
 {
     struct strbuf error = {0};
     if (!saver)
@@ -168,6 +193,8 @@ void saver_close(struct saver *saver, bool is_good)
         out_explain("the same command goes on from version %d in %s", saver->stored, folder);
     else if (!is_over && saver->tids)
         out_explain("%s has no checkpoint, so the same command starts from the beginning", folder);
+    if (!may_go_on)
+        (void)store_mark(&saver->store, "", &error);
     strbuf_fini(&error);
     saver_free(saver);
 }

@@ -12,8 +12,9 @@ struct saver;
 /* Call before the spawn, whose variable it sets. Returns NULL after printing why the |size| tasks
  * must not start. */
 struct saver *saver_open(const struct checkpoint_request *request, int size);
-/* |is_good|: all has ended with status 0, and no signal has asked for that. */
-void saver_close(struct saver *saver, bool is_good);
+/* |is_good|: all has ended with status 0, and no signal has asked for that. |may_go_on|: the daemon
+ * was lost before the tasks had ended. */
+void saver_close(struct saver *saver, bool is_good, bool may_go_on);
 
 /* The team has formed or recovered. |tids| is by seat, and stays valid. */
 void saver_seated(struct saver *saver, const int *tids);

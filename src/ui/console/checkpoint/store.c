@@ -88,6 +88,16 @@ static int lock_folder(struct checkpoint_store *store, struct strbuf *error)
                          "another pvm keeps its checkpoints in %s; wait for its end, or "
                          "name another folder",
                          store->folder);
+    (void)!pread(store->lock_fd, store->mark, sizeof(store->mark) - 1, 0);
+    return 0;
+}
+
+int store_mark(struct checkpoint_store *store, const char *mark, struct strbuf *error)
+{
+    const size_t length = strlen(mark);
+    if (ftruncate(store->lock_fd, 0) < 0 ||
+        pwrite(store->lock_fd, mark, length, 0) != (ssize_t)length || disk_sync(store->lock_fd) < 0)
+        return fail_to_write(error, store->folder);
     return 0;
 }
 

@@ -7,9 +7,12 @@
 #include "console/checkpoint/format.h"
 #include "run/util/file.h"
 
+enum { STORE_MARK_BYTES = 96 };
+
 struct checkpoint_store {
     const char *folder;
     char path[PATH_BYTES], draft_path[PATH_BYTES], ended_path[PATH_BYTES];
+    char mark[STORE_MARK_BYTES];     /* of an earlier job whose end no pvm has seen; or "" */
     int lock_fd, found_fd, draft_fd; /* -1 = closed */
     struct checkpoint found;         /* at the start; its version is 0 if there was none */
     struct checkpoint draft;
@@ -19,6 +22,9 @@ struct checkpoint_store {
 /* Makes and locks the folder, and checks the checkpoint in it. Close it also after a failure. */
 int store_open(struct checkpoint_store *store, const char *folder, struct strbuf *error);
 void store_close(struct checkpoint_store *store);
+
+/* Puts the |mark| of the running job on the disk, or with "" takes it back. */
+int store_mark(struct checkpoint_store *store, const char *mark, struct strbuf *error);
 
 /* Piece |number| of a seat of |found|, valid until the next call. */
 int store_read(struct checkpoint_store *store, uint32_t seat, size_t number,

@@ -403,6 +403,7 @@ int follow(struct console *console, struct launch *launch, int *tids, int count)
     const bool is_lost = run_loop(&follower) < 0;
     const bool had_team = owned->teams.count > 0;
     const bool was_elsewhere = has_used_other_host(owned);
+    launch->has_lost_daemon = is_lost;
     serve_signals(&follower);
     owned_fini(owned);
     catch_end();

@@ -27,6 +27,7 @@ struct launch {
     struct saver *saver; /* while the tasks run; NULL without --checkpoint */
     bool always_copies; /* --copy */
     bool has_labels;
+    bool has_lost_daemon; /* while tasks ran */
     enum launch_ending ending;
     int end_signal; /* after launch_run(): the signal by which the console must end, or 0 */
 };
