@@ -374,6 +374,7 @@ static const perform_f performers[EFFECT_KINDS] = {
     [EFFECT_REJOIN] = perform_rejoin,
     [EFFECT_STOP] = perform_stop,
     [EFFECT_CHILD_INPUT] = perform_nothing,
+    [EFFECT_CHILD_DRAIN] = perform_nothing, /* no member here prints */
     [EFFECT_AGENT] = perform_nothing,
     [EFFECT_CHILD_FIND] = perform_nothing, /* no task here is a tasker */
 };

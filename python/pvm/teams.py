@@ -7,9 +7,13 @@ A version is a pickle whose large buffers stay out of band, so a commit reads ar
 
 Numbers have 8 bytes and are little-endian.
 """
+import gc
+import io
+import os
 import pickle
 import struct
 import sys
+import weakref
 from array import array
 from collections.abc import Callable, Sequence
 from contextlib import suppress
@@ -24,6 +28,7 @@ MARK = b"\x93PyTeam1"
 PROTOCOL = 5
 BUFFERS_MAX = 2048  # a member has 4096 regions
 REGION_BYTES_MAX = 1 << 30
+FILE_TYPES = io.TextIOWrapper, io.BufferedWriter, io.BufferedRandom, io.BufferedReader
 
 
 def _parts_of(state: object) -> list[memoryview]:
@@ -39,6 +44,34 @@ def _parts_of(state: object) -> list[memoryview]:
     return [memoryview(pickle.dumps(state, PROTOCOL, buffer_callback=is_in_band)), *buffers]
 
 
+def _flush(file: Any) -> bool:
+    """Returns False if the file takes no more."""
+    try:
+        file.flush()
+    except (AttributeError, ValueError, ConnectionError, BlockingIOError):
+        return False
+    return True
+
+
+class _OpenFiles:
+    """Python has no list of its files, and a search of all objects is slow. So the search is
+    repeated only if the descriptors have changed, or if a known file was closed."""
+
+    def __init__(self) -> None:
+        self._descriptors: list[str] | None = None
+        self._known: list[weakref.ref[Any]] = []
+
+    def flush(self) -> None:
+        try:
+            descriptors = os.listdir("/dev/fd")
+        except OSError:  # then only the first commit searches
+            descriptors = []
+        if descriptors != self._descriptors or not all(_flush(file()) for file in self._known):
+            self._known = [weakref.ref(item) for item in gc.get_objects()
+                           if issubclass(type(item), FILE_TYPES) and _flush(item)]
+            self._descriptors = descriptors
+
+
 class Team(groups.Membership):
     """One member. `rank` and `size` hold at once, and the calls of a Group within run()."""
 
@@ -46,6 +79,7 @@ class Team(groups.Membership):
         siblings = lib.siblings()
         super().__init__(name, siblings.index(lib.mytid()), len(siblings))
         self._size = len(siblings)
+        self._files = _OpenFiles()
 
     def run(self, solve: Callable[[State], Result], state: State) -> Result:
         """Calls solve() with a copy of the last version, which is `state` at first, and again after
@@ -96,8 +130,9 @@ class Team(groups.Membership):
 
     def _commit(self, parts: Sequence[memoryview]) -> int:
         for stream in sys.stdout, sys.stderr:  # these lines are never printed again
-            with suppress(AttributeError, OSError, ValueError):
-                stream.flush()
+            with suppress(OSError):
+                _flush(stream)
+        self._files.flush()
         return self._call_with(parts, "commit")
 
     def _stored(self) -> list[memoryview]:

@@ -76,6 +76,22 @@ def test_an_exception_ends_the_team_in_all(vm):
     assert len(re.findall(r"TaskEnded: .*member 1", outcome.err)) == 2, str(outcome)
 
 
+def test_a_commit_flushes_files_that_were_opened_at_any_time(vm):
+    script = """
+import os, pvm
+team = pvm.team("t")
+def solve(step):
+    while step < 3:
+        with open(f"{team.rank}-{step}", "w") as file:  # each gets the same descriptor
+            file.write("line")
+            team.commit(step := step + 1)
+            print(os.path.getsize(file.name))
+team.run(solve, 0)
+"""
+    outcome = launch(vm, script=script, options=("-np", 2))
+    assert (outcome.status, outcome.out) == (0, "4\n" * 6), str(outcome)
+
+
 def test_members_that_wait_for_each_other_are_named(vm):
     script = """
 import pvm

@@ -139,6 +139,14 @@ def node_dies(site):
 
 
 @story
+def team_commits(site):
+    """the commits of members on nodes wait for their output, and a kill garbles no line"""
+    outcome = pvm(site, "-np", 3, site.build.helpers / "team_output", 4, 1, "series", "kill",
+                  env=job(site, "11", "c1,c2,c3"))
+    assert outcome.status == 0 and outcome.out.split() == list("10203040"), outcome
+
+
+@story
 def requeued(site):
     """a requeued job says why its tasks ended, and starts again in a new machine"""
     console = site.popen([site.build.pvm, "sh", "-c", "echo; exec sleep 99"],

@@ -98,6 +98,8 @@ if is_variable('pvm3_dep')
                                 dependencies: [gpvm3_dep, pvm3_dep, dependency('threads'), o0])
   system_programs += executable('team_losses', 'team_losses.c', c_args: '-D_DEFAULT_SOURCE',
                                 dependencies: [gpvm3_dep, pvm3_dep, o0])
+  system_programs += executable('team_output', 'team_output.c', c_args: '-D_DEFAULT_SOURCE',
+                                dependencies: [gpvm3_dep, pvm3_dep, dependency('threads'), o0])
   system_programs += executable('gauss', 'gauss.c', dependencies: [gpvm3_dep, pvm3_dep, o0])
   system_programs += executable('viewing', 'viewing.c', c_args: os_args,
     dependencies: [console_dep, o0])
@@ -143,8 +145,8 @@ system_tags = {
                'file_server', 'groups', 'launch', 'masterkill', 'misuse', 'nodes_lost', 'run_after',
                'run_detach_kills', 'run_detach_stored', 'run_disk', 'run_habits', 'run_power_cut',
                'run_queue', 'run_restart', 'run_scripts', 'run_usage', 'run_verbs', 'run_watch',
-               'seats', 'services', 'team', 'team_losses', 'tracing', 'travel', 'web_runs',
-               'web_server'],
+               'seats', 'services', 'team', 'team_losses', 'team_output', 'tracing', 'travel',
+               'web_runs', 'web_server'],
   'newer': ['checkpoints', 'classic', 'console_terminal', 'daemon_start', 'deploy', 'failing_calls',
             'fips', 'install', 'launch', 'logout', 'namespaces', 'nodes', 'run_detach_kills',
             'run_jobs', 'run_power_cut', 'run_scripts', 'setup_deps', 'setup_make', 'team',

@@ -106,7 +106,7 @@ def waits(tap, machine):
 
 
 def fortran(tap, machine):
-    name, build = "Fortran keeps numbers and text through a kill and a revoke", machine.build
+    name, build = "Fortran keeps its state and a file through a kill and a revoke", machine.build
     modules = list(build.folder.glob("src/library/libfpvm/pvm3.mod"))
     if not modules or not shutil.which("gfortran") or build.is_sanitized():
         return tap.skip(name, "built without gfortran")
@@ -117,6 +117,7 @@ def fortran(tap, machine):
         assert made.status == 0, made
         outcome = machine.run([build.pvm, "-np", 2, "./a.out"])
         assert (outcome.status, outcome.out) == (0, "abcdef 3 2202 3\n" * 2), outcome
+        assert set((machine.tmp / "steps").read_text().split()) == set("123456")
     with tap.story("its compiler refuses to keep a section with gaps"):
         gaps = machine.tmp / "gaps.f90"
         gaps.write_text(source.read_text().replace("', grid, info", "', grid(1, :), info"))

@@ -13,6 +13,7 @@ program survivor
   step = 0
   word = ''
   eras = 0
+  open (10, file='steps', position='append')
   call pvmfkeep('in step  ', grid, info)
   call pvmfkeep('in step', step, info)
   call pvmfkeep('in step', word, len(word), STRING, info)
@@ -28,6 +29,7 @@ program survivor
       total = step + me
       call pvmfallreduce(PvmSum, total, 1, INTEGER4, 1, 'in step', info)
       grid = 2 * grid + total
+      if (me == 1) write (10, '(i0)') step
       if (step == 3 .and. me == 1 .and. is_first) call kill(getpid(), 9)
       if (step == 5 .and. me == 0 .and. eras == 2) call pvmfrevoke('in step', info)
       if (mod(step, 2) == 0 .and. info >= 0) call pvmfcommit('in step', info)

@@ -20,6 +20,7 @@
  *   OWNER_TAKEN  none: the task's pipe has taken a piece of input
  *   OWNER_MET    int other_tid, int other_owner, string group: both tasks are in that group
  *   OWNER_HALTS  none: the task gets SIGTERM, because the virtual machine halts
+ *   OWNER_FLUSHED  none: the task commits, so a replacement may not repeat its output up to here
  *   OWNER_WHOLE  int team, int era, int version, int is_first, int size, int tids[size], string
  *                name, string reason: the task's team has formed or recovered (wire/team.h). One
  *                member of each host is named, before any of them ends.
@@ -66,6 +67,7 @@ enum {
     OWNER_MET = -4,
     OWNER_HALTS = -5,
     OWNER_WHOLE = -6,
+    OWNER_FLUSHED = -7,
     OWNER_PIECE_BYTES = 60 * 1024, /* of input or output in one message */
     OWNER_PIECES_MAX = 8,          /* of input that are not yet taken */
     OWNER_WORD_BYTES = 2048

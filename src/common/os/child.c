@@ -14,19 +14,20 @@
 
 #include "base/arena.h"
 #include "base/check.h"
-#include "base/hash.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/str.h"
 #include "os/clock.h"
 #include "os/child_find.h"
 #include "os/child_input.h"
+#include "os/child_request.h"
 #include "os/limits.h"
 #include "os/linger.h"
 #include "os/program_files.h"
 #include "os/session.h"
 #include "os/spawn.h"
 #include "os/spill.h"
+#include "system/descriptors.h"
 #include "system/proctable.h"
 
 #include <errno.h>
@@ -54,6 +55,8 @@ enum { OUTPUT, ERRORS, STREAMS };
 
 struct child_stream {
     int fd; /* -1 after end of file */
+    bool is_marked; /* as idle */
+    size_t owed_bytes; /* child_drain() waits for at most so many more */
     struct loop_watch *watch;
 };
 
@@ -66,6 +69,7 @@ struct child {
     struct child_input *input; /* NULL = its input is not ours */
     struct pid_watch *end_watch; /* NULL once reaped */
     bool paused;
+    bool is_draining;
     bool is_starved; /* its output waits for memory */
     bool ended; /* reaped, |end| is known */
     bool awaits_output; /* after its end */
@@ -137,6 +141,12 @@ static void stream_close(struct child_stream *stream)
     if (stream->fd >= 0)
         spill_close(stream->fd);
     *stream = (struct child_stream){.fd = -1};
+}
+
+static void stream_mark(struct child_stream *stream, bool is_idle)
+{
+    stream->is_marked = is_idle;
+    descriptors_mark_idle(stream->fd, is_idle);
 }
 
 static void child_close_pipes(struct child *child)
@@ -251,8 +261,11 @@ static enum read_result child_read(struct child *child, int stream, size_t *tota
     if (!has_room && spill_has_unread(child->streams[stream].fd))
         return child->ended ? child_give_up_output(child, stream, "no memory")
                             : child_starve(child);
+    struct child_stream *source = &child->streams[stream];
+    if (source->is_marked)
+        stream_mark(source, false);
     uint8_t bytes[OUTPUT_PIECE_BYTES];
-    ssize_t got = spill_read(child->streams[stream].fd, bytes, sizeof(bytes));
+    ssize_t got = spill_read(source->fd, bytes, sizeof(bytes));
     if (got < 0 && errno == EINTR)
         return READ_SOME;
     if (got < 0 && (errno == EAGAIN || errno == EWOULDBLOCK))
@@ -265,6 +278,7 @@ static enum read_result child_read(struct child *child, int stream, size_t *tota
     if (!piece.buf)
         return READ_NOTHING_NOW; /* out of memory: lose this piece, keep the child */
     *total += (size_t)got;
+    source->owed_bytes -= MIN_OF(source->owed_bytes, (size_t)got);
     child->linger.read_bytes += (size_t)got;
     child_deliver(child, stream, piece);
     return READ_SOME;
@@ -282,6 +296,33 @@ static enum read_result child_read_turn(struct child *child, int stream, size_t 
     return result;
 }
 
+/* Another writer may keep a pipe from ever being empty, so only one full pipe is owed. */
+static void child_check_drain(struct child *child)
+{
+    if (!child->is_draining)
+        return;
+    for (int i = 0; i < STREAMS; i++) {
+        struct child_stream *stream = &child->streams[i];
+        if (stream->fd >= 0 && stream->owed_bytes > 0 && spill_has_unread(stream->fd))
+            return;
+        stream->owed_bytes = 0;
+    }
+    for (int i = 0; i < STREAMS; i++)
+        stream_mark(&child->streams[i], true);
+    child->is_draining = false;
+    child->children->handler.drained(child->children->handler.context, child->ticket);
+}
+
+void child_drain(struct children *children, uint64_t ticket)
+{
+    struct child *child = map_get(&children->by_ticket, ticket);
+    if (!child)
+        return;
+    child->is_draining = true;
+    child->streams[OUTPUT].owed_bytes = child->streams[ERRORS].owed_bytes = OUTPUT_BYTES_AFTER_END;
+    child_check_drain(child);
+}
+
 /* Reports the exit once all output is delivered, and frees the child. */
 static void child_finish(struct child *child)
 {
@@ -293,6 +334,7 @@ static void child_finish(struct child *child)
             (!child->paused || result == READ_NOTHING_NOW))
             child_end_stream(child, i);
     }
+    child_check_drain(child);
     if (child_has_output(child))
         return; /* finish_resumed(), more output or round_ended() continues */
     struct children *children = child->children;
@@ -304,10 +346,12 @@ static void child_finish(struct child *child)
 
 static void stream_ready(struct child *child, int stream)
 {
-    if (child->ended)
+    if (child->ended) {
         child_finish(child);
-    else
-        child_read_turn(child, stream, OUTPUT_BYTES_PER_TURN);
+        return;
+    }
+    child_read_turn(child, stream, OUTPUT_BYTES_PER_TURN);
+    child_check_drain(child);
 }
 
 static void output_ready(void *context, int events)
@@ -427,24 +471,6 @@ static uint64_t own_peak_kib(void)
     return proctable_peak_kib(&usage);
 }
 
-/* argv of the process: [debugger] path arguments. It borrows the strings. */
-static char **argv_make(const struct child_request *request, const char *path)
-{
-    size_t count = 0;
-    while (request->argv && request->argv[count])
-        count++;
-    const char **argv = mem_calloc(count + 3, sizeof(*argv));
-    if (!argv)
-        return NULL;
-    size_t used = 0;
-    if (request->debugger)
-        argv[used++] = request->debugger;
-    argv[used++] = path;
-    for (size_t i = 0; i < count; i++)
-        argv[used++] = request->argv[i];
-    return (char **)(uintptr_t)argv; /* execve() wants it without const, and changes nothing */
-}
-
 /* Returns 0 or an errno value. */
 static int plan_open_pipes(struct spawn_plan *plan, struct child *child)
 {
@@ -474,7 +500,7 @@ static int plan_init(struct spawn_plan *plan, struct child *child,
         attributes_parse(attributes, variable);
     child->awaits_output = attributes != NULL;
     *plan = (struct spawn_plan){
-        .argv = argv_make(request, path),
+        .argv = child_request_argv(request, path),
         .environment = attributes ? attributes_environment(attributes, request->environment)
                                   : spawn_environment(environ, lists, 1, NULL),
         .attributes = attributes,
@@ -629,51 +655,6 @@ static void starting_done(struct errand *errand)
         children->handler.started(children->handler.context, ticket, result, pid, error);
 }
 
-/* These two replace their argument by a copy in |arena|, and return false without memory. */
-static bool keep_text(struct arena *arena, const char **text)
-{
-    return !*text || (*text = arena_strndup(arena, *text, strlen(*text)));
-}
-
-static bool keep_list(struct arena *arena, const char *const **list)
-{
-    size_t count = 0;
-    while (*list && (*list)[count])
-        count++;
-    const char **copy = arena_calloc(arena, count + 1, sizeof(*copy));
-    for (size_t i = 0; copy && i < count; i++) {
-        copy[i] = (*list)[i];
-        if (!keep_text(arena, &copy[i]))
-            return false;
-    }
-    *list = copy;
-    return copy != NULL;
-}
-
-static bool keep_request(struct arena *arena, struct child_request *request)
-{
-    if (request->cpu_count > 0) {
-        uint16_t *cpus = arena_calloc(arena, request->cpu_count, sizeof(*cpus));
-        if (!cpus)
-            return false;
-        request->cpus = memcpy(cpus, request->cpus, request->cpu_count * sizeof(*cpus));
-    }
-    return keep_text(arena, &request->file) && keep_text(arena, &request->search) &&
-           keep_text(arena, &request->directory) && keep_text(arena, &request->debugger) &&
-           keep_text(arena, &request->found.files) && keep_list(arena, &request->argv) &&
-           keep_text(arena, &request->host_name) && keep_list(arena, &request->environment);
-}
-
-/* Starts that may hang on the same paths share a lane, and so keep their order. */
-static uint64_t lane_of(const struct child_request *request)
-{
-    const char *const paths[] = {request->file, request->directory, child_script(request)};
-    uint64_t lane = HASH_BEGIN;
-    for (size_t i = 0; i < ARRAY_LEN(paths); i++)
-        lane = hash_bytes(lane, paths[i] ? paths[i] : "", paths[i] ? strlen(paths[i]) + 1 : 1);
-    return lane;
-}
-
 /* Copies the request for the errand. Returns 0 or an errno value. The tasks of one spawn follow
  * each other in one lane, so only the first revalidates the paths. */
 static int starting_keep_request(struct starting *starting, const struct children *children)
@@ -683,7 +664,7 @@ static int starting_keep_request(struct starting *starting, const struct childre
     if (last != &children->starting &&
         LIST_ENTRY(last, struct starting, link)->errand.lane == starting->errand.lane)
         request->is_from_afar = false;
-    if (!keep_request(&starting->arena, request))
+    if (!child_request_copy(&starting->arena, request))
         return ENOMEM;
     if (request->input)
         request->input = starting->input_copy = fcntl(request->input, F_DUPFD_CLOEXEC, 3);
@@ -703,7 +684,7 @@ enum child_result child_start(struct children *children, uint64_t ticket,
     *child = (struct child){
         .children = children, .ticket = ticket, .streams = {{.fd = -1}, {.fd = -1}}};
     starting->errand = (struct errand){
-        .work = starting_work, .done = starting_done, .lane = lane_of(request)};
+        .work = starting_work, .done = starting_done, .lane = child_request_lane(request)};
     starting->child = child;
     starting->input_copy = -1;
     starting->request = *request;

@@ -44,6 +44,8 @@ struct child_handler {
     void (*errors)(void *context, uint64_t ticket, struct slice bytes);
     /* For ATTRIBUTES_INPUT: the pipe has taken one piece of child_send_input(). */
     void (*fed)(void *context, uint64_t ticket);
+    /* Answers child_drain(), perhaps from inside it. */
+    void (*drained)(void *context, uint64_t ticket);
     /* The last callback for |ticket|. */
     void (*exited)(void *context, uint64_t ticket, const struct child_end *end);
 };
@@ -84,6 +86,9 @@ enum child_result child_start(struct children *children, uint64_t ticket,
                               char error[CHILD_ERROR_BYTES]);
 /* Stops and resumes reading its output. */
 void child_pause(struct children *children, uint64_t ticket, bool paused);
+/* Has drained() called once all output that is now in its pipes has been delivered. The pipes
+ * are then marked as idle (system/descriptors.h). */
+void child_drain(struct children *children, uint64_t ticket);
 /* Queues a piece for its standard input, or with |length| 0 the end. Without memory the child is
  * killed, because it must not take a part for the whole. */
 void child_send_input(struct children *children, uint64_t ticket, const void *bytes, size_t length);

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Closes descriptors one by one where the system cannot close a range, and sizes buffers. */
+/* Closes descriptors one by one where the system cannot close a range, sizes buffers, and
+ * marks pipes. */
 #include "system/descriptors.h"
 
 #include "base/check.h"
 
 #include <poll.h>
 #include <stdbool.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 enum { CLOSE_MAX_FALLBACK = 65536, CLOSE_BATCH = 1024 };
@@ -60,4 +63,20 @@ void descriptors_widen_socket(int fd, int option, int size_bytes)
     while (size_bytes > present &&
            setsockopt(fd, SOL_SOCKET, option, &size_bytes, sizeof(size_bytes)) < 0)
         size_bytes /= 2;
+}
+
+void descriptors_mark_idle(int read_fd, bool is_idle)
+{
+    (void)fchmod(read_fd, S_IRUSR | S_IWUSR | (is_idle ? S_IXUSR : 0));
+}
+
+/* The order matters: if the reader has emptied the pipe, it has cleared the mark before. */
+bool descriptors_is_idle(int write_fd)
+{
+    struct stat status;
+    int unread_bytes;
+    const bool is_empty = ioctl(write_fd, FIONREAD, &unread_bytes) == 0 && unread_bytes == 0;
+    if (fstat(write_fd, &status) < 0 || S_ISREG(status.st_mode) || S_ISCHR(status.st_mode))
+        return true;
+    return is_empty && S_ISFIFO(status.st_mode) && (status.st_mode & S_IXUSR);
 }

@@ -4,6 +4,7 @@
 #define SYSTEM_DESCRIPTORS_H
 
 #include <signal.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/socket.h>
@@ -34,5 +35,12 @@ void descriptors_widen_pipe(int fd, int size_bytes);
 /* Moves bytes of a file into a pipe without a copy and without blocking. Returns as write(2) does,
  * and 0 at the end of the file. posix/ fails with ENOSYS. */
 ssize_t descriptors_fill_pipe(int pipe_fd, int file_fd, uint64_t offset, size_t length);
+
+/* These two let a writer learn, without asking, that its reader has had nothing new. The reader
+ * marks a pipe when it has passed all bytes on, and clears the mark before its next read. The mark
+ * is a bit of the pipe's mode, which both ends share. A pipe without a mode is never idle. */
+void descriptors_mark_idle(int read_fd, bool is_idle);
+/* True for a pipe that is marked and empty, and for a descriptor that leads to no other process. */
+bool descriptors_is_idle(int write_fd);
 
 #endif

@@ -38,6 +38,7 @@ enum team_call_kind {
     TEAM_REVOKE, /* text */
     TEAM_FAIL,   /* status, text */
     TEAM_LEAVE,  /* status is 0 if the member has not communicated since its version */
+    TEAM_FLUSH,  /* not for the log: child_flush() of core/tasks/child.h; older daemons refuse it */
     TEAM_CALL_KINDS
 };
 

@@ -5,6 +5,7 @@
 #include "base/report.h"
 #include "core/add/addjob.h"
 #include "core/hosts/losses.h"
+#include "core/tasks/child.h"
 #include "core/tasks/notify.h"
 #include "core/tasks/owner.h"
 #include "core/state/wait.h"
@@ -366,7 +367,9 @@ static void report_member(const struct node *node, const struct task *task,
         return;
     report_text(report, "team", team->name);
     report_number(report, "member", seat);
-    if (want->request == TM_TEAM && team_awaited(team, seat))
+    if (task->child && task->child->flush.is_open)
+        report_number(report, "flushes", 1);
+    else if (want->request == TM_TEAM && team_awaited(team, seat))
         report_tid(report, "from", team_awaited(team, seat));
 }
 

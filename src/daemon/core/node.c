@@ -387,6 +387,7 @@ static void (*const event_handlers[EVENT_KINDS])(struct node *node, const struct
     [EVENT_DEADLINE] = fire_timers,
     [EVENT_STOP] = halt_signal,
     [EVENT_SWEPT] = halt_swept,
+    [EVENT_CHILD_DRAINED] = child_drained,
     [EVENT_CHILD_FED] = owner_tell_fed,
     [EVENT_CHILD_FOUND] = tasker_found,
     [EVENT_HOST_PROGRESS] = add_progressed,

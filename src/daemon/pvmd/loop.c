@@ -80,6 +80,7 @@ static const perform_f performers[EFFECT_KINDS] = {
     [EFFECT_CHILD_START] = perform_child_start,
     [EFFECT_CHILD_SIGNAL] = perform_child_signal,
     [EFFECT_CHILD_PAUSE] = perform_child_pause,
+    [EFFECT_CHILD_DRAIN] = perform_child_drain,
     [EFFECT_SWEEP] = perform_sweep,
     [EFFECT_LOOK] = perform_look,
     [EFFECT_POOL_OPEN] = perform_pool_open,

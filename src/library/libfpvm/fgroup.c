@@ -9,6 +9,8 @@
 
 #include "pvmteam.h"
 
+#include <dlfcn.h>
+
 /* An old program may have its own routine of such a name. */
 #pragma weak pvmfallgather_
 #pragma weak pvmfallgatherv_
@@ -21,7 +23,20 @@
 #pragma weak pvmfrecover_
 #pragma weak pvmfrevoke_
 
+#pragma weak dlsym /* a static program lacks it */
+
 static reducer *find_operator(reducer *function);
+
+/* Flushes all units if the program has the library of gfortran, and commits. */
+static int commit_units(char *group)
+{
+    static void (*flush_unit)(const int *unit);
+    if (!flush_unit && dlsym)
+        *(void **)&flush_unit = dlsym(RTLD_DEFAULT, "_gfortran_flush_i4");
+    if (flush_unit)
+        flush_unit(NULL);
+    return pvm_commit(group);
+}
 
 /* |data| is the number of arguments before |text| that may be CHARACTER. */
 #define GROUP(text, data, count, result)                                                           \

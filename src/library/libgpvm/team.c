@@ -14,6 +14,7 @@
 
 #include "pvmteam.h"
 
+#include <errno.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
@@ -83,6 +84,27 @@ static void port_warn(void *context, const char *text)
     pvmi_group_warn(line);
 }
 
+/* Returns as fflush(). Flushing all streams would wait for a thread that reads standard input. */
+static int flush_streams(void)
+{
+    if (ftrylockfile(stdin) != 0)
+        return fflush(stdout) | fflush(stderr);
+    const int status = fflush(NULL);
+    funlockfile(stdin);
+    return status;
+}
+
+/* A replacement resumes behind this version, and never writes the earlier lines again. */
+static int port_flush(void *context, char why[TEAM_REASON_BYTES])
+{
+    (void)context;
+    if (flush_streams() != 0 && errno != EPIPE && errno != EBADF)
+        return text_put(PvmOutOfRes, why, TEAM_REASON_BYTES, "could not write a file: %s",
+                        strerror(errno));
+    (void)pvmi_team_ask(&(struct wire_team_call){.kind = TEAM_FLUSH});
+    return 0;
+}
+
 static int port_load(void *context, uint32_t seat, uint32_t size, struct image *image,
                      uint32_t *version, char why[TEAM_REASON_BYTES])
 {
@@ -96,6 +118,7 @@ static const struct member_port port = {.ask = port_ask,
                                         .receive = port_receive,
                                         .balance = port_balance,
                                         .warn = port_warn,
+                                        .flush = port_flush,
                                         .load = port_load};
 
 /* ---- calls ---- */
@@ -250,12 +273,8 @@ static COLD void explain_unread(void)
                   team.unread_tag, seat, (unsigned)team.unread_tid);
 }
 
-/* A replacement resumes behind this version and never prints the earlier lines again. So they are
- * flushed first, or a loss of this member would lose them. */
 static int commit_version(void)
 {
-    (void)fflush(stdout);
-    (void)fflush(stderr);
     member_commit(team.member);
     const int version = run_member();
     if (version == PvmMismatch && team.unread_tid && !member_is_over(team.member))

@@ -222,12 +222,16 @@ static bool is_in_era(const struct member *member, const struct wire_team *team)
 
 static int begin_commit(struct member *member)
 {
+    char why[TEAM_REASON_BYTES];
     const struct wire_tm_team_state *news;
     const int status = await_news(member, &news);
     if (status < 0)
         return status;
     if (!is_in_era(member, news->team.items))
         return refuse_commit(member, news->team.items);
+    const int flushed = member->port->flush ? member->port->flush(member->context, why) : 0;
+    if (flushed < 0)
+        return give_up(member, flushed, why);
     member->phase = PHASE_TRANSFER;
     return copies_plan_commit(&member->copies, &member->regions)
                ? GOES_ON

@@ -26,6 +26,9 @@ struct member_port {
     /* The program's messages of this era: those sent to members, less those received from them. */
     int64_t (*balance)(void *context);
     void (*warn)(void *context, const char *text);
+    /* May be NULL, and may block. Begins a commit: brings what the program has written to places
+     * that outlive this member. An error revokes the commit, with |why| as its reason. */
+    int (*flush)(void *context, char why[TEAM_REASON_BYTES]);
     /* May be NULL, and may block. Called once in each member of a team that was never whole, when
      * all have arrived. With 1 it has filled |image| (image_reserve()) and |*version|, at which the
      * team then begins; all must name the same. With 0 the member begins with its regions and

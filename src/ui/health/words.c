@@ -70,6 +70,8 @@ void want_describe(struct facts *facts, char *text, size_t size_bytes)
         str_format(text, size_bytes, "waits in pvm_barrier for its messages to reach %s", receiver);
     } else if (group) {
         str_format(text, size_bytes, "waits in pvm_%s for others of group \"%s\"", call, group);
+    } else if (facts_number(facts, "flushes", 0) > 0) {
+        str_copy(text, size_bytes, "waits in pvm_commit for the reader of its output");
     } else if (is_of_library && tag > 2 * TEAM_SIZE_MAX) {
         str_format(text, size_bytes, "waits in a collective call for %s", from ? from : "others");
     } else if (is_of_library || (call && str_equal(call, "team"))) {

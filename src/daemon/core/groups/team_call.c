@@ -64,8 +64,12 @@ void team_request(struct node *node, struct conn *conn, const struct message *me
                                                                               : STATUS_BAD_PARAM;
     if (status == STATUS_OK && call->kind == TEAM_JOIN)
         status = check_join(node, &asker);
+    else if (status == STATUS_OK && call->kind == TEAM_FLUSH && !conn->task->child)
+        status = STATUS_NOT_FOUND; /* its wrapper has ended, and nobody reads its output */
     if (status < 0)
         node_answer_done(node, conn, request->wait, status);
+    else if (call->kind == TEAM_FLUSH)
+        child_flush(node, conn->task->child, request->wait);
     else if (call->kind != TEAM_JOIN || !programs_store(node, asker, program_stored))
         propose_call(node, conn, request);
 }

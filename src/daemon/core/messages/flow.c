@@ -103,6 +103,8 @@ static void flow_free(struct node *node, struct flow *flow)
 static void flow_destroy(struct node *node, struct flow *flow)
 {
     flow_set_over(node, flow, false);
+    if (flow->is_awaited)
+        children_note_acked(node, flow, UINT64_MAX);
     node->queued_bytes -= flow->cost;
     map_remove2(&node->flows, flow->peer, flow_key(flow->source, flow->destination));
     struct sender *sender = map_get(&node->senders, flow->source);
@@ -298,6 +300,8 @@ void flow_acked(struct node *node, const struct event *event)
     const uint64_t bytes = MIN_OF(event->count, bytes_in_link(flow));
     take_runs(node, flow, bytes);
     measure_path(node, flow, bytes);
+    if (flow->is_awaited)
+        flow->is_awaited = children_note_acked(node, flow, bytes);
     send_waiting(node, flow);
     if (flow_unacked(flow) == 0) {
         flow_destroy(node, flow);

@@ -63,6 +63,7 @@ struct flow {
     size_t run_capacity;
     struct backlog backlog;       /* the newest frames, which the link does not have yet */
     bool is_over;                 /* set when FLOW_READ exceeds the window, cleared at half of it */
+    bool is_awaited;              /* by child_flush() */
     uint64_t acked_bytes;         /* since it was last empty */
     uint64_t acked_ns;
     struct flow_sample sample;

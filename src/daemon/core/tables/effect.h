@@ -51,6 +51,7 @@ enum effect_kind {
     /* pid, signal: to a process of this host, child or not; negated: to a child's process group */
     EFFECT_CHILD_SIGNAL,
     EFFECT_CHILD_PAUSE,       /* ticket; flag true = stop reading its output, false = read again */
+    EFFECT_CHILD_DRAIN,       /* ticket: tell when the output that it has written has been read */
     /* send SIGTERM, and a second later SIGKILL, to the processes that tasks have left on this
      * machine; EVENT_SWEPT */
     EFFECT_SWEEP,

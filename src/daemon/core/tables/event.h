@@ -64,6 +64,7 @@ enum event_kind {
     /* ticket: the start advances, so its time limit begins anew. text: its words in a wait */
     EVENT_HOST_PROGRESS,
     EVENT_SWEPT,          /* no process of a task runs on this machine any more */
+    EVENT_CHILD_DRAINED,  /* ticket: answers EFFECT_CHILD_DRAIN, behind that output */
     EVENT_CHILD_FED,      /* ticket: its pipe has taken one EFFECT_CHILD_INPUT */
     /* Slurm sends SIGTERM to tasks of that job. With signal: also to this daemon; is_missed */
     EVENT_JOB_ENDING,

@@ -58,8 +58,16 @@ static void kill_proxied(struct node *node, const struct child *child)
     }
 }
 
+static void end_flush(struct node *node, struct child *child)
+{
+    if (child->flush.is_open && child->task && child->task->conn && node->effects)
+        node_answer_done(node, child->task->conn, child->flush.wait, STATUS_OK);
+    child->flush = (struct child_flush){0};
+}
+
 void child_destroy(struct node *node, struct child *child)
 {
+    end_flush(node, child);
     map_remove(&node->children, child->ticket);
     list_remove(&child->launch_link);
     if (child->tasker)
@@ -300,18 +308,25 @@ static uint32_t sink_of(const struct child *child)
     return has_sink(&child->sink) ? (uint32_t)child->sink.tid : 0;
 }
 
-bool sink_is_slow(const struct node *node, uint32_t sink)
+/* The flow to the task |sink|, or with 0 to the master's log. NULL if nothing is under way. */
+static struct flow *flow_to_sink(const struct node *node, uint32_t sink)
 {
     if (sink == 0)
-        return flow_is_over(node, node_master(node), 0, 0);
-    if (node_is_own_tid(node, sink)) {
+        return flow_find(node, node_master(node), 0, 0);
+    const struct host *host = host_by_tid(&node->hosts, sink);
+    return host ? flow_find(node, host->info.epoch, node_daemon_tid(node), sink) : NULL;
+}
+
+bool sink_is_slow(const struct node *node, uint32_t sink)
+{
+    if (sink && node_is_own_tid(node, sink)) {
         const struct task *task = task_find(&node->tasks, sink);
         if (task && task->conn)
             return task->conn->is_slow;
         return task && backlog_own_bytes(&task->pending) > node->config.flow_window_bytes;
     }
-    const struct host *host = host_by_tid(&node->hosts, sink);
-    return host && flow_is_over(node, host->info.epoch, node_daemon_tid(node), sink);
+    const struct flow *flow = flow_to_sink(node, sink);
+    return flow && flow->is_over;
 }
 
 /* Keeps at least the last ENDED_OUTPUT_BYTES, and less than twice as many. */
@@ -370,6 +385,51 @@ void output_for_log(struct node *node, uint64_t peer, const struct message *mess
     (void)peer;
     log_output(node, output->tid, output->text.data,
                MIN_OF(output->text.length, (size_t)OUTPUT_LINE_BYTES_MAX));
+}
+
+/* ---- flushing ---- */
+
+void child_flush(struct node *node, struct child *child, uint32_t wait)
+{
+    child->flush = (struct child_flush){.is_open = true, .wait = wait};
+    if (child->tasker) /* its pipes are not ours */
+        end_flush(node, child);
+    else
+        node_effect(node, EFFECT_CHILD_DRAIN)->ticket = child->ticket;
+}
+
+void child_drained(struct node *node, const struct event *event)
+{
+    struct child *child = child_find(node, event->ticket);
+    if (!child)
+        return;
+    if (owner_hears(child))
+        owner_tell_flushed(node, child);
+    struct flow *flow = flow_to_sink(node, sink_of(child));
+    if (!flow) {
+        end_flush(node, child);
+        return;
+    }
+    flow->is_awaited = true;
+    child->flush.flow = flow;
+    child->flush.unacked_bytes = flow_unacked(flow);
+}
+
+bool children_note_acked(struct node *node, const struct flow *flow, uint64_t bytes)
+{
+    bool is_awaited = false;
+    for (size_t i = 0; i < node->children.count; i++) {
+        struct child *child = node->children.entries[i].value;
+        if (child->flush.flow != flow)
+            continue;
+        if (child->flush.unacked_bytes <= bytes) {
+            end_flush(node, child);
+        } else {
+            child->flush.unacked_bytes -= bytes;
+            is_awaited = true;
+        }
+    }
+    return is_awaited;
 }
 
 /* ---- a slow sink ---- */

@@ -21,6 +21,16 @@ enum {
  * the descendants of a task inherit the tag. */
 enum { OUTPUT_STATUS_TAG_FIRST = -0x60000000, OUTPUT_STATUS_TAG_LAST = -0x50000001 };
 
+struct flow;
+
+/* A request of child_flush(). */
+struct child_flush {
+    bool is_open;
+    uint32_t wait;
+    const struct flow *flow; /* that holds its output; NULL while the pipes are read */
+    uint64_t unacked_bytes;  /* in that flow, up to the end of its output */
+};
+
 struct child {
     uint64_t ticket;
     uint32_t tid;
@@ -44,6 +54,7 @@ struct child {
     struct wire_vacancy vacancy; /* the lost member of a team that it replaces; .team 0 = none */
     bool is_unwanted;        /* the team has not accepted it as that replacement */
     struct strbuf tail;      /* the end of its output, for core/tasks/ended.h */
+    struct child_flush flush;
     uint32_t tasker;         /* the task that has started it for us (pvm_reg_tasker); 0 = none */
     bool is_on_node;         /* on a cluster's compute node, at |place|: core/tasks/mpp.h */
     struct pool_place place;
@@ -65,6 +76,11 @@ void child_forget(struct node *node, struct child *child);
 bool sink_is_slow(const struct node *node, uint32_t sink);
 /* Pauses or resumes reading the children whose output goes to |sink|, according to its backlog. */
 void children_update_pause(struct node *node, uint32_t sink);
+/* Answers the request |wait| of the child's task by TM_DONE, once all output that the child has
+ * written has reached the host of its sink. The loss of this host can then no longer lose it. */
+void child_flush(struct node *node, struct child *child, uint32_t wait);
+/* |bytes| more of |flow| were acknowledged. Returns true if a child still waits for that flow. */
+bool children_note_acked(struct node *node, const struct flow *flow, uint64_t bytes);
 /* Sends |body| to |sink| and frees it. Without memory the daemon stops. */
 void output_send(struct node *node, const struct wire_sink *sink, struct wr *body);
 /* Writes |bytes| as the library packs them: padded to a multiple of four (API-45). */
@@ -82,6 +98,7 @@ void child_send_signal(struct node *node, struct child *child, int32_t signal);
 /* Events. */
 void child_started(struct node *node, const struct event *event);
 void child_output(struct node *node, const struct event *event);
+void child_drained(struct node *node, const struct event *event);
 void child_exited(struct node *node, const struct event *event);
 /* DM_OUTPUT. */
 void output_for_log(struct node *node, uint64_t peer, const struct message *message);

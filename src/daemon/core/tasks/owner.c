@@ -104,6 +104,12 @@ void owner_tell_output(struct node *node, const struct child *child, const struc
     }
 }
 
+void owner_tell_flushed(struct node *node, const struct child *child)
+{
+    struct wr body = begin_notice(child->tid, OWNER_FLUSHED);
+    send_notice(node, child->owned.owner, &body);
+}
+
 void owner_tell_ended(struct node *node, const struct child *child, const struct event *event)
 {
     const struct wire_sink sink = {.tid = (int32_t)child->owned.owner, .tag = OWNER_TAG};

@@ -268,6 +268,13 @@ static void task_fed(void *context, uint64_t ticket)
                       &(struct message){.type = NM_PAUSE, .nm_pause = {.ticket = ticket}});
 }
 
+static void task_drained(void *context, uint64_t ticket)
+{
+    (void)context;
+    node_channel_send(agent.channel,
+                      &(struct message){.type = NM_PAUSE, .nm_pause = {ticket, NODE_OUTPUT_DRAIN}});
+}
+
 static void task_exited(void *context, uint64_t ticket, const struct child_end *end)
 {
     struct agent_task *task = map_get(&agent.tasks, ticket);
@@ -355,6 +362,10 @@ static void got_signal(const struct wire_nm_signal *signal)
 static void got_pause(const struct wire_nm_pause *pause)
 {
     struct agent_task *task = map_get(&agent.tasks, pause->ticket);
+    if (pause->is_on == NODE_OUTPUT_DRAIN) {
+        child_drain(agent.children, pause->ticket);
+        return;
+    }
     if (task)
         task->is_paused = pause->is_on;
     child_pause(agent.children, pause->ticket, pause->is_on);
@@ -508,6 +519,7 @@ static const char *run_agent(char error[DIR_ERROR_BYTES])
                                                  .output = task_printed,
                                                  .errors = task_printed_errors,
                                                  .fed = task_fed,
+                                                 .drained = task_drained,
                                                  .exited = task_exited};
     const char *why = node_dial_init(&agent.dialer);
     int fd;

@@ -12,6 +12,9 @@
 /* In the ticket of NM_OUTPUT: the bytes are from a standard error that is kept apart. */
 #define NODE_TICKET_ERRORS (UINT64_C(1) << 63)
 
+/* |is_on| of NM_PAUSE. The agent answers the last with the same message, behind the output. */
+enum node_output { NODE_OUTPUT_RESUME, NODE_OUTPUT_PAUSE, NODE_OUTPUT_DRAIN };
+
 struct node_channel;
 
 struct node_channel_handler {

@@ -218,10 +218,10 @@ bool remotes_signal(struct remotes *remotes, uint32_t pid, int number)
     return remotes && pid >= STAND_IN_FIRST;
 }
 
-void remotes_pause(struct remotes *remotes, uint64_t ticket, bool is_paused)
+void remotes_steer_output(struct remotes *remotes, uint64_t ticket, enum node_output order)
 {
     const struct remote_task *task = remotes ? map_get(&remotes->by_ticket, ticket) : NULL;
-    const struct message pause = {.type = NM_PAUSE, .nm_pause = {ticket, is_paused}};
+    const struct message pause = {.type = NM_PAUSE, .nm_pause = {ticket, (uint8_t)order}};
     if (task)
         node_channel_send(task->node->channel, &pause);
 }
@@ -289,9 +289,11 @@ static void got_message(void *context, const struct message *message)
         return;
     } else if (message->type == NM_OUTPUT) {
         task_printed(task, message->nm_output.text, message->nm_output.ticket != task->ticket);
-    } else if (message->type == NM_PAUSE) { /* from an agent: the task has taken its input */
+    } else if (message->type == NM_PAUSE) {
+        const bool is_drained = message->nm_pause.is_on == NODE_OUTPUT_DRAIN;
         daemon_event(node->remotes->daemon,
-                     &(struct event){.kind = EVENT_CHILD_FED, .ticket = task->ticket});
+                     &(struct event){.kind = is_drained ? EVENT_CHILD_DRAINED : EVENT_CHILD_FED,
+                                     .ticket = task->ticket});
     } else if (message->type == NM_EXIT) {
         if (node->state == REMOTE_ENDING && message->nm_exit.wait_status != 0)
             task_explain(task, "was taken back: its job was cancelled or ran out of time");

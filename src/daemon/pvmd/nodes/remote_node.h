@@ -8,6 +8,7 @@
 #define PVMD_REMOTE_NODE_H
 
 #include "pool/slurm.h"
+#include "pvmd/common/node_channel.h"
 #include "pvmd/nodes/node_launcher.h"
 
 enum remote_state {
@@ -53,7 +54,7 @@ int remote_node_start(struct remote_node *node, const struct effect *effect, con
 
 /* These accept NULL for |remotes|. The first returns false if |pid| is not a stand-in. */
 bool remotes_signal(struct remotes *remotes, uint32_t pid, int number);
-void remotes_pause(struct remotes *remotes, uint64_t ticket, bool is_paused);
+void remotes_steer_output(struct remotes *remotes, uint64_t ticket, enum node_output order);
 void remotes_send_input(struct remotes *remotes, uint64_t ticket, struct slice bytes);
 /* Renews the agents' leases, which never outlast this host's. A timer repeats it. */
 void remotes_send_lease(struct remotes *remotes);

@@ -74,6 +74,11 @@ static void got_fed(void *context, uint64_t ticket)
     daemon_event(context, &(struct event){.kind = EVENT_CHILD_FED, .ticket = ticket});
 }
 
+static void got_drained(void *context, uint64_t ticket)
+{
+    daemon_event(context, &(struct event){.kind = EVENT_CHILD_DRAINED, .ticket = ticket});
+}
+
 static void got_exited(void *context, uint64_t ticket, const struct child_end *end)
 {
     struct daemon *daemon = context;
@@ -238,6 +243,7 @@ static int children_open(struct daemon *daemon)
                                           .output = got_output,
                                           .errors = got_errors,
                                           .fed = got_fed,
+                                          .drained = got_drained,
                                           .exited = got_exited};
     daemon->children = children_create(daemon->loop, daemon->pids, &handler);
     return daemon->children ? 0 : -1;
@@ -435,5 +441,12 @@ void perform_child_input(struct daemon *daemon, struct effect *effect)
 void perform_child_pause(struct daemon *daemon, struct effect *effect)
 {
     child_pause(daemon->children, effect->ticket, effect->flag);
-    remotes_pause(daemon->remotes, effect->ticket, effect->flag);
+    remotes_steer_output(daemon->remotes, effect->ticket,
+                         effect->flag ? NODE_OUTPUT_PAUSE : NODE_OUTPUT_RESUME);
+}
+
+void perform_child_drain(struct daemon *daemon, struct effect *effect)
+{
+    child_drain(daemon->children, effect->ticket);
+    remotes_steer_output(daemon->remotes, effect->ticket, NODE_OUTPUT_DRAIN);
 }

@@ -12,6 +12,7 @@ void tasks_destroy(struct daemon *daemon);
 void perform_child_start(struct daemon *daemon, struct effect *effect);
 void perform_child_signal(struct daemon *daemon, struct effect *effect);
 void perform_child_pause(struct daemon *daemon, struct effect *effect);
+void perform_child_drain(struct daemon *daemon, struct effect *effect);
 void perform_child_input(struct daemon *daemon, struct effect *effect);
 void perform_configure(struct daemon *daemon, struct effect *effect);
 

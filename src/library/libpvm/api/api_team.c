@@ -8,10 +8,13 @@
 #include "libpvm/api/api_group.h"
 #include "libpvm/api/api_msg.h"
 #include "libpvm/guard.h"
+#include "system/descriptors.h"
 
 #include "pvm3.h"
 #include "pvmtev.h"
 #include "libpvm/common/data.h"
+
+#include <unistd.h>
 
 /* Returns 0 if the task is a member and has news of its team, else an error. */
 static int check_member(void)
@@ -45,6 +48,9 @@ static int join_team(struct wire_team_call call)
 
 int pvmi_team_ask(const struct wire_team_call *call)
 {
+    if (call->kind == TEAM_FLUSH && descriptors_is_idle(STDOUT_FILENO) &&
+        descriptors_is_idle(STDERR_FILENO))
+        return 0;
     lock_enter();
     if (call->kind == TEAM_JOIN)
         return api_unlock(join_team(*call));

@@ -6,7 +6,7 @@
 
 #include "wire/team.h"
 
-/* For TEAM_JOIN it fills in the settings. */
+/* For TEAM_JOIN it fills in the settings. TEAM_FLUSH is sent only if there is new output. */
 int pvmi_team_ask(const struct wire_team_call *call);
 /* The news is valid until the next call of this. */
 int pvmi_team_look(uint32_t *serial, const struct wire_tm_team_state **news);

@@ -382,8 +382,8 @@ static int print_wait(const char *command, int tid, double *age_s)
         state_describe(&facts, text, sizeof(text));
         out_head("%s \"%s\" on %s ", facts_text(&facts, "task", shown),
                  facts_text(&facts, "name", ""), facts_text(&facts, "host", "-"));
-        if (facts_text(&facts, "member", NULL))
-            out_head("(member %s) ", facts_text(&facts, "member", ""));
+        if (facts_number(&facts, "member", -1) >= 0)
+            out_head("(member %.0f) ", facts_number(&facts, "member", 0));
         out_head("%s", text);
         if (seconds >= 0)
             out_head(", for %s", duration_text(seconds, since));

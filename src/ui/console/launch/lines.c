@@ -51,6 +51,14 @@ static void pass(struct lines *lines, const struct held *source, const char *byt
         lines->write(lines->context, bytes, length);
 }
 
+void lines_drop(struct held *held)
+{
+    if (held->file_bytes > 0)
+        close(held->fd);
+    strbuf_fini(&held->text);
+    *held = (struct held){0};
+}
+
 /* Passes all of |held| on, and empties it. */
 static void release(struct lines *lines, struct held *held)
 {
@@ -65,11 +73,8 @@ static void release(struct lines *lines, struct held *held)
         pass(lines, held, bytes, (size_t)got);
         done += (uint64_t)got;
     }
-    if (held->file_bytes > 0)
-        close(held->fd);
     pass(lines, held, held->text.text, held->text.length);
-    strbuf_fini(&held->text);
-    *held = (struct held){0};
+    lines_drop(held);
 }
 
 /* ---- lines ---- */
@@ -97,6 +102,7 @@ static void add_plain(struct lines *lines, struct held *held, const char *bytes,
     } else if (whole > 0) {
         pass(lines, held, bytes, whole);
         close_line(lines, held);
+        held->is_lasting = false;
     }
     if (whole < length)
         hold(lines, held, bytes + whole, length - whole);
@@ -128,12 +134,13 @@ void lines_show(struct lines *lines, struct held *held)
     if (lines->writer || held_bytes(held) == 0)
         return;
     release(lines, held);
+    held->is_lasting = true;
     lines->writer = lines->is_terminal ? NULL : held;
 }
 
-void lines_end(struct lines *lines, struct held *held, const char *label)
+void lines_end(struct lines *lines, struct held *held, bool adds_newline)
 {
-    if (*label && (held_bytes(held) > 0 || lines->writer == held))
+    if (adds_newline && (held_bytes(held) > 0 || held->is_lasting))
         add_plain(lines, held, "\n", 1);
     release(lines, held);
     close_line(lines, held);

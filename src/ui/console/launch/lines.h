@@ -18,6 +18,7 @@ struct held {
     uint64_t file_bytes; /* the older ones; if not 0, |fd| is open */
     int fd;
     bool lacks_file; /* all further bytes stay in memory */
+    bool is_lasting; /* the line has begun before a commit, or was shown in part */
     struct strbuf text;
 };
 
@@ -36,8 +37,10 @@ void lines_add(struct lines *lines, struct held *held, const char *label, const 
                size_t length);
 /* Writes the unfinished line now, unless another one is open. */
 void lines_show(struct lines *lines, struct held *held);
-/* Writes the rest of a task and frees |held|. Only with a |label| is a newline added. */
-void lines_end(struct lines *lines, struct held *held, const char *label);
+/* Writes the rest of a task and frees |held|. */
+void lines_end(struct lines *lines, struct held *held, bool adds_newline);
+/* Frees |held|, of which nothing was shown, without writing it. */
+void lines_drop(struct held *held);
 
 static inline uint64_t held_bytes(const struct held *held)
 {

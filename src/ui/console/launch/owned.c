@@ -103,7 +103,7 @@ static void got_output(struct owned *owned, struct owned_task *task, int length)
         owned->has_lost = true;
         return;
     }
-    const bool is_error = owned->parts_streams && pvm_upkint(&number, 1, 1) == 0 && number == 2;
+    const bool is_error = pvm_upkint(&number, 1, 1) == 0 && number == 2;
     const int stream = is_error ? 1 : 0;
     struct held *held = &task->held[stream];
     await_task(owned, task);
@@ -113,20 +113,39 @@ static void got_output(struct owned *owned, struct owned_task *task, int length)
         lines_show(&owned->lines[stream], held);
 }
 
+/* A member's line may have been cut by a full buffer, and must then be dropped if the member is
+ * replaced. So only a terminal shows such a line early. */
 void owned_show_prompt(struct owned *owned)
 {
     struct owned_task *first = map_get(&owned->tasks, (uint32_t)owned->first_tid);
     for (int i = 0; first && i < OWNED_STREAMS; i++) {
-        if (owned->is_live[i])
+        const bool may_be_cut = i == 0 && first->is_member && !first->held[i].is_lasting;
+        if (may_be_cut ? owned->lines[i].is_terminal : owned->is_live[i])
             lines_show(&owned->lines[i], &first->held[i]);
     }
 }
 
-static void flush_output(struct owned *owned, struct owned_task *task)
+static void flush_output(struct owned *owned, struct owned_task *task, bool adds_newline)
 {
-    char label[LABEL_BYTES];
     for (int i = 0; i < OWNED_STREAMS; i++)
-        lines_end(&owned->lines[i], &task->held[i], label_of(owned, task, label));
+        lines_end(&owned->lines[i], &task->held[i], adds_newline || owned->launch->has_labels);
+}
+
+/* The unfinished line of a member waits in |rests|, since a replacement would print it again. Only
+ * the recovery tells: a wrapping script may end with any status after its program was killed. */
+static void end_output(struct owned *owned, struct owned_task *task)
+{
+    struct held *held = &task->held[0], *rest;
+    const bool is_repeated = held_bytes(held) > 0 && !held->is_lasting;
+    if (is_repeated && (task->is_replaced || task->is_candidate)) {
+        lines_drop(held);
+    } else if (is_repeated && task->is_member && !map_get(&owned->rests, (uint32_t)task->tid) &&
+               (rest = map_make(&owned->rests, (uint32_t)task->tid, sizeof(*rest)))) {
+        *rest = *held;
+        *held = (struct held){0};
+    }
+    const bool was_killed = task->how == JOB_END_HOST_LOST || job_exit_status(task->how) > 128;
+    flush_output(owned, task, was_killed && (task->is_member || owned->count > 1));
 }
 
 void owned_explain_losses(struct owned *owned, int64_t age_ms)
@@ -144,9 +163,13 @@ void owned_fini(struct owned *owned)
 {
     for (size_t i = 0; i < owned->tasks.count; i++) {
         struct owned_task *task = owned->tasks.entries[i].value;
-        flush_output(owned, task);
+        flush_output(owned, task, task->is_member && !task->has_ended);
         mem_free(task->node);
     }
+    for (size_t i = 0; i < owned->rests.count; i++)
+        lines_end(&owned->lines[0], owned->rests.entries[i].value,
+                  owned->verdict.status || owned->launch->has_labels);
+    map_free_values(&owned->rests);
     owned_explain_losses(owned, 0);
     for (size_t i = 0; owned->teams.count > 0 && !owned->awaited && i < owned->hosts.count; i++)
         if (pvm_initsend(PvmDataDefault) >= 0)
@@ -250,9 +273,9 @@ static void note_end(struct owned *owned, struct owned_task *task, int how)
 {
     if (task->has_ended)
         return;
-    flush_output(owned, task);
     task->has_ended = owned->has_seen_end = true;
     task->how = how;
+    end_output(owned, task);
     owned->living--;
     if (task->is_awaited)
         owned->awaited--;
@@ -265,6 +288,10 @@ static void note_end(struct owned *owned, struct owned_task *task, int how)
 struct owned_task *owned_replace(struct owned *owned, int lost, int tid, int index)
 {
     struct owned_task *former = map_get(&owned->tasks, (uint32_t)lost), *task = task_of(owned, tid);
+    struct held *rest = map_remove(&owned->rests, (uint32_t)lost);
+    if (rest)
+        lines_drop(rest);
+    mem_free(rest);
     if (former)
         former->is_replaced = true;
     if (!task)
@@ -297,6 +324,8 @@ static void got_message(struct owned *owned, int tid, int operation)
         task->is_announced = true;
         await_task(owned, task);
         notice_watch_host(owned->console, tid);
+    } else if (operation == OWNER_FLUSHED) {
+        task->held[0].is_lasting |= held_bytes(&task->held[0]) > 0;
     } else if (operation == OWNER_TAKEN) {
         owned->input_room++;
     } else if (operation == OWNER_HALTS) {

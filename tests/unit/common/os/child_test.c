@@ -4,6 +4,7 @@
 
 #include "base/str.h"
 #include "os/spawn.h"
+#include "system/descriptors.h"
 #include "tap.h"
 #include "until.h"
 
@@ -23,6 +24,7 @@ struct seen {
     size_t length;
     int ends_of_file;
     int exits;
+    size_t drained_length; /* |length| at the last drained() */
     int wait_status;
     struct pid_usage usage;
     bool output_after_exit;
@@ -39,6 +41,13 @@ static void got_output(void *context, uint64_t ticket, struct slice bytes)
         seen.ends_of_file++;
     else if (seen.length + bytes.length < sizeof(seen.output))
         memcpy(seen.output + seen.length, bytes.data, bytes.length), seen.length += bytes.length;
+}
+
+static void got_drained(void *context, uint64_t ticket)
+{
+    (void)context;
+    (void)ticket;
+    seen.drained_length = seen.length;
 }
 
 static void got_exited(void *context, uint64_t ticket, const struct child_end *end)
@@ -244,6 +253,39 @@ static void test_pause(void)
     SAME_TEXT(seen.output, "one\n", "after its output");
 }
 
+static void test_drain(void)
+{
+    char script[256], path[200];
+    snprintf(path, sizeof(path), "%s/printed", tmp);
+    snprintf(script, sizeof(script), "echo one; : >%s", path);
+    EQUAL(start_script(script, NULL, NULL), CHILD_STARTED, "a child");
+    child_pause(children, 7, true);
+    while (access(path, F_OK) < 0)
+        usleep(1000);
+    unlink(path);
+    seen.drained_length = SIZE_MAX;
+    child_drain(children, 7);
+    OK(seen.drained_length == SIZE_MAX, "a drain waits while it is paused");
+    child_pause(children, 7, false);
+    OK(until(loop, has_exited, NULL) && seen.drained_length == 4, "and ends behind its output");
+}
+
+static void test_idle_pipe(void)
+{
+    int ends[2];
+    char byte;
+    OK(pipe(ends) == 0 && !descriptors_is_idle(ends[1]), "a pipe without a mark is not idle");
+    descriptors_mark_idle(ends[0], true);
+#ifdef __linux__
+    OK(descriptors_is_idle(ends[1]), "its writer sees the mark");
+#endif
+    OK(write(ends[1], "x", 1) == 1 && !descriptors_is_idle(ends[1]), "an unread byte ends that");
+    descriptors_mark_idle(ends[0], false);
+    OK(read(ends[0], &byte, 1) == 1 && !descriptors_is_idle(ends[1]), "and so does a read one");
+    close(ends[0]);
+    close(ends[1]);
+}
+
 static void test_background_child_keeps_pipe(void)
 {
     EQUAL(start_script("sleep 30 & echo $!", NULL, NULL), CHILD_STARTED,
@@ -306,7 +348,8 @@ static void test_limits(void)
 static void everything(void)
 {
     children = children_create(loop, pids,
-                               &(struct child_handler){.output = got_output, .exited = got_exited});
+                               &(struct child_handler){.output = got_output, .drained = got_drained,
+                                                       .exited = got_exited});
     TEST(test_output_and_status);
     TEST(test_usage);
     TEST(test_memory);
@@ -317,6 +360,8 @@ static void everything(void)
     TEST(test_directory_that_is_not);
     TEST(test_files);
     TEST(test_pause);
+    TEST(test_drain);
+    TEST(test_idle_pipe);
     TEST(test_background_child_keeps_pipe);
     TEST(test_signals);
     TEST(test_long_argument);

@@ -34,12 +34,12 @@ static void test_order(void)
     add(&a, "", "one\ntw");
     add(&b, "", "other\nend");
     add(&a, "", "o\n");
-    lines_end(&lines, &b, "");
+    lines_end(&lines, &b, false);
     SAME_TEXT(strbuf_text(&written), "one\nother\ntwo\nend", "a line waits for its end");
     begin();
     add(&a, "0: ", "one\n\ntw");
     add(&a, "0: ", "o");
-    lines_end(&lines, &a, "0: ");
+    lines_end(&lines, &a, true);
     SAME_TEXT(strbuf_text(&written), "0: one\n0: \n0: two\n", "each line has one label");
 }
 
@@ -51,7 +51,7 @@ static void test_prompt(bool is_terminal, const char *expected)
     lines_show(&lines, &a);
     add(&b, "", "other\nend");
     lines_show(&lines, &b);
-    lines_end(&lines, &b, "");
+    lines_end(&lines, &b, false);
     add(&a, "", "5\n");
     SAME_TEXT(strbuf_text(&written), expected, "others wait for a prompt, but not on a terminal");
 }
