@@ -3,6 +3,7 @@
 #include "core/tasks/child.h"
 
 #include "base/mem.h"
+#include "base/owner.h"
 #include "core/messages/flow.h"
 #include "core/messages/rescue.h"
 #include "core/messages/route.h"
@@ -404,7 +405,7 @@ void child_drained(struct node *node, const struct event *event)
     if (!child)
         return;
     if (owner_hears(child))
-        owner_tell_flushed(node, child);
+        owner_tell(node, child, OWNER_FLUSHED);
     struct flow *flow = flow_to_sink(node, sink_of(child));
     if (!flow) {
         end_flush(node, child);

@@ -104,9 +104,9 @@ void owner_tell_output(struct node *node, const struct child *child, const struc
     }
 }
 
-void owner_tell_flushed(struct node *node, const struct child *child)
+void owner_tell(struct node *node, const struct child *child, int32_t operation)
 {
-    struct wr body = begin_notice(child->tid, OWNER_FLUSHED);
+    struct wr body = begin_notice(child->tid, operation);
     send_notice(node, child->owned.owner, &body);
 }
 
@@ -131,20 +131,16 @@ void owner_tell_halt(struct node *node)
 {
     for (size_t i = 0; i < node->children.count; i++) {
         const struct child *child = node->children.entries[i].value;
-        if (!child->owned.owner || !child->is_running)
-            continue;
-        struct wr body = begin_notice(child->tid, OWNER_HALTS);
-        send_notice(node, child->owned.owner, &body);
+        if (child->owned.owner && child->is_running)
+            owner_tell(node, child, OWNER_HALTS);
     }
 }
 
 void owner_tell_fed(struct node *node, const struct event *event)
 {
     const struct child *child = map_get(&node->children, event->ticket);
-    if (!child || !child->owned.has_input)
-        return;
-    struct wr body = begin_notice(child->tid, OWNER_TAKEN);
-    send_notice(node, child->owned.owner, &body);
+    if (child && child->owned.has_input)
+        owner_tell(node, child, OWNER_TAKEN);
 }
 
 /* True if no local task has a lower seat. */

@@ -28,7 +28,8 @@ bool owner_hears(const struct child *child);
 
 void owner_tell_started(struct node *node, const struct child *child);
 void owner_tell_output(struct node *node, const struct child *child, const struct event *event);
-void owner_tell_flushed(struct node *node, const struct child *child);
+/* Sends an |operation| of base/owner.h that has no further fields. */
+void owner_tell(struct node *node, const struct child *child, int32_t operation);
 void owner_tell_ended(struct node *node, const struct child *child, const struct event *event);
 /* OWNER_TAG_REPLACING, if the output of a spawn with these |sinks| goes to an owner. */
 void owner_tell_replacing(struct node *node, const struct wire_sink_list *sinks, int32_t change);

@@ -148,7 +148,8 @@ static void warn_of_older_hosts(struct node *node, uint32_t tid)
         terminal_tell(node, tid,
                       "your program is neither compared nor copied, because some hosts run an "
                       "older PVM, so each host runs its own file; update the older hosts in "
-                      "`pvm conf` to %s", node->config.version.release);
+                      "`pvm conf` to %s",
+                      node->config.version.release);
 }
 
 bool programs_describe(struct node *node, struct wait *spawn, bool has_other_hosts)

@@ -152,9 +152,10 @@ struct saver *saver_open(const struct checkpoint_request *request, int size)
     sync_batch_watch(&saver->syncs, STDOUT_FILENO);
     explain_start(saver);
     if (*saver->store.mark)
-        out_explain("the last pvm in %s has not seen the end of its job; that job runs on none of "
-                    "the present hosts, and no others were asked",
-                    request->folder);
+        out_explain(
+            "the last pvm in %s has not seen the end of its job; that job was not found, but "
+            "only the present hosts were asked, and none if one runs PVM 4.0.0",
+            request->folder);
     if (store_mark(&saver->store, getenv(CHECKPOINT_VARIABLE), &error) < 0)
         out_explain("warning: %s", error.text);
     strbuf_fini(&error);

@@ -118,34 +118,31 @@ static void got_output(struct owned *owned, struct owned_task *task, int length)
 void owned_show_prompt(struct owned *owned)
 {
     struct owned_task *first = map_get(&owned->tasks, (uint32_t)owned->first_tid);
-    for (int i = 0; first && i < OWNED_STREAMS; i++) {
+    for (int i = 0; first && !first->has_ended && i < OWNED_STREAMS; i++) {
         const bool may_be_cut = i == 0 && first->is_member && !first->held[i].is_lasting;
         if (may_be_cut ? owned->lines[i].is_terminal : owned->is_live[i])
             lines_show(&owned->lines[i], &first->held[i]);
     }
 }
 
-static void flush_output(struct owned *owned, struct owned_task *task, bool adds_newline)
+static void end_stream(struct owned *owned, struct owned_task *task, int stream, bool adds_newline)
 {
-    for (int i = 0; i < OWNED_STREAMS; i++)
-        lines_end(&owned->lines[i], &task->held[i], adds_newline || owned->launch->has_labels);
+    lines_end(&owned->lines[stream], &task->held[stream],
+              adds_newline || owned->launch->has_labels);
 }
 
-/* The unfinished line of a member waits in |rests|, since a replacement would print it again. Only
+/* The unfinished line of a member stays held, since a replacement would print the line again. Only
  * the recovery tells: a wrapping script may end with any status after its program was killed. */
 static void end_output(struct owned *owned, struct owned_task *task)
 {
-    struct held *held = &task->held[0], *rest;
-    const bool is_repeated = held_bytes(held) > 0 && !held->is_lasting;
-    if (is_repeated && (task->is_replaced || task->is_candidate)) {
-        lines_drop(held);
-    } else if (is_repeated && task->is_member && !map_get(&owned->rests, (uint32_t)task->tid) &&
-               (rest = map_make(&owned->rests, (uint32_t)task->tid, sizeof(*rest)))) {
-        *rest = *held;
-        *held = (struct held){0};
-    }
     const bool was_killed = task->how == JOB_END_HOST_LOST || job_exit_status(task->how) > 128;
-    flush_output(owned, task, was_killed && (task->is_member || owned->count > 1));
+    const bool adds_newline = was_killed && (task->is_member || owned->count > 1);
+    struct held *held = &task->held[0];
+    if (held->is_lasting || !(task->is_member || task->is_candidate || task->is_replaced))
+        end_stream(owned, task, 0, adds_newline);
+    else if (task->is_replaced || task->is_candidate)
+        lines_drop(held);
+    end_stream(owned, task, 1, adds_newline);
 }
 
 void owned_explain_losses(struct owned *owned, int64_t age_ms)
@@ -163,13 +160,11 @@ void owned_fini(struct owned *owned)
 {
     for (size_t i = 0; i < owned->tasks.count; i++) {
         struct owned_task *task = owned->tasks.entries[i].value;
-        flush_output(owned, task, task->is_member && !task->has_ended);
+        for (int stream = 0; stream < OWNED_STREAMS; stream++)
+            end_stream(owned, task, stream,
+                       task->is_member && (!task->has_ended || owned->verdict.status));
         mem_free(task->node);
     }
-    for (size_t i = 0; i < owned->rests.count; i++)
-        lines_end(&owned->lines[0], owned->rests.entries[i].value,
-                  owned->verdict.status || owned->launch->has_labels);
-    map_free_values(&owned->rests);
     owned_explain_losses(owned, 0);
     for (size_t i = 0; owned->teams.count > 0 && !owned->awaited && i < owned->hosts.count; i++)
         if (pvm_initsend(PvmDataDefault) >= 0)
@@ -288,10 +283,8 @@ static void note_end(struct owned *owned, struct owned_task *task, int how)
 struct owned_task *owned_replace(struct owned *owned, int lost, int tid, int index)
 {
     struct owned_task *former = map_get(&owned->tasks, (uint32_t)lost), *task = task_of(owned, tid);
-    struct held *rest = map_remove(&owned->rests, (uint32_t)lost);
-    if (rest)
-        lines_drop(rest);
-    mem_free(rest);
+    if (former && former->has_ended)
+        lines_drop(&former->held[0]);
     if (former)
         former->is_replaced = true;
     if (!task)
@@ -332,7 +325,8 @@ static void got_message(struct owned *owned, int tid, int operation)
         owned->is_halted = true;
         owned->sent_signal = SIGTERM;
     }
-    if (task->has_ended && !task->is_candidate && (task->is_announced || !task->is_awaited))
+    if (task->has_ended && !task->is_candidate && (task->is_announced || !task->is_awaited) &&
+        held_bytes(&task->held[0]) == 0)
         forget_task(owned, task);
 }
 

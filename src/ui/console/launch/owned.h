@@ -36,7 +36,6 @@ struct owned {
     int *first_tids;                   /* by index; a replacement takes the place of the lost */
     struct map teams;                  /* by id: console/launch/recoveries.h */
     struct map tasks;                  /* by tid */
-    struct map rests;                  /* struct held by tid: the last lines of ended members */
     struct map hosts;                  /* the daemons that take an owner's messages */
     struct map replacing;              /* by host: how many such spawns are open, if any */
     struct map met;                    /* other owners that were told of */
