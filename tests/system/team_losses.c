@@ -1,20 +1,24 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A team that computes without a pause, for team_losses.py:  team_losses KIB [STEPS]
+/* A team that computes without a pause, for team_losses.py:  team_losses FOLDER KIB [STEPS]
  *
- * Without STEPS it goes on until the mailbox "stop" has an entry. Before each commit seat 0 prints
- * a sum whose bits depend on all values and bytes of all members. */
+ * Without STEPS it goes on until FOLDER has a file "stop". In each step each member prints a sum
+ * whose bits depend on all values and bytes of all members, and appends that line to FOLDER/series.
+ * Only the commits flush these lines. While FOLDER has a file "loud", the printed lines are long.
+ * One region shrinks, grows, and is empty at times. */
 #include <pvmteam.h>
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
-enum { SIZE = 4, CELLS = 16, PERIOD = 3, TAG_HALO = 1, TAG_SUM };
+enum { SIZE = 4, CELLS = 16, PERIOD = 3, LOUD_BYTES = 20000, TAG_HALO = 1, TAG_SUM };
 
 static char team[] = "losses";
-static int me, tids[SIZE], step, steps, ballast_bytes;
+static int me, tids[SIZE], step, steps, ballast_bytes, ballast_bytes_max;
 static double cells[CELLS];
 static unsigned char *ballast;
+static FILE *series, *members;
 
 /* Gets the sum, and whether to stop. */
 static int advance(double sums[2])
@@ -25,7 +29,7 @@ static int advance(double sums[2])
         return -1;
     step++;
     sums[0] = 0;
-    sums[1] = steps ? step >= steps : me == 0 && pvm_recvinfo("stop", 0, PvmMboxFirstAvail) >= 0;
+    sums[1] = steps ? step >= steps : me == 0 && access("stop", F_OK) == 0;
     for (int i = 0; i < CELLS; i++)
         sums[0] += left = cells[i] += (left - cells[i]) / 3 + 1.0 / (me * CELLS + i + step);
     for (int i = 0; i < ballast_bytes; i += 509)
@@ -36,16 +40,30 @@ static int advance(double sums[2])
     return 0;
 }
 
+static int resize_ballast(void)
+{
+    static const int thirds[] = {3, 1, 2, 0, 0, 3, 0};
+    const int bytes = ballast_bytes_max * thirds[(step / PERIOD + me) % 7] / 3;
+    if (bytes > ballast_bytes)
+        memset(ballast + ballast_bytes, step, (size_t)(bytes - ballast_bytes));
+    ballast_bytes = bytes;
+    return pvm_keep(team, ballast, bytes, PVM_BYTE);
+}
+
 static int solve(void)
 {
-    printf("seat %d pid %d\n", me, (int)getpid());
+    (void)fprintf(members, "member %d pid %d\n", me, (int)getpid());
+    (void)fflush(members);
     for (double sums[2] = {0}; sums[1] == 0;) {
+        const int width = access("loud", F_OK) == 0 ? LOUD_BYTES : 0;
+        if (resize_ballast() < 0)
+            exit(2);
         for (int i = 0; i < PERIOD; i++) {
             if (advance(sums) < 0)
                 return -1;
+            printf("%d %d %a%*s;\n", me, step, sums[0], width, "");
+            (void)fprintf(series, "%d %d %a;\n", me, step, sums[0]);
         }
-        if (me == 0)
-            printf("step %d sum %a\n", step, sums[0]);
         if (pvm_commit(team) < 0)
             return -1;
     }
@@ -54,19 +72,23 @@ static int solve(void)
 
 int main(int argc, char **argv)
 {
-    ballast_bytes = argc > 1 ? (int)strtol(argv[1], NULL, 10) * 1024 : 0;
-    steps = argc > 2 ? (int)strtol(argv[2], NULL, 10) : 0;
-    ballast = calloc((size_t)ballast_bytes + 1, 1);
-    setvbuf(stdout, NULL, _IOLBF, 0);
+    if (argc < 3 || chdir(argv[1]) < 0 || !(series = fopen("series", "a")) ||
+        !(members = fopen("members", "a")))
+        return 2;
+    ballast_bytes_max = (int)strtol(argv[2], NULL, 10) * 1024;
+    steps = argc > 3 ? (int)strtol(argv[3], NULL, 10) : 0;
+    ballast = calloc((size_t)ballast_bytes_max + 1, 1);
     pvm_setopt(PvmAutoErr, 0);
     pvm_keep(team, &step, 1, PVM_INT);
+    pvm_keep(team, ballast, ballast_bytes_max, PVM_BYTE);
+    pvm_keep(team, &ballast_bytes, 1, PVM_INT);
     pvm_keep(team, cells, CELLS, PVM_DOUBLE);
-    pvm_keep(team, ballast, ballast_bytes, PVM_BYTE);
     do {
         if ((me = pvm_recover(team, SIZE, tids)) < 0) {
             pvm_perror("pvm_recover");
             return 1;
         }
     } while (solve() < 0);
+    (void)fprintf(members, "member %d has finished\n", me);
     return pvm_exit() < 0;
 }

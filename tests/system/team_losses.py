@@ -1,12 +1,15 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Teams on four hosts that share nothing end with status 0 and the undisturbed bits, while members
-are killed and hosts are lost at drawn moments.
+"""Teams on four hosts end with the bits, output and files of the undisturbed run, while members are
+killed and hosts are lost at drawn moments.
 
-    team_losses.py [FIRST END]     these seeds; `0 100` is the long run
+    team_losses.py [FIRST END]     these seeds; `0 200` is the long run
 
-`pvm` runs on a host that stays, and only that one has the program. A fault waits until the team has
-recovered from the last, so that no state loses all its copies."""
+The hosts share only the folder of the results. Only the host of `pvm` has the program, or its
+wrapper, and that file is replaced once the team runs. A fault waits until the team has recovered
+from the last, so that no state loses all its copies. With a slow reader it also waits until the
+unread output has stopped the team."""
+import collections
 import contextlib
 import os
 import pathlib
@@ -15,6 +18,7 @@ import re
 import shutil
 import signal
 import sys
+import threading
 import time
 
 # In place of this folder, whose token.py hides the standard module.
@@ -23,8 +27,8 @@ import fakessh  # noqa: E402
 import pvmtest  # noqa: E402
 
 MASTER, OTHERS = "west", ["north", "south", "east"]
-PROGRAM, SIZE = "team_losses", 4
-SUMS = r"step (\d+) sum (\S+)"
+PROGRAM, SIZE, PERIOD = "team_losses", 4, 3
+WRAPPERS = {"no wrapper": [], "env": ["env", "WRAPPED=1"], "a script": []}
 SILENT_S = 4  # PVM_DEAD_AFTER, where a host loses power
 
 
@@ -35,6 +39,19 @@ def kill(*pids):
                 os.kill(pid, number)
 
 
+def steps_of(lines):
+    """{member: its (step, sum) in the order of their first lines}, and the periods between two
+    commits that have a repeated line."""
+    found, repeated = collections.defaultdict(list), set()
+    for line, count in collections.Counter(lines).items():
+        match = re.fullmatch(r"(\d) (\d+) ([^;]+);", line)
+        assert match, "a garbled line: %r" % line[:200]
+        found[match[1]].append((int(match[2]), match[3]))
+        if count > 1:
+            repeated.add((int(match[2]) - 1) // PERIOD)
+    return found, repeated
+
+
 class Run:
     def __init__(self, machine, seed, may_wait):
         self.machine, self.random = machine, random.Random(seed)
@@ -42,18 +59,24 @@ class Run:
         self.kib = self.random.choice([0, 8, 300, 3000] if may_wait else [8, 300])
         self.faults = self.random.choices(["member", "member", "two"], k=self.random.randint(1, 3))
         victims = self.random.sample([host for host in OTHERS if host != self.home], 2)
-        for host in [[MASTER], victims[:1], [MASTER, victims[0]], victims][seed % 4]:
+        for host in [[MASTER], [self.home], victims[:1], [MASTER, victims[0]], victims,
+                     [self.home, MASTER], victims[:1]][seed % 7]:
             way = self.random.choice(["crash", "crash", "delete"] + ["power"] * may_wait)
             self.faults.append(way + " " + host)
         self.random.shuffle(self.faults)
-        self.pids, self.ended, self.out = {}, set(), ""
+        self.wrapper, self.is_slow = list(WRAPPERS)[seed % 3], seed % 2 == 0
+        self.folder, self.may_read = machine.tmp / "results", threading.Event()
+        self.pids, self.ended, self.lines, self.lost = {}, set(), [], []
+        self.first_home = self.home
 
     def __str__(self):
-        return "pvm on %s, %d KiB: %s" % (self.home, self.kib, ", ".join(self.faults))
+        return "pvm on %s, %d KiB, %s, a %s reader: %s" % (
+            self.home, self.kib, self.wrapper, "slow" if self.is_slow else "fast",
+            ", ".join(self.faults))
 
     def at_home(self, *words):
         return [self.machine.tmp / "rsh", self.home,
-                " ".join(map(str, (self.machine.build.pvm, *words)))]
+                " ".join(map(str, ("exec", self.machine.build.pvm, *words)))]
 
     def pvm(self, *words):
         outcome = self.machine.run(self.at_home(*words), 120)
@@ -62,7 +85,11 @@ class Run:
 
     def start(self):
         tmp = self.machine.tmp
-        (tmp / "rsh").write_text(fakessh.script())
+        (self.folder / "calm").mkdir(parents=True)
+        for name in "series", "members":
+            (self.folder / name).touch()
+        pvmtest.give(self.folder)
+        (tmp / "rsh").write_text(fakessh.script(shared=[self.folder]))
         (tmp / "rsh").chmod(0o755)
         (tmp / "hosts").write_text(fakessh.host_lines(OTHERS))
         self.machine.env.update(PVM_RSH=str(tmp / "rsh"), PVM_PATH="", PVM_RECOVERIES="20",
@@ -71,18 +98,37 @@ class Run:
             self.machine.env["PVM_DEAD_AFTER"] = str(SILENT_S)
         self.machine.start(tmp / "hosts")
         pvmtest.wait_until(lambda: len(self.machine.host_names()) == SIZE, "all hosts are there")
-        shutil.copy(self.machine.build.helpers / PROGRAM, tmp / self.home / "home")
-        with open(tmp / "out", "wb") as out:
-            self.job = self.machine.popen(self.at_home("-np", SIZE, "./" + PROGRAM, self.kib),
-                                          stdout=out, stderr=out)
+        own, helper = tmp / self.home / "home" / PROGRAM, self.machine.build.helpers / PROGRAM
+        shutil.copy(helper, own)
+        if self.wrapper == "a script":
+            own = own.rename(own.with_name("wrapper"))
+            own.write_text('#!/bin/sh\n%s "$@"\nexit $?\n' % helper)
+        with open(tmp / "err", "wb") as err:
+            self.job = self.machine.popen(
+                self.at_home("-np", SIZE, *WRAPPERS[self.wrapper], "./" + own.name, self.folder,
+                             self.kib), stderr=err)
+        self.may_read.set()
+        self.reader = threading.Thread(target=self.read_output, daemon=True)
+        self.reader.start()
+        pvmtest.wait_until(self.is_whole, "the team has formed")
+        own.unlink()
+        own.write_text("#!/bin/sh\necho another build\n")
+        own.chmod(0o755)
 
-    def output(self):
-        return (self.machine.tmp / "out").read_text()
+    def read_output(self):
+        for line in self.job.stdout:
+            self.lines.append(" ".join(line.decode().split()).replace(" ;", ";"))
+            self.may_read.wait()
+
+    def read(self, name):
+        return (self.folder / name).read_text()
+
+    def errors(self):
+        return (self.machine.tmp / "err").read_text()
 
     def is_whole(self):
-        text = self.output()
-        assert self.job.poll() is None, re.sub(SUMS + "\n", "", self.output())
-        for seat, pid in re.findall(r"seat (\d) pid (\d+)\n", text):
+        assert self.home != self.first_home or self.job.poll() is None, "pvm has ended"
+        for seat, pid in re.findall(r"member (\d) pid (\d+)\n", self.read("members")):
             if int(pid) not in self.ended:
                 self.pids[seat] = int(pid)
         return len(set(self.pids.values()) - self.ended) == SIZE
@@ -96,40 +142,79 @@ class Run:
     def lose_host(self, way, host):
         members, daemon = self.machine.spawned(PROGRAM, host), self.machine.daemons()[host]
         self.ended.update(members)
+        self.lost.append(host)
+        if host == self.home:
+            members.append(self.job.pid)
+            self.home = next(other for other in OTHERS if other not in self.lost)
         if way == "delete":
             self.pvm("delete", host)
         else:
             kill(daemon, *(self.machine.watchdogs(host) + members if way == "power" else ()))
         pvmtest.wait_until(lambda: host not in self.pvm("conf"), "the host is removed", step_s=0.1)
 
+    @contextlib.contextmanager
+    def stalled_reader(self):
+        sizes = [None]
+
+        def stands_still():
+            sizes.append((self.folder / "series").stat().st_size)
+            return sizes[-1] == sizes[-2]
+        self.may_read.clear()
+        (self.folder / "loud").touch()
+        pvmtest.wait_until(stands_still, "the team waits for the reader", step_s=0.1)
+        (self.folder / "loud").unlink()
+        try:
+            yield
+        finally:
+            self.may_read.set()
+
+    def strike(self, fault):
+        if " " in fault:
+            return self.lose_host(*fault.split())
+        self.kill_member()
+        if fault == "two":
+            time.sleep(self.random.choice([0, 0.003, 0.01, 0.03]) * self.random.random())
+            self.kill_member()
+
     def suffer(self):
         for fault in self.faults:
-            pvmtest.wait_until(self.is_whole, "the team is whole")
             time.sleep(self.random.uniform(0, 0.03))
-            if " " in fault:
-                self.lose_host(*fault.split())
-                continue
-            self.kill_member()
-            if fault == "two":
-                time.sleep(self.random.choice([0, 0.003, 0.01, 0.03]) * self.random.random())
-                self.kill_member()
-        pvmtest.wait_until(self.is_whole, "the team is whole")
+            is_stalled = self.is_slow and self.home == self.first_home
+            with self.stalled_reader() if is_stalled else contextlib.nullcontext():
+                self.strike(fault)
+            pvmtest.wait_until(self.is_whole, "the team is whole")
 
     def check(self):
-        self.pvm("put", "stop", 1, 1)
-        status, text = self.job.wait(pvmtest.STEP_LIMIT_S), self.output()
-        assert status == 0 and "has recovered" in text, (status, re.sub(SUMS + "\n", "", text))
-        sums = re.findall(SUMS + "\n", text)
-        steps = max(int(step) for step, _ in sums)
-        calm = re.findall(SUMS, self.pvm("-np", SIZE, "./" + PROGRAM, self.kib, steps))
-        assert set(sums) <= set(calm), sorted(set(sums) - set(calm))[:5]
+        (self.folder / "stop").touch()
+        status = self.job.wait(pvmtest.STEP_LIMIT_S)
+        self.reader.join()
+        pvmtest.wait_until(lambda: self.read("members").count("finished") == SIZE, "all finish")
+        written = self.read("series").splitlines()
+        last = max(int(line.split()[1]) for line in written)
+        calm, _ = steps_of(self.pvm("-np", SIZE, self.machine.build.helpers / PROGRAM,
+                                    self.folder / "calm", self.kib, last).splitlines())
+        assert [len(steps) for steps in calm.values()] == [last] * SIZE
+        eras = max(self.read("members").count("member %d pid" % seat) for seat in range(SIZE))
+        complete = {"the file": written}
+        if self.home == self.first_home:
+            assert status == 0 and "has recovered" in self.errors(), "status %d" % status
+            complete["the output"] = self.lines
+        else:  # the output breaks off, perhaps within a line
+            assert status != 0, "pvm has lost its host, and its status is 0"
+            for member, steps in steps_of(filter(lambda x: ";" in x, self.lines))[0].items():
+                assert steps == calm[member][:len(steps)], "the output of member " + member
+        for name, lines in complete.items():
+            found, repeated = steps_of(lines)
+            assert found == calm, (name, [sorted(set(found[member]) ^ set(steps))[:3]
+                                          for member, steps in calm.items()])
+            assert len(repeated) < eras, (name, "repeats committed lines", repeated)
 
 
 def main():
     build = pvmtest.require_build()
     pvmtest.end_on_signals()
     tap = pvmtest.Tap()
-    seeds = range(*map(int, sys.argv[1:] or [pvmtest.size(2, 8, 16)]))
+    seeds = range(*map(int, sys.argv[1:] or [pvmtest.size(2, 8, 21)]))
     for seed in seeds:
         with pvmtest.Machine(build, name=MASTER) as machine:
             run = Run(machine, seed, may_wait=bool(sys.argv[1:]) or pvmtest.size(False, True))
@@ -138,9 +223,9 @@ def main():
                 try:
                     run.suffer()
                     run.check()
-                except pvmtest.Failure as failure:
-                    said = re.sub(SUMS + "\n", "", run.output())
-                    raise pvmtest.Failure("%s\n%s%s" % (failure, said, run.pvm("status"))) from None
+                except (pvmtest.Failure, AssertionError) as failure:
+                    raise pvmtest.Failure("%s\n%s%s" % (failure, run.errors(),
+                                                        run.pvm("status"))) from None
     return tap.done()
 
 
