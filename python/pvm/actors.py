@@ -42,13 +42,13 @@ class _Own(Owned):
         return list(filter(self.has, dir(self._kind)))
 
     def has(self, method: str) -> bool:
-        """The class of a module may gain methods, as with %autoreload."""
         return callable(getattr(self._kind, method, None))
 
     def submit(self, method: str, args: Args, kwargs: dict[str, Any],
-               timeout: float | None, is_borrowed: bool = False) -> Call:
+               timeout: float | None, is_borrowed: bool = False,
+               run: Callable[..., Any] = _instance.call) -> Call:
         life = self._life
-        call = self._executor._call(_instance.call, (method, *args), kwargs)
+        call = self._executor._call(run, (method, *args), kwargs)
         call.name, call.is_borrowed = f"{self.name}.{method}", is_borrowed
         call.logs_unread = True
         if timeout := timeout or self._timeout:

@@ -142,7 +142,8 @@ class Client(Loop):
         """Leaves out the modules that the store has, and adds the files of the others."""
         modules = {name: source for name, source in batch.modules.items()
                    if (known := self._stored_modules.get(name)) is not source and
-                   (known is None or Source(*known).digest != source.digest)}
+                   (known is None or Source(*known).digest != source.digest or
+                    Source(*known).warnings != source.warnings)}
         folders = [folder_of(source) for name, source in modules.items()
                    if source.is_package and
                    is_apart(source, batch.modules.get(name.rpartition(".")[0]))]

@@ -52,32 +52,87 @@ def test_generated_sessions(box, other, tool):
     assert outcome.status == 0, outcome.err
 
 
-def test_a_patch_keeps_the_state_of_workers_and_actors_and_reaches_a_job(box):
+def test_after_a_change_a_worker_is_like_a_new_one_and_an_actor_stays(box):
     box.write("project/model.py", "DATA = None\nK = 0\ndef f(): return DATA, 1\n"
                                   "class Counter:\n    def get(self): return 1\n")
+    box.write("project/user.py", "import model\nSEEN = []\n")
     assert box.python(HEAD + """
-    import model
+    import model, user
+    class Own(model.Counter): pass
+    def note(): return user.SEEN.append(0) or len(user.SEEN), Own().get()
     with (pvm.Executor(1, initializer=setattr, initargs=[model, "DATA", 7]) as ex,
           pvm.actor(model.Counter) as actor):
-        print(ex.submit(model.f).result(), actor.get().result())
+        print(ex.submit(model.f).result(), actor.get().result(), ex.submit(note).result())
         write(model.__file__, text := open(model.__file__).read().replace("1", "g()") +
               "def g(): return 2")
         exec(text, new := {})
         model.f.__code__ = new["f"].__code__
         model.Counter.get.__code__ = new["Counter"].get.__code__
         exec("def g(): return 2", vars(model))
-        print(ex.submit(model.f).result(), actor.get().result())
+        print(ex.submit(model.f).result(), actor.get().result(), ex.submit(note).result())
         write(model.__file__, text.replace("K = 0", "K = 5"))
         model.K = 5
-        print(ex.submit(lambda: model.K).result())
+        print(ex.submit(lambda: model.K).result(), ex.submit(note).result())
         kept, model.g.__code__ = model.g.__code__, (lambda: 3).__code__
-        print(actor.get().result())
+        print(ex.submit(note).result())
         model.g.__code__ = kept
-        print(actor.get().result())
     with pvm.Executor(1, job="j") as ex:
         print(ex.submit(model.f).result())
     pvm.forget("j")
-    """) == "(7, 1) 1\n(7, 2) 2\n5\n3\n2\n(None, 2)\n"
+    """).replace(str(box.tmp), "").splitlines() == [
+        "(7, 1) 1 (1, 1)",
+        "an actor keeps the modules that it has imported, so it does not run your new model; make "
+        "a new actor", "(7, 2) 1 (1, 2)", "5 (1, 2)",
+        "model.g has other code in the client than in /project/model.py, and a worker has that of "
+        "the file; importlib.reload(model)", "(2, 2)", "(None, 2)"]
+
+
+def test_a_decorator_is_applied_anew_and_a_failed_initializer_runs_again(box):
+    box.write("project/model.py", "def scaled(f): return lambda: f() * 10\n"
+                                  "@scaled\ndef score(): return 1\ndef run(): return score()\n")
+    assert box.python(HEAD + """
+    import model
+    def start():
+        global READY
+        READY = model.run(), open("input").read()
+    open("input", "w").close()
+    with pvm.Executor(1, initializer=start) as ex:
+        print(ex.submit(lambda: READY[0]).result())
+        write(model.__file__, open(model.__file__).read().replace("10", "20"))
+        importlib.reload(model)
+        os.rename("input", "gone")
+        print(type(ex.submit(model.run).exception()).__name__)
+        os.rename("gone", "input")
+        print(ex.submit(lambda: READY[0]).result())
+    """) == "10\nFileNotFoundError\n20\n"
+
+
+def test_kept_objects_and_returned_actors_are_like_others(box):
+    text = "class Model:\n    def __init__(self, n): self.n = bytes(n)\n    def get(self): return 1"
+    box.write("project/model.py", text)
+    assert box.python(HEAD + f"""
+    import model
+    class Point: pass
+    class Runner:
+        def run(self, function, *_): return function(), Point()
+    class Boss:
+        def hire(self): return pvm.actor(Runner)
+    exec({text!r})
+    with pvm.Executor(1) as ex, pvm.actor(Boss) as boss:
+        kept = [ex.options(keep=True).submit(kind, size).result()
+                for kind in (Model, model.Model) for size in (1, 1 << 19)]
+        hired = boss.hire().result()
+        for version in 1, 2:
+            exec(f"RATE = {{version}}; score = lambda: RATE")
+            print(hired.run(score, Point()).result()[0])
+        exec({text.replace("1", "2")!r})
+        write(model.__file__, {text.replace("1", "2")!r})
+        importlib.reload(model)
+        print(*ex.map(lambda it: it.get(), kept), *(it.get().get() for it in kept))
+        hired.run(int).result()
+    """).splitlines() == [
+        "1", "2", "1 1 1 1 1 1 1 1", "an actor keeps the modules that it has imported, so it does "
+        "not run your new model; make a new actor"]
 
 
 def test_what_cannot_be_repeated_is_told(box):
@@ -92,7 +147,7 @@ def test_what_cannot_be_repeated_is_told(box):
     """).replace(str(box.tmp), "").splitlines() == [
         "the script has replaced model.f, but a worker has that of /project/model.py, unless the "
         "initializer replaces it too",
-        "user.K is from before the change of model, and a new worker has the new one; "
+        "user.K is from before the change of model, and a worker has the new one; "
         "importlib.reload(user)"]
 
 
@@ -154,12 +209,14 @@ def test_compiled_modules(box, other):
     with pvm.Executor(1, hosts="node1") as ex:
         for name in "fast", "alien.fast":
             print(ex.options(host="node1").submit(lambda: importlib.import_module(name).K).result())
+        importlib.reload(importlib.import_module("alien"))
+        print(ex.options(host="node1").submit(lambda: __import__("alien").fast.K).result())
     """).replace(str(box.tmp), "").splitlines()
     assert lines[:2] == ["fast uses /libown.so, which on node1 is not the client's; copy it there, "
                          "or into the folder of the package", "12"]
     assert lines[2].startswith("the client's build of alien.fast does not run on node1 (")
     assert lines[2].endswith("use /project/alien/fast.so; keep that up to date")
-    assert lines[3:] == ["11"]
+    assert lines[3:] == ["11", "11"]
 
 
 # ---- hosts from one image: a file that is changed in place keeps all inodes ----

@@ -5,7 +5,7 @@ import pickle
 import sys
 from collections import ChainMap
 from collections.abc import Callable
-from functools import cache
+from functools import cache, partial
 from operator import attrgetter
 from types import FunctionType
 from typing import Any, NoReturn
@@ -14,6 +14,7 @@ from .. import _core, errors
 from .._base._arrays import is_ndarray
 
 __name__ = "pvm._pickling"  # as tasks of all releases find it in messages: _former_names.py
+sys.modules[__name__] = sys.modules["pvm._api._pickling"]  # or its functions would go by value
 
 Parts = tuple[Any, ...]  # buffers: a pickle, then its out-of-band data
 Reduction = tuple[Any, ...]  # the result of a __reduce__()
@@ -103,6 +104,27 @@ def script_name(obj: Any) -> str:
 def is_importable(obj: Any) -> bool:
     name = getattr(obj, "__module__", None)
     return isinstance(name, str) and name != "__main__" and _is_at(sys.modules.get(name), obj)
+
+
+class _WithFormer(pickle.Unpickler):
+    former: dict[tuple[str, str], object]  # by their modules and names
+
+    def find_class(self, module: str, name: str) -> Any:
+        if (module, name) == (__name__, _from_main.__name__):
+            return partial(self.find_class, "__main__")
+        return self.former.get((module, name)) or super().find_class(module, name)
+
+
+def load_with(definitions: tuple[Any, ...], parts: Parts) -> Any:
+    """The names of these classes and functions mean them in the pickle, although they may have been
+    defined anew since it was made."""
+    former = {(it.__module__, it.__qualname__): it for it in definitions
+              if not _is_at(sys.modules.get(it.__module__), it)}
+    if not former:
+        return _core.loads(parts)
+    unpickler = _WithFormer(io.BytesIO(parts[0]), buffers=parts[1:])
+    unpickler.former = former
+    return unpickler.load()
 
 
 @cache

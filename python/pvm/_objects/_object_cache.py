@@ -20,8 +20,8 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from .. import _core, errors, lib
 from .._api import _protocol as p
+from .._api._pickling import Parts, load_with
 from .._base import _launch, _memory, _process, _regions, _session
-from .._api._pickling import Parts
 from .._base._blob import laid_out, parts_of, size_of
 from .._base._regions import Location, Region
 from ._directory import Address
@@ -40,7 +40,6 @@ _brought: dict[int, bytes] = {}  # small blobs that have come with the call, unt
 
 
 class _Loading(threading.local):
-    definitions: tuple[object, ...] = ()  # of the put() that is being unpickled
     read: Callable[[int], Any] | None = None  # in the client: gives the bytes of a blob
 
 
@@ -59,7 +58,7 @@ class Offer(NamedTuple):
 
     number: int  # of the call
     size: int  # as a blob
-    names: tuple[str, ...]  # the globals of the script that its pickle needs
+    names: tuple[str, ...]  # the definitions of the user that its pickle names: "module:name"
     place: str  # empty if it cannot stay
     can_spawn: bool
 
@@ -211,31 +210,20 @@ def bring(data: bytes) -> None:
     _brought.update(pickle.loads(data))
 
 
-def definition(number: int) -> object:
-    return _loading.definitions[number]
-
-
 def load_in_client(read: Callable[[int], Any], key: int, definitions: tuple[object, ...]) -> Any:
     """`read` gives the bytes of a blob."""
     outer, _loading.read = _loading.read, read
     try:
-        return load_put(key, definitions)
+        return load(key, True, definitions)
     finally:
         _loading.read = outer
 
 
-def load_put(blob: int | bytes, definitions: tuple[object, ...]) -> Any:
-    outer, _loading.definitions = _loading.definitions, definitions
-    try:
-        return load(blob, bool(_loading.read))
-    finally:
-        _loading.definitions = outer
-
-
-def load(blob: int | bytes, is_private: bool) -> Any:
+def load(blob: int | bytes, is_private: bool, definitions: tuple[object, ...] = ()) -> Any:
     """The object whose pickle is in a blob, which is given by its key or its content."""
+    is_private |= bool(_loading.read)
     if isinstance(blob, int) and not _loading.read:
         blob = _brought.pop(blob, blob)
     if isinstance(blob, int):
-        return _core.loads(parts_of(_content(blob, is_private, None)))
-    return _core.loads(parts_of(bytearray(blob) if is_private else blob))
+        return load_with(definitions, parts_of(_content(blob, is_private, None)))
+    return load_with(definitions, parts_of(bytearray(blob) if is_private else blob))

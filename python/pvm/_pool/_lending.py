@@ -16,7 +16,7 @@ import pickle
 import threading
 import weakref
 from abc import ABC, abstractmethod
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from functools import cache, partial
 from typing import Any, NamedTuple
@@ -26,13 +26,14 @@ from .._api import _pickling
 from .._api import _protocol as p
 from .._api._failure import exception_of
 from .._api._pickling import Reduction
-from .._base import _process, _session
+from .._base import _logs, _process, _session
 from .._base._blob import Blob
 from .._base._locks import Lock
-from .._serialize._by_value import Pickler, ToClient, ToWorker
-from .._serialize._object_refs import JobRefs
+from .._serialize._by_value import ToClient
+from .._serialize._code import Functions, Packer
+from .._serialize._object_refs import ObjectRefs
 from .._serialize._remote_main import Variable, remote_main, script_globals
-from .._serialize._script import Script, Snapshot
+from .._serialize._sources import imports
 from .._serialize._to_client import failure_of
 from .._worker import _instance
 from ..messages import Message
@@ -40,7 +41,7 @@ from . import _loop
 from ._call import Call, Future
 from ._items import Args
 
-Packed = tuple[list[Variable], bytes]
+Packed = tuple[Sequence[Variable], bytes]
 
 
 class Address(NamedTuple):
@@ -77,7 +78,8 @@ class Owned(Link):
 
     @abstractmethod
     def submit(self, method: str, args: Args, kwargs: dict[str, Any],
-               timeout: float | None, is_borrowed: bool = False) -> Call: ...
+               timeout: float | None, is_borrowed: bool = False,
+               run: Callable[..., Any] = _instance.call) -> Call: ...
 
     @abstractmethod
     def worker(self) -> int:
@@ -119,42 +121,36 @@ def _same(value: object) -> object:
     return value
 
 
-class _Direct(Pickler):
+class _Direct(ObjectRefs):
     """For a pickle that does not go through a pool."""
 
-    def reducer_override(self, obj: Any) -> Any:
+    def reduce(self, obj: Any) -> Any:
         if issubclass(type(obj), concurrent.futures.Future):
             return _same, (obj.result(),)
-        return super().reducer_override(obj)
+        return NotImplemented  # a Ref then refuses by itself
 
 
-class _ToParent(_Direct, ToClient):
-    pass
+class _ToParent(ToClient):
+    def reducer_override(self, obj: Any) -> Any:
+        reduced = _Direct().reduce(obj)
+        return super().reducer_override(obj) if reduced is NotImplemented else reduced
 
 
-class _ToOther(_Direct, ToWorker):
-    def lent(self, obj: _pickling.Lendable) -> Any:
-        return obj.lend(self.refs.blobs)
-
-
-def _pack(obj: object, tid: int, script: Script, kept: dict[object, Link]) -> Packed:
+def _pack(obj: object, tid: int, functions: Functions, kept: dict[object, Link]) -> Packed:
     """With the script's globals that it needs, unless the receiver is the script. `kept` gets the
     actors in it."""
     if (data := _pickling.plain(obj, None)) is not None:
         return [], data
-    file = io.BytesIO()
     if _session.to_parent and _session.to_parent.parent == tid:
-        _ToParent(file).dump(obj)
+        _ToParent(file := io.BytesIO()).dump(obj)
         return [], file.getvalue()
-    pickler = _ToOther(file, None, JobRefs())
-    pickler.dump(obj)
-    kept.update((blob.link.identity, blob.link) for blob in pickler.refs.blobs
-                if isinstance(blob, Anchor))
-    script.initialized = set(script_globals())  # the receiver may have one that cannot travel
-    return list(Snapshot(script, JobRefs).variables(pickler)), file.getvalue()
+    functions.script.initialized = set(script_globals())  # the receiver may have what cannot travel
+    packed = Packer(functions, type(obj)).apart(obj, refs := _Direct())
+    kept.update((blob.link.identity, blob.link) for blob in refs.blobs if isinstance(blob, Anchor))
+    return packed
 
 
-def _unpack(variables: list[Variable], data: bytes) -> Any:
+def _unpack(variables: Sequence[Variable], data: bytes) -> Any:
     remote_main.install(variable for variable in variables if not remote_main.has(variable.name))
     return pickle.loads(data)
 
@@ -200,14 +196,20 @@ class _Peer:
         self.held: dict[object, Link] = {}
         self._calls: dict[int, Call] = {}
         self.failed: dict[int, Call] = {}  # until the borrower has read or dropped its future
-        self._script, self._stamps = Script(), set[bytes]()  # the globals that it has got
+        self._functions = Functions(is_job=True)
+        self._stamps = set[bytes]()  # of the globals that it has got
         self._lock = Lock()
 
     def call(self, actor: Owned, number: int, context: int, method: str, arguments: Packed,
              timeout: float | None) -> bool:
-        """True if the actor calls itself."""
+        """True if the actor calls itself. Arguments that bring globals go on as they have come,
+        since this process may have older globals of those names."""
         args, kwargs = _unpack(*arguments)
-        self._calls[number] = call = actor.submit(method, args, kwargs, timeout, is_borrowed=True)
+        if arguments[0]:
+            call = actor.submit(method, arguments, {}, timeout, True, _instance.call_packed)
+        else:
+            call = actor.submit(method, args, kwargs, timeout, True)
+        self._calls[number] = call
         call.add_done_callback(partial(self._send_outcome, number, context))
         return actor.worker() == self._tid
 
@@ -227,7 +229,7 @@ class _Peer:
 
     def _outcome(self, value: object) -> tuple[Packed | None, object]:
         try:
-            variables, data = _pack(value, self._tid, self._script, self.held)
+            variables, data = _pack(value, self._tid, self._functions, self.held)
         except Exception as error:
             return None, failure_of(errors.BadType(f"the result cannot be sent: {error}", "actor"))
         variables = [variable for variable in variables if variable.stamp not in self._stamps]
@@ -380,6 +382,7 @@ class Borrowed(Link):
     def __init__(self, address: Address, name: str, methods: list[str], waits: bool) -> None:
         """With `waits` it returns only when the owner has the HOLD, since the Anchor ends soon."""
         self.address, self.identity, self.name, self._methods = address, address, name, methods
+        self._epoch = imports.epoch()
         borrower, number = _state.borrower(), next(_numbers)
         weakref.finalize(self, borrower.tell, address, p.RELEASE, 0, number).atexit = False
         if waits:
@@ -397,8 +400,12 @@ class Borrowed(Link):
 
     def submit(self, method: str, args: Args, kwargs: dict[str, Any],
                timeout: float | None) -> Future[Any]:
+        if self._epoch != imports.epoch():
+            if changed := imports.changed_since(self._epoch):
+                _logs.warn(_instance.explain_kept_modules(changed))
+            self._epoch = imports.epoch()
         borrower, call = _state.borrower(), BorrowedCall(self, next(_numbers))
-        arguments = _pack((args, kwargs), self.address.owner, _state.script(), _state.kept)
+        arguments = _pack((args, kwargs), self.address.owner, _state.functions(), _state.kept)
         borrower.calls[call.number] = call
         try:
             if borrower.ask(self, p.CALL, call.number, borrower.channel.context, method, arguments,
@@ -420,7 +427,7 @@ class _State:
         self.kept: dict[object, Link] = {}
         self.own_lender: _Lender | None = None
         self._borrower: _Borrower | None = None
-        self.script: Callable[[], Script] = cache(Script)
+        self.functions = cache(partial(Functions, is_job=True))
 
     def lender(self) -> _Lender:
         with self._lock:

@@ -26,7 +26,7 @@ from .._base._arrays import is_ndarray
 from . import _remote_main, _reducers
 from ._module_merge import is_source
 from ._module_objects import index, is_registered, may_have_state
-from ._object_refs import JobRefs, ObjectRefs
+from ._object_refs import JobRefs, ObjectRefs, is_users
 from ._sources import imports
 
 _ATTRIBUTES = "__name__", "__qualname__", "__module__", "__doc__", "__defaults__", "__kwdefaults__"
@@ -174,8 +174,13 @@ class _NameFinder(ToClient):
         self.has_code = False
 
     def goes_by_name(self, name: str) -> bool:
-        self.names[name] = None
+        self.names["__main__:" + name] = None
         return True
+
+    def reducer_override(self, obj: Any) -> Any:
+        if is_users(obj):
+            self.names[f"{obj.__module__}:{obj.__qualname__}"] = None
+        return super().reducer_override(obj)
 
     def _reduce_plain(self, function: FunctionType) -> Reduction:
         self.has_code |= function.__globals__ is _remote_main.script_globals()
@@ -187,8 +192,8 @@ class _NameFinder(ToClient):
 
 
 def script_names(result: object) -> tuple[str, ...] | None:
-    """The globals that another worker needs to unpickle a result. None if code of the script goes
-    by value in it, which only the client can send so that it shares the script's globals."""
+    """The names of an Offer for this result. None if code of the script goes by value in it, which
+    only the client can send so that it shares the script's globals."""
     finder = _NameFinder()
     finder.dump(result)
     return None if finder.has_code else tuple(finder.names)

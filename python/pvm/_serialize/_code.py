@@ -143,8 +143,7 @@ class Packer:
         variables: tuple[Variable, ...] = ()
         try:
             if (data := _pickling.plain(self.fn, _refuse_large)) is None:
-                data, pickler = self._by_value(self.fn, None, refs)
-                variables = self._snapshot.variables(pickler)
+                variables, data = self.apart(self.fn, refs)
                 refs.blobs += self._snapshot.blobs
             if self._is_initializer:
                 data = refs.spilled_pickle(data)
@@ -170,12 +169,18 @@ class Packer:
         refs.blobs += self._snapshot.blobs
         return Arguments(self._prefixes[needs], (data, *buffers), refs if refs.blobs else None)
 
+    def apart(self, obj: object, refs: ObjectRefs) -> tuple[tuple[Variable, ...], bytes]:
+        """The globals that the object needs, and its whole pickle."""
+        data, pickler = self._by_value(obj, None, refs)
+        return self._snapshot.variables(pickler), data
+
     def contents(self, obj: object, refs: Contents) -> Pickled:
         """For a blob. Unlike the other methods' results, this refers to the caller's memory."""
         buffers: list[memoryview] = []
         data, pickler = self._by_value(obj, lambda buffer: buffers.append(buffer.raw()), refs)
         variables = self._snapshot.variables(pickler)
-        return Pickled((data, *buffers), variables, refs.blobs + self._snapshot.blobs)
+        return Pickled((data, *buffers), variables, refs.blobs + self._snapshot.blobs,
+                       tuple(refs.definitions))
 
     def arguments(self, args: Sequence[object], kwargs: Mapping[str, object],
                   is_flat: bool = False, refs: ObjectRefs | None = None) -> Arguments:
@@ -263,8 +268,7 @@ class Functions:
 
     def put(self, obj: object) -> Pickled:
         imports.take_news()
-        pickled = Packer(self, type(obj)).contents(obj, refs := PutContents())
-        return pickled._replace(definitions=tuple(refs.definitions))
+        return Packer(self, type(obj)).contents(obj, PutContents())
 
     def get(self, packer: Packer) -> Function:
         fn, epoch = packer.fn, imports.epoch()

@@ -5,8 +5,10 @@ A package stays in the host's folder if that has the client's data files. Else t
 private folder with them, which goes when the worker ends, or when the next one is made. A single
 module stays in the host's folder, and the user is told if it may find other files there.
 The client's later edits reach a private folder; of those to a host's own the user is told.
+
+No module is changed in place. When the client has changed one, the worker forgets them all, so that
+it computes the same as a worker that starts now.
 """
-import importlib
 import itertools
 import os
 import sys
@@ -23,11 +25,10 @@ from .._api import _protocol as p
 from .._base import _logs
 from .._base._imported import find_on_host, is_installed
 from . import _compiled, _sources
-from ._module_merge import note_import
+from ._module_merge import forget_import, note_import
 from ._modules import (FILES_MIB, Listing, digest_of_file, folder_of, is_apart, may_read_neighbours,
                        name_some, other_neighbours)
 from ._sources import Source, imports
-from ._upgrade import Upgrader
 from ._versions import Comparison
 
 _Follower = Callable[[list[str]], bool]  # takes edited names; False if it wants no more
@@ -41,10 +42,9 @@ class _Version(NamedTuple):
 
 
 class _Loader(SourceFileLoader):
-    def __init__(self, name: str, path: str, source: Source, upgrader: Upgrader | None) -> None:
+    def __init__(self, name: str, path: str, source: Source) -> None:
         super().__init__(name, path)
-        self.client_version, self.upgrader = _Version(path, source), upgrader
-        self.is_done = False
+        self.client_version = _Version(path, source)
 
     def get_source(self, name: str) -> str:
         return decode_source(self.client_version.source.text)
@@ -55,34 +55,11 @@ class _Loader(SourceFileLoader):
         return source.compiled() or compile(source.text, source.path, "exec", dont_inherit=True)
 
     def exec_module(self, module: ModuleType) -> None:
-        source = self.client_version.source
-        if self.upgrader and self.upgrader.names is vars(module):
-            self.upgrader.prepare()
-        else:
-            self.upgrader = Upgrader(vars(module))
+        for name in sys.modules.copy() if self.client_version.source.is_package else ():
+            package, _, last = name.rpartition(".")
+            if package == self.name:  # a compiled part has outlived forget_modules()
+                setattr(module, last, sys.modules[name])
         super().exec_module(module)
-        self.upgrader.swap(source)
-        if source.upgrades:
-            self.upgrader.upgrade()
-        self._finish(module)
-
-    def patch(self, module: ModuleType, source: Source) -> bool:
-        """False if the client has imported the module anew."""
-        old = self.client_version.source
-        if not (self.is_done and self.upgrader and
-                (old.base or old.digest) == (source.base or source.digest)):
-            return False
-        self.upgrader.prepare()
-        self.upgrader.patch(old, source)
-        self.upgrader.upgrade()
-        self.client_version = _Version(self.path, source)
-        self._show_in_tracebacks(source)
-        self._finish(module)
-        imports.note_patch(self.name)
-        return True
-
-    def _finish(self, module: ModuleType) -> None:
-        self.is_done = True
         note_import(module)
         for warning in self.client_version.source.warnings:
             _logs.warn_once(warning)
@@ -92,6 +69,10 @@ class _Loader(SourceFileLoader):
         with suppress(SyntaxError, UnicodeError):
             lines = [line + "\n" for line in self.get_source(self.name).split("\n")]
             linecache.cache[source.path] = len(source.text), None, lines, source.path
+
+
+def _top_of(name: str) -> str:
+    return name.partition(".")[0]
 
 
 def _private_folder(size: int) -> str:
@@ -140,7 +121,6 @@ class Importer:
         self._first_path = set(sys.path)
         self._digests: dict[tuple[str, str], bytes] = {}  # by name and Modules.source()'s folder
         self._packages: dict[str, tuple[Source, str]] = {}  # own ones, with their folders here
-        self._loaded: dict[str, tuple[bytes, str]] = {}  # a key of _digests: the digest, the folder
         self._followers: dict[tuple[str, str], tuple[int, _Follower]] = {}  # by folder, module
 
     def _ask_client(self, *question: object) -> Any:
@@ -154,40 +134,37 @@ class Importer:
             raise answer
         return answer
 
-    def move_to(self, epoch: int) -> None:
-        """Reloads or patches the modules that the client has changed by that epoch."""
+    def move_to(self, epoch: int) -> list[str]:
+        """Returns the imported modules that the client has in another version at that epoch."""
         self.epoch = epoch
-        try:
-            failed = []
-            self._take_edits()
-            for name in self._ask_client("changed", self._digests, epoch) if self._digests else ():
-                try:
-                    self._renew(name)
-                except ImportError:  # it may need a name that another is about to get
-                    failed.append(name)
-            for name in failed:
-                self._renew(name)
-        except BaseException:
-            self.epoch = None  # the next call tries again
-            self._digests = dict.fromkeys(self._digests, b"")
-            raise
+        self._take_edits()
+        if not self._digests:
+            return []
+        names, warnings = self._ask_client("changed", self._digests, epoch)
+        for warning in warnings:
+            _logs.warn_once(warning)
+        return list(names)
 
-    def _renew(self, name: str) -> None:
-        if not (module := sys.modules.get(name)):
-            return
-        (digest, folder), loader = self._loaded[name], getattr(module.__spec__, "loader", None)
-        source = self._ask_client("brief_source", name, self.epoch, folder)
-        if isinstance(loader, _compiled.Loader):
-            if source.digest != digest:
-                raise ImportError(f"{source.path} was built anew after a call had imported it; "
-                                  "make a new executor", name=name)
-        elif not (isinstance(loader, _Loader) and loader.patch(module, source)):
-            importlib.reload(module)
-        self._digests[name, folder] = source.digest
+    def forget_modules(self, changed: list[str]) -> None:
+        """A process loads a compiled module only once. Its package stays with it, unless that has
+        changed."""
+        compiled = {name for name, _ in self._digests
+                    if isinstance(imports.names_of(name).get("__loader__"), _compiled.Loader)}
+        for name in compiled.intersection(changed):
+            raise ImportError(f"{name} was built anew after a call had imported it; make a new "
+                              "executor", name=name)
+        staying = set(map(_top_of, compiled)).difference(map(_top_of, changed))
+        for name, folder in sorted(self._digests):
+            if name not in compiled and _top_of(name) not in staying:
+                del self._digests[name, folder]
+                sys.modules.pop(name, None)
+                package, _, last = name.rpartition(".")
+                imports.names_of(package).pop(last, None)  # of an installed package
+                forget_import(name)
 
     def find_spec(self, name: str, path: Sequence[str] | None,
                   target: object = None) -> ModuleSpec | None:
-        package, top = name.rpartition(".")[0], name.partition(".")[0]
+        package, top = name.rpartition(".")[0], _top_of(name)
         is_in_foreign = bool(package) and package not in self._packages
         if top == "pvm" or name in sys.builtin_module_names or (
                 is_in_foreign and top in sys.stdlib_module_names):
@@ -208,7 +185,6 @@ class Importer:
         if source.problem:
             raise ImportError(source.problem, name=name, path=source.path)
         self._digests[name, folder] = source.digest
-        self._loaded[name] = source.digest, folder
         return self._spec(name, source, local, folder)
 
     def _check_hosts_own(self, name: str, place: str, is_file: bool, has_client: bool) -> None:
@@ -237,9 +213,11 @@ class Importer:
         others = list(local and local.submodule_search_locations or ())
         path, folders = source.path, None
         if source.is_package:
-            folder = (self._folder_with_data(last, folder_of(source), others)
-                      if not outer or is_apart(source, outer) else
-                      outer_folder + folder_of(source).removeprefix(folder_of(outer)))
+            earlier, folder = self._packages.get(name, (None, ""))
+            if outer and not is_apart(source, outer):
+                folder = outer_folder + folder_of(source).removeprefix(folder_of(outer))
+            elif source != earlier:
+                folder = self._folder_with_data(last, folder_of(source), others)
             self._packages[name] = source, folder
             if source.is_namespace:
                 spec = ModuleSpec(name, None, is_package=True)
@@ -255,8 +233,7 @@ class Importer:
         if source.is_compiled:
             loader = self._compiled_loader(name, source, path, added)
         else:
-            earlier = getattr(imports.names_of(name).get("__spec__"), "loader", None)
-            loader = _Loader(name, path, source, getattr(earlier, "upgrader", None))
+            loader = _Loader(name, path, source)
         return spec_from_file_location(name, loader.path, loader=loader,
                                        submodule_search_locations=folders)
 

@@ -190,17 +190,16 @@ class Modules:
         source = self.source(name, epoch, folder)
         return source if isinstance(source, bool) or source.is_python else source._replace(text=b"")
 
-    def order_of(self, name: str, epoch: int) -> int:
-        """The epoch of its last import or reload."""
-        return max((since for since, version in imports.history.get(name, ())
-                    if since <= epoch and not version.source.base), default=0)
-
-    def changed(self, digests: Mapping[tuple[str, str], bytes], epoch: int) -> list[str]:
-        """Which modules a worker must load again, in the order in which the client did."""
-        names = [name for (name, folder), known in digests.items()
-                 if isinstance(source := self.source(name, epoch, folder), Source) and
-                 source.digest != known]
-        return sorted(names, key=lambda name: self.order_of(name, epoch))
+    def changed(self, digests: Mapping[tuple[str, str], bytes],
+                epoch: int) -> tuple[list[str], list[str]]:
+        """Which of a worker's modules have another digest now, and the warnings about all."""
+        names, warnings = [], list[str]()
+        for (name, folder), known in digests.items():
+            if isinstance(source := self.source(name, epoch, folder), Source):
+                warnings += source.warnings
+                if source.digest != known:
+                    names.append(name)
+        return names, warnings
 
     def listing(self, folder: str) -> Listing:
         return list_files(folder)
@@ -240,7 +239,11 @@ class StoredModules(Modules):
         if sources:
             self.epoch += 1
         for name, fields in sources.items():
-            self._history.setdefault(name, []).append((self.epoch, Source(*fields)))
+            if (source := Source(*fields)).swaps:
+                source = source._replace(warnings=(
+                    f"the job was begun with {name} patched in memory, and its other calls run the "
+                    "stored text of the file; if that matters, choose another name for the job",))
+            self._history.setdefault(name, []).append((self.epoch, source))
         self._packages.update(packages)
         self._neighbours.update(neighbours)
 
@@ -248,9 +251,6 @@ class StoredModules(Modules):
         history = [pair for pair in self._history.get(name, ()) if pair[1].path.startswith(folder)]
         earlier = [pair for pair in history if pair[0] <= (epoch or 0)] or history[:1]
         return earlier[-1][1] if earlier else True
-
-    def order_of(self, name: str, epoch: int) -> int:
-        return max((since for since, _ in self._history[name] if since <= epoch), default=0)
 
     def _package(self, folder: str) -> Package:
         return self._packages.get(folder) or Package(Listing(0, {}), {})

@@ -9,11 +9,13 @@ import sys
 import weakref
 from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import Future
+from contextlib import suppress
+from operator import attrgetter
 from typing import Any, Generic, NamedTuple, NoReturn, TypeVar
 
 from .. import errors
-from .._api._pickling import (ATOMS, PROTOCOL, Parts, Reduced, Reduction, is_definition,
-                              is_importable, script_name)
+from .._api._pickling import (ATOMS, PROTOCOL, Parts, Reduced, Reduction, _from_main,
+                              is_definition, is_importable, script_name)
 from .._base import _blob, _regions
 from .._base._arrays import is_array
 from .._base._blob import Blob
@@ -32,7 +34,7 @@ class Pickled(NamedTuple):
     parts: Parts
     variables: tuple[Variable, ...]
     blobs: list[Blob]
-    definitions: tuple[object, ...] = ()  # the classes and functions that it has only by number
+    definitions: tuple[object, ...] = ()  # the user's classes and functions that it names
 
 
 Pack = Callable[[object], Pickled]
@@ -74,7 +76,7 @@ class Ref(Generic[T]):
 
     @staticmethod
     def to_value(value: "Value") -> "Ref[Any]":
-        return Ref(value, value.inner, value.variables)
+        return Ref(value, value.inner, value.variables, value.definitions)
 
     def get(self) -> T:
         """A copy of the value. One that is on another host is fetched, or computed again if it was
@@ -100,6 +102,14 @@ class MisplacedFuture(errors.BadType):
     """A future lies where no call would wait for its result."""
 
 
+def _find(name: str) -> object:
+    """None for a module that only the workers have imported."""
+    module, _, path = name.partition(":")
+    with suppress(KeyError, AttributeError):
+        return attrgetter(path)(sys.modules[module])
+    return None
+
+
 class Value(Blob):
     """The value of a future, whose bytes are in another blob: a copy that the client has taken, or
     the one in which a worker has left them. It gets a new blob if it is computed again.
@@ -111,6 +121,7 @@ class Value(Blob):
     error: Exception | None = None
     variables: tuple[Variable, ...] = ()
     inner: Sequence[Blob] = ()
+    definitions: tuple[object, ...] = ()
     depth = 0  # the longest chain of calls that has led to it
     inputs: list[Blob] | None = None  # of its recipe, while it is lost
     future: Callable[[], Future[Any] | None] = staticmethod(lambda: None)  # a weak reference
@@ -132,7 +143,7 @@ class Value(Blob):
             if type(obj) in ATOMS:
                 parts: Parts = pickle.dumps(obj, PROTOCOL),
             else:
-                parts, self.variables, self.inner, _ = self._pack(obj)
+                parts, self.variables, self.inner, self.definitions = self._pack(obj)
             self.blob = earlier if earlier and earlier.has(*parts) else Blob().fill(parts)
             self.size = self.blob.size
         except errors.NoMemory as error:
@@ -141,10 +152,9 @@ class Value(Blob):
             self.error = errors.BadType(f"the value of a future cannot be sent: {error}", "submit")
 
     def adopt(self, blob: Blob, names: tuple[str, ...]) -> None:
-        """`names` are the globals of the script that the blob's pickle needs."""
+        """`names` are those of an Offer."""
         if names:
-            main = sys.modules["__main__"]
-            _, self.variables, self.inner, _ = self._pack([getattr(main, name) for name in names])
+            _, self.variables, self.inner, self.definitions = self._pack([*map(_find, names)])
         self.blob, self.size, self._is_awaited = blob, blob.size, False
 
     def add_result(self, future: Any) -> None:
@@ -251,8 +261,7 @@ class ObjectRefs:
             self.blobs += obj._blob, *obj._inner
             self.needs.update(obj._needs)
             blob = _small_content(obj._blob) or obj._blob.key
-            return ((_object_cache.load, (blob, True)) if obj._is_private else
-                    (_object_cache.load_put, (blob, obj._definitions)))
+            return _object_cache.load, (blob, obj._is_private, obj._definitions)
         if issubclass(type(obj), Future):
             return self._reduce_future(obj)
         if self.copies and is_array(obj) and obj.nbytes > self.large_bytes:
@@ -301,29 +310,36 @@ class JobRefs(ObjectRefs):
         return super().reduce(obj)
 
 
+def is_users(obj: Any) -> bool:
+    """True for a class or function that goes by a name which the user may define anew."""
+    return is_definition(obj) and bool(script_name(obj) or
+                                       obj.__module__ in imports.history and is_importable(obj))
+
+
 class Contents(ObjectRefs):
-    """For the pickle in a blob: it has the bytes of every array out of band, so they are mapped."""
+    """For the pickle in a blob: it has the bytes of every array out of band, so they are mapped.
 
-    def reduce(self, obj: Any) -> Any:
-        if is_array(obj):
-            return array_from(obj, pickle.PickleBuffer(bytes_of(obj)))
-        return super().reduce(obj)
-
-
-class PutContents(Contents):
-    """For put(). When a call comes, the name of one of the user's classes or functions may mean
-    another. So the pickle leaves them out, and each call sends them as it would in an argument."""
+    When a call gets a Ref, a name in the pickle may mean another class or function. So each such
+    call sends the `definitions`, as it would in an argument."""
 
     def __init__(self) -> None:
         super().__init__()
         self.definitions: list[object] = []
 
     def reduce(self, obj: Any) -> Any:
-        if is_definition(obj) and (script_name(obj) or
-                                   obj.__module__ in imports.history and is_importable(obj)):
+        if is_array(obj):
+            return array_from(obj, pickle.PickleBuffer(bytes_of(obj)))
+        if is_users(obj):
             self.definitions.append(obj)
-            return _object_cache.definition, (len(self.definitions) - 1,)
         return super().reduce(obj)
+
+
+class PutContents(Contents):
+    """Leaves the globals that the definitions need to the calls."""
+
+    def reduce(self, obj: Any) -> Any:
+        reduced = super().reduce(obj)
+        return (_from_main, (name,)) if (name := script_name(obj)) else reduced
 
 
 class PartsWithRefs(tuple[Any, ...]):

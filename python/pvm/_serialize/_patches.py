@@ -1,79 +1,158 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Notices that an own module has been changed without an import, as %autoreload does it.
 
-If its memory shows that the edited file has been taken in, that text is its Source from then on.
-Functions and constants that still differ from the text travel beside it, as swaps. Of what cannot
-travel the Source has warnings. _upgrade.py is the other side.
+A worker only ever imports a whole text. So if the module's memory shows that the edited file has
+been taken in, that text is its Source from then on. The Source has a warning for each function or
+imported name in which the memory still differs from a new import.
+
+A slot is a global of the module or a member of one of its classes, named as "Model.predict".
 """
 import marshal
 import os
 import sys
 import weakref
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import suppress
+from functools import cached_property
 from importlib.util import MAGIC_NUMBER, resolve_name
 from itertools import chain
 from operator import attrgetter
 from types import CodeType, FunctionType
 from typing import TYPE_CHECKING, Any
 
-from .._api._pickling import ATOMS
-from ._live_code import (CONSTANT, Names, Text, changes, functions_in, has_literals_of, names_bound,
-                         own_functions, slots)
+from .._api._pickling import ATOMS, CACHED, Namespace
 
 if TYPE_CHECKING:
-    from ._sources import Source, Swap, Version
+    from ._sources import Source, Version
 
-_code_of = attrgetter("__code__")
+WRAPPERS_MAX = 4  # around one function
+_WRAPPED: dict[type, tuple[str, ...]] = {
+    staticmethod: ("__func__",), classmethod: ("__func__",), cached_property: ("func",),
+    property: ("fget", "fset", "fdel"), CACHED: ("__wrapped__",)}
 _target: Callable[[Any], Any] = weakref.ref.__call__
-_FILE = ""  # its key in a signature
-
-Signature = dict[str, object]  # by slot; changes with the objects, but keeps none alive
 
 
-def _is_plain(values: Any) -> bool:
-    return all(type(value) in ATOMS for value in values)
+# ---- in memory ----
+
+def _slots(members: Mapping[str, Any], module: object,
+           owner: str = "") -> Iterator[tuple[str, Any]]:
+    mangling = "_" + owner[:-1].rpartition(".")[2].lstrip("_")
+    for name, value in list(members.items()):
+        is_private = owner and str(name).startswith(mangling + "__")
+        yield (slot := f"{owner}{name[len(mangling):] if is_private else name}"), value
+        if (issubclass(type(value), type) and value.__qualname__ == slot and
+                vars(value).get("__module__") == module):
+            yield from _slots(vars(value), module, slot + ".")
 
 
-def _portable(function: FunctionType) -> dict[str, Any]:
-    found: dict[str, Any] = {"__code__": function.__code__}
-    if _is_plain(function.__defaults__ or ()):
-        found["__defaults__"] = function.__defaults__
-    if _is_plain((function.__kwdefaults__ or {}).values()):
-        found["__kwdefaults__"] = function.__kwdefaults__
+def _functions_in(value: Any, depth: int = WRAPPERS_MAX) -> list[FunctionType]:
+    """The function that a slot holds, and those that decorators have wrapped in it."""
+    found, inner = [], [getattr(value, name, None) for name in _WRAPPED.get(type(value), ())]
+    if type(value) is FunctionType:
+        found.append(value)
+        for cell in value.__closure__ or ():
+            with suppress(ValueError):  # it is empty
+                inner.append(cell.cell_contents)
+    for wrapped in inner if depth else ():
+        found += _functions_in(wrapped, depth - 1)
     return found
+
+
+def _own_functions(names: Namespace) -> list[tuple[str, FunctionType]]:
+    """Of a module, each with its slot."""
+    return [(slot, function) for slot, value in _slots(names, names.get("__name__"))
+            for function in _functions_in(value) if function.__globals__ is names]
+
+
+# ---- in a text ----
+
+def _codes_in(code: CodeType) -> Iterator[CodeType]:
+    for inner in code.co_consts:
+        if isinstance(inner, CodeType):
+            yield inner
+            yield from _codes_in(inner)
+
+
+def _steps(code: CodeType) -> list[object]:
+    """Equal for one function's text, whether it was compiled alone or in its module. Python calls
+    the functions of a module that the same text imports by other instructions."""
+    import dis
+    steps: list[object] = []
+    for step in dis.get_instructions(code):
+        if isinstance(step.argval, CodeType):
+            steps += _steps(step.argval)
+        elif step.opcode in dis.hasname:
+            steps.append(step.argval)
+        elif step.opcode in dis.hasjrel:
+            steps.append(step.opname)
+        elif step.opname not in ("PUSH_NULL", "EXTENDED_ARG", "NOP"):
+            steps += step.opname, type(step.argval), step.argval
+    return steps
+
+
+class Text:
+    """The functions and constants in the compiled text of a module."""
+
+    def __init__(self, code: CodeType | None) -> None:
+        import dis
+        self.codes: dict[str, list[CodeType]] = {}  # by their qualified names
+        for inner in _codes_in(code) if code else ():
+            self.codes.setdefault(inner.co_qualname, []).append(inner)
+        steps = list(dis.get_instructions(code)) if code else []
+        self._constants = {store.argval: load.argval for load, store in zip(steps, steps[1:])
+                           if store.opname == "STORE_NAME" and type(load.argval) is not tuple and
+                           load.opname in ("LOAD_CONST", "LOAD_SMALL_INT")}
+
+    def differs(self, slot: str, function: FunctionType) -> bool:
+        """True if the text defines the function with other code. A wrapper has its own name."""
+        code, known = function.__code__, self.codes.get(slot, [])
+        if "<" in code.co_qualname or code.co_qualname == function.__qualname__:
+            known = known + self.codes.get(code.co_qualname, [])
+        return bool(known) and code not in known and _steps(code) not in map(_steps, known)
+
+    def misfits(self, names: Namespace, path: str = "") -> tuple[int, int]:
+        """How many functions, perhaps only those from `path`, and how many constants are not from
+        this text."""
+        return (sum(self.differs(slot, function) for slot, function in _own_functions(names)
+                    if path in ("", function.__code__.co_filename)),
+                sum(type(names.get(name)) is not type(value) or names[name] != value
+                    for name, value in self._constants.items()))
+
+
+# ---- between the two ----
+
+def _is_autoreloaded(name: str, path: str) -> bool:
+    """True if IPython's %autoreload has noted the file as it is now."""
+    with suppress(AttributeError, KeyError, OSError):
+        magics = sys.modules["IPython"].get_ipython().magics_manager.registry["AutoreloadMagics"]
+        return bool(magics._reloader.modules_mtimes[name] == os.stat(path).st_mtime)
+    return False
 
 
 def _essence(value: Any) -> object:
     """Equal for two objects that the same text has made. None if that cannot be told."""
     from .._api._digest import digest
     members = vars(value).values() if issubclass(type(value), type) else [value]
-    if codes := [function.__code__ for member in members for function in functions_in(member)]:
+    if codes := [function.__code__ for member in members for function in _functions_in(member)]:
         return set(map(digest, codes))
     with suppress(Exception):
         return digest(value) if type(value) in {*ATOMS, tuple, list, dict, set} else None
     return None
 
 
-def _edited(old: bytes, new: bytes) -> dict[str, Any]:
-    """By their slots, the statements of `new` that `old` lacks."""
-    return {change.owner + name: statement for change in changes(old, new)
-            for statement in change.statements for name in names_bound(statement)}
-
-
 class Watch:
     """One import of a module. on_loss() is called when the code of one of its functions ends."""
 
-    def __init__(self, version: "Version", names: Names, on_loss: Callable[[Any], None]) -> None:
+    def __init__(self, version: "Version", names: Namespace,
+                 on_loss: Callable[[Any], None]) -> None:
         self._version, self._names, self._on_loss = version, names, on_loss
-        self._source: "Source | None" = None  # once it differs from the version's
-        self._signature: Signature = {}
+        self._source: "Source | None" = None  # once it may differ from the version's
+        self._imported = weakref.WeakSet(function.__code__ for _, function in _own_functions(names)
+                                         if function.__code__.co_filename == version.path)
         self._functions: list[weakref.ref[FunctionType]] = []
         self._codes: list[weakref.ref[CodeType]] = []  # theirs at the last look
         self._views: list[Collection[object]] = []  # of the values in the module and its classes
         self.ids: list[int] = []  # of all these values and codes
-        self._swapped: set[str] = set()
-        self._unloaded: set[str] = set()  # slots whose edits are in the text, but not in memory
         self._changed_imports: set[str] = set()  # own modules that have changed since this import
         self.is_due = False  # for a look, although it has not changed itself
 
@@ -82,148 +161,78 @@ class Watch:
             self._changed_imports.add(module)
             self.is_due = True
 
-    def has_patched_functions(self) -> bool:
-        return any(function and function.__code__ is not code()
-                   for function, code in zip(map(_target, self._functions), self._codes))
-
     def _present_ids(self) -> list[int]:
-        codes = map(_code_of, filter(None, map(_target, self._functions)))
+        codes = map(attrgetter("__code__"), filter(None, map(_target, self._functions)))
         return list(map(id, chain(codes, *self._views)))
 
     def may_have_changed(self) -> bool:
         """Runs no Python code for each slot, unlike look()."""
         return self._present_ids() != self.ids
 
-    def _remember(self, found: dict[str, Any]) -> None:
-        own = [function for value in found.values()
-               for function in own_functions(value, self._names)]
-        self._functions = [weakref.ref(function) for function in own]
-        self._codes = [weakref.ref(function.__code__, self._on_loss) for function in own]
-        self._views = [self._names.values(), *(
-            vars(found[owner]).values() for owner in {slot.rpartition(".")[0] for slot in found}
-            if issubclass(type(found.get(owner)), type))]
-        self.ids = self._present_ids()
-
-    def _sign(self, found: dict[str, Any]) -> Signature:
-        signature: Signature = {
-            slot: [id(value), *[id(function.__code__) for function in functions_in(value)]]
-            for slot, value in found.items()}
-        with suppress(OSError):
-            status = os.stat(self._version.path)
-            signature[_FILE] = status.st_size, status.st_mtime_ns
-        return signature
-
     def look(self) -> "Source | None":
         """The module's new Source, if there is one."""
-        is_due, self.is_due = self.is_due, False
-        found = slots(self._names)
-        before, self._signature = self._signature, self._sign(found)
-        is_same = before == self._signature and not self.has_patched_functions()
-        self._remember(found)
-        if is_same and not is_due:
-            return None
-        touched = {slot for slot in before.keys() | self._signature.keys()
-                   if before and before.get(slot) != self._signature.get(slot)}
-        self._unloaded -= {slot for slot in touched if self._is_untold(found.get(slot))}
+        self.is_due, own = False, _own_functions(self._names)
+        slots = dict(_slots(self._names, self._version.name))
+        self._functions = [weakref.ref(function) for _, function in own]
+        self._codes = [weakref.ref(function.__code__, self._on_loss) for _, function in own]
+        self._views = [self._names.values(), *(
+            vars(slots[owner]).values() for owner in {slot.rpartition(".")[0] for slot in slots}
+            if issubclass(type(slots.get(owner)), type))]
+        self.ids = self._present_ids()
+        patched = [(slot, function) for slot, function in own
+                   if function.__code__ not in self._imported and not (  # as by dataclasses:
+                       function.__code__.co_filename == "<string>" and slot.endswith("__"))]
+        replaced = [slot for slot, value in slots.items() for function in _functions_in(value)[:1]
+                    if function.__globals__.get("__name__") == "__main__"]
         text = self._version.read_again()
-        is_edited = text is not None and (text != (self._source or self._version).text or
-                                          bool(touched) and not self._is_from_text())
-        suspects = {slot for slot, value in found.items()
-                    if self._is_suspect(slot, value, slot in touched)}
-        stale = list(self._stale_imports())
-        if not (is_edited or suspects or stale or self._source):
+        is_edited = text != (self._source or self._version).text
+        if not (is_edited or patched or replaced or self._changed_imports or self._source):
             return None
         source = old = self._source or self._version.source
-        if is_edited and text is not None:
-            source = self._with_text(old, text, found, touched)
-            suspects = suspects if before and source is old else set(found)
-        return None if source.problem else self._finish(old, source, found, suspects, stale)
+        if text is not None and (is_edited or old.problem):
+            source = self._take_text(old, text)
+        if source.digest != self._version.source.digest:
+            imported = Text(self._version.source.compiled())
+            patched += [pair for pair in own if not imported.differs(*pair)]
+        self._source = source._replace(warnings=(*self._explain(source, patched, replaced),
+                                                 *self._explain_imports(source.text)))
+        return None if self._source == old else self._source
 
-    def _is_from_text(self) -> bool:
-        """False if the file had been edited when it was first read."""
-        return bool(self._source or not self._version.module or self._version.is_from_text())
-
-    def _is_suspect(self, slot: str, value: object, is_touched: bool) -> bool:
-        """Cheap, since compiling all own modules is not."""
-        for function in functions_in(value):
-            file, scope = function.__code__.co_filename, function.__globals__
-            is_generated = file == "<string>" and slot.endswith("__")  # as by dataclasses
-            if scope.get("__name__") == "__main__" or scope is self._names and (
-                    is_touched or file != self._version.path and not is_generated):
-                return True
-        return False
-
-    def _is_untold(self, value: object) -> bool:
-        """True if no swap can bring it."""
-        return type(value) not in ATOMS and not own_functions(value, self._names)
-
-    def _with_text(self, old: "Source", text: bytes, found: dict[str, Any],
-                   touched: set[str]) -> "Source":
-        """`old`, unless the memory has something of `text`. The file may have been edited again."""
+    def _take_text(self, old: "Source", text: bytes) -> "Source":
+        """`old`, unless the memory fits `text` better. An edit of a default value or a list does
+        not show there, so %autoreload decides a tie."""
+        from .._api._digest import digest
         try:
             code = compile(text, old.path, "exec", dont_inherit=True)
-            edited, former = _edited(old.text, text), _edited(text, old.text)
         except (SyntaxError, ValueError):
             return old
-        fitting = {slot: has_literals_of(statement, found[slot])
-                   for slot, statement in edited.items() if slot in found}
-        names, before, after = self._names, Text(old.compiled()), Text(code)
-        if not (touched & {*edited, *former} or
-                any(fitting.get(slot) and has_literals_of(statement, found[slot]) is False
-                    for slot, statement in former.items()) or
-                before.other_constants(names) - after.other_constants(names) or
-                before.other_functions(names) - after.other_functions(names) or
-                any(before.codes.get(slot) != after.codes.get(slot) for slot in touched)):
-            return old
-        self._unloaded |= {slot for slot, fits in fitting.items() if fits is False and
-                           not (slot in touched and self._is_untold(found[slot]))}
-        is_patch = self._is_from_text()  # else a worker cannot tell the changes from the texts
-        return old._replace(text=text, code=MAGIC_NUMBER + marshal.dumps(code), problem="",
-                            base=old.base if is_patch else os.urandom(16),
-                            upgrades=old.upgrades or not is_patch)
+        before, after = Text(old.compiled()).misfits(self._names), Text(code).misfits(self._names)
+        if after < before or after == before and _is_autoreloaded(self._version.name, old.path):
+            return old._replace(text=text, code=MAGIC_NUMBER + marshal.dumps(code), problem="",
+                                digest=digest([old.digest, text]))
+        return old
 
-    def _finish(self, old: "Source", source: "Source", found: dict[str, Any], suspects: set[str],
-                warnings: list[str]) -> "Source | None":
-        from .._api._digest import digest
+    def _explain(self, source: "Source", patched: list[tuple[str, FunctionType]],
+                 replaced: list[str]) -> Iterator[str]:
         text, name = Text(source.compiled()), self._version.name
-        unloaded = sorted(self._unloaded & found.keys())
-        swaps: list["Swap"] = [(slot, CONSTANT, marshal.dumps(found[slot])) for slot in unloaded
-                               if type(found[slot]) in ATOMS]
-        for slot in sorted({*suspects, *self._swapped, *unloaded} & {*found} & {*text.codes}):
-            swaps += [(slot, index, marshal.dumps(_portable(function)))
-                      for index, function in enumerate(own_functions(found[slot], self._names))
-                      if slot in unloaded or text.differs(slot, function.__code__)]
-            if any(function.__globals__.get("__name__") == "__main__"
-                   for function in functions_in(found[slot])[:1]):
-                warnings.append(f"the script has replaced {name}.{slot}, but a worker has that of "
-                                f"{source.path}, unless the initializer replaces it too")
-        self._swapped = {swap[0] for swap in swaps}
-        warnings += [f"{name}.{slot} was edited after the client had loaded {source.path}, and a "
-                     f"worker has the new value; importlib.reload({name})"
-                     for slot in unloaded if self._is_untold(found[slot])]
-        source = source._replace(swaps=tuple(swaps), warnings=tuple(warnings))
-        if source == old:
-            return None
-        codes = [[swap[:2], marshal.loads(swap[2])] for swap in swaps]
-        base = source.base or source.digest
-        source = source._replace(base=base, digest=digest([base, source.text, codes, warnings]))
-        if source.digest == old.digest:
-            return None
-        self._source = source
-        return source
+        for slot in sorted({slot for slot, function in patched if text.differs(slot, function)}):
+            yield (f"{name}.{slot} has other code in the client than in {source.path}, and a "
+                   f"worker has that of the file; importlib.reload({name})")
+        for slot in filter(text.codes.__contains__, replaced):
+            yield (f"the script has replaced {name}.{slot}, but a worker has that of "
+                   f"{source.path}, unless the initializer replaces it too")
 
-    def _stale_imports(self) -> Iterator[str]:
-        """After `from model import K` a change of model leaves K behind, but not in a new
-        worker."""
-        text, name = (self._source or self._version).text or b"", self._version.name
+    def _explain_imports(self, text: bytes) -> Iterator[str]:
+        """After `from model import K` a change of model leaves K behind, but not in a worker."""
+        name = self._version.name
         for module, own, theirs in _imports_from(text, self._names, self._changed_imports):
             old, new = self._names.get(own), getattr(sys.modules.get(module), theirs, None)
             if old is not new and _essence(old) != _essence(new):
-                yield (f"{name}.{own} is from before the change of {module}, and a new worker has "
-                       f"the new one; importlib.reload({name})")
+                yield (f"{name}.{own} is from before the change of {module}, and a worker has the "
+                       f"new one; importlib.reload({name})")
 
 
-def _imports_from(text: bytes, names: Names,
+def _imports_from(text: bytes, names: Namespace,
                   modules: Collection[str]) -> Iterator[tuple[str, str, str]]:
     """Those at the top level: the module, the name here, and the name there."""
     if not modules:

@@ -134,6 +134,15 @@ def cell(it: CellType, held: Callable[[object], object] = lambda value: value) -
     return _remote_main.make_cell, ()
 
 
+def _leads_to(alias: object, value: Any, seen: list[object]) -> bool:
+    """True if the type `value` contains the alias, also through other aliases."""
+    parts = value if type(value) is list else [typing.get_origin(value), *typing.get_args(value)]
+    if type(value) is type(alias) and value not in seen:
+        seen.append(value)
+        parts = [value.__value__]
+    return value is alias or any(_leads_to(alias, part, seen) for part in parts if part is not None)
+
+
 def _typing_name(it: Any) -> Any:
     """A type variable, NewType or alias. pickle would send only its name, which a worker's copy of
     the script does not have yet. So it is made again, unless a module other than that has it."""
@@ -141,8 +150,8 @@ def _typing_name(it: Any) -> Any:
             it.__module__ != "__main__"):
         return it.__name__
     if hasattr(it, "__value__"):  # an alias, which may contain itself
-        text = repr(it.__value__)
-        return type(it), (it.__name__, text if it.__name__ in text else it.__value__)
+        value = it.__value__
+        return type(it), (it.__name__, repr(value) if _leads_to(it, value, []) else value)
     return type(it), (it.__name__, *([it.__supertype__] if type(it) is typing.NewType else ()))
 
 

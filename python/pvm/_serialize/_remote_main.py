@@ -16,7 +16,7 @@ import weakref
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import ExitStack, contextmanager
 from functools import lru_cache
-from types import CellType, CodeType, FunctionType
+from types import CellType, CodeType, FunctionType, ModuleType
 from typing import Any, NamedTuple
 
 from .._api._pickling import Namespace
@@ -29,6 +29,7 @@ class Variable(NamedTuple):
     # The pickle of the value, and of the objects in it that others may refer to; or a blob's key.
     data: bytes | int
     uses: tuple["Variable", ...]  # the variables whose objects `data` refers to
+    content: int = 0  # a hash of the value, from the first process that has sent it
 
 
 class Code(NamedTuple):
@@ -48,6 +49,7 @@ class _Loaded(NamedTuple):
     value: object
     objects: list[object]
     uses: list["_Loaded"]
+    content: int
 
 
 class _Unpickler(pickle.Unpickler):
@@ -81,6 +83,17 @@ class RemoteMain:
     def has(self, name: str) -> bool:
         return name in self._loaded or name in script_globals()
 
+    def content_of(self, name: str, value: object) -> int:
+        """That of the Variable which has brought this value, or 0."""
+        loaded = self._loaded.get(name)
+        return loaded.content if loaded and loaded.value is value else 0
+
+    def keeps(self, variable: Variable) -> bool:
+        """True if the actor was made with a copy of the same value."""
+        loaded = self._loaded.get(variable.name)
+        return variable.name in self.initialized and bool(loaded and
+                                                          loaded.content == variable.content)
+
     def keep_for(self, actor: str) -> None:
         """From now on only this process changes the globals that it has, or makes itself."""
         self._actor, self.initialized = actor, set(self._loaded)
@@ -108,7 +121,7 @@ class RemoteMain:
         return self._loaded[name].value
 
     def _load(self, variable: Variable, known: dict[bytes, _Loaded]) -> _Loaded:
-        name, stamp, data, _ = variable
+        name, stamp, data, _, content = variable
         if stamp in known:
             return known[stamp]
         uses = [self._load(used, known) for used in variable.uses]
@@ -120,7 +133,7 @@ class RemoteMain:
             if ":" in name:
                 from ._module_merge import adopt
                 value, objects = adopt(name, value, objects)
-            loaded = self._loaded[name] = _Loaded(stamp, value, objects, uses)
+            loaded = self._loaded[name] = _Loaded(stamp, value, objects, uses, content)
             self.changes += 1
             if name not in self.initialized and ":" not in name:
                 script_globals()[name] = value
@@ -134,6 +147,14 @@ own_classes: "weakref.WeakSet[type]" = weakref.WeakSet()  # this process has sen
 
 def script_globals() -> Namespace:
     return vars(sys.modules["__main__"])
+
+
+def begin_anew() -> None:
+    """Gives this process an empty __main__. cloudpickle would hand out the classes that it has made
+    before, whose bases may be from forgotten modules."""
+    sys.modules["__main__"] = ModuleType("__main__")
+    RemoteMain.__init__(remote_main)
+    getattr(sys.modules.get("cloudpickle.cloudpickle"), "_DYNAMIC_CLASS_TRACKER_BY_ID", {}).clear()
 
 
 def install(data: bytes) -> None:

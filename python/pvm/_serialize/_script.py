@@ -23,7 +23,7 @@ from ._module_merge import is_source
 from ._module_objects import index, value_of
 from ._by_value import ToWorker
 from ._object_refs import ObjectRefs
-from ._remote_main import Unsendable, Variable, script_globals
+from ._remote_main import Unsendable, Variable, remote_main, script_globals
 
 _VALUES = ATOMS | {tuple, frozenset, CodeType, ModuleType, pickle.PickleBuffer}
 
@@ -87,8 +87,10 @@ class _Sent:
         self.fingerprint = (b"" if type(value) in ATOMS or self._is_alias else
                             fingerprint(value, self.inside))
         self.blobs = pickler.refs.blobs
-        self.variable: Variable = Variable(name, os.urandom(12), pickler.refs.spilled(data),
-                                           tuple(used.variable for used in self.uses))
+        self.variable: Variable = Variable(
+            name, os.urandom(12), pickler.refs.spilled(data),
+            tuple(used.variable for used in self.uses),
+            remote_main.content_of(name, value) or hash(self.fingerprint or data))
 
     def is_unchanged(self) -> bool:
         value = _value(self.variable.name, self)

@@ -5,13 +5,14 @@ Such a call, as submit(graph.visit, node), must be one pickle, or the worker wou
 """
 import gc
 from collections.abc import Iterator
+from concurrent.futures import Future
 from enum import Enum
 from types import BuiltinFunctionType, CodeType, FrameType, FunctionType, MethodType, ModuleType
 from typing import Any
 
 from .._api._pickling import ATOMS, Lendable, is_importable, script_name
 
-_NOT_COPIED = type, ModuleType, CodeType, FrameType, Enum, range, Lendable
+_NOT_COPIED = type, ModuleType, CodeType, FrameType, Enum, range, Lendable, Future
 _MERE_HOLDERS = tuple, frozenset, MethodType, BuiltinFunctionType
 
 

@@ -19,11 +19,11 @@ from time import monotonic, time
 from types import CodeType, ModuleType
 from typing import Any, NamedTuple
 
+from .._api._pickling import Namespace
 from .._base._imported import find_on_host, is_installed
 from .._base._locks import Lock
 from ._data_watch import DataWatch
-from ._live_code import Names, Text
-from ._patches import Watch
+from ._patches import Text, Watch
 
 PYC_HEAD_BYTES = 16
 COMPILED_MIB = 64  # the largest compiled module that travels
@@ -34,10 +34,6 @@ LOOK_SAVINGS_S = 0.01  # as much of that share may be saved up
 MODULE_S, SLOT_S, CHANGED_SLOT_S = 3e-6, 50e-9, 2e-6  # their costs, by which the share is counted
 _namespace = vars(ModuleType)["__dict__"].__get__  # a subclass may import all when it is asked
 
-# A slot (_live_code.py), the index of a function in it, and the marshalled dict of its attributes;
-# or the slot, CONSTANT, and its marshalled value.
-Swap = tuple[str, int, bytes]
-
 
 class Source(NamedTuple):
     path: str  # of a namespace package its folder
@@ -46,9 +42,10 @@ class Source(NamedTuple):
     code: bytes = b""  # Python's magic number, and the marshalled code
     digest: bytes = b""
     problem: str = ""  # why no worker may import it
-    upgrades: bool = False  # its reload has given the old functions and classes the new code too
-    base: bytes = b""  # if it was patched in place, the digest of what had been imported
-    swaps: tuple[Swap, ...] = ()
+    # Only the stores of earlier releases fill the next three, for a module that was patched.
+    upgrades: bool = False
+    base: bytes = b""
+    swaps: tuple[object, ...] = ()
     warnings: tuple[str, ...] = ()
 
     @property
@@ -132,8 +129,7 @@ class Version:
         self.name, self.path = name, path
         self.is_package = spec.submodule_search_locations is not None
         self.is_python = path.endswith(".py")
-        self.upgrades = False
-        self.reloads = 0  # a worker repeats each, also with the same text
+        self.reloads = 0  # a worker imports anew after each, also with the same text
         is_large = not self.is_python and spec.origin and os.path.getsize(path) > COMPILED_MIB << 20
         self.text = b"" if spec.origin is None or is_large else _read(path)
         self.module: object = None  # set if the files were read after the import
@@ -144,9 +140,6 @@ class Version:
 
     def read_again(self) -> bytes | None:
         return _read(self.path)
-
-    def is_from_text(self) -> bool:
-        return not self.source.problem and self._is_written
 
     def _passes_for_current(self, pyc: bytes) -> bool:
         flags, seconds, size = (int.from_bytes(pyc[at:at + 4], "little") for at in (4, 8, 12))
@@ -197,11 +190,11 @@ class Version:
         code, is_known = self._choose_code(written)
         if not is_known or (self.text is None and code is None):
             return self._refuse_changed(f"importlib.reload({self.name}) there, or start it again")
-        self._is_written = is_written = code == written
+        is_written = code == written
         code = written if is_written else code
         data = MAGIC_NUMBER + marshal.dumps(code) if code else b""
         content = text if is_written else (text, code)
-        return Source(self.path, text, self.is_package, data, upgrades=self.upgrades,
+        return Source(self.path, text, self.is_package, data,
                       digest=digest((content, self.reloads) if self.reloads else content))
 
     def with_source(self, source: Source) -> "Version":
@@ -259,13 +252,13 @@ class Imports:
         self._has_news = True
         self._is_in_doubt = self._doubts_data = False
         self._look_at = self._paid_until_s = 0.0
-        self._shell: object = None
+        self._shell: Any = None
 
     @staticmethod
-    def names_of(name: str) -> Names:
+    def names_of(name: str) -> Namespace:
         """Of an imported module. A lazy one stays lazy."""
         try:
-            names: Names = _namespace(sys.modules[name])
+            names: Namespace = _namespace(sys.modules[name])
         except (KeyError, TypeError):
             return {}
         return names
@@ -294,11 +287,6 @@ class Imports:
         if (ref := weakref.ref(watch, self._data.remove)) not in self._data:
             self._data.append(ref)
 
-    def note_patch(self, name: str) -> None:
-        """In a worker: the module's loader has another `client_version`."""
-        self._specs.pop(name, None)
-        self._has_news = True
-
     def epoch(self) -> int:
         """That of a call which is made now."""
         if self._has_news or self._count != len(sys.modules):
@@ -309,6 +297,12 @@ class Imports:
         if self._data:
             self._look_for_edits()
         return self._epoch
+
+    def changed_since(self, epoch: int) -> list[str]:
+        """The modules that had been imported by then, and have other code now."""
+        return [name for name, history in self.history.copy().items()
+                if history[0][0] <= epoch < history[-1][0] and history[-1][1].source.digest !=
+                [version for since, version in history if since <= epoch][-1].source.digest]
 
     def _look_for_edits(self) -> None:
         with self._lock:
@@ -331,7 +325,7 @@ class Imports:
         self._paid_until_s = min(paid_s, now + LOOK_PAUSE_MAX_S)
         self._look_at = max(self._paid_until_s, now + LOOK_PAUSE_S)
 
-    def take_news(self, *_: object) -> None:
+    def take_news(self) -> None:
         """Notes the imports and reloads since the last call."""
         with self._lock:
             if not self._has_news and self._count == len(sys.modules):
@@ -348,7 +342,8 @@ class Imports:
 
     def _note_import(self, name: str, module: object, spec: ModuleSpec) -> None:
         brought = getattr(spec.loader, "client_version", None)
-        version, earlier = brought or self._coming.pop(name, None), self._watches.pop(name, None)
+        version = brought or self._coming.pop(name, None)
+        self._watches.pop(name, None)
         if version is None or spec.origin not in (None, version.path):
             if not (version := read(name, spec)):
                 return
@@ -358,12 +353,9 @@ class Imports:
             return  # a process loads a compiled module only once
         if name in self.history and not brought:
             version.reloads = len(self.history[name])
-        if earlier and not brought:
-            version.upgrades = ("IPython.extensions.autoreload" in sys.modules or
-                                earlier.has_patched_functions())
+        self._add(name, version)
         if not brought and isinstance(spec.loader, SourceFileLoader) and version.is_python:
             self._watches[name] = Watch(version, self.names_of(name), self.doubt)
-        self._add(name, version)
 
     def _add(self, name: str, version: Version) -> None:
         if name in self.history:
@@ -374,12 +366,24 @@ class Imports:
         self.history.setdefault(name, []).append((self._epoch, version))
 
     def _follow_notebook(self) -> None:
-        """A module is then first seen as its cell has left it."""
         shell = self.names_of("IPython").get("get_ipython", lambda: None)()
         if shell is not self._shell and hasattr(shell, "events"):
             self._shell = shell
-            shell.events.register("pre_run_cell", self.doubt)
-            shell.events.register("post_run_cell", self.take_news)
+            shell.events.register("pre_run_cell", self._look_at_cell)
+            shell.events.register("post_run_cell", self._end_cell)
+
+    def _look_at_cell(self, *_: object) -> None:
+        """Reads what %autoreload has just taken in, before the user edits the file again."""
+        self.doubt()
+        self.take_news()
+        with self._lock:
+            self._look_for_patches()
+
+    def _end_cell(self, *_: object) -> None:
+        """The cell may have loaded %autoreload, whose callback must precede ours."""
+        self._shell.events.unregister("pre_run_cell", self._look_at_cell)
+        self._shell.events.register("pre_run_cell", self._look_at_cell)
+        self._look_at_cell()
 
     def _look(self, names: list[str]) -> None:
         self._follow_notebook()

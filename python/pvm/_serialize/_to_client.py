@@ -85,8 +85,12 @@ class _Carrier:
 
 def _dump(error: BaseException) -> bytes | None:
     for is_lenient in False, True:
-        with suppress(Exception):
-            return _pickling.flat(_Carrier(error, {}, is_lenient), make_pickler)
+        carriers: dict[int, _Carrier] = {}
+        try:
+            with suppress(Exception):
+                return _pickling.flat(_Carrier(error, carriers, is_lenient), make_pickler)
+        finally:
+            carriers.clear()  # their cycle would keep the variables of the failed call
     return None
 
 

@@ -64,7 +64,7 @@ def _become_child(origin: Origin, index: int, module: Any) -> None:
     module.process._parent_process = module.process._ParentProcess("MainProcess", origin.pid,
                                                                    never_ready)
     own._parent_pid = origin.pid
-    if origin.start_method:
+    if origin.start_method in module.get_all_start_methods():  # joblib has one of its own
         module.set_start_method(origin.start_method)
 
 

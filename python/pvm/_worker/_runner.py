@@ -2,15 +2,17 @@
 """The user's code in a worker: loads functions and arguments, calls, and pickles the results.
 
 Each call gets its own copy of the callable and of the arguments, and its result is pickled before
-the next call begins. Only the globals of the script and of modules last from call to call.
+the next call begins. Only the globals of the script and of modules last from call to call, until
+the client changes a module. An actor keeps them even then.
 """
+import gc
 import pickle
 import sys
 from collections import deque
 from collections.abc import Callable
 from contextlib import suppress
 from time import perf_counter_ns
-from types import FunctionType, ModuleType
+from types import FunctionType
 from typing import Any
 
 from .. import _core, errors
@@ -18,10 +20,12 @@ from .._api import _pickling
 from .._api import _protocol as p
 from .._api._failure import Failure, ValueLost
 from .._api._pickling import ATOMS, Namespace, Parts
-from .._base import _accounts
+from .._base import _accounts, _logs
 from .._serialize._importer import Importer
-from .._serialize._remote_main import Code, remote_main, script_globals
+from .._serialize._remote_main import Code, begin_anew, remote_main, script_globals
+from .._serialize._sources import imports
 from .._serialize._to_client import failure_of, make_pickler
+from ._instance import explain_kept_modules
 
 CHUNK_LIMIT_NS = 25_000_000
 OFFERED_BYTES = 256 << 10  # a smaller result is sent sooner than the client is asked
@@ -35,7 +39,7 @@ class Function:
         self._data = data
         self._code: Code | None = None
         self._state: object = None  # of __main__ and the modules at the last install()
-        self._reusable: Callable[..., Any] | None = None
+        self.reusable: Callable[..., Any] | None = None
 
     def copy(self, moves: int) -> Any:
         """`moves` counts the worker's changes of epoch."""
@@ -46,12 +50,12 @@ class Function:
             self._data, self._code = b"", loaded
         if self._state != (remote_main.changes, moves):
             remote_main.install(self._code.variables)
-            self._state, self._reusable = (remote_main.changes, moves), None
-        if self._reusable is not None:
-            return self._reusable
+            self._state, self.reusable = (remote_main.changes, moves), None
+        if self.reusable is not None:
+            return self.reusable
         function = pickle.loads(self._code.data)
         if self._code.is_reusable:
-            self._reusable = function
+            self.reusable = function
         return function
 
 
@@ -102,7 +106,8 @@ class Runner:
         self._functions: dict[int, Function] = {}
         self._moves = 0
         self._chunk: tuple[int, list[object], deque[Any]] | None = None  # number, values, items
-        sys.modules["__main__"] = ModuleType("__main__")
+        self._is_outdated = False  # until the initializer has run on the new modules
+        begin_anew()
         _accounts.guard()
         sys.path[:0] = setup.path
         self.importer = Importer(channel, host, setup)
@@ -122,6 +127,30 @@ class Runner:
         else:
             _initialize_old(*loaded)
 
+    def _move_to(self, epoch: int) -> None:
+        self._moves += 1
+        try:
+            changed = self.importer.move_to(epoch)
+            if changed and self.setup.is_actor:
+                _logs.warn_once(explain_kept_modules(changed))
+            elif changed or self._is_outdated:
+                self._begin_anew(changed)
+        except BaseException:
+            self.importer.epoch = None  # the next call tries again
+            raise
+
+    def _begin_anew(self, changed: list[str]) -> None:
+        """Frees all that may refer to the old modules, before the initializer takes new memory."""
+        self.importer.forget_modules(changed)
+        self._is_outdated = True
+        begin_anew()
+        for function in self._functions.values():
+            function.reusable = None
+        gc.collect()
+        if self.setup.initializer:
+            self.initialize()
+        self._is_outdated = False
+
     def failure(self, error: BaseException) -> Failure:
         """Leaves out the frames of this package that lead to the user's."""
         if type(error).__name__ == "UndefinedVariableError":  # of pandas
@@ -137,8 +166,7 @@ class Runner:
         given the item back, because an argument was lost."""
         function = self._functions[key]
         if function.epoch != self.importer.epoch:
-            self._moves += 1
-            self.importer.move_to(function.epoch)
+            self._move_to(function.epoch)
         try:
             if flags & p.CHUNK:
                 return _pickled(self._run_chunk(function, number, _core.loads(parts, 1)))
@@ -202,9 +230,11 @@ def _pop(take: Callable[[], Any]) -> Any:
 
 def _must_send(number: int, value: object, result: Parts) -> bool:
     from .._objects._object_cache import offer
+    imports.take_news()
     if type(value) is _pickling.ForClient or b"pvm._pool._lending" in result[0]:  # holds an actor
         return True
-    if b"__main__" not in result[0]:
+    tops = {name.partition(".")[0] for name in ("__main__", *imports.history)}
+    if not any(top.encode() in result[0] for top in tops):
         return offer(number, value, result, ())
     from .._serialize._by_value import script_names
     return (names := script_names(value)) is None or offer(number, value, result, names)

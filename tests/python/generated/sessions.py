@@ -95,10 +95,11 @@ class Session:
         else:
             exec(text, globals())
 
-    def edit(self):
+    def edit(self, with_part=None):
         """Under %autoreload the next cell loads it."""
         self.count += 1
         parts = self.draw.sample(PARTS, self.draw.choice([1, 1, 2, 7]))
+        parts += [with_part] if with_part else []
         self.values |= dict.fromkeys(parts, self.count)
         self.steps.append(f"# edit {parts}")
         changed_s = os.stat(self.path).st_mtime + 2  # a .pyc tells only whole seconds apart
@@ -111,7 +112,7 @@ class Session:
 
     def patch(self):
         """Takes the file in, without an import."""
-        self.edit()
+        self.edit(with_part="plain")  # only %autoreload says that it has read another default
         self.run(f"""\
 new = {{}}; exec(compile(open({self.path!r}).read(), lib.__file__, "exec"), new)
 for path in "plain", "wrapped.__wrapped__", "Model.predict", "Model.size.fget":
@@ -119,10 +120,7 @@ for path in "plain", "wrapped.__wrapped__", "Model.predict", "Model.size.fget":
     old.__code__, old.__defaults__ = fresh.__code__, fresh.__defaults__
 lib.K, lib.Model.rate = new["K"], new["Model"].rate
 new["Model"].predict = new["Model"].size = fresh = None; new.clear()""")
-
-    def swap(self):
-        self.count += 1
-        self.run(f"lib.plain.__code__ = (lambda x, extra: [{self.count}, extra, K]).__code__")
+        self.call()  # a further edit before any call would hide this text, which gives a warning
 
     def redefine(self):
         self.count += 1
@@ -149,7 +147,7 @@ new["Model"].predict = new["Model"].size = fresh = None; new.clear()""")
 
     def play(self):
         changes = ([self.edit] * 4 if self.shell else
-                   [self.edit, self.reload, self.patch, self.patch, self.swap])
+                   [self.edit, self.reload, self.patch, self.patch])
         for _ in range(self.draw.randrange(3, 8)):
             for change in self.draw.choices([*changes, self.redefine, self.put],
                                             k=self.draw.choice([0, 1, 1, 2])):
