@@ -23,6 +23,9 @@ enum {
     SLACK_AREAS = 8,          /* each block size can leave one area partly used */
     SIZE_TRIED_MIN = 64 << 20 /* the smallest segment worth trying */
 };
+/* Most of RLIMIT_AS belongs to the program. The own segment gets one part in OWN_PARTS, and those
+ * of all peers together one in PEERS_PARTS. */
+enum { OWN_PARTS = 16, PEERS_PARTS = 4 };
 #define SIZE_MAX_BYTES (SHARE_LIMIT_MAX + (uint64_t)SLACK_AREAS * SHM_AREA_BYTES)
 
 /* Outlives share_own_close() until the last buffer is dropped. */
@@ -31,7 +34,10 @@ struct share_memory {
     uint64_t size_bytes;
     int fd; /* open for writing; -1 where populating does not need it */
     bool is_starved;
+    bool is_cut; /* by RLIMIT_AS */
 };
+
+static _Atomic uint64_t peers_bytes; /* mapped */
 
 uint64_t share_ticks_slow(void)
 {
@@ -59,15 +65,20 @@ uint64_t share_limit_bytes(void)
     return MIN_OF(limit, SHARE_LIMIT_MAX);
 }
 
-/* Applies the resource limits: exceeding RLIMIT_FSIZE raises a signal, and most of RLIMIT_AS
- * belongs to the program. */
+static uint64_t read_address_limit(void)
+{
+    struct rlimit limit;
+    const bool is_set = getrlimit(RLIMIT_AS, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY;
+    return is_set ? (uint64_t)limit.rlim_cur : UINT64_MAX;
+}
+
+/* Applies the resource limits. Exceeding RLIMIT_FSIZE would raise a signal. */
 static uint64_t size_allowed(uint64_t wanted)
 {
     struct rlimit limit;
     if (getrlimit(RLIMIT_FSIZE, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY)
         wanted = MIN_OF(wanted, (uint64_t)limit.rlim_cur);
-    if (getrlimit(RLIMIT_AS, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY)
-        wanted = MIN_OF(wanted, (uint64_t)limit.rlim_cur / 4);
+    wanted = MIN_OF(wanted, read_address_limit() / OWN_PARTS);
     if (sizeof(void *) < 8)
         wanted = MIN_OF(wanted, UINT64_C(256) << 20);
     return wanted / SHM_AREA_BYTES * SHM_AREA_BYTES;
@@ -158,6 +169,7 @@ static int segment_create(struct share_own *own, uint64_t limit_bytes, const cha
     struct share_memory *memory = memory_create(size_bytes, step);
     if (!memory)
         return -1;
+    memory->is_cut = read_address_limit() / OWN_PARTS < limit_bytes;
     own->memory = memory;
     own->size_bytes = memory->size_bytes;
     own->fds[0] = memfile_read_only(memory->fd);
@@ -223,7 +235,7 @@ int share_own_create(struct share_own *own, uint64_t limit_bytes, const char **s
 
 bool share_own_is_starved(const struct share_own *own)
 {
-    return own->memory->is_starved;
+    return own->memory->is_starved || own->memory->is_cut;
 }
 
 static void own_fds_close(struct share_own *own)
@@ -250,6 +262,7 @@ void share_own_close(struct share_own *own)
 void share_own_forget(struct share_own *own)
 {
     own_fds_close(own);
+    peers_bytes = 0;
     if (own->memory)
         fd_close(&own->memory->fd);
 }
@@ -265,6 +278,7 @@ static void view_gone(void *context)
 {
     struct peer_view *view = context;
     munmap(view->base, view->size);
+    peers_bytes -= view->size;
     mem_free(view);
 }
 
@@ -277,7 +291,8 @@ static int segment_open(struct share_peer *peer, int fd)
         errno = EPROTO;
         return -1;
     }
-    struct peer_view *view = mem_calloc(1, sizeof(*view));
+    const bool has_room = peers_bytes + size_bytes <= read_address_limit() / PEERS_PARTS;
+    struct peer_view *view = has_room ? mem_calloc(1, sizeof(*view)) : NULL;
     if (!view) {
         errno = ENOMEM;
         return -1;
@@ -290,6 +305,7 @@ static int segment_open(struct share_peer *peer, int fd)
         errno = error;
         return -1;
     }
+    peers_bytes += size_bytes;
     peer->view = (struct shm_view){view->base, size_bytes, view, view_gone};
     peer->header = view->base;
     if (peer->header->magic == SHM_MAGIC && peer->header->version == SHM_VERSION &&

@@ -40,7 +40,8 @@ uint64_t share_limit_bytes(void);
     "by a container's --shm-size, or set PVM_SHM_LIMIT=0 to do without it"
 /* Returns 0, or -1 and errno; *step then names the step that failed, such as "memfd". */
 int share_own_create(struct share_own *own, uint64_t limit_bytes, const char **step);
-/* True if the heap last failed to grow because the file system, such as /dev/shm, is full. */
+/* True if the heap last failed to grow because the file system, such as /dev/shm, is full, or if
+ * RLIMIT_AS has made the segment smaller than its limit. */
 bool share_own_is_starved(const struct share_own *own);
 /* Closes descriptors and the inbox; the segment goes when its last buffer is dropped. */
 void share_own_close(struct share_own *own);

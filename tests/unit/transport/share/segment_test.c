@@ -149,7 +149,19 @@ static int little_address_space(void)
     const char *step;
     if (setrlimit(RLIMIT_AS, &limit) < 0 || share_own_create(&one, 8ull << 30, &step) < 0)
         return 1;
-    return one.size_bytes <= 200 * (uint64_t)MIB && shm_heap_get(one.heap, MIB) ? 0 : 2;
+    if (one.size_bytes != 25 * (uint64_t)MIB || !shm_heap_get(one.heap, MIB) ||
+        !share_own_is_starved(&one))
+        return 2;
+    struct share_peer peers[6];
+    int count = 0;
+    for (; count < 6; count++) {
+        const int fds[SHARE_FDS] = {dup(one.fds[0]), dup(one.fds[1]), dup(one.fds[2])};
+        if (count == 5)
+            share_peer_close(&peers[0], true);
+        if ((share_peer_open(&peers[count], fds, false) == 0) != (count != 4))
+            return 3;
+    }
+    return 0;
 }
 
 static int little_file_size(void)
@@ -205,7 +217,7 @@ static int mapping_is_gone(void)
 static void children(void)
 {
     const char *step;
-    in_child(little_address_space, "little address space: a small segment");
+    in_child(little_address_space, "little address space: a small segment, and few peers");
     in_child(little_file_size, "little file size: likewise, and no signal");
     in_child(locked_future, "memory that is locked when mapped: not the segment's");
     in_child(no_descriptors, "no descriptors: an error, which tells the step");
