@@ -148,5 +148,8 @@ def spawn(program: str | os.PathLike[str], *args: object, count: int = 1, where:
     sink = _own_sink() if output and lib.parent() == lib.PvmNoParent else None
     if is_script:
         from ._deploy._spawn_script import spawn_script
-        return [Task(tid) for tid in spawn_script(path, words, where, count, sink)]
-    return [Task(tid) for tid in _launch.spawn(path, words, where, count, sink)]
+        tids = spawn_script(path, words, where, count, sink)
+    else:
+        tids = _launch.spawn(path, words, where, count, sink)
+    _lifetime.note_spawn(tids)
+    return list(map(Task, tids))

@@ -152,3 +152,18 @@ with pvm.Executor(1):
     outcome = box.run([sys.executable, "-c", script, box.build.pvm])
     box.halt()
     assert "job-12" in outcome.err, outcome
+
+
+def test_a_script_names_the_tasks_that_end_with_it(box):
+    box.write("waits.py", "import pvm; pvm.recv()")
+    box.env["PVM_PATIENCE"] = "100"
+    assert box.python("import pvm; pvm.spawn('/bin/sh', '-c', 'sleep 0.2; echo late')") == "late\n"
+    box.env["PVM_PATIENCE"] = "1"
+    ended = box.run([sys.executable, "-c", "import pvm; pvm.spawn('waits.py', count=2)"])
+    assert ended.status == 0 and "ends before 2 of its spawned tasks" in ended.err
+    awaited = box.run([sys.executable, "-c",
+                       "import pvm; pvm.watch(pvm.spawn('/bin/true')); pvm.recv()"])
+    assert (awaited.status, awaited.err) == (0, "")
+    started = box.run([sys.executable, "-c", "import pvm; pvm.start(); pvm.spawn('waits.py')"])
+    tasks = box.python("import pvm; print(len(pvm.lib.tasks(0))); pvm.halt()")
+    assert (started.status, started.err, tasks) == (0, "", "2\n")

@@ -10,7 +10,7 @@ import time
 from contextlib import suppress
 
 from .. import _core, errors, lib
-from . import _session
+from . import _logs, _session
 from ._locks import RLock
 
 PREFIX = "pvm."
@@ -18,6 +18,7 @@ TEMPORARY, JOBS = PREFIX + "temporary", PREFIX + "job."
 START_ATTEMPTS = 5
 REJOIN_S = 60  # for a daemon that runs but takes no tasks, because it joins its machine again
 POLL_S = 0.02
+GRACE_S = 1  # for spawned tasks that have sent their last result, and are about to end
 
 
 class _State:
@@ -25,6 +26,7 @@ class _State:
         self.lock = RLock()
         self.holds = 0
         self.holds_until_exit = False
+        self.spawned: set[int] = set()  # by pvm.spawn()
         self.enrolment = 0  # under which this process is a holder
         self.hold = 0  # from pvmi_hold(), for pvmi_release()
         self.starter = os.urandom(8).hex()  # HOLDERS_STARTER of src/common/wire/holders.h
@@ -121,7 +123,28 @@ def release() -> None:
         _state.enrolment = 0
 
 
+def note_spawn(tids: list[int]) -> None:
+    _state.spawned.update(tids)
+
+
+def _count_running_tasks() -> int:
+    """The spawned tasks that still run in a temporary machine. Shows their output meanwhile."""
+    deadline = time.monotonic() + GRACE_S * int(_core.setting("PVM_PATIENCE"))
+    with suppress(errors.Error):
+        while _state.spawned and _core.enrolment() and lib.getmboxinfo(TEMPORARY):
+            running = _state.spawned.intersection(task.ti_tid for task in lib.tasks(0))
+            _session.state.print_output()
+            if not running or time.monotonic() > deadline:
+                return len(running)
+            time.sleep(POLL_S)
+    return 0
+
+
 @atexit.register
 def _release_at_exit() -> None:
     if _state.holds_until_exit:
+        if count := _count_running_tasks():
+            _logs.warn(f"this script ends before {count} of its spawned tasks, which are killed "
+                       "when the temporary virtual machine halts; wait for them by pvm.watch() and "
+                       "pvm.recv(), or call pvm.start() first, so that the machine stays")
         release()
