@@ -8,6 +8,7 @@ import subprocess
 import sys
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from importlib.util import find_spec
 from queue import SimpleQueue
 
 from . import _core, errors, machine as _machine
@@ -144,14 +145,19 @@ def _sent_package(host: str, environment: _archive.Environment | None) -> Findin
     return True, f"{host}: Python {_launch.PYTHON}; {_load(environment)} will be sent to {folder}"
 
 
-def _missing_packages(host: str) -> Iterator[Finding]:
-    """For a host that gets the package."""
+def _missing_packages(host: str, environment: _archive.Environment | None) -> Iterator[Finding]:
+    """For a host that gets the package. A venv travels without the system's packages."""
+    spec, remedy = find_spec("numpy"), "send your environment by ship=True"
+    if environment:
+        if not spec or str(spec.origin).startswith(sys.prefix + "/"):
+            return
+        remedy = "into the environment itself, since ship=True sends only that"
     there = _ssh(host, _same_or(sys.executable, "python3", "-c", "from importlib import metadata; "
                                 "print(metadata.version('numpy'))"))
     version, own = f"numpy {there[1].split()[-1]}" if there[0] else "no numpy", _version("numpy")
     if own not in (version, "no numpy"):
         yield False, (f"{host} has {version}, this has {own}; if calls need it, install the same "
-                      "there, or send your environment by ship=True")
+                      f"there, or {remedy}")
 
 
 def _other_machine(host: str, members: set[str]) -> Iterator[Finding]:
@@ -192,7 +198,7 @@ def _steps(host: str, environment: _archive.Environment | None,
                                       *_launch.python_arguments("pvm._check", _launch.DIALECT)))
     if _launch.lacks_package(text) or environment and (works or "this is pvm" in text):
         yield _sent_package(host, environment)
-        yield from () if environment else _missing_packages(host)
+        yield from _missing_packages(host, environment)
         return
     if not works:
         yield (_seeded(host, environment) if environment and not environment.venv else

@@ -53,6 +53,7 @@ def test_a_venv_travels_once_for_each_content(box):
     os.symlink(box.tmp / "outside", "outside/loop")
     os.symlink(box.tmp / "outside", "env/share")
     cache = bare(box, "node1")
+    box.write(box.view_of("node1", "project/edited.py"), "VALUE = 'older'")
     told = box.run(["env/bin/python", "-m", "pvm", "check", "--ship", "node1"])
     assert told.status == 0 and f"environment {box.tmp}/env (1 MB) will be sent" in told.out
     out = ship(box, """
@@ -60,7 +61,8 @@ def test_a_venv_travels_once_for_each_content(box):
         def work():
             import extra
             return (subprocess.check_output("tool", text=True).strip() == extra.__file__,
-                    open(sys.prefix + "/data").read(), edited.VALUE)
+                    open(sys.prefix + "/data").read(), edited.VALUE, int(subprocess.check_output(
+                        [sys.executable, "-c", "import edited; print(edited.VALUE)"])))
         class Thing:
             def value(self):
                 return __import__("extra").VALUE
@@ -68,7 +70,7 @@ def test_a_venv_travels_once_for_each_content(box):
             print(*ex.options(host="node1").submit(work).result())
             print(pvm.actor(Thing, host="node1").value().result())
     """)
-    assert out == "True linked 7\n1\n"
+    assert out == "True linked 7 7\n1\n"
     first, = environments(cache)
     (first / "kept").touch()
     os.utime(f"{SITE}/extra.py")
@@ -78,6 +80,26 @@ def test_a_venv_travels_once_for_each_content(box):
         assert ship(box) == "1\n" and not (first / "kept").exists()
     box.write(f"{SITE}/extra.py", "VALUE = 2")
     assert ship(box) == "2\n" and len(environments(cache)) == 2
+
+
+def test_a_package_beside_the_venv_does_not_travel(box):
+    make_venv(box)
+    for top, version in (box.tmp, 2), (box.view_of("node1", ""), 1):
+        box.write(top / "site-packages/numpy/__init__.py", "")
+        box.write(top / f"site-packages/numpy-{version}.dist-info/METADATA", f"Version: {version}")
+    box.write(f"{SITE}/system.pth", f"{box.tmp}/site-packages\n")
+    bare(box, "node1")
+    told = box.run(["env/bin/python", "-m", "pvm", "check", "--ship", "node1"])
+    assert told.status == 1 and "this has numpy 2; " in told.out and "only that" in told.out
+    script = """
+        import logging, sys, pvm
+        logging.basicConfig(stream=sys.stdout, format="%(message)s")
+        with pvm.Executor(1, hosts=["node1"], ship=True) as ex:
+            ex.options(host="node1").submit(exec, "import numpy").result()
+    """
+    assert ship(box, script).endswith("or into the venv itself, since ship=True sends only that\n")
+    shutil.copytree("site-packages", SITE, dirs_exist_ok=True)
+    assert ship(box, script) == ""
 
 
 @only_in_full

@@ -186,8 +186,7 @@ def package(modules: list[str]) -> Archive:
 def _environment_at(prefix: str) -> Iterator[Entry]:
     is_venv = os.path.isfile(prefix + "/pyvenv.cfg")
     left_out = r"pyvenv\.cfg|bin/python[\d.]*t?" if is_venv else r"(pkgs|envs|conda-bld)(/.*)?"
-    if not is_venv:  # earlier releases have left copies whose files name the client's folder
-        yield Entry(FILE, ".pvm-moved")
+    yield Entry(FILE, ".pvm-format2")  # so no copy of an earlier release has the same digest
     yield from _tree(os.path.realpath(prefix), "", re.compile(left_out + r"|\.pvm-\w+").fullmatch)
 
 

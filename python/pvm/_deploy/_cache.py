@@ -12,6 +12,7 @@ import atexit
 import base64
 import errno
 import fcntl
+import glob
 import hashlib
 import io
 import json
@@ -37,6 +38,10 @@ USED, FILES, DIGEST = ".pvm-used", ".pvm-files", ".pvm-digest"
 PRIVATE = "pvm-package-"  # begins the name of a folder that one process has for itself
 PLACEHOLDER_BYTES = 255  # the room that conda leaves for a prefix in a binary file
 PIECE_VARIABLE = "PVM_SHIPMENT_%d"
+# In a copy of an environment, so that a worker's subprocesses get the client's modules. Python runs
+# it behind those of editable installs.
+START_FILE = "zz-pvm-worker.pth"
+START_LINE = 'import os; exec(os.getenv("PVM_SUBPROCESS", ""), {})\n'
 FOLDER, LINK, FILE, PROGRAM, END = range(5)  # the kinds of entries
 
 
@@ -405,6 +410,8 @@ class Wanted:
             _unpack(stream, draft, _Move(self._prefix, self.folder) if self._prefix else None,
                     "bin/" if self._venv else "")
             _write_text(f"{draft}/{DIGEST}", self._digest)
+            for folder in glob.glob(glob.escape(draft) + "/lib/python*/site-packages"):
+                _write_text(f"{folder}/{START_FILE}", START_LINE)
             if self._venv:
                 _make_venv(draft, self._venv)
             _sync_tree(draft, early)

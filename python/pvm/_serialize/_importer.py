@@ -107,12 +107,13 @@ def _warn_of_size(clients: str, name: str) -> None:
 class Importer:
     """Stands first in sys.meta_path."""
 
-    def __init__(self, channel: Any, host: str, setup: p.Setup | None = None) -> None:
+    def __init__(self, client: int, context: int, host: str, epoch: int | None,
+                 setup: p.Setup | None = None) -> None:
         """A child of a worker has no `setup`."""
         self.host = host
-        self.epoch: int | None = None  # of the present call; None is that of the executor's start
+        self.epoch = epoch  # of the present call; None is that of the executor's start
         self.is_with_client = False  # on its computer
-        self._client, self._context = channel.parent, channel.context
+        self._client, self._context = client, context
         self._pid = os.getpid() if setup else 0  # of the worker
         self._own_path = setup.path if setup else []
         self._versions = Comparison(setup.versions if setup else {}, host)
@@ -122,6 +123,10 @@ class Importer:
         self._digests: dict[tuple[str, str], bytes] = {}  # by name and Modules.source()'s folder
         self._packages: dict[str, tuple[Source, str]] = {}  # own ones, with their folders here
         self._followers: dict[tuple[str, str], tuple[int, _Follower]] = {}  # by folder, module
+
+    def arguments(self) -> tuple[int, int, str, int | None]:
+        """For the Importer of a child that starts now."""
+        return self._client, self._context, self.host, self.epoch
 
     def _ask_client(self, *question: object) -> Any:
         """Any thread may ask. So may a forked child, which becomes a task to do so."""

@@ -75,9 +75,12 @@ class Comparison:
             found = list(_distributions(folder)) if self._clients else []
             equal = {it.name for it in found if self._clients.get(it.name) in (None, it.version)}
             self._others[folder] = [it for it in found if it.name not in equal]
+        is_beside_venv = sys.prefix != sys.base_prefix and not folder.startswith(sys.prefix)
+        remedy = ("into the venv itself, since ship=True sends only that" if is_beside_venv else
+                  "send your environment by ship=True")
         for other in self._others[folder]:
             if module != "cloudpickle" and _has_module(other, module):  # that one is not the call's
                 _logs.warn_once(
                     f"{self._host} has {other.name} {other.version}, and the client has "
                     f"{self._clients[other.name]}, so results may differ; install the same on all "
-                    "hosts, or send your environment by ship=True", f"{other.name} {other.version}")
+                    f"hosts, or {remedy}", f"{other.name} {other.version}")

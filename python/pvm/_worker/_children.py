@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Makes multiprocessing in a worker behave as in a process that the client has spawned."""
+"""Makes multiprocessing in a worker behave as in a process that the client has spawned, and gives
+the subprocesses in a shipped environment the client's modules."""
 import io
 import os
 import pickle
@@ -7,7 +8,6 @@ import sys
 from collections.abc import Callable
 from contextlib import suppress
 from functools import partial, wraps
-from types import SimpleNamespace
 from typing import Any
 
 from .._api._pickling import Reduced
@@ -15,7 +15,7 @@ from .._base import _launch
 from .._base._imported import on_import
 from .._serialize import _remote_main
 from .._serialize._importer import Importer
-from ._origin import Origin, is_here
+from ._origin import SUBPROCESS_VARIABLE, Origin, is_here
 
 Tracker = tuple[int, int]  # a process, and its descriptor of the resource tracker's pipe
 
@@ -28,6 +28,35 @@ guard()
 sys.path[:] = path
 resume(*arguments)
 """
+_ADOPT = """import sys
+sys.path.insert(0, %a)
+from pvm._worker._children import SubprocessImporter
+del sys.path[0]
+sys.meta_path.insert(0, SubprocessImporter(*%a))
+"""
+
+
+class SubprocessImporter(Importer):
+    """In any Python that a call starts from a shipped environment."""
+
+    def __init__(self, worker: int, *arguments: Any) -> None:
+        super().__init__(*arguments)
+        self._worker = worker
+
+    def find_spec(self, name: str, *args: Any, **named: Any) -> Any:
+        """Each Python looks for sitecustomize. Nobody may answer once the worker has ended."""
+        try:
+            os.kill(self._worker, 0)
+        except OSError:
+            return None
+        return None if name.endswith("customize") else super().find_spec(name, *args, **named)
+
+
+def tell_subprocesses(importer: Importer) -> None:
+    """Call it after each change of epoch."""
+    if os.path.exists(sys.prefix + "/.pvm-digest"):
+        arguments = os.getpid(), *importer.arguments()
+        os.environ[SUBPROCESS_VARIABLE] = _ADOPT % (_launch.home(), arguments)
 
 
 def own_tracker() -> Tracker:
@@ -80,29 +109,28 @@ def _pickle_script() -> bytes:
     return pickle.dumps(variables, pickle.HIGHEST_PROTOCOL)
 
 
-def _pass_code_on(client: int, context: int, importer: Importer, module: Any) -> None:
+def _pass_code_on(importer: Importer, module: Any) -> None:
     """multiprocessing would have a new interpreter run the script's file, which may not be here."""
     prepare = module.get_preparation_data
 
     def prepare_with_code(name: str) -> Any:
-        arguments = client, context, importer.host, importer.epoch, _pickle_script()
+        arguments = _pickle_script(), *importer.arguments()
         names = dict(home=_launch.home(), path=sys.path, arguments=arguments)
         return prepare(name) | {"pvm": Reduced(exec, _RESUME, names)}
     module.get_preparation_data = prepare_with_code
 
 
-def resume(client: int, context: int, host: str, epoch: int | None, script: bytes) -> None:
+def resume(script: bytes, *arguments: Any) -> None:
     """Runs in that child, which gets the modules from the client and the script from the worker."""
-    importer = Importer(SimpleNamespace(parent=client, context=context), host)
-    importer.epoch = epoch
+    importer = Importer(*arguments)
     sys.meta_path.insert(0, importer)
-    on_import("multiprocessing.spawn", partial(_pass_code_on, client, context, importer))
+    on_import("multiprocessing.spawn", partial(_pass_code_on, importer))
     _remote_main.install(script)
 
 
 def adapt(origin: Origin, index: int, channel: Any, importer: Importer) -> None:
-    on_import("multiprocessing.spawn",
-              partial(_pass_code_on, channel.parent, channel.context, importer))
+    tell_subprocesses(importer)
+    on_import("multiprocessing.spawn", partial(_pass_code_on, importer))
     on_import("multiprocessing", partial(_become_child, origin, index))
     on_import("multiprocessing.resource_tracker", partial(
         _share_tracker, lambda: channel.ask_for_tracker() if is_here(origin) else None))

@@ -19,6 +19,7 @@ from ._needs import Needs
 # A worker is spawned with each of the client's variables as the value of one of these, and with
 # the client's computer, so that it can act on them before it becomes a task.
 _BROUGHT, _COMPUTER = b"PVM_BROUGHT_", b"PVM_BROUGHT_FROM"
+SUBPROCESS_VARIABLE = "PVM_SUBPROCESS"  # the code that START_LINE of _cache.py runs
 # Variables that the loader, the C library or Python read only at the start of a process.
 _ACT_AT_START = (b"PYTHON", b"LD_", b"DYLD_", b"LANG", b"LC_", b"LOCPATH", b"GCONV_PATH", b"TZ",
                  b"MALLOC_", b"GLIBC_", b"HOME", b"COVERAGE_")
@@ -69,7 +70,7 @@ def of_this_process(changes: Mapping[str, str] = {}, needs: Needs | None = None,
     import multiprocessing
     import subprocess
     own = [entry for entry in _core.environment()
-           if os.fsdecode(entry.partition(b"=")[0]) not in changes]
+           if os.fsdecode(entry.partition(b"=")[0]) not in (*changes, SUBPROCESS_VARIABLE)]
     own += [os.fsencode(f"{name}={value}") for name, value in changes.items()]
     variables = [b"%s%d=%s" % (_BROUGHT, *pair) for pair in enumerate(own)]
     variables.append(_accounts.describe([*own_path(), _launch.current_folder() or "/"]))

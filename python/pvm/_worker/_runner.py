@@ -25,6 +25,7 @@ from .._serialize._importer import Importer
 from .._serialize._remote_main import Code, begin_anew, remote_main, script_globals
 from .._serialize._sources import imports
 from .._serialize._to_client import failure_of, make_pickler
+from ._children import tell_subprocesses
 from ._instance import explain_kept_modules
 
 CHUNK_LIMIT_NS = 25_000_000
@@ -106,11 +107,11 @@ class Runner:
         self._functions: dict[int, Function] = {}
         self._moves = 0
         self._chunk: tuple[int, list[object], deque[Any]] | None = None  # number, values, items
-        self._is_outdated = False  # until the initializer has run on the new modules
+        self._is_initialized = False  # with the present modules
         begin_anew()
         _accounts.guard()
         sys.path[:0] = setup.path
-        self.importer = Importer(channel, host, setup)
+        self.importer = Importer(channel.parent, channel.context, host, None, setup)
         sys.meta_path.insert(0, self.importer)
 
     def take_function(self, parts: Parts) -> None:
@@ -121,19 +122,22 @@ class Runner:
             del self._functions[key]
 
     def initialize(self) -> None:
-        loaded = pickle.loads(self.setup.initializer or b"")
-        if isinstance(loaded, Code):
-            _initialize(loaded)
-        else:
-            _initialize_old(*loaded)
+        if self.setup.initializer:
+            loaded = pickle.loads(self.setup.initializer)
+            if isinstance(loaded, Code):
+                _initialize(loaded)
+            else:
+                _initialize_old(*loaded)
+        self._is_initialized = True
 
     def _move_to(self, epoch: int) -> None:
         self._moves += 1
         try:
             changed = self.importer.move_to(epoch)
+            tell_subprocesses(self.importer)
             if changed and self.setup.is_actor:
                 _logs.warn_once(explain_kept_modules(changed))
-            elif changed or self._is_outdated:
+            elif changed or not self._is_initialized:
                 self._begin_anew(changed)
         except BaseException:
             self.importer.epoch = None  # the next call tries again
@@ -142,14 +146,12 @@ class Runner:
     def _begin_anew(self, changed: list[str]) -> None:
         """Frees all that may refer to the old modules, before the initializer takes new memory."""
         self.importer.forget_modules(changed)
-        self._is_outdated = True
+        self._is_initialized = False
         begin_anew()
         for function in self._functions.values():
             function.reusable = None
         gc.collect()
-        if self.setup.initializer:
-            self.initialize()
-        self._is_outdated = False
+        self.initialize()
 
     def failure(self, error: BaseException) -> Failure:
         """Leaves out the frames of this package that lead to the user's."""
@@ -163,11 +165,11 @@ class Runner:
 
     def run(self, parts: Parts, number: int, key: int, flags: int) -> Parts | None:
         """Runs an ITEM and returns its pickled result, or raises what it has raised. None if it has
-        given the item back, because an argument was lost."""
+        given the item back, because an argument of the call or of the initializer was lost."""
         function = self._functions[key]
-        if function.epoch != self.importer.epoch:
-            self._move_to(function.epoch)
         try:
+            if function.epoch != self.importer.epoch:
+                self._move_to(function.epoch)
             if flags & p.CHUNK:
                 return _pickled(self._run_chunk(function, number, _core.loads(parts, 1)))
             call, args, kwargs = self._call_of(function, *_core.loads(parts, 1))
