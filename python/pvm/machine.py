@@ -2,7 +2,6 @@
 """The virtual machine: start it, add and delete hosts, list hosts and tasks, halt it."""
 import os
 import re
-import threading
 import time
 from array import array
 from collections.abc import Callable, Iterable, Iterator
@@ -10,7 +9,7 @@ from contextlib import ExitStack, closing, nullcontext, suppress
 from typing import NamedTuple, TypeVar
 
 from . import _core, errors, lib
-from ._base import _host_marks, _lifetime, _logs, _session
+from ._base import _host_marks, _lifetime, _logs, _process, _session
 from .task import Task, attempt
 
 
@@ -226,7 +225,7 @@ def delete_hosts(*names: str) -> None:
         raise errors.BadParam("the last host cannot be deleted; use pvm.halt()", "delhosts")
     # A job would wait for itself, and so would a callback, which an executor's thread runs.
     own = _session.state.host if attempt() else 0
-    may_wait = threading.current_thread().name != "pvm.Executor"
+    may_wait = not _process.is_executor_thread()
     with ExitStack() as stack:
         drains = [stack.enter_context(closing(_core.Drain(host.name))) for host in table
                   if may_wait and host.name in names and host.tid != own]

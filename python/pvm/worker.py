@@ -12,7 +12,7 @@ from typing import Any
 
 from . import _core, errors, lib
 from ._api import _protocol as p
-from ._api._failure import Failure, class_names
+from ._api._failure import Failure, ValueLost, class_names
 from ._api._pickling import Parts
 from ._base import _imported, _launch, _logs, _process, _session
 from ._worker import _children, _instance, _origin
@@ -185,7 +185,7 @@ class Worker:
     def get_ready(self) -> None:
         _core.toggle_busy()
         try:
-            if self.setup.initializer:
+            with suppress(ValueLost):  # the first call then waits for the value, and initializes
                 self.runner.initialize()
             if self.tenancy:
                 self.tenancy.begin_work()

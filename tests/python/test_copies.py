@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Each call has its own copies, and the script has one namespace in a worker."""
+import concurrent.futures
 import functools
 import itertools
 import shutil
@@ -12,6 +13,7 @@ import work
 from generated import compare
 from generated.specialities import SPECIALITIES
 from helpers import HERE, only_in_full
+from pvm._serialize import _sharing
 from pvmtest import wait_until
 
 
@@ -141,3 +143,32 @@ def test_annotations_that_name_what_does_not_exist(box):
             assert ex.submit(shift, Point(1)).result() == Point(2)
             assert ex.submit(hints, 0).result() == dict(x=int)
     """)
+
+
+def test_the_search_for_shared_objects_stops_at_a_future():
+    """Or each link of a chain of calls would look through all links before it."""
+    future = concurrent.futures.Future()
+    future.set_result([])
+    assert list(_sharing.objects_in(future)) == []
+
+
+def test_a_start_method_that_only_the_client_knows(box):
+    assert box.python("""
+        import multiprocessing, pvm
+        multiprocessing.get_start_method = lambda allow_none: "loky"
+        with pvm.Executor(1) as ex:
+            print(ex.submit(exec, "import multiprocessing").exception())
+    """) == "None\n"
+
+
+if sys.version_info >= (3, 12):
+    def test_only_an_alias_that_contains_itself_goes_as_text(box):
+        assert box.python("""
+            import pvm
+            class Rows: pass
+            type Row = list[Rows]
+            type Tree = list[Forest | int]
+            type Forest = list[Tree]
+            with pvm.Executor(1) as ex:
+                print(*ex.submit(lambda: (Row.__value__ == list[Rows], Tree.__value__)).result())
+        """) == "True list[Forest | int]\n"

@@ -73,9 +73,10 @@ def test_after_a_change_a_worker_is_like_a_new_one_and_an_actor_stays(box):
         write(model.__file__, text.replace("K = 0", "K = 5"))
         model.K = 5
         print(ex.submit(lambda: model.K).result(), ex.submit(note).result())
-        kept, model.g.__code__ = model.g.__code__, (lambda: 3).__code__
+        model.g.__code__ = (lambda: 3).__code__
         print(ex.submit(note).result())
-        model.g.__code__ = kept
+        importlib.reload(model)
+        print(model.g(), ex.submit(model.g).result())
     with pvm.Executor(1, job="j") as ex:
         print(ex.submit(model.f).result())
     pvm.forget("j")
@@ -84,7 +85,7 @@ def test_after_a_change_a_worker_is_like_a_new_one_and_an_actor_stays(box):
         "an actor keeps the modules that it has imported, so it does not run your new model; make "
         "a new actor", "(7, 2) 1 (1, 2)", "5 (1, 2)",
         "model.g has other code in the client than in /project/model.py, and a worker has that of "
-        "the file; importlib.reload(model)", "(2, 2)", "(None, 2)"]
+        "the file; importlib.reload(model)", "(2, 2)", "2 2", "(None, 2)"]
 
 
 def test_a_decorator_is_applied_anew_and_a_failed_initializer_runs_again(box):
@@ -130,9 +131,10 @@ def test_kept_objects_and_returned_actors_are_like_others(box):
         importlib.reload(model)
         print(*ex.map(lambda it: it.get(), kept), *(it.get().get() for it in kept))
         hired.run(int).result()
+        print(pvm.actor(model.Model, 1).get().result())
     """).splitlines() == [
         "1", "2", "1 1 1 1 1 1 1 1", "an actor keeps the modules that it has imported, so it does "
-        "not run your new model; make a new actor"]
+        "not run your new model; make a new actor", "2"]
 
 
 def test_what_cannot_be_repeated_is_told(box):
@@ -142,13 +144,15 @@ def test_what_cannot_be_repeated_is_told(box):
     import model, user
     write(model.__file__, "K = 2\\ndef f(): return 1\\n")
     importlib.reload(model).f = lambda: 3
-    with pvm.Executor(1) as ex:
+    with pvm.Executor(1, initializer=setattr, initargs=[model, "f", model.f]) as ex:
         ex.submit(user.get).result()
+        importlib.reload(user)
+        print(user.get(), *ex.submit(lambda: (user.get(), model.f())).result())
     """).replace(str(box.tmp), "").splitlines() == [
         "the script has replaced model.f, but a worker has that of /project/model.py, unless the "
         "initializer replaces it too",
         "user.K is from before the change of model, and a worker has the new one; "
-        "importlib.reload(user)"]
+        "importlib.reload(user)", "2 2 3"]
 
 
 def test_editable_layouts_and_installed_versions(box, other):

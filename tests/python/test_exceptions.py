@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """An exception arrives with its class, text, attributes and causes."""
 import dataclasses
+import gc
 import json
 import pickle
 import subprocess
 import threading
 import urllib.error
+import weakref
 
 import pytest
 
@@ -97,3 +99,18 @@ def test_causes_follow_the_remote_traceback():
 
 def test_a_failure_in_the_store_of_an_earlier_release():
     assert exception_of((pickle.dumps(KeyError(1)), "KeyError: 1", "there")).args == (1,)
+
+
+def test_a_failure_keeps_no_variable_of_its_call():
+    def fail(data):
+        raise ValueError
+    gc.disable()
+    try:
+        try:
+            fail(data := set())
+        except ValueError as error:
+            failure_of(error, "there")
+        data = weakref.ref(data)
+        assert data() is None
+    finally:
+        gc.enable()

@@ -2,8 +2,10 @@
 """A future has one value, whatever is lost. Each remedy that an error names is followed here."""
 import concurrent.futures
 import gc
+import importlib
 import operator
 import queue
+import sys
 
 import pytest
 
@@ -114,9 +116,9 @@ def test_lost_values_come_back_for_initializers_and_actors(stage):
     once = stage.keep.options(retries=0).submit(work.block, "once").result(60)
     stage.lose()
     with pvm.Executor(1, initializer=work.set_buffer, initargs=refs[:1]) as second:
-        assert second.submit(lambda: work._buffer).result(60) == [1]
+        assert list(second.map(lambda _: work._buffer, range(3))) == [[1]] * 3
     with pvm.Executor(1, initializer=work.set_buffer, initargs=[once]) as second:
-        with pytest.raises(pvm.Error, match=f"initializer failed: .* retries=0, .*; {SAFE}"):
+        with pytest.raises(pvm.WorkerLost, match=f"retries=0, .*; {SAFE}"):
             second.submit(abs, 1).result(60)
     with pvm.ActorOptions(host="h0-1").actor(work.Diary, [refs[1]]) as diary:
         assert [entry[0] for entry in diary.add(refs[2]).result(60)] == [1, 1]
@@ -133,6 +135,19 @@ def test_lost_values_come_back_for_initializers_and_actors(stage):
         assert readers[0].result(60) == 1
         with pytest.raises(pvm.WorkerLost, match=f"Diary.run.* a call of an actor.*; {SAFE}"):
             readers[1].result(60)
+
+
+def test_a_lost_value_comes_back_when_an_initializer_runs_again(stage, monkeypatch):
+    stage.vm.write("modules/tuning.py", "")
+    monkeypatch.syspath_prepend(stage.vm.tmp / "modules")
+    tuning, ref = importlib.import_module("tuning"), stage.keep.submit(work.block, "a").result(60)
+    with pvm.Executor(2, initializer=work.set_buffer, initargs=[ref]) as second:
+        there = second.options(host="h0-1")
+        there.submit(exec, "import tuning").result(60)
+        stage.lose()
+        importlib.reload(tuning)
+        assert there.submit(lambda: work._buffer).result(60) == [1]
+    del sys.modules["tuning"]
 
 
 def test_a_callback_does_not_wait_for_a_lost_value(stage):

@@ -4,7 +4,8 @@ import io
 import pickle
 import sys
 from collections import ChainMap
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import suppress
 from functools import cache, partial
 from operator import attrgetter
 from types import FunctionType
@@ -92,6 +93,12 @@ def _is_at(module: object, obj: Any) -> bool:
 def is_definition(obj: object) -> bool:
     """True for a function or a class."""
     return type(obj) in (FunctionType, CACHED) or issubclass(type(obj), type)
+
+
+def contents_of(function: FunctionType) -> Iterator[Any]:
+    for cell in function.__closure__ or ():
+        with suppress(ValueError):  # it is empty
+            yield cell.cell_contents
 
 
 def script_name(obj: Any) -> str:

@@ -20,6 +20,7 @@ THREADS_LIMIT_S = 10.0
 # The longest sleep of an idle thread. In a free-threaded Python, an object that another thread has
 # dropped is freed only when the thread that made the object runs.
 SLEEP_S = 1.0 if "t" in sys.abiflags else math.inf
+EXECUTOR_THREAD = "pvm.Executor"  # its name; an actor has such a thread too
 _MARK = "PVM_PYTHON_WORKER"
 
 # Waits for a line or the end of its input. $1 is the worker's process group, and $2 its mark, which
@@ -51,6 +52,11 @@ def start_thread(function: Callable[..., object], *args: object) -> None:
         begun.acquire()
         _thread.start_new_thread(run, ())
         begun.acquire()
+
+
+def is_executor_thread() -> bool:
+    """That thread also runs the callbacks of futures, which so cannot wait for a call."""
+    return threading.current_thread().name == EXECUTOR_THREAD
 
 
 def is_failure(error: BaseException | None) -> bool:

@@ -72,6 +72,13 @@ class Place(NamedTuple):
     prefix: str = ""  # the host's folder of the client's environment
     variables: tuple[bytes, ...] = ()  # for the spawn
 
+    def spawn(self, channel: p.Channel, words: list[str], host: str, count: int = 1,
+              variables: Iterable[bytes] = ()) -> list[int]:
+        """The tasks begin in the channel's context, where their output arrives too."""
+        with _session.in_context(channel.context):
+            return _launch.spawn(self.python, words, host, count, (channel.context, p.OUTPUT),
+                                 [*variables, *self.variables])
+
 
 class Installer:
     """Any thread may call."""
@@ -144,8 +151,7 @@ class Installer:
             return variables
         old = re.compile(rb"(?:(?<=[=:])|(?<=file://))%s(?![^/:])" %
                          re.escape(os.fsencode(self.environment.mark.prefix)))
-        return [*(old.sub(lambda _: os.fsencode(place.prefix), variable) for variable in variables),
-                *place.variables]
+        return [old.sub(lambda _: os.fsencode(place.prefix), variable) for variable in variables]
 
     def provide(self, host: str, is_wanted: IsWanted = lambda: True) -> Place:
         """Blocks. Raises Unfit, or another Error if the copy was interrupted or is not wanted."""
@@ -294,9 +300,7 @@ class _Visit:
         self._require_wanted()
         channel, tid = p.Channel(), 0
         try:
-            with _session.in_context(channel.context):
-                tid, = _launch.spawn(place.python, words, self._host, 1,
-                                     (channel.context, p.OUTPUT), [*variables, *place.variables])
+            tid, = place.spawn(channel, words, self._host, variables=variables)
             channel.watch(tid)
             return self._serve_task(channel, tid, iter(pieces))
         except BaseException:

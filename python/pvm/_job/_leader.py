@@ -112,9 +112,7 @@ class Candidates:
                 arguments = _launch.python_arguments(
                     "pvm._leader", *self._arguments, "standby" if is_standby else "leader",
                     *self._mark, home=place.home)
-                with _session.in_context(self._channel.context):
-                    tid, = _launch.spawn(place.python, arguments, self._host, 1,
-                                         (self._channel.context, p.OUTPUT), list(place.variables))
+                tid, = place.spawn(self._channel, arguments, self._host)
                 self._succession.started(tid)
                 self._channel.send(tid, p.ORIGIN, (self._origin, streak))
                 return tid

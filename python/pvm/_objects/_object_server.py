@@ -11,11 +11,9 @@ import threading
 import weakref
 from collections import deque
 from collections.abc import Callable, Collection
-from concurrent.futures import Future
 from contextlib import suppress
 from functools import partial
 from queue import Empty, SimpleQueue
-from typing import Any
 
 from .. import _core, errors
 from .._api import _protocol as p
@@ -87,8 +85,7 @@ class ObjectServer:
                                              str(self.channel.context), folder="/",
                                              home=python.home)
         try:
-            tid, = _launch.spawn(python.python, arguments, _session.host_name(worker), 1,
-                                 (self.channel.context, p.OUTPUT), list(python.variables))
+            tid, = python.spawn(self.channel, arguments, _session.host_name(worker))
             self.post(partial(self._watch_cache, place, tid))
         except errors.Error:
             self.post(partial(self._forget_cache, place))
@@ -118,16 +115,12 @@ class ObjectServer:
 
     # ---- in the thread ----
 
-    def want(self, worker: Address, want: Want, python: Place, may_wait: bool) -> None:
+    def want(self, worker: Address, want: Want, python: Place) -> None:
         try:
             if (wanted := _blob.by_key.get(want.key)) is None:
                 raise errors.NotFound("the client has dropped these shared data", "put")
             blob = wanted.holder()
             if blob is None or blob.is_elsewhere and not self.directory.has(blob.key):
-                if may_wait:
-                    wanted.recipe.restore(wanted).add_done_callback(lambda outcome: self.post(
-                        partial(self._want_again, outcome, worker, want, python, may_wait)))
-                    return
                 lost = ValueLost("a result that stayed on its host was lost with it", "submit")
                 lost.key = want.key
                 raise lost
@@ -141,14 +134,6 @@ class ObjectServer:
             self.answer(worker, data.location)
         elif self.bring(blob, want.place, worker):
             self._start_cache(worker, want, python)
-
-    def _want_again(self, outcome: Future[Any], worker: Address, *request: Any) -> None:
-        try:
-            outcome.result()
-        except BaseException as error:  # the worker may lack its class
-            text = "; ".join([str(error) or repr(error), *getattr(error, "__notes__", ())])
-            return self.answer(worker, errors.WorkerLost(text, "submit"))
-        self.want(worker, *request)
 
     def bring(self, blob: Blob, place: str, asker: Address | Reply) -> bool:
         """True if the place needs an object cache."""
@@ -283,12 +268,10 @@ def leave(user: object) -> None:
     server.close()
 
 
-def want(channel: p.Channel, message: Message, python: Place, may_wait: bool) -> None:
-    """Takes the WANT_DATA that an engine has received. `python` is the worker's. If the value is
-    lost, the worker gets ValueLost, unless it `may_wait` until the value is computed again."""
+def want(channel: p.Channel, message: Message, python: Place) -> None:
+    """Takes the WANT_DATA that an engine has received. `python` is the worker's."""
     server = _server(channel)
-    server.post(partial(server.want, (message._source, channel.context), message.obj, python,
-                        may_wait))
+    server.post(partial(server.want, (message._source, channel.context), message.obj, python))
 
 
 def reserve(channel: p.Channel, worker: int, offer: Offer, python: Place, headroom: int,

@@ -21,7 +21,7 @@ from functools import partial
 from queue import SimpleQueue
 from typing import Any
 
-from .. import _core, errors, lib
+from .. import _core, errors
 from .._api import _protocol as p
 from .._api._failure import class_names, exception_of
 from .._api._starts import Starts
@@ -402,15 +402,13 @@ class Engine(Loop):
 
     def _spawn_in(self, channel: p.Channel, host: str, count: int, place: Place) -> Event:
         channel.check()
-        lib.setcontext(channel.context)
         origin = self._origin
         arguments = _launch.python_arguments("pvm.worker", _launch.DIALECT, folder=origin.folder,
                                              home=place.home)
         unbound = [b"PVM_BIND=none"] if origin.needs else []  # the account divides a node
         try:
-            tids = _launch.spawn(place.python, origin.flags + arguments, host, count,
-                                 (channel.context, p.OUTPUT),
-                                 self.installer.variables(origin.variables, place) + unbound)
+            tids = place.spawn(channel, origin.flags + arguments, host, count,
+                               self.installer.variables(origin.variables, place) + unbound)
         except errors.Error as error:
             self.installer.doubt(host, place)
             return partial(self._not_spawned, host, count, f"{host}: {error}")
@@ -570,9 +568,8 @@ class Engine(Loop):
             self._deadlines[tid] = time.monotonic() + (call.options.timeout or 0), call.number
         elif tag == p.RAISED:
             self._take_raised(tid, *message.obj)
-        elif tag == p.WANT_DATA:  # an initializer cannot be given back, as a call can
-            may_wait = not self._has_started(tid)
-            _object_server.want(self.channel, message, self._places[tid], may_wait)
+        elif tag == p.WANT_DATA:
+            _object_server.want(self.channel, message, self._places[tid])
         elif tag == p.FINGERPRINT and (call := self.pool.calls.get(message.obj[0])):
             call.fingerprint = message.obj[1]
         elif tag == p.OFFER:

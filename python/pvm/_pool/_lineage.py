@@ -22,9 +22,9 @@ from .. import errors
 from .._base import _blob
 from .._base._blob import Blob
 from .._base._locks import RLock
+from .._base._process import is_executor_thread
 from .._objects._fingerprint import Fingerprint
 from .._serialize._object_refs import ObjectRefs, Pack, PartsWithRefs, Value
-from . import _loop
 from ._call import Call
 
 LINEAGE_BYTES = 256 << 20
@@ -163,7 +163,7 @@ class Recipe:
     def wait_for(self, value: Value) -> None:
         """Returns when the value is restored. An executor's thread would wait for itself."""
         outcome = self.restore(value)
-        if not outcome.done() and _loop.is_own_thread():
+        if not outcome.done() and is_executor_thread():
             raise self._loss("a callback cannot wait until it is computed again; call get() in "
                              "another thread, or pass the reference to a call")
         outcome.result()

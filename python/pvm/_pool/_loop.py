@@ -56,7 +56,8 @@ class Loop(ABC):
             _lifetime.release()
             raise
         running.add(self)
-        self._thread = threading.Thread(target=self._run, name="pvm.Executor", daemon=True)
+        self._thread = threading.Thread(target=self._run, name=_process.EXECUTOR_THREAD,
+                                        daemon=True)
         self._thread.start()
 
     def post(self, action: Callable[[], object]) -> None:
@@ -220,11 +221,6 @@ class Loop(ABC):
             self.channel.notify(lib.PvmHostAdd | lib.PvmNotifyCancel, p.HOSTS_ADDED, [])
             self.channel.notify(lib.PvmHostDelete | lib.PvmNotifyCancel, p.HOST_END, [*self.hosts])
             self.channel.close()
-
-
-def is_own_thread() -> bool:
-    """True in the thread of any executor or actor, which also runs the callbacks of futures."""
-    return any(loop._thread is threading.current_thread() for loop in list(running))
 
 
 def kill(call: Call) -> None:

@@ -21,7 +21,8 @@ import cloudpickle  # type: ignore[import]
 
 from .. import errors
 from .._api import _pickling
-from .._api._pickling import CACHED, Lendable, Namespace, Reduced, Reduction, script_name
+from .._api._pickling import (CACHED, Lendable, Namespace, Reduced, Reduction, contents_of,
+                              script_name)
 from .._base._arrays import is_ndarray
 from . import _remote_main, _reducers
 from ._module_merge import is_source
@@ -57,12 +58,6 @@ def names_in(code: CodeType) -> Names:
     return Names(tuple(sorted(used.union(*(names.used for names in inner)))),
                  stored.union(*(names.stored for names in inner)),
                  tuple(sorted(set(code.co_names).union(*(names.all for names in inner)))))
-
-
-def contents_of(function: FunctionType) -> Iterator[Any]:
-    for cell in function.__closure__ or ():
-        with suppress(ValueError):  # it is empty
-            yield cell.cell_contents
 
 
 def _submodules(values: Iterable[object], names: tuple[str, ...]) -> Iterator[ModuleType]:

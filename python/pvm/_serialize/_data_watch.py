@@ -9,11 +9,18 @@ from time import monotonic, time_ns
 
 from .._base._locks import Lock
 
-SHARE, SAVINGS_S, PAUSE_MAX_S = 0.05, 0.05, 1.0  # as in _sources.py
+SHARE = 0.05
+PAUSE_MAX_S = 1.0  # between two looks; the share of as much idle time may be saved up
 FOLDER_S, FILE_S = 20e-6, 5e-6  # the costs of a look
 TICK_NS = 20_000_000  # so soon after a write, another may leave the file's time as it is
 
 Files = dict[str, tuple[int, int]]  # as in _modules.Listing
+
+
+def pay_for_look(paid_until_s: float, pause_s: float) -> float:
+    """The moment from which the next look is due. `pause_s` is the cost divided by the share."""
+    now = monotonic()
+    return min(max(paid_until_s, now - PAUSE_MAX_S) + pause_s, now + PAUSE_MAX_S)
 
 
 class _Folder:
@@ -54,8 +61,7 @@ class DataWatch:
 
     def look(self, is_in_doubt: bool) -> bool:
         """True if it has found an edit."""
-        now = monotonic()
-        if now < self._paid_until_s and not is_in_doubt:
+        if monotonic() < self._paid_until_s and not is_in_doubt:
             return False
         with self._lock:
             serial, cost_s = self._serial + 1, 0.0
@@ -64,6 +70,5 @@ class DataWatch:
                 for name in folder.take(self._list(path), began_ns):
                     folder.edits[name] = self._serial = serial
                 cost_s += FOLDER_S + len(folder.files) * FILE_S
-            paid_s = max(self._paid_until_s, now - SAVINGS_S / SHARE) + cost_s / SHARE
-            self._paid_until_s = min(paid_s, now + PAUSE_MAX_S)
+            self._paid_until_s = pay_for_look(self._paid_until_s, cost_s / SHARE)
             return self._serial == serial

@@ -19,7 +19,7 @@ from typing import Any
 from .._api._pickling import ATOMS, PROTOCOL
 from .._base import _logs
 from .._base._arrays import is_array
-from ._module_objects import may_have_state, names_of
+from ._module_objects import may_have_state
 
 MARK_BYTES = 1 << 20  # are read for the mark of one object
 _ENTRY_BYTES = 200  # the weight of each part
@@ -113,7 +113,7 @@ class _Marker:
 
 def note_import(module: ModuleType) -> None:
     """Marks the objects of an own module that has just been run."""
-    for name, value in names_of(module).items():
+    for name, value in vars(module).copy().items():
         if may_have_state(name, value):
             _imported[f"{module.__name__}:{name}"] = value
             if id(value) not in _marks:

@@ -5,21 +5,13 @@ Such an object has the key "params:P". It travels like a global of that name, an
 own module's object for it (_module_merge.py).
 """
 import sys
-from contextlib import suppress
 from types import BuiltinFunctionType, FunctionType, MethodType, ModuleType
 
-from .._api._pickling import ATOMS, Namespace, is_importable
+from .._api._pickling import ATOMS, is_importable
 from ._sources import imports
 
 _NO_STATE = ATOMS | {tuple, frozenset, FunctionType, BuiltinFunctionType, MethodType, ModuleType}
 _NO_OWNERS = "__main__", "__mp_main__", "builtins", "pvm"
-
-
-def names_of(module: object) -> Namespace:
-    """Leaves a lazy module lazy."""
-    with suppress(AttributeError):
-        return dict(object.__getattribute__(module, "__dict__"))
-    return {}
 
 
 def may_have_state(name: object, value: object) -> bool:
@@ -29,7 +21,7 @@ def may_have_state(name: object, value: object) -> bool:
 
 def value_of(key: str, default: object = None) -> object:
     module, _, name = key.partition(":")
-    return getattr(sys.modules.get(module), "__dict__", {}).get(name, default)
+    return imports.names_of(module).get(name, default)
 
 
 def is_registered(module: str) -> bool:
@@ -53,12 +45,12 @@ class Index:
 
     def _refresh(self) -> None:
         own: dict[int, str] = {}
-        for title, module in sys.modules.copy().items():
+        for title in sys.modules.copy():
             is_own = title in imports.history
             if title.partition(".")[0] in _NO_OWNERS or (title in self._read and not is_own):
                 continue
             self._read.add(title)
-            names = names_of(module)
+            names = imports.names_of(title).copy()
             for name in ("argv", "path") if title == "sys" else names:
                 if may_have_state(name, names[name]) and (is_own or str(name)[:1] != "_"):
                     (own if is_own else self._installed).setdefault(id(names[name]),
@@ -84,7 +76,7 @@ class Index:
         """For an object of _module_merge.is_source(), whose name in its module may be private."""
         title = type(obj).__module__
         if title not in _NO_OWNERS and not is_registered(title):
-            for name, value in names_of(sys.modules.get(title)).items():
+            for name, value in imports.names_of(title).copy().items():
                 if value is obj:
                     return f"{title}:{name}"
         self.update()

@@ -20,7 +20,7 @@ from operator import attrgetter
 from types import CodeType, FunctionType
 from typing import TYPE_CHECKING, Any
 
-from .._api._pickling import ATOMS, CACHED, Namespace
+from .._api._pickling import ATOMS, CACHED, Namespace, contents_of
 
 if TYPE_CHECKING:
     from ._sources import Source, Version
@@ -50,9 +50,7 @@ def _functions_in(value: Any, depth: int = WRAPPERS_MAX) -> list[FunctionType]:
     found, inner = [], [getattr(value, name, None) for name in _WRAPPED.get(type(value), ())]
     if type(value) is FunctionType:
         found.append(value)
-        for cell in value.__closure__ or ():
-            with suppress(ValueError):  # it is empty
-                inner.append(cell.cell_contents)
+        inner += contents_of(value)
     for wrapped in inner if depth else ():
         found += _functions_in(wrapped, depth - 1)
     return found

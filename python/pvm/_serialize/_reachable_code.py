@@ -17,9 +17,9 @@ from types import CodeType, FrameType, FunctionType, ModuleType
 from typing import Any, NamedTuple
 
 from .._api._digest import digest
-from .._api._pickling import ATOMS, CACHED, Namespace
+from .._api._pickling import ATOMS, CACHED, Namespace, contents_of
 from . import _sources
-from ._by_value import contents_of, names_in
+from ._by_value import names_in
 
 DATA_OBJECTS_MAX = 100_000  # looked into, in search of code
 

@@ -22,15 +22,14 @@ from typing import Any, NamedTuple
 from .._api._pickling import Namespace
 from .._base._imported import find_on_host, is_installed
 from .._base._locks import Lock
-from ._data_watch import DataWatch
+from ._data_watch import DataWatch, pay_for_look
 from ._patches import Text, Watch
 
 PYC_HEAD_BYTES = 16
 COMPILED_MIB = 64  # the largest compiled module that travels
 # For the looks at modules that no doubt has asked for:
-LOOK_PAUSE_S, LOOK_PAUSE_MAX_S = 100e-6, 1.0  # between two
+LOOK_PAUSE_S = 100e-6  # at least, between two
 LOOK_SHARE = 0.01  # of all time
-LOOK_SAVINGS_S = 0.01  # as much of that share may be saved up
 MODULE_S, SLOT_S, CHANGED_SLOT_S = 3e-6, 50e-9, 2e-6  # their costs, by which the share is counted
 _namespace = vars(ModuleType)["__dict__"].__get__  # a subclass may import all when it is asked
 
@@ -320,10 +319,8 @@ class Imports:
                 names.append(name)
         if names:
             self._look(names)
-        now = monotonic()
-        paid_s = max(self._paid_until_s, now - LOOK_SAVINGS_S / LOOK_SHARE) + cost_s / LOOK_SHARE
-        self._paid_until_s = min(paid_s, now + LOOK_PAUSE_MAX_S)
-        self._look_at = max(self._paid_until_s, now + LOOK_PAUSE_S)
+        self._paid_until_s = pay_for_look(self._paid_until_s, cost_s / LOOK_SHARE)
+        self._look_at = max(self._paid_until_s, monotonic() + LOOK_PAUSE_S)
 
     def take_news(self) -> None:
         """Notes the imports and reloads since the last call."""
