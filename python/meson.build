@@ -53,6 +53,8 @@ endforeach
 if is_on_linux
   system_sources += [system_folder / 'gpu_files.c', system_folder / 'nvml.c',
                      system_folder / 'descriptors.c', fs.parent(system_folder) / 'descriptors.c']
+else
+  system_sources += fs.parent(system_folder) / 'posix/proc_files.c'
 endif
 python_core_inc = include_directories(pvm_source / 'src/common', pvm_source / 'src/daemon')
 foreach name : ['common/base/arena', 'common/base/elf', 'common/base/program',

@@ -71,6 +71,12 @@ int file_make_parents(const char *path, mode_t mode)
     return 0;
 }
 
+bool file_is_executable(const char *path)
+{
+    struct stat status;
+    return stat(path, &status) == 0 && S_ISREG(status.st_mode) && access(path, X_OK) == 0;
+}
+
 void file_each(const char *folder, file_visit_f visit, void *context)
 {
     char path[PATH_MAX];

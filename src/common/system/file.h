@@ -8,6 +8,7 @@
 
 #include "base/str.h"
 
+#include <stdbool.h>
 #include <sys/stat.h>
 
 /* Appends the file to |text|. Returns 0 or an errno value; after a failure |text| may have a part.
@@ -25,6 +26,8 @@ int file_replace(const char *path, const void *bytes, size_t length, unsigned fl
 
 /* Makes the missing folders that lead to |path|. Returns 0, or -1 with errno. */
 int file_make_parents(const char *path, mode_t mode);
+/* True if |path| leads to a regular file that this user may execute. */
+bool file_is_executable(const char *path);
 
 /* |path| ends with |name|, and |status| is that of lstat(2). */
 typedef void (*file_visit_f)(void *context, const char *path, const char *name,

@@ -21,7 +21,7 @@ if platform == 'linux'
   system_sources += files('linux/gpu_files.c', 'linux/nvml.c')
 endif
 # Single functions that posix/ keeps apart, so that darwin/ and bsd/ can replace them alone.
-foreach file : ['closing.c', 'memory_use.c', 'peer_pid.c']
+foreach file : ['closing.c', 'memory_use.c', 'peer_pid.c', 'proc_files.c']
   if platform != 'linux'
     system_sources += files((fs.exists(platform / file) ? platform : 'posix') / file)
   endif

@@ -96,16 +96,6 @@ size_t proctable_environment(pid_t pid, char *bytes, size_t size_bytes)
     return MIN_OF(size, size_bytes);
 }
 
-bool proctable_program(pid_t pid, char link[PROCTABLE_PATH_BYTES])
-{
-    return false;
-}
-
-bool proctable_file(pid_t pid, int fd, char link[PROCTABLE_PATH_BYTES])
-{
-    return false;
-}
-
 bool proctable_is_traced(pid_t pid)
 {
     table_entry entry;
@@ -113,11 +103,6 @@ bool proctable_is_traced(pid_t pid)
 }
 
 int64_t proctable_proportional_bytes(pid_t pid)
-{
-    return -1;
-}
-
-int64_t proctable_own_peak_kib(void)
 {
     return -1;
 }
@@ -134,8 +119,4 @@ void proctable_each(void (*visit)(void *context, pid_t pid), void *context)
         if (entries[i].FIELD(pid) > 0 && entries[i].FIELD(pid) != getpid())
             visit(context, entries[i].FIELD(pid));
     free(entries);
-}
-
-void proctable_each_child(void (*visit)(void *context, pid_t pid), void *context)
-{
 }

@@ -82,16 +82,6 @@ size_t proctable_environment(pid_t pid, char *bytes, size_t size_bytes)
     return length;
 }
 
-bool proctable_program(pid_t pid, char link[PROCTABLE_PATH_BYTES])
-{
-    return false;
-}
-
-bool proctable_file(pid_t pid, int fd, char link[PROCTABLE_PATH_BYTES])
-{
-    return false;
-}
-
 bool proctable_is_traced(pid_t pid)
 {
     struct kinfo_proc entry;
@@ -117,11 +107,6 @@ bool proctable_cpu_ns(pid_t pid, uint64_t *cpu_ns)
     return true;
 }
 
-int64_t proctable_own_peak_kib(void)
-{
-    return -1;
-}
-
 void proctable_each(void (*visit)(void *context, pid_t pid), void *context)
 {
     const int room = proc_listallpids(NULL, 0) + NEWCOMERS_MAX;
@@ -131,8 +116,4 @@ void proctable_each(void (*visit)(void *context, pid_t pid), void *context)
         if (pids[i] > 0 && pids[i] != getpid())
             visit(context, pids[i]);
     free(pids);
-}
-
-void proctable_each_child(void (*visit)(void *context, pid_t pid), void *context)
-{
 }

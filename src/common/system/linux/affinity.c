@@ -3,22 +3,19 @@
 #include "system/affinity.h"
 
 #include "base/str.h"
+#include "system/linux/text_file.h"
 
 #include <sched.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 /* Returns the first number in the file, or |otherwise|. */
 static uint16_t read_topology(unsigned cpu, const char *name, uint16_t otherwise)
 {
-    char path[128], text[16];
-    str_format(path, sizeof(path), "/sys/devices/system/cpu/cpu%u/topology/%s", cpu, name);
-    FILE *file = fopen(path, "re");
-    if (!file)
+    char text[16];
+    if (!text_file_readf(text, sizeof(text), "/sys/devices/system/cpu/cpu%u/topology/%s", cpu,
+                         name))
         return otherwise;
-    const long number = fgets(text, sizeof(text), file) ? strtol(text, NULL, 10) : 0;
-    fclose(file);
-    return (uint16_t)number;
+    return (uint16_t)strtol(text, NULL, 10);
 }
 
 void affinity_locate(uint16_t cpu, uint16_t *socket, uint16_t *core)

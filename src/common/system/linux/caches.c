@@ -8,15 +8,14 @@
 
 #include <stdlib.h>
 
-enum { PATH_BYTES = 512, TEXT_BYTES = 32 };
+enum { TEXT_BYTES = 32 };
 
 /* The number at the start of the file, or 0. */
 static uint64_t number_of(const char *root, unsigned index, const char *file)
 {
-    char path[PATH_BYTES], text[TEXT_BYTES];
-    str_format(path, sizeof(path), "%s/sys/devices/system/cpu/cpu0/cache/index%u/%s", root, index,
-               file);
-    text_file_read(path, text, sizeof(text));
+    char text[TEXT_BYTES];
+    text_file_readf(text, sizeof(text), "%s/sys/devices/system/cpu/cpu0/cache/index%u/%s", root,
+                    index, file);
     return strtoull(text, NULL, 10);
 }
 

@@ -51,9 +51,7 @@ static bool is_allowed(const char *root, const char *name, const char *number, i
 static const char *read_of_render_node(const char *root, const char *minor, const char *name,
                                        char text[FILE_BYTES])
 {
-    char path[PATH_BYTES];
-    str_format(path, sizeof(path), "%s/sys/class/drm/renderD%s/device/%s", root, minor, name);
-    text_file_read(path, text, FILE_BYTES);
+    text_file_readf(text, FILE_BYTES, "%s/sys/class/drm/renderD%s/device/%s", root, minor, name);
     return text;
 }
 
@@ -75,15 +73,14 @@ static void set_listed(uint8_t bits[GPU_NEAR_BYTES], char *text)
 struct gpu_device *gpu_files_add(const char *root, struct gpu_list *list, enum gpu_maker maker,
                                  const char *address)
 {
-    char path[PATH_BYTES], text[FILE_BYTES];
+    char text[FILE_BYTES];
     if (list->count == GPUS_MAX)
         return NULL;
     struct gpu_device *device = &list->devices[list->count++];
     list->maker = maker;
     *device = (struct gpu_device){.state = GPU_USABLE};
     str_copy(device->address, sizeof(device->address), address);
-    str_format(path, sizeof(path), "%s/sys/bus/pci/devices/%s/local_cpulist", root, address);
-    text_file_read(path, text, sizeof(text));
+    text_file_readf(text, sizeof(text), "%s/sys/bus/pci/devices/%s/local_cpulist", root, address);
     set_listed(device->near_cpus, text);
     return device;
 }
@@ -151,9 +148,8 @@ void gpu_files_list_nvidia(const char *root, struct gpu_list *list)
     const bool will_have_files = !is_allowed(root, "dev/nvidiactl", "", F_OK) &&
                                  is_allowed(root, "usr/bin/nvidia-modprobe", "", X_OK);
     for (const struct dirent *entry; (entry = readdir(folder));) {
-        str_format(path, sizeof(path), "%s/proc/driver/nvidia/gpus/%s/information", root,
-                   entry->d_name);
-        text_file_read(path, text, sizeof(text));
+        text_file_readf(text, sizeof(text), "%s/proc/driver/nvidia/gpus/%s/information", root,
+                        entry->d_name);
         const char *excluded = text_after(text, "GPU Excluded:");
         if (!copy_after(text, "Device Minor:", minor, sizeof(minor)) ||
             (excluded && str_has_prefix(excluded, "Yes")))
@@ -201,13 +197,12 @@ static bool add_amd(const char *root, struct gpu_list *list, const char *minor,
 /* The nodes without SIMD units are processors. */
 static void list_amd(const char *root, struct gpu_list *list)
 {
-    char path[PATH_BYTES], text[FILE_BYTES], minor[GPU_NAME_BYTES];
+    char text[FILE_BYTES], minor[GPU_NAME_BYTES];
     uint64_t simds[GPUS_MAX] = {0}, most = 0;
     const unsigned node_count = is_allowed(root, "dev/kfd", "", R_OK | W_OK) ? KFD_NODES_MAX : 0;
     for (unsigned node = 0; node < node_count; node++) {
-        str_format(path, sizeof(path), "%s/sys/class/kfd/kfd/topology/nodes/%u/properties", root,
-                   node);
-        text_file_read(path, text, sizeof(text));
+        text_file_readf(text, sizeof(text), "%s/sys/class/kfd/kfd/topology/nodes/%u/properties",
+                        root, node);
         const uint64_t count = number_after(text, "simd_count ");
         if (count == 0 || !copy_after(text, "drm_render_minor ", minor, sizeof(minor)) ||
             !is_allowed(root, "dev/dri/renderD", minor, R_OK | W_OK) ||

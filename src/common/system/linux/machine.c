@@ -20,11 +20,9 @@ enum { PATH_BYTES = 4096, FILE_BYTES = 16384 };
 static uint64_t number_read(const char *folder, const char *file, const char **rest)
 {
     static _Thread_local char text[128];
-    char path[PATH_BYTES + 64];
     if (rest)
         *rest = "";
-    str_format(path, sizeof(path), "%s/%s", folder, file);
-    if (!text_file_read(path, text, sizeof(text)))
+    if (!text_file_readf(text, sizeof(text), "%s/%s", folder, file))
         return UINT64_MAX;
     char *end;
     const long long value = strtoll(text, &end, 10);
@@ -78,10 +76,9 @@ static uint64_t lowest_above(const char *mount, const char *group,
 static uint64_t cgroup_limit(const char *root, const char *controller,
                              uint64_t (*of1)(const char *), uint64_t (*of2)(const char *))
 {
-    char text[FILE_BYTES], path[PATH_BYTES], mount[PATH_BYTES];
+    char text[FILE_BYTES], mount[PATH_BYTES];
     uint64_t lowest = UINT64_MAX;
-    str_format(path, sizeof(path), "%s/proc/self/cgroup", root);
-    if (!text_file_read(path, text, sizeof(text)))
+    if (!text_file_readf(text, sizeof(text), "%s/proc/self/cgroup", root))
         return lowest;
     char *saved = NULL;
     for (char *line = strtok_r(text, "\n", &saved); line; line = strtok_r(NULL, "\n", &saved)) {
@@ -108,9 +105,8 @@ static uint64_t cgroup_limit(const char *root, const char *controller,
 
 void machine_cgroup(const char *root, char *group, size_t size_bytes)
 {
-    char text[FILE_BYTES] = "\n", path[PATH_BYTES];
-    str_format(path, sizeof(path), "%s/proc/self/cgroup", root);
-    text_file_read(path, text + 1, sizeof(text) - 1);
+    char text[FILE_BYTES] = "\n";
+    text_file_readf(text + 1, sizeof(text) - 1, "%s/proc/self/cgroup", root);
     const char *line = strstr(text, "\n0::");
     const char *name = line ? line + 4 : "";
     const size_t length = strcspn(name, "\n");
@@ -153,9 +149,8 @@ uint64_t machine_memory_bytes(const char *root)
 
 struct memory_use machine_memory_use(const char *root)
 {
-    char path[PATH_BYTES], text[FILE_BYTES];
-    str_format(path, sizeof(path), "%s/proc/meminfo", root);
-    if (!text_file_read(path, text, sizeof(text)))
+    char text[FILE_BYTES];
+    if (!text_file_readf(text, sizeof(text), "%s/proc/meminfo", root))
         return (struct memory_use){0};
     const char *total = strstr(text, "MemTotal:"), *available = strstr(text, "MemAvailable:");
     if (!total || !available)
@@ -169,9 +164,8 @@ struct memory_use machine_memory_use(const char *root)
 static uint64_t oom_kills_in(const char *folder, const char *file)
 {
     static const char key[] = "\noom_kill ";
-    char path[PATH_BYTES + 64], text[FILE_BYTES];
-    str_format(path, sizeof(path), "%s/%s", folder, file);
-    text_file_read(path, text, sizeof(text));
+    char text[FILE_BYTES];
+    text_file_readf(text, sizeof(text), "%s/%s", folder, file);
     const char *line = strstr(text, key);
     return line ? strtoull(line + strlen(key), NULL, 10) : UINT64_MAX;
 }

@@ -40,12 +40,10 @@ static enum scope_kind kind_of(const char *group)
 
 void scope_read(const char *root, struct scope *scope)
 {
-    char path[SCOPE_PATH_BYTES];
     char text[FILE_BYTES];
     char *rest = NULL;
     *scope = (struct scope){0};
-    str_format(path, sizeof(path), "%s/proc/self/cgroup", root);
-    text_file_read(path, text, sizeof(text));
+    text_file_readf(text, sizeof(text), "%s/proc/self/cgroup", root);
     for (char *line = strtok_r(text, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest)) {
         const char *names = strchr(line, ':'); /* number:controllers:group */
         const char *colon = names ? strchr(names + 1, ':') : NULL;
@@ -65,9 +63,8 @@ void scope_read(const char *root, struct scope *scope)
 static bool read_limit(const char *root, const struct scope *scope, const char *file,
                        char text[WORD_BYTES])
 {
-    char path[2 * SCOPE_PATH_BYTES];
-    str_format(path, sizeof(path), "%s/sys/fs/cgroup%s/%s", root, scope->group, file);
-    return text_file_read(path, text, WORD_BYTES) > 0 && *text != '\n';
+    text_file_readf(text, WORD_BYTES, "%s/sys/fs/cgroup%s/%s", root, scope->group, file);
+    return *text && *text != '\n';
 }
 
 struct request {

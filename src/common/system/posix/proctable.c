@@ -183,16 +183,6 @@ size_t proctable_environment(pid_t pid, char *bytes, size_t size_bytes)
     return length + 1;
 }
 
-bool proctable_program(pid_t pid, char link[PROCTABLE_PATH_BYTES])
-{
-    return false;
-}
-
-bool proctable_file(pid_t pid, int fd, char link[PROCTABLE_PATH_BYTES])
-{
-    return false;
-}
-
 bool proctable_is_traced(pid_t pid)
 {
     const struct row *row = current_row_of(pid);
@@ -200,11 +190,6 @@ bool proctable_is_traced(pid_t pid)
 }
 
 int64_t proctable_proportional_bytes(pid_t pid)
-{
-    return -1;
-}
-
-int64_t proctable_own_peak_kib(void)
 {
     return -1;
 }
@@ -218,8 +203,4 @@ void proctable_each(void (*visit)(void *context, pid_t pid), void *context)
         if (table.rows[i].process.pid != self && table.rows[i].process.pid > 0)
             visit(context, table.rows[i].process.pid);
     table.walks--;
-}
-
-void proctable_each_child(void (*visit)(void *context, pid_t pid), void *context)
-{
 }

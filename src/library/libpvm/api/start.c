@@ -9,6 +9,7 @@
 #include "libpvm/common/xport.h"
 #include "settings/settings.h"
 #include "system/descriptors.h"
+#include "system/file.h"
 #include "system/self.h"
 
 #include "pvm3.h"
@@ -21,7 +22,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -40,16 +40,11 @@ enum {
 
 /* ---- where the program is ---- */
 
-static bool is_program(const char *path)
-{
-    struct stat status;
-    return stat(path, &status) == 0 && S_ISREG(status.st_mode) && access(path, X_OK) == 0;
-}
-
 /* |directory| and |rest| as a path, if a program is there. */
 static bool try_path(char *path, const char *directory, const char *rest)
 {
-    return str_format(path, PATH_MAX, "%s%s", directory, rest) < PATH_MAX - 1 && is_program(path);
+    return str_format(path, PATH_MAX, "%s%s", directory, rest) < PATH_MAX - 1 &&
+           file_is_executable(path);
 }
 
 static bool find_beside(char *path, const char *file)
@@ -267,7 +262,7 @@ static int start_found(char **argv)
 static int start_named(char **argv, const char *named)
 {
     str_copy(argv[0], PATH_MAX, named);
-    const int status = is_program(argv[0]) ? try_program(argv) : PvmNoFile;
+    const int status = file_is_executable(argv[0]) ? try_program(argv) : PvmNoFile;
     if (status != PvmNoFile && status != PvmBadVersion)
         return status;
     explain(0,

@@ -5,6 +5,7 @@
 #include "base/str.h"
 #include "console/common/out.h"
 #include "settings/settings.h"
+#include "system/file.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -50,18 +51,12 @@ void paths_resolve(struct paths *paths, const char *program, const struct spawn_
         str_format(paths->where, sizeof(paths->where), "%s:%s", options->where, here);
 }
 
-static bool is_executable(const char *path)
-{
-    struct stat status;
-    return stat(path, &status) == 0 && S_ISREG(status.st_mode) && access(path, X_OK) == 0;
-}
-
 static bool find_along(const char *search, const char *program, char path[SPAWN_WHERE_BYTES_MAX])
 {
     while (search && *search) {
         const size_t length = strcspn(search, ":");
         str_format(path, SPAWN_WHERE_BYTES_MAX, "%.*s/%s", (int)length, search, program);
-        if (is_executable(path))
+        if (file_is_executable(path))
             return true;
         search += length;
         if (*search == ':')
@@ -76,13 +71,13 @@ bool paths_find(const char *program, char path[SPAWN_WHERE_BYTES_MAX])
         (find_along(".", program, path) || find_along(getenv("PATH"), program, path)))
         return true;
     str_copy(path, SPAWN_WHERE_BYTES_MAX, program);
-    return is_executable(path);
+    return file_is_executable(path);
 }
 
 void paths_warn_of_hidden(const char *program)
 {
     char path[SPAWN_WHERE_BYTES_MAX];
-    if (!strchr(program, '/') && is_executable(program) &&
+    if (!strchr(program, '/') && file_is_executable(program) &&
         find_along(getenv("PATH"), program, path) && !is_same_file(program, path))
         out_explain("./%s is started, not %s; write the path of the one you mean", program, path);
 }
