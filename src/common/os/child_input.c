@@ -4,6 +4,7 @@
 
 #include "base/list.h"
 #include "base/mem.h"
+#include "os/fds.h"
 #include "os/spawn.h"
 
 #include <errno.h>
@@ -35,11 +36,7 @@ static void child_input_end(struct child_input *input)
 {
     LIST_EACH(pos, following, &input->pieces)
         piece_free(LIST_ENTRY(pos, struct piece, link));
-    loop_watch_close(input->watch);
-    input->watch = NULL;
-    if (input->fd >= 0)
-        close(input->fd);
-    input->fd = -1;
+    loop_close_watched(&input->watch, &input->fd);
 }
 
 static void write_pieces(void *context, int events)
@@ -50,7 +47,7 @@ static void write_pieces(void *context, int events)
         struct piece *piece = LIST_ENTRY(pos, struct piece, link);
         const ssize_t wrote = write(input->fd, piece->bytes + piece->written,
                                     piece->length - piece->written);
-        if (piece->length == 0 || (wrote < 0 && errno != EAGAIN && errno != EINTR)) {
+        if (piece->length == 0 || (wrote < 0 && !fd_may_retry(errno))) {
             child_input_end(input);
             return;
         }
@@ -81,8 +78,8 @@ struct child_input *child_input_open(struct loop *loop, int *read_fd, void (*tak
         *read_fd = ends[0];
         return input;
     }
-    for (int i = 0; !failure && i < 2; i++)
-        close(ends[i]);
+    if (!failure)
+        fds_close(ends, 2);
     mem_free(input);
     errno = failure ? failure : ENOMEM;
     return NULL;

@@ -5,13 +5,13 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "os/clock.h"
+#include "os/fds.h"
 #include "os/spawn.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -36,19 +36,10 @@ struct command {
     struct line_reader readers[2];
 };
 
-static void reader_close(struct line_reader *reader)
-{
-    loop_watch_close(reader->watch);
-    reader->watch = NULL;
-    if (reader->fd >= 0)
-        close(reader->fd);
-    reader->fd = -1;
-}
-
 static void command_free(struct command *command)
 {
     for (int i = 0; i < 2; i++)
-        reader_close(&command->readers[i]);
+        loop_close_watched(&command->readers[i].watch, &command->readers[i].fd);
     pid_watch_close(command->end_watch);
     loop_timer_close(command->limit);
     mem_free(command);
@@ -62,7 +53,7 @@ static void reader_emit_line(struct line_reader *reader)
         length--;
     reader->line[length] = '\0';
     reader->length = 0;
-    if (length > 0)
+    if (length > 0 && command->handler.line)
         command->handler.line(command->handler.context, reader->stream, reader->line);
 }
 
@@ -90,7 +81,7 @@ static void reader_read(struct line_reader *reader)
             break;
     }
     reader_emit_line(reader);
-    reader_close(reader);
+    loop_close_watched(&reader->watch, &reader->fd);
 }
 
 static void reader_ready(void *context, int events)
@@ -108,7 +99,8 @@ static void command_ended(void *context, int wait_status)
             reader_read(&command->readers[i]);
             reader_emit_line(&command->readers[i]); /* some process may still hold the pipe */
         }
-    command->handler.ended(command->handler.context, wait_status, command->timed_out);
+    if (command->handler.ended)
+        command->handler.ended(command->handler.context, wait_status, command->timed_out);
     command_free(command);
 }
 
@@ -154,8 +146,7 @@ static int command_spawn(struct command *command, char *const *argv, char *const
         failure = spawn_process(&plan, &command->pid);
     }
     for (int i = 0; i < 2; i++)
-        if (write_fds[i] >= 0)
-            close(write_fds[i]);
+        fd_close(&write_fds[i]);
     return failure;
 }
 
@@ -165,10 +156,9 @@ static int command_watch(struct command *command, struct pid_watcher *watcher)
     command->limit = loop_timer_open(command->loop, limit_reached, command);
     for (int i = 0; i < 2; i++) {
         struct line_reader *reader = &command->readers[i];
-        reader->watch = loop_watch_open(command->loop, reader->fd, reader_ready, reader);
+        reader->watch = loop_watch_input(command->loop, reader->fd, reader_ready, reader);
         if (!reader->watch)
             return -1;
-        loop_watch_set(reader->watch, LOOP_READABLE);
     }
     return command->end_watch && command->limit ? 0 : -1;
 }
@@ -189,7 +179,6 @@ struct command *command_start(struct loop *loop, struct pid_watcher *watcher, ch
             .command = command, .fd = -1, .stream = (enum command_stream)i};
     *failure = command_spawn(command, argv, environment, input);
     if (*failure) {
-        command->reaped = true;
         command_free(command);
         return NULL;
     }
@@ -231,7 +220,7 @@ int command_take_output(struct command *command)
     struct line_reader *reader = &command->readers[COMMAND_OUTPUT];
     const int fd = reader->fd;
     reader->fd = -1;
-    reader_close(reader);
+    loop_close_watched(&reader->watch, &reader->fd);
     return fd;
 }
 

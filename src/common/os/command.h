@@ -15,6 +15,7 @@ enum { COMMAND_LINE_BYTES_MAX = 4096 };
 
 enum command_stream { COMMAND_OUTPUT, COMMAND_ERRORS };
 
+/* Both callbacks may be NULL. */
 struct command_handler {
     void *context;
     /* One line without its newline; over-long ones are cut. */

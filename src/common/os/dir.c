@@ -5,25 +5,26 @@
 #include "base/program.h"
 #include "base/str.h"
 #include "base/vmname.h"
+#include "os/fds.h"
 #include "system/proctable.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 enum {
-    LOCK_TRIES = 200,           /* races with a daemon that removes its directory */
-    LOCK_WAIT_NS = 20 * 1000000, /* between them: a watchdog cleans up for at most some seconds */
+    LOCK_TRIES = 200,  /* races with a daemon that removes its directory */
+    LOCK_WAIT_MS = 20, /* between them: a watchdog cleans up for at most some seconds */
     VM_LOCK_TRIES = 500,
-    VM_LOCK_WAIT_NS = 1000000
+    VM_LOCK_WAIT_MS = 1
 };
 
 /* Escapes a host name for use as a file name. "here" is reserved for the link. */
@@ -156,12 +157,6 @@ static enum lock_result lock_try(struct host_dir *dir, const char *lock_path, lo
     return LOCK_GOT;
 }
 
-static void wait_for_watchdog(void)
-{
-    struct timespec wait = {.tv_nsec = LOCK_WAIT_NS};
-    nanosleep(&wait, NULL);
-}
-
 static bool process_lives(long pid)
 {
     return pid > 0 && (kill((pid_t)pid, 0) == 0 || errno == EPERM);
@@ -205,7 +200,7 @@ static enum dir_result lock_take(struct host_dir *dir, char *error)
                            owner, dir->sock_path);
                 return DIR_TAKEN;
             }
-            wait_for_watchdog(); /* the daemon is dead, but its watchdog still cleans up */
+            poll(NULL, 0, LOCK_WAIT_MS); /* the daemon is dead, but its watchdog still cleans up */
             break;
         }
     }
@@ -446,8 +441,7 @@ static int vm_lock(const struct host_dir *dir)
             errno = EBUSY;
             return -1;
         }
-        const struct timespec wait = {.tv_nsec = VM_LOCK_WAIT_NS};
-        nanosleep(&wait, NULL);
+        poll(NULL, 0, VM_LOCK_WAIT_MS);
     }
     return fd;
 }
@@ -642,8 +636,6 @@ void dir_close(struct host_dir *dir)
 {
     if (dir->lock_fd < 0)
         return;
-    close(dir->lock_fd);
-    if (dir->user_fd >= 0)
-        close(dir->user_fd);
-    dir->lock_fd = dir->user_fd = -1;
+    fd_close(&dir->lock_fd);
+    fd_close(&dir->user_fd);
 }

@@ -4,12 +4,12 @@
 
 #include "base/check.h"
 #include "os/clock.h"
+#include "os/fds.h"
 #include "os/revalidate.h"
 #include "system/filesystem.h"
 
 #include <fcntl.h>
 #include <signal.h>
-#include <unistd.h>
 
 #define SETTLE_NS UINT64_C(50000000) /* `rm -r` fails if names come back before it is done */
 #define POLL_NS UINT64_C(5000000000)
@@ -17,11 +17,8 @@
 
 static void end_subscription(struct dir_watch *watch)
 {
-    for (size_t i = 0; i < ARRAY_LEN(watch->fds); i++) {
-        if (watch->fds[i] >= 0)
-            close(watch->fds[i]);
-        watch->fds[i] = -1;
-    }
+    for (size_t i = 0; i < ARRAY_LEN(watch->fds); i++)
+        fd_close(&watch->fds[i]);
 }
 
 /* Asks for one report from each directory. False: the system will not report. */

@@ -157,7 +157,6 @@ static void retry_queued(void *context)
 void errand_submit(struct errands *errands, struct errand *errand)
 {
     errand->report_fd = errands->pipe[1];
-    list_init(&errand->link);
     list_push_back(&errands->queued, &errand->link);
     limits_count_threads(1);
     begin_queued(errands);
@@ -191,12 +190,11 @@ struct errands *errands_create(struct loop *loop)
     list_init(&errands->queued);
     list_init(&errands->running);
     fcntl(errands->pipe[0], F_SETFL, O_NONBLOCK);
-    errands->watch = loop_watch_open(loop, errands->pipe[0], take_finished, errands);
+    errands->watch = loop_watch_input(loop, errands->pipe[0], take_finished, errands);
     if (!errands->watch) {
         errands_destroy(errands);
         return NULL;
     }
-    loop_watch_set(errands->watch, LOOP_READABLE);
     return errands;
 }
 

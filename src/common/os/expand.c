@@ -33,8 +33,7 @@ static size_t reference_length(const char *text, char *name)
 
 char *expand_variables(const char *text, char *(*lookup)(const char *name))
 {
-    struct strbuf result;
-    strbuf_init(&result);
+    struct strbuf result = {0};
     strbuf_add(&result, "", 0);
     while (*text) {
         char name[VARIABLE_NAME_BYTES_MAX];
@@ -46,7 +45,7 @@ char *expand_variables(const char *text, char *(*lookup)(const char *name))
             strbuf_add(&result, text, length ? length : 1);
         text += length ? length : 1;
     }
-    char *copy = result.failed ? NULL : mem_strdup(strbuf_text(&result));
-    strbuf_fini(&result);
-    return copy;
+    if (result.failed)
+        strbuf_fini(&result);
+    return result.text;
 }

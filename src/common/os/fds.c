@@ -24,6 +24,18 @@ void fd_prepare(int fd)
     fcntl(fd, F_SETFL, O_NONBLOCK);
 }
 
+void fd_close(int *fd)
+{
+    if (*fd >= 0)
+        close(*fd);
+    *fd = -1;
+}
+
+bool fd_may_retry(int error)
+{
+    return error == EAGAIN || error == EWOULDBLOCK || error == EINTR;
+}
+
 int fd_write_all(int fd, const void *bytes, size_t length, int (*must_end)(void))
 {
     for (size_t done = 0; done < length;) {

@@ -73,8 +73,6 @@ void freezer_stop(struct freezer *freezer, const _Atomic int32_t *tasks, size_t 
                   const char *const marks[2])
 {
     struct sweep sweep = {.freezer = freezer};
-    map_init(&sweep.frozen);
-    map_init(&sweep.family);
     for (uint32_t i = 0; i < freezer->count; i++) {
         struct frozen *frozen = &freezer->processes[i];
         (void)map_put2(&sweep.frozen, (uint64_t)frozen->pid, frozen->started_ticks, frozen);

@@ -219,9 +219,7 @@ void logfile_set_tid(struct logfile *logfile, uint32_t tid)
 
 void logfile_fini(struct logfile *logfile)
 {
-    if (logfile->fd >= 0)
-        close(logfile->fd);
-    logfile->fd = -1;
+    fd_close(&logfile->fd);
     strbuf_fini(&logfile->waiting);
     if (!logfile->is_submitted) /* else a thread may still look at it */
         strbuf_fini(&logfile->batch);

@@ -6,6 +6,7 @@
 #include "base/list.h"
 #include "base/mem.h"
 #include "os/clock.h"
+#include "os/fds.h"
 #include "os/limits.h"
 #include "os/spill.h"
 #include "system/alarm.h"
@@ -233,6 +234,15 @@ void loop_watch_set(struct loop_watch *watch, int events)
         uv_poll_stop(&watch->poll);
 }
 
+struct loop_watch *loop_watch_input(struct loop *loop, int fd,
+                                    void (*callback)(void *context, int events), void *context)
+{
+    struct loop_watch *watch = loop_watch_open(loop, fd, callback, context);
+    if (watch)
+        loop_watch_set(watch, LOOP_READABLE);
+    return watch;
+}
+
 void loop_watch_close(struct loop_watch *watch)
 {
     if (!watch || watch->closed)
@@ -244,6 +254,13 @@ void loop_watch_close(struct loop_watch *watch)
     }
     watch->closed = true;
     uv_close((uv_handle_t *)&watch->poll, free_handle_data);
+}
+
+void loop_close_watched(struct loop_watch **watch, int *fd)
+{
+    loop_watch_close(*watch);
+    *watch = NULL;
+    fd_close(fd);
 }
 
 /* ---- timers ---- */
@@ -269,14 +286,11 @@ static int timer_fd_open(struct loop_timer *timer)
     if (timer->fd < 0)
         return -1;
     if (limits_is_within(timer->fd, LIMITS_MOST))
-        timer->watch = loop_watch_open(timer->loop, timer->fd, timer_fd_ready, timer);
-    if (!timer->watch) {
-        close(timer->fd);
-        timer->fd = -1;
-        return -1;
-    }
-    loop_watch_set(timer->watch, LOOP_READABLE);
-    return 0;
+        timer->watch = loop_watch_input(timer->loop, timer->fd, timer_fd_ready, timer);
+    if (timer->watch)
+        return 0;
+    fd_close(&timer->fd);
+    return -1;
 }
 
 static void timer_uv_ready(uv_timer_t *handle)
@@ -291,7 +305,6 @@ struct loop_timer *loop_timer_open(struct loop *loop, void (*callback)(void *con
     if (!timer)
         return NULL;
     timer->loop = loop;
-    timer->fd = -1;
     timer->armed_ns = UINT64_MAX;
     timer->callback = callback;
     timer->context = context;
@@ -343,8 +356,7 @@ void loop_timer_close(struct loop_timer *timer)
         uv_close((uv_handle_t *)&timer->timer, free_handle_data);
         return;
     }
-    loop_watch_close(timer->watch);
-    close(timer->fd);
+    loop_close_watched(&timer->watch, &timer->fd);
     mem_free(timer);
 }
 

@@ -31,10 +31,15 @@ void loop_before_sleep(struct loop *loop, bool (*callback)(void *context), void 
  * descriptor is reported as all requested events. Returns NULL with errno on failure. */
 struct loop_watch *loop_watch_open(struct loop *loop, int fd,
                                    void (*callback)(void *context, int events), void *context);
+/* The same, and selects LOOP_READABLE. */
+struct loop_watch *loop_watch_input(struct loop *loop, int fd,
+                                    void (*callback)(void *context, int events), void *context);
 /* Selects the |events| to report; 0 = none. Cheap if they do not change. */
 void loop_watch_set(struct loop_watch *watch, int events);
 /* Call before closing the descriptor. Accepts NULL. */
 void loop_watch_close(struct loop_watch *watch);
+/* Closes *|watch| and then its descriptor *|fd|. Leaves NULL and -1 there, and accepts both. */
+void loop_close_watched(struct loop_watch **watch, int *fd);
 
 /* Creates a timer: a timerfd on Linux while descriptors are plenty, else one with millisecond
  * steps. NULL if out of memory. */

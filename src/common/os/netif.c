@@ -108,6 +108,28 @@ int netif_source(const struct net_address *to, struct net_address *source)
     return found ? 0 : -1;
 }
 
+int netif_bind(int fd, const char *ip, uint16_t port)
+{
+    struct net_address address;
+    struct sockaddr_storage storage;
+    CHECK(net_address_parse(&address, ip) == 0);
+    address.port = port;
+    const int family = net_address_is_mapped(&address) ? AF_INET : AF_INET6;
+    const size_t length = net_address_to_socket(&address, family, &storage);
+    return bind(fd, (struct sockaddr *)&storage, (socklen_t)length);
+}
+
+uint16_t netif_bound_port(int fd)
+{
+    struct sockaddr_storage storage;
+    struct net_address address;
+    socklen_t length = sizeof(storage);
+    if (getsockname(fd, (struct sockaddr *)&storage, &length) < 0 ||
+        net_address_from_socket(&address, (struct sockaddr *)&storage) < 0)
+        return 0;
+    return address.port;
+}
+
 /* Order of preference; -1 = not to be offered. */
 static int rank_of(const struct net_address *address)
 {

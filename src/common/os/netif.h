@@ -37,6 +37,11 @@ int net_address_parse(struct net_address *address, const char *text);
 /* Finds the address from which this machine would send to |to|, and sends nothing. Returns 0, or -1
  * without a route. */
 int netif_source(const struct net_address *to, struct net_address *source);
+/* Binds the socket |fd| to |port| at |ip|, a numeric address of the socket's family. Returns 0, or
+ * -1 with errno. */
+int netif_bind(int fd, const char *ip, uint16_t port);
+/* The port to which the socket |fd| is bound, or 0 on failure. */
+uint16_t netif_bound_port(int fd);
 /* Is this one of our own addresses (any 127.x included)? */
 bool netif_is_own(const struct net_address *address);
 

@@ -2,6 +2,8 @@
 /* Marks a daemon's presence with a byte-range lock on PVM_TMP. */
 #include "os/presence.h"
 
+#include "os/fds.h"
+
 #include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
@@ -38,9 +40,7 @@ void presence_declare(const struct host_dir *dir)
 
 void presence_withdraw(void)
 {
-    if (held_fd >= 0)
-        close(held_fd);
-    held_fd = -1;
+    fd_close(&held_fd);
 }
 
 bool presence_of_others(const struct host_dir *dir)

@@ -16,6 +16,7 @@
 #include "base/str.h"
 #include "os/clock.h"
 #include "os/command.h"
+#include "os/fds.h"
 #include "os/spawn.h"
 #include "os/starter_ssh.h"
 #include "system/rand.h"
@@ -110,9 +111,7 @@ static void job_close_input(struct job *job)
         job->probe->probed = NULL;
         job->probe = NULL;
     }
-    if (job->input >= 0)
-        close(job->input);
-    job->input = -1;
+    fd_close(&job->input);
 }
 
 /* The command may keep running until its daemon has joined (pvmd -w). */

@@ -5,6 +5,7 @@
 #include "base/list.h"
 #include "base/mem.h"
 #include "base/str.h"
+#include "os/fds.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -68,7 +69,7 @@ static void stdin_ready(void *context, int events)
     (void)events;
     char *end = manual->answer + manual->length;
     ssize_t got = read(STDIN_FILENO, end, sizeof(manual->answer) - 1 - manual->length);
-    if (got < 0 && (errno == EINTR || errno == EAGAIN))
+    if (got < 0 && fd_may_retry(errno))
         return;
     if (got <= 0) {
         question_end(manual, "manual start: no line could be read from standard input");
@@ -92,12 +93,9 @@ static void ask(void *context)
     fprintf(stderr,
             "*** Manual startup ***\nLogin to \"%s\" and type:\n%s\nType response: ", job->host,
             job->command);
-    manual->watch = loop_watch_open(manual->loop, STDIN_FILENO, stdin_ready, manual);
-    if (!manual->watch) {
+    manual->watch = loop_watch_input(manual->loop, STDIN_FILENO, stdin_ready, manual);
+    if (!manual->watch)
         question_end(manual, "manual start (so=ms) needs a pvmd that was started in a terminal");
-        return;
-    }
-    loop_watch_set(manual->watch, LOOP_READABLE);
 }
 
 struct manual *manual_create(struct loop *loop, const struct manual_handler *handler)

@@ -60,7 +60,7 @@ struct stream *stream_create(struct loop *loop, int fd, const struct stream_hand
     if (!stream)
         return NULL;
     stream->chunk = buf_create(STREAM_SMALL_CHUNK_BYTES);
-    stream->watch = stream->chunk ? loop_watch_open(loop, fd, on_watch, stream) : NULL;
+    stream->watch = stream->chunk ? loop_watch_input(loop, fd, on_watch, stream) : NULL;
     if (!stream->watch) {
         buf_drop(stream->chunk);
         mem_free(stream);
@@ -69,7 +69,6 @@ struct stream *stream_create(struct loop *loop, int fd, const struct stream_hand
     stream->fd = fd;
     stream->handler = *handler;
     outqueue_init(&stream->out);
-    loop_watch_set(stream->watch, LOOP_READABLE);
     return stream;
 }
 

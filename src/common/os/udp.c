@@ -4,12 +4,11 @@
 
 #include "base/mem.h"
 #include "base/str.h"
+#include "os/fds.h"
 #include "system/descriptors.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <netinet/in.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -17,27 +16,11 @@
  * sender goes on while the rest of its window is read. */
 enum { RECEIVE_ROUNDS_MAX = 32, RECEIVE_BYTES_MAX = 192 * 1024 };
 
-static int bind_port(const struct udp_socket *own, uint16_t port, bool loopback_only)
-{
-    struct sockaddr_storage address;
-    memset(&address, 0, sizeof(address));
-    size_t length;
-    if (own->family == AF_INET6) {
-        struct sockaddr_in6 in6 = {.sin6_family = AF_INET6, .sin6_port = htons(port)};
-        in6.sin6_addr = in6addr_any;
-        memcpy(&address, &in6, length = sizeof(in6));
-    } else {
-        struct sockaddr_in in = {.sin_family = AF_INET, .sin_port = htons(port)};
-        in.sin_addr.s_addr = htonl(loopback_only ? INADDR_LOOPBACK : INADDR_ANY);
-        memcpy(&address, &in, length = sizeof(in));
-    }
-    return bind(own->fd, (struct sockaddr *)&address, (socklen_t)length);
-}
-
 static int bind_first_free(const struct udp_socket *own, const struct udp_config *config)
 {
+    const char *ipv4 = config->loopback_only ? "127.0.0.1" : "0.0.0.0";
     for (uint32_t port = config->ports.first; port <= config->ports.last; port++) {
-        if (bind_port(own, (uint16_t)port, config->loopback_only) == 0)
+        if (netif_bind(own->fd, own->family == AF_INET6 ? "::" : ipv4, (uint16_t)port) == 0)
             return 0;
         if (errno != EADDRINUSE && errno != EACCES)
             return -1;
@@ -52,8 +35,7 @@ static int open_family(struct udp *udp, int family, const struct udp_config *con
     const struct udp_socket own = {.fd = socket(family, SOCK_DGRAM, 0), .family = family};
     if (own.fd < 0)
         return -1;
-    fcntl(own.fd, F_SETFD, FD_CLOEXEC);
-    fcntl(own.fd, F_SETFL, O_NONBLOCK);
+    fd_prepare(own.fd);
     if ((family == AF_INET6 &&
          setsockopt(own.fd, IPPROTO_IPV6, IPV6_V6ONLY, &is_second, sizeof(is_second)) < 0) ||
         bind_first_free(&own, config) < 0) {
@@ -66,17 +48,6 @@ static int open_family(struct udp *udp, int family, const struct udp_config *con
     descriptors_widen_socket(own.fd, SO_SNDBUF, UDP_BUFFER_BYTES_WANTED);
     udp->sockets[udp->socket_count++] = own;
     return 0;
-}
-
-static uint16_t bound_port(int fd)
-{
-    struct sockaddr_storage address;
-    struct net_address parsed;
-    socklen_t length = sizeof(address);
-    if (getsockname(fd, (struct sockaddr *)&address, &length) < 0 ||
-        net_address_from_socket(&parsed, (struct sockaddr *)&address) < 0)
-        return 0;
-    return parsed.port;
 }
 
 static void explain_failure(struct ports ports, char *error, size_t error_bytes)
@@ -106,7 +77,7 @@ struct udp *udp_open(const struct udp_config *config, char *error, size_t error_
         mem_free(udp);
         return NULL;
     }
-    udp->port = bound_port(udp_fd(udp));
+    udp->port = netif_bound_port(udp_fd(udp));
     if (udp->sockets[0].family != first_family)
         open_family(udp, AF_INET6, &(struct udp_config){.ports = {udp->port, udp->port}});
     udp_batch_prepare_socket(udp, config->log);
@@ -158,10 +129,9 @@ int udp_start(struct udp *udp, struct loop *loop, const struct udp_handler *hand
     udp->handler = *handler;
     udp->on_ready = on_ready;
     for (struct udp_socket *own = udp->sockets; own < udp->sockets + udp->socket_count; own++) {
-        own->watch = loop_watch_open(loop, own->fd, ready, udp);
+        own->watch = loop_watch_input(loop, own->fd, ready, udp);
         if (!own->watch)
             return -1;
-        loop_watch_set(own->watch, LOOP_READABLE);
     }
     return 0;
 }

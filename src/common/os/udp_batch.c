@@ -59,13 +59,6 @@ static void out_shift(struct udp *udp, size_t count)
     memmove(udp->out_bytes, udp->out_bytes + length, udp->out_length);
 }
 
-/* ENOBUFS is not among them: the device has dropped the datagram, and may drop it every time (a
- * veth does when its other end has a smaller MTU). */
-static bool is_full(int error)
-{
-    return error == EAGAIN || error == EWOULDBLOCK;
-}
-
 enum { ERRORS_MAX = 1024 /* more than the queue of a socket holds */ };
 enum { SINGLES_AFTER_REFUSAL = 256 };
 _Static_assert((int)UDP_BATCH_MAX <= (int)DATAGRAMS_SEND_MAX, "one call takes a batch");
@@ -169,7 +162,9 @@ static void call_build(struct udp *udp, struct out_call *call)
 /* Handles |error| for the first run of |call|. Returns how many datagrams to drop. */
 static size_t send_refused(struct udp *udp, const struct out_call *call, int error)
 {
-    if (is_full(error)) {
+    /* ENOBUFS does not block: the device has dropped the datagram, and may drop it every time (a
+     * veth does when its other end has a smaller MTU). */
+    if (error == EAGAIN || error == EWOULDBLOCK) {
         udp->blocked = true;
         return 0;
     }

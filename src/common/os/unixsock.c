@@ -29,8 +29,7 @@ static int attach(int fd, const char *directory, const char *name, bool binds)
     }
     int back = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (chdir(directory) < 0) {
-        if (back >= 0)
-            close(back);
+        fd_close(&back);
         return -1;
     }
     const struct sockaddr *named = (const struct sockaddr *)&address;
@@ -42,8 +41,7 @@ static int attach(int fd, const char *directory, const char *name, bool binds)
      * goes to its own working directory anyway. */
     if ((back < 0 || fchdir(back) < 0) && chdir("/") < 0)
         result = -1;
-    if (back >= 0)
-        close(back);
+    fd_close(&back);
     errno = saved;
     return result;
 }
@@ -57,8 +55,7 @@ int unixsock_listen(const char *directory, const char *name, char *error, size_t
             return fd;
     }
     str_format(error, error_bytes, "%s/%s: cannot listen: %s", directory, name, strerror(errno));
-    if (fd >= 0)
-        close(fd);
+    fd_close(&fd);
     return -1;
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/list.h"
 #include "base/mem.h"
+#include "os/fds.h"
 #include "os/limits.h"
 #include "system/children.h"
 #include "system/proctable.h"
@@ -123,13 +124,10 @@ static int watch_by_pidfd(struct pid_watch *watch)
         return -1;
     }
     if (limits_is_within(watch->pidfd, LIMITS_QUARTER))
-        watch->watch = loop_watch_open(watcher->loop, watch->pidfd, pidfd_ready, watch);
-    if (watch->watch) {
-        loop_watch_set(watch->watch, LOOP_READABLE);
+        watch->watch = loop_watch_input(watcher->loop, watch->pidfd, pidfd_ready, watch);
+    if (watch->watch)
         return 0;
-    }
-    close(watch->pidfd);
-    watch->pidfd = -1;
+    fd_close(&watch->pidfd);
     return -1;
 }
 
@@ -166,8 +164,6 @@ void pid_watch_close(struct pid_watch *watch)
     if (!watch)
         return;
     list_remove(&watch->link);
-    loop_watch_close(watch->watch);
-    if (watch->pidfd >= 0)
-        close(watch->pidfd);
+    loop_close_watched(&watch->watch, &watch->pidfd);
     mem_free(watch);
 }

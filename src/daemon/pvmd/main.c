@@ -15,6 +15,7 @@
 #include "carry/record.h"
 #include "crypto/crypto.h"
 #include "os/clock.h"
+#include "os/fds.h"
 #include "os/limits.h"
 #include "os/presence.h"
 #include "os/session.h"
@@ -385,10 +386,8 @@ static void release_starter(struct parts *parts)
     if (null_fd > 2)
         close(null_fd);
     daemonize_report(parts->starter_fd, DAEMONIZE_READY);
-    if (!parts->config.is_held) {
-        close(parts->starter_fd);
-        parts->starter_fd = -1;
-    }
+    if (!parts->config.is_held)
+        fd_close(&parts->starter_fd);
     parts->logfile.echo = false;
 }
 

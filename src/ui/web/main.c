@@ -13,6 +13,7 @@
 #include "base/version.h"
 #include "libpvm/private.h"
 #include "os/fds.h"
+#include "os/netif.h"
 #include "os/unixsock.h"
 #include "run/util/spelling.h"
 #include "settings/settings.h"
@@ -296,15 +297,13 @@ static int listen_unix(void)
 
 static int listen_tcp(uint16_t port)
 {
-    struct sockaddr_in own = {
-        .sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(INADDR_LOOPBACK)}};
-    socklen_t size = sizeof(own);
     const int fd = socket(AF_INET, SOCK_STREAM, 0);
     fd_prepare(fd);
     setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
-    if (bind(fd, (struct sockaddr *)&own, size) == 0 && listen(fd, SOMAXCONN) == 0 &&
-        getsockname(fd, (struct sockaddr *)&own, &size) == 0) {
-        str_format(address.port, sizeof(address.port), "%u", ntohs(own.sin_port));
+    const bool listens = netif_bind(fd, "127.0.0.1", port) == 0 && listen(fd, SOMAXCONN) == 0;
+    const uint16_t bound = listens ? netif_bound_port(fd) : 0;
+    if (bound) {
+        str_format(address.port, sizeof(address.port), "%u", bound);
         return fd;
     }
     fprintf(stderr, "pvm web: port %u: %s; using %s\n", port, strerror(errno),

@@ -63,7 +63,7 @@ static void client_ready(void *context, int events)
     size_t count = 0;
     (void)events;
     const ssize_t got = fds_receive(client->fd, bytes, sizeof(bytes), items, &count);
-    if (got < 0 && (errno == EAGAIN || errno == EINTR))
+    if (got < 0 && fd_may_retry(errno))
         return;
     struct rd rd = rd_init(bytes, got > 0 ? (size_t)got : 0);
     const uint32_t tid = rd_u32(&rd);
@@ -85,13 +85,12 @@ static void client_accept(struct broker *broker, int fd)
         client++;
     struct loop_watch *watch = NULL;
     if (client < broker->clients + broker->clients_max)
-        watch = loop_watch_open(broker->loop, fd, client_ready, client);
+        watch = loop_watch_input(broker->loop, fd, client_ready, client);
     if (!watch) {
         close(fd);
         return;
     }
     *client = (struct client){.broker = broker, .fd = fd, .watch = watch};
-    loop_watch_set(watch, LOOP_READABLE);
 }
 
 static void listener_ready(void *context, int events)
@@ -106,13 +105,9 @@ static void listener_ready(void *context, int events)
 
 static void stop_listening(struct broker *broker)
 {
-    loop_watch_close(broker->watch);
-    if (broker->listener >= 0) {
-        close(broker->listener);
+    if (broker->listener >= 0)
         unlink(broker->path);
-    }
-    broker->watch = NULL;
-    broker->listener = -1;
+    loop_close_watched(&broker->watch, &broker->listener);
 }
 
 int broker_listen(struct broker *broker, const char *directory)
@@ -121,12 +116,11 @@ int broker_listen(struct broker *broker, const char *directory)
     stop_listening(broker);
     broker->listener = unixsock_listen(directory, "shelf", error, sizeof(error));
     if (broker->listener >= 0)
-        broker->watch = loop_watch_open(broker->loop, broker->listener, listener_ready, broker);
+        broker->watch = loop_watch_input(broker->loop, broker->listener, listener_ready, broker);
     if (!broker->watch) {
         stop_listening(broker);
         return -1;
     }
-    loop_watch_set(broker->watch, LOOP_READABLE);
     return 0;
 }
 

@@ -5,9 +5,9 @@
 #include "base/str.h"
 #include "crypto/crypto.h"
 #include "os/fds.h"
+#include "os/netif.h"
 #include "pvmd/common/tunnel.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/in.h>
 #include <poll.h>
@@ -55,20 +55,20 @@ static bool await_connection(int fd, int limit_ms)
 }
 
 /* Returns the socket or -1. */
-static int connect_to(const char *address, uint16_t port, int limit_ms)
+static int connect_to(const char *ip, uint16_t port, int limit_ms)
 {
-    struct sockaddr_in four = {.sin_family = AF_INET, .sin_port = htons(port)};
-    struct sockaddr_in6 six = {.sin6_family = AF_INET6, .sin6_port = htons(port)};
-    const bool is_four = inet_pton(AF_INET, address, &four.sin_addr) == 1;
-    if (!is_four && inet_pton(AF_INET6, address, &six.sin6_addr) != 1)
+    struct net_address address;
+    struct sockaddr_storage to;
+    if (net_address_parse(&address, ip) < 0)
         return -1;
-    const int fd = socket(is_four ? AF_INET : AF_INET6, SOCK_STREAM, 0);
+    address.port = port;
+    const int family = net_address_is_mapped(&address) ? AF_INET : AF_INET6;
+    const socklen_t length = (socklen_t)net_address_to_socket(&address, family, &to);
+    const int fd = socket(family, SOCK_STREAM, 0);
     if (fd < 0)
         return -1;
     fd_prepare(fd);
-    const struct sockaddr *to = is_four ? (const struct sockaddr *)&four
-                                        : (const struct sockaddr *)&six;
-    if ((connect(fd, to, is_four ? sizeof(four) : sizeof(six)) == 0 || errno == EINPROGRESS) &&
+    if ((connect(fd, (struct sockaddr *)&to, length) == 0 || errno == EINPROGRESS) &&
         await_connection(fd, limit_ms))
         return fd;
     close(fd);

@@ -56,8 +56,6 @@ int carriers_start(struct daemon *daemon, const int channel[2])
         return -1;
     }
     *carriers = (struct carriers){.rules = rules, .listener = -1};
-    map_init(&carriers->open);
-    map_init(&carriers->expected);
     list_init(&carriers->unflushed);
     list_init(&carriers->logins);
     list_init(&carriers->ungreeted);

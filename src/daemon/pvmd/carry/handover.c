@@ -27,7 +27,7 @@ static int read_greeting(char line[CARRY_GREETING_BYTES], struct greeting *greet
         struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
         poll(&input, 1, -1);
         const ssize_t got = read(STDIN_FILENO, line + length, CARRY_GREETING_BYTES - length);
-        if (got == 0 || (got < 0 && errno != EINTR && errno != EAGAIN))
+        if (got == 0 || (got < 0 && !fd_may_retry(errno)))
             return -1;
         length += got > 0 ? (size_t)got : 0;
     }

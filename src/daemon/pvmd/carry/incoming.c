@@ -93,7 +93,7 @@ static void incoming_ready(void *context, int events)
     const ssize_t got = incoming->connection < 0 ? read(incoming->fds[0], at, room)
                                                  : fds_receive(incoming->connection, at, room,
                                                                incoming->fds, &incoming->fd_count);
-    if (got < 0 && (errno == EAGAIN || errno == EINTR))
+    if (got < 0 && fd_may_retry(errno))
         return;
     if (got <= 0) {
         incoming_free(incoming);
@@ -110,8 +110,7 @@ static void incoming_create(struct daemon *daemon, int connection, const int *fd
     struct incoming *incoming = mem_calloc(1, sizeof(*incoming));
     if (!incoming) {
         fds_close(fds, fd_count);
-        if (connection >= 0)
-            close(connection);
+        fd_close(&connection);
         return;
     }
     incoming->carrier = (struct carrier){
@@ -121,11 +120,9 @@ static void incoming_create(struct daemon *daemon, int connection, const int *fd
         incoming->fds[incoming->fd_count] = fds[incoming->fd_count];
     daemon->uses_channel |= connection < 0;
     list_push_back(&daemon->carriers->ungreeted, &incoming->link);
-    incoming->watch = loop_watch_open(daemon->loop, fd_count ? fds[0] : connection, incoming_ready,
-                                      incoming);
-    if (incoming->watch)
-        loop_watch_set(incoming->watch, LOOP_READABLE);
-    else
+    incoming->watch = loop_watch_input(daemon->loop, fd_count ? fds[0] : connection, incoming_ready,
+                                       incoming);
+    if (!incoming->watch)
         incoming_free(incoming);
 }
 
@@ -145,15 +142,6 @@ void incoming_drop_silent_channel(struct daemon *daemon)
 }
 
 /* ---- the socket ---- */
-
-static void stop_listening(struct carriers *carriers)
-{
-    loop_watch_close(carriers->listener_watch);
-    carriers->listener_watch = NULL;
-    if (carriers->listener >= 0)
-        close(carriers->listener);
-    carriers->listener = -1;
-}
 
 static void listen_anew(struct daemon *daemon);
 
@@ -175,16 +163,14 @@ static void listen_anew(struct daemon *daemon)
 {
     struct carriers *carriers = daemon->carriers;
     char name[DIR_CARRY_BYTES], error[DIR_ERROR_BYTES] = "no memory";
-    stop_listening(carriers);
+    loop_close_watched(&carriers->listener_watch, &carriers->listener);
     dir_remove_carry(daemon->dir);
     dir_carry_name(mesh_public_key(daemon->mesh), name);
     carriers->listener = unixsock_listen(daemon->dir->path, name, error, sizeof(error));
     if (carriers->listener >= 0)
-        carriers->listener_watch = loop_watch_open(daemon->loop, carriers->listener, listener_ready,
-                                                   daemon);
-    if (carriers->listener_watch)
-        loop_watch_set(carriers->listener_watch, LOOP_READABLE);
-    else
+        carriers->listener_watch = loop_watch_input(daemon->loop, carriers->listener,
+                                                    listener_ready, daemon);
+    if (!carriers->listener_watch)
         log_line(daemon->log, LOG_LEVEL_WARN, "no later login can reach this pvmd: %s", error);
 }
 
@@ -200,5 +186,5 @@ void incoming_destroy_all(struct daemon *daemon)
 {
     LIST_EACH(pos, following, &daemon->carriers->ungreeted)
         incoming_free(LIST_ENTRY(pos, struct incoming, link));
-    stop_listening(daemon->carriers);
+    loop_close_watched(&daemon->carriers->listener_watch, &daemon->carriers->listener);
 }

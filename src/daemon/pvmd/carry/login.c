@@ -11,6 +11,7 @@
 #include "carry/record.h"
 #include "os/clock.h"
 #include "os/command.h"
+#include "os/fds.h"
 #include "os/spawn.h"
 #include "os/starter_ssh.h"
 
@@ -94,18 +95,11 @@ static void take_error(struct login *login, const char *line)
 
 /* ---- one login ---- */
 
-static void close_input(struct login *login)
-{
-    if (login->input >= 0)
-        close(login->input);
-    login->input = -1;
-}
-
 static void login_free(struct login *login)
 {
     carrier_finish(&login->carrier);
     record_stream_destroy(login->carrier.records);
-    close_input(login);
+    fd_close(&login->input);
     list_remove(&login->link);
     mem_free(login);
 }
@@ -118,7 +112,7 @@ static void login_close(struct carrier *carrier, bool is_sound)
     if (login->remote && login->input >= 0 && !is_sound)
         login->remote->unanswered++;
     carrier_finish(carrier);
-    close_input(login);
+    fd_close(&login->input);
     if (is_sound)
         command_set_limit(login->command, login->ticket ? JOIN_LIMIT_NS : EXIT_LIMIT_NS);
     else

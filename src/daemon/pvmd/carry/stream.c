@@ -28,20 +28,11 @@ struct record_stream {
     uint8_t partial[RECORD_BYTES_MAX];
 };
 
-static void close_watched(int *fd, struct loop_watch **watch)
-{
-    loop_watch_close(*watch);
-    *watch = NULL;
-    if (*fd >= 0)
-        close(*fd);
-    *fd = -1;
-}
-
 /* ---- input ---- */
 
 static bool input_end(struct record_stream *stream, bool is_invalid)
 {
-    close_watched(&stream->input, &stream->input_watch);
+    loop_close_watched(&stream->input_watch, &stream->input);
     stream->handler.ended(stream->handler.context, is_invalid);
     return false;
 }
@@ -53,7 +44,7 @@ bool record_stream_read(struct record_stream *stream)
     if (stream->input < 0)
         return false;
     const ssize_t got = read(stream->input, fresh, READ_BYTES);
-    if (got < 0 && (errno == EAGAIN || errno == EINTR))
+    if (got < 0 && fd_may_retry(errno))
         return false;
     if (got <= 0)
         return input_end(stream, false);
@@ -85,7 +76,7 @@ static void write_queue(struct record_stream *stream)
                                 stream->end - stream->first);
     if (wrote >= 0)
         stream->first += (size_t)wrote;
-    else if (errno != EAGAIN && errno != EINTR)
+    else if (!fd_may_retry(errno))
         stream->first = stream->end;
     stream->is_blocked = stream->first < stream->end;
     loop_watch_set(stream->output_watch, stream->is_blocked ? LOOP_WRITABLE : 0);
@@ -135,7 +126,7 @@ void record_stream_finish(struct record_stream *stream)
 {
     if (stream->output >= 0 && stream->end > 0)
         write_queue(stream);
-    close_watched(&stream->output, &stream->output_watch);
+    loop_close_watched(&stream->output_watch, &stream->output);
 }
 
 /* ---- the stream ---- */
@@ -155,13 +146,12 @@ struct record_stream *record_stream_create(struct loop *loop, int input, int out
     fd_prepare(output);
     descriptors_widen_pipe(input, READ_BYTES);
     descriptors_widen_pipe(output, READ_BYTES);
-    stream->input_watch = loop_watch_open(loop, input, input_ready, stream);
+    stream->input_watch = loop_watch_input(loop, input, input_ready, stream);
     stream->output_watch = loop_watch_open(loop, output, output_ready, stream);
     if (!stream->input_watch || !stream->output_watch) {
         record_stream_destroy(stream);
         return NULL;
     }
-    loop_watch_set(stream->input_watch, LOOP_READABLE);
     return stream;
 }
 
@@ -169,8 +159,8 @@ void record_stream_destroy(struct record_stream *stream)
 {
     if (!stream)
         return;
-    close_watched(&stream->input, &stream->input_watch);
-    close_watched(&stream->output, &stream->output_watch);
+    loop_close_watched(&stream->input_watch, &stream->input);
+    loop_close_watched(&stream->output_watch, &stream->output);
     mem_free(stream->queue);
     mem_free(stream);
 }

@@ -16,7 +16,6 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -56,11 +55,6 @@ static void bridge_destroy(struct bridge *bridge)
     mem_free(bridge);
 }
 
-static bool would_block(ssize_t moved)
-{
-    return moved < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR);
-}
-
 /* Returns 0, or -1 if the connection is broken. */
 static int pass_on(struct lane *lane, int to)
 {
@@ -68,7 +62,7 @@ static int pass_on(struct lane *lane, int to)
     struct msghdr message = {.msg_iov = &piece, .msg_iovlen = 1};
     const ssize_t sent = fds_send_next(to, &message, lane->fds, &lane->has_fds_gap);
     if (sent < 0)
-        return would_block(sent) ? 0 : -1;
+        return fd_may_retry(errno) ? 0 : -1;
     lane->start += (size_t)sent;
     fds_drop(lane->fds);
     lane->fds = NULL;
@@ -85,7 +79,7 @@ static int pump(struct lane *lane, int from, int to)
         return 0;
     const ssize_t got = fds_receive(from, lane->bytes, LANE_BYTES, items, &count);
     if (got < 0)
-        return would_block(got) ? 0 : -1;
+        return fd_may_retry(errno) ? 0 : -1;
     if (got == 0) {
         lane->has_ended = true;
         shutdown(to, SHUT_WR);
@@ -198,7 +192,7 @@ static void own_ready(void *context, int events)
     ssize_t got;
     while ((got = recv(proxy->own, bytes, sizeof(bytes), 0)) > 0)
         continue;
-    if (!would_block(got))
+    if (got == 0 || !fd_may_retry(errno))
         loop_stop(proxy->loop);
 }
 
@@ -232,12 +226,9 @@ int proxy_main(void)
         fprintf(stderr, "pvmd: -relay is for a pvmd that starts a group on compute nodes\n");
         return 1;
     }
-    struct loop_watch *own = loop_watch_open(proxy.loop, proxy.own, own_ready, &proxy);
-    struct loop_watch *listener = loop_watch_open(proxy.loop, STDIN_FILENO, listener_ready, &proxy);
-    if (!own || !listener)
+    if (!loop_watch_input(proxy.loop, proxy.own, own_ready, &proxy) ||
+        !loop_watch_input(proxy.loop, STDIN_FILENO, listener_ready, &proxy))
         return 1;
-    loop_watch_set(own, LOOP_READABLE);
-    loop_watch_set(listener, LOOP_READABLE);
     signals_release();
     loop_run(proxy.loop);
     return 0;

@@ -5,9 +5,8 @@
 #include "base/mem.h"
 #include "os/clock.h"
 #include "os/command.h"
-#include "os/spawn.h"
+#include "os/fds.h"
 
-#include <fcntl.h>
 #include <stdlib.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -30,13 +29,6 @@ struct signal_probe {
     bool is_asked[SIGNALS];
 };
 
-static void ignore_line(void *context, enum command_stream stream, const char *line)
-{
-    (void)context;
-    (void)stream;
-    (void)line;
-}
-
 static void cat_ended(void *context, int wait_status, bool timed_out)
 {
     struct signal_probe *probe = context;
@@ -48,26 +40,16 @@ static void cat_ended(void *context, int wait_status, bool timed_out)
     loop_timer_set(probe->timer, clock_now_ns() + ANSWER_NS);
 }
 
-static void close_input(struct signal_probe *probe)
-{
-    if (probe->input >= 0)
-        close(probe->input);
-    probe->input = -1;
-}
-
 static void start_cat(struct signal_probe *probe)
 {
     static char cat[] = "cat";
     char *const argv[] = {cat, NULL};
-    const struct command_handler handler = {probe, ignore_line, cat_ended};
-    int input, failure;
-    close_input(probe);
-    if (!getenv("SLURMD_NODENAME") || spawn_pipe(&input, &probe->input) != 0)
-        return;
-    fcntl(input, F_SETFL, 0);
-    probe->command = command_start(probe->loop, probe->pids, argv, environ, input, 0, &handler,
-                                   &failure);
-    close(input);
+    const struct command_handler handler = {.context = probe, .ended = cat_ended};
+    int failure;
+    fd_close(&probe->input);
+    if (getenv("SLURMD_NODENAME"))
+        probe->command = command_start_fed(probe->loop, probe->pids, argv, environ, &probe->input,
+                                           0, &handler, &failure);
 }
 
 static void give_answers(void *context)
@@ -118,7 +100,7 @@ void signal_probe_close(struct signal_probe *probe)
     if (!probe)
         return;
     command_destroy(probe->command);
-    close_input(probe);
+    fd_close(&probe->input);
     loop_timer_close(probe->timer);
     mem_free(probe);
 }

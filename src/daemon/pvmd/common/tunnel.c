@@ -37,18 +37,13 @@ struct tunnel {
 
 /* ---- sockets ---- */
 
-static bool would_block(void)
-{
-    return errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR;
-}
-
 /* Writes pending bytes. Returns 0 or an errno value. */
 static int write_pending(struct direction *direction, int fd)
 {
     const ssize_t sent = send(fd, direction->bytes + direction->start,
                               direction->end - direction->start, MSG_NOSIGNAL);
     if (sent < 0)
-        return would_block() ? 0 : errno;
+        return fd_may_retry(errno) ? 0 : errno;
     direction->start += (size_t)sent;
     return 0;
 }
@@ -75,7 +70,7 @@ static int pump_out(struct tunnel *tunnel)
         return 0;
     uint8_t *payload = out->bytes + RECORD_HEADER_BYTES;
     const ssize_t got = recv(tunnel->local, payload, RECORD_PAYLOAD_MAX, 0);
-    if (got < 0 && would_block())
+    if (got < 0 && fd_may_retry(errno))
         return 0;
     if (got <= 0) {
         end_direction(out, tunnel->remote); /* a local error counts as end of file */
@@ -118,7 +113,7 @@ static int pump_in(struct tunnel *tunnel)
     const ssize_t got = recv(tunnel->remote, tunnel->came + tunnel->came_length,
                              sizeof(tunnel->came) - tunnel->came_length, 0);
     if (got < 0)
-        return would_block() ? 0 : errno;
+        return fd_may_retry(errno) ? 0 : errno;
     if (got == 0)
         end_direction(&tunnel->in, tunnel->local);
     tunnel->came_length += (size_t)got;

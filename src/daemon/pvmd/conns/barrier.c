@@ -43,10 +43,8 @@ static bool listen_for_all(struct daemon *daemon, struct barrier_here *barrier)
     if (barrier->shared.other_end < 0)
         return true;
     barrier->daemon = daemon;
-    barrier->watch =
-        loop_watch_open(daemon->loop, barrier->shared.other_end, pass_ring_on, barrier);
-    if (barrier->watch)
-        loop_watch_set(barrier->watch, LOOP_READABLE);
+    barrier->watch = loop_watch_input(daemon->loop, barrier->shared.other_end, pass_ring_on,
+                                      barrier);
     return barrier->watch;
 }
 
@@ -76,7 +74,6 @@ void perform_shm_barrier_make(struct daemon *daemon, struct effect *effect)
     barrier->participant = (struct shm_participant){.barrier = barrier->shared.memory,
                                                     .participants = (uint32_t)effect->count + 1};
     barrier->fds = fds_create(fds, SHARE_BARRIER_FDS);
-    map_init(&barrier->listeners);
     if (!barrier->fds || !limits_is_within(barrier->shared.doorbell, LIMITS_MOST) ||
         !listen_for_all(daemon, barrier) ||
         map_put(&daemon->barriers, effect->ticket, barrier) < 0)

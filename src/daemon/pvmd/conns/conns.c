@@ -330,7 +330,7 @@ static void stop_listening(struct daemon *daemon)
 
 int conns_listen(struct daemon *daemon, int listener)
 {
-    struct loop_watch *watch = loop_watch_open(daemon->loop, listener, listener_ready, daemon);
+    struct loop_watch *watch = loop_watch_input(daemon->loop, listener, listener_ready, daemon);
     if (!watch) {
         close(listener);
         return -1;
@@ -338,7 +338,6 @@ int conns_listen(struct daemon *daemon, int listener)
     stop_listening(daemon);
     daemon->listener = listener;
     daemon->listener_watch = watch;
-    loop_watch_set(watch, LOOP_READABLE);
     return 0;
 }
 

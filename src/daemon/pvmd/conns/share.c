@@ -177,14 +177,13 @@ static int sharing_start(struct daemon *daemon)
     int copies[SHARE_FDS]; /* for queued frames, which may outlive the segment */
     if (duplicate_fds(sharing->own.fds, copies) == 0)
         sharing->own_fds = fds_create(copies, SHARE_FDS);
-    sharing->watch = loop_watch_open(daemon->loop, sharing->own.doorbell, doorbell_rings, daemon);
+    sharing->watch = loop_watch_input(daemon->loop, sharing->own.doorbell, doorbell_rings, daemon);
     if (!sharing->watch || !sharing->own_fds) {
         log_line(daemon->log, LOG_LEVEL_WARN, "no memory is shared with tasks: no descriptors");
         sharing_free(sharing);
         return -1;
     }
     sharing->own_fds->is_offer = true;
-    loop_watch_set(sharing->watch, LOOP_READABLE);
     shm_ready_init(&sharing->ready, sharing->own.inbox, sharing->own.header);
     daemon->sharing = sharing;
     return 0;

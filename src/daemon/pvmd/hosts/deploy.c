@@ -19,7 +19,6 @@
 #include "system/rand.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define LIST_TICKET UINT64_MAX
@@ -203,7 +202,6 @@ int deploy_begin(struct daemon *daemon, uint64_t ticket, const char *host,
     *deploy = (struct deploy){.ticket = ticket,
                               .target = *target,
                               .dialog = {.host = host, .bundles = &deploys->bundles}};
-    arena_init(&deploy->strings);
     if (keep_strings(deploy) && (deploys->is_listing || start_search(daemon, deploy) == 0))
         return 0;
     deploy_forget(daemon, ticket);
@@ -296,7 +294,6 @@ int deploys_start(struct daemon *daemon)
     struct deploys *deploys = daemon->deploys = mem_calloc(1, sizeof(*deploys));
     if (!deploys)
         return -1;
-    map_init(&deploys->by_ticket);
     deploys->queue_timer = loop_timer_open(daemon->loop, serve_queue, daemon);
     if (!deploys->queue_timer)
         return -1;

@@ -180,6 +180,8 @@ static const char *vmid_of(const struct config *config, const struct host_start 
 static void add_option(struct strbuf *arguments, const char *option, const char *value)
 {
     char word[1024];
+    if (!value)
+        return;
     str_format(word, sizeof(word), "%s%s", option, value);
     strbuf_add(arguments, " ", 1);
     shell_quote(arguments, word);
@@ -190,8 +192,7 @@ static void write_arguments(const struct daemon *daemon, const struct host_start
                             struct strbuf *arguments)
 {
     const struct config *config = daemon->config;
-    const char *vmid = vmid_of(config, start);
-    struct strbuf join;
+    struct strbuf join = {0};
     struct facing facing;
     struct host_start told = *start;
     own_addresses_facing(start, &facing);
@@ -205,12 +206,9 @@ static void write_arguments(const struct daemon *daemon, const struct host_start
     if (config->debug_mask)
         strbuf_addf(arguments, " -d0x%x", config->debug_mask);
     add_option(arguments, "-n", start->spec->name);
-    if (vmid)
-        add_option(arguments, "-v", vmid);
-    if (config->seal_name)
-        add_option(arguments, "-e", config->seal_name);
-    if (config->ports_text)
-        add_option(arguments, "-P", config->ports_text);
+    add_option(arguments, "-v", vmid_of(config, start));
+    add_option(arguments, "-e", config->seal_name);
+    add_option(arguments, "-P", config->ports_text);
     if (!settings_is_on(SETTING_PVM_COPY))
         strbuf_addf(arguments, " " CONFIG_NO_COPY);
     if (!settings_is_on(SETTING_PVM_CARRY))
@@ -223,7 +221,6 @@ static void write_arguments(const struct daemon *daemon, const struct host_start
     char seconds[32];
     str_format(seconds, sizeof(seconds), "%g", old_master_dead_after_s(config));
     add_option(arguments, "-a", seconds);
-    strbuf_init(&join);
     join_args_write(&join, &told);
     quote_words(arguments, strbuf_text(&join));
     arguments->failed |= join.failed;
@@ -271,19 +268,6 @@ static void make_token(struct daemon *daemon, const struct effect *effect)
         batch_submit(daemon, effect->ticket, start->spec->name, path);
 }
 
-static int start_by_hand(struct daemon *daemon, uint64_t ticket,
-                         const struct starter_target *target)
-{
-    struct strbuf command;
-    strbuf_init(&command);
-    starter_remote_command(&command, target);
-    int result = command.failed
-                     ? -1
-                     : manual_add(daemon->manual, ticket, target->address, strbuf_text(&command));
-    strbuf_fini(&command);
-    return result;
-}
-
 /* Returns the daemon program, or NULL for the starter's default. Local hosts ignore PVM_DPATH. */
 static const char *daemon_command(const struct host_start *start)
 {
@@ -291,18 +275,21 @@ static const char *daemon_command(const struct host_start *start)
     return given || start->starter == HOST_STARTER_LOCAL ? given : settings_text(SETTING_PVM_DPATH);
 }
 
-/* Passes the command line to the core, which sends it to the hoster. */
-static int report_command(struct daemon *daemon, uint64_t ticket,
-                          const struct starter_target *target)
+/* Gives the command for the new daemon to whoever runs it: the user, or the hoster via the core. */
+static int hand_out_command(struct daemon *daemon, const struct effect *effect,
+                            const struct starter_target *target)
 {
-    struct event event = {.kind = EVENT_HOST_COMMAND, .ticket = ticket};
-    struct strbuf command;
-    strbuf_init(&command);
+    struct strbuf command = {0};
+    int result = 0;
     starter_remote_command(&command, target);
-    const int result = command.failed ? -1 : 0;
-    event.text = strbuf_text(&command);
-    if (result == 0)
-        daemon_event(daemon, &event);
+    if (command.failed)
+        result = -1;
+    else if (effect->start.starter == HOST_STARTER_MANUAL)
+        result = manual_add(daemon->manual, effect->ticket, target->address, command.text);
+    else
+        daemon_event(daemon, &(struct event){.kind = EVENT_HOST_COMMAND,
+                                             .ticket = effect->ticket,
+                                             .text = command.text});
     strbuf_fini(&command);
     return result;
 }
@@ -375,10 +362,8 @@ static int start_daemon(struct daemon *daemon, const struct effect *effect, cons
         .forbids_copy = !settings_is_on(SETTING_PVM_COPY),
         .forbids_carry = !settings_is_on(SETTING_PVM_CARRY),
     };
-    if (start->starter == HOST_STARTER_MANUAL)
-        return start_by_hand(daemon, effect->ticket, &target);
-    if (start->starter == HOST_STARTER_HOSTER)
-        return report_command(daemon, effect->ticket, &target);
+    if (start->starter == HOST_STARTER_MANUAL || start->starter == HOST_STARTER_HOSTER)
+        return hand_out_command(daemon, effect, &target);
     if (!is_local && may_copy(daemon, &target))
         return deploy_begin(daemon, effect->ticket, spec->name, &target);
     if (!is_local)

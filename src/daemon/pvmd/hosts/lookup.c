@@ -147,7 +147,6 @@ int lookups_start(struct daemon *daemon)
     struct aliases *aliases = daemon->aliases = mem_calloc(1, sizeof(*aliases));
     if (!aliases)
         return -1;
-    map_init(&aliases->at_ssh);
     aliases->commands = starters_create(daemon->loop, daemon->pids, NULL, &handler);
     return aliases->commands ? 0 : -1;
 }
@@ -158,9 +157,7 @@ void lookups_destroy(struct daemon *daemon)
     if (!aliases)
         return;
     starters_destroy(aliases->commands);
-    for (size_t i = 0; i < aliases->at_ssh.count; i++)
-        mem_free(aliases->at_ssh.entries[i].value);
-    map_fini(&aliases->at_ssh);
+    map_free_values(&aliases->at_ssh);
     mem_free(aliases);
     daemon->aliases = NULL;
 }

@@ -147,7 +147,6 @@ void peers_drop(struct daemon *daemon)
     for (size_t i = 0; i < daemon->peers.count; i++)
         mesh_peer_remove(daemon->mesh, daemon->peers.entries[i].key, false, clock_now_ns());
     map_fini(&daemon->peers);
-    map_init(&daemon->peers);
 }
 
 /* ---- effects ---- */

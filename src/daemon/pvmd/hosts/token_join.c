@@ -106,8 +106,8 @@ static bool turn(void *context)
     struct attempt *attempt = context;
     take_events(attempt);
     flush(attempt);
-    uint64_t at_ns = mesh_deadline(attempt->mesh);
-    loop_timer_set(attempt->timer, at_ns < attempt->until_ns ? at_ns : attempt->until_ns);
+    const uint64_t at_ns = mesh_deadline(attempt->mesh);
+    loop_timer_set(attempt->timer, MIN_OF(at_ns, attempt->until_ns));
     return false;
 }
 
@@ -226,12 +226,9 @@ int token_join(const struct config *config, const struct host_answer *answer,
         mesh_peer_remove(attempt.mesh, config->join.master_epoch, true, clock_now_ns());
         flush(&attempt);
     }
-    if (attempt.mesh)
-        mesh_destroy(attempt.mesh);
+    mesh_destroy(attempt.mesh);
     udp_close(attempt.udp);
-    if (attempt.timer)
-        loop_timer_close(attempt.timer);
-    if (attempt.loop)
-        loop_destroy(attempt.loop);
+    loop_timer_close(attempt.timer);
+    loop_destroy(attempt.loop);
     return attempt.result;
 }

@@ -49,7 +49,7 @@ static bool read_all(struct visit *visit, uint8_t *bytes, size_t length, uint64_
             return false;
         poll(&(struct pollfd){.fd = visit->fd, .events = POLLIN}, 1, POLL_MS);
         const ssize_t got = read(visit->fd, bytes + done, length - done);
-        visit->is_closed = got == 0 || (got < 0 && errno != EAGAIN && errno != EINTR);
+        visit->is_closed = got == 0 || (got < 0 && !fd_may_retry(errno));
         done += got > 0 ? (size_t)got : 0;
         if (got > 0) /* the rest of a frame follows, and must not be left for the next one */
             until_ns = clock_now_ns() + OWN_HOST_NS;
@@ -192,7 +192,6 @@ static enum occupant_verdict visit_run(const struct host_dir *dir, const char *a
 {
     struct visit visit = {.fd = unixsock_connect(dir->sock_path), .adder = adder};
     const long pid = dir_owner(dir);
-    arena_init(&visit.arena);
     visit.is_closed = visit.fd < 0;
     const enum occupant_verdict verdict = enrol_visitor(&visit) ? judge_occupant(&visit)
                                                                 : OCCUPANT_IS_SILENT;

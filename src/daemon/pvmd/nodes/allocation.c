@@ -9,6 +9,7 @@
 
 #include "base/mem.h"
 #include "os/clock.h"
+#include "os/fds.h"
 #include "os/spawn.h"
 #include "pvmd/nodes/scheduler.h"
 
@@ -49,9 +50,7 @@ void allocation_time_out(struct allocation *allocation)
 
 void allocation_release(struct allocation *allocation)
 {
-    if (allocation->hold >= 0)
-        close(allocation->hold);
-    allocation->hold = -1;
+    fd_close(&allocation->hold);
     allocation_enter(allocation, ALLOCATION_RELEASED, UINT64_MAX);
 }
 
@@ -143,7 +142,6 @@ struct allocation *allocation_create(struct node_pool *pool, const struct effect
                                       .ends_at_ns = UINT64_MAX,
                                       .hold = -1,
                                       .queue_reason = "the nodes are busy"};
-    strbuf_init(&allocation->names);
     list_push_back(&pool->allocations, &allocation->link);
     if (settings->is_given) {
         strbuf_addf(&allocation->names, "%s", effect->text);

@@ -36,20 +36,6 @@ static void batch_free(struct batch *batch)
     mem_free(batch);
 }
 
-static void ignore_line(void *context, enum command_stream stream, const char *line)
-{
-    (void)context;
-    (void)stream;
-    (void)line;
-}
-
-static void ignore_end(void *context, int wait_status, bool timed_out)
-{
-    (void)context;
-    (void)wait_status;
-    (void)timed_out;
-}
-
 static void got_line(void *context, enum command_stream stream, const char *line)
 {
     struct batch *batch = context;
@@ -61,7 +47,7 @@ static void got_line(void *context, enum command_stream stream, const char *line
 
 static void leave_queue(struct batch *batch)
 {
-    static const struct command_handler nobody = {.line = ignore_line, .ended = ignore_end};
+    static const struct command_handler nobody = {0};
     static const char cancel[] = "IFS=';'; set -- $1; scancel -Q -t PENDING ${2:+-M \"$2\"} \"$1\"";
     const char *const argv[] = {"sh", "-c", cancel, "pvm-batch", batch->id, NULL};
     int failure;

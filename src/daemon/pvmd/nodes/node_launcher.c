@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "os/clock.h"
+#include "os/fds.h"
 #include "os/spawn.h"
 #include "pvmd/common/tunnel.h"
 #include "pvmd/nodes/node_listener.h"
@@ -11,7 +12,6 @@
 
 #include <fcntl.h>
 #include <signal.h>
-#include <string.h>
 #include <unistd.h>
 
 enum { NAMES_BYTES_MAX = 100000 /* Linux takes 128 KiB in one argument */ };
@@ -58,8 +58,7 @@ static void let_go(struct launcher *launcher)
         return;
     if (launcher->command)
         kill(command_pid(launcher->command), SIGCONT);
-    close(launcher->leash);
-    launcher->leash = -1;
+    fd_close(&launcher->leash);
 }
 
 static void launcher_destroy(struct launcher *launcher)
@@ -172,8 +171,7 @@ static void run(struct launcher *launcher, const char *names, char error[SCHEDUL
     if (step.leash >= 0)
         fcntl(step.leash, F_SETFL, 0);
     launcher->command = scheduler_load(launcher->launchers->daemon, &step, &handler, error);
-    if (step.leash >= 0)
-        close(step.leash);
+    fd_close(&step.leash);
 }
 
 /* Takes launches from the front of |from| as long as one command can serve them. */

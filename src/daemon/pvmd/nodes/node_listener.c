@@ -175,11 +175,9 @@ static int authenticate(struct node_listener *listener, int fd,
 
 static void caller_destroy(struct caller *caller)
 {
-    loop_watch_close(caller->watch);
+    loop_close_watched(&caller->watch, &caller->fd);
     list_remove(&caller->link);
     caller->listener->caller_count--;
-    if (caller->fd >= 0)
-        close(caller->fd);
     mem_free(caller);
 }
 
@@ -189,7 +187,7 @@ static void caller_ready(void *context, int events)
     (void)events;
     const ssize_t got = recv(caller->fd, caller->preamble + caller->length,
                              sizeof(caller->preamble) - caller->length, 0);
-    if (got < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR))
+    if (got < 0 && fd_may_retry(errno))
         return;
     caller->length += got > 0 ? (size_t)got : 0;
     if (got > 0 && caller->length < sizeof(caller->preamble))
@@ -209,8 +207,8 @@ static void caller_ready(void *context, int events)
 static void caller_create(struct node_listener *listener, int fd)
 {
     struct caller *caller = mem_calloc(1, sizeof(*caller));
-    struct loop_watch *watch = caller ? loop_watch_open(listener->daemon->loop, fd, caller_ready,
-                                                        caller)
+    struct loop_watch *watch = caller ? loop_watch_input(listener->daemon->loop, fd, caller_ready,
+                                                         caller)
                                       : NULL;
     if (!watch || listener->caller_count >= CALLERS_MAX) {
         loop_watch_close(watch);
@@ -223,7 +221,6 @@ static void caller_create(struct node_listener *listener, int fd)
         .listener = listener, .fd = fd, .watch = watch, .until_ns = clock_now_ns() + CALL_NS};
     list_push_back(&listener->callers, &caller->link);
     listener->caller_count++;
-    loop_watch_set(watch, LOOP_READABLE);
     loop_timer_set(listener->timer, clock_now_ns() + CALL_NS);
 }
 
@@ -261,44 +258,31 @@ static void node_listener_ready(void *context, int events)
 
 /* ---- opening and closing ---- */
 
-static int listen_at(const struct sockaddr *any, socklen_t length)
+static int listen_at(int family, uint16_t port)
 {
     const int off = 0, on = 1;
-    const int fd = socket(any->sa_family, SOCK_STREAM, 0);
+    const int fd = socket(family, SOCK_STREAM, 0);
     if (fd < 0)
         return -1;
     fd_prepare(fd);
     setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
-    if ((any->sa_family != AF_INET6 ||
-         setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof(off)) == 0) &&
-        bind(fd, any, length) == 0 && listen(fd, LISTEN_BACKLOG) == 0)
+    if ((family != AF_INET6 || setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof(off)) == 0) &&
+        netif_bind(fd, family == AF_INET6 ? "::" : "0.0.0.0", port) == 0 &&
+        listen(fd, LISTEN_BACKLOG) == 0)
         return fd;
     close(fd);
     return -1;
 }
 
 /* Listens on IPv6 and IPv4, or on IPv4 alone if that fails. */
-static int listen_anywhere(uint16_t wanted, uint16_t *port)
-{
-    const struct sockaddr_in6 six = {.sin6_family = AF_INET6, .sin6_port = htons(wanted)};
-    const struct sockaddr_in four = {.sin_family = AF_INET, .sin_port = htons(wanted)};
-    struct sockaddr_storage bound;
-    socklen_t length = sizeof(bound);
-    struct net_address address;
-    int fd = listen_at((const struct sockaddr *)&six, sizeof(six));
-    if (fd < 0)
-        fd = listen_at((const struct sockaddr *)&four, sizeof(four));
-    if (fd >= 0 && getsockname(fd, (struct sockaddr *)&bound, &length) == 0 &&
-        net_address_from_socket(&address, (const struct sockaddr *)&bound) == 0)
-        *port = address.port;
-    return fd;
-}
-
-static int listen_within(struct ports ports, uint16_t *port)
+static int listen_within(struct ports ports)
 {
     int fd = -1;
-    for (uint32_t wanted = ports.first; fd < 0 && wanted <= ports.last; wanted++)
-        fd = listen_anywhere((uint16_t)wanted, port);
+    for (uint32_t port = ports.first; fd < 0 && port <= ports.last; port++) {
+        fd = listen_at(AF_INET6, (uint16_t)port);
+        if (fd < 0)
+            fd = listen_at(AF_INET, (uint16_t)port);
+    }
     return fd;
 }
 
@@ -315,20 +299,18 @@ struct node_listener *node_listener_open(struct daemon *daemon)
     }
     listener->daemon = daemon;
     list_init(&listener->callers);
-    map_init(&listener->tokens);
-    map_init(&listener->tunnels);
-    listener->fd = listen_within(daemon->config->ports, &listener->port);
+    listener->fd = listen_within(daemon->config->ports);
     listener->timer = loop_timer_open(daemon->loop, expire_callers, listener);
     listener->watch = listener->fd < 0 ? NULL
-                                       : loop_watch_open(daemon->loop, listener->fd,
-                                                         node_listener_ready, listener);
+                                       : loop_watch_input(daemon->loop, listener->fd,
+                                                          node_listener_ready, listener);
     if (!listener->timer || !listener->watch) {
         log_line(daemon->log, LOG_LEVEL_ERROR, "cannot listen for compute nodes: %s",
                  strerror(errno));
         node_listener_close(listener);
         return NULL;
     }
-    loop_watch_set(listener->watch, LOOP_READABLE);
+    listener->port = netif_bound_port(listener->fd);
     return listener;
 }
 
@@ -340,9 +322,7 @@ void node_listener_close(struct node_listener *listener)
         caller_destroy(LIST_ENTRY(pos, struct caller, link));
     map_fini(&listener->tokens);
     map_fini(&listener->tunnels);
-    loop_watch_close(listener->watch);
+    loop_close_watched(&listener->watch, &listener->fd);
     loop_timer_close(listener->timer);
-    if (listener->fd >= 0)
-        close(listener->fd);
     mem_free(listener);
 }

@@ -140,7 +140,6 @@ void pool_check_init(struct node_pool *pool)
 {
     pool->check = (struct scheduler_query){.answered = take_answer, .context = pool};
     pool->job_ends_at_ns = UINT64_MAX;
-    map_init(&pool->looks);
 }
 
 void pool_check_fini(struct node_pool *pool)

@@ -62,7 +62,6 @@ static void post_event(struct daemon *daemon, const struct event *event)
         return;
     }
     posted->event = *event;
-    list_init(&posted->link);
     if (event->text) {
         memcpy(posted->text, event->text, text_bytes);
         posted->event.text = posted->text;

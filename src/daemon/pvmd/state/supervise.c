@@ -100,22 +100,12 @@ void supervise_task(struct daemon *daemon, pid_t pid, bool runs)
 
 /* ---- the starter ---- */
 
-static void starter_close(struct daemon *daemon)
-{
-    if (daemon->starter_fd < 0)
-        return;
-    loop_watch_close(daemon->starter_watch);
-    daemon->starter_watch = NULL;
-    close(daemon->starter_fd);
-    daemon->starter_fd = -1;
-}
-
 /* The foreground process never writes, so it has ended. We cannot join without it. */
 static void starter_gone(void *context, int events)
 {
     struct daemon *daemon = context;
     (void)events;
-    starter_close(daemon);
+    loop_close_watched(&daemon->starter_watch, &daemon->starter_fd);
     if (!daemon->has_joined && !node_is_member(daemon->node))
         daemon_give_up(daemon, "the starter of this host ended before the host had joined");
 }
@@ -124,11 +114,9 @@ static int starter_watch(struct daemon *daemon)
 {
     if (daemon->starter_fd < 0)
         return 0;
-    daemon->starter_watch = loop_watch_open(daemon->loop, daemon->starter_fd, starter_gone, daemon);
-    if (!daemon->starter_watch)
-        return -1;
-    loop_watch_set(daemon->starter_watch, LOOP_READABLE);
-    return 0;
+    daemon->starter_watch = loop_watch_input(daemon->loop, daemon->starter_fd, starter_gone,
+                                             daemon);
+    return daemon->starter_watch ? 0 : -1;
 }
 
 static void report_joined(struct daemon *daemon)
@@ -139,7 +127,7 @@ static void report_joined(struct daemon *daemon)
     if (!daemon->has_joined || daemon->uses_channel)
         return;
     daemonize_report(daemon->starter_fd, DAEMONIZE_IS_HOST);
-    starter_close(daemon);
+    loop_close_watched(&daemon->starter_watch, &daemon->starter_fd);
 }
 
 int supervise_start(struct daemon *daemon)
@@ -149,7 +137,6 @@ int supervise_start(struct daemon *daemon)
     if (!daemon->watchdog_retry || starter_watch(daemon) < 0)
         return -1;
     if (!proctable_is_direct()) { /* then each task leads a process group: os/child.c */
-        map_init(&daemon->left_groups);
         daemon->groups_timer = loop_timer_open(daemon->loop, forget_empty_groups, daemon);
         if (!daemon->groups_timer)
             return -1;
@@ -160,7 +147,7 @@ int supervise_start(struct daemon *daemon)
 
 void supervise_destroy(struct daemon *daemon)
 {
-    starter_close(daemon);
+    loop_close_watched(&daemon->starter_watch, &daemon->starter_fd);
     pid_watch_close(daemon->watchdog_watch);
     daemon->watchdog_watch = NULL;
     loop_timer_close(daemon->watchdog_retry);

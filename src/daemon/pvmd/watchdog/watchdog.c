@@ -9,6 +9,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -16,10 +17,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum {
-    POLL_NS = 2 * 1000000,
-    FINISH_WAIT_MS = 4000
-};
+enum { POLL_MS = 2, FINISH_WAIT_MS = 4000 };
 
 /* Sends the watchdog the carrier at |place|, or none for WATCHDOG_CARRIERS_MAX. Either message also
  * makes it read the lease again. */
@@ -41,8 +39,7 @@ static int watchdog_fork(struct watchdog *watchdog)
     int ends[2];
     if (socketpair(AF_UNIX, SOCK_STREAM, 0, ends) < 0)
         return -1;
-    fcntl(ends[1], F_SETFD, FD_CLOEXEC);
-    fcntl(ends[1], F_SETFL, O_NONBLOCK); /* a stopped watchdog must not stop the daemon */
+    fd_prepare(ends[1]); /* a stopped watchdog must not stop the daemon */
     const struct watchdog_setup setup = {
         .shared = watchdog->shared, .dir = watchdog->dir, .keep_log = watchdog->keep_log};
     sigset_t all, before;
@@ -72,7 +69,6 @@ static int watchdog_fork(struct watchdog *watchdog)
 int watchdog_start(struct watchdog *watchdog, const struct host_dir *dir, bool keep_log)
 {
     *watchdog = (struct watchdog){.fd = -1, .dir = dir, .keep_log = keep_log};
-    map_init(&watchdog->slots);
     void *memory = mmap(NULL, sizeof(*watchdog->shared), PROT_READ | PROT_WRITE,
                         MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (memory == MAP_FAILED)
@@ -92,9 +88,7 @@ int watchdog_restart(struct watchdog *watchdog)
 {
     if (!watchdog->shared)
         return 0;
-    if (watchdog->fd >= 0)
-        close(watchdog->fd);
-    watchdog->fd = -1;
+    fd_close(&watchdog->fd);
     return watchdog_fork(watchdog);
 }
 
@@ -210,12 +204,10 @@ bool watchdog_finish(struct watchdog *watchdog, bool has_failed)
         atomic_store(&watchdog->shared->in_order, 1);
     }
     if (watchdog->fd >= 0) {
-        close(watchdog->fd);
-        watchdog->fd = -1;
-        const struct timespec wait = {.tv_nsec = POLL_NS};
+        fd_close(&watchdog->fd);
         uint64_t until_ns = clock_now_ns() + (uint64_t)FINISH_WAIT_MS * 1000000;
         while (waitpid(watchdog->pid, &wait_status, WNOHANG) == 0 && clock_now_ns() < until_ns)
-            nanosleep(&wait, NULL);
+            poll(NULL, 0, POLL_MS);
     }
     if (watchdog->shared)
         munmap(watchdog->shared, sizeof(*watchdog->shared));

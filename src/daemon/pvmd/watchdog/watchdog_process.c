@@ -18,7 +18,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <signal.h>
@@ -51,10 +50,9 @@ static struct {
 
 static const char *const marks[2] = {self.sock_mark, "PVMEPID="};
 
-static void wait_ms(uint32_t ms)
+static void wait_ms(int ms)
 {
-    const struct timespec wait = {.tv_sec = ms / 1000, .tv_nsec = (long)(ms % 1000) * 1000000};
-    nanosleep(&wait, NULL);
+    poll(NULL, 0, ms);
 }
 
 /* ---- death notices ---- */
@@ -100,7 +98,7 @@ static bool take_message(void)
         if (count)
             self.carriers[message.place] = (struct watchdog_carrier){message.number, fds[0]};
     }
-    return got > 0 || (got < 0 && (errno == EINTR || errno == EAGAIN));
+    return got > 0 || (got < 0 && fd_may_retry(errno));
 }
 
 /* The zeros complete a record that the daemon may have left unfinished. */
