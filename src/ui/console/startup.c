@@ -17,15 +17,15 @@
 #include "tracer/outfile.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
-enum { ENROL_TRIES = 10, ENROL_WAIT_NS = 100 * 1000 * 1000 };
+enum { ENROL_TRIES = 10, ENROL_WAIT_MS = 100 };
 
 /* ---- arguments ---- */
 
@@ -325,7 +325,6 @@ static int check_options(const struct startup *startup, const struct console *co
 /* Starts a daemon if none runs, and enrols. Retries, because the daemon found may be ending. */
 static int start_and_enrol(struct startup *startup, struct console *console, bool is_verbose)
 {
-    const struct timespec wait = {.tv_nsec = ENROL_WAIT_NS};
     for (int tries = 1;; tries++) {
         const bool is_last = tries == ENROL_TRIES;
         const int was_running = start_daemon(startup, is_verbose && tries == 1, is_last);
@@ -342,7 +341,7 @@ static int start_and_enrol(struct startup *startup, struct console *console, boo
         }
         if (is_last)
             return -1;
-        nanosleep(&wait, NULL);
+        poll(NULL, 0, ENROL_WAIT_MS);
     }
 }
 

@@ -3,6 +3,7 @@
 #include "tracer/hosts.h"
 
 #include "pvm3.h"
+#include "system/clock.h"
 
 #include <limits.h>
 #include <stdbool.h>
@@ -18,9 +19,7 @@ static long long microseconds(const struct timeval *time)
 
 static long long now_us(void)
 {
-    struct timeval now;
-    gettimeofday(&now, NULL);
-    return microseconds(&now);
+    return clock_read_ns(CLOCK_REALTIME) / NS_PER_US;
 }
 
 /* Returns how far the clock of |host| is behind ours. The sample with the shortest round trip is

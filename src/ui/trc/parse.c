@@ -298,8 +298,6 @@ static int parse_record(struct trc_reader *reader, struct cursor *cursor, const 
         parse_values(cursor, &reader->build, &description->fields[i]);
     }
     need(cursor, "}");
-    if (cursor->bad)
-        return -1;
     need(cursor, ";;");
     return cursor->bad ? -1 : reader_emit(reader);
 }

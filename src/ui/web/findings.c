@@ -9,8 +9,6 @@
 #include "web/model.h"
 #include "web/runs.h"
 
-#include <stdlib.h>
-
 enum { SHOWN_MAX = 20 };
 
 static void find_problems(struct problems *problems)

@@ -9,7 +9,6 @@
 
 #include "pvm3.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define REMEDY "; end that daemon with `pvm halt`, or set PVM_VMID for a second virtual machine"

@@ -6,7 +6,6 @@
 #include "console/common/out.h"
 #include "run/util/spelling.h"
 
-#include <stdio.h>
 #include <string.h>
 
 /* ---- the options of a row ---- */

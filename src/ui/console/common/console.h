@@ -6,6 +6,7 @@
 #ifndef CONSOLE_COMMON_CONSOLE_H
 #define CONSOLE_COMMON_CONSOLE_H
 
+#include "base/map.h"
 #include "console/common/alias.h"
 #include "console/common/job.h"
 
@@ -23,11 +24,6 @@ enum {
     CONSOLE_TAG_EVENTS = 0x40000000
 };
 
-struct known_host {
-    int tid;
-    char *name;
-};
-
 struct console {
     int tid;
     bool is_interactive; /* it reads commands; else it runs the one on its command line */
@@ -37,8 +33,7 @@ struct console {
     bool json_lines; /* the single command had --json, which also applies to its job's output */
     struct alias_set aliases;
     struct job_set jobs;
-    struct known_host *hosts; /* known hosts, so that only changes are announced */
-    size_t host_count;
+    struct map hosts; /* names by host number, so that only changes are announced */
     int *awaited; /* tasks that `wait` waits for; 0 in the place of those that ended */
     int awaited_count;
     /* Set by the line editor while its prompt is on the screen, else NULL: takes the line being

@@ -53,25 +53,23 @@ int job_discard(struct job *job)
     return failed;
 }
 
-static struct job_task *task_find(struct job *job, int tid)
+/* Finds the task |tid|, or else adds it. Returns NULL if out of memory. */
+static struct job_task *task_get(struct job *job, int tid)
 {
     for (size_t i = 0; i < job->task_count; i++) {
         if (job->tasks[i].tid == tid)
             return &job->tasks[i];
     }
-    return NULL;
+    if (mem_grow((void **)&job->tasks, &job->task_capacity, job->task_count + 1,
+                 sizeof(*job->tasks)) < 0)
+        return NULL;
+    job->tasks[job->task_count] = (struct job_task){.tid = tid};
+    return &job->tasks[job->task_count++];
 }
 
 int job_add_task(struct job *job, int tid)
 {
-    if (task_find(job, tid))
-        return 0;
-    void *tasks = job->tasks;
-    if (mem_grow(&tasks, &job->task_capacity, job->task_count + 1, sizeof(*job->tasks)))
-        return -1;
-    job->tasks = tasks;
-    job->tasks[job->task_count++] = (struct job_task){.tid = tid};
-    return 0;
+    return task_get(job, tid) ? 0 : -1;
 }
 
 /* Writes the line in one call, so that it stays whole in a file that others append to. */
@@ -155,9 +153,10 @@ void job_settle(struct job_set *set, struct job *job)
 
 int job_task_ended(struct job_set *set, struct job *job, int tid, int how)
 {
-    if (job_add_task(job, tid) < 0)
+    struct job_task *task = task_get(job, tid);
+    if (!task)
         return -1;
-    const int failed = task_end(set, job, task_find(job, tid), how);
+    const int failed = task_end(set, job, task, how);
     job_settle(set, job);
     return failed;
 }
@@ -166,18 +165,17 @@ int job_output(struct job_set *set, struct job *job, int tid, int op, const char
 {
     if (op == JOB_OUTPUT_EOF)
         return job_task_ended(set, job, tid, JOB_END_UNKNOWN);
-    if (job_add_task(job, tid) < 0)
+    struct job_task *task = task_get(job, tid);
+    if (!task)
         return -1;
-    return op > 0 ? text_take(job, task_find(job, tid), bytes, (size_t)op) : 0;
+    return op > 0 ? text_take(job, task, bytes, (size_t)op) : 0;
 }
 
-int job_trace_task(struct job *job, int tid, bool began)
+void job_trace_task(struct job *job, int tid, bool began)
 {
-    const int failed = job_add_task(job, tid);
-    struct job_task *task = task_find(job, tid);
+    struct job_task *task = task_get(job, tid);
     if (task)
         task->traced = began;
-    return failed;
 }
 
 void job_set_forget(struct job_set *set, bool (*gone)(int tid, int host_tid), int host_tid)

@@ -82,8 +82,8 @@ int job_output(struct job_set *set, struct job *job, int tid, int op, const char
 int job_task_ended(struct job_set *set, struct job *job, int tid, int how);
 /* Returns the exit status as a shell would, with 128 + n for signal n; 1 for a lost host. */
 int job_exit_status(int how);
-/* Records a start or end event of |tid|; call job_settle() next. Returns -1 if out of memory. */
-int job_trace_task(struct job *job, int tid, bool began);
+/* Records a start or end event of |tid|; call job_settle() next. */
+void job_trace_task(struct job *job, int tid, bool began);
 /* Finishes and frees |job| if all its tasks have ended. */
 void job_settle(struct job_set *set, struct job *job);
 /* Ends the tasks for which |gone| is true: their host is lost, so no end of file will come. */

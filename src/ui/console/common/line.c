@@ -16,7 +16,7 @@ void words_join(struct strbuf *text, int count, char *const *words)
 
 static int is_blank(char c)
 {
-    return c == ' ' || c == '\t' || c == '\r' || c == '\n' || c == '\f' || c == '\v';
+    return c && strchr(" \t\r\n\f\v", c);
 }
 
 /* Reads the word at *at into |word|, which has room for the rest of the line, and advances *at.

@@ -12,7 +12,6 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 #include <time.h>
 
@@ -46,7 +45,8 @@ static void describe_value(const struct trc_field *field, int i, struct strbuf *
         strbuf_addf(text, "%lld", field->ints[i]);
 }
 
-void event_describe(const struct trc_event *event, struct strbuf *text)
+/* Appends the text that follows the time: "send begins DST=t40003 MC=11". */
+static void event_describe(const struct trc_event *event, struct strbuf *text)
 {
     static const char *const steps[] = {
         [TRC_HAPPENED] = "", [TRC_ENTERED] = " begins", [TRC_LEFT] = " ends"};
@@ -81,9 +81,9 @@ static void on_event(void *argument, const struct trc_event *event)
 {
     struct events *events = argument;
     if (str_equal(event->name, "newtask"))
-        (void)job_trace_task(events->job, event->tid, true);
+        job_trace_task(events->job, event->tid, true);
     if (str_equal(event->name, "endtask"))
-        (void)job_trace_task(events->job, event->tid, false);
+        job_trace_task(events->job, event->tid, false);
     if (events->writer)
         trc_write(events->writer, event);
     else

@@ -26,7 +26,4 @@ void events_message(struct events *events, int source, const void *body, size_t 
 /* Turns the arguments of job_output() into events. */
 void events_output(struct events *events, int tid, int op, const char *bytes);
 
-/* Appends the text that follows the time: "send begins DST=t40003 MC=11". */
-void event_describe(const struct trc_event *event, struct strbuf *text);
-
 #endif

@@ -9,7 +9,6 @@
 #include "console/tasks/events.h"
 
 #include <stdio.h>
-#include <string.h>
 
 static bool same_host(int tid, int host_tid)
 {
@@ -36,33 +35,20 @@ void console_announced(struct console *console)
 
 /* ---- hosts ---- */
 
-static struct known_host *host_find(const struct console *console, int tid)
+/* The name of the host of |tid|, or NULL if the console does not know that host. */
+static const char *host_find(const struct console *console, int tid)
 {
-    for (size_t i = 0; i < console->host_count; i++) {
-        if (same_host(console->hosts[i].tid, tid))
-            return &console->hosts[i];
-    }
-    return NULL;
-}
-
-static void host_forget(struct console *console, struct known_host *host)
-{
-    mem_free(host->name);
-    *host = console->hosts[--console->host_count];
+    return map_get(&console->hosts, tid_host_number(tid));
 }
 
 /* If memory runs out the host stays unknown, and may be announced twice. */
 static void host_learn(struct console *console, const struct pvmhostinfo *info)
 {
-    struct known_host *hosts = mem_realloc(console->hosts,
-                                           (console->host_count + 1) * sizeof(*hosts));
-    if (!hosts)
-        return;
-    console->hosts = hosts;
     char *name = mem_strdup(info->hi_name);
-    if (!name)
+    if (!name || map_put(&console->hosts, tid_host_number(info->hi_tid), name) < 0) {
+        mem_free(name);
         return;
-    hosts[console->host_count++] = (struct known_host){info->hi_tid, name};
+    }
     int tid = info->hi_tid;
     pvm_notify(PvmHostDelete, CONSOLE_TAG_HOST_GONE, 1, &tid);
 }
@@ -81,9 +67,9 @@ void notice_hosts_known(struct console *console)
 
 void notice_host_deleted(struct console *console, const char *name)
 {
-    for (size_t i = 0; i < console->host_count; i++) {
-        if (strcmp(console->hosts[i].name, name) == 0) {
-            host_forget(console, &console->hosts[i]);
+    for (size_t i = 0; i < console->hosts.count; i++) {
+        if (str_equal(console->hosts.entries[i].value, name)) {
+            mem_free(map_remove(&console->hosts, console->hosts.entries[i].key));
             return;
         }
     }
@@ -100,8 +86,8 @@ void notice_watch_host(struct console *console, int tid)
 
 const char *notice_host_name(const struct console *console, int tid)
 {
-    const struct known_host *host = host_find(console, tid);
-    return host ? host->name : "";
+    const char *name = host_find(console, tid);
+    return name ? name : "";
 }
 
 void notice_init(struct console *console)
@@ -112,10 +98,7 @@ void notice_init(struct console *console)
 
 void notice_fini(struct console *console)
 {
-    while (console->host_count > 0)
-        host_forget(console, &console->hosts[console->host_count - 1]);
-    mem_free(console->hosts);
-    console->hosts = NULL;
+    map_free_values(&console->hosts);
 }
 
 /* Announces new hosts (CON-4). It finds them in the host table and ignores the message's list. */
@@ -149,14 +132,13 @@ static void host_gone(struct console *console)
     int tid;
     if (pvm_upkint(&tid, 1, 1) < 0)
         return;
-    struct known_host *host = host_find(console, tid);
-    if (host && console->terminal) {
+    const char *name = host_find(console, tid);
+    if (name && console->terminal) {
         console_announce(console, "", 0);
-        printf("\nConsole: host \"%s\" is gone\n", host->name);
+        printf("\nConsole: host \"%s\" is gone\n", name);
     }
     job_set_forget(&console->jobs, same_host, tid);
-    if (host)
-        host_forget(console, host);
+    mem_free(map_remove(&console->hosts, tid_host_number(tid)));
 }
 
 /* ---- tasks ---- */

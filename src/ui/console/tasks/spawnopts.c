@@ -46,10 +46,8 @@ static int read_place(const char *text, struct place *place, char *error)
 static int read_count(const char *text, struct spawn_options *options, char *error)
 {
     int64_t count;
-    for (const char *at = text; *at; at++) {
-        if (!is_digit(*at))
-            return FAIL("-%s: not a number of tasks (a host of that name: --host=%s)", text, text);
-    }
+    if (text[strspn(text, "0123456789")])
+        return FAIL("-%s: not a number of tasks (a host of that name: --host=%s)", text, text);
     while (text[0] == '0' && text[1])
         text++; /* 010 is ten tasks, not eight */
     if (str_to_i64(text, &count) || count < 1 || count > SPAWN_COUNT_MAX)
