@@ -100,29 +100,24 @@ static void write_U32S(struct wr *wr, const struct wire_u32s *value)
     wr_u32s(wr, value->items, value->count);
 }
 
-#define WRITE_LIST(KIND, list_type)                                                               \
-    static void write_##KIND##S(struct wr *wr, const list_type *value)                            \
-    {                                                                                             \
-        wr_u32(wr, (uint32_t)value->count);                                                       \
-        for (size_t i = 0; i < value->count; i++)                                                 \
-            write_##KIND(wr, &value->items[i]);                                                   \
+#define WRITE_LIST(function, write_item, list_type)                                                \
+    static void function(struct wr *wr, const list_type *value)                                    \
+    {                                                                                              \
+        wr_u32(wr, (uint32_t)value->count);                                                        \
+        for (size_t i = 0; i < value->count; i++)                                                  \
+            write_item(wr, &value->items[i]);                                                      \
     }
-WRITE_LIST(I32, struct wire_i32s)
-WRITE_LIST(TEXT, struct wire_texts)
+WRITE_LIST(write_I32S, write_I32, struct wire_i32s)
+WRITE_LIST(write_TEXTS, write_TEXT, struct wire_texts)
 
 #define WRITE_FIELD(kind, name) IF_ON_WIRE(name, wr->level) write_##kind(wr, &value->name);
-#define WRITE_RECORD(record)                                                                      \
-    static void write_record_##record(struct wr *wr, const struct wire_##record *value)           \
-    {                                                                                             \
-        const enum owner owner = OWNER_##record;                                                  \
-        RECORD_##record(WRITE_FIELD)                                                              \
-    }                                                                                             \
-    static void write_LIST_##record(struct wr *wr, const struct wire_##record##_list *list)       \
-    {                                                                                             \
-        wr_u32(wr, (uint32_t)list->count);                                                        \
-        for (size_t i = 0; i < list->count; i++)                                                  \
-            write_record_##record(wr, &list->items[i]);                                           \
-    }
+#define WRITE_RECORD(record)                                                                       \
+    static void write_record_##record(struct wr *wr, const struct wire_##record *value)            \
+    {                                                                                              \
+        const enum owner owner = OWNER_##record;                                                   \
+        RECORD_##record(WRITE_FIELD)                                                               \
+    }                                                                                              \
+    WRITE_LIST(write_LIST_##record, write_record_##record, struct wire_##record##_list)
 RECORD_TABLE(WRITE_RECORD)
 
 #define WRITE_MESSAGE(TYPE, message, number)                                                      \
@@ -240,40 +235,30 @@ static void read_U32S(struct rd *rd, struct arena *arena, struct wire_u32s *valu
     *value = (struct wire_u32s){.count = rd->bad ? 0 : count, .items = items};
 }
 
-#define READ_LIST(KIND, list_type, item_type)                                                     \
-    static void read_##KIND##S(struct rd *rd, struct arena *arena, list_type *value)              \
-    {                                                                                             \
-        uint32_t count = rd_count(rd, ITEM_BYTES_MIN);                                            \
-        item_type *items = allocated(rd, arena_calloc(arena, count, sizeof(*items)));             \
-        if (!items)                                                                               \
-            rd->bad = true;                                                                       \
-        for (uint32_t i = 0; i < count && !rd->bad; i++)                                          \
-            read_##KIND(rd, arena, &items[i]);                                                    \
-        *value = (list_type){.count = rd->bad ? 0 : count, .items = items};                       \
+#define READ_LIST(function, read_item, list_type, item_type)                                       \
+    static void function(struct rd *rd, struct arena *arena, list_type *value)                     \
+    {                                                                                              \
+        uint32_t count = rd_count(rd, ITEM_BYTES_MIN);                                             \
+        item_type *items = allocated(rd, arena_calloc(arena, count, sizeof(*items)));              \
+        if (!items)                                                                                \
+            rd->bad = true;                                                                        \
+        for (uint32_t i = 0; i < count && !rd->bad; i++)                                           \
+            read_item(rd, arena, &items[i]);                                                       \
+        *value = (list_type){.count = rd->bad ? 0 : count, .items = items};                        \
     }
-READ_LIST(I32, struct wire_i32s, int32_t)
-READ_LIST(TEXT, struct wire_texts, const char *)
+READ_LIST(read_I32S, read_I32, struct wire_i32s, int32_t)
+READ_LIST(read_TEXTS, read_TEXT, struct wire_texts, const char *)
 
 #define READ_FIELD(kind, name) IF_ON_WIRE(name, rd->level) read_##kind(rd, arena, &value->name);
-#define READ_RECORD(record)                                                                       \
-    static void read_record_##record(struct rd *rd, struct arena *arena,                          \
-                                     struct wire_##record *value)                                 \
-    {                                                                                             \
-        const enum owner owner = OWNER_##record;                                                  \
-        RECORD_##record(READ_FIELD)                                                               \
-    }                                                                                             \
-    static void read_LIST_##record(struct rd *rd, struct arena *arena,                            \
-                                   struct wire_##record##_list *list)                             \
-    {                                                                                             \
-        uint32_t count = rd_count(rd, ITEM_BYTES_MIN);                                            \
-        struct wire_##record *items = allocated(rd, arena_calloc(arena, count, sizeof(*items)));  \
-        if (!items)                                                                               \
-            rd->bad = true;                                                                       \
-        for (uint32_t i = 0; i < count && !rd->bad; i++)                                          \
-            read_record_##record(rd, arena, &items[i]);                                           \
-        list->count = rd->bad ? 0 : count;                                                        \
-        list->items = items;                                                                      \
-    }
+#define READ_RECORD(record)                                                                        \
+    static void read_record_##record(struct rd *rd, struct arena *arena,                           \
+                                     struct wire_##record *value)                                  \
+    {                                                                                              \
+        const enum owner owner = OWNER_##record;                                                   \
+        RECORD_##record(READ_FIELD)                                                                \
+    }                                                                                              \
+    READ_LIST(read_LIST_##record, read_record_##record, struct wire_##record##_list,               \
+              struct wire_##record)
 RECORD_TABLE(READ_RECORD)
 
 #define READ_MESSAGE(TYPE, message, number)                                                       \

@@ -23,9 +23,9 @@ static const struct {
     {"slots=", offsetof(struct host_spec, slots)},  {"gpus=", offsetof(struct host_spec, gpus)},
 };
 
-static char **host_spec_text(struct host_spec *spec, size_t option)
+static char **host_spec_text(const struct host_spec *spec, size_t option)
 {
-    return (char **)(void *)((char *)spec + text_options[option].offset);
+    return (char **)((uintptr_t)spec + text_options[option].offset);
 }
 
 void host_spec_init(struct host_spec *spec)
@@ -47,11 +47,8 @@ int host_spec_copy(struct host_spec *copy, const struct host_spec *spec)
     copy->name = NULL;
     for (size_t i = 0; i < ARRAY_LEN(text_options); i++)
         *host_spec_text(copy, i) = NULL;
-    int failed = spec->name && !(copy->name = mem_strdup(spec->name));
-    for (size_t i = 0; i < ARRAY_LEN(text_options) && !failed; i++) {
-        const char *text = *host_spec_text((struct host_spec *)(uintptr_t)spec, i);
-        failed = text && !(*host_spec_text(copy, i) = mem_strdup(text));
-    }
+    const bool failed = (spec->name && !(copy->name = mem_strdup(spec->name))) ||
+                        host_spec_inherit(copy, spec) < 0;
     if (failed)
         host_spec_fini(copy);
     return failed ? -1 : 0;
@@ -76,7 +73,7 @@ int host_spec_inherit(struct host_spec *spec, const struct host_spec *from)
 {
     for (size_t i = 0; i < ARRAY_LEN(text_options); i++) {
         char **text = host_spec_text(spec, i);
-        const char *inherited = *host_spec_text((struct host_spec *)(uintptr_t)from, i);
+        const char *inherited = *host_spec_text(from, i);
         if (!*text && inherited && !(*text = mem_strdup(inherited)))
             return -1;
     }
@@ -116,8 +113,8 @@ enum host_starter host_spec_starter(const struct host_spec *spec)
 bool host_spec_equal(const struct host_spec *a, const struct host_spec *b)
 {
     for (size_t i = 0; i < ARRAY_LEN(text_options); i++) {
-        const char *of_a = *host_spec_text((struct host_spec *)(uintptr_t)a, i);
-        const char *of_b = *host_spec_text((struct host_spec *)(uintptr_t)b, i);
+        const char *of_a = *host_spec_text(a, i);
+        const char *of_b = *host_spec_text(b, i);
         if (of_a && of_b ? !str_equal(of_a, of_b) : of_a != of_b)
             return false;
     }

@@ -2,8 +2,8 @@
 /* Keeps the losses by a hash of their names. */
 #include "core/hosts/losses.h"
 
-#include "base/hash.h"
 #include "base/mem.h"
+#include "base/name_map.h"
 #include "base/report.h"
 
 #include <string.h>
@@ -13,14 +13,9 @@ struct loss {
     char name[];
 };
 
-static uint64_t key_of(const char *name)
-{
-    return hash_bytes(HASH_BEGIN, name, strlen(name));
-}
-
 void losses_forget(struct map *losses, const char *name)
 {
-    mem_free(map_remove(losses, key_of(name)));
+    mem_free(map_remove(losses, name_map_key(name)));
 }
 
 static void forget_oldest(struct map *losses)
@@ -39,7 +34,7 @@ void losses_note(struct map *losses, const char *name, uint64_t now_ns)
     losses_forget(losses, name);
     if (losses->count == LOSSES_MAX)
         forget_oldest(losses);
-    struct loss *loss = map_make(losses, key_of(name), sizeof(*loss) + size_bytes);
+    struct loss *loss = map_make(losses, name_map_key(name), sizeof(*loss) + size_bytes);
     if (!loss)
         return;
     loss->at_ns = now_ns;

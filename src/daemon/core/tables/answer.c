@@ -7,7 +7,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-enum { IP_BYTES = 16, IP_GROUPS = 8, NUMBER_DIGITS_MAX = 20, ANSWER_VALUE_BYTES_MAX = 2048 };
+enum { IP_BYTES = 16, IP_GROUPS = 8, ANSWER_VALUE_BYTES_MAX = 2048 };
 
 /* ---- addresses ---- */
 

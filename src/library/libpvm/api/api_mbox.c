@@ -2,6 +2,7 @@
 /* Mailboxes (API-63 to API-68), and PvmNoReset and pvmreset(), which use them (API-61, API-69). */
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/str.h"
 #include "client/reason.h"
 #include "libpvm/api/api.h"
 #include "libpvm/api/api_mbox.h"
@@ -222,16 +223,16 @@ int mbox_set_noreset(bool on)
     return 0;
 }
 
-/* The owners of the entries of |class|, in |memory|. 0 or an error. */
-static int owners_of(const char *class, struct list_memory *memory, int **tids, int *count)
+/* The tasks that a reset spares, in |memory|. 0 or an error. */
+static int find_spared(struct list_memory *memory, int **tids, int *count)
 {
     struct message answer;
-    const int status = request_list(class, &answer);
+    const int status = request_list(PVMNORESETCLASS, &answer);
     if (status < 0)
         return status;
     const struct wire_mbox_class_list *found = &answer.tm_infolist.classes;
     size_t at = 0;
-    while (at < found->count && strcmp(found->items[at].name, class) != 0)
+    while (at < found->count && !str_equal(found->items[at].name, PVMNORESETCLASS))
         at++;
     const size_t owners = at < found->count ? found->items[at].places.count : 0;
     *tids = list_memory_calloc(memory, owners + 1, sizeof(**tids));
@@ -248,7 +249,7 @@ static int list_noresets(int **tids, int *count)
     int *found;
     int found_count;
     struct list_memory *memory = api_list(LOCK_LIST_NORESETS);
-    const int status = owners_of(PVMNORESETCLASS, memory, &found, &found_count);
+    const int status = find_spared(memory, &found, &found_count);
     if (status < 0)
         return status;
     if (tids)
@@ -300,7 +301,7 @@ static int signal_tasks(int mytid, struct list_memory *memory, struct victims *v
     int *spared;
     int spared_count;
     struct wire_task_list tasks;
-    int status = owners_of(PVMNORESETCLASS, memory, &spared, &spared_count);
+    int status = find_spared(memory, &spared, &spared_count);
     if (status < 0 || (status = list_tasks(&tasks)) < 0)
         return status;
     victims->tids = list_memory_calloc(memory, tasks.count + 1, sizeof(*victims->tids));
