@@ -62,6 +62,8 @@ class Run:
         for host in [[MASTER], [self.home], victims[:1], [MASTER, victims[0]], victims,
                      [self.home, MASTER], victims[:1]][seed % 7]:
             way = self.random.choice(["crash", "crash", "delete"] + ["power"] * may_wait)
+            if (way, host) == ("delete", self.home):  # its SIGTERM would make pvm end the job
+                way = "crash"
             self.faults.append(way + " " + host)
         self.random.shuffle(self.faults)
         self.wrapper, self.is_slow = list(WRAPPERS)[seed % 3], seed % 2 == 0
