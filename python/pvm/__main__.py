@@ -10,7 +10,6 @@ import os
 import signal
 import sys
 import time
-import traceback
 from collections import deque
 from collections.abc import Iterable, Iterator
 from concurrent.futures import Future
@@ -22,6 +21,7 @@ from typing import Any, TextIO
 from . import _check, errors
 from ._pool._map import AHEAD_PER_WORKER, Progress
 from ._serialize._code import Packer
+from ._serialize._to_client import summary_of
 from .executor import Executor
 from .job import Client
 
@@ -86,7 +86,7 @@ def write_line(out: TextIO, item: object, future: Future[Any], null: bool = Fals
     error = future.exception()
     record = {"item": item}
     if error:
-        record["error"] = "".join(traceback.format_exception_only(type(error), error)).strip()
+        record["error"] = summary_of(error)
         print(f"pvm: item {item!r} failed: {error.__cause__ or error}", file=sys.stderr)
     else:
         record["result"] = future.result()

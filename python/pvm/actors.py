@@ -36,13 +36,8 @@ class _Own(Owned):
 
     def __init__(self, kind: type, executor: Executor, life: Life, timeout: float | None) -> None:
         self.name, self.serial, self.identity = life.name, life.serial, (life.serial,)
-        self._kind, self._executor, self._life, self._timeout = kind, executor, life, timeout
-
-    def methods(self) -> list[str]:
-        return list(filter(self.has, dir(self._kind)))
-
-    def has(self, method: str) -> bool:
-        return callable(getattr(self._kind, method, None))
+        self._executor, self._life, self._timeout = executor, life, timeout
+        self.methods = [name for name in dir(kind) if callable(getattr(kind, name, None))]
 
     def submit(self, method: str, args: Args, kwargs: dict[str, Any],
                timeout: float | None, is_borrowed: bool = False,
@@ -140,15 +135,15 @@ class Actor(Generic[C]):
         return hash(self.__link.identity)
 
     def __dir__(self) -> list[str]:
-        return self.__link.methods()
+        return self.__link.methods
 
     def __getattr__(self, name: str) -> "Method[..., Any]":
-        if name.startswith(("__", "_Actor__")) or not self.__link.has(name):
+        if name.startswith(("__", "_Actor__")) or name not in self.__link.methods:
             raise AttributeError(f"an actor has only the methods of its class, and not {name!r}")
         return Method(self.__link, name)
 
     def __getitem__(self, method: Callable[Concatenate[C, P], T]) -> Method[P, T]:
-        if not self.__link.has(name := getattr(method, "__name__", "")):
+        if (name := getattr(method, "__name__", "")) not in self.__link.methods:
             raise errors.BadType(f"an actor takes a method of {self.__link.name} in brackets, not "
                                  f"{method!r}", "actor")
         return Method(self.__link, name)

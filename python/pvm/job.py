@@ -130,9 +130,6 @@ class Client(Loop):
         self._data = watch_data()
         self._stored_files: dict[str, tuple[int, Files]] = {}  # with the serial number of edits
 
-    def hosts_changed(self, new: dict[int, str]) -> None:
-        pass
-
     def _read_batches(self) -> None:
         for batch in self._store.new_pages(CALLS):
             if self._unclaimed.add(batch):

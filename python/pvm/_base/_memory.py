@@ -12,14 +12,20 @@ def _read_text(*path: str) -> str:
         return file.read()
 
 
+def boot_id() -> str:
+    """Names this run of the kernel. Empty without a /proc."""
+    with suppress(OSError):
+        return _read_text("/proc/sys/kernel/random/boot_id").strip()
+    return ""
+
+
 @cache
 def computer() -> str:
     """The same for processes that run under one kernel and know each other by the same pids."""
-    try:
-        boot = _read_text("/proc/sys/kernel/random/boot_id").strip()
-        return f"{boot} {os.stat('/proc/self/ns/pid').st_ino}"
-    except OSError:
-        return os.uname().nodename
+    with suppress(OSError):
+        if boot := boot_id():
+            return f"{boot} {os.stat('/proc/self/ns/pid').st_ino}"
+    return os.uname().nodename
 
 
 def _read_figures(*path: str) -> dict[str, int]:

@@ -97,7 +97,7 @@ class ObjectServer:
         if cache != self._address:
             self.channel.send(cache[0], p.FETCH, (key, self._sizes[key], source), cache[1])
         elif blob := _blob.by_key.get(key):  # else its drop follows
-            threading.Thread(target=self._copy_home, args=(blob, source), daemon=True).start()
+            _process.start_thread(self._copy_home, blob, source)
 
     def reserve(self, cache: Address, key: int) -> None:
         self.channel.send(cache[0], p.RESERVE, (key, self._sizes[key], self._headroom.pop(key)),
@@ -168,8 +168,7 @@ class ObjectServer:
     def _start_cache(self, worker: Address, request: Want | Offer, python: Place) -> None:
         if request.can_spawn:
             self._spawned.add(request.place)
-            threading.Thread(target=self._spawn_cache, args=(request.place, worker[0], python),
-                             daemon=True).start()
+            _process.start_thread(self._spawn_cache, request.place, worker[0], python)
         else:
             self._watch_cache(request.place, worker[0])
             self.answer(worker, self.channel.context)

@@ -7,16 +7,14 @@ from contextlib import suppress
 from typing import Any
 
 from .. import errors, lib
-from .._base import _session
+from .._base import _memory, _session
 
 _told: set[str] = set()  # folders; a daemon does not tell the executors of a process apart
 
 
 def _mark(folder: str) -> str:
-    status, boot = os.stat(folder), ""
-    with suppress(OSError), open("/proc/sys/kernel/random/boot_id", encoding="ascii") as file:
-        boot = file.read().strip()
-    return f"{status.st_ino}:{status.st_dev}:{boot}"
+    status = os.stat(folder)
+    return f"{status.st_ino}:{status.st_dev}:{_memory.boot_id()}"
 
 
 def _is_here(folder: str, kept: dict[str, Any]) -> bool:

@@ -55,12 +55,7 @@ class Link(_pickling.Lendable, ABC):
 
     name: str
     identity: object  # equal for the links of a process to one actor
-
-    @abstractmethod
-    def methods(self) -> list[str]: ...
-
-    def has(self, method: str) -> bool:
-        return method in self.methods()
+    methods: list[str]
 
     @abstractmethod
     def submit(self, method: str, args: Args, kwargs: dict[str, Any],
@@ -93,7 +88,7 @@ class Owned(Link):
         else:
             blobs.append(Anchor(self))
         address = Address(lender.channel.tid, lender.channel.context, self.serial)
-        return _arrive, (address, self.name, self.methods(), blobs is not None)
+        return _arrive, (address, self.name, self.methods, blobs is not None)
 
 
 class Anchor(Blob):
@@ -381,7 +376,7 @@ class _Borrower(_Service):
 class Borrowed(Link):
     def __init__(self, address: Address, name: str, methods: list[str], waits: bool) -> None:
         """With `waits` it returns only when the owner has the HOLD, since the Anchor ends soon."""
-        self.address, self.identity, self.name, self._methods = address, address, name, methods
+        self.address, self.identity, self.name, self.methods = address, address, name, methods
         self._epoch = imports.epoch()
         borrower, number = _state.borrower(), next(_numbers)
         weakref.finalize(self, borrower.tell, address, p.RELEASE, 0, number).atexit = False
@@ -391,12 +386,9 @@ class Borrowed(Link):
         else:
             borrower.tell(address, p.HOLD, number)
 
-    def methods(self) -> list[str]:
-        return self._methods
-
     def lend(self, blobs: list[Any] | None) -> Reduction:
         _state.kept.setdefault(self.identity, self)
-        return _arrive, (self.address, self.name, self._methods, False)
+        return _arrive, (self.address, self.name, self.methods, False)
 
     def submit(self, method: str, args: Args, kwargs: dict[str, Any],
                timeout: float | None) -> Future[Any]:

@@ -114,7 +114,6 @@ class Loop(ABC):
     def connected(self) -> None:
         """The channel is new; nothing that the last one knew of is left."""
 
-    @abstractmethod
     def hosts_changed(self, new: dict[int, str]) -> None:
         """Called with the lock."""
 

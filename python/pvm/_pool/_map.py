@@ -251,6 +251,7 @@ class Map(Results):
         self.fill()
 
     def unsent(self) -> int:
+        """How many of its items are known and not yet in a call."""
         known = (self._sent + len(self.input.ready)) * self.input.joint
         return max((self.total or known) - self._sent * self.input.joint, 0)
 

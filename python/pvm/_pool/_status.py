@@ -9,7 +9,7 @@ import sys
 from collections.abc import Collection
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING, NamedTuple, Protocol
+from typing import TYPE_CHECKING, NamedTuple
 
 from .. import _core, errors
 from .._api import _protocol as p
@@ -22,6 +22,7 @@ from ._loop import Broken, log
 
 if TYPE_CHECKING:
     from ._engine import Engine
+    from ._map import Map
 
 CANCEL, RETRY = 3, 4  # of enum pvmjobs_order
 ALL = 2**64 - 1
@@ -34,11 +35,6 @@ class Home(NamedTuple):
     done: int  # under earlier leaders
     standby: str
     results: str
-
-
-class Source(Protocol):
-    def unsent(self) -> int:
-        """How many of its items are known and not yet in a call."""
 
 
 def check_name(name: str) -> str:
@@ -71,7 +67,7 @@ class RunStatus:
         self._run = _core.Run(engine.pool.queue, kind, _text(name or _default_name()),
                               _text(command), job_id)
         self._leaving: dict[int, str] = {}  # the hosts that are drained
-        self.sources: Collection[Source] = ()
+        self.sources: Collection[Map] = ()
         self._bulky: dict[object, Call] = {}
         self._dropped = 0  # items that the executor's failure has ended
         self._is_watched = False

@@ -169,16 +169,16 @@ class Packer:
         refs.blobs += self._snapshot.blobs
         return Arguments(self._prefixes[needs], (data, *buffers), refs if refs.blobs else None)
 
-    def apart(self, obj: object, refs: ObjectRefs) -> tuple[tuple[Variable, ...], bytes]:
-        """The globals that the object needs, and its whole pickle."""
-        data, pickler = self._by_value(obj, None, refs)
+    def apart(self, obj: object, refs: ObjectRefs,
+              keep: Any = None) -> tuple[tuple[Variable, ...], bytes]:
+        """The globals that the object needs, and its pickle. `keep` is the buffer_callback."""
+        data, pickler = self._by_value(obj, keep, refs)
         return self._snapshot.variables(pickler), data
 
     def contents(self, obj: object, refs: Contents) -> Pickled:
         """For a blob. Unlike the other methods' results, this refers to the caller's memory."""
         buffers: list[memoryview] = []
-        data, pickler = self._by_value(obj, lambda buffer: buffers.append(buffer.raw()), refs)
-        variables = self._snapshot.variables(pickler)
+        variables, data = self.apart(obj, refs, lambda buffer: buffers.append(buffer.raw()))
         return Pickled((data, *buffers), variables, refs.blobs + self._snapshot.blobs,
                        tuple(refs.definitions))
 

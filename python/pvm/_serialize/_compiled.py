@@ -8,8 +8,7 @@ from types import ModuleType
 
 from .._base import _logs
 from .._base._imported import is_installed
-from ._modules import digest_of_file
-from ._sources import mapped_files
+from ._sources import digest_of_file, mapped_files
 
 
 def _own_libraries() -> set[str]:

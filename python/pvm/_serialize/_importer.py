@@ -26,9 +26,9 @@ from .._base import _logs
 from .._base._imported import find_on_host, is_installed
 from . import _compiled, _sources
 from ._module_merge import forget_import, note_import
-from ._modules import (FILES_MIB, Listing, digest_of_file, folder_of, is_apart, may_read_neighbours,
-                       name_some, other_neighbours)
-from ._sources import Source, imports
+from ._modules import (FILES_MIB, Listing, folder_of, is_apart, may_read_neighbours, name_some,
+                       other_neighbours)
+from ._sources import Source, digest_of_file, imports
 from ._versions import Comparison
 
 _Follower = Callable[[list[str]], bool]  # takes edited names; False if it wants no more

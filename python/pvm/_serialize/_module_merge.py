@@ -16,7 +16,7 @@ from functools import lru_cache
 from types import FunctionType, ModuleType, SimpleNamespace
 from typing import Any
 
-from .._api._pickling import ATOMS, PROTOCOL
+from .._api._pickling import ATOMS, PROTOCOL, contents_of
 from .._base import _logs
 from .._base._arrays import is_array
 from ._module_objects import may_have_state
@@ -73,7 +73,7 @@ class _MarkPickler(pickle.Pickler):
         kind: Any = type(obj)
         if kind is FunctionType and obj.__module__ != "__main__":
             return tuple, (obj.__module__, obj.__qualname__, obj.__code__.co_firstlineno,
-                           obj.__defaults__, *(c.cell_contents for c in obj.__closure__ or ()))
+                           obj.__defaults__, *contents_of(obj))
         if hasattr(kind, "nbytes") and obj.nbytes > self.hasher.room:
             raise OverflowError
         if is_array(obj):

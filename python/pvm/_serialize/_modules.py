@@ -8,12 +8,11 @@ import os
 from collections import deque
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
-from functools import lru_cache
 from typing import Any, NamedTuple
 
 from . import _sources
 from ._data_watch import DataWatch
-from ._sources import Source, imports
+from ._sources import Source, digest_of_file, imports
 
 FILES_MAX = 10_000  # of a package
 FILES_MIB = 32  # travel with a package, the smallest files first
@@ -70,19 +69,6 @@ def list_files(folder: str) -> Listing:
                         seen.add((status.st_dev, status.st_ino))
                         waiting.append(f"{inner}{entry.name}/")
     return Listing(os.stat(folder).st_ino if os.path.isdir(folder) else 0, files)
-
-
-@lru_cache(FILES_MAX)
-def _digest_at(path: str, change_ns: int) -> bytes:
-    from hashlib import file_digest  # it loads OpenSSL, which few workers need
-    with open(path, "rb") as file:
-        return file_digest(file, "sha256").digest()
-
-
-def digest_of_file(path: str) -> bytes:
-    with suppress(OSError):
-        return _digest_at(path, os.stat(path).st_ctime_ns)
-    return b""
 
 
 def _smallest(listing: Listing) -> Iterator[str]:

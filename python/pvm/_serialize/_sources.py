@@ -12,7 +12,7 @@ import sys
 import weakref
 from collections.abc import Sequence
 from contextlib import suppress
-from functools import cache, cached_property
+from functools import cache, cached_property, lru_cache
 from importlib.machinery import EXTENSION_SUFFIXES, ModuleSpec, PathFinder, SourceFileLoader
 from importlib.util import MAGIC_NUMBER, cache_from_source
 from time import monotonic, time
@@ -26,6 +26,7 @@ from ._data_watch import DataWatch, pay_for_look
 from ._patches import Text, Watch
 
 PYC_HEAD_BYTES = 16
+DIGESTS_MAX = 10_000  # of files, that a process remembers
 COMPILED_MIB = 64  # the largest compiled module that travels
 # For the looks at modules that no doubt has asked for:
 LOOK_PAUSE_S = 100e-6  # at least, between two
@@ -121,6 +122,19 @@ def _read(path: str) -> bytes | None:
     return None
 
 
+@lru_cache(DIGESTS_MAX)
+def _digest_at(path: str, change_ns: int) -> bytes:
+    from hashlib import file_digest  # it loads OpenSSL, which few workers need
+    with open(path, "rb") as file:
+        return file_digest(file, "sha256").digest()
+
+
+def digest_of_file(path: str) -> bytes:
+    with suppress(OSError):
+        return _digest_at(path, os.stat(path).st_ctime_ns)
+    return b""
+
+
 class Version:
     """A module's files at one moment. Making its Source waits until a worker wants it."""
 
@@ -167,15 +181,12 @@ class Version:
                       problem=f"{self.path} has changed since the client imported it; {remedy}")
 
     def _binary(self) -> Source:
-        from hashlib import file_digest, sha256
+        from hashlib import sha256
         is_gone = self.module or not self.text  # else the text is from before the import
         if is_gone and f"{os.path.realpath(self.path)} (deleted)" in mapped_files():
             return self._refuse_changed("start the client again")
-        if self.text:
-            return Source(self.path, self.text, self.is_package, digest=sha256(self.text).digest())
-        with open(self.path, "rb") as file:
-            return Source(self.path, b"", self.is_package,
-                          digest=file_digest(file, "sha256").digest())
+        digest = sha256(self.text).digest() if self.text else digest_of_file(self.path)
+        return Source(self.path, self.text or b"", self.is_package, digest=digest)
 
     @cached_property
     def source(self) -> Source:

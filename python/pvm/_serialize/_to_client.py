@@ -94,7 +94,7 @@ def _dump(error: BaseException) -> bytes | None:
     return None
 
 
-def _summary(error: BaseException) -> str:
+def summary_of(error: BaseException) -> str:
     import traceback
     return "".join(traceback.format_exception_only(type(error), error)).strip()
 
@@ -115,7 +115,7 @@ class _Chain:
         return len(places)
 
     def __reduce__(self) -> Reduction:
-        return _link, ([(_dump(error), _summary(error), self._place(error.__cause__),
+        return _link, ([(_dump(error), summary_of(error), self._place(error.__cause__),
                          self._place(error.__context__), error.__suppress_context__)
                         for error in self._errors],)
 
@@ -123,4 +123,4 @@ class _Chain:
 def failure_of(error: BaseException, place: str = "") -> Failure:
     import traceback
     text = place and f"{place}:\n" + "".join(traceback.format_exception(error)).rstrip()
-    return pickle.dumps(_Chain(error), _pickling.PROTOCOL), _summary(error), text
+    return pickle.dumps(_Chain(error), _pickling.PROTOCOL), summary_of(error), text

@@ -12,7 +12,7 @@ from contextlib import suppress
 from typing import NamedTuple
 
 from .. import _core
-from .._base import _accounts, _launch
+from .._base import _accounts, _launch, _memory
 from .._base._imported import own_path
 from ._needs import Needs
 
@@ -46,11 +46,9 @@ class Origin(NamedTuple):
 
 def this_computer() -> bytes:
     """Equal in two processes of one user that have the same kernel, name and folder of daemons."""
-    facts: list[object] = [os.uname().nodename, os.getuid()]
+    facts: list[object] = [os.uname().nodename, os.getuid(), _memory.boot_id()]
     with suppress(OSError):
         facts += os.stat(_core.setting("PVM_TMP"))[1:3]
-        with open("/proc/sys/kernel/random/boot_id", "rb") as file:
-            facts.append(file.read().hex())
     return os.fsencode(" ".join(map(str, facts)))
 
 
