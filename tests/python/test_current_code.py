@@ -9,7 +9,7 @@ import sysconfig
 import pytest
 
 import pvmtest
-from helpers import HERE, need
+from helpers import HERE, need, only_in_full
 from pvm._base import _logs
 from pvm._serialize import _modules
 
@@ -86,6 +86,25 @@ def test_after_a_change_a_worker_is_like_a_new_one_and_an_actor_stays(box):
         "a new actor", "(7, 2) 1 (1, 2)", "5 (1, 2)",
         "model.g has other code in the client than in /project/model.py, and a worker has that of "
         "the file; importlib.reload(model)", "(2, 2)", "2 2", "(None, 2)"]
+
+
+@only_in_full
+def test_each_cell_of_a_notebook_begins_with_a_look(box):
+    """A new constant frees no code. From some release on, IPython has get_ipython only lazily."""
+    need("IPython")
+    box.write("project/model.py", "K = 1\n")
+    assert box.python(HEAD + """
+    import IPython.core.interactiveshell, model
+    shell = IPython.core.interactiveshell.InteractiveShell.instance()
+    vars(IPython).pop("get_ipython", None)
+    pvm._sources.LOOK_PAUSE_S = 3600
+    with pvm.Executor(1) as ex:
+        print(ex.submit(lambda: model.K).result())
+        write(model.__file__, "K = 2\\n")
+        model.K = 2
+        shell.run_cell("pass")
+        print(ex.submit(lambda: model.K).result())
+    """) == "1\n2\n"
 
 
 def test_a_decorator_is_applied_anew_and_a_failed_initializer_runs_again(box):

@@ -119,10 +119,16 @@ class Text:
 
 # ---- between the two ----
 
+def notebook_shell() -> Any:
+    """IPython's shell, or None. Unlike IPython.get_ipython(), this imports nothing."""
+    kind = getattr(sys.modules.get("IPython.core.interactiveshell"), "InteractiveShell", None)
+    return kind.instance() if kind and kind.initialized() else None
+
+
 def _is_autoreloaded(name: str, path: str) -> bool:
     """True if IPython's %autoreload has noted the file as it is now."""
     with suppress(AttributeError, KeyError, OSError):
-        magics = sys.modules["IPython"].get_ipython().magics_manager.registry["AutoreloadMagics"]
+        magics = notebook_shell().magics_manager.registry["AutoreloadMagics"]
         return bool(magics._reloader.modules_mtimes[name] == os.stat(path).st_mtime)
     return False
 

@@ -23,7 +23,7 @@ from .._api._pickling import Namespace
 from .._base._imported import find_on_host, is_installed
 from .._base._locks import Lock
 from ._data_watch import DataWatch, pay_for_look
-from ._patches import Text, Watch
+from ._patches import Text, Watch, notebook_shell
 
 PYC_HEAD_BYTES = 16
 DIGESTS_MAX = 10_000  # of files, that a process remembers
@@ -374,8 +374,7 @@ class Imports:
         self.history.setdefault(name, []).append((self._epoch, version))
 
     def _follow_notebook(self) -> None:
-        shell = self.names_of("IPython").get("get_ipython", lambda: None)()
-        if shell is not self._shell and hasattr(shell, "events"):
+        if (shell := notebook_shell()) and shell is not self._shell:
             self._shell = shell
             shell.events.register("pre_run_cell", self._look_at_cell)
             shell.events.register("post_run_cell", self._end_cell)
