@@ -3,8 +3,8 @@
  *
  * Without STEPS it goes on until FOLDER has a file "stop". In each step each member prints a sum
  * whose bits depend on all values and bytes of all members, and appends that line to FOLDER/series.
- * Only the commits flush these lines. While FOLDER has a file "loud", the printed lines are long.
- * One region shrinks, grows, and is empty at times. */
+ * Only the commits flush these lines. A member prints long lines while a file in FOLDER has its pid
+ * as the name. One region shrinks, grows, and is empty at times. */
 #include <pvmteam.h>
 
 #include <stdio.h>
@@ -12,7 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { SIZE = 4, CELLS = 16, PERIOD = 3, LOUD_BYTES = 20000, TAG_HALO = 1, TAG_SUM };
+enum { SIZE = 4, CELLS = 16, PERIOD = 3, LOUD_BYTES = 6000, TAG_HALO = 1, TAG_SUM };
 
 static char team[] = "losses";
 static int me, tids[SIZE], step, steps, ballast_bytes, ballast_bytes_max;
@@ -52,10 +52,12 @@ static int resize_ballast(void)
 
 static int solve(void)
 {
-    (void)fprintf(members, "member %d pid %d\n", me, (int)getpid());
+    char pid[16];
+    (void)snprintf(pid, sizeof(pid), "%d", (int)getpid());
+    (void)fprintf(members, "member %d pid %s\n", me, pid);
     (void)fflush(members);
     for (double sums[2] = {0}; sums[1] == 0;) {
-        const int width = access("loud", F_OK) == 0 ? LOUD_BYTES : 0;
+        const int width = access(pid, F_OK) == 0 ? LOUD_BYTES : 0;
         if (resize_ballast() < 0)
             exit(2);
         for (int i = 0; i < PERIOD; i++) {

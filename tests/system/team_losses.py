@@ -155,16 +155,22 @@ class Run:
         pvmtest.wait_until(lambda: host not in self.pvm("conf"), "the host is removed", step_s=0.1)
 
     @contextlib.contextmanager
-    def stalled_reader(self):
-        sizes = [None]
+    def stalled_reader(self, fault):
+        """Only the victim's host prints much, or another host would stop the team before the
+        victim holds any output."""
+        sizes, host = [None], fault.partition(" ")[2]
+        loud = (host and self.machine.spawned(PROGRAM, host)) or self.pids.values()
+        marks = [self.folder / str(pid) for pid in loud]
 
         def stands_still():
             sizes.append((self.folder / "series").stat().st_size)
             return sizes[-1] == sizes[-2]
         self.may_read.clear()
-        (self.folder / "loud").touch()
+        for mark in marks:
+            mark.touch()
         pvmtest.wait_until(stands_still, "the team waits for the reader", step_s=0.1)
-        (self.folder / "loud").unlink()
+        for mark in marks:
+            mark.unlink()
         try:
             yield
         finally:
@@ -182,7 +188,7 @@ class Run:
         for fault in self.faults:
             time.sleep(self.random.uniform(0, 0.03))
             is_stalled = self.is_slow and self.home == self.first_home
-            with self.stalled_reader() if is_stalled else contextlib.nullcontext():
+            with self.stalled_reader(fault) if is_stalled else contextlib.nullcontext():
                 self.strike(fault)
             pvmtest.wait_until(self.is_whole, "the team is whole")
 
