@@ -29,6 +29,11 @@ def kills(tap, machine):
             outcome = run(machine, 5, 2, "series", "kill", wrapper=wrapper)
             assert (outcome.status, outcome.out) == (0, text_of(range(1, 6), 2)), outcome
             assert (machine.tmp / "series").read_text() == "1\n2\n3\n4\n5\n"
+    with tap.story("a replacement that is killed behind its script, before it enrols, is replaced"):
+        script = "test -e killed && mkdir again && set -- sh -c 'kill -9 $$'; \"$@\"; exit $?"
+        outcome = run(machine, 4, 1, "series", "kill", wrapper=("sh", "-c", script, "sh"))
+        assert (outcome.status, outcome.out) == (0, text_of(range(1, 5), 1)), outcome
+        assert (machine.tmp / "again").exists()
     with tap.story("a half line that it has committed stays, on a line of its own"):
         outcome = run(machine, 3, 1, "series", "half")
         assert outcome.out == text_of([1, 2], 1) + "begun\n" + text_of([3], 1), outcome

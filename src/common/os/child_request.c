@@ -23,7 +23,8 @@ char **child_request_argv(const struct child_request *request, const char *path)
     argv[used++] = path;
     for (size_t i = 0; i < count; i++)
         argv[used++] = request->argv[i];
-    return (char **)(uintptr_t)argv; /* execve() wants it without const, and changes nothing */
+    /* NOLINTNEXTLINE(performance-no-int-to-ptr): only drops the const, as for execve() */
+    return (char **)(uintptr_t)argv;
 }
 
 /* These two replace their argument by a copy in |arena|, and return false without memory. */

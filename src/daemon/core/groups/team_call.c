@@ -111,7 +111,7 @@ static void report_end(struct node *node, uint32_t tid)
 {
     const struct ended *ended = ended_find(&node->ended, tid);
     command_submit_end(node, tid, true,
-                       ended && node->state == NODE_RUNNING ? team_end_of(ended->wait_status)
+                       ended && node->state == NODE_RUNNING ? child_early_end(ended->wait_status)
                                                             : TEAM_END_UNKNOWN);
 }
 

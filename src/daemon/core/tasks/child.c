@@ -155,6 +155,12 @@ void child_started(struct node *node, const struct event *event)
 
 static void output_eof(struct node *node, struct child *child, const struct event *exit_event);
 
+int32_t child_early_end(int32_t wait_status)
+{
+    const int32_t signal = (wait_status >> 8 & 0xff) - 128;
+    return team_end_of(signal > 0 && signal < 32 ? signal : wait_status);
+}
+
 void child_exited(struct node *node, const struct event *event)
 {
     struct child *child = child_find(node, event->ticket);
@@ -172,7 +178,9 @@ void child_exited(struct node *node, const struct event *event)
     kill_proxied(node, child);
     if (child->task) {
         child->task->wait_status = event->wait_status;
-        if (!child->task->is_wrapped)
+        if (child->task->state == TASK_STARTED)
+            child->task->how = child_early_end(event->wait_status);
+        else if (!child->task->is_wrapped)
             child->task->how = team_end_of(event->wait_status);
         child->task->user_us = event->usage.user_us;
         child->task->system_us = event->usage.system_us;

@@ -81,6 +81,9 @@ void children_update_pause(struct node *node, uint32_t sink);
 void child_flush(struct node *node, struct child *child, uint32_t wait);
 /* |bytes| more of |flow| were acknowledged. Returns true if a child still waits for that flow. */
 bool children_note_acked(struct node *node, const struct flow *flow, uint64_t bytes);
+/* As team_end_of(), for a task that may not have enrolled. Such a process may be a script whose
+ * program was killed, and a shell reports that signal as a status above 128. */
+int32_t child_early_end(int32_t wait_status);
 /* Sends |body| to |sink| and frees it. Without memory the daemon stops. */
 void output_send(struct node *node, const struct wire_sink *sink, struct wr *body);
 /* Writes |bytes| as the library packs them: padded to a multiple of four (API-45). */
