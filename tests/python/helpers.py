@@ -2,6 +2,7 @@
 """The surroundings of the tests of the Python package."""
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import textwrap
@@ -50,10 +51,11 @@ class Sandbox(pvmtest.Machine):
         return path
 
     def python(self, text, python=sys.executable):
-        """Runs a script that must succeed, and returns its output."""
+        """Runs a script that must succeed, and returns its output. The tests' folder is a home, so
+        the output lacks the line that names each host with a home of its own."""
         outcome = self.run([python, self.write("script.py", text)], 180)
         assert outcome.status == 0, str(outcome)
-        return outcome.out
+        return re.sub(r"(?m)^node\d: .* stay there; .* it holds your home\n", "", outcome.out)
 
     def background(self, text, **more):
         """Starts a script. Returns the process and a reader of its lines."""

@@ -163,15 +163,17 @@ def test_a_host_without_the_folder_is_named_once(box, caplog, monkeypatch):
     assert type(error) is FileNotFoundError and error.__notes__ == [told]
 
 
-def test_a_host_that_keeps_what_calls_write_is_named(box, caplog, monkeypatch):
+def test_a_host_with_a_folder_of_its_own_is_named_with_its_stale_files(box, caplog, monkeypatch):
     box.need_own_folders()
     box.fake_nodes()
-    monkeypatch.chdir(box.write("own/hosts.txt", "node1\n").parent)
+    monkeypatch.chdir(box.write("own/data", "new").parent)
     box.view_of("node1", "own").mkdir(parents=True)
-    with pvm.Executor(1, hosts="hosts.txt") as ex:
+    (box.view_of("node1", "own") / "data").write_text("old")
+    with pvm.Executor(2, hosts="node1") as ex:
         ex.options(host="node1").submit(os.mknod, "result").result()
-    told, = caplog.messages
-    assert told.startswith("node1: this folder is not shared") and "result on node1" in told
+        told, = caplog.messages
+    assert told.startswith("node1: tasks run in the host's own folder")
+    assert told.endswith("stay there (data differs)")
 
 
 def test_a_hostfile_stands_for_its_lines(tmp_path, monkeypatch):

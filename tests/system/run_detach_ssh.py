@@ -103,11 +103,11 @@ def rebooted(user):
 
 
 def told(user):
-    user.sh("echo old >j.txt")
     user.begin("told", HOSTS[1:], "j k")
+    user.sh("echo meanwhile >j.txt")
     user.touch("go")
     for verb in "wait", "fetch", "follow", "":
-        assert "stored as j.txt.job1" in user.sh("pvm runs told " + verb), verb
+        assert "is now j.txt.earlier1" in user.sh("pvm runs told " + verb), verb
     user.site.expect_empty(*HOSTS)
     assert not any("laptop" in row for row in user.sh("pvm runs").splitlines() if "told" in row)
     user.sh("pvm add north south && pvm runs told && timeout 60 pvm wait && pvm halt")
@@ -117,6 +117,7 @@ def told(user):
 def half_written(user):
     user.sh("printf '#!/bin/sh\\necho begin >$1.res; until [ -e ~/end ]; do sleep 0.25; done; "
             "echo end >>$1.res' >half; chmod +x half")
+    user.sh("echo '*.res' >.pvmignore")  # or the copy might have the half-written file
     user.sh("pvm run --detach --name half -S :,north,south -j1 --copy ./half ::: 1 2 3")
     pvmtest.wait_until(lambda: list(user.home.glob("work/*.res")), "a job writes here", LIMIT_S)
     user.crash("laptop")
@@ -137,7 +138,7 @@ def one_name(user):
 
 
 def only_here(user):
-    said = user.sh("pvm run --detach --name here -S :,north sleep ::: 600")
+    said = user.sh("PVM_COPY=0 pvm run --detach --name here -S :,north sleep ::: 600")
     assert "only laptop can run" in said, said
     user.sh("pvm runs here remove --force")
     user.site.expect_empty(*HOSTS)
@@ -155,7 +156,7 @@ def new_laptop(user):
     said = user.sh("pvm clean -H hosts")
     used = [row.split()[1] for row in said.splitlines() if "(in use)" in row]
     assert "(still runs)" in said and len(used) == 4 + 2 * copies, said
-    assert used.count("program") == used.count("scratch") == 2, said
+    assert used.count("files") == used.count("scratch") == 2, said
     user.touch("go")
     said = user.sh("pvm runs lost wait && pvm runs lost fetch")
     assert "host" not in said, said

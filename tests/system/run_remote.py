@@ -9,15 +9,16 @@ from run_lib import Desk, pvmtest
 import sshbed
 
 HOSTS = ["north", "south", "east"]
+OWN = "south: jobs run in the host's own folder"
 EDIT = """edit() { sleep .02; for f; do t=$(stat -c %y $f)
         printf X | dd of=$f conv=notrunc status=none; touch -d "$t" $f; done; }; export -f edit; """
 # (line, output, status, part of the messages); each begins in an empty folder that only north has.
 LINES = [
     ("""echo 'cd "${0%/*}"; mkdir -p d e; echo $1 >d/$1; echo $1 >all; echo x >same >../up' >sim
         chmod +x sim; echo mine >all; RUN --copy ./sim ::: a b; cat d/* all* ../up; ls""",
-     "a\nb\nmine\na\nb\nx\nall\nall.job1\nall.job2\nd\ne\nsame\nsame.job2\nsim\n", 0,
+     "a\nb\na\nb\nx\nall\nall.job2\nd\ne\nsame\nsame.job2\nsim\n", 0,
      "stored as all.job2"),
-    ("echo a >f; RUN --transfer sed -i s/a/b/ ::: f; cat f f.job1", "a\nb\n", 0, "job 1 wrote f"),
+    ("echo a >f; RUN --transfer sed -i s/a/b/ ::: f; cat f*", "b\n", 0, ""),
     ("echo a >f; RUN --trc {}.o cp {} {}.o ::: $PWD/f; cat f.o; ssh south ls $PWD",
      "a\nf.o\n", 0, ""),
     ("echo a >f; RUN --bf $PWD/./f cat ::: f $PWD/f", "a\na\n", 0, ""),
@@ -28,14 +29,13 @@ LINES = [
         RUN f ::: 1
         RUN --env B,DISPLAY f ::: 1; RUN --no-env --env f f ::: 1
         mkdir .parallel; echo A >.parallel/ignored_vars; RUN --env _ f ::: 1""",
-     "1 host .\n1 2 :7.\nhost .\nhost .\n", 0, ""),
+     "1 host .\n1 2 :7.\nhost .\nhost .\n", 0, OWN),
     ("""cd; ssh south 'echo "export A=rc; echo Welcome" >.bashrc'; export A=mine
         RUN 'echo $A;:' ::: 1; RUN bash -c ::: 'echo $A'; ssh south rm .bashrc >/dev/null""",
-     "mine\nmine\n", 0, ""),
+     "mine\nmine\n", 0, OWN),
     ("echo echo new >s; RUN --copy --bf s sh s ::: 1", "new\n", 0, ""),
-    (": >s; RUN --copy true s ::: 1", "", 0, "add --basefile s"),
     ("mkdir r; ln -s r l; cd l; ssh south mkdir -p $PWD; RUN pwd ::: -P | grep -c /l$",
-     "1\n", 0, ""),
+     "1\n", 0, OWN),
     ("pvm run -k --tag --nonall -S ada@south 'echo $PARALLEL_SSHLOGIN `hostname`'",
      "ada@south\tada@south south\n", 0, ""),
     # Sent files under other names, and edits that keep size and time.
@@ -45,7 +45,7 @@ LINES = [
     ("echo a >f; RUN -j1 --transfer rm ::: f f 2>&1 | grep -c 'copy of f'; ls", "1\nf\n", 0, ""),
     (EDIT + """echo a >f; echo a >g; seq 9999 | tee big >big2
         RUN -j1 --tf f --bf 'big*' --bf g 'test {} != 2 || edit f g big' ::: 1 2 3
-        head -qn1 *.job*""", "X\nX\nX\n", 0, "job 2 wrote big"),
+        head -qn1 *""", "X\n1\nX\nX\n", 0, ""),
     (EDIT + "echo a >f; RUN --transfer edit ::: $PWD/f; ssh south cat $PWD/f", "X\n", 0, "f stays"),
     # One name for several jobs.
     ("echo old >all; RUN --return all 'echo {} >>all' ::: a b b; cat all*", "a\nb\nb\n", 0,
@@ -105,7 +105,7 @@ def two_runs(desk, bed):
     pvmtest.wait_until(lambda: desk.sh("pvm ps -a").count("pvm run") == 2, "both have joined")
     (desk.tmp / "slow.go").touch()
     desk.end(first, "a\n")
-    desk.end(second, "b\n", err="")
+    desk.end(second, "b\n", err=OWN)
 
 
 def begin_jobs(desk, bed, hosts, dead_after_s):

@@ -18,6 +18,7 @@ import pvmtest  # noqa: E402
 import sshbed  # noqa: E402
 
 NUMBERS = {"north": 1, "south": 10, "east": 100}
+SERVERS = ["east", "south"]
 POOL = """
 import pvm
 def read(_):
@@ -67,8 +68,9 @@ class User:
                 return open(os.open(self.fifos[host], os.O_WRONLY | os.O_NONBLOCK), "w")
         return pvmtest.wait_until(look, host + " takes part")
 
-    def result_of(self, *command):
-        """The output of a command whose work reads the number of each host once."""
+    def result_of(self, *command, in_own_folder=()):
+        """The output of a command whose work reads the number of each host once. Its only
+        messages name the hosts |in_own_folder|."""
         work = self.machine.popen(command)
         with contextlib.ExitStack() as stack:
             writers = {host: stack.enter_context(self.await_reader(host, work)) for host in NUMBERS}
@@ -79,7 +81,9 @@ class User:
                     expect_ordinary(pid)
                 writer.write("%d\n" % NUMBERS[host])
         out, err = work.communicate(timeout=pvmtest.STEP_LIMIT_S)
-        assert work.returncode == 0 and not err, (work.returncode, out, err)
+        named = r"(?m)^(?:pvm.*?: )?([\w, ]+): \w+ run in the host's own folder.*\n"
+        assert work.returncode == 0 and not re.sub(named, "", err.decode()), (out, err)
+        expect(sorted(re.findall(r"\w+", str(re.findall(named, err.decode())))), [*in_own_folder])
         return out.decode()
 
 
@@ -114,7 +118,7 @@ def programs(tap, user):
     else:
         tap.skip(name, "built without gfortran")
     with tap.story("pvm PROGRAM starts a group with a task on each host"):
-        expect(user.result_of("pvm", "-np", 3, "./sum", "together"), "111\n")
+        expect(user.result_of("pvm", "-np", 3, "./sum", "together", in_own_folder=SERVERS), "111\n")
     with tap.story("the tutorial: compile, run, edit, compile, run"):
         user.sh("cp -r '%s/examples/tutorial' primes" % user.machine.build.source)
         line = "cd primes; cc workers.c -o workers $(pkg-config --cflags --libs pvm3) && ./workers"
@@ -134,7 +138,7 @@ def temporary_machines(tap, user):
     with tap.story("pvm run -H brings each job's file back"):
         user.sh("printf 'south\\neast\\n' >hosts")
         user.result_of("pvm", "run", "-H", "hosts", "-j1", "--return", "{}.out", "--shell",
-                       "cat number >{}.out", ":::", "a", "b", "c")
+                       "cat number >{}.out", ":::", "a", "b", "c", in_own_folder=SERVERS)
         expect(user.sh("sort -n a.out b.out c.out"), "1\n10\n100\n")
         user.bed.await_empty(*NUMBERS)
     name = "Python's executor takes its hosts"
@@ -143,7 +147,7 @@ def temporary_machines(tap, user):
         tap.skip(name, "no Python package in this build, or no cloudpickle")
         return
     with tap.story(name):
-        expect(user.result_of(sys.executable, "-c", POOL), "111\n")
+        expect(user.result_of(sys.executable, "-c", POOL, in_own_folder=SERVERS), "111\n")
         user.bed.await_empty(*NUMBERS)
 
 

@@ -293,58 +293,24 @@ def made_by_the_job(user):
 
 
 def files_of_some_hosts(user):
-    """one line names the hosts that keep what was written, and only those"""
+    """pvm -np names the hosts that have a folder of their own, and the files that differ there"""
     folder = user.new_folder()
-    (user.view(None, folder) / "s").write_text('echo >"$(basename "$PVM_TMP").out"')
-    user.view("south", folder)
+    (user.view(None, folder) / "input").write_text("new")
 
-    def kept_hosts(line):
-        status, _, said = user.run_in(folder, line)
+    def own_folders(place, line):
+        status, _, said = user.run_in(place, line)
         assert status == 0, said
-        return [set(hosts.split(", ")) for hosts in re.findall(
-            r"(?m)^pvm(?: run)?: (.*): this folder is not shared.* \w+.out on \w+; .*`scp", said)]
+        return {host: rest for hosts, rest in re.findall(
+            r"(?m)^pvm: (.*): tasks run in the host's own folder.* stay there(.*)", said)
+                for host in hosts.split(", ")}
 
-    _, _, said = user.run_in(folder, "pvm run -n 3 true; pvm -np 3 true")
-    assert "host north has no directory" in said and "not shared" not in said, said
-    assert kept_hosts("pvm run -n 6 sh s") == [{"south"}]
-    assert (user.tmp / folder / "north.out").exists()
-    user.view("north", folder)
-    assert kept_hosts("pvm -np 3 sh ./s") == [set(HOSTS)]
-    assert not kept_hosts("pvm run --no-local --return {} touch ::: a.out b.out")
-    detached = "pvm run --detach --name k --no-local --only-hosts -S south touch ::: c.out"
-    assert kept_hosts(detached + " 2>/dev/null; pvm runs k wait; pvm runs k remove") == [{"south"}]
-
-
-def missing_input(user):
-    """a job that fails on a host without its file leads to the option that sends it, once"""
-    folder = user.new_folder()
-    for name in "a b", "c", "settings":
-        (user.view(None, folder) / name).touch()
-    for host in HOSTS:
-        user.view(host, folder)
-    for line, told in [("test -e ::: 'a b' c", [r"(a b|c), .*; --transfer "]),
-                       ("--transfer cat settings ::: c", ["settings, .*; --basefile "]),
-                       ("cat ::: misspelt", [])]:
-        status, _, said = user.run_in(folder, "pvm run --no-local " + line)
-        lacks = re.findall(r"pvm run: \w+ lacks (.*)", said)
-        assert status and len(lacks) == len(told) and all(map(re.match, told, lacks)), said
-
-
-def script_without_its_data(user):
-    """a host that gets the script but lacks its inputs is dropped, and no job fails for it"""
-    folder = user.new_folder()
-    here = user.view(None, folder)
-    user.view("south", folder)
-    for name in "abc":
-        (here / name).write_text(name)
-    # The jobs here wait, so that one is left for another host.
-    (here / "show").write_text('#!/bin/sh\ncat "$1" || exit\n'
-                               "until grep -q ' lacks ' told; do sleep .02; done\n")
-    (here / "show").chmod(0o755)
-    for options in "", "--halt now,fail=1":
-        status, _, said = user.run_in(folder, "pvm run -kj1 %s ./show ::: a b c 2>told" % options)
-        told = (here / "told").read_text()
-        assert (status, said) == (0, "abc") and "gets no jobs: it lacks their" in told, (said, told)
+    (user.view("south", folder) / "input").write_text("old")
+    assert own_folders(folder, "pvm -np 3 true") == {"south": " (input differs)"}
+    (user.view("north", folder) / "input").write_text("new")
+    assert own_folders(folder, "pvm -np 3 true") == {"south": " (input differs)", "north": ""}
+    os.truncate(user.view(None, folder) / "input", 201 << 20)
+    told = own_folders(folder, "pvm -np 3 true input")["north"]
+    assert told.startswith(" (input differs); of this folder only the files on the command"), told
 
 
 def python_of_a_venv(user):
@@ -469,8 +435,8 @@ def main():
         for story in [] if sys.argv[1:] else (
                 waits_alone, one_warning, same_bytes, spawns_itself, cannot_start,
                 one_build_in_a_run, behind_the_first_word, made_by_the_job, files_of_some_hosts,
-                missing_input, script_without_its_data, python_of_a_venv, linked_by_path,
-                empty_hostfile, cache_ages, kept_for_its_task, other_system, passed_on):
+                python_of_a_venv, linked_by_path, empty_hostfile, cache_ages, kept_for_its_task,
+                other_system, passed_on):
             try:
                 with tap.story(story.__doc__):
                     story(user)

@@ -244,9 +244,10 @@ def drawn_case(user, tap, seed):
         got = [loaded for is_north, loaded in results if is_north]
         assert "<bob" not in str(got), outcome
         if status != 0:
-            # The first command may have made the second program, so only --copy sends that.
+            # In a host's own folder the first command may make the second program, so only --copy
+            # sends that.
             assert len(wanted) == 2 and not flag and state != "no folder", outcome
-            assert re.search("failed on north|north gets no jobs", said), outcome
+            assert re.search("north: .* own folder.*--copy|north gets no jobs", said), outcome
         elif got != [loaded for _, loaded in wanted]:
             assert len(got) == len(wanted), outcome
             assert not flag and re.search(r'north"?: it uses its own ', said), outcome

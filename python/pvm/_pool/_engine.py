@@ -37,7 +37,7 @@ from .._worker import _children, _needs
 from .._worker._origin import Origin
 from ..messages import Message
 from ..task import Ended, how_ended
-from . import _kept_files
+from . import _own_folder
 from ._call import Call
 from ._missing_packages import MissingPackages
 from ._pending_calls import PendingCalls, waits
@@ -77,6 +77,7 @@ class Engine(Loop):
         self.run_status = RunStatus(self, name, job_id, kind)
         self._max_workers = max_workers
         self._pools: set[str] = set()  # the hosts with compute nodes
+        self._compared: set[str] = set()  # the hosts whose folder was compared with the client's
         self._missing = MissingPackages(self.pool, lambda *message: self.channel.send(*message),
                                         installer.advice)
         self.counts_tasks = bool(setup.max_tasks)  # so items may not travel in chunks unasked
@@ -412,6 +413,10 @@ class Engine(Loop):
         except errors.Error as error:
             self.installer.doubt(host, place)
             return partial(self._not_spawned, host, count, f"{host}: {error}")
+        if tids and host not in self._compared and origin.pid == os.getpid():  # not a job's leader
+            self._compared.add(host)
+            if warning := _own_folder.explain(origin.folder, host, tids[0]):
+                self.warn(warning)
         return partial(self._spawned, host, tids, place)
 
     def _not_supplied(self, host: str, count: int, problem: str) -> None:
@@ -724,9 +729,6 @@ class Engine(Loop):
             for call in list(self._failing):
                 call.fail(self.failure)
             self.pool.close()
-        elif self._origin.pid == os.getpid() and (  # not a job's leader
-                warning := _kept_files.explain(self._origin.folder, self.hosts.values())):
-            self.warn(warning)
         _object_server.leave(self)
         self._requests.put(None)
         if self._requester:

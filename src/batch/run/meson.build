@@ -5,7 +5,7 @@ run_shared_lib = static_library('run_shared', 'util/file.c', 'util/folder.c', 'u
                                 'options/host_choice.c', 'options/host_list.c',
                                 'options/hostfiles.c', 'protocol/ask.c', 'protocol/host_marks.c',
                                 'protocol/named_hosts.c', 'util/quantity.c', 'util/spelling.c',
-                                'util/kept_hosts.c', 'util/slurm_job.c', 'util/sync_batch.c',
+                                'util/slurm_job.c', 'util/sync_batch.c',
                                 c_args: run_args, include_directories: [batch_inc, pub_inc],
                                 dependencies: [base_dep, system_dep])
 # The part that the Python package uses too.
@@ -17,7 +17,7 @@ if have_os
   run_deps = [settings_dep, wire_dep, publish_dep, os_dep, pool_dep, task_dep, accounting_dep,
               leader_lock_dep]
   run_sources = files(
-    'util/digest.c', 'util/keyset.c', 'util/median.c', 'util/rewrite.c',
+    'util/keyset.c', 'util/median.c', 'util/rewrite.c',
     'util/spool.c', 'util/system.c', 'util/termseq.c', 'util/tree.c',
     'options/cells.c', 'options/field.c', 'options/unsupported.c', 'options/host_options.c',
     'options/options.c', 'options/script.c', 'options/separator.c',
@@ -25,11 +25,12 @@ if have_os
     'protocol/block.c', 'protocol/channel.c', 'protocol/display.c', 'protocol/machine.c',
     'protocol/live_run.c', 'protocol/protocol.c',
     'files/file_receiver.c', 'files/collect.c', 'files/plan.c', 'files/returned.c',
+    'files/baseline.c', 'files/folder_copy.c',
     'files/named_code.c', 'files/scratch.c', 'files/sender.c',
     'worker/grants.c', 'worker/guard.c', 'worker/job_processes.c', 'worker/job_program.c',
     'worker/named_paths.c', 'worker/reattach.c', 'worker/share.c',
     'worker/probe.c', 'worker/slot.c', 'worker/stdin_pipe.c', 'worker/time_limit.c',
-    'worker/unshared.c', 'worker/worker.c', 'worker/workplace.c',
+    'worker/way_out.c', 'worker/worker.c', 'worker/workplace.c',
     'output/committer.c', 'output/pending_file.c',
     'output/escape.c', 'output/joblog.c', 'output/joblog_index.c', 'output/output.c',
     'output/printer.c', 'output/results.c', 'output/results_table.c', 'output/resume.c',
@@ -37,7 +38,8 @@ if have_os
     'input/input.c', 'input/source.c', 'input/splitter.c', 'input/table.c',
     'controller/attached.c', 'controller/controller.c', 'controller/description.c',
     'controller/notes.c', 'controller/dispatch.c', 'controller/gateway.c',
-    'controller/health.c', 'controller/host_states.c', 'controller/offers.c',
+    'controller/health.c', 'controller/host_folders.c',
+    'controller/host_states.c', 'controller/offers.c',
     'controller/pacing.c', 'controller/readd_hosts.c',
     'controller/recruit.c', 'controller/run_status.c')
   run_lib = static_library('run', run_sources, c_args: run_args, dependencies: run_deps,

@@ -9,6 +9,7 @@
 #include "base/version.h"
 #include "os/signals.h"
 #include "run/controller/attached.h"
+#include "run/controller/host_folders.h"
 #include "run/input/command.h"
 #include "run/input/descriptor.h"
 #include "run/options/host_options.h"
@@ -20,6 +21,7 @@
 #include "runs/results/fetch.h"
 #include "runs/verbs/after.h"
 #include "runs/verbs/launch.h"
+#include "runs/verbs/packer.h"
 #include "runs/verbs/survey.h"
 #include "runs/verbs/verbs.h"
 #include "settings/settings.h"
@@ -132,6 +134,8 @@ static int start_run(char **argv, struct options *options, struct strbuf *error)
     else if (options->is_dry ||
              (waits = after_prepare(options, wait_for_run, &predecessors, error)) >= 0)
         command_prepare(options, &display, error);
+    if (predecessors.length > 0) /* their results are older than this run */
+        display.started_us = now_us();
     const bool is_ready = error->length == 0 &&
                           feed_open(&feed, options, &display, &output.resume, &input_error) == 0 &&
                           plan_init(&plan, options, error) == 0 && output_open(&output) == 0;
@@ -156,6 +160,8 @@ static int start_run(char **argv, struct options *options, struct strbuf *error)
                             : "nothing ran, because standard input has no inputs; --once runs the "
                               "command once, `::: a b` gives inputs");
     } else {
+        if (is_ready && options->hosts.length + options->hostfiles.length > 0)
+            host_folders_show(&plan, &display);
         if (is_ready)
             dry_run(&feed, &output);
         output_close(&output);
@@ -192,13 +198,15 @@ static int play_role(const char *role, const char *name, uint64_t id, const char
     struct locator locator = {.id = id};
     str_copy(locator.name, sizeof(locator.name), name);
     if (!text_is_listed(role, ROLE_WORKER " " ROLE_CONTROLLER " " ROLE_STANDBY " " ROLE_FETCHER
-                                          " " ROLE_QUERY_TASK))
+                                          " " ROLE_PACKER " " ROLE_QUERY_TASK))
         return -1;
     ignore_write_signals();
     if (str_equal(role, ROLE_WORKER))
         return worker_main((int)strtol(word, NULL, 10), false, &locator);
     if (str_equal(role, ROLE_FETCHER))
         return fetcher_main(name, id);
+    if (str_equal(role, ROLE_PACKER))
+        return packer_main(name, id, wait_for_run);
     if (str_equal(role, ROLE_QUERY_TASK))
         return query_task_main(name, id, word);
     return replica_main(name, id, str_equal(role, ROLE_STANDBY), word);

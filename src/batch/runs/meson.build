@@ -12,7 +12,7 @@ if have_os
     'results/verify.c',
     'verbs/after.c', 'verbs/history.c', 'verbs/job_list.c', 'verbs/launch.c', 'verbs/resend.c',
     'verbs/restart.c', 'verbs/session.c', 'verbs/steer.c', 'verbs/summary.c', 'verbs/survey.c',
-    'verbs/verbs.c')
+    'verbs/packer.c', 'verbs/verbs.c')
   runs_lib = static_library('runs', runs_sources, dependencies: run_dep)
   runs_dep = declare_dependency(link_with: runs_lib, dependencies: run_dep)
   programs += executable('pvm-run', 'main.c', dependencies: runs_dep, kwargs: task_options)

@@ -16,7 +16,7 @@ enum { SHELLS, PYTHONS };
 
 static const struct runner runners[] = {
     [SHELLS] = {"sh bash dash ash ksh mksh zsh csh tcsh fish", WORD_SCRIPT, "oO", "s"},
-    [PYTHONS] = {"python pypy ipython", WORD_SCRIPT, "WX", "c"},
+    [PYTHONS] = {"python pypy ipython", WORD_SCRIPT, "WX", "cm"},
     {"perl ruby lua luajit node php Rscript R octave tclsh gnuplot", WORD_SCRIPT, "Ir", "eE"},
     {"julia", WORD_SCRIPT, "tp", "eE"},
     {"java", WORD_SCRIPT, "ph", ""},
@@ -58,8 +58,6 @@ static void read_option(struct command_reader *reader, const char *option)
         return;
     if (runner == &runners[SHELLS] && strchr(option, 'c'))
         reader->next = WORD_COMMANDS;
-    else if (runner == &runners[PYTHONS] && last == 'm')
-        reader->next = WORD_MODULE;
     else if (strchr(runner->with_code, last) || (last == '-' && runner->starts == WORD_SCRIPT))
         reader->next = WORD_ARGUMENT;
     reader->takes_value = strchr(runner->with_value, last) != NULL;
@@ -110,11 +108,4 @@ size_t command_find_code(const char *file, const char *const *argv, size_t count
             runner = i;
     }
     return runner;
-}
-
-bool command_is_script_name(const char *name)
-{
-    const char *dot = strrchr(name, '.');
-    return dot && is_listed(dot + 1, strlen(dot + 1),
-                            "py sh bash pl rb R r jl js lua php tcl awk sed jar ipynb");
 }

@@ -14,7 +14,6 @@ enum word_role {
     WORD_RUNNER,   /* an interpreter, or a program like nice */
     WORD_PROGRAM,  /* any other that is started */
     WORD_SCRIPT,   /* that an interpreter reads */
-    WORD_MODULE,   /* after python -m */
     WORD_COMMANDS, /* after sh -c */
     WORD_ARGUMENT
 };
@@ -30,7 +29,5 @@ enum word_role command_read(struct command_reader *reader, const char *word);
 /* The place in |argv| of the script, or of the program with a path, that the runner |file| starts;
  * or |count|. */
 size_t command_find_code(const char *file, const char *const *argv, size_t count);
-/* True if |name| ends as scripts do. */
-bool command_is_script_name(const char *name);
 
 #endif

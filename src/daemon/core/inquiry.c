@@ -18,7 +18,7 @@
 #define ASK_NS (NS_PER_S / 2)
 
 #define VERSIONS_NS (2 * NS_PER_S)
-#define KEPT_NS (5 * NS_PER_S)
+#define FOLDER_NS (5 * NS_PER_S)
 
 enum { MISSING_SHOWN = 16 }; /* missing members listed for one barrier */
 
@@ -239,17 +239,14 @@ static void ended_look(struct node *node, struct wait *wait, struct wait_part *p
     answer_report(node, wait, part, &report);
 }
 
-/* The shell gets the time, on this host's clock, at which the tasks began. */
-static void kept_look(struct node *node, struct wait *wait, struct wait_part *part,
-                      const struct question *question)
+/* A file system that hangs must not hold up the asker. */
+static void folder_look(struct node *node, struct wait *wait, struct wait_part *part,
+                        const struct question *question)
 {
-    const uint64_t start_ns = ended_first_start_ns(node, question->limit);
-    if (timer_set(node, &wait->timer, node->now_ns + KEPT_NS) < 0)
+    if (timer_set(node, &wait->timer, node->now_ns + FOLDER_NS) < 0)
         answer_part(node, wait, part, STATUS_NO_MEM, NULL);
-    else if (start_ns == UINT64_MAX)
-        answer_part(node, wait, part, STATUS_OK, NULL);
     else
-        ask_shell(node, wait, question, start_ns);
+        ask_shell(node, wait, question, 0);
 }
 
 /* The shell sees the processes of other virtual machines, but not those on compute nodes. */
@@ -565,7 +562,8 @@ static const struct topic {
     {"versions", OF_HOST, NULL, versions_look}, {"settings", OF_HOST, NULL, settings_look},
     {"log", OF_HOST, NULL, look_in_shell},      {"tasks", OF_HOST, NULL, look_in_shell},
     {"paths", OF_HOST, NULL, look_in_shell},    {"stack", OF_TASK, NULL, look_in_shell},
-    {"ended", OF_HOST, NULL, ended_look},       {"kept ", OF_HOST, NULL, kept_look},
+    {"ended", OF_HOST, NULL, ended_look},       {"folder ", OF_HOST, NULL, folder_look},
+    {"inventory ", OF_HOST, NULL, folder_look},
     {"wait", OF_TASK, NULL, wait_look},         {"unqueue", OF_TASK, NULL, unqueue_look},
     {"nodes", OF_HOST, mpp_report_nodes, NULL}, {"mixed", OF_HOST, report_mixed, NULL},
     {"lost", OF_HOST, report_losses, NULL},     {"teams", OF_HOST, report_teams, NULL},

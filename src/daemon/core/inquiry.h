@@ -12,8 +12,8 @@
  *     versions "host", without the hosts that do not answer within 2 s
  *     settings the variables that are set for it, or by its options (base/settings.def)
  *     ended   its recently ended tasks and their resource usage
- *     kept MARK FOLDER: a file (system/kept_files.h) that was written since the first task began
- *             that the task |limit| owns or has spawned; without the hosts that take over 5 s
+ *     inventory FOLDER, folder FOLDER: list the caller's folder, and compare a host's own folder
+ *             with that list (os/inventory.h); without the hosts that take over 5 s
  *     marked VARIABLE=VALUE: its name, if a task or another process of the user's there has that
  *             variable of base/checkpoint.h
  *     paths   the hosts that it does not reach by plain UDP (pvmd/carry/paths.h)
@@ -24,7 +24,8 @@
  *     nodes   its allocated compute nodes and their tasks (core/tasks/mpp.h)
  *     "gates" the pending barriers and their missing members, from the master
  *
- * All but log and stack are reports (base/report.h). EFFECT_LOOK fetches facts from the shell.
+ * All but log, stack, inventory and folder are reports (base/report.h). EFFECT_LOOK fetches facts
+ * from the shell.
  *
  * For "wait" the daemon asks the task itself (TM_ASK); a task that does not reply is running its
  * own code. Publishing each wait in shared memory would cost every call time, and would miss tasks

@@ -177,7 +177,8 @@ def main(first, end, host, _, *ipython):
             session = Session(seed, shell)
             try:
                 session.play()
-                assert not warnings, warnings[0].getMessage()
+                told = [record.getMessage() for record in warnings]
+                assert all(text.endswith("it holds your home") for text in told), told
             except Exception:
                 print(f"seed {seed}:", *session.steps, sep="\n", file=sys.stderr)
                 raise

@@ -165,14 +165,6 @@ static void act_on_verdict(struct dispatch *dispatch, struct job *job, enum verd
         tell_aside(dispatch, job, true);
 }
 
-static void repeat_elsewhere(struct dispatch *dispatch, const struct attempt *attempt,
-                             struct job *job)
-{
-    pvmjobs_set_aside(dispatch->queue, attempt->worker, attempt->job, attempt->run_us);
-    if (pvmjobs_repeat(dispatch->queue, attempt->job, 0))
-        display_retry(dispatch->display, job);
-}
-
 static void attempt_ended(struct dispatch *dispatch, struct remote *remote, struct job *job)
 {
     const double factor = dispatch->options->timeout.factor;
@@ -182,12 +174,9 @@ static void attempt_ended(struct dispatch *dispatch, struct remote *remote, stru
         const double timeout_us = factor * (double)median_add(&dispatch->median, attempt.run_us);
         dispatch->timeout_us = (uint64_t)MIN_OF(MAX_OF(timeout_us, TIMEOUT_US_MIN), 1e15);
     }
-    remote->has_succeeded |= attempt.has_succeeded;
     if (job->is_given_up) /* its host is not to blame */
         pvmjobs_result(dispatch->queue, remote->id, attempt.job, attempt.has_succeeded,
                        attempt.run_us);
-    else if (remote->lacks_files && !attempt.has_succeeded && !dispatch->is_stopping)
-        repeat_elsewhere(dispatch, &attempt, job);
     else
         act_on_verdict(dispatch, job, health_take(&dispatch->health, &attempt, now_us()));
 }
@@ -297,7 +286,7 @@ void dispatch_limit(struct dispatch *dispatch, const struct limits *limits)
     pacing_limit(&dispatch->pacing, limits);
 }
 
-static void renew_files(struct dispatch *dispatch);
+static void send_due_files(struct dispatch *dispatch);
 
 void dispatch_act(struct dispatch *dispatch, struct strbuf *out)
 {
@@ -310,7 +299,10 @@ void dispatch_act(struct dispatch *dispatch, struct strbuf *out)
     dispatch->due_us = health_review(&dispatch->health, now);
     if (dispatch->workers.count > 0)
         description_ask(&dispatch->program, dispatch->plan, out);
-    renew_files(dispatch);
+    send_due_files(dispatch);
+    host_folders_tell(&dispatch->folders, dispatch->health.expects_workers);
+    if (dispatch->folders.due_us)
+        dispatch->due_us = MIN_OF(dispatch->due_us, dispatch->folders.due_us);
     pvmjobs_pause(dispatch->queue, dispatch->is_paused || dispatch->adopting_count > 0 ||
                                        dispatch->program.open_count > 0 ||
                                        now < dispatch->start_us);
@@ -379,6 +371,7 @@ static void remote_remove(struct dispatch *dispatch, struct remote *remote, bool
     health_remove(&dispatch->health, remote->id);
     pvmjobs_worker_remove(dispatch->queue, remote->id, is_loss);
     sender_fini(&remote->site.sender);
+    strbuf_fini(&remote->site.remark);
     mem_free(map_remove(&dispatch->workers, remote->id));
 }
 
@@ -439,28 +432,6 @@ static void remote_misfit(struct dispatch *dispatch, struct remote *remote, stru
     strbuf_fini(&problem);
 }
 
-static bool is_last_fit(const struct dispatch *dispatch, const struct remote *remote)
-{
-    for (size_t i = 0; i < dispatch->workers.count; i++)
-        if (remote_at(dispatch, i) != remote && remote_at(dispatch, i)->state != UNFIT)
-            return false;
-    return true;
-}
-
-/* A job fails on this worker because a file of the user is missing. Programs travel by themselves
- * and data do not, so the host gets no further jobs, unless one has succeeded there or no other
- * host is left. */
-static void remote_lacks_file(struct dispatch *dispatch, struct remote *remote)
-{
-    struct strbuf problem = {0};
-    if (remote->state != READY || remote->has_succeeded ||
-        options_pin_jobs(dispatch->options) || is_last_fit(dispatch, remote))
-        return;
-    remote->lacks_files = true;
-    text_addf(&problem, "it lacks their files, so those that fail there run on another host");
-    remote_unfit(dispatch, remote, problem);
-}
-
 /* Equal for the workers of one host, or of one of its compute nodes. */
 static uint64_t place_of(const struct remote *remote)
 {
@@ -505,13 +476,13 @@ static void take_hello(struct dispatch *dispatch, struct remote *remote)
     pacing_greet(&dispatch->pacing, remote);
     if (site->hello.node)
         site->name = keep_name(dispatch, site->hello.name, strlen(site->hello.name));
+    remote->awaits_setup = true;
     if (remote->is_old)
         return;
-    remote->edition = description_is_awaited(&dispatch->program) ? 0 : dispatch->edition;
     if ((!options->copies && is_second_on_node(dispatch, remote)) ||
         (options->is_nonall && !site->entry))
         dispatch_retire(dispatch, remote);
-    else if (!is_able(dispatch, site, &problem) || plan_send(dispatch->plan, site, &problem) < 0)
+    else if (!is_able(dispatch, site, &problem))
         remote_unfit(dispatch, remote, problem);
 }
 
@@ -539,6 +510,8 @@ static void take_room(struct dispatch *dispatch, struct remote *remote, uint64_t
         remote->site.slots = (uint32_t)MAX_OF(MIN_OF(fitting_jobs, remote->site.slots), 1);
     if (remote->state == PREPARING)
         take_ready(dispatch, remote);
+    if (remote->state == READY)
+        host_folders_note(&dispatch->folders, &remote->site);
 }
 
 static void take_adopted(struct dispatch *dispatch, struct remote *remote, uint32_t slots)
@@ -604,6 +577,8 @@ static void take_record(struct dispatch *dispatch, struct remote *remote,
         break;
     case RECORD_ABILITIES:
         remote->site.abilities = record->number;
+        str_format(remote->site.folder_mark, FOLDER_MARK_BYTES, "%.*s", (int)rd_left(&record->body),
+                   (const char *)record->body.at);
         remote->site.descriptions =
             remote->site.abilities & ABLE_PROGRAM ? dispatch->program.bytes : NULL;
         break;
@@ -630,13 +605,7 @@ static void take_record(struct dispatch *dispatch, struct remote *remote,
     case RECORD_OFFER: remote->offer.count += (uint32_t)record->number; break;
     case RECORD_SLOTS: offer_take_slots(&remote->offer, record); break;
     case RECORD_NOTE: notes_tell(&dispatch->notes, display, remote->site.name, record->body); break;
-    case RECORD_KEPT:
-        notes_take_kept(&dispatch->notes, dispatch->plan, &remote->site, record->body);
-        break;
-    case RECORD_LACKS:
-        if (job && notes_take_lacks(&dispatch->notes, display, dispatch->plan, job, record))
-            remote_lacks_file(dispatch, remote);
-        break;
+    case RECORD_FOLDER: host_folders_take(&dispatch->folders, &remote->site, record); break;
     case RECORD_OUTPUT: take_output(dispatch, remote, job, record->body); break;
     case RECORD_WANT:
         if (job && job->block)
@@ -684,23 +653,53 @@ size_t dispatch_host_count(const struct dispatch *dispatch)
 
 void dispatch_renew_files(struct dispatch *dispatch, uint64_t edition)
 {
-    dispatch->program.is_asked &= edition == dispatch->edition;
+    if (edition == dispatch->edition)
+        return;
+    dispatch->program.is_asked = false;
+    dispatch->folders.is_outdated = true;
     dispatch->edition = edition;
 }
 
-static void renew_files(struct dispatch *dispatch)
+/* A worker of an earlier controller gets the inventory again: the files of its copy may not all
+ * have come, and the user may not have been told of its case. */
+static void send_files(struct dispatch *dispatch, struct remote *remote)
 {
+    struct site *site = &remote->site;
+    struct strbuf problem = {0};
+    const bool had_copy = site->has_copy;
+    if (!host_folders_decide(&dispatch->folders, site)) {
+        if (remote->state == PREPARING)
+            dispatch->folderless_count++;
+        return;
+    }
+    if (remote->state == PREPARING) {
+        plan_send(dispatch->plan, site, &problem);
+    } else if (had_copy && !site->has_copy) {
+        text_addf(&problem, "%s", strbuf_text(&site->remark));
+    } else if (remote->edition != dispatch->edition) {
+        record_put(sender_tail(&site->sender), RECORD_RECALL, 0, NULL, 0);
+        plan_send_files(dispatch->plan, site, &problem);
+    } else {
+        plan_send_inventory(site);
+    }
+    if (remote->state == READY && !site->inventory)
+        host_folders_note(&dispatch->folders, site);
+    remote->awaits_setup = false;
+    remote->edition = dispatch->edition;
+    if (problem.length > 0)
+        remote_unfit(dispatch, remote, problem);
+}
+
+static void send_due_files(struct dispatch *dispatch)
+{
+    dispatch->folderless_count = 0;
     if (description_is_awaited(&dispatch->program))
         return;
     for (size_t i = 0; i < dispatch->workers.count; i++) {
         struct remote *remote = remote_at(dispatch, i);
-        struct strbuf problem = {0};
-        if (remote->state != READY || remote->edition == dispatch->edition)
-            continue;
-        remote->edition = dispatch->edition;
-        record_put(sender_tail(&remote->site.sender), RECORD_RECALL, 0, NULL, 0);
-        if (plan_send_files(dispatch->plan, &remote->site, &problem) < 0)
-            remote_unfit(dispatch, remote, problem);
+        const bool is_outdated = remote->state == READY && remote->edition != dispatch->edition;
+        if (is_outdated || (remote->awaits_setup && remote->state != UNFIT))
+            send_files(dispatch, remote);
     }
 }
 
@@ -757,6 +756,7 @@ void dispatch_init(struct dispatch *dispatch, const struct plan *plan,
     need_memory(dispatch->queue != NULL);
     dispatch->health = (struct health){.queue = dispatch->queue, .tell = tell_health,
                                        .context = dispatch};
+    dispatch->folders = (struct host_folders){plan, .display = display};
     host_states_init(&dispatch->host_states, &options->host_list);
     WORDS_EACH(warning, &plan->warnings)
         display_say(display, "%s", warning);
@@ -770,7 +770,7 @@ void dispatch_fini(struct dispatch *dispatch)
     dispatch_stop(dispatch);
     dispatch_drop_workers(dispatch);
     dispatch_act(dispatch, NULL);
-    notes_tell_kept(&dispatch->notes, dispatch->display);
+    host_folders_fini(&dispatch->folders);
     health_fini(&dispatch->health);
     pvmjobs_destroy(dispatch->queue, NULL);
     map_fini(&dispatch->workers);

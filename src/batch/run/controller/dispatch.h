@@ -9,6 +9,7 @@
 #include "base/arena.h"
 #include "run/controller/description.h"
 #include "run/controller/health.h"
+#include "run/controller/host_folders.h"
 #include "run/controller/host_states.h"
 #include "run/controller/notes.h"
 #include "run/controller/pacing.h"
@@ -41,6 +42,8 @@ struct dispatch {
     uint64_t retried_count;            /* failures that dispatch_retry() has taken back */
     uint64_t edition;                  /* of dispatch_renew_files() */
     struct notes notes;
+    struct host_folders folders;
+    size_t folderless_count; /* of those preparing, the workers that wait for the inventory */
     struct description program;
     struct misfits misfits;
     bool has_other_computers;

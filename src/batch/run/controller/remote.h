@@ -16,9 +16,8 @@ struct remote {
     uint64_t timeout_us;  /* as last sent */
     uint64_t edition;     /* of its files; 0 if an earlier controller has sent them */
     struct receipt receipt;
-    bool is_old; /* its RECORD_ADOPTED is awaited */
-    bool has_succeeded;
-    bool lacks_files; /* it is unfit for that, and its failures do not count */
+    bool awaits_setup; /* or, once it is ready, the inventory and the remark */
+    bool is_old;       /* its RECORD_ADOPTED is awaited */
 };
 
 #endif

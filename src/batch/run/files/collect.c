@@ -3,6 +3,7 @@
 #include "run/files/collect.h"
 
 #include "base/hash.h"
+#include "base/mem.h"
 #include "os/clock.h"
 #include "run/util/tree.h"
 
@@ -29,14 +30,9 @@ struct origin {
     const char *place; /* below the job's tree; NULL = outside */
 };
 
-struct known {
-    uint64_t state, mtime_ns;
-};
-
-static uint64_t state_of(const struct collection *collection, const char *path,
-                         const struct stat *status)
+static const struct baseline *tree_of(const struct collection *collection)
 {
-    return hash_number(file_stamp(status), digest_of(&collection->scratch->digests, path, status));
+    return collection->slot_tree ? &collection->slot_tree->baseline : &collection->job_tree;
 }
 
 static void escape_wildcards(struct strbuf *text, const char *bytes, size_t length)
@@ -60,16 +56,6 @@ static size_t locate_name(const struct collection *collection, const char *name,
 }
 
 /* ---- before the job ---- */
-
-static void note_known(void *context, const char *path, const char *below,
-                       const struct stat *status)
-{
-    struct collection *collection = context;
-    struct known *known = entry_make(&collection->known, path_key(below), sizeof(*known));
-    *known = (struct known){state_of(collection, path, status), file_mtime_ns(status)};
-    if (!S_ISDIR(status->st_mode))
-        words_add(&collection->sent, path);
-}
 
 /* Makes the folders that lead to a name of --return, as far as they have no wildcards. */
 static void make_folders_for(const struct collection *collection, const char *pattern,
@@ -103,11 +89,10 @@ static struct file_note note_for(const struct origin *origin, const char *path, 
         note.sent_mtime_ns = scratch_lent_mtime_ns(collection->scratch, path);
         return note;
     }
-    const struct known *known = map_get(&collection->known,
+    const struct known *known = map_get(&tree_of(collection)->known,
                                         hash_bytes(path_key(origin->place), below, strlen(below)));
     note.sent_mtime_ns = known ? known->mtime_ns : 0;
-    note.role = known && known->state == state_of(collection, path, status) ? FILE_UNCHANGED
-                                                                            : FILE_NAMED;
+    note.role = baseline_is_unchanged(known, path, status) ? FILE_UNCHANGED : FILE_NAMED;
     return note;
 }
 
@@ -181,7 +166,7 @@ static const char *place_in_tree(const struct collection *collection, const char
     const bool is_link = slash && lstat(path, &status) == 0 && S_ISLNK(status.st_mode);
     const size_t length = is_link ? (size_t)(slash - path) : strlen(path);
     str_format(folder, sizeof(folder), "%.*s", (int)length, path);
-    if (collection->tree.length == 0 || !realpath(collection->tree.text, tree) ||
+    if (tree_of(collection)->top.length == 0 || !realpath(tree_of(collection)->top.text, tree) ||
         !realpath(folder, real) || !str_has_prefix(real, tree) || !strchr("/", real[strlen(tree)]))
         return NULL;
     if (is_link)
@@ -269,7 +254,8 @@ static uint64_t version_of(const struct collection *collection, const char *name
 static void note_old(struct collection *collection, const char *word, const char *value)
 {
     struct strbuf name = {0}, names = {0};
-    if (collection->tree.length > 0 || (strpbrk(word, wildcards) && is_common(collection, word)))
+    if (tree_of(collection)->top.length > 0 ||
+        (strpbrk(word, wildcards) && is_common(collection, word)))
         return;
     find_word(&(struct origin){.collection = collection}, word, value, &name, &names);
     WORDS_EACH(found, &names) {
@@ -297,7 +283,6 @@ static void expect_return(struct collection *collection, const char *word, const
 
 void collection_begin(struct collection *collection)
 {
-    struct strbuf ignored = {0};
     collection->start_us = clock_wall_us();
     WORDS_EACH(pattern, &collection->setup->returns) {
         if (!template_names_many(&collection->setup->template, pattern, collection->job))
@@ -306,10 +291,8 @@ void collection_begin(struct collection *collection)
             WORDS_EACH(value, &collection->job->values)
                 expect_return(collection, pattern, value);
     }
-    if (collection->tree.length > 0)
-        tree_walk(collection->tree.text, &(struct tree_visitor){note_known, collection, false},
-                  &ignored);
-    strbuf_fini(&ignored);
+    if (collection->job_tree.top.length > 0)
+        baseline_note_all(&collection->job_tree);
 }
 
 /* False if nothing is found. */
@@ -351,38 +334,70 @@ static void gather_word(struct collection *collection, const char *word, struct 
 
 /* ---- new files ---- */
 
-/* The name that the job has for a |path| in its tree, or else the one that it has in the run. */
-static const char *name_of(const struct collection *collection, const char *path)
+/* The job's name for what lies |below| the top of its tree, or else the absolute one. */
+static const char *name_of(const struct collection *collection, const char *below)
 {
-    const size_t length = collection->folder.length;
-    const bool is_inside = str_has_prefix(path, collection->folder.text) && path[length] == '/';
-    return path + (is_inside ? length + 1 : collection->tree.length);
+    const char *folder = collection->scratch->folder;
+    const size_t length = strlen(folder);
+    return str_has_prefix(below, folder) && below[length] == '/' ? below + length + 1 : below;
 }
 
-static void add_if_new(void *context, const char *path, const char *below,
-                       const struct stat *status)
+static void add_written(struct collection *collection, const char *below)
 {
-    struct collection *collection = context;
-    const struct known *known = map_get(&collection->known, path_key(below));
-    const char *name = name_of(collection, path);
-    if (map_get_flags(&collection->returned, file_stamp(status)) ||
-        (known && known->state == state_of(collection, path, status)))
+    const struct known *known = map_get(&tree_of(collection)->known, path_key(below));
+    char path[PATH_BYTES];
+    struct stat status;
+    str_format(path, sizeof(path), "%s%s", tree_of(collection)->top.text, below);
+    if (lstat(path, &status) < 0 || map_get_flags(&collection->returned, file_stamp(&status)))
         return;
     if (collection->setup->returns_new_files)
-        sender_add_file(&collection->sender, path, status, 0, name,
-                        (struct file_note){.role = FILE_NEW});
-    else if (S_ISREG(status->st_mode))
-        text_fail(&collection->dropped, "%s", name);
+        sender_add_file(
+            &collection->sender, path, &status, 0, name_of(collection, below),
+            (struct file_note){.role = FILE_NEW, .sent_mtime_ns = known ? known->mtime_ns : 0});
+    else if (S_ISREG(status.st_mode))
+        text_fail(&collection->dropped, "%s", name_of(collection, below));
 }
 
+static int compare_backwards(const void *one, const void *other)
+{
+    return strcmp(*(char *const *)other, *(char *const *)one);
+}
+
+/* The content of a folder goes before the folder. */
+static void add_removed(struct collection *collection)
+{
+    const struct baseline *tree = tree_of(collection);
+    char **names = words_array(&tree->removed);
+    qsort((void *)names, words_count(&tree->removed), sizeof(*names), compare_backwards);
+    for (char **name = names; *name && collection->slot_tree; name++) {
+        const struct known *known = map_get(&tree->known, path_key(*name));
+        sender_add_file(&collection->sender, "", &(struct stat){.st_mode = S_IFDIR}, 0,
+                        name_of(collection, *name),
+                        (struct file_note){.role = FILE_REMOVED, .sent_mtime_ns = known->mtime_ns});
+    }
+    mem_free((void *)names);
+}
+
+/* Removals go last, so that a file that was moved is never in neither place. But a folder and a
+ * file cannot replace each other. */
 void collection_gather(struct collection *collection, struct strbuf *error)
 {
+    const struct baseline *tree = tree_of(collection);
     struct strbuf failure = {0};
     WORDS_EACH(word, &collection->setup->returns)
         gather_word(collection, word, error);
-    if (collection->tree.length > 0)
-        tree_walk(collection->tree.text, &(struct tree_visitor){add_if_new, collection, false},
-                  &failure);
+    if (tree->top.length == 0)
+        return;
+    if (collection->slot_tree)
+        folder_copy_compare(collection->copy, collection->slot_tree, &failure);
+    else
+        baseline_compare(&collection->job_tree, NULL, &failure);
+    if (tree->has_new_kind)
+        add_removed(collection);
+    WORDS_EACH(name, &tree->written)
+        add_written(collection, name);
+    if (!tree->has_new_kind)
+        add_removed(collection);
     if (failure.length > 0 && collection->setup->returns_new_files)
         text_fail(error, "cannot bring back %s; let the job leave it readable", failure.text);
     strbuf_fini(&failure);
@@ -403,10 +418,8 @@ static bool warn_of_dropped(const struct collection *collection, struct strbuf *
 static bool warn_of_removed(const struct collection *collection, struct strbuf *warnings)
 {
     struct strbuf name = {0};
-    struct stat status;
-    WORDS_EACH(path, &collection->sent)
-        if (lstat(path, &status) < 0)
-            text_fail(&name, "%s", name_of(collection, path));
+    if (!collection->slot_tree && tree_of(collection)->removed.length > 0)
+        text_addf(&name, "%s", name_of(collection, tree_of(collection)->removed.text));
     scratch_find_removed(collection->scratch, collection->job->number, &name);
     const bool is_found = name.length > 0;
     if (is_found)
@@ -473,12 +486,10 @@ void collection_settle(struct collection *collection)
 void collection_fini(struct collection *collection)
 {
     strbuf_fini(&collection->folder);
-    strbuf_fini(&collection->tree);
+    baseline_fini(&collection->job_tree);
     strbuf_fini(&collection->dropped);
     strbuf_fini(&collection->untouched);
-    strbuf_fini(&collection->sent);
     map_fini(&collection->old);
-    map_free_values(&collection->known);
     map_fini(&collection->returned);
     sender_fini(&collection->sender);
     *collection = (struct collection){0};

@@ -2,6 +2,7 @@
 /*
  * Finds the files that go back after a job: those that --return names, or without that option all
  * that the job has made or changed in its tree of the scratch folder (run/files/scratch.h).
+ * From a copy of the run's folder the names that the job has removed go back too.
  *
  * A file that the job has written in its final place is sent only if the run has a journal. If all
  * jobs name the same folder or pattern, each state of such a file is sent once, with the first job
@@ -11,26 +12,26 @@
 #define RUN_FILES_COLLECT_H
 
 #include "base/map.h"
-#include "run/files/scratch.h"
+#include "run/files/folder_copy.h"
 #include "run/files/sender.h"
 
 struct collection {
     const struct setup *setup;
     const struct binding *job;
     struct scratch *scratch;
-    struct strbuf folder; /* where the job runs; empty = the worker's */
-    struct strbuf tree;   /* empty = the job has none */
-    uint64_t start_us;    /* since 1970 */
-    struct map known;     /* hash of a path below |tree| -> its state before the job */
-    struct strbuf sent;   /* word list: the paths of the files among these */
-    struct map returned;  /* stamps and hashed names of the files that --return names */
+    struct folder_copy *copy;
+    struct slot_tree *slot_tree; /* if the job runs in |copy| */
+    struct strbuf folder;        /* where the job runs; empty = the worker's */
+    struct baseline job_tree;    /* without a top unless the job has a tree of its own */
+    uint64_t start_us;           /* since 1970 */
+    struct map returned;         /* stamps and hashed names of the files that --return names */
     struct sender sender;
     struct strbuf dropped;   /* a new file that does not go back */
     struct map old;          /* without a tree: versions of the files of --return before the job */
     struct strbuf untouched; /* one of these that stands for the job's result */
 };
 
-/* Before the job starts, with the first five members and |sender| set. Makes the folders that
+/* Before the job starts, with the first seven members and |sender| set. Makes the folders that
  * --return needs. */
 void collection_begin(struct collection *collection);
 /* After the job: gives its files to |sender|. |error| tells of the first that is missing. */

@@ -4,7 +4,6 @@
 
 #include "base/program.h"
 #include "run/util/tree.h"
-#include "system/disk.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -135,16 +134,6 @@ bool file_receiver_is_torn(const struct file_receiver *receiver, const char *pat
     close(fds[0]);
     close(fds[1]);
     return fits && lacks_any;
-}
-
-int file_receiver_sync(const struct file_receiver *receiver)
-{
-    const int fd = open(strbuf_text(&receiver->draft), O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-    if (fd < 0)
-        return 0; /* a link */
-    const int status = disk_sync(fd);
-    close(fd);
-    return status;
 }
 
 void file_receiver_touch(const struct file_receiver *receiver)

@@ -30,8 +30,6 @@ bool file_receiver_is_there(const struct file_receiver *receiver, bool may_be_lo
 /* After the end: true if |path| is what a power cut may have left of the same content: it is cut
  * short, or has zeros in places. */
 bool file_receiver_is_torn(const struct file_receiver *receiver, const char *path);
-/* After the end: waits until the content is on the disk. */
-int file_receiver_sync(const struct file_receiver *receiver);
 /* After the end: sets the modification time of the file that is there. */
 void file_receiver_touch(const struct file_receiver *receiver);
 /* True for the hidden name of any draft. */

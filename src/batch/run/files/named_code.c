@@ -7,7 +7,6 @@
 #include "os/spawn.h"
 #include "run/util/file.h"
 
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -54,18 +53,6 @@ bool named_code_at(const struct strbuf *list, size_t index, struct named_code *c
 }
 
 /* ---- files ---- */
-
-/* Some file systems call all files executable. */
-static bool begins_as_program(const char *path)
-{
-    char head[4] = "";
-    const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    if (fd < 0)
-        return false;
-    (void)!read(fd, head, sizeof(head));
-    close(fd);
-    return memcmp(head, "#!", 2) == 0 || memcmp(head, "\177ELF", 4) == 0;
-}
 
 /* Writes the name of |word| in the run's folder. False if that is unknown. */
 static bool name_of(const struct finder *finder, const char *word, char name[PATH_BYTES])
@@ -121,13 +108,11 @@ static void consider_word(struct finder *finder, const char *word, enum word_rol
         path_of(finder, name, path);
     if (stat(path, &status) < 0 || !S_ISREG(status.st_mode) || access(path, R_OK) < 0)
         return;
-    const bool has_program_path = strchr(word, '/') && access(path, X_OK) == 0;
-    const bool is_run = role == WORD_SCRIPT || is_in_path || (is_started && has_program_path);
-    if (!(is_run || command_is_script_name(word) ||
-          (has_program_path && begins_as_program(path))) ||
-        !program_files_belong_to_user(path, getenv("HOME")))
+    const bool is_run = role == WORD_SCRIPT || is_in_path ||
+                        (is_started && strchr(word, '/') && access(path, X_OK) == 0);
+    if (!is_run || !program_files_belong_to_user(path, getenv("HOME")))
         return;
-    code.use = is_run ? use_of(finder, &status) : CODE_NAMED;
+    code.use = use_of(finder, &status);
     code.name = is_in_path ? word : name;
     code.path = path;
     finder->is_over_limit |= words_count(finder->list) == (size_t)3 * NAMED_CODE_MAX;
@@ -175,11 +160,6 @@ static void take_word(struct finder *finder, const char *at, size_t length, bool
     finder->is_moving = role == WORD_PROGRAM && text_is_listed(word, "cd pushd");
     finder->may_make |= role == WORD_SCRIPT ||
                         (role == WORD_PROGRAM && !text_is_listed(word, make_no_code));
-    if (role == WORD_MODULE) {
-        for (char *dot = word; (dot = strchr(dot, '.'));)
-            *dot = '/';
-        str_copy(word + strlen(word), sizeof(word) - strlen(word), ".py");
-    }
     if (role == WORD_COMMANDS)
         take_inner_script(finder, at, at + length);
     else if (!template_use_of(template, word).any &&

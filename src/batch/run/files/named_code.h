@@ -15,7 +15,7 @@ enum { NAMED_CODE_MAX = 16 };
 enum code_use {
     CODE_RUN = 'R',
     CODE_RUN_LATER = 'L', /* after a command that may have made it, as in `make && ./m` */
-    CODE_NAMED = 'N'      /* perhaps it is only read, so it is only compared */
+    CODE_NAMED = 'N'      /* only from older releases: a file that is perhaps only read */
 };
 
 struct named_code {

@@ -4,6 +4,7 @@
  *   1. plan_send_probe() sends the names of the run's folder. The worker answers with its hello,
  *      which tells whether it is on this computer, and whether it has that very folder.
  *   2. plan_send() sends the setup, the files for all jobs, the programs, and RECORD_CHECK.
+ *      A host that gets an inventory first answers that: run/controller/host_folders.h.
  *   3. After the worker's RECORD_READY, plan_send_job() sends each job behind its files.
  *
  * Records are queued behind the files that precede them (run/files/sender.h). Otherwise a job could
@@ -11,6 +12,7 @@
 #include "run/files/plan.h"
 
 #include "base/program.h"
+#include "os/inventory.h"
 #include "os/program_files.h"
 #include "os/spawn.h"
 #include "run/util/folder.h"
@@ -32,15 +34,6 @@ static const char *named_workdir(const struct options *options)
 {
     const char *workdir = options->workdir;
     return workdir && !str_equal(workdir, ".") && !str_equal(workdir, "...") ? workdir : NULL;
-}
-
-static bool runs_named_code(const struct plan *plan)
-{
-    struct named_code code;
-    for (size_t i = 0; named_code_at(&plan->named_code, i, &code); i++)
-        if (code.use != CODE_NAMED)
-            return true;
-    return false;
 }
 
 /* True if --copy concerns the first word. */
@@ -82,30 +75,13 @@ static void find_program(struct plan *plan, struct strbuf *error)
     find_named_code(plan);
     if (copies_first(plan))
         sender_check(plan->program_path, error);
-    else if (plan->options->copies_program && !runs_named_code(plan))
+    else if (plan->options->copies_program && plan->named_code.length == 0)
         text_fail(error,
                   "--copy finds no executable file \"%s\" here; begin the command with "
                   "its path, or send files with --basefile",
                   plan->program.text);
     if (use.any || (template->is_shell && !is_here))
         text_cut(&plan->program, 0);
-}
-
-/* In `--copy tool script`, the tool may be an interpreter that we do not know. Its script is then
- * not sent, and a host may run an old version. */
-static void warn_of_script(struct plan *plan)
-{
-    const struct template *template = &plan->options->template;
-    const char *program = strbuf_text(&template->words), *script = program + strlen(program) + 1;
-    struct stat status;
-    if (!copies_first(plan) || runs_named_code(plan) || template->is_shell ||
-        strchr(program, '/') || script >= program + template->words.length ||
-        plan->basefiles.length > 0 || stat(script, &status) < 0 || !S_ISREG(status.st_mode))
-        return;
-    text_addf(&plan->warnings,
-              "--copy sends only %s, so each host uses its own %s; to send this "
-              "one, add --basefile %s%c",
-              program, script, script, 0);
 }
 
 /* ---- checks before the first job ---- */
@@ -173,7 +149,7 @@ int plan_init(struct plan *plan, const struct options *options, struct strbuf *e
 {
     *plan = (struct plan){
         .options = options, .computer = computer_identity(), .folder = folder_identity()};
-    kept_mark(".", options->detaches, plan->folder_mark); /* a server cannot check a file here */
+    folder_mark(".", plan->folder_mark);
     plan->run = rand_u64();
     plan->is_nested = settings_text(SETTING_PVM_WORKER) != NULL;
     plan->umask = umask(0);
@@ -191,7 +167,6 @@ int plan_init(struct plan *plan, const struct options *options, struct strbuf *e
     find_basefiles(plan, error);
     find_program(plan, error);
     check_options(plan, error);
-    warn_of_script(plan);
     return error->length > 0 ? -1 : 0;
 }
 
@@ -225,6 +200,11 @@ static const char *copy_setting(const struct plan *plan)
                                                                                           : given;
 }
 
+bool plan_may_copy(const struct plan *plan)
+{
+    return settings_take(SETTING_PVM_COPY, variable_of(plan, "PVM_COPY")).number != 0;
+}
+
 /* Below a named --workdir a relative path means another file than here. */
 static bool is_program_ours(const struct plan *plan)
 {
@@ -239,13 +219,13 @@ static bool is_program_ours(const struct plan *plan)
 }
 
 /* Returns the path of one of the PLAN_PROGRAMS, or NULL if it is each host's own. */
-static const char *program_at(const struct plan *plan, size_t index, enum code_use *use)
+static const char *program_at(const struct plan *plan, size_t index)
 {
-    struct named_code code = {.use = CODE_RUN, .path = plan->program_path};
-    const bool is_ours = index ? named_code_at(&plan->named_code, index - 1, &code)
-                               : is_program_ours(plan);
-    *use = code.use;
-    return is_ours ? code.path : NULL;
+    struct named_code code;
+    if (index == 0)
+        return is_program_ours(plan) ? plan->program_path : NULL;
+    return named_code_at(&plan->named_code, index - 1, &code) && code.use != CODE_NAMED ? code.path
+                                                                                        : NULL;
 }
 
 bool plan_list_libraries(const struct plan *plan, size_t index, struct program *program,
@@ -254,8 +234,7 @@ bool plan_list_libraries(const struct plan *plan, size_t index, struct program *
     const struct program_search search = {.library_path = variable_of(plan, "LD_LIBRARY_PATH"),
                                           .folder = plan->folders.text,
                                           .home = getenv("HOME")};
-    enum code_use use;
-    const char *path = program_at(plan, index, &use);
+    const char *path = program_at(plan, index);
     if (path && program_files_list(program, arena, path, &search) != 0) {
         program->count = 1;
         program->files->source = path;
@@ -279,12 +258,11 @@ void plan_list_program(const struct plan *plan, struct strbuf *files)
 
 bool plan_describe(const struct plan *plan, size_t index, struct strbuf *words)
 {
-    enum code_use use;
-    const char *path = program_at(plan, index, &use);
+    const char *path = program_at(plan, index);
     if (!path)
         return false;
     const char *libraries = variable_of(plan, "LD_LIBRARY_PATH"), *dot = strstr(path, "/./");
-    const char *copy = use == CODE_NAMED ? "0" : copy_setting(plan);
+    const char *copy = copy_setting(plan);
     text_addf(words, "%.*s%s%c", dot ? (int)(dot - path) : 0, path, dot ? dot + 2 : path, 0);
     text_addf(words, "LD_LIBRARY_PATH=%s%c", libraries ? libraries : "", 0);
     text_addf(words, PROGRAM_CALLER_FOLDER "%s%c", plan->folders.text, 0);
@@ -326,21 +304,52 @@ static bool shares_folder(const struct plan *plan, const struct site *site)
     return site->hello.folder == plan->folder && (!workdir || str_equal(workdir, "."));
 }
 
-static bool uses_scratch(const struct plan *plan, const struct site *site)
+/* Also through a file server. An older worker gives no mark. The marks of the user's own computer
+ * change when that boots again. */
+static bool sees_folder(const struct plan *plan, const struct site *site)
+{
+    return site->hello.folder &&
+           (site->hello.folder == plan->folder || (site->is_own && !site->hello.node) ||
+            (*site->folder_mark && !folder_marks_differ(plan->folder_mark, site->folder_mark)));
+}
+
+bool plan_concerns_folder(const struct plan *plan, const struct site *site)
+{
+    const struct options *options = plan->options;
+    if (options->is_nonall || options->basefiles.length + options->transfers.length > 0 ||
+        sees_folder(plan, site))
+        return false;
+    if (options->workdir)
+        return str_equal(options->workdir, ".") && site->hello.folder;
+    return options->returns.length == 0 || !plan_uses_scratch(plan, site);
+}
+
+bool plan_uses_scratch(const struct plan *plan, const struct site *site)
 {
     const struct options *options = plan->options;
     if (options->workdir)
         return str_equal(options->workdir, "...");
-    const bool lacks_folder = !site->hello.folder && !options->is_nonall;
-    return !shares_folder(plan, site) && (has_inputs(plan) || lacks_folder);
+    if (site->has_copy || (!site->hello.folder && !options->is_nonall))
+        return true;
+    if (options->basefiles.length + options->transfers.length > 0)
+        return !shares_folder(plan, site);
+    return has_inputs(plan) && !sees_folder(plan, site);
 }
 
-/* False if the options say where files go, or run/files/collect.h sees to them. */
-static bool may_keep_files(const struct plan *plan, const struct site *site)
+/* The words of a shell command are cut at its operators and quotes. */
+void plan_make_inventory(const struct plan *plan, struct strbuf *inventory)
 {
-    const struct options *options = plan->options;
-    return !named_workdir(options) && !options->is_nonall && options->returns.length == 0 &&
-           !has_inputs(plan) && !shares_folder(plan, site) && !uses_scratch(plan, site);
+    const struct template *template = &plan->options->template;
+    struct strbuf words = {0};
+    text_add(&words, template->words.text, template->words.length);
+    for (size_t i = 0; template->is_shell && i < words.length; i++)
+        if (strchr(shell_characters, words.text[i]) || strchr("'\"()", words.text[i]))
+            words.text[i] = '\0';
+    for (char **source = plan->options->sources; *source; source++)
+        words_add(&words, *source);
+    inventory_make(inventory, plan->folders.text, variable_of(plan, "HOME"), &words, SIZE_MAX);
+    need_memory(!inventory->failed);
+    strbuf_fini(&words);
 }
 
 /* Where the inputs of a job go, or those of all jobs. */
@@ -391,9 +400,9 @@ static void send_input(const struct delivery *to, const char *path)
 /* A script expects the program under its own name, and a program may look for files beside it. */
 static bool is_program_an_input(const struct plan *plan, const struct site *site)
 {
-    if (uses_scratch(plan, site) && program_is_relative_path(strbuf_text(&plan->program)))
+    if (plan_uses_scratch(plan, site) && program_is_relative_path(strbuf_text(&plan->program)))
         return !is_brought(site, 0); /* then the worker puts it there */
-    return plan->options->template.is_shell;
+    return plan->options->template.is_shell && !(site->has_copy && is_brought(site, 0));
 }
 
 static void send_common_inputs(const struct delivery *to)
@@ -463,11 +472,9 @@ static void send_setup(const struct plan *plan, struct site *site)
                           .has_environment = !options->no_env,
                           .shares_folder = shares_folder(plan, site),
                           .makes_folder = options->workdir && str_equal(options->workdir, "."),
-                          .uses_scratch = uses_scratch(plan, site),
+                          .uses_scratch = plan_uses_scratch(plan, site),
                           .returns_in_place = options->locator != NULL,
                           .returns_new_files = !options->workdir && options->returns.length == 0};
-    if (may_keep_files(plan, site))
-        str_copy(setup.folder_mark, sizeof(setup.folder_mark), plan->folder_mark);
     add_named_variables(plan, site, &setup.named_variables);
     text_addf(&setup.workdir, "%s", named_workdir(options) ? options->workdir : "");
     text_addf(&setup.term_seq, "%s", options->term_seq ? options->term_seq : "");
@@ -490,12 +497,22 @@ static void send_named_code(const struct plan *plan, struct site *site)
     }
 }
 
+void plan_send_inventory(struct site *site)
+{
+    if (!site->inventory)
+        return;
+    record_put(sender_tail(&site->sender), RECORD_FOLDER, 0, site->inventory->text,
+               site->inventory->length);
+    site->unanswered_count++;
+}
+
 int plan_send_files(const struct plan *plan, struct site *site, struct strbuf *problem)
 {
     const struct options *options = plan->options;
     const char *program = strbuf_text(&plan->program);
     char source[PATH_BYTES];
     const bool sends_itself = copies_first(plan) && !is_brought(site, 0);
+    plan_send_inventory(site);
     if (sends_itself && !shares_folder(plan, site) && !is_program_an_input(plan, site))
         sender_add_tree(&site->sender, source_of(plan, plan->program_path, source), 0,
                         program_last_name(program), FILE_PROGRAM, problem);
@@ -503,7 +520,7 @@ int plan_send_files(const struct plan *plan, struct site *site, struct strbuf *p
         send_common_inputs(&(struct delivery){plan, site, NULL, problem});
     /* `--copy python3 s.py` is meant for the script, so the host's own python3 will do. */
     const char *path = plan->program_path;
-    const bool takes_any_build = runs_named_code(plan) &&
+    const bool takes_any_build = plan->named_code.length > 0 &&
                                  (program_is_in_system(path) || program_interpreter_folder(path)) &&
                                  !program_files_belong_to_user(path, getenv("HOME"));
     if (site->descriptions && !sends_itself)
@@ -517,16 +534,14 @@ int plan_send_files(const struct plan *plan, struct site *site, struct strbuf *p
 int plan_send(const struct plan *plan, struct site *site, struct strbuf *problem)
 {
     const struct options *options = plan->options;
-    if (!site->hello.folder && !has_inputs(plan) && !options->copies_program &&
-        !is_any_brought(site) && !options->returns.length && !options->workdir &&
-        !options->is_nonall)
-        return text_fail(problem,
-                         "there is no folder %s; send what the jobs need with "
-                         "--basefile, or start in a folder that it has",
-                         plan->folders.text);
+    if (!site->hello.folder && plan_concerns_folder(plan, site) && !site->has_copy &&
+        !options->copies_program && !is_any_brought(site))
+        return text_fail(problem, "there is no folder %s, and %s", plan->folders.text,
+                         strbuf_text(&site->remark));
     send_setup(plan, site);
     plan_send_files(plan, site, problem);
-    record_put(sender_tail(&site->sender), RECORD_CHECK, 0, NULL, 0);
+    if (!site->inventory)
+        record_put(sender_tail(&site->sender), RECORD_CHECK, 0, NULL, 0);
     return problem->length > 0 ? -1 : 0;
 }
 

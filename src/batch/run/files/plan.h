@@ -13,13 +13,18 @@
 #include "run/util/system.h"
 #include "run/options/variables.h"
 #include "system/allowance.h"
+#include "system/folder_mark.h"
+
+/* Below the root of a detached run: the files of its folder, by their keys, and its inventory. */
+#define PLAN_STAGED_FOLDER "/.pvm-folder"
+#define PLAN_STAGED_INVENTORY PLAN_STAGED_FOLDER "/inventory"
 
 enum { PLAN_PROGRAMS = 1 + NAMED_CODE_MAX }; /* the first word, then the named code */
 
 struct plan {
     const struct options *options;
     uint64_t computer, folder; /* identities here */
-    char folder_mark[KEPT_MARK_BYTES];
+    char folder_mark[FOLDER_MARK_BYTES];
     uint64_t run;          /* as in struct setup */
     struct strbuf folders; /* body of RECORD_PROBE */
     struct strbuf program; /* that each host must have; empty if that is not known */
@@ -29,6 +34,7 @@ struct plan {
     struct variables variables;
     struct strbuf warnings; /* word list, for the user */
     bool is_nested;         /* a job has started the run */
+    bool is_of_older_release; /* which has started this detached run, and packs no folder */
     uint32_t umask;
     struct allowance allowance;
     const char *root; /* below which the files of absolute paths are; NULL = the real one */
@@ -45,6 +51,12 @@ struct site {
     uint32_t slots;
     const struct strbuf *descriptions; /* of the PLAN_PROGRAMS, maybe empty; NULL = takes none */
     struct sender sender;
+    /* For run/controller/host_folders.h. */
+    char folder_mark[FOLDER_MARK_BYTES];
+    const struct strbuf *inventory; /* that it is to get; NULL = none */
+    unsigned unanswered_count;      /* of the inventories that it got */
+    bool has_copy;                  /* its jobs run in a copy of the folder */
+    struct strbuf remark;           /* for the user */
 };
 
 /* Also checks the files that the options name. 0, or -1 with |error|. */
@@ -60,9 +72,19 @@ void plan_list_program(const struct plan *plan, struct strbuf *files);
 /* Writes the body of RECORD_DESCRIBE for one of the PLAN_PROGRAMS, or returns false if each host
  * simply runs its own. */
 bool plan_describe(const struct plan *plan, size_t index, struct strbuf *words);
+/* False if PVM_COPY forbids copies. */
+bool plan_may_copy(const struct plan *plan);
+/* Lists the run's folder (os/inventory.h). Only the user's computer can. */
+void plan_make_inventory(const struct plan *plan, struct strbuf *inventory);
+/* False if |site| sees the run's very folder, or if the options say which files its jobs get. */
+bool plan_concerns_folder(const struct plan *plan, const struct site *site);
+/* True if its jobs run in temporary folders. */
+bool plan_uses_scratch(const struct plan *plan, const struct site *site);
+/* Sends the inventory of |site|, if it has one. */
+void plan_send_inventory(struct site *site);
 /* Sends what a new worker answers with its hello. */
 void plan_send_probe(const struct plan *plan, struct site *site);
-/* Sends the program and the base files. 0, or -1 with |problem|. */
+/* Sends the inventory, the program and the base files. 0, or -1 with |problem|. */
 int plan_send_files(const struct plan *plan, struct site *site, struct strbuf *problem);
 /* Sends the setup, then the same. 0, or -1 with |problem| if the host is unfit. */
 int plan_send(const struct plan *plan, struct site *site, struct strbuf *problem);

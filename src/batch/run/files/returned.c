@@ -14,6 +14,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 enum { TOLD_MAX = 20, CLOCK_TICK_US = 50 * US_PER_MS, COARSE_TICK_US = 2 * US_PER_S };
@@ -23,7 +24,7 @@ enum sideline { SIDELINE_TAKEN, SIDELINE_SHARED, SIDELINE_COMMON, SIDELINE_FAILE
 static const struct {
     const char *suffix, *cause, *remedy;
 } sidelines[SIDELINE_COUNT] = {
-    {"job", "another file has that name here", "; --return would replace the file"},
+    {"job", "the file of that name here has changed meanwhile or is no plain file", ""},
     {"job", "that name was written before in this run", "; give each job a name of its own"},
     {"job", "jobs on this computer may overwrite that name", "; give each job a name of its own"},
     {"failed", "it has failed", ""}};
@@ -39,6 +40,7 @@ struct unpacking {
     struct strbuf rest; /* the beginning of a record */
     struct file_receiver receiver;
     struct strbuf other;      /* the path of the draft, if it is stored beside its place */
+    struct strbuf unsynced;   /* word list: the job's files that may not be on the disk yet */
     struct stat ours, theirs; /* the file that has the name here, and the draft */
     uint64_t began_us;        /* the start of the run, by the clock of their disk */
     uint64_t skew_us;         /* from our clock to the disk's */
@@ -243,6 +245,14 @@ static void report_replacement(const struct unpacking *unpacking)
         display_say(unpacking->to->display, "further files are replaced so without a word");
 }
 
+/* The job's input must not be lost before its successor is on the disk. */
+static int replace_ours(struct file_receiver *receiver)
+{
+    if (receiver->note.sent_mtime_ns && file_sync(receiver->draft.text) < 0)
+        return -1;
+    return file_receiver_replace(receiver);
+}
+
 static int store_named(struct unpacking *unpacking, bool is_taken)
 {
     struct file_receiver *receiver = &unpacking->receiver;
@@ -251,23 +261,40 @@ static int store_named(struct unpacking *unpacking, bool is_taken)
         return store_beside(unpacking, SIDELINE_SHARED);
     if (receiver->note.source)
         keyset_add(&sources, source_key(unpacking, &unpacking->theirs));
-    /* The job's input must not be lost before its successor is on the disk. */
-    if (is_taken && receiver->note.sent_mtime_ns && file_receiver_sync(receiver) < 0)
-        return -1;
     if (is_taken && !result_is_success(&unpacking->job->result) && !is_of_this_run(unpacking) &&
         !file_receiver_is_there(receiver, false))
         report_replacement(unpacking);
     if (is_taken)
-        return file_receiver_replace(receiver);
+        return replace_ours(receiver);
     const int status = file_receiver_offer(receiver, receiver->path.text);
     const bool is_overtaken = status == 1 || (status < 0 && errno == EEXIST);
     return is_overtaken ? store_beside(unpacking, SIDELINE_SHARED) : status;
+}
+
+/* True if ours is the file that the job was sent, or else one from before the run. In an attached
+ * run, a job on this computer that has written ours may still have it open. */
+static bool is_as_at_start(const struct unpacking *unpacking)
+{
+    const struct destination *to = unpacking->to;
+    const struct stat *ours = &unpacking->ours;
+    const uint64_t sent_mtime_ns = unpacking->receiver.note.sent_mtime_ns;
+    if (sent_mtime_ns ? sent_mtime_ns != file_mtime_ns(ours) || S_ISDIR(ours->st_mode)
+                      : !S_ISREG(ours->st_mode))
+        return false;
+    if (!to->detached_us)
+        return !is_of_this_run(unpacking);
+    return sent_mtime_ns || (to->is_own_folder && file_ctime_ns(ours) / NS_PER_US <
+                                                      to->detached_us + unpacking->skew_us);
 }
 
 /* An equal file from before the run counts as this job's from here on. */
 static int store_new(struct unpacking *unpacking, bool is_taken)
 {
     struct file_receiver *receiver = &unpacking->receiver;
+    if (S_ISREG(receiver->note.mode)) /* the umask has had its say on the job's host */
+        chmod(receiver->draft.text, receiver->note.mode & 0777);
+    if (is_taken && is_as_at_start(unpacking))
+        return replace_ours(receiver);
     if (is_taken && is_of_this_run(unpacking))
         return store_beside(unpacking, SIDELINE_SHARED);
     const int status = file_receiver_offer(receiver, receiver->path.text);
@@ -335,6 +362,56 @@ static int store_file(struct unpacking *unpacking)
                                                       : store_beside(unpacking, SIDELINE_FAILED);
 }
 
+/* ---- files that the job has removed ---- */
+
+/* A link of the user's may lead to another folder, whose files were copied in its place. */
+static bool is_behind_link(const char *name)
+{
+    char path[PATH_BYTES];
+    struct stat status;
+    str_copy(path, sizeof(path), name);
+    for (char *slash; (slash = strrchr(path, '/'));) {
+        *slash = '\0';
+        if (lstat(path, &status) == 0 && S_ISLNK(status.st_mode))
+            return true;
+    }
+    return false;
+}
+
+/* The job may have moved the file, so the job's other files reach the disk first. */
+static int remove_file(struct unpacking *unpacking, const char *name)
+{
+    WORDS_EACH(path, &unpacking->unsynced)
+        if (file_sync(path) < 0)
+            return -1;
+    strbuf_fini(&unpacking->unsynced);
+    return unlink(name);
+}
+
+/* A folder stays if it holds other files. */
+static void remove_ours(struct unpacking *unpacking)
+{
+    static uint64_t count;
+    const struct destination *to = unpacking->to;
+    const struct file_note *note = &unpacking->receiver.note;
+    const char *name = note->name.text, *cause = NULL;
+    struct stat ours;
+    if (!result_is_success(&unpacking->job->result) || to->missing || *name == '/' ||
+        lstat(name, &ours) < 0)
+        return;
+    if (is_behind_link(name))
+        cause = "a link leads to it here";
+    else if (S_ISDIR(ours.st_mode))
+        rmdir(name);
+    else if (file_mtime_ns(&ours) != note->sent_mtime_ns)
+        cause = "it has changed here meanwhile";
+    else if (remove_file(unpacking, name) < 0)
+        cause = strerror(errno);
+    if (cause && ++count <= TOLD_MAX)
+        display_say(to->display, "job %" PRIu64 " removed %s on %s, but it stays: %s",
+                    unpacking->job->binding.number, name, unpacking->job->host, cause);
+}
+
 /* ---- the stream ---- */
 
 static uint64_t key_of(const struct unpacking *unpacking)
@@ -352,6 +429,7 @@ static int store_and_note(struct unpacking *unpacking)
     if (store_file(unpacking) < 0)
         return -1;
     const char *path = unpacking->other.length > 0 ? unpacking->other.text : receiver->path.text;
+    words_add(&unpacking->unsynced, path);
     if (to->note && !S_ISDIR(receiver->note.mode) && lstat(path, &status) == 0)
         to->note(to->context,
                  &(struct returned_file){
@@ -368,7 +446,9 @@ static int take_record(struct unpacking *unpacking, const struct record *record)
         if (!file_note_read(record->body, &receiver->note) ||
             (unpacking->to->missing && !map_get_flags(unpacking->to->missing, key_of(unpacking))))
             return 0;
-        return file_receiver_begin(receiver, receiver->note.name.text);
+        if (receiver->note.role != FILE_REMOVED)
+            return file_receiver_begin(receiver, receiver->note.name.text);
+        remove_ours(unpacking);
     }
     if (receiver->path.length == 0)
         return 0;
@@ -399,4 +479,5 @@ void returned_store(const struct destination *to, const struct job *job)
     file_receiver_fini(&unpacking.receiver);
     strbuf_fini(&unpacking.rest);
     strbuf_fini(&unpacking.other);
+    strbuf_fini(&unpacking.unsynced);
 }

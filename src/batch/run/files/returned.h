@@ -2,9 +2,11 @@
 /*
  * Stores the files that came back with a job.
  *
- * A file of --return replaces one from before the run, the one that its job was sent, and an
- * earlier state of itself. No other file is replaced: the newcomer is stored beside it, and that is
- * told. So are a failed job's other files, whose names stay free for a later attempt.
+ * A file replaces one from before the run, and the one that its job was sent. A file of --return
+ * also replaces an earlier state of itself. No other file is replaced: the newcomer is stored
+ * beside it, and that is told. So are a failed job's files that --return does not name, whose names
+ * stay free for a later attempt. A file that a job has removed from a copy of the folder is removed
+ * here, if the job has succeeded and ours is still the file that the job was sent.
  * A torn copy of the same file, as a power cut leaves it, is replaced when the run goes on.
  *
  * If a job succeeds after an earlier attempt, its file gets the name, and a file that was written

@@ -5,7 +5,8 @@
 #include "base/mem.h"
 #include "base/program.h"
 #include "os/cache.h"
-#include "run/util/tree.h"
+#include "os/inventory.h"
+#include "run/files/baseline.h"
 #include "system/file.h"
 
 #include <dirent.h>
@@ -38,7 +39,7 @@ static void hold_lock(struct scratch *scratch)
     char draft[PATH_BYTES], path[PATH_BYTES];
     str_format(draft, sizeof(draft), "%s/.new", scratch->path);
     str_format(path, sizeof(path), "%s/" SCRATCH_LOCK, scratch->path);
-    scratch->lock_fd = open(draft, O_RDWR | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR);
+    scratch->lock_fd = open(draft, O_RDWR | O_CREAT | O_CLOEXEC, S_IRWXU);
     if (scratch->lock_fd >= 0 && flock(scratch->lock_fd, LOCK_EX | LOCK_NB) == 0)
         rename(draft, path);
 }
@@ -51,8 +52,7 @@ void scratch_close(struct scratch *scratch)
     scratch->lock_fd = -1;
 }
 
-/* Writes the path of |name| in the scratch folder, which the first call makes, and returns it. */
-static const char *scratch_path(struct scratch *scratch, const char *name, char path[PATH_BYTES])
+const char *scratch_path(struct scratch *scratch, const char *name, char path[PATH_BYTES])
 {
     if (!*scratch->path) {
         str_format(path, PATH_BYTES, "%s/" SCRATCH_PREFIX "XXXXXX", temporary_folder());
@@ -78,51 +78,50 @@ const char *scratch_tree(struct scratch *scratch, uint64_t job, char path[PATH_B
     return scratch_path(scratch, name, path);
 }
 
-struct linking {
+struct furnishing {
     struct scratch *scratch;
-    const char *tree;
+    const char *top;
 };
 
-static void link_entry(void *context, const char *path, const char *below,
-                       const struct stat *status)
+/* A job that writes through a link would change the file of all other jobs. */
+static int share_file(const char *path, const struct stat *status, const char *copy)
 {
-    const struct linking *linking = context;
+    if (S_ISREG(status->st_mode) && status->st_size <= COPIED_BYTES_MAX)
+        return file_copy(path, copy, status->st_mode, file_mtime_ns(status));
+    if (S_ISREG(status->st_mode))
+        chmod(path, status->st_mode & 0555);
+    if (linkat(AT_FDCWD, path, AT_FDCWD, copy, 0) == 0)
+        return 0;
+    return symlink(path, copy);
+}
+
+static void add_common_entry(void *context, const char *path, const char *below,
+                             const struct stat *status)
+{
+    const struct furnishing *furnishing = context;
     char copy[PATH_BYTES];
-    str_format(copy, sizeof(copy), "%s%s", linking->tree, below);
-    const int failure = S_ISDIR(status->st_mode)
-                            ? mkdir(copy, 0777)
-                            : digest_link(&linking->scratch->digests, path, status, copy);
-    if (failure && errno != EEXIST && (S_ISDIR(status->st_mode) || symlink(path, copy) < 0))
-        fail_to_write(linking->scratch->problem, copy);
+    str_format(copy, sizeof(copy), "%s%s", furnishing->top, below);
+    if ((S_ISDIR(status->st_mode) ? mkdir(copy, 0777) : share_file(path, status, copy)) < 0 &&
+        errno != EEXIST)
+        fail_to_write(furnishing->scratch->problem, copy);
+}
+
+void scratch_add_common(struct scratch *scratch, const char *top)
+{
+    char common[PATH_BYTES];
+    struct furnishing furnishing = {scratch, top};
+    tree_walk(scratch_tree(scratch, 0, common),
+              &(struct tree_visitor){add_common_entry, &furnishing, false}, scratch->problem);
 }
 
 void scratch_furnish(struct scratch *scratch, uint64_t job, char folder[PATH_BYTES])
 {
-    char common[PATH_BYTES], tree[PATH_BYTES];
-    struct linking linking = {scratch, scratch_tree(scratch, job, tree)};
-    str_format(folder, PATH_BYTES, "%s%s", tree, scratch->folder);
+    char tree[PATH_BYTES];
+    str_format(folder, PATH_BYTES, "%s%s", scratch_tree(scratch, job, tree), scratch->folder);
     if (job)
-        tree_walk(scratch_tree(scratch, 0, common), &(struct tree_visitor){link_entry, &linking, 0},
-                  scratch->problem);
+        scratch_add_common(scratch, tree);
     else if (tree_make(folder) < 0)
         fail_to_write(scratch->problem, folder);
-}
-
-static void unlink_entry(void *context, const char *path, const char *below,
-                         const struct stat *status)
-{
-    digest_unlink(context, path, status);
-}
-
-static void remove_tree(struct scratch *scratch, uint64_t job)
-{
-    char tree[PATH_BYTES];
-    struct strbuf ignored = {0};
-    scratch_tree(scratch, job, tree);
-    if (scratch->digests.kept.count > 0)
-        tree_walk(tree, &(struct tree_visitor){unlink_entry, &scratch->digests, false}, &ignored);
-    file_remove_tree(tree);
-    strbuf_fini(&ignored);
 }
 
 /* ---- lent files ---- */
@@ -185,7 +184,7 @@ static bool is_edited(struct scratch *scratch, const char *path)
 {
     const struct lent *lent = map_get(&scratch->lent, path_key(path));
     struct stat status;
-    return lstat(path, &status) == 0 && digest_of(&scratch->digests, path, &status) != lent->digest;
+    return lstat(path, &status) == 0 && inventory_digest(path, &status) != lent->digest;
 }
 
 /* As file_receiver_offer(). But a lent file for all jobs is replaced unless a job has edited it,
@@ -220,7 +219,7 @@ static int lend_file(struct scratch *scratch)
     struct lent *lent = entry_make(&scratch->lent, path_key(path), sizeof(*lent));
     if (outcome == 0)
         *lent = (struct lent){lent->users, add_to_account(scratch, path),
-                              digest_of(&scratch->digests, path, &status), note->mtime_ns};
+                              inventory_digest(path, &status), note->mtime_ns};
     lent->users++;
     words_add(&loan->paths, path);
     return 0;
@@ -253,7 +252,7 @@ void scratch_release(struct scratch *scratch, uint64_t job)
     if (scratch->has_private)
         file_remove_tree(private_path(scratch, job, path));
     if (scratch->folder)
-        remove_tree(scratch, job);
+        file_remove_tree(scratch_tree(scratch, job, path));
     struct loan *loan = map_remove(&scratch->jobs, job);
     if (!loan)
         return;
@@ -368,7 +367,8 @@ bool scratch_find_left(struct scratch *scratch, uint64_t job, uint64_t start_us,
 static bool is_lent(const struct scratch *scratch)
 {
     const struct file_note *note = &scratch->receiver.note;
-    return note->role != FILE_PROGRAM && (!scratch->folder || *strbuf_text(&note->name) == '/');
+    return note->role != FILE_PROGRAM && note->role != FILE_OF_FOLDER &&
+           (!scratch->folder || *strbuf_text(&note->name) == '/');
 }
 
 static int begin_file(struct scratch *scratch)
@@ -382,6 +382,8 @@ static int begin_file(struct scratch *scratch)
     }
     if (note->role == FILE_PROGRAM)
         str_format(path, sizeof(path), "%s/%s", scratch_path(scratch, "bin", top), name);
+    else if (note->role == FILE_OF_FOLDER)
+        str_format(path, sizeof(path), "%s/%s", scratch->cache, name);
     else
         str_format(path, sizeof(path), "%s%s/%s",
                    scratch_tree(scratch, scratch->receiving_job, top), scratch->folder, name);

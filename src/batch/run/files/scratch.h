@@ -3,7 +3,7 @@
  * The files that a worker was sent. None of the host's own is overwritten.
  *
  * In the scratch folder each job has a tree of its own, which repeats the path of the run's folder
- * so that ".." leads where it does there. The files for all jobs are in tree 0, and are linked into
+ * so that ".." leads where it does there. The files for all jobs are in tree 0, and are copied into
  * the others. So what else a tree holds afterwards is what its job has written.
  *
  * A file that belongs outside is lent to the host: it is put there unless the same is there
@@ -16,7 +16,6 @@
 
 #include "base/map.h"
 #include "run/files/file_receiver.h"
-#include "run/util/digest.h"
 #include "run/util/system.h"
 
 #define SCRATCH_PREFIX "pvm-run."
@@ -29,16 +28,20 @@ struct scratch {
     int lock_fd; /* -1 = none */
     struct file_receiver receiver;
     uint64_t receiving_job;
-    struct map lent;      /* hash of a path -> struct lent */
-    struct map jobs;      /* job -> struct loan */
-    struct map ways;      /* stamps of the folders that lead to lent files */
-    struct map journaled; /* stamps: run/files/collect.h */
-    struct digests digests;
-    bool has_private; /* scratch_make_private() was called */
+    struct map lent;        /* hash of a path -> struct lent */
+    struct map jobs;        /* job -> struct loan */
+    struct map ways;        /* stamps of the folders that lead to lent files */
+    struct map journaled;   /* stamps: run/files/collect.h */
+    char cache[PATH_BYTES]; /* for the files of run/files/folder_copy.h */
+    bool has_private;       /* scratch_make_private() was called */
 };
 
+/* Writes the path of |name| in the scratch folder, which the first call makes, and returns it. */
+const char *scratch_path(struct scratch *scratch, const char *name, char path[PATH_BYTES]);
 /* Writes the top of the tree of |job|, and returns it. */
 const char *scratch_tree(struct scratch *scratch, uint64_t job, char path[PATH_BYTES]);
+/* Adds the files for all jobs to the tree at |top|, as far as it lacks their names. */
+void scratch_add_common(struct scratch *scratch, const char *top);
 /* Completes the tree of |job|, and writes the folder in it where the job runs. */
 void scratch_furnish(struct scratch *scratch, uint64_t job, char folder[PATH_BYTES]);
 /* Makes the folder that is the TMPDIR of |job| alone, and returns its |path|. */

@@ -144,12 +144,14 @@ static void send_chunk(struct sender *sender, struct upload *upload, struct strb
         upload->offset += got;
         return;
     }
-    if (got == 0) {
+    const bool may_vanish =
+        upload->note.role == FILE_MATCHED || upload->note.role == FILE_OF_FOLDER;
+    if (got == 0)
         record_put(&sender->batch, RECORD_FILE_END, 0, NULL, 0);
+    if (got == 0 || (may_vanish && errno == ENOENT))
         text_add(&sender->batch, upload->following.text, upload->following.length);
-    } else if (upload->note.role != FILE_MATCHED || errno != ENOENT) {
+    else
         text_fail(error, "cannot send %s: %s; check the path", upload->path.text, strerror(errno));
-    }
     free_upload(upload);
 }
 

@@ -13,6 +13,7 @@
 #define ROLE_CONTROLLER "--controller"
 #define ROLE_STANDBY "--standby"
 #define ROLE_FETCHER "--courier"
+#define ROLE_PACKER "--packer"
 #define ROLE_QUERY_TASK "--visitor"
 #define ROLE_WORKER "--worker-of-run"
 

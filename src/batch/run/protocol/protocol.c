@@ -88,20 +88,6 @@ static void read_text(struct rd *rd, struct strbuf *text)
         text_add(text, rd_bytes(rd, length), length);
 }
 
-static void write_string(struct wr *wr, const char *string)
-{
-    wr_u32(wr, (uint32_t)strlen(string));
-    wr_bytes(wr, string, strlen(string));
-}
-
-static void read_string(struct rd *rd, char *string, size_t size_bytes)
-{
-    struct strbuf text = {0};
-    read_text(rd, &text);
-    str_copy(string, size_bytes, strbuf_text(&text));
-    strbuf_fini(&text);
-}
-
 void hello_put(struct strbuf *batch, enum record_type type, uint64_t number,
                const struct hello *hello)
 {
@@ -147,7 +133,6 @@ void setup_put(struct strbuf *batch, const struct setup *setup)
     wr_u64(&wr, setup->needs.gpu_kind.memory_bytes);
     wr_bytes(&wr, setup->needs.gpu_kind.models, GPU_MODEL_BYTES - 1);
     wr_u8(&wr, setup->returns_in_place);
-    write_string(&wr, setup->folder_mark);
     record_put_written(batch, RECORD_SETUP, 0, &wr);
 }
 
@@ -184,9 +169,6 @@ bool setup_read(struct rd body, struct setup *setup)
         *flags[i] = rd_u8(&body);
     read_gpu_kind(&body, &setup->needs.gpu_kind);
     setup->returns_in_place = rd_left(&body) > 0 && rd_u8(&body);
-    *setup->folder_mark = '\0';
-    if (rd_left(&body) > 0)
-        read_string(&body, setup->folder_mark, sizeof(setup->folder_mark));
     return rd_ok(&body) && setup->slots > 0 && setup->slots <= SLOTS_MAX &&
            needs_are_valid(&setup->needs) &&
            (setup->template.is_shell || setup->template.words.length > 0);
@@ -275,22 +257,5 @@ bool file_note_read(struct rd body, struct file_note *note)
     note->is_common = rd_u8(&body);
     read_text(&body, &note->name);
     note->is_in_place = rd_left(&body) > 0 && rd_u8(&body);
-    return rd_ok(&body) && note->role <= FILE_NEW && note->name.length > 0;
-}
-
-void kept_file_put(struct strbuf *batch, const struct kept_file *file)
-{
-    struct wr wr = {0};
-    wr_u64(&wr, file->size_bytes);
-    wr_u64(&wr, file->mtime_us);
-    write_string(&wr, file->name);
-    record_put_written(batch, RECORD_KEPT, 0, &wr);
-}
-
-bool kept_file_read(struct rd body, struct kept_file *file)
-{
-    file->size_bytes = rd_u64(&body);
-    file->mtime_us = rd_u64(&body);
-    read_string(&body, file->name, sizeof(file->name));
-    return rd_ok(&body);
+    return rd_ok(&body) && note->role <= FILE_OF_FOLDER && note->name.length > 0;
 }

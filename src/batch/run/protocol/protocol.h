@@ -12,7 +12,6 @@
 
 #include "resources/capacity.h"
 #include "run/options/template.h"
-#include "system/kept_files.h"
 #include "wire/rw.h"
 
 #define WORKER_PROGRAM "pvm-run"
@@ -26,7 +25,8 @@ enum ability {
     ABLE_ALLOWANCE = 1,
     ABLE_GPU_KIND = 2,
     ABLE_PROGRAM = 4, /* its daemon brings it */
-    ABLE_LIMITS = 8
+    ABLE_LIMITS = 8,
+    ABLE_FOLDER = 16
 };
 /* Controller and worker read no more output or files while this much is unacknowledged. */
 enum { WINDOW_BYTES = 1 << 20 };
@@ -96,7 +96,7 @@ enum record_type {
     RECORD_PROGRAM,  /* the answer: the same; its description, or none. To a worker: 1 if any
                         that the host has will do; the description */
     /* Worker to controller, before its hello. */
-    RECORD_ABILITIES, /* a bit for each */
+    RECORD_ABILITIES, /* a bit for each; the mark of its folder: system/folder_mark.h */
     /* Controller to worker, before the probe. */
     RECORD_ALLOWANCE, /* -; the caller's, as text: system/allowance.h */
     /* Controller to worker. */
@@ -104,8 +104,9 @@ enum record_type {
     RECORD_LIMITS,     /* its slots; struct worker_limits. The first comes before the setup. */
     /* Worker to controller. */
     RECORD_SLOTS, /* that other runs leave it; whether it has forgotten the demand (1) */
-    RECORD_KEPT,  /* -; struct kept_file: run/worker/unshared.h */
-    RECORD_LACKS  /* a job that has failed; word list of names that it uses and that are missing */
+    /* Older workers send the two types between. To a worker: -; an inventory. Its answer: 1; a word
+     * list of the keys that it wants, or 0; its differences: run/controller/host_folders.h. */
+    RECORD_FOLDER = RECORD_SLOTS + 3
 };
 
 struct record {
@@ -143,8 +144,7 @@ struct setup {
     bool uses_scratch;      /* jobs run in temporary folders: run/files/scratch.h */
     bool returns_new_files; /* from there */
     bool has_private_tmp;
-    bool returns_in_place;             /* also files that are where they belong, for a journal */
-    char folder_mark[KEPT_MARK_BYTES]; /* the user's, if a host that keeps files is to say so */
+    bool returns_in_place; /* also files that are where they belong, for a journal */
 };
 
 struct worker_limits {
@@ -162,7 +162,10 @@ enum file_role {
     FILE_NAMED,     /* by --return */
     FILE_MATCHED,   /* by its pattern or folder, so it may be another job's */
     FILE_UNCHANGED, /* either, but as it was sent */
-    FILE_NEW        /* without --return */
+    FILE_NEW,       /* without --return */
+    FILE_REMOVED,   /* from a copy of the folder; it travels as an empty folder */
+    /* To a worker. */
+    FILE_OF_FOLDER /* for its cache; the name is a key of run/files/folder_copy.h */
 };
 
 struct file_note {
@@ -212,7 +215,5 @@ bool result_is_success(const struct result *result);
 void result_describe(const struct result *result, struct strbuf *text);
 void file_note_put(struct strbuf *batch, uint64_t job, const struct file_note *note);
 bool file_note_read(struct rd body, struct file_note *note);
-void kept_file_put(struct strbuf *batch, const struct kept_file *file);
-bool kept_file_read(struct rd body, struct kept_file *file);
 
 #endif

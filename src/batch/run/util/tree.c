@@ -5,9 +5,11 @@
 #include "base/hash.h"
 #include "base/program.h"
 #include "system/clock.h"
+#include "system/disk.h"
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <glob.h>
 #include <stdlib.h>
 #include <string.h>
@@ -113,6 +115,39 @@ int tree_make(const char *path)
     strbuf_fini(&inside);
     errno = failure;
     return is_there ? 0 : -1;
+}
+
+int file_copy(const char *source, const char *path, mode_t mode, uint64_t mtime_ns)
+{
+    static char bytes[CHUNK_BYTES];
+    const struct timespec time = {(time_t)(mtime_ns / NS_PER_S), (long)(mtime_ns % NS_PER_S)};
+    const int from = open(source, O_RDONLY | O_CLOEXEC);
+    if (from < 0)
+        return -1;
+    const int to = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
+    ssize_t got = -1;
+    while (to >= 0 && (got = read(from, bytes, sizeof(bytes))) > 0 &&
+           write_all(to, bytes, (size_t)got) == 0)
+        continue;
+    const bool is_written = got == 0 && fchmod(to, mode & 0777) == 0 &&
+                            futimens(to, (struct timespec[]){time, time}) == 0;
+    close(from);
+    return to >= 0 && close(to) == 0 && is_written ? 0 : -1;
+}
+
+int file_sync(const char *path)
+{
+    const int fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+    char target;
+    if (fd < 0) {
+        const int failure = errno;
+        const bool is_link = readlink(path, &target, 1) >= 0;
+        errno = failure;
+        return is_link ? 0 : -1;
+    }
+    const int status = disk_sync(fd);
+    close(fd);
+    return status;
 }
 
 uint64_t file_mtime_ns(const struct stat *status)

@@ -20,6 +20,10 @@ void tree_walk(const char *path, const struct tree_visitor *visitor, struct strb
 size_t tree_match(const char *pattern, struct strbuf *paths);
 /* Makes the folder and those that lead to it. 0, or -1 with errno if it cannot be entered. */
 int tree_make(const char *path);
+/* Makes the new file |path| with the content of |source|. 0, or -1 with errno. */
+int file_copy(const char *source, const char *path, mode_t mode, uint64_t mtime_ns);
+/* Waits until the content of |path| is on the disk, unless that is a link. 0, or -1 with errno. */
+int file_sync(const char *path);
 
 uint64_t file_mtime_ns(const struct stat *status);
 uint64_t file_ctime_ns(const struct stat *status);

@@ -13,9 +13,9 @@
 #include "os/cache.h"
 #include "os/program_files.h"
 #include "os/spawn.h"
-#include "run/files/sender.h"
 #include "run/options/script.h"
 #include "run/util/tree.h"
+#include "run/worker/way_out.h"
 
 #include <pvm3.h>
 #include <stdlib.h>
@@ -119,24 +119,14 @@ static bool is_in_scratch(const struct workplace *place, const char *name)
            !str_has_prefix(name, "~/") && path_stays_below_root(place->folders.text, name);
 }
 
-/* As if the controller had sent |path| for all jobs under |name|. Returns false if it cannot be
- * executed there, as in a folder that is mounted noexec. */
-static bool put_into_scratch(struct workplace *place, const char *path, const char *name)
+/* True if |described| is a script that the copy of the folder has, and that can run there. The
+ * scratch folder's lock is executable unless the folder is mounted noexec. */
+static bool is_script_of_copy(struct workplace *place, const struct program *described,
+                              char name[PATH_BYTES])
 {
-    struct sender sender;
-    struct record record;
-    sender_init(&sender);
-    sender_add_tree(&sender, path, 0, name, FILE_INPUT, &place->problem);
-    while (!list_is_empty(&sender.files) && place->problem.length == 0) {
-        sender_fill(&sender, &place->problem);
-        for (struct rd rest = rd_init(sender.batch.text, sender.batch.length);
-             record_next(&rest, &record);)
-            scratch_take(&place->scratch, &record);
-        text_cut(&sender.batch, 0);
-        sender.unacknowledged_bytes = 0;
-    }
-    sender_fini(&sender);
-    return access(name, X_OK) == 0;
+    char lock[PATH_BYTES];
+    return !*described->kind && way_out_name_in_copy(place, described->files->name, name) &&
+           access(scratch_path(&place->scratch, SCRATCH_LOCK, lock), X_OK) == 0;
 }
 
 /* ---- the daemon ---- */
@@ -167,6 +157,20 @@ static void find_own(const struct workplace *place, const char *name, char own[P
         *own = '\0';
 }
 
+/* A script often looks for files beside itself, or writes its results there. */
+static void warn_of_cache(const struct request *request, const char *path)
+{
+    char text[2 * PATH_BYTES];
+    struct program described;
+    program_read(&described, request->description.at, rd_left(&request->description));
+    str_format(text, sizeof(text),
+               "it lacks your script, which runs as %s; `pvm clean` removes what the "
+               "script writes beside itself",
+               path);
+    if (!*described.kind && !request->place->setup.uses_scratch)
+        warn_once(request, text);
+}
+
 /* Asks the daemon which file to run instead of |own|, and notes its libraries in |provision|.
  * Returns 0, or an error with the cause in |answer|. */
 static int provide_file(const struct request *request, const char *own, struct provision *provision,
@@ -184,11 +188,22 @@ static int provide_file(const struct request *request, const char *own, struct p
     warn_once(request, answer->text);
     if (program_is_copy(answer->path))
         hold_copy(provision, answer->path);
+    else
+        words_add(&request->place->kept_paths, answer->path);
+    if (program_is_copy(answer->path) && !*own)
+        warn_of_cache(request, answer->path);
     text_cut(&provision->path, 0);
     text_cut(&provision->folders, 0);
     text_addf(&provision->folders, "%s", answer->libraries);
     set_libraries(request->program, request->place);
     return 0;
+}
+
+static void rename_word(struct request request, struct provision *provision, const char *name)
+{
+    text_cut(&provision->path, 0);
+    text_addf(&provision->path, "%s", name);
+    set_words(request.program, &request.place->setup.template);
 }
 
 /* ---- the first word ---- */
@@ -207,7 +222,7 @@ static void use_as_first_word(struct job_program *program, struct workplace *pla
     bool keeps_name = is_in_scratch(place, name) ? setup->template.is_shell || described.count == 1
                                                  : setup->template.is_shell && !is_copy;
     if (is_copy && keeps_name)
-        keeps_name = put_into_scratch(place, path, name);
+        keeps_name = folder_copy_put_program(&place->copy, path, name, &place->problem);
     program->provisions->length = setup->program.length;
     if (!setup->template.is_shell)
         str_copy(place->program, PATH_BYTES, keeps_name ? name : path);
@@ -253,7 +268,14 @@ static void take_first(struct request request, const struct record *record)
     strbuf_fini(&request.program->description);
     request.program->description = record_text(record);
     place->has_program = true;
-    provide_first(request, is_in_scratch(place, name));
+    if (!is_script_of_copy(place, &described, own)) {
+        provide_first(request, is_in_scratch(place, name));
+    } else if (!place->setup.template.is_shell) {
+        str_copy(place->program, PATH_BYTES, is_in_scratch(place, name) ? name : own);
+    } else if (!is_in_scratch(place, name)) {
+        request.program->provisions->length = place->setup.program.length;
+        rename_word(request, request.program->provisions, own);
+    }
 }
 
 /* ---- named code ---- */
@@ -277,16 +299,37 @@ static void provide_code(struct request request, const struct named_code *code,
     if (status < 0) {
         if (status == PvmDenied)
             text_fail(&request.place->problem, "%s", answer.text);
-        else if (may_travel && code->use != CODE_NAMED)
+        else if (may_travel)
             warn_once(&request, answer.text);
         return;
     }
-    provision->offset = code->offset;
-    provision->length = code->length;
-    if (program_is_copy(answer.path) &&
-        (!keeps_name || (!put_into_scratch(request.place, answer.path, code->name) && is_binary)))
-        text_addf(&provision->path, "%s", answer.path);
-    set_words(request.program, &request.place->setup.template);
+    const bool is_renamed = program_is_copy(answer.path) &&
+                            (!keeps_name ||
+                             (!folder_copy_put_program(&request.place->copy, answer.path,
+                                                       code->name, &request.place->problem) &&
+                              is_binary));
+    rename_word(request, provision, is_renamed ? answer.path : "");
+}
+
+/* In a copy of the folder, a script and a program that the job may make again must be the copy's
+ * files. So an absolute path to such a file becomes relative. */
+static void place_code(struct request request, struct named_code code,
+                       const struct program *described, struct provision *provision)
+{
+    char name[PATH_BYTES];
+    const bool is_script = is_script_of_copy(request.place, described, name);
+    const bool is_moved = !is_in_scratch(request.place, code.name) &&
+                          (is_script ||
+                           (code.use == CODE_RUN_LATER &&
+                            way_out_name_in_copy(request.place, described->files->name, name)));
+    provision->offset = code.offset;
+    provision->length = code.length;
+    if (is_moved)
+        code.name = name;
+    if (!is_script)
+        provide_code(request, &code, described, provision);
+    if (is_moved && provision->path.length == 0)
+        rename_word(request, provision, name);
 }
 
 static void take_code(struct request request, const struct record *record)
@@ -296,10 +339,11 @@ static void take_code(struct request request, const struct record *record)
     const char *description = words_at(&body, 3); /* it follows the three words of the code */
     struct named_code code;
     struct program described;
-    if (description && index < NAMED_CODE_MAX && named_code_at(&body, 0, &code)) {
+    if (description && index < NAMED_CODE_MAX && named_code_at(&body, 0, &code) &&
+        code.use != CODE_NAMED) {
         request.description = rd_init(description, body.length - (size_t)(description - body.text));
         if (program_read(&described, description, rd_left(&request.description)))
-            provide_code(request, &code, &described, &request.program->provisions[1 + index]);
+            place_code(request, code, &described, &request.program->provisions[1 + index]);
     }
     strbuf_fini(&body);
 }

@@ -6,6 +6,7 @@
 #include "os/clock.h"
 #include "os/spawn.h"
 #include "os/spill.h"
+#include "run/worker/way_out.h"
 #include "system/machine.h"
 #include "system/proctable.h"
 
@@ -98,10 +99,12 @@ static int execute_program(struct slot *slot, char *path, char **words)
     int failure = setup->has_blocks && block_fd < 0 ? errno : 0;
     for (int i = 0; i < 2 && !failure; i++)
         failure = spawn_pipe(&slot->pipes[i][0], &slot->pipes[i][1]);
+    struct strbuf moved = {0};
+    char **environment = way_out_move_variables(slot->place, slot->collection.folder.text, &moved);
     struct spawn_plan plan = {
         .path = path,
         .argv = words + 1,
-        .environment = grants_enter(grants, setup, slot->job.slot, slot->place->environment),
+        .environment = grants_enter(grants, setup, slot->job.slot, environment),
         .directory = slot->collection.folder.text,
         .stdin_fd = block_fd,
         .stdout_fd = slot->pipes[STREAM_OUT][1],
@@ -118,6 +121,9 @@ static int execute_program(struct slot *slot, char *path, char **words)
         failure = spawn_process(&plan, &slot->pid);
     }
     grants_leave(grants, slot->job.slot, slot->pid);
+    if (moved.length > 0)
+        mem_free((void *)environment);
+    strbuf_fini(&moved);
     if (block_fd >= 0)
         close(block_fd);
     if (failure) {
@@ -168,18 +174,16 @@ static bool prepare_job(struct slot *slot)
 {
     struct workplace *place = slot->place;
     struct collection *collection = &slot->collection;
-    char tree[PATH_BYTES];
     *collection = (struct collection){.setup = &place->setup, .job = &slot->job,
-                                      .scratch = &place->scratch};
+                                      .scratch = &place->scratch, .copy = &place->copy};
     sender_init(&collection->sender);
-    if (workplace_admit(place, &slot->job, &collection->folder) < 0) {
+    if (workplace_admit(place, &slot->job, collection) < 0) {
         slot->result.exit_status =
             text_fail(&slot->result.reason, "cannot make or enter %s: %s; check --workdir",
                       collection->folder.text, strerror(errno));
         return false;
     }
-    if (place->setup.uses_scratch)
-        text_addf(&collection->tree, "%s", scratch_tree(&place->scratch, slot->job.number, tree));
+    way_out_check_values(place, &slot->job.values);
     collection_begin(collection);
     return place->problem.length == 0;
 }
@@ -242,15 +246,6 @@ static void send_output(struct slot *slot, uint32_t stream, uint8_t *body, size_
     slot->outbox->unacknowledged_bytes += length;
 }
 
-static void keep_errors(struct slot *slot, const uint8_t *bytes, size_t length)
-{
-    const size_t room = sizeof(slot->errors) - 1, had = strlen(slot->errors);
-    const size_t added = MIN_OF(length, room), kept = MIN_OF(had, room - added);
-    memmove(slot->errors, slot->errors + had - kept, kept);
-    memcpy(slot->errors + kept, bytes + length - added, added);
-    slot->errors[kept + added] = '\0';
-}
-
 bool slot_read(struct slot *slot, int stream)
 {
     static uint8_t body[sizeof(uint32_t) + CHUNK_BYTES];
@@ -258,8 +253,6 @@ bool slot_read(struct slot *slot, int stream)
     const ssize_t got = *fd >= 0 ? spill_read(*fd, body + sizeof(uint32_t), CHUNK_BYTES) : -1;
     if (got > 0) {
         send_output(slot, (uint32_t)stream, body, (size_t)got);
-        if (stream == STREAM_ERR)
-            keep_errors(slot, body + sizeof(uint32_t), (size_t)got);
         slot->has_written = true;
     } else if (got == 0 || (*fd >= 0 && errno == EPIPE)) {
         if (got < 0)
@@ -424,10 +417,6 @@ static void conclude_job(struct slot *slot)
     close_pipes(slot);
     slot->place->guard->sessions[slot->job.slot - 1] = slot->session = 0;
     slot->look_us = was_killed ? now_us() + KILLED_WAIT_US : 0;
-    if (!result_is_success(result) && !result->reason.length && !was_killed)
-        unshared_tell_lacks(&slot->place->unshared, &slot->job,
-                            strbuf_text(&slot->collection.folder), slot->errors,
-                            &slot->outbox->batch);
     gather_files(slot);
 }
 

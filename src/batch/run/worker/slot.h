@@ -43,8 +43,7 @@ struct slot {
     size_t signal_count; /* steps of --term-seq that were taken, */
     uint64_t signal_us;  /* and when the next is due */
     uint64_t resident_bytes, peak_bytes;
-    uint64_t oom_kills;                 /* the kernel's count before the job */
-    char errors[UNSHARED_ERRORS_BYTES]; /* the end of its standard error */
+    uint64_t oom_kills; /* the kernel's count before the job */
     struct result result;
     struct collection collection;
 };

@@ -23,6 +23,7 @@
 #include "run/worker/share.h"
 #include "run/worker/slot.h"
 #include "run/worker/reattach.h"
+#include "run/worker/way_out.h"
 #include "settings/settings.h"
 #include "system/children.h"
 #include "system/proctable.h"
@@ -30,6 +31,7 @@
 #include <pvm3.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -118,7 +120,8 @@ static void start_backlog(struct worker *worker)
     const struct strbuf *problem = &worker->place.problem;
     const uint32_t allowed = MIN_OF(worker->place.grants.job_count, share_slots(&worker->share));
     SLOTS_EACH(slot, worker) {
-        if (worker->backlog_count == 0 || worker->busy_count >= allowed || problem->length > 0)
+        if (worker->backlog_count == 0 || worker->busy_count >= allowed || problem->length > 0 ||
+            worker->place.awaits_check)
             break;
         if (slot->job.number)
             continue;
@@ -201,8 +204,9 @@ static void take_setup(struct worker *worker, const struct record *record)
 static void say_hello(struct worker *worker, enum record_type type, uint64_t number)
 {
     record_put(&worker->outbox.batch, RECORD_ABILITIES,
-               ABLE_ALLOWANCE | ABLE_GPU_KIND | ABLE_LIMITS |
-                   (pvmi_has_programs() ? ABLE_PROGRAM : 0), NULL, 0);
+               ABLE_ALLOWANCE | ABLE_GPU_KIND | ABLE_LIMITS | ABLE_FOLDER |
+                   (pvmi_has_programs() ? ABLE_PROGRAM : 0),
+               worker->place.mark, strlen(worker->place.mark));
     hello_put(&worker->outbox.batch, type, number, &worker->hello);
 }
 
@@ -226,8 +230,10 @@ static void take_record(struct worker *worker, const struct record *record)
     case RECORD_NAMED_CODE:
         job_program_take(&worker->program, &worker->place, worker->gateway, record, answers);
         break;
+    case RECORD_FOLDER: workplace_take_inventory(&worker->place, record, answers); break;
     case RECORD_CHECK:
         workplace_check(&worker->place);
+        way_out_check_command(&worker->place, answers);
         worker->is_ready = worker->place.problem.length == 0;
         if (worker->is_ready)
             record_put(answers, RECORD_READY, worker->place.grants.job_count, NULL, 0);
@@ -299,7 +305,6 @@ static void take_adoption(struct worker *worker, int gateway)
     SLOTS_EACH(slot, worker)
         if (slot->job.number)
             reattach_claim(&worker->reattach, slot->job.number, batch);
-    unshared_repeat(&worker->place.unshared, batch);
     WORDS_EACH(warning, &worker->program.told) /* the last controller may not have stored it */
         record_put_note(batch, "%s", warning);
     reattach_replay(&worker->reattach, batch);
@@ -429,8 +434,6 @@ static void advance_jobs(struct worker *worker)
         worker->send_us = 0;
     worker->has_rung = false;
     start_backlog(worker);
-    if (busy_count > 0 && worker->busy_count == 0)
-        unshared_look(&worker->place.unshared, &worker->outbox.batch);
 }
 
 static void wait_for_events(struct worker *worker, int message_fd)

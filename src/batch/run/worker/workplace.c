@@ -34,6 +34,8 @@ struct hello workplace_probe(struct workplace *place, const struct record *probe
     if (!place->has_folder && getenv("HOME"))
         (void)!chdir(getenv("HOME"));
     hello.folder = place->has_folder ? folder_identity() : 0;
+    if (place->has_folder)
+        folder_mark(".", place->mark);
     hello.node = node ? (uint32_t)strtoul(node, NULL, 10) + 1 : 0;
     if (node_name)
         str_copy(hello.name, sizeof(hello.name), node_name);
@@ -44,7 +46,7 @@ struct hello workplace_probe(struct workplace *place, const struct record *probe
 
 /* ---- environment ---- */
 
-static const char *variable_of(const struct workplace *place, const char *prefix)
+const char *workplace_variable(const struct workplace *place, const char *prefix)
 {
     for (char **variable = place->environment; *variable; variable++)
         if (str_has_prefix(*variable, prefix))
@@ -82,7 +84,7 @@ static void make_environment(struct workplace *place)
     place->environment = spawn_environment(
         NULL, (const char *const *[]){fallback, merged, named, own}, 4, NULL);
     need_memory(place->environment != NULL);
-    place->search = variable_of(place, "PATH=");
+    place->search = workplace_variable(place, "PATH=");
     mem_free(brought);
     mem_free(merged);
     mem_free(named);
@@ -115,8 +117,8 @@ void workplace_prepare(struct workplace *place)
     if (!termseq_parse(setup->term_seq.text, &place->termseq))
         termseq_parse(NULL, &place->termseq);
     make_environment(place);
-    if (variable_of(place, "TMPDIR="))
-        need_memory(setenv("TMPDIR", variable_of(place, "TMPDIR="), 1) == 0);
+    if (workplace_variable(place, "TMPDIR="))
+        need_memory(setenv("TMPDIR", workplace_variable(place, "TMPDIR="), 1) == 0);
     if (setup->has_private_tmp)
         add_own_tmpdir(place);
     place->scratch = (struct scratch){.path = place->guard->scratch,
@@ -131,13 +133,30 @@ void workplace_prepare(struct workplace *place)
     }
     folder_name_here(&place->folders, place->here);
     named_paths_begin(&place->named_paths, place->here, &setup->template.words);
-    unshared_begin(&place->unshared, setup);
     if (setup->program.length > 0)
         revalidate_program(setup->program.text, place->search);
 }
 
-int workplace_admit(struct workplace *place, const struct binding *job, struct strbuf *folder)
+void workplace_take_inventory(struct workplace *place, const struct record *record,
+                              struct strbuf *batch)
 {
+    struct strbuf inventory = record_text(record), answer = {0};
+    const bool is_copied = place->setup.uses_scratch;
+    place->awaits_check = is_copied;
+    if (is_copied) {
+        folder_copy_take(&place->copy, &place->scratch, inventory, &answer);
+    } else {
+        inventory_compare(&inventory, ".", &answer);
+        strbuf_fini(&inventory);
+    }
+    record_put(batch, RECORD_FOLDER, is_copied, answer.text, answer.length);
+    strbuf_fini(&answer);
+}
+
+int workplace_admit(struct workplace *place, const struct binding *job,
+                    struct collection *collection)
+{
+    struct strbuf *folder = &collection->folder;
     const struct setup *setup = &place->setup;
     char path[PATH_BYTES];
     time_limit_check(&place->time_limit, setup->needed_us, &place->problem);
@@ -145,7 +164,14 @@ int workplace_admit(struct workplace *place, const struct binding *job, struct s
     if (setup->has_private_tmp)
         str_format(place->own_tmpdir, sizeof(place->own_tmpdir), "TMPDIR=%s",
                    scratch_make_private(&place->scratch, job->number, path));
-    if (setup->uses_scratch) {
+    if (place->copy.scratch) {
+        collection->slot_tree = folder_copy_furnish(&place->copy, job->slot);
+        str_format(path, sizeof(path), "%s%s", collection->slot_tree->baseline.top.text,
+                   place->scratch.folder);
+        text_addf(folder, "%s", path);
+    } else if (setup->uses_scratch) {
+        text_addf(&collection->job_tree.top, "%s",
+                  scratch_tree(&place->scratch, job->number, path));
         scratch_furnish(&place->scratch, job->number, path);
         text_addf(folder, "%s", path);
     } else if (setup->workdir.length > 0) {
@@ -181,7 +207,9 @@ static bool find_sent_program(struct workplace *place, const char *name)
 
 static void find_program(struct workplace *place, const char *name)
 {
-    if (workplace_find(place, "", name, place->program) == 0) {
+    if (place->copy.scratch && program_is_relative_path(name)) {
+        str_copy(place->program, PATH_BYTES, name);
+    } else if (workplace_find(place, "", name, place->program) == 0) {
         if (place->setup.uses_scratch && program_is_relative_path(name))
             str_copy(place->program, PATH_BYTES, name); /* each job runs its own link to it */
     } else if (strchr(name, '/') && access(name, F_OK) == 0) {
@@ -202,6 +230,7 @@ void workplace_check(struct workplace *place)
 {
     const char *name = strbuf_text(&place->setup.program);
     const bool is_in_workdir = place->setup.workdir.length > 0 && program_is_relative_path(name);
+    place->awaits_check = false;
     if (*name && !place->has_program && !find_sent_program(place, name) && !is_in_workdir)
         find_program(place, name);
     if (workplace_find(place, "", "bash", place->shell) < 0)

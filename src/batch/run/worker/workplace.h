@@ -9,11 +9,11 @@
 
 #include "run/worker/grants.h"
 #include "run/worker/guard.h"
-#include "run/files/scratch.h"
+#include "run/files/collect.h"
 #include "run/util/termseq.h"
 #include "run/worker/named_paths.h"
 #include "run/worker/time_limit.h"
-#include "run/worker/unshared.h"
+#include "system/folder_mark.h"
 
 /* The variables that differ from job to job. */
 enum { OWN_JOB, OWN_SEQ, OWN_SLOT, OWN_JOBSLOT, OWN_ATTEMPT, OWN_PWD, OWN_COUNT };
@@ -30,7 +30,10 @@ struct workplace {
     struct scratch scratch;
     struct grants grants;
     struct named_paths named_paths;
-    struct unshared unshared;
+    struct folder_copy copy;
+    struct strbuf kept_paths; /* word list: may lead out of the copy, as to a compared program */
+    bool awaits_check;          /* files of the copy may still come */
+    char mark[FOLDER_MARK_BYTES]; /* of this host's own folder */
     char here[PATH_BYTES];    /* the worker's working directory */
     char program[PATH_BYTES]; /* that every job executes; "" = each job names its own */
     char shell[PATH_BYTES];   /* for scripts, also for files without #! */
@@ -47,11 +50,17 @@ uint32_t workplace_processors(void);
 struct hello workplace_probe(struct workplace *place, const struct record *probe);
 /* Acts on |setup|, which the caller has filled. */
 void workplace_prepare(struct workplace *place);
+/* Answers a RECORD_FOLDER in |batch|. */
+void workplace_take_inventory(struct workplace *place, const struct record *record,
+                              struct strbuf *batch);
 /* Looks for the program, and at the time left. */
 void workplace_check(struct workplace *place);
-/* Makes the folder of |job| and appends it to |folder|, unless it is the worker's, and completes
- * |environment| for the job. 0, or -1 with errno if the folder of --workdir is at fault. */
-int workplace_admit(struct workplace *place, const struct binding *job, struct strbuf *folder);
+/* Makes the folder of |job| and sets it and its tree in |collection|, and completes |environment|
+ * for the job. 0, or -1 with errno if the folder of --workdir is at fault. */
+int workplace_admit(struct workplace *place, const struct binding *job,
+                    struct collection *collection);
+/* The jobs' value of the variable that begins with |prefix|, such as "PATH="; or NULL. */
+const char *workplace_variable(const struct workplace *place, const char *prefix);
 /* Finds the program |name| as a job does that runs in |folder|, "" for the worker's. 0 or -1. */
 int workplace_find(const struct workplace *place, const char *folder, const char *name,
                    char path[PATH_BYTES]);

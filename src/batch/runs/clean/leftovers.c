@@ -5,7 +5,7 @@
 #include "base/copies.h"
 #include "base/logtext.h"
 #include "os/cache.h"
-#include "run/files/scratch.h"
+#include "run/files/folder_copy.h"
 #include "run/util/tree.h"
 #include "runs/journal/registry.h"
 #include "settings/places.h"
@@ -110,6 +110,14 @@ static void visit_program(struct sweep *sweep, const char *path, const char *nam
         take_draft(sweep, path, name);
 }
 
+static void visit_folder(struct sweep *sweep, const char *path, const char *name)
+{
+    if (is_hash(name, ""))
+        take_copy(sweep, "files", path);
+    else
+        take_draft(sweep, path, name);
+}
+
 static void visit_python(struct sweep *sweep, const char *path, const char *name)
 {
     bool is_held;
@@ -154,6 +162,10 @@ static void sweep_place(struct sweep *sweep, const struct place *place)
     char path[PLACE_PATH_BYTES];
     if (place_has(place, "programs", path)) {
         sweep_each(sweep, path, visit_program);
+        sweep_prune(sweep, path);
+    }
+    if (place_has(place, FOLDER_CACHE, path)) {
+        sweep_each(sweep, path, visit_folder);
         sweep_prune(sweep, path);
     }
     if (place_has(place, "python", path)) {

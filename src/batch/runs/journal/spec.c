@@ -57,6 +57,7 @@ void spec_put(struct wr *body, char *const *argv, const struct plan *plan)
     put_text(body, &plan->named_code);
     wr_u8(body, plan->is_nested);
     journal_put_text(body, plan->folder_mark, strlen(plan->folder_mark));
+    wr_u8(body, true); /* this release packs the folder */
     strbuf_fini(&words);
 }
 
@@ -102,6 +103,7 @@ int spec_read(const struct strbuf *body, struct spec *spec, struct strbuf *error
     plan->is_nested = rd_left(&in) > 0 && rd_u8(&in);
     if (rd_left(&in) > 0)
         journal_read_string(&in, plan->folder_mark, sizeof(plan->folder_mark));
+    plan->is_of_older_release = rd_left(&in) == 0;
     if (!rd_ok(&in) || *strbuf_text(&plan->folders) != '/')
         text_fail(error, "the journal lacks its beginning; remove the run, and start it again");
     return error->length > 0 ? -1 : 0;

@@ -3,7 +3,7 @@
 #include "runs/journal/stage.h"
 
 #include "base/hash.h"
-#include "run/util/tree.h"
+#include "run/files/folder_copy.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -56,7 +56,8 @@ static void put_piece(struct packing *packing, const char *path, const struct st
         hand_over(packing);
 }
 
-static ssize_t pack_content(struct packing *packing, const char *path, const struct stat *status)
+static ssize_t pack_content(struct packing *packing, const char *path, const char *name,
+                            const struct stat *status)
 {
     char bytes[CHUNK_BYTES];
     const int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -64,7 +65,7 @@ static ssize_t pack_content(struct packing *packing, const char *path, const str
     for (uint64_t offset = 0; fd >= 0 && packing->error->length == 0; offset += (uint64_t)got) {
         got = read(fd, bytes, sizeof(bytes));
         if (got > 0 || (got == 0 && offset == 0))
-            put_piece(packing, path, status, offset, rd_init(bytes, (size_t)got));
+            put_piece(packing, name, status, offset, rd_init(bytes, (size_t)got));
         if (got <= 0)
             break;
     }
@@ -80,7 +81,7 @@ static void pack_entry(void *context, const char *path, const char *below,
     char target[PATH_BYTES];
     ssize_t got = S_ISLNK(status->st_mode) ? readlink(path, target, sizeof(target)) : 0;
     if (S_ISREG(status->st_mode))
-        got = pack_content(packing, path, status);
+        got = pack_content(packing, path, path, status);
     else if (got >= 0 && (S_ISLNK(status->st_mode) || S_ISDIR(status->st_mode)))
         put_piece(packing, path, status, 0, rd_init(target, (size_t)got));
     if (got < 0)
@@ -155,6 +156,46 @@ void stage_pack_lists(struct packing *packing, const struct plan *plan)
         strbuf_fini(&list);
     }
     arena_fini(&arena);
+}
+
+bool stage_has_folder(const struct catalog *catalog)
+{
+    return catalog_stamp(catalog, PLAN_STAGED_INVENTORY) != 0 && !catalog->is_sending;
+}
+
+/* A file that has gone meanwhile is left out, as by run/files/sender.h. */
+static void pack_listed_file(struct packing *packing, const struct inventory_entry *entry)
+{
+    char key[FOLDER_KEY_BYTES], name[PATH_BYTES], path[PATH_BYTES];
+    str_format(name, sizeof(name), PLAN_STAGED_FOLDER "/%s", folder_copy_key(entry, key));
+    if (entry->kind != INVENTORY_FILE || catalog_stamp(packing->catalog, name))
+        return;
+    if (pack_content(packing, name_of(packing, entry->name, path), name, &(struct stat){0}) == 0)
+        put_stamp(packing, name, 1, false);
+    else if (errno != ENOENT)
+        text_fail(packing->error, "cannot send %s: %s; check the path", path, strerror(errno));
+}
+
+void stage_pack_folder(struct packing *packing, const struct plan *plan)
+{
+    const uint32_t old_stamp = catalog_stamp(packing->catalog, PLAN_STAGED_INVENTORY);
+    struct strbuf inventory = {0};
+    if (access(packing->folder, R_OK) < 0)
+        text_addf(&inventory, "it cannot be read: %s%c", strerror(errno), 0);
+    else
+        plan_make_inventory(plan, &inventory);
+    const uint32_t stamp = (uint32_t)hash_bytes(HASH_BEGIN, inventory.text, inventory.length) | 1;
+    if (stamp != old_stamp || packing->catalog->is_sending) {
+        for (struct inventory_entry entry = {0};
+             !*inventory.text && inventory_next(&inventory, &entry);)
+            pack_listed_file(packing, &entry);
+        for (size_t at = 0; at < inventory.length; at += CHUNK_BYTES)
+            put_piece(packing, PLAN_STAGED_INVENTORY, &(struct stat){0}, at,
+                      rd_init(inventory.text + at, MIN_OF(inventory.length - at, CHUNK_BYTES)));
+        put_stamp(packing, PLAN_STAGED_INVENTORY, stamp, old_stamp != 0);
+        packing->count++;
+    }
+    strbuf_fini(&inventory);
 }
 
 void stage_finish(struct packing *packing, struct wr *jobs)

@@ -32,6 +32,11 @@ void stage_pack(struct packing *packing, const char *path, bool is_common);
 /* If a file was packed, adds the lists by which a controller knows the libraries of each program
  * (PROGRAM_LISTS in os/program_files.h). No loader can follow a run path below another root. */
 void stage_pack_lists(struct packing *packing, const struct plan *plan);
+/* True if the run's folder was packed. */
+bool stage_has_folder(const struct catalog *catalog);
+/* Packs the inventory of the run's folder if it has changed, and the files that the journal lacks
+ * (PLAN_STAGED_FOLDER). */
+void stage_pack_folder(struct packing *packing, const struct plan *plan);
 /* Lets the files take effect, and hands them over with |jobs|, which it frees. */
 void stage_finish(struct packing *packing, struct wr *jobs);
 /* Unpacks the files from |offset| to the last JOURNAL_SENT. 0, or -1 with |error|. */

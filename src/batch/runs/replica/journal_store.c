@@ -7,6 +7,7 @@
 #include "run/controller/run_status.h"
 #include "runs/journal/outcome.h"
 #include "runs/journal/spec.h"
+#include "runs/journal/stage.h"
 #include "runs/replica/awaiting.h"
 
 #include <pvm3.h>
@@ -21,6 +22,7 @@ struct journal_store {
     struct awaiting awaiting;
     size_t limits_length; /* of the catalog's limits, as far as they are applied */
     uint64_t retry_count; /* of the catalog, when its failures were listed */
+    bool has_told_lateness;
     char place[LOCATOR_HOST_BYTES + PATH_BYTES]; /* of the journal, for reports */
 };
 
@@ -108,7 +110,7 @@ static void commit_job(void *self, struct job *job, enum pvmjobs_state state)
 {
     struct journal_store *run = self;
     if (run->catalog->open_count == 1) /* readers stop at the last result, and would miss a note */
-        notes_tell_kept(&run->dispatch->notes, run->dispatch->display);
+        host_folders_tell(&run->dispatch->folders, false);
     primary_put_result(run->primary, job);
     if (run->run_status->publisher)
         run_status_note_end(run->run_status, job, state);
@@ -211,9 +213,10 @@ static uint64_t wanted_job(struct journal_store *run)
 static void describe_workers(const struct dispatch *dispatch, bool is_settled,
                              struct primary *primary)
 {
-    primary->has_workers = is_settled && dispatch->preparing_count == 0 &&
-                           pvmjobs_count(dispatch->queue).workers > 0;
-    primary->needs_origin = true;
+    const size_t late_count = dispatch->folders.is_late ? dispatch->folderless_count : 0;
+    primary->has_workers = is_settled && dispatch->preparing_count == late_count &&
+                           pvmjobs_count(dispatch->queue).workers + late_count > 0;
+    primary->needs_origin = late_count == 0;
     primary->is_uploading = false;
     for (size_t i = 0; i < dispatch->workers.count; i++) {
         const struct remote *remote = dispatch->workers.entries[i].value;
@@ -222,6 +225,26 @@ static void describe_workers(const struct dispatch *dispatch, bool is_settled,
         if (remote->state != UNFIT && !list_is_empty(&remote->site.sender.files))
             primary->is_uploading = true;
     }
+}
+
+/* The folder is not packed while the run |awaits| others, which may yet write in it. */
+static void ask_for_folder(struct journal_store *run, bool awaits)
+{
+    struct primary *primary = run->primary;
+    struct dispatch *dispatch = run->dispatch;
+    const bool is_needed = dispatch->folderless_count > 0;
+    const bool is_absent = !primary->packer.tid && primary->packer.due_us > now_us();
+    primary->wants_folder = is_needed && !awaits;
+    dispatch->folders.is_late = (awaits || is_absent) && !stage_has_folder(run->catalog);
+    if (is_needed && dispatch->folders.is_late && !run->has_told_lateness) {
+        display_say(dispatch->display,
+                    "hosts that need a copy of the folder start no job until %s has sent it%s; "
+                    "that computer must be connected for this",
+                    primary->locator.origin, awaits ? ", after the earlier runs" : "");
+        run->has_told_lateness = true;
+    }
+    if (primary->wants_folder && !primary->packer.tid && !stage_has_folder(run->catalog))
+        primary->due_us = MIN_OF(primary->due_us, primary->packer.due_us);
 }
 
 /* Cancelling and halting wait until the workers of an earlier controller have claimed their jobs,
@@ -233,10 +256,12 @@ static void follow_catalog(void *self, bool is_settled, bool is_readable)
     struct primary *primary = run->primary;
     const bool has_adopted = is_settled && dispatch->adopting_count == 0;
     describe_workers(dispatch, is_settled, primary);
+    host_folders_tell(&dispatch->folders, !primary->has_workers);
     primary_act(primary);
     dispatch_renew_files(dispatch, primary->staged_edition);
     follow_limits(run);
     const bool awaits = awaiting_act(&run->awaiting, primary);
+    ask_for_folder(run, awaits);
     update_report(run);
     if (has_adopted)
         cancel_jobs(run);
@@ -262,6 +287,7 @@ static enum job_supply supply_of(void *self)
 static int prepare_wait(void *self, uint64_t *due_us)
 {
     struct journal_store *run = self;
+    ask_for_folder(run, run->awaiting.text.length > 0);
     *due_us = wanted_job(run) ? 0 : MIN_OF(*due_us, run->primary->due_us);
     return primary_descriptor();
 }

@@ -225,6 +225,7 @@ static void name_holders(void *context, bool has_standby)
 struct start {
     struct primary *primary;
     bool is_standby;
+    const char *role; /* of a task on the user's host */
     struct pvmhostinfo *table;
 };
 
@@ -239,7 +240,7 @@ static int32_t spawn_helper(void *context, int32_t host)
         str_copy(primary->standby_host, sizeof(primary->standby_host), entry->hi_name);
     int tid = start->is_standby
                   ? live_run_spawn(&primary->locator, ROLE_STANDBY, primary->standby_host, "")
-                  : live_run_spawn(&primary->locator, ROLE_FETCHER, primary->locator.origin, "");
+                  : live_run_spawn(&primary->locator, start->role, primary->locator.origin, "");
     if (tid <= 0)
         return 0;
     if (start->is_standby)
@@ -248,11 +249,12 @@ static int32_t spawn_helper(void *context, int32_t host)
     return tid;
 }
 
-/* The standby is on another host of the run or on the user's, and the fetcher on the user's. */
+/* The standby is on another host of the run or on the user's, and the others on the user's. */
 static void start_task(void *context, struct supervised_task *task)
 {
     struct primary *primary = context;
-    struct start start = {primary, .is_standby = task != &primary->fetcher};
+    struct start start = {primary, .is_standby = task == &primary->leader.standby,
+                          .role = task == &primary->packer ? ROLE_PACKER : ROLE_FETCHER};
     struct host_choice choice = machine_choose_hosts(primary->options, primary->locator.origin,
                                                      NULL);
     int count = 0;
@@ -389,11 +391,13 @@ static void take_messages(struct primary *primary)
             take_request(primary, source);
         } else if (tag == TAG_TASK_EXIT && pvm_upkint(&tid, 1, 1) == 0) {
             supervised_ended(&primary->fetcher, tid);
+            supervised_ended(&primary->packer, tid);
             if (leader_task_ended(&primary->leader, tid))
                 text_cut(&primary->standby_request, 0);
         } else if (tag == TAG_HOST_NEW) {
             supervised_host_added(&primary->leader.standby);
             supervised_host_added(&primary->fetcher);
+            supervised_host_added(&primary->packer);
         }
     }
     if (message < 0 || pvm_mytid() != primary->tid)
@@ -417,6 +421,13 @@ static bool makes_files(const struct primary *primary)
 static uint64_t fetcher_due_us(const struct primary *primary)
 {
     return makes_files(primary) ? primary->fetcher.due_us : NEVER;
+}
+
+static uint64_t packer_due_us(const struct primary *primary)
+{
+    return primary->wants_folder && !stage_has_folder(&primary->store.catalog)
+               ? primary->packer.due_us
+               : NEVER;
 }
 
 /* True if the run is over, and the user has all that it has made. */
@@ -445,6 +456,7 @@ static uint64_t next_due_us(const struct primary *primary)
     if (pvm_probe(-1, -1) != 0) /* a call of PVM has read a message, so the descriptor is silent */
         return 0;
     uint64_t due_us = MIN_OF(leader_due_us(&primary->leader), primary->save_us);
+    due_us = MIN_OF(due_us, packer_due_us(primary));
     due_us = MIN_OF(due_us,
                     primary->trouble.length > 0 ? now_us() + DISK_US : primary->store.sync_us);
     if (primary->trouble.length == 0 && primary->store.pending.length > 0)
@@ -477,6 +489,8 @@ void primary_act(struct primary *primary)
         _exit(0);
     if (fetcher_due_us(primary) <= now && !is_delivered(primary))
         start_task(primary, &primary->fetcher);
+    if (packer_due_us(primary) <= now)
+        start_task(primary, &primary->packer);
     const enum predecessor_state told_end = primary->locator.end;
     primary->locator.end = end_of(primary);
     if (primary->save_us <= now || is_locator_misleading(primary) ||

@@ -23,13 +23,14 @@ struct primary {
     bool begins_paused;
     bool has_workers;
     bool needs_origin; /* all workers are on the user's computer */
+    bool wants_folder; /* of the run in the journal: runs/verbs/packer.h */
     bool is_uploading; /* to a worker, so the unpacked files must stay as they are */
 
     int tid;
     struct leader leader;
     char standby_host[LOCATOR_HOST_BYTES];
     struct strbuf standby_request; /* that waits for new bytes */
-    struct supervised_task fetcher;
+    struct supervised_task fetcher, packer;
     uint64_t stored_count; /* of the results whose files the fetcher has reported as stored */
     char root[PATH_BYTES]; /* of the unpacked files: runs/journal/stage.h */
     uint64_t staged_length, staged_edition;

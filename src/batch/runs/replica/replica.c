@@ -137,7 +137,7 @@ static void lead_run(struct primary *primary, struct spec *spec)
             primary_put(primary, JOURNAL_STOP, 0, error.text);
         if (!catalog_is_over(&primary->store.catalog))
             journal_store_run(primary, &spec->plan);
-        primary->has_workers = primary->is_uploading = false;
+        primary->has_workers = primary->is_uploading = primary->wants_folder = false;
         primary_dismiss_workers(primary);
         for (primary_act(primary);
              catalog_is_over(&primary->store.catalog) && !primary_is_done(primary);

@@ -97,7 +97,7 @@ static void judge_predecessor(const struct predecessor *predecessor, bool may_wa
     }
 }
 
-/* A detached run takes its files along when it is submitted. */
+/* A detached run takes the files that its options name along when it is submitted. */
 static void refuse_sending(const struct options *options, const char *name, struct strbuf *error)
 {
     if (options->transfers.length + options->basefiles.length > 0)
@@ -147,6 +147,18 @@ int after_prepare(const struct options *options, void (*wait)(const char *name),
     if (error->length > 0)
         return -1;
     return is_any_awaited ? 1 : 0;
+}
+
+void after_bring_files(const struct session *session, void (*wait)(const char *name))
+{
+    const struct predecessors *all = &session->replay.catalog.predecessors;
+    for (size_t i = 0; i < all->count; i++) {
+        struct predecessor seen = all->items[i];
+        struct strbuf ignored = {0}; /* the user may have removed that run */
+        if (find_predecessor(&seen, &ignored))
+            wait(seen.name);
+        strbuf_fini(&ignored);
+    }
 }
 
 void after_warn_of_program(const struct plan *plan)

@@ -17,6 +17,8 @@
  * |error|. */
 int after_prepare(const struct options *options, void (*wait)(const char *name), struct wr *records,
                   struct strbuf *error);
+/* Brings the files that the predecessors of the run of |session| still owe to this computer. */
+void after_bring_files(const struct session *session, void (*wait)(const char *name));
 /* For a run that has yet to wait, and whose program travels. */
 void after_warn_of_program(const struct plan *plan);
 /* Before a resume. Fails if a predecessor that has stopped the run would do so again. */

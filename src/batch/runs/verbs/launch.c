@@ -293,16 +293,23 @@ int launch_settle(struct run_client *client, const struct options *options, stru
     const struct catalog *catalog = &replay.catalog;
     const uint64_t earlier_terms = client->found.term > 2 ? client->found.term - 1 : 0;
     struct journal_record record;
+    struct strbuf told = {0}; /* a new controller repeats some notes */
     for (bool is_last = false; !is_last && run_client_refresh(client, error) == 0;) {
         enum replay_step step;
         is_last = client->found.is_settled || !run_client_is_live(client) ||
                   client->found.remark.length > 0;
-        while ((step = replay_next(&replay, &record, error)) < REPLAY_CAUGHT_UP)
-            if (step == REPLAY_RECORD && record.type == JOURNAL_NOTE &&
-                catalog->term_number >= earlier_terms && !replay_notes_wait(&replay))
-                fprintf(stderr, "pvm run: %s\n", strbuf_text(&catalog->note));
+        while ((step = replay_next(&replay, &record, error)) < REPLAY_CAUGHT_UP) {
+            const char *note = strbuf_text(&catalog->note);
+            if (step != REPLAY_RECORD || record.type != JOURNAL_NOTE ||
+                catalog->term_number < earlier_terms || replay_notes_wait(&replay) ||
+                words_have(&told, note))
+                continue;
+            fprintf(stderr, "pvm run: %s\n", note);
+            words_add(&told, note);
+        }
         poll(NULL, 0, is_last ? 0 : PAUSE_MS);
     }
+    strbuf_fini(&told);
     replay_tell_wait(&replay);
     if (client->found.remark.length > 0)
         fprintf(stderr, "pvm run: %s\n", client->found.remark.text);

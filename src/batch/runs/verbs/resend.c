@@ -87,9 +87,11 @@ int resend_changed(const struct resend *resend)
         stage_pack_lists(&packing, resend->plan);
         WORDS_EACH(path, &inputs)
             stage_pack(&packing, path, false);
+        if (catalog_stamp(resend->catalog, PLAN_STAGED_INVENTORY))
+            stage_pack_folder(&packing, resend->plan);
         stage_finish(&packing, &(struct wr){0});
         leave_folder(resend, former);
-    } else if (common.length + inputs.length > 0) {
+    } else if (common.length + inputs.length > 0 || stage_has_folder(resend->catalog)) {
         fprintf(stderr,
                 "pvm run: the files that %s has sent stay as they were; only a command on %s finds "
                 "changes in %s\n",

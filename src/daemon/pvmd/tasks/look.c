@@ -7,6 +7,7 @@
 #include "base/time_units.h"
 #include "os/clock.h"
 #include "os/command.h"
+#include "os/inventory.h"
 #include "os/spawn.h"
 #include "pvmd/carry/paths.h"
 #include "pvmd/nodes/pool_check.h"
@@ -15,8 +16,8 @@
 #include "pvmd/state/path_errand.h"
 #include "pvmd/tasks/samples.h"
 #include "settings/settings.h"
+#include "system/folder_mark.h"
 #include "system/gpus.h"
-#include "system/kept_files.h"
 #include "system/machine.h"
 #include "system/paths.h"
 #include "system/proctable.h"
@@ -24,6 +25,7 @@
 #include "wire/status.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -250,47 +252,65 @@ static void look_at_log(struct daemon *daemon, const struct effect *effect)
         report_result(daemon, effect->ticket, STATUS_NO_MEM, NULL);
 }
 
-/* ---- files that stay on this host ---- */
+/* ---- a host's own folder ---- */
 
-/* |text| holds the mark at first. It is replaced by the report of the file, or emptied if there is
- * none. */
-static void find_kept(struct path_errand *errand)
+static void replace_bytes(struct strbuf *text, char from, char to)
 {
-    struct kept_file file;
-    const bool is_found = kept_is_apart(errand->path, strbuf_text(&errand->text)) &&
-                          kept_find(errand->path, (clock_now_ns() - errand->count) / 1000, &file);
-    strbuf_fini(&errand->text);
-    if (!is_found)
-        return;
-    report_text(&errand->text, "file", file.name);
-    report_number(&errand->text, "bytes", (int64_t)file.size_bytes);
-    report_number(&errand->text, "mtime_us", (int64_t)file.mtime_us);
+    for (size_t i = 0; i < text->length; i++)
+        if (text->text[i] == from)
+            text->text[i] = to;
 }
 
-/* Names this host in a report that is not empty. */
-static void report_finding(struct path_errand *errand)
+/* |text| holds the caller's words at first. The answer must fit into the next topic. */
+static void list_folder(struct path_errand *errand)
 {
-    struct strbuf *text = &errand->text;
-    if (text->length > 0) {
-        report_text(text, "host", errand->daemon->name);
-        report_end(text);
-    }
-    report_lines(errand->daemon, errand->ticket, text);
+    struct strbuf words = errand->text;
+    errand->text = (struct strbuf){0};
+    inventory_make(&errand->text, errand->path, getenv("HOME"), &words,
+                   WIRE_TEXT_BYTES_MAX - 2 * PATH_MAX);
+    replace_bytes(&errand->text, '\0', *FOLDER_SEPARATOR);
+    strbuf_fini(&words);
 }
 
-static void look_at_kept(struct daemon *daemon, const struct effect *effect)
+/* |text| holds the caller's mark at first, and perhaps its inventory. */
+static void compare_folder(struct path_errand *errand)
 {
-    const char *mark = effect->text + strlen("kept "), *blank = strchr(mark, ' ');
-    struct path_errand errand = {.work = find_kept,
-                                 .finish = report_finding,
-                                 .ticket = effect->ticket,
-                                 .count = effect->count};
-    if (!blank) {
-        report_result(daemon, effect->ticket, STATUS_BAD_PARAM, NULL);
-        return;
+    char own[FOLDER_MARK_BYTES];
+    struct strbuf given = errand->text;
+    const size_t start = MIN_OF(strlen(strbuf_text(&given)) + 1, given.length);
+    errand->text = (struct strbuf){0};
+    folder_mark(errand->path, own);
+    if (folder_marks_differ(own, strbuf_text(&given))) {
+        strbuf_addf(&errand->text,
+                    "tasks run in the host's own folder of this name, and the files that they "
+                    "write stay there%s",
+                    start < given.length ? "" : "; the folder is not compared with yours");
+        inventory_compare(&(struct strbuf){.text = given.text + start,
+                                           .length = given.length - start},
+                          errand->path, &errand->text);
     }
-    strbuf_add(&errand.text, mark, (size_t)(blank - mark));
-    if (!path_errand_submit(daemon, &errand, blank + 1))
+    strbuf_fini(&given);
+}
+
+static void report_errand(struct path_errand *errand)
+{
+    report_lines(errand->daemon, errand->ticket, &errand->text);
+}
+
+/* The topic goes on with the folder, and then with a list of strings. */
+static void look_at_folder(struct daemon *daemon, const struct effect *effect)
+{
+    char path[PATH_MAX];
+    const char *folder = strchr(effect->text, ' ') + 1;
+    const size_t length = strcspn(folder, FOLDER_SEPARATOR);
+    struct path_errand errand = {
+        .work = str_has_prefix(effect->text, "folder ") ? compare_folder : list_folder,
+        .finish = report_errand,
+        .ticket = effect->ticket};
+    str_format(path, sizeof(path), "%.*s", (int)length, folder);
+    strbuf_addf(&errand.text, "%s", folder[length] ? folder + length + 1 : "");
+    replace_bytes(&errand.text, *FOLDER_SEPARATOR, '\0');
+    if (!path_errand_submit(daemon, &errand, path))
         report_result(daemon, effect->ticket, STATUS_NO_MEM, NULL);
 }
 
@@ -306,6 +326,16 @@ static void note_marked(void *report, pid_t pid)
 static void find_marked(struct path_errand *errand)
 {
     proctable_find((const char *const[]){errand->path, errand->path}, note_marked, &errand->text);
+}
+
+/* Names this host in a report that is not empty. */
+static void report_finding(struct path_errand *errand)
+{
+    if (errand->text.length > 0) {
+        report_text(&errand->text, "host", errand->daemon->name);
+        report_end(&errand->text);
+    }
+    report_errand(errand);
 }
 
 static void look_at_marked(struct daemon *daemon, const struct effect *effect)
@@ -423,7 +453,8 @@ void perform_look(struct daemon *daemon, struct effect *effect)
         void (*look)(struct daemon *daemon, const struct effect *effect);
     } looks[] = {{"host", begin_host}, {"log", look_at_log}, {"stack", look_at_stack},
                  {"tasks", look_at_tasks}, {"changes", look_at_tasks},
-                 {"paths", look_at_paths}, {"kept ", look_at_kept},
+                 {"paths", look_at_paths}, {"folder ", look_at_folder},
+                 {"inventory ", look_at_folder},
                  {"settings", look_at_settings}, {"marked ", look_at_marked}};
     for (size_t i = 0; i < ARRAY_LEN(looks); i++) {
         if (str_has_prefix(effect->text, looks[i].topic)) {

@@ -23,14 +23,9 @@ const char *inquire(const char *command, const char *topic, int tid, int limit, 
 
 const char *inquire_quietly(const char *topic, int tid)
 {
-    return inquire_quietly_up_to(topic, tid, 0);
-}
-
-const char *inquire_quietly_up_to(const char *topic, int tid, int limit)
-{
     char *text = NULL;
     const int auto_error = pvm_setopt(PvmAutoErr, 0);
-    const int result = pvm_inquire ? pvm_inquire((char *)topic, tid, limit, &text) : -1;
+    const int result = pvm_inquire ? pvm_inquire((char *)topic, tid, 0, &text) : -1;
     pvm_setopt(PvmAutoErr, auto_error);
     return result >= 0 && text ? text : "";
 }

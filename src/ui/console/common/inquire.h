@@ -13,7 +13,6 @@ const char *inquire(const char *command, const char *topic, int tid, int limit, 
 /* The same without a message: "" on failure. Threads that call it at the same time must have
  * switched PvmAutoErr off. */
 const char *inquire_quietly(const char *topic, int tid);
-const char *inquire_quietly_up_to(const char *topic, int tid, int limit);
 /* Takes a text of duration_text() and the job. */
 #define TIME_LEFT_FORMAT "Time left: %s in Slurm job %s\n"
 

@@ -14,13 +14,12 @@
 #include "console/launch/catch.h"
 #include "console/common/inquire.h"
 #include "console/common/out.h"
+#include "console/launch/own_folders.h"
 #include "console/launch/owned.h"
 #include "console/launch/stuck.h"
 #include "libpvm/private.h"
-#include "run/util/kept_hosts.h"
 #include "settings/settings.h"
 #include "system/clock.h"
-#include "system/kept_files.h"
 #include "system/signals.h"
 #include "wire/tid.h"
 
@@ -56,6 +55,7 @@ struct stream {
 
 struct follower {
     struct owned owned;
+    struct map compared; /* console/launch/own_folders.h */
     struct launch *launch;
     struct stream streams[OWNED_STREAMS];
     bool has_input;  /* its end has not come */
@@ -349,6 +349,8 @@ static int run_loop(struct follower *follower)
         serve_signals(follower);
         check_tasks(follower);
         const int count = take_messages(follower);
+        if (count > 0)
+            own_folders_compare(&follower->owned, &follower->compared);
         if (count < 0 || poll_sources(follower, count == 0) < 0)
             return take_last_messages(follower);
     }
@@ -362,36 +364,6 @@ static void explain_halt(bool is_lost)
                 is_lost ? ", so their last output may be missing" : "");
 }
 
-static bool has_used_other_host(const struct owned *owned)
-{
-    const bool has_used_own = map_get(&owned->hosts, (uint32_t)owned->console->tid & TID_HOST);
-    return owned->hosts.count > (has_used_own ? 1u : 0u);
-}
-
-static void warn_of_kept_files(const struct console *console)
-{
-    char mark[KEPT_MARK_BYTES], folder[SPAWN_WHERE_BYTES_MAX];
-    struct strbuf topic = {0}, warning = {0};
-    struct kept_hosts kept_hosts = {0};
-    if (!getcwd(folder, sizeof(folder)))
-        return;
-    kept_mark(".", false, mark);
-    text_addf(&topic, "kept %s %s", mark, folder);
-    const char *report = inquire_quietly_up_to(topic.text, 0, console->tid);
-    FACTS_EACH(facts, report) {
-        const char *host = facts_text(&facts, "host", "");
-        struct kept_file file = {.size_bytes = (uint64_t)facts_number(&facts, "bytes", 0),
-                                 .mtime_us = (uint64_t)facts_number(&facts, "mtime_us", 0)};
-        str_copy(file.name, sizeof(file.name), facts_text(&facts, "file", ""));
-        if (!kept_is_here(&file))
-            kept_hosts_add(&kept_hosts, host, host, folder, file.name);
-    }
-    if (kept_hosts_explain(&kept_hosts, &warning))
-        out_explain("%s, or start in a folder that all hosts share", warning.text);
-    strbuf_fini(&topic);
-    strbuf_fini(&warning);
-}
-
 int follow(struct console *console, struct launch *launch, int *tids, int count)
 {
     struct follower follower = {
@@ -402,13 +374,11 @@ int follow(struct console *console, struct launch *launch, int *tids, int count)
     catch_begin();
     const bool is_lost = run_loop(&follower) < 0;
     const bool had_team = owned->teams.count > 0;
-    const bool was_elsewhere = has_used_other_host(owned);
     launch->has_lost_daemon = is_lost;
     serve_signals(&follower);
     owned_fini(owned);
+    map_fini(&follower.compared);
     catch_end();
-    if (was_elsewhere && !is_lost && !owned->is_halted && !launch->end_signal)
-        warn_of_kept_files(console);
     if (owned->is_halted)
         explain_halt(is_lost);
     else if (is_lost && (!launch->end_signal || launch->end_signal == SIGTERM))

@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Decides the case of each host, sends the files of a copy, and words the line. */
+#include "run/controller/host_folders.h"
+
+#include "run/files/folder_copy.h"
+#include "system/file.h"
+
+struct remark {
+    struct strbuf hosts, text;
+};
+
+/* ---- the case ---- */
+
+static bool has_inventory(struct host_folders *folders)
+{
+    const struct plan *plan = folders->plan;
+    char path[PATH_BYTES];
+    if (folders->is_outdated)
+        strbuf_fini(&folders->inventory);
+    folders->is_outdated = false;
+    if (folders->inventory.length == 0 && plan->root) {
+        str_format(path, sizeof(path), "%s" PLAN_STAGED_INVENTORY, plan->root);
+        file_read(path, SIZE_MAX, &folders->inventory);
+    } else if (folders->inventory.length == 0) {
+        plan_make_inventory(plan, &folders->inventory);
+    }
+    need_memory(!folders->inventory.failed);
+    return folders->inventory.length > 0;
+}
+
+static void describe_copy(const struct strbuf *inventory, struct strbuf *text)
+{
+    size_t count = 0;
+    uint64_t total_bytes = 0;
+    for (struct inventory_entry entry = {0}; inventory_next(inventory, &entry);) {
+        if (entry.kind == INVENTORY_FOLDER)
+            continue;
+        count++;
+        total_bytes += entry.size_bytes;
+    }
+    text_addf(text,
+              "jobs run in a copy of this folder (%zu file%s, %.1f MiB), and their files "
+              "come back",
+              count, count == 1 ? "" : "s", (double)total_bytes / (1 << 20));
+}
+
+/* Returns why |site| gets no inventory, or NULL. */
+static const char *find_obstacle(const struct plan *plan, const struct site *site)
+{
+    if (!(site->abilities & ABLE_FOLDER))
+        return "that host has an older release of PVM";
+    return plan->is_of_older_release ? "an older release of PVM has started the run" : NULL;
+}
+
+bool host_folders_decide(struct host_folders *folders, struct site *site)
+{
+    const struct plan *plan = folders->plan;
+    const struct options *options = plan->options;
+    const bool has_own = site->hello.folder != 0;
+    const bool wants_copy = !options->workdir && options->returns.length == 0 &&
+                            (!has_own || options->copies_program) && plan_may_copy(plan);
+    const char *obstacle = find_obstacle(plan, site);
+    strbuf_fini(&site->remark);
+    if (!plan_concerns_folder(plan, site))
+        return true;
+    if (!obstacle && !has_inventory(folders)) {
+        if (wants_copy || !folders->is_late)
+            return false;
+        obstacle = "the run cannot read it now";
+    }
+    site->inventory = obstacle ? NULL : &folders->inventory;
+    const char *reason = obstacle ? obstacle : folders->inventory.text;
+    site->has_copy = wants_copy && !*reason;
+    if (site->has_copy) {
+        describe_copy(site->inventory, &site->remark);
+    } else if (plan_uses_scratch(plan, site)) {
+        site->inventory = NULL;
+        text_addf(&site->remark,
+                  "this folder is not sent, because %s; only a program of yours "
+                  "is sent, and what --basefile names",
+                  *reason ? reason : "PVM_COPY is 0");
+    } else if (obstacle) {
+        text_addf(&site->remark,
+                  "unless this folder is shared, results stay on that host; the "
+                  "folder is not compared, because %s",
+                  obstacle);
+    }
+    return true;
+}
+
+/* ---- the worker's answer ---- */
+
+static void describe_own(const struct host_folders *folders, const struct strbuf *differences,
+                         struct strbuf *text)
+{
+    const struct options *options = folders->plan->options;
+    const bool is_returned = options->returns.length > 0;
+    if (is_returned && differences->length == 0)
+        return;
+    text_addf(text, "jobs run in the host's own folder of this name%s%s",
+              is_returned ? "" : ", and results stay there", strbuf_text(differences));
+    if (!*strbuf_text(&folders->inventory) && !is_returned && !options->workdir)
+        text_addf(text, "; with --copy they run in a copy of this folder");
+}
+
+static void send_wanted(const struct host_folders *folders, struct sender *sender,
+                        const struct strbuf *keys)
+{
+    const char *root = folders->plan->root;
+    char key[FOLDER_KEY_BYTES], path[PATH_BYTES];
+    struct map wanted = {0};
+    WORDS_EACH(each, keys)
+        need_memory(map_put_flags(&wanted, path_key(each), 1) == 0);
+    for (struct inventory_entry entry = {0}; inventory_next(&folders->inventory, &entry);) {
+        if (!map_get_flags(&wanted, path_key(folder_copy_key(&entry, key))))
+            continue;
+        if (root)
+            str_format(path, sizeof(path), "%s" PLAN_STAGED_FOLDER "/%s", root, key);
+        sender_add_file(sender, root ? path : entry.name,
+                        &(struct stat){.st_mode = S_IFREG | S_IRUSR}, 0, key,
+                        (struct file_note){.role = FILE_OF_FOLDER});
+    }
+    map_fini(&wanted);
+}
+
+/* The answer to an earlier inventory is passed over, because a further answer follows. */
+void host_folders_take(struct host_folders *folders, struct site *site, const struct record *record)
+{
+    struct strbuf body = record_text(record);
+    if (site->unanswered_count > 0 && --site->unanswered_count == 0) {
+        if (record->number)
+            send_wanted(folders, &site->sender, &body);
+        else
+            describe_own(folders, &body, &site->remark);
+        record_put(sender_tail(&site->sender), RECORD_CHECK, 0, NULL, 0);
+    }
+    strbuf_fini(&body);
+}
+
+/* ---- the line ---- */
+
+void host_folders_note(struct host_folders *folders, struct site *site)
+{
+    if (site->remark.length == 0 || words_have(&folders->told, site->name))
+        return;
+    words_add(&folders->told, site->name);
+    struct remark *remark = entry_make(&folders->remarks, path_key(site->remark.text),
+                                       sizeof(*remark));
+    if (remark->hosts.length == 0)
+        text_addf(&remark->text, "%s", site->remark.text);
+    text_addf(&remark->hosts, "%s%s", remark->hosts.length > 0 ? ", " : "", site->name);
+    if (!folders->due_us)
+        folders->due_us = now_us() + US_PER_S;
+}
+
+void host_folders_tell(struct host_folders *folders, bool may_wait)
+{
+    struct strbuf line = {0};
+    if (!folders->due_us || (may_wait && now_us() < folders->due_us))
+        return;
+    for (size_t i = 0; i < folders->remarks.count; i++) {
+        struct remark *remark = folders->remarks.entries[i].value;
+        if (line.length > PATH_BYTES) { /* display_say() would cut the line */
+            display_say(folders->display, "%s", line.text);
+            text_cut(&line, 0);
+        }
+        text_addf(&line, "%s%s: %s", line.length > 0 ? ". " : "", remark->hosts.text,
+                  remark->text.text);
+        strbuf_fini(&remark->hosts);
+        strbuf_fini(&remark->text);
+    }
+    display_say(folders->display, "%s", line.text);
+    map_free_values(&folders->remarks);
+    folders->due_us = 0;
+    strbuf_fini(&line);
+}
+
+void host_folders_fini(struct host_folders *folders)
+{
+    host_folders_tell(folders, false);
+    strbuf_fini(&folders->inventory);
+    strbuf_fini(&folders->told);
+}
+
+void host_folders_show(const struct plan *plan, struct display *display)
+{
+    struct host_folders folders = {plan, .display = display};
+    struct site site = {.abilities = ABLE_FOLDER};
+    host_folders_decide(&folders, &site);
+    if (site.remark.length > 0)
+        display_say(display, "on a host that lacks this folder: %s", site.remark.text);
+    for (struct inventory_entry entry = {0};
+         site.has_copy && inventory_next(&folders.inventory, &entry);)
+        display_say(display, "  %s%s", entry.name, entry.kind == INVENTORY_FOLDER ? "/" : "");
+    strbuf_fini(&site.remark);
+    host_folders_fini(&folders);
+}

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The rule for the folder of a run (pvm-run(1), "Hosts and files"), and the line that tells it.
+ *
+ * A host that sees this very folder needs nothing. Any other host gets the inventory in a
+ * RECORD_FOLDER. A host with a folder of its own answers with the differences. A host that is to
+ * run jobs in a copy (run/files/folder_copy.h) answers with the files that it wants. These files
+ * and RECORD_CHECK follow, and only then does the worker start jobs.
+ *
+ * The inventory is made when the first host needs it, so a shared folder costs nothing. The
+ * controller of a detached run finds it among the unpacked files, once the user's computer has put
+ * the folder into the journal (runs/verbs/packer.h).
+ */
+#ifndef RUN_CONTROLLER_HOST_FOLDERS_H
+#define RUN_CONTROLLER_HOST_FOLDERS_H
+
+#include "run/files/plan.h"
+#include "run/protocol/display.h"
+
+/* Begins as zeros, but for the first two members. */
+struct host_folders {
+    const struct plan *plan;
+    struct display *display;
+    struct strbuf inventory; /* empty = none yet */
+    bool is_outdated;        /* set by a detached run: the inventory is to be read anew */
+    bool is_late;            /* set by a detached run: the inventory cannot come just now */
+    struct strbuf told;      /* word list of hosts */
+    struct map remarks;      /* path_key() of a text -> the text and its hosts, for the next line */
+    uint64_t due_us;         /* of that line; 0 = none */
+};
+
+/* Sets the case of |site|, and its remark. Returns false if it must wait for the inventory. */
+bool host_folders_decide(struct host_folders *folders, struct site *site);
+/* The worker's RECORD_FOLDER. */
+void host_folders_take(struct host_folders *folders, struct site *site,
+                       const struct record *record);
+/* Puts the remark of |site| into the next line, unless its host was in a line before. */
+void host_folders_note(struct host_folders *folders, struct site *site);
+/* Prints the line, unless it |may_wait| for further hosts and is not due yet. */
+void host_folders_tell(struct host_folders *folders, bool may_wait);
+void host_folders_fini(struct host_folders *folders);
+/* For --dry-run, which asks no host: prints what a host without the folder would get. */
+void host_folders_show(const struct plan *plan, struct display *display);
+
+#endif

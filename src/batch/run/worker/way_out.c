@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Searches texts for the names of the run's folder (run/util/folder.h). */
+#include "run/worker/way_out.h"
+
+#include "base/mem.h"
+#include "base/program.h"
+#include "os/spawn.h"
+
+#include <string.h>
+#include <unistd.h>
+
+/* The characters that may stand before and behind a path; strchr() also finds the NUL. */
+#define BORDERS " \t\n'\"`;|&<>()=:,"
+
+/* The length of the name of the folder with which |text| begins, or 0. */
+static size_t match_folder(const struct workplace *place, const char *text)
+{
+    static const char *const homes[] = {"~", "$HOME", "${HOME}"};
+    size_t home_length = 0;
+    for (size_t i = 0; i < ARRAY_LEN(homes); i++)
+        if (str_has_prefix(text, homes[i]))
+            home_length = strlen(homes[i]);
+    WORDS_EACH(name, &place->folders) {
+        const char *rest = *name == '.' ? name + 1 : name;
+        const size_t length = home_length + strlen(rest);
+        if ((*name == '.') == (home_length > 0) && str_has_prefix(text + home_length, rest) &&
+            strchr(BORDERS "/", text[length]))
+            return length;
+    }
+    return 0;
+}
+
+static bool is_kept(const struct workplace *place, const char *text)
+{
+    WORDS_EACH(path, &place->kept_paths)
+        if (str_has_prefix(text, path))
+            return true;
+    return false;
+}
+
+/* A path may also follow an option, as in -I/home/ann/project. */
+static bool may_begin_path(const char *text, const char *at)
+{
+    return at == text || strchr(BORDERS, at[-1]) || (at - text >= 2 && at[-2] == '-');
+}
+
+/* Returns where |text| names the folder, or NULL. */
+static const char *find_folder(const struct workplace *place, const char *text)
+{
+    for (const char *at = text; *(at += strcspn(at, "/~$")); at++)
+        if (may_begin_path(text, at) && match_folder(place, at) && !is_kept(place, at))
+            return at;
+    return NULL;
+}
+
+/* Returns where |text| has a relative path that leads above the folder, or NULL. Tree 0 has the
+ * programs that were brought to such a path. After a cd the path may well stay in the copy. */
+static const char *find_parent(const struct workplace *place, const char *text)
+{
+    char path[PATH_BYTES];
+    struct inventory_entry entry;
+    const char *cd = strstr(text, "cd ");
+    for (const char *at = text; *(at += strcspn(at, ".")); at++) {
+        if (!may_begin_path(text, at))
+            continue;
+        str_format(path, sizeof(path), "%.*s", (int)strcspn(at, BORDERS), at);
+        char *name = path + strspn(path, "./");
+        if (path_stays_below_root("/", path) || (*name && access(path, F_OK) == 0))
+            continue;
+        name[strcspn(name, "/")] = '\0';
+        if (!cd || cd > at || (*name && !folder_copy_find(&place->copy, name, &entry)))
+            return at;
+    }
+    return NULL;
+}
+
+bool way_out_name_in_copy(const struct workplace *place, const char *path, char name[PATH_BYTES])
+{
+    struct inventory_entry entry;
+    const size_t length = match_folder(place, path);
+    str_format(name, PATH_BYTES, ".%s", path + length);
+    return length > 0 && path[length] == '/' &&
+           folder_copy_find(&place->copy, path + length + 1, &entry);
+}
+
+static void refuse_if_named(struct workplace *place, const char *word)
+{
+    if (!place->copy.scratch)
+        return;
+    const char *absolute = find_folder(place, word);
+    const char *found = absolute ? absolute : find_parent(place, word);
+    if (found)
+        text_fail(&place->problem,
+                  "its jobs would run in a copy of this folder, and %.*s leads out of the copy; %s",
+                  (int)MAX_OF(strcspn(found, BORDERS), match_folder(place, found)), found,
+                  absolute ? "write that path relative to the folder"
+                           : "start in the folder above, or name a link in this folder that leads "
+                             "there");
+}
+
+void way_out_check_values(struct workplace *place, const struct strbuf *values)
+{
+    WORDS_EACH(value, values)
+        refuse_if_named(place, value);
+}
+
+/* A venv is not copied, so its path must stay. A command of another kind may do without Python. */
+static void check_venv(struct workplace *place, struct strbuf *batch)
+{
+    const char *venv = workplace_variable(place, "VIRTUAL_ENV=");
+    struct strbuf text = {0};
+    if (!venv || !*venv || place->setup.shares_folder)
+        return;
+    words_add(&place->kept_paths, venv);
+    if (access(venv, F_OK) == 0)
+        return;
+    text_addf(&text,
+              "it lacks your venv %s, so python is another there; make the venv there, or "
+              "deactivate it",
+              venv);
+    if (place->copy.scratch && program_interpreter_folder(strbuf_text(&place->setup.program)))
+        text_fail(&place->problem, "%s", text.text);
+    else
+        record_put_note(batch, "%s", text.text);
+    strbuf_fini(&text);
+}
+
+/* The program of the first word has its own path already, unless a shell reads that word. */
+void way_out_check_command(struct workplace *place, struct strbuf *batch)
+{
+    const struct template *template = &place->setup.template;
+    check_venv(place, batch);
+    WORDS_EACH(word, &template->words)
+        if (word != template->words.text || template->is_shell || !place->has_program)
+            refuse_if_named(place, word);
+}
+
+/* A variable of the host's own is left as it is. */
+char **way_out_move_variables(const struct workplace *place, const char *folder,
+                              struct strbuf *moved)
+{
+    for (char **variable = place->environment; place->copy.scratch && *variable; variable++) {
+        const char *rest = *variable, *found = find_folder(place, rest);
+        if (!found || !(words_have(&place->setup.variables, rest) ||
+                        words_have(&place->setup.named_variables, rest)))
+            continue;
+        for (; found; found = find_folder(place, rest)) {
+            text_addf(moved, "%.*s%s", (int)(found - rest), rest, folder);
+            rest = found + match_folder(place, found);
+        }
+        words_add(moved, rest);
+    }
+    if (moved->length == 0)
+        return place->environment;
+    const char **list = (const char **)words_array(moved);
+    char **environment = spawn_environment(place->environment, (const char *const *[]){list}, 1,
+                                           NULL);
+    need_memory(environment != NULL);
+    mem_free((void *)list);
+    return environment;
+}

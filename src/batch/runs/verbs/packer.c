@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Reads the run as a verb does, and appends the folder. */
+#include "runs/verbs/packer.h"
+
+#include "run/protocol/leader_lock.h"
+#include "run/protocol/live_run.h"
+#include "runs/journal/stage.h"
+#include "runs/verbs/after.h"
+
+#include <inttypes.h>
+#include <poll.h>
+#include <pvm3.h>
+
+enum { LOCK_PAUSE_MS = 50 };
+
+static int append_records(void *context, struct rd records)
+{
+    struct session *session = context;
+    return run_client_append(&session->client, records, session->error);
+}
+
+/* After a hand-over the packer of the earlier controller may still be at work. */
+int packer_main(const char *name, uint64_t id, void (*wait)(const char *name))
+{
+    char lock[ENTRY_BYTES];
+    struct strbuf error = {0};
+    struct session session;
+    str_format(lock, sizeof(lock), "pvm.run.%016" PRIx64 ".packer", id);
+    while (leader_lock_claim(lock, pvm_initsend(PvmDataDefault)) == 0)
+        poll(NULL, 0, LOCK_PAUSE_MS);
+    session_open(&session, name, id, RESTART_JOBS, &error);
+    session.client.is_local = true;
+    if (session_read(&session) == 0 && !stage_has_folder(&session.replay.catalog)) {
+        struct packing packing = {session.spec.plan.folders.text, append_records, &session, &error,
+                                  .catalog = &session.replay.catalog};
+        after_bring_files(&session, wait);
+        stage_pack_folder(&packing, &session.spec.plan);
+        stage_finish(&packing, &(struct wr){0});
+    }
+    catalog_fini(&session.replay.catalog); /* so that no outdated locator is saved */
+    session_close(&session);
+    strbuf_fini(&error);
+    return 0;
+}

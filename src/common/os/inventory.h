@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The inventory of a folder: its files, folders and links, each folder before its content. By it
+ * another host makes a copy of the folder, or compares its own (pvm-run(1), "Hosts and files").
+ *
+ * It leaves out version control, virtual environments, __pycache__, what .pvmignore lists, and
+ * what cannot be read. A link that is absolute or leads out of the folder counts as its target.
+ *
+ * An inventory is a list of strings, each with its NUL; pvm-journal(5) has the format. The first
+ * says why the inventory is not whole, or is empty. All calls block, and any thread may make them.
+ */
+#ifndef OS_INVENTORY_H
+#define OS_INVENTORY_H
+
+#include "base/str.h"
+
+#include <stdbool.h>
+#include <sys/stat.h>
+
+enum { INVENTORY_MIB_MAX = 200, INVENTORY_ENTRIES_MAX = 20000 };
+
+enum inventory_kind { INVENTORY_FILE = 'f', INVENTORY_FOLDER = 'd', INVENTORY_LINK = 'l' };
+
+struct inventory_entry {
+    enum inventory_kind kind;
+    const char *name;   /* below the folder */
+    const char *target; /* of a link */
+    uint64_t digest;    /* 0 = only the size is known */
+    uint64_t permissions, size_bytes, mtime_ns;
+    size_t end; /* its end in the inventory */
+};
+
+/* Lists |folder|, a real path. If the folder is too large, or is or holds |home|, or if the list
+ * would exceed |text_bytes_max|, only those of the |words| are listed that name a file in the
+ * folder. |words| is a list of strings. */
+void inventory_make(struct strbuf *inventory, const char *folder, const char *home,
+                    const struct strbuf *words, size_t text_bytes_max);
+/* Moves |entry|, which begins as zeros, to the next one. False at the end. */
+bool inventory_next(const struct strbuf *inventory, struct inventory_entry *entry);
+/* Continues the sentence |text| with the entries that differ in |folder| or are missing, and with
+ * why the inventory is not whole. Appends nothing if it is whole and all entries are equal. */
+void inventory_compare(const struct strbuf *inventory, const char *folder, struct strbuf *text);
+/* A hash of the content of a file, or of the target of a link. 0 for all else, and on failure. */
+uint64_t inventory_digest(const char *path, const struct stat *status);
+
+#endif

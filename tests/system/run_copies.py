@@ -1,0 +1,113 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""The rule for the folder of `pvm run` (pvm-run(1), "Hosts and files"), in single cases.
+
+`run_copies.py WORD` runs only the lines that have this word."""
+import sys
+
+from run_lib import Desk, pvmtest
+import fakessh
+
+HOSTS = ["north", "south"]
+COPY = "north: jobs run in a copy of this folder"
+# (line, output, status, part of the messages). Each begins in an empty folder that only this
+# computer has; $THERE is north's folder of that name.
+LINES = [
+    ("""mkdir out lib; echo 'f=10' >lib/s; ln -s lib/s link
+        script sim '. ./link; echo $(($1 * f)) >"$(dirname "$0")/out/$1"'
+        RUN ./sim ::: 1 2; sed -i s/10/20/ lib/s; RUN $PWD/sim ::: 2 3; ls out; cat out/*
+        ls ~/north/home/.cache/pvm""", "1\n2\n3\n10\n40\n60\nfolders\n", 0, COPY + " (3 files"),
+    # Each job finds the folder as it was, whatever the last job of its slot has done.
+    ("""mkdir -p d/e; echo a >d/e/f; echo b >g
+        RUN 'cat g d/e/f; ls -R | wc -l; eval {}; false' ::: 'echo >>g' 'rm -r d' 'mv d x' \\
+          'rm -r d; mkdir -p d/e' 'echo >>d/e/f' 'mkdir n; ln g n; echo >>n/g' 'rm g; mkdir g' : |
+          paste -s | sed 's/b.a.9.//g; s/b.a.9/same/'; cat g d/e/f""", "same\nb\na\n", 0, COPY),
+    ("""mkdir -p todo/x old; echo 1 >todo/x/1; echo 2 >two; echo 3 >k; echo 4 >old/4
+        RUN 'eval {}' ::: 'mv todo done' 'gzip two' 'chmod 751 k' 'rm -r old; echo 5 >old'
+        find . -type f | sort; stat -c %a k; ls""",
+     "./done/x/1\n./k\n./old\n./two.gz\n751\ndone\nk\nold\ntwo.gz\n", 0, COPY),
+    ("echo 0 >all; RUN 'echo {} >>all' ::: 1 2; cat all all.job2", "0\n1\n0\n2\n", 0,
+     "so it is stored as all.job2"),
+    ("echo 0 >f; RUN 'ln -sf {} f' ::: g; readlink f", "g\n", 0, COPY),
+    ("echo 0 >f; RUN 'eval {}' ::: 'echo 1 >f' 'rm f'; cat f", "1\n", 0, "it has changed here"),
+    ("mkdir ../data; echo 1 >../data/f; ln -s ../data .; RUN 'cat data/f; rm -r data; :' ::: 1"
+     "; cat data/f", "1\n1\n", 0, "a link leads to it"),
+    ("""mkdir -p .git __pycache__ env out sub/big; touch .git/a env/pyvenv.cfg out/a b.h5 sub/c.h5
+        printf '# none\\n*.h5\\nout/*\\nbig/\\n' >.pvmignore; echo sub >.gitignore
+        RUN 'find . | sort | xargs; mkdir __pycache__; : >__pycache__/{}; echo new >out/a' ::: 1
+        cat out/a; ls __pycache__; pvm run --dry-run -S north true ::: 1 2>&1 | grep -c 'out/$'""",
+     ". ./.gitignore ./.pvmignore ./out ./sub\nnew\n1\n", 0, COPY),
+    (r"""mkdir -p a/b/raw c/d e; touch a/b/x.log a/keep.log c/d/f e/f raw top a/top '#'
+        printf '\xef\xbb\xbf*.log \r\n\r\n!keep.log\r\n**/raw/\n \nc/**\n./top\n#\n/e' >.pvmignore
+        RUN 'find * | sort | xargs; : {}' ::: 1""", "# a a/b a/keep.log a/top c raw\n", 0, COPY),
+    # A file of the cache is sent again only if it is damaged, and earlier states go.
+    ("""echo first >a; echo b >b; echo c >c; RUN true ::: 1
+        cd $(dirname $(grep -rlx first ~/north/home/.cache/pvm/folders)); cache=$PWD
+        touch -d 2001-01-01 $(grep -lx b *); echo x >$(grep -lx c *); cd - >/dev/null
+        echo second >a; RUN cat ::: a b c; cd $cache; grep -c first * | grep -c :1
+        date -r $(grep -lx b *) +%Y""", "second\nb\nc\n0\n2001\n", 0, COPY),
+    ("script s 'ls'; mkdir raw; truncate -s 201M raw/x; RUN ./s ::: 1", "s\n", 0,
+     "200 MiB and 20000 files (list parts in .pvmignore, raw has 201 MiB); only a program"),
+    ("truncate -s 201M x; RUN ls ::: .", "", 255, "north gets no jobs: there is no folder"),
+    ("cd; echo a >in; RUN 'test -e in || echo {}' ::: 1", "1\n", 0,
+     "(in is missing); of this folder only the files on the command line are compared"),
+    # A folder of the host's own.
+    ("mkdir -p $THERE; script s 'echo $1'; RUN ./s ::: 1", "1\n", 0,
+     "it lacks your script, which runs as "),
+    ("""echo new | tee a b >c; mkdir -p $THERE; cp c $THERE; echo old >$THERE/a; touch -r a $THERE/a
+        RUN cat ::: a 2>told; grep -o 'a differs\\|b is missing\\|c [di]\\|results stay' told | sort
+        RUN --copy sh -c 'cat a; : >made' ::: a
+        ls made""", "old\na differs\nb is missing\nresults stay\nnew\nmade\n", 0, None),
+    # Paths that lead out of the copy.
+    ("RUN mkdir -p $PWD/out ::: 1", "", 255, "/out leads out of the copy"),
+    ("RUN touch ::: $PWD/a", "", 255, "/a leads out of the copy"),
+    ("echo 1 >../in; RUN 'cat {} || :' ::: ../in", "", 255, "../in leads out of the copy"),
+    ("""mkdir sub; echo 1 >in; script ../up 'cat in'
+        RUN 'cd sub && cat ../in; cd ..; ../up {}' ::: 1""", "1\n1\n", 0, COPY),
+    ("OUT=$PWD/out RUN 'mkdir $OUT; echo {} >$OUT/a' ::: 1; cat out/a", "1\n", 0, COPY),
+    ("VIRTUAL_ENV=$PWD/env RUN python3 -c pass ::: 1", "", 255, "no jobs: it lacks your venv"),
+    # Options that name files.
+    ("echo a >f; : >g; RUN --bf f 'echo {} >>f; echo $(cat f; ls)' ::: 1 2", "a 1 f\na 2 f\n", 0,
+     "as f.job2"),
+    ("truncate -s 17M f; RUN --bf f 'echo {} >>f' ::: 1", "", 1, "Permission denied"),
+    # Detached.
+    ("""echo 1 >in; mkdir out; script sim 'cat in >out/$1; rm -f gone'; : >gone
+        RUN --detach --name a ./sim ::: x >/dev/null; pvm runs a wait >/dev/null; echo 2 >in
+        pvm runs a add y >/dev/null; pvm runs a wait >/dev/null; cat out/*; ls
+        pvm runs a remove >/dev/null""", "1\n2\nin\nout\nsim\n", 0, COPY),
+    ("""RUN --detach --name a 'until rm $PVM_TMP/go; do sleep .05; done; echo {} >first' ::: 1
+        RUN --detach --name b --after a 'cat first >second; : {}' ::: 1; : >~/north/go
+        pvm runs b wait; pvm runs a remove --force; pvm runs b remove; grep -x 1 second""",
+     None, 0, "has sent it, after the earlier runs"),
+    ("""echo 1 >f; pvm run --detach --name a --only-hosts -S : cat ::: f >/dev/null 2>&1
+        pvm runs a wait >/dev/null; grep -rlc pvm-folder ~/.local/state | wc -l
+        pvm runs a remove --force >/dev/null""", "0\n", 0, None),
+    ("pvm run -n 3 true", "", 0, "th: jobs run in a copy of this folder (0 files"),
+]
+PRELUDE = """script() { printf '#!/bin/sh\\n%%s\\n' "$2" >"$1"; chmod +x "$1"; }
+mkdir -p ~/w%d/p; cd $_; THERE=~/north$PWD; """
+
+
+def main():
+    pvmtest.end_on_signals()
+    build, tap = pvmtest.require_build(), pvmtest.Tap()
+    if not fakessh.has_namespaces():
+        pvmtest.skip_all("no user namespaces")
+    with Desk(build) as desk:
+        desk.script("ssh", fakessh.script().split("\n", 1)[1])
+        desk.env.update(PVM_RSH=str(desk.tmp / "ssh"), PVMHOSTFILE=str(desk.tmp / "addresses"),
+                        LC_ALL="C")
+        (desk.tmp / "addresses").write_text(fakessh.host_lines(HOSTS, "&"))
+        desk.start()
+        desk.sh("pvm add " + " ".join(HOSTS))
+        for number, (line, *expected) in enumerate(LINES):
+            if all(word in line for word in sys.argv[1:]):
+                with tap.story(line.splitlines()[0]):
+                    desk.sh(PRELUDE % number +
+                            line.replace("RUN", "pvm run -kj1 --only-hosts -S north"), *expected)
+        desk.sh("pvm halt")
+    return tap.done()
+
+
+if __name__ == "__main__":
+    sys.exit(main())
