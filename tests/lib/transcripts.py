@@ -33,16 +33,18 @@ VARYING = (r"\bt[0-9a-f]{5}\b|\b0x[0-9a-f]+|\bLINUX\w*|\b\d[\d.]* m?s\b|"
            r"\b\d{4}-\d\d-\d\d \d\d:\d\d(:\d\d)?")
 # A session that names one of these words, or whose files do, is skipped where the probe fails.
 OPTIONAL = {"python": "python -c 'import pvm'",
-            **{name: "command -v " + name for name in ("gfortran", "mpicc", "mpirun", "snakemake")},
+            **{name: "command -v " + name for name in ("gfortran", "mpicc", "mpirun", "make")},
             **{name: "python -c 'import importlib.util as u; exit(not u.find_spec(\"%s\"))'" % name
                for name in ("numpy", "joblib", "dask")}}
-DEAR = {"mpirun", "joblib", "dask", "snakemake"}  # only `make check-all` runs these sessions
+DEAR = {"mpirun", "joblib", "dask"}  # only `make check-all` runs these sessions
 
 
 class Given(NamedTuple):
-    """The commands that prepare a command of a page, and the status with which it ends."""
+    """The commands that prepare a command of a page, and the status with which it ends. With an
+    |obstacle|, the command's whole session is skipped for that reason."""
     causes: tuple = ()
     status: int = 0
+    obstacle: str = ""
 
 
 class Block(NamedTuple):
@@ -59,8 +61,8 @@ class Block(NamedTuple):
         """[(command, lines shown)]; empty if the block has no commands."""
         if not self.text.startswith("$ "):
             lines = self.text.splitlines() if self.language == "sh" else []
-            return [(line, ["..."]) for line in lines]
-        return [(command, shown.splitlines())
+            return [(re.sub(r"\s+# .*", "", line), ["..."]) for line in lines]
+        return [(re.sub(r"\s+# .*", "", command), shown.splitlines())
                 for command, shown in re.findall(r"(?m)^\$ (.*)\n((?:(?!\$ ).*\n)*)", self.text)]
 
 
@@ -175,9 +177,11 @@ class Reader:
                 print("# %s is left to `make check-all`" % title)
             elif missing := self.lacks(block):
                 tap.skip(title, "install " + " and ".join(missing))
+            elif obstacle := "".join(pending.get(command, Given()).obstacle
+                                     for command, _ in block.steps()):
+                tap.skip(title, obstacle)
             else:
-                for line, shown in block.steps():
-                    command = re.sub(r"\s+# .*", "", line)
+                for command, shown in block.steps():
                     with tap.story("%s: %s" % (path, command)):
                         self.follow_step(command, shown, pending.pop(command, Given()))
 

@@ -4,7 +4,7 @@
 lib/transcripts.py has the rules for blocks.
 
 Each page gets a fresh home, with the build folder installed in ~/.local. All hosts are on this
-computer. north and south share the home.
+computer. north and south share the home, while east and west share only the installation.
 
     guides.py [TEXT...]     follows only the pages whose path contains one of these texts
 """
@@ -20,11 +20,15 @@ import pvmtest  # noqa: E402
 import transcripts  # noqa: E402
 from transcripts import SOURCE, SYSTEM_PATH, Given  # noqa: E402
 
-ELSEWHERE = ["hosts.md", "run.md"]  # check_hosts.py follows it, with real sshd and firewalls
+ELSEWHERE = ["hosts.md"]  # check_hosts.py follows it, with real sshd and firewalls
 PAGES = ["README.md", "python/README.md", "docs/reference/pvm_fortran.3.md#EXAMPLES",
          *("docs/" + path.name for path in sorted(SOURCE.glob("docs/*.md"))
            if path.name not in ELSEWHERE)]
-HOSTS = ["north", "south"]
+HOSTS = ["north", "south", "east", "west"]
+SSH = """#!/bin/sh
+case " $* " in *" -l east "* | *" -l west "*) exec "$HOME/ssh-apart" "$@"; esac
+exec "$HOME/ssh-sharing" "$@"
+"""
 
 
 def until(command, text):
@@ -45,6 +49,13 @@ GIVENS = {
             "pvm add north", "pvm spawn -north /bin/sh -c 'kill -9 $PPID' || true",
             until("pvm status", "north is lost")]),
         "pvm runs gzip": Given(["pvm run --detach gzip -t ::: a.gz", "! pvm runs gzip wait"]),
+    },
+    "docs/run.md": {
+        "pvm run -S west --no-local ./scale ::: 3": Given(
+            ['old=~/west$PWD && mkdir -p "$old" && cp -r . "$old"',
+             'echo factor=2 >"$old/settings"'],
+            obstacle="" if fakessh.has_namespaces() else "the kernel allows no namespaces here"),
+        "pvm runs": Given([until("pvm runs slow", "sleep 600$")]),
     },
     "docs/faults.md": {
         "pvm delete laptop-1": Given([until("pvm runs trial", "[-]1 .* until test")]),
@@ -70,7 +81,11 @@ def furnish(machine, prefix):
         PATH="%s/bin:%s/bin:%s" % (local, machine.tmp, SYSTEM_PATH),
         PKG_CONFIG_PATH=local / "lib/pkgconfig", PYTHONPATH=machine.build.folder / "python",
         PYTHONDONTWRITEBYTECODE="1")
-    transcripts.give_hosts(machine, fakessh.script(shares_home=True), HOSTS)
+    for name, text in (("ssh-sharing", fakessh.script(shares_home=True)),
+                       ("ssh-apart", fakessh.script(shared=[prefix]))):
+        (machine.tmp / name).write_text(text)
+        (machine.tmp / name).chmod(0o755)
+    transcripts.give_hosts(machine, SSH, HOSTS)
 
 
 def follow_page(tap, build, prefix, page):

@@ -2,12 +2,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Runs share the processors, take turns by priority, obey limits that change, and serve Make."""
 import json
-import re
 import shutil
 import sys
 
 from detach_lib import kill_controller
 from run_lib import Skip, tell
+import transcripts  # run_lib has put its folder into the path
 
 TWO = "pvm run --hosts 2/: "  # whatever this computer has
 
@@ -101,17 +101,10 @@ def limits_are_kept(desk):
     desk.sh("pvm runs r set 3", status=255, err="set takes -j N")
 
 
-def from_guide(desk, name):
-    """Writes the file that the guide shows after its name, and returns the command that uses it."""
-    guide = (desk.build.source / "docs/run.md").read_text()
-    command, text = re.search(r"```\n# %s, for `(.*?)`\n(.*?)```" % name, guide, re.S).groups()
-    (desk.tmp / name).write_text(text)
+def drives(desk, command, name, failure_status):
+    """|command| reads the file |name| of the guide."""
+    (desk.tmp / name).write_text(transcripts.file_of("docs/run.md", name))
     desk.script("simulate", 'test -n "$PVM_WORKER" && test ! -e "bad$2" && echo "seed $2"')
-    return command
-
-
-def drives(desk, name, failure_status):
-    command = from_guide(desk, name)
     (desk.tmp / "bad2").touch()
     desk.sh(command, status=failure_status)
     assert not (desk.tmp / "2.out").exists() and not (desk.tmp / "all.txt").exists()
@@ -126,7 +119,7 @@ def make(desk):
         raise Skip("install make")
     for name in "MAKEFLAGS", "MFLAGS", "MAKELEVEL":
         desk.env.pop(name, None)
-    drives(desk, "Makefile", 2)
+    drives(desk, "make -j 50", "Makefile", 2)
 
 
 if __name__ == "__main__":

@@ -12,7 +12,7 @@ def snakemake(desk):
     """the guide's Snakefile stops at a job that fails, and then goes on"""
     if not shutil.which("snakemake"):
         raise Skip("install snakemake")
-    drives(desk, "Snakefile", 1)
+    drives(desk, "snakemake --cores 50", "Snakefile", 1)
 
 
 if __name__ == "__main__":
