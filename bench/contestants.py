@@ -213,6 +213,17 @@ class Floor(Contestant):
         return values(run([program, *words], env=dict(os.environ, MS=str(ms))))
 
 
+class Rsync(Contestant):
+    """rsync with GNU parallel. |build| serves only to make the hosts."""
+
+    def __init__(self, name, work, build):
+        super().__init__(name, work)
+        self.build = build
+
+    def absent(self):
+        return missing("rsync", "parallel")
+
+
 class Ucx(Contestant):
     """UCX's own benchmark; the number of repeats is fitted to about the time of the others."""
 
@@ -596,5 +607,6 @@ def make(build, work):
         Pingpong("fi_pingpong", work),
         Contestant("Ray", work),
         Contestant("Dask", work),
+        Rsync("rsync, parallel", work, tree),
         Floor("floor", work, tree),
     ]

@@ -6,6 +6,7 @@ A metric is the name in a line "name value" that a bench program prints, or a me
 import dataclasses
 from typing import Any, Iterator, Optional, Sequence
 
+import folders
 import kernels
 import many_hosts
 import recovery
@@ -32,6 +33,7 @@ SCALE: dict[str, tuple[Any, Any]] = {
     "vector_steps": (3, 1), "run_jobs": (4000, 40), "pipe_mb": (200, 2), "line_ms": (3000, 50),
     "hosts_few": (25, 3), "hosts_most": (250, 4),
     "pool_calls": (1000, 10), "pool_mib": (32, 1),
+    "folder_files": (2000, 20), "folder_mib": (50, 1), "folder_jobs": (1000, 20),
     # Runs of NetPIPE: smallest size, largest size, repeats.
     "netpipe": (((1, 3072, 2000), (4096, 196608, 100)) * 3 + ((256 * KIB, 8 * MIB, 8),),
                 ((4096, 4096, 2),)),
@@ -321,6 +323,7 @@ FLOORS = Topic("floors", "Floors", [
 ], ())
 
 TOPICS = (NETPIPE, MESSAGES, WAITING, NETWORK, COLLECTIVES, kernels.TIMES, kernels.PACKETS, SPAWN,
-          GROWTH, many_hosts.TOPIC, FAULTS, recovery.TOPIC, POOLS, LOOPBACK, OLD, FLOORS)
+          GROWTH, many_hosts.TOPIC, FAULTS, recovery.TOPIC, POOLS, folders.TOPIC, LOOPBACK, OLD,
+          FLOORS)
 MEASURES = [measure for topic in TOPICS for measure in topic.measures]
 GOALS = [goal for topic in TOPICS for goal in topic.goals]

@@ -92,6 +92,7 @@ cmd  fish           fish                ci?
 cmd  systemd-tmpfiles systemd-standalone-tmpfiles ci? | the test with systemd-tmpfiles
 cmd  gdb            gdb                 ci?         | the tests with a debugger
 cmd  parallel       parallel            ci? bench?  | the comparison with GNU parallel
+cmd  rsync          rsync               all? bench? | the comparison with rsync
 cmd  spin           spin                check?      | the model of the log
 cmd  chromium       chromium            ci?         | the tests of the web page
 cmd  chromium-headless-shell chromium-headless-shell ci?

@@ -5,6 +5,8 @@ if plain and not get_option('fuzz') and is_variable('pvm3_dep') and host_machine
        env: test_env, timeout: 1800, priority: 10)
   test('bench-reach', python, args: files('reach_rows.py'), suite: ['bench', 'root', 'all'],
        protocol: 'tap', env: test_env, timeout: 900)
+  test('bench-folders', python, args: files('folder_rows.py'), suite: ['bench', 'root', 'all'],
+       protocol: 'tap', env: test_env, timeout: 900)
   test('packet-counts', python, args: files('packets.py'), suite: 'bench', protocol: 'tap',
        env: test_env, timeout: 1200, priority: 10)
   test('manual-figures', python, args: files('manual_figures.py'), suite: ['bench', 'root'],

@@ -18,6 +18,7 @@ SOURCE = pathlib.Path(__file__).resolve().parent.parent.parent
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(SOURCE / "tests" / "lib"))
 sys.path.insert(0, str(SOURCE / "bench"))
+import folders  # noqa: E402
 import goals  # noqa: E402
 import kernels  # noqa: E402
 import many_hosts  # noqa: E402
@@ -26,6 +27,7 @@ import network  # noqa: E402
 import pools  # noqa: E402
 import profiles  # noqa: E402
 import pvmtest  # noqa: E402
+import sshbed  # noqa: E402
 
 LIMIT_S = 1500
 KEYS = [measure.key for measure in measures.MEASURES]
@@ -66,6 +68,7 @@ def expected():
             (measure.kind is not kernels.play or not kernels.absent(measure)) and
             (measure.kind is not many_hosts.play or not network.absent()) and
             (measure.kind is not pools.play or not pools.absent("ours", pvmtest.Build().folder)) and
+            (measure not in folders.TOPIC.measures or not sshbed.reason_not()) and
             (measure.kind != "static" or has_static_libc()) and
             (measure.key != "nodes_native" or has_fabric)]
 

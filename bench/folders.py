@@ -1,0 +1,143 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Measures a project on four hosts that lack its folder, beside rsync with GNU parallel.
+
+The hosts have real sshd (tests/lib/sshbed.py), so both contestants log in and encrypt, and the
+measures need root. Each turn has new hosts, on which the contestant is installed.
+
+A sending run begins without a virtual machine or an open login, and ends when the results of one
+job for each host are here. One input is edited before the second run. The short jobs run in a
+virtual machine that stands, and after a run that has made the copies.
+"""
+# mypy: allow-untyped-calls
+import contextlib
+import pathlib
+import random
+import shlex
+import shutil
+import tempfile
+import time
+from typing import Any, Iterator
+
+from contestants import STEP_S, Failed, Lacking, failure_of
+from goals import MIB, OURS, Base, Goal, Measure, Scale, Topic
+import pvmtest  # type: ignore  # contestants has put it on the path
+import sshbed  # type: ignore
+
+PEER = "rsync, parallel"
+HERE, HOSTS = "desk", ["north", "south", "east", "west"]
+FILES_IN_FOLDER = 50
+PVM_RUN = f"pvm run -j 1 --only-hosts -S {','.join(HOSTS)}"
+# The jobs wait for each other in a shared folder, so that no host can do the job of another.
+SURVEY = """#!/bin/sh -e
+: >"{meeting}/$1"
+until [ "$(ls "{meeting}" | wc -l)" = {count} ]; do sleep 0.01; done
+echo "$(cat version) $(find data -type f -size +0 | wc -l)" >"out/$1"
+"""
+SHORT = {"print": '#!/bin/sh -e\nread -r version <version\necho "$version"\n',
+         "write": '#!/bin/sh -e\nread -r version <version\necho "$version" >"out/$1"\n'}
+
+
+class Project:
+    """The user's folder on the first host of a bed."""
+
+    def __init__(self, machine: Any, folder: pathlib.Path, path: str) -> None:
+        """|folder| is how this process sees it, and |path| how the user does."""
+        self.machine, self.folder, self.path = machine, folder, path
+
+    def fill(self, files: int, mib: int, scripts: dict[str, str]) -> None:
+        draw = random.Random(0)
+        for number in range(files):
+            path = self.folder / f"data/{number // FILES_IN_FOLDER}/{number}"
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_bytes(draw.randbytes(mib * MIB // files))
+        (self.folder / "out").mkdir()
+        for name, text in scripts.items():
+            (self.folder / name).write_text(text)
+            (self.folder / name).chmod(0o755)
+        (self.folder / "version").write_text("first\n")
+        pvmtest.give(self.folder)
+
+    def seconds(self, line: str, results: list[str]) -> float:
+        """|results| are the lines that the command must print, or write into the files of out."""
+        script = f"cd {self.path}; PATH={shlex.quote(str(self.machine.build.bin))}:$PATH; {line}"
+        begin = time.monotonic()
+        outcome = self.machine.run(["sh", "-ec", script], STEP_S)
+        seconds = time.monotonic() - begin
+        if outcome.status != 0:
+            raise failure_of(line.split()[0], outcome.status, outcome.err)
+        written = "".join(path.read_text() for path in (self.folder / "out").iterdir())
+        if (outcome.out + written).splitlines() != results:
+            raise Failed("the jobs have left other results than on one computer")
+        return seconds
+
+
+@contextlib.contextmanager
+def on_hosts(is_shared: bool, build: Any) -> Iterator[tuple[Project, pathlib.Path]]:
+    """Yields an empty project, and an empty folder that all hosts share."""
+    if reason := sshbed.reason_not():
+        raise Lacking(reason)
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as shared, \
+            pvmtest.Machine(build, name=HERE) as machine, \
+            sshbed.Bed([HERE, *HOSTS], machine, shared=[shared], shares_product=True) as bed:
+        meeting = pathlib.Path(shared, "meeting")
+        meeting.mkdir()
+        pvmtest.give(shared)
+        if is_shared:
+            yield Project(machine, pathlib.Path(shared, "project"), shared + "/project"), meeting
+        else:
+            yield Project(machine, bed.home(HERE) / "project", sshbed.HOME + "/project"), meeting
+
+
+def by_rsync(jobs: str) -> str:
+    """Each host is served at the same time as the others."""
+    program = shutil.which("rsync")
+    rsync = f"parallel -j 0 {program} -a --rsync-path={program}"
+    hosts = "::: " + " ".join(HOSTS)
+    return (f"{rsync} ./ {{}}:project/ {hosts}; "
+            f"parallel -j 1 -S {','.join(HOSTS)} --workdir project {jobs}; "
+            f"{rsync} --update {{}}:project/out/ out/ {hosts}")
+
+
+def play_sending(player: Any, measure: Measure, scale: Scale) -> dict[str, float]:
+    files, mib = map(int, measure.command(scale))
+    jobs = "./survey ::: " + " ".join(map(str, range(len(HOSTS))))
+    line = f"{PVM_RUN} {jobs}" if player.name == OURS else by_rsync(jobs)
+    figures = {}
+    with on_hosts(False, player.build) as (project, meeting):
+        project.fill(files, mib, {"survey": SURVEY.format(meeting=meeting, count=len(HOSTS))})
+        for version in "first", "second":
+            (project.folder / "version").write_text(version + "\n")
+            figures[version] = project.seconds(line, [f"{version} {files}"] * len(HOSTS))
+            for path in meeting.iterdir():
+                path.unlink()
+    return figures
+
+
+def play_short_jobs(player: Any, measure: Measure, scale: Scale) -> dict[str, float]:
+    place, *sizes = measure.command(scale)
+    files, mib, count = map(int, sizes)
+    with on_hosts(place == "shared", player.build) as (project, _):
+        project.fill(files, mib, SHORT)
+        project.machine.start()
+        project.machine.add(*HOSTS)
+        few = 4 * len(HOSTS)
+        project.seconds(f"{PVM_RUN} ./print ::: $(seq {few})", ["first"] * few)
+        return {name: project.seconds(f"{PVM_RUN} ./{name} ::: $(seq {count})", ["first"] * count)
+                for name in SHORT}
+
+
+SIZE = "{folder_files} {folder_mib}"
+RUNS = {"first": "the first run", "second": "the second run, after an edit"}
+JOBS = {"print": "1,000 short jobs that print", "write": "1,000 short jobs that write a file"}
+
+TOPIC = Topic("folders", "A folder of 2,000 files and 50 MiB on 4 hosts", (
+    Measure("folder_sent", "one job on each host", play_sending, SIZE,
+            {metric: title + ", s" for metric, title in RUNS.items()}, (OURS, PEER), rounds=3),
+    *(Measure("folder_" + place, title, play_short_jobs, f"{place} {SIZE} {{folder_jobs}}",
+              {metric: jobs + ", s" for metric, jobs in JOBS.items()}, (OURS,), rounds=3)
+      for place, title in (("copy", "in a copy"), ("shared", "in a shared folder"))),
+), (
+    *(Goal(title, "folder_sent", metric, 1, (PEER,), "s") for metric, title in RUNS.items()),
+    *(Goal(title + ", in a copy", "folder_copy", metric, 1.5, Base("folder_shared", "shared"), "s")
+      for metric, title in JOBS.items()),
+))
