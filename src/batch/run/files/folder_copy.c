@@ -90,7 +90,8 @@ static void find_cache(struct folder_copy *copy)
     strbuf_fini(&refusals);
 }
 
-/* The cache is not synchronised with the disk, so each file is checked before its use. */
+/* The cache is not synchronised with the disk, so each file is checked before its use. A bad file
+ * is only replaced, never removed: a host with the same home may just have stored a good file. */
 void folder_copy_take(struct folder_copy *copy, struct scratch *scratch, struct strbuf inventory,
                       struct strbuf *wanted)
 {
@@ -103,11 +104,9 @@ void folder_copy_take(struct folder_copy *copy, struct scratch *scratch, struct 
         find_cache(copy);
     hold_cache(copy);
     for (struct inventory_entry entry = {0}; inventory_next(&inventory, &entry);) {
-        if (entry.kind != INVENTORY_FILE || (lstat(cached_path(copy, &entry, path), &status) == 0 &&
-                                             inventory_digest(path, &status) == entry.digest))
-            continue;
-        unlink(path);
-        words_add(wanted, program_last_name(path));
+        if (entry.kind == INVENTORY_FILE && (lstat(cached_path(copy, &entry, path), &status) < 0 ||
+                                             inventory_digest(path, &status) != entry.digest))
+            words_add(wanted, program_last_name(path));
     }
 }
 
