@@ -138,7 +138,7 @@ def one_name(user):
 
 
 def only_here(user):
-    said = user.sh("PVM_COPY=0 pvm run --detach --name here -S :,north sleep ::: 600")
+    said = user.sh("pvm run --detach --name here -S :,north env OUT=$PWD sleep ::: 600")
     assert "only laptop can run" in said, said
     user.sh("pvm runs here remove --force")
     user.site.expect_empty(*HOSTS)
@@ -155,6 +155,7 @@ def new_laptop(user):
     assert "lost" in user.sh("pvm runs -H hosts")
     said = user.sh("pvm clean -H hosts")
     used = [row.split()[1] for row in said.splitlines() if "(in use)" in row]
+    used = [kind for kind in used if kind != "program"]  # the controller's host keeps the build
     assert "(still runs)" in said and len(used) == 4 + 2 * copies, said
     assert used.count("files") == used.count("scratch") == 2, said
     user.touch("go")
