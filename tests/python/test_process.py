@@ -176,6 +176,26 @@ def test_a_host_with_a_folder_of_its_own_is_named_with_its_stale_files(box, capl
     assert told.endswith("stay there (data differs)")
 
 
+def test_the_topic_kept_names_a_file_that_a_task_has_written_on_a_host(box, monkeypatch):
+    box.need_own_folders()
+    box.fake_nodes()
+    monkeypatch.chdir(box.write("own/data", "").parent)
+    box.view_of("node1", "own/a/b").mkdir(parents=True)
+
+    def kept(starter):
+        return pvm.lib.inquire(f"kept {os.stat('.').st_ino}: {os.getcwd()}", 0, starter)
+
+    with pvm.Executor(1, hosts="node1") as ex:
+        for name in "a/.history", "a/__pycache__", "pvml.1000":
+            ex.options(host="node1").submit(os.mknod, name).result()
+        assert kept(pvm.lib.mytid()) == ""
+        ex.options(host="node1").submit(os.mknod, "a/b/result").result()
+        written_us = box.view_of("node1", "own/a/b/result").stat().st_mtime_ns // 1000
+        assert kept(pvm.lib.mytid()) == (
+            f'file "a/b/result"\nbytes 0\nmtime_us {written_us}\nhost "node1"\n\n')
+        assert kept(pvm.lib.mytid() + 1000) == ""
+
+
 def test_a_hostfile_stands_for_its_lines(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     text = "\ufeffa#1\r\n\r\n# b\r\n* lo=ada\r\n&c\r\nd,e ep=#x # f"

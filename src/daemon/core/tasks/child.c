@@ -25,6 +25,7 @@ struct child *child_create(struct node *node, struct task *task)
     child->ticket = ticket;
     list_init(&child->launch_link);
     child->tid = task->tid;
+    child->created_ns = node->now_ns;
     child->parent = task->parent;
     child->sink = task->sinks[SINK_OUTPUT];
     child->task = task;

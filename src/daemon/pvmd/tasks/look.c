@@ -14,6 +14,7 @@
 #include "pvmd/nodes/remote_node.h"
 #include "pvmd/state/own_scope.h"
 #include "pvmd/state/path_errand.h"
+#include "pvmd/tasks/kept_file.h"
 #include "pvmd/tasks/samples.h"
 #include "settings/settings.h"
 #include "system/folder_mark.h"
@@ -297,6 +298,43 @@ static void report_errand(struct path_errand *errand)
     report_lines(errand->daemon, errand->ticket, &errand->text);
 }
 
+/* Names this host in a report that is not empty. */
+static void report_finding(struct path_errand *errand)
+{
+    if (errand->text.length > 0) {
+        report_text(&errand->text, "host", errand->daemon->name);
+        report_end(&errand->text);
+    }
+    report_errand(errand);
+}
+
+/* |text| holds the caller's mark at first. |count| is the start of the caller's first task. */
+static void find_kept(struct path_errand *errand)
+{
+    char own[FOLDER_MARK_BYTES];
+    folder_mark(errand->path, own);
+    const bool is_apart = folder_marks_differ(own, strbuf_text(&errand->text));
+    strbuf_fini(&errand->text);
+    if (is_apart && errand->count != UINT64_MAX)
+        kept_file_report(errand->path, clock_now_ns() - errand->count, &errand->text);
+}
+
+static void look_at_kept(struct daemon *daemon, const struct effect *effect)
+{
+    const char *mark = effect->text + strlen("kept "), *blank = strchr(mark, ' ');
+    struct path_errand errand = {.work = find_kept,
+                                 .finish = report_finding,
+                                 .ticket = effect->ticket,
+                                 .count = effect->count};
+    if (!blank) {
+        report_result(daemon, effect->ticket, STATUS_BAD_PARAM, NULL);
+        return;
+    }
+    strbuf_add(&errand.text, mark, (size_t)(blank - mark));
+    if (!path_errand_submit(daemon, &errand, blank + 1))
+        report_result(daemon, effect->ticket, STATUS_NO_MEM, NULL);
+}
+
 /* The topic goes on with the folder, and then with a list of strings. */
 static void look_at_folder(struct daemon *daemon, const struct effect *effect)
 {
@@ -326,16 +364,6 @@ static void note_marked(void *report, pid_t pid)
 static void find_marked(struct path_errand *errand)
 {
     proctable_find((const char *const[]){errand->path, errand->path}, note_marked, &errand->text);
-}
-
-/* Names this host in a report that is not empty. */
-static void report_finding(struct path_errand *errand)
-{
-    if (errand->text.length > 0) {
-        report_text(&errand->text, "host", errand->daemon->name);
-        report_end(&errand->text);
-    }
-    report_errand(errand);
 }
 
 static void look_at_marked(struct daemon *daemon, const struct effect *effect)
@@ -454,7 +482,7 @@ void perform_look(struct daemon *daemon, struct effect *effect)
     } looks[] = {{"host", begin_host}, {"log", look_at_log}, {"stack", look_at_stack},
                  {"tasks", look_at_tasks}, {"changes", look_at_tasks},
                  {"paths", look_at_paths}, {"folder ", look_at_folder},
-                 {"inventory ", look_at_folder},
+                 {"inventory ", look_at_folder}, {"kept ", look_at_kept},
                  {"settings", look_at_settings}, {"marked ", look_at_marked}};
     for (size_t i = 0; i < ARRAY_LEN(looks); i++) {
         if (str_has_prefix(effect->text, looks[i].topic)) {
