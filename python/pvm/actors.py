@@ -7,11 +7,11 @@ import concurrent.futures
 import dataclasses
 import inspect
 from collections.abc import Callable
-from typing import Any, Concatenate, Generic, ParamSpec, TypeVar, overload
+from typing import Any, Concatenate, Generic, TypeVar, overload
 
 from . import _core, errors
 from ._api import _protocol as p
-from ._base import _logs
+from ._base import _logs, _process
 from ._pool import _loop
 from ._pool._actor import ActorEngine, Life
 from ._pool._call import Call, Future, Options
@@ -20,11 +20,10 @@ from ._pool._lending import BorrowedCall, Link, Owned
 from ._pool._status import NAME_BYTES_MAX
 from ._worker import _instance
 from ._worker._needs import Size
-from .executor import Deferred, Executor, HostNames, _at_least, _host_names, _limited, _shipped
+from .executor import (Deferred, Executor, HostNames, P, T, _at_least, _host_names, _limited,
+                       _shipped)
 
 C = TypeVar("C")
-P = ParamSpec("P")
-T = TypeVar("T")
 
 
 class _Executor(Executor):
@@ -66,7 +65,7 @@ class _Own(Owned):
     def kill(self, wait: bool) -> None:
         self._life.kill()
         if wait:
-            self._executor.shutdown()
+            self._executor.shutdown(not _process.is_executor_thread())
 
     def end(self, error: BaseException | None) -> None:
         self._life.end(error)

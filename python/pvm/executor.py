@@ -19,7 +19,7 @@ from ._api._protocol import Setup
 from ._base import _imported, _logs
 from ._deploy._installer import Installer
 from ._pool import _actor, _loop
-from ._pool._call import Call, Future, Options
+from ._pool._call import Call, Future, Options, refuse_own_wait
 from ._pool._engine import Engine
 from ._pool._items import Args
 from ._pool._map import Map, Progress, Results
@@ -381,13 +381,13 @@ class Executor(Submitter):
             Client(job, store, max_workers, setup, origin, initializer, initargs, installer,
                    retry_failed))
         super().__init__(loop, functions, Options(_at_least(0, "retries", retries)))
-        self._loop.blobs = blobs
-        self._loop.start(hosts, job)
+        loop.blobs = blobs
+        loop.start(hosts, job)
         _executors.add(self)
         weakref.finalize(self, _close, weakref.ref(loop))
         try:
-            if isinstance(self._loop, Engine):
-                self._loop.await_start(bool(hosts))
+            if isinstance(loop, Engine):
+                loop.await_start(bool(hosts))
             else:
                 machine.warn_of_logout()
         except BaseException:
@@ -410,6 +410,7 @@ class Executor(Submitter):
         if cancel_futures:
             self._loop.post(partial(self._loop.cancel_all, kill=False))
         if wait:
+            refuse_own_wait(self._loop._thread)
             self._loop.join()
             self._functions.clear()
 

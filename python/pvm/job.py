@@ -95,6 +95,7 @@ class Client(Loop):
             calls = [Call(function, (), options, batch.first + i) for i in range(len(items))]
             for call in calls:
                 call.convert = unordered.convert if unordered else None
+                call._condition.thread = self._thread
                 call.begin()
             with self.lock:
                 self.check_open()

@@ -120,7 +120,8 @@ class Worker:
 
     def __init__(self) -> None:
         self.channel = _session.to_parent = channel = Parent()
-        host, _session.worker_index, threads, self.setup, origin = channel.expect(p.SETUP)
+        host, index, threads, self.setup, origin = channel.expect(p.SETUP)
+        _session.worker_index = index
         allowance, unkept = _origin.enter_allowance(origin)
         self.tenancy = origin.needs and Tenancy(origin.needs, channel, channel.parent, origin.pid,
                                                 allowance, self.setup.is_actor,
@@ -129,7 +130,6 @@ class Worker:
         _origin.adopt_settings(origin)
         self.runner = HostRunner(channel, self.setup, host)
         self.runner.importer.is_with_client = _origin.is_here(origin)
-        index = _session.worker_index or 0
         _children.adapt(origin, index, channel, self.runner.importer)
         _imported.on_import("logging", partial(
             _logs.forward, self.setup.log_levels, self.setup.output, _children.process_name(index),

@@ -156,6 +156,38 @@ def test_kept_objects_and_returned_actors_are_like_others(box):
         "not run your new model; make a new actor", "2"]
 
 
+def test_an_edit_counts_in_a_module_that_only_calls_import(box):
+    box.write("project/late.py", "V = 1\n")
+    assert box.python(HEAD + """
+    def read():
+        import late
+        return late.V
+    with pvm.Executor(1) as ex:
+        for value in 2, 3, 4:
+            print(ex.submit(read).result())
+            write("project/late.py", f"V = {value}\\n")
+    print("late" in sys.modules)
+    """).split() == ["1", "2", "3", "False"]
+
+
+def test_a_module_whose_import_needs_itself_in_a_worker_is_refused(box):
+    box.write("eager.py", "import pvm\ndef one(): return 1\nwith pvm.Executor(1) as ex:\n"
+                          "    try: ex.submit(one).result()\n"
+                          "    except KeyError as error: pass\n")
+    box.write("modest.py", "import pvm\ndef one(): return N\nwith pvm.Executor(1) as ex:\n"
+                           "    N = ex.submit(abs, -1).result()\n")
+    refusal, result = box.python("""
+    try:
+        import eager
+    except ImportError as error:
+        print(error)
+    import modest, pvm
+    with pvm.Executor(1) as ex:
+        print(ex.submit(modest.one).result())
+    """).splitlines()
+    assert "eager: its import" in refusal and "__main__" in refusal and result == "1"
+
+
 def test_what_cannot_be_repeated_is_told(box):
     box.write("project/model.py", "K = 1\ndef f(): return 1\n")
     box.write("project/user.py", "from model import K\ndef get(): return K\n")

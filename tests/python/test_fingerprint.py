@@ -40,6 +40,16 @@ def dated(column):
     return numpy.column_stack([numpy.full(len(column), 1.7e15), column])
 
 
+def padded(column, filler):
+    records = numpy.full(16 * len(column), filler, "u1").view(numpy.dtype("u1,f8", align=True))
+    records["f0"], records["f1"] = 1, column
+    return records
+
+
+def masked(column, filler):
+    return numpy.ma.array(numpy.where(ROW > 0, filler, column), mask=ROW > 0)
+
+
 GAPS = changed(changed(ROW, 5, numpy.nan), 9000, 1e36)
 SAME = {
     **{f"another order of sums in {dtype}": (product(dtype, 1), product(dtype, -1))
@@ -49,6 +59,8 @@ SAME = {
     "floats": (ROW.tolist(), (ROW * (1 + 4e-16)).tolist()),
     "scalars": ({"loss": 0.1 + 0.2, "mean": numpy.float32(1)},
                 {"loss": 0.3, "mean": numpy.float32(1 + 1e-7)}),
+    "padding": (padded(ROW, 0), padded(ROW * (1 + 4e-16), 255)),
+    "masked items": (masked(ROW, 1), masked(ROW, 2)),
     "the order of a set": ({0, 8, 16, "a"}, {16, 8, 0, "a"}),
     "identical strings": ([WORDS[0], WORDS[0]], [WORDS[0], "word " + str(0)]),
     "tensors": (Tensor(ROW), Tensor(ROW * (1 + 4e-16))),
@@ -59,6 +71,9 @@ WHOLLY_DIFFERENT = {
     "half precision": ((ROW * 500).astype("f2"), (ROW[::-1] * 500).astype("f2")),
     "beside a large column": (dated(ROW), dated(ROW[::-1])),
     "beside gaps": (GAPS, changed(GAPS, slice(9001, 9999), 0)),
+    "a field": (padded(ROW, 0), padded(-ROW, 0)),
+    "beside masked items": (masked(ROW, 1), masked(-ROW, 1)),
+    "the mask": (masked(ROW * 0, 0), numpy.ma.array(ROW * 0, mask=ROW < 0)),
     "the shape": (ROW[:600].reshape(20, 30), ROW[:600].reshape(30, 20)),
     "transposed": (LEFT, LEFT.T),
     "words": (WORDS, WORDS[::-1]),

@@ -4,7 +4,9 @@ import concurrent.futures
 import gc
 import importlib
 import operator
+import os
 import queue
+import signal
 import sys
 
 import pytest
@@ -162,8 +164,46 @@ def test_a_callback_does_not_wait_for_a_lost_value(stage):
     stage.lose()
     stage.ex.submit(work.held, 1).add_done_callback(read)
     stage.vm.write("go", "")
-    assert "get() in another thread, or pass the reference to a call" in str(outcomes.get(True, 60))
+    assert "another thread, or pass the future or the reference" in str(outcomes.get(True, 60))
     assert ref.get()[0] == outcomes.get(True, 60).result(60) == 1
+
+
+@pytest.mark.parametrize("job", [None, "waits"])
+def test_a_callback_cannot_wait_for_its_own_executor_but_for_another(vm, job):
+    def wait(_):
+        for each in (lambda: ex.submit(abs, -1).result(), lambda: ex.submit(abs, -1).exception(60),
+                     lambda: list(ex.map(abs, [-1])), lambda: other.submit(abs, -2).result(60),
+                     ex.shutdown):
+            try:
+                outcomes.put(each())
+            except pvm.Error as error:
+                outcomes.put(str(error)[:22])
+
+    outcomes, refusal = queue.SimpleQueue(), "a callback cannot wait"
+    with pvm.Executor(1) as other, pvm.Executor(1, job=job) as ex:
+        ex.submit(work.held, 1).add_done_callback(wait)
+        vm.write("go", "")
+        assert [outcomes.get(True, 60) for _ in range(5)] == [*[refusal] * 3, 2, refusal]
+
+
+def test_what_loses_its_only_host_names_several_as_the_remedy(stage, caplog):
+    both = ["h0-1", "h0"]
+    with (pvm.actor(work.Diary, [], host="h0-1", restarts=3) as bound,
+          pvm.actor(work.Diary, [], host=both, restarts=3) as free):
+        ref = stage.keep.submit(work.block, "a").result(60)
+        running = stage.there.submit(work.hold, "running", "go")
+        stage.vm.await_file("running")
+        stage.lose()
+        os.kill(stage.vm.daemons()["h0-1"], signal.SIGKILL)
+        for wait in running.result, ref.get, lambda: stage.ex.submit(len, ref).result(60):
+            with pytest.raises(pvm.WorkerLost, match=r"\w\(\) has no host .* Name sev") as info:
+                wait()
+            assert isinstance(info.value, pvm.HostLost)
+        pvmtest.wait_until(lambda: "names several hosts" in str(bound.add(1).exception(60)),
+                           "the actor is given up")
+        assert "restarts left: 0" not in caplog.text
+        pvmtest.wait_until(lambda: not free.add(1).exception(60), "the other actor answers")
+        assert stage.ex.options(host=both).submit(abs, -1).result(60) == 1
 
 
 def test_a_kept_value_does_not_keep_an_actor_alive(stage):
@@ -191,10 +231,14 @@ def test_an_unrepeatable_task_of_dask_is_named(stage):
     dask, ref = need("dask"), stage.keep.submit(work.block, "starts the cache").result(60)
     stage.vm.write("cache", str(*stage.vm.started("pvm._porter")))
     block = dask.delayed(work.drawn_block)("a")
-    with pytest.raises(pvm.WorkerLost, match=r"of drawn_block\(\) .* gave another result"):
+    with pytest.raises(pvm.WorkerLost, match=r"of drawn_block\(\) .* gave another .* persist"):
         dask.delayed(operator.getitem)(block, dask.delayed(lose_once)(block)).compute(
             scheduler=stage.there)
     assert ref.get()[0] == 1
+    safe = dask.delayed(work.drawn_block)("b").persist(scheduler=stage.there)
+    first = safe[:9].compute(scheduler=stage.there)
+    stage.lose()
+    assert safe[:9].compute(scheduler=stage.there) == first and counts("b") == [1]
 
 
 def test_a_lone_worker_runs_later_calls_while_one_waits_for_a_future(vm):

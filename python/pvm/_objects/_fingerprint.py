@@ -10,7 +10,7 @@ narrow table has its own sums, so that a column of large numbers hides no other.
 are summed by their bits, so that rounding is relative to each number.
 
 The bytes of a pickle would not do: they depend on the order of sets, which differs between workers,
-and on which equal strings are identical.
+on which equal strings are identical, and on the unset bytes between fields and below a mask.
 """
 import marshal
 import pickle
@@ -159,11 +159,17 @@ class _Reader(pickle.Pickler):
         elif numpy and hasattr(kind, "__dlpack__") and not isinstance(obj, numpy.ndarray):
             with suppress(Exception):  # the pickle of a tensor may hold its address
                 obj = numpy.from_dlpack(obj)
+        elif numpy and kind.__name__ == "MaskedArray":
+            self._take_whole(numpy.ma.getmaskarray(obj))
+            obj = obj.filled(0)
         if not is_array(obj):
             return False
         self._exact += str(obj.dtype), obj.shape, obj.flags.fnc
         if obj.dtype.kind in "fc":
             self._summary.add_array(obj)
+        elif obj.dtype.names:
+            for name in obj.dtype.names:
+                self._take_whole(obj[name])
         else:
             self._summary.write(obj.ravel("A").view("u1"))
         return True

@@ -218,16 +218,20 @@ class Life(PendingCalls):
         if self.worker and self.worker.state not in (State.RETIRING, State.ENDING):
             call.host = self.worker.host.name
             return True
-        if self._restarts and not self.engine.failure:
+        with self.engine.lock:
+            has_host = self._usable_hosts() or not self._hosts
+        # One birth looks for a host that has just come back; more would only spend restarts.
+        if self._restarts and not self.engine.failure and (has_host or self.worker):
             self._restarts -= 1
             log.warning("the actor %s %s; it restarts as a new object, without its state "
                         "(restarts left: %d)", self.name, self._describe_loss(), self._restarts)
             self._start_birth()
             return False
         if self.failure is None:
+            remedy = ", or raise restarts=" if has_host else (
+                "; restarts= outlives a host only if host= names several hosts, or none")
             self.failure = self.engine.failure or errors.WorkerLost(
-                f"the actor {self.name} {self._describe_loss()}; make a new one, or raise "
-                "restarts=", "actor")
+                f"the actor {self.name} {self._describe_loss()}; make a new one{remedy}", "actor")
             self.engine.close()
         self.engine.withdraw(call, self.failure)
         return False

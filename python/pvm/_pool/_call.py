@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """One call of a function: the Future that the user gets, with what it takes to send it again."""
-import _thread
 import concurrent.futures
+import threading
 import weakref
 from collections.abc import Callable, Generator, Sequence
 from concurrent.futures._base import CANCELLED, PENDING, RUNNING
@@ -45,13 +45,24 @@ def _log_unread(name: str, error: BaseException) -> None:
                                    exc_info=error)
 
 
+def refuse_own_wait(thread: object) -> None:
+    """Precedes a wait for the work of an executor's `thread`, which also runs the callbacks."""
+    if thread is threading.current_thread():
+        raise errors.Error("a callback cannot wait for its own executor or actor, whose thread it "
+                           "holds up; wait in another thread, or pass the future or the reference "
+                           "to a call; shutdown() takes wait=False")
+
+
 class _Condition(RLock):  # type: ignore[misc]
     """The part of a threading.Condition that a future uses, for a fraction of its cost."""
 
     _sleepers: Sequence[Any] = ()
+    thread: object = None  # of the loop that has taken the call
 
     def wait(self, timeout: float | None = None) -> None:
-        sleeper = _thread.allocate_lock()
+        if timeout != 0:
+            refuse_own_wait(self.thread)
+        sleeper = threading.Lock()
         sleeper.acquire()
         self._sleepers = [*self._sleepers, sleeper]
         state = self._release_save()

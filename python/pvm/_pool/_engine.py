@@ -53,6 +53,10 @@ Event = Callable[[], None]  # the outcome of a request, which the receiving thre
 Request = Callable[[], Event | None]
 
 
+class Stranded(errors.HostLost, errors.WorkerLost):
+    """A call has lost its worker or its result, and none of its hosts is left for a repeat."""
+
+
 def describe_loss(call: Call, host: str, ended: Ended) -> str:
     attempts = call.options.retries + 1
     often = f"{attempts} times, last " if attempts > 1 else ""
@@ -158,8 +162,7 @@ class Engine(Loop):
         if waits(call):
             return PendingCalls(self).add(call)
         with self.lock:
-            if self.is_closing or self.failure:
-                self.check_open()
+            self.check_open()
             if call.host or call.hosts:
                 self._look_for_hosts(call)
             if not self.pool.calls:
@@ -168,6 +171,7 @@ class Engine(Loop):
             self._enter(call)
 
     def _enter(self, call: Call, least: Claim | None = None) -> None:
+        call._condition.thread = self._thread
         has_blobs = type(call.parts) is not tuple or call.function and call.function.blobs
         claim = has_blobs and self.results.claim_of(call) or least
         self.pool.add(call, claim)
@@ -227,6 +231,7 @@ class Engine(Loop):
             if not is_accepted:
                 self.check_open()
             self.held.add(call)
+            call._condition.thread = self._thread
             call.rank = self.pool.last_number
 
     def release(self, call: Call) -> None:
@@ -294,7 +299,9 @@ class Engine(Loop):
         self.post(recover)
 
     def refuse(self, call: Call, reason: str) -> None:
-        self._fail_later(call, errors.HostLost(reason, "submit"))
+        self._fail_later(call, (Stranded if call.attempt else errors.HostLost)(
+            f"{call.title} has no host to run on: {reason}. Name several hosts in host=, or none",
+            "submit"))
 
     def spawn(self, host: str, count: int) -> None:
         self._request(partial(self._spawn, self.channel, host, count))
@@ -370,10 +377,9 @@ class Engine(Loop):
             channel.check()
             with suppress(errors.Error):
                 facts = _session.inquire("host", tid)[0]
-                cpus[name] = max(facts.get("job_tasks", 0) or facts.get("nodes", 0) or
-                                 self._slots_of(facts), 1)
-                if facts.get("job_tasks") or facts.get("nodes"):
+                if pooled := facts.get("job_tasks") or facts.get("nodes"):
                     self._pools.add(name)
+                cpus[name] = max(pooled or self._slots_of(facts), 1)
                 given = os.getenv("SLURM_CPUS_PER_TASK", "")
                 if facts.get("job_tasks") and given.isdigit():
                     self._task_cpus[name] = int(given)

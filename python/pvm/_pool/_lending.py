@@ -292,29 +292,22 @@ class BorrowedCall(Future[Any]):
         self.address, self.name, self.number = link.address, link.name, number
         self.set_running_or_notify_cancel()
 
-    def _refuse_deadlock(self, timeout: float | None) -> None:
+    def result(self, timeout: float | None = None) -> Any:
+        try:
+            self.exception(timeout)
+            return super().result()
+        finally:
+            del self  # a cycle through the traceback would keep the caller's actors alive
+
+    def exception(self, timeout: float | None = None) -> BaseException | None:
         if (timeout is None and self.blocked_in == _instance.begun > 0 and not self.done() and
                 threading.current_thread() is threading.main_thread()):
             raise errors.BadParam(f"the actor {self.name} would wait for itself; call the method "
                                   "of self", "actor")
-
-    def result(self, timeout: float | None = None) -> Any:
-        self._refuse_deadlock(timeout)
-        try:
-            return super().result(timeout)
-        finally:
-            self._note_reading()
-            del self  # a cycle through the traceback would keep the caller's actors alive
-
-    def exception(self, timeout: float | None = None) -> BaseException | None:
-        self._refuse_deadlock(timeout)
         error = super().exception(timeout)
-        self._note_reading()
-        return error
-
-    def _note_reading(self) -> None:
         if self.unread and self.unread.detach():
             _state.borrower().tell(self.address, p.DROP_CALL, 0, self.number, True)
+        return error
 
     def kill(self) -> None:
         _state.borrower().tell(self.address, p.KILL_CALL, next(_numbers), self.number)

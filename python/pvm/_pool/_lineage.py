@@ -22,7 +22,6 @@ from .. import errors
 from .._base import _blob
 from .._base._blob import Blob
 from .._base._locks import RLock
-from .._base._process import is_executor_thread
 from .._objects._fingerprint import Fingerprint
 from .._serialize._object_refs import ObjectRefs, Pack, PartsWithRefs, Value
 from ._call import Call
@@ -31,7 +30,7 @@ LINEAGE_BYTES = 256 << 20
 RECIPE_BYTES, SUM_BYTES = 3000, 40  # beside its pickles; for each sum of its fingerprint
 LOSSES_MAX = 20  # of one value; ends the repeats where no host can keep it
 KEEP_SAFE = ("hold the future of that call, without keep=True, so that the client has a copy of "
-             "the result")
+             "the result; with dask, persist() the collection of that task first")
 
 
 class Pin:
@@ -160,14 +159,6 @@ class Recipe:
                 return self._again or self.restore(value)
         return outcome
 
-    def wait_for(self, value: Value) -> None:
-        """Returns when the value is restored. An executor's thread would wait for itself."""
-        outcome = self.restore(value)
-        if not outcome.done() and is_executor_thread():
-            raise self._loss("a callback cannot wait until it is computed again; call get() in "
-                             "another thread, or pass the reference to a call")
-        outcome.result()
-
     def check(self, value: Value, fingerprint: Fingerprint | None) -> None:
         """Takes the fingerprint of a repeat. Raises if its result must not count."""
         if not value.is_used:
@@ -183,7 +174,8 @@ class Recipe:
     def _obstacle(self) -> str:
         if self._has_differed:
             return ("the call gave another result when it ran again; make it repeatable, for "
-                    f"example with a seed among its arguments, or {KEEP_SAFE}")
+                    "example with a seed among its arguments and no unset items of numpy.empty(), "
+                    f"or {KEEP_SAFE}")
         if not self.options.retries:
             return f"a call of an actor, or with retries=0, does not run again; {KEEP_SAFE}"
         if self._losses >= LOSSES_MAX:

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Notes the edits to the client's data files in folders of which other hosts have copies.
+"""Notes the edits to the client's data files in folders of which other hosts have copies, and to
+the modules that only workers have imported.
 
 Each call looks at the files, unless calls are so dense that the looks would take more than SHARE of
 all time.
@@ -29,7 +30,7 @@ class _Folder:
         self.unsettled: set[str] = set()
         self.edits: dict[str, int] = {}  # the serial number of each file's last edit
 
-    def take(self, files: Files, began_ns: int) -> set[str]:
+    def take(self, began_ns: int, files: Files) -> set[str]:
         """Returns the names that may have changed."""
         names = {name for name, _ in files.items() ^ self.files.items()} | self.unsettled
         self.files = files
@@ -48,9 +49,8 @@ class DataWatch:
         """Returns the serial number for edits()."""
         with self._lock:
             if path not in self._folders:
-                folder, began_ns = _Folder(), time_ns()
-                folder.take(self._list(path), began_ns)
-                self._folders[path] = folder
+                self._folders[path] = folder = _Folder()
+                folder.take(time_ns(), self._list(path))
             return self._serial
 
     def edits(self, path: str, since: int) -> tuple[int, list[str]]:
@@ -66,8 +66,7 @@ class DataWatch:
         with self._lock:
             serial, cost_s = self._serial + 1, 0.0
             for path, folder in self._folders.items():
-                began_ns = time_ns()
-                for name in folder.take(self._list(path), began_ns):
+                for name in folder.take(time_ns(), self._list(path)):
                     folder.edits[name] = self._serial = serial
                 cost_s += FOLDER_S + len(folder.files) * FILE_S
             self._paid_until_s = pay_for_look(self._paid_until_s, cost_s / SHARE)

@@ -303,7 +303,7 @@ class Importer:
         return not names
 
     def _repeat_edits(self, folder: str, clients: str, names: list[str]) -> bool:
-        listing, contents = self._ask_client("edited_contents", clients, names)
+        listing, contents = self._ask_client("package", clients, names)
         for name in names:
             with suppress(OSError):  # it may be a link to the host's file, or a loaded library
                 os.remove(os.path.join(folder, name))
@@ -357,7 +357,7 @@ class Importer:
                              partial(self._warn_of_edits, folder, clients))
                 return str(folder)
             found.update((name, os.path.abspath(os.path.join(folder, name))) for name in equal)
-        contents = self._ask_client("contents", clients)
+        contents = self._ask_client("package", clients).contents
         folder = os.path.join(_private_folder(sum(map(len, contents.values()))), package)
         _write_files(folder, contents)
         for name in listing.files.keys() - contents.keys():

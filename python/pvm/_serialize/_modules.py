@@ -5,13 +5,15 @@ Modules answers from the client's imports and disk. StoredModules answers for a 
 what the client has put into the store.
 """
 import os
+import sys
 from collections import deque
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from typing import Any, NamedTuple
 
+from .._base import _session
 from . import _sources
-from ._data_watch import DataWatch
+from ._data_watch import DataWatch, Files
 from ._sources import Source, digest_of_file, imports
 
 FILES_MAX = 10_000  # of a package
@@ -23,7 +25,7 @@ class Listing(NamedTuple):
     """The files of a package: size and nanosecond of the last change for each relative path."""
 
     inode: int
-    files: dict[str, tuple[int, int]]
+    files: Files
 
     def vouches(self, folder: str, is_with_client: bool) -> set[str]:
         """The files of `folder` that need no digest. Hosts from one image have equal inodes, so
@@ -53,7 +55,7 @@ class Neighbours(NamedTuple):
 
 
 def list_files(folder: str) -> Listing:
-    files: dict[str, tuple[int, int]] = {}
+    files: Files = {}
     waiting, seen = deque([""]), set[tuple[int, int]]()
     while waiting and len(files) + len(seen) < FILES_MAX:
         inner = waiting.popleft()
@@ -142,11 +144,25 @@ def is_apart(source: Source, package: Source | None) -> bool:
     return not (package and f"{folder_of(source)}/".startswith(folder_of(package) + "/"))
 
 
+def _list_file(path: str) -> Files:
+    """Each write moves the ctime, so the size adds nothing."""
+    with suppress(OSError):
+        return {path: (0, os.stat(path).st_ctime_ns)}
+    return {}
+
+
+def _is_being_imported(name: str) -> bool:
+    return getattr(imports.names_of(name).get("__spec__"), "_initializing", False)
+
+
 class Modules:
     def __init__(self) -> None:
         self._first_epoch = imports.epoch()
-        self._unimported: dict[tuple[str, str], _sources.Version] = {}  # as they were first wanted
-        self._data = watch_data()
+        # Those that only workers import, each with the last epoch for which it was read.
+        self._unimported: dict[tuple[str, str], tuple[int, _sources.Version]] = {}
+        self._data, self._texts = watch_data(), DataWatch(_list_file)
+        # A worker's import of these has made this executor, and so would that of each new worker.
+        self._makers = [*filter(_is_being_imported, [*sys.modules])] if _session.to_parent else []
 
     def answer(self, question: str, *args: Any) -> Any:
         """`question` names one of the methods below."""
@@ -158,18 +174,24 @@ class Modules:
     def source(self, name: str, epoch: int | None, folder: str = "") -> Source | bool:
         """True for a module that is the host's affair, False for one that the client lacks.
         `folder` is where a call has made the worker look for it."""
+        if name in self._makers and _is_being_imported(name):
+            raise ImportError("its import makes calls that import it again, in each new worker "
+                              "without end; move the use of the executor or actor into a function, "
+                              'or below `if __name__ == "__main__":`')
         epoch = self._first_epoch if epoch is None else epoch
         imports.take_news()
         history = [(since, version) for since, version in imports.history.get(name, ())
                    if version.path.startswith(folder)]
         if earlier := [version for since, version in history if since <= epoch]:
             return earlier[-1].source
-        if (name, folder) not in self._unimported:
+        if self._unimported.get((name, folder), [-1])[0] < epoch:
             spec = _sources.find_in(name, [folder]) if folder else _sources.find(name)
             if not (version := history[0][1] if history else _sources.read(name, spec)):
                 return spec is not None
-            self._unimported[name, folder] = version
-        return self._unimported[name, folder].source
+            self._unimported[name, folder] = epoch, version
+            self._texts.add(version.path)
+            imports.follow(self._texts)
+        return self._unimported[name, folder][1].source
 
     def brief_source(self, name: str, epoch: int | None, folder: str) -> Source | bool:
         """Leaves out the bytes of a compiled module, which the host may have."""
@@ -193,15 +215,12 @@ class Modules:
     def neighbours(self, folder: str) -> Neighbours:
         return read_neighbours(folder)
 
-    def edited_contents(self, folder: str, names: list[str]) -> Package:
+    def package(self, folder: str, names: list[str] | None = None) -> Package:
         return read_package(folder, names)
 
     def digests(self, folder: str, names: Iterable[str]) -> dict[str, bytes]:
         """Leaves out the files that it cannot judge."""
         return {name: digest_of_file(os.path.join(folder, name)) for name in names}
-
-    def contents(self, folder: str) -> dict[str, bytes]:
-        return read_package(folder).contents
 
     def watch(self, folder: str) -> int | None:
         """Returns the first serial number for edits(), or None if the files never change."""
@@ -238,19 +257,16 @@ class StoredModules(Modules):
         earlier = [pair for pair in history if pair[0] <= (epoch or 0)] or history[:1]
         return earlier[-1][1] if earlier else True
 
-    def _package(self, folder: str) -> Package:
+    def package(self, folder: str, names: list[str] | None = None) -> Package:
         return self._packages.get(folder) or Package(Listing(0, {}), {})
 
     def listing(self, folder: str) -> Listing:
-        return self._package(folder).listing
+        return self.package(folder).listing
 
     def digests(self, folder: str, names: Iterable[str]) -> dict[str, bytes]:
         from hashlib import sha256
-        contents = self.contents(folder)
+        contents = self.package(folder).contents
         return {name: sha256(contents[name]).digest() for name in names if name in contents}
-
-    def contents(self, folder: str) -> dict[str, bytes]:
-        return self._package(folder).contents
 
     def neighbours(self, folder: str) -> Neighbours:
         return self._neighbours.get(folder) or Neighbours(Listing(0, {}), {})

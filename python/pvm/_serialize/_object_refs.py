@@ -46,7 +46,7 @@ def _read_blob(key: int) -> Any:
     wanted = _blob.by_key[key]
     while (blob := wanted.holder()) is None or blob.is_elsewhere:
         if type(wanted) is Value and wanted.is_lost():
-            wanted.recipe.wait_for(wanted)
+            wanted.recipe.restore(wanted).result()
         elif blob:
             _object_server.await_home(blob)
     wanted.is_used = True

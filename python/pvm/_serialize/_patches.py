@@ -113,7 +113,7 @@ class Text:
         this text."""
         return (sum(self.differs(slot, function) for slot, function in _own_functions(names)
                     if path in ("", function.__code__.co_filename)),
-                sum(type(names.get(name)) is not type(value) or names[name] != value
+                sum(type(names.get(name)) is not type(value) or names.get(name) != value
                     for name, value in self._constants.items()))
 
 

@@ -3,8 +3,8 @@
 
 Python keeps no module's text, so a finder reads each when another has found it. A module
 that came before `import pvm` is read then, and compared with what is in memory. Each import,
-reload, patch (_patches.py) or edit of a data file (_data_watch.py) begins a new epoch, and a call
-runs with the modules of the epoch in which it was made.
+reload, patch (_patches.py) or edit of a watched file (_data_watch.py) begins a new epoch, and a
+call runs with the modules of the epoch in which it was made.
 """
 import marshal
 import os
