@@ -11,7 +11,7 @@ from typing import Any, Concatenate, Generic, TypeVar, overload
 
 from . import _core, errors
 from ._api import _protocol as p
-from ._base import _logs, _process
+from ._base import _logs
 from ._pool import _loop
 from ._pool._actor import ActorEngine, Life
 from ._pool._call import Call, Future, Options
@@ -65,7 +65,7 @@ class _Own(Owned):
     def kill(self, wait: bool) -> None:
         self._life.kill()
         if wait:
-            self._executor.shutdown(not _process.is_executor_thread())
+            self._executor.shutdown()
 
     def end(self, error: BaseException | None) -> None:
         self._life.end(error)

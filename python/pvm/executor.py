@@ -19,7 +19,7 @@ from ._api._protocol import Setup
 from ._base import _imported, _logs
 from ._deploy._installer import Installer
 from ._pool import _actor, _loop
-from ._pool._call import Call, Future, Options, refuse_own_wait
+from ._pool._call import Call, Future, Options
 from ._pool._engine import Engine
 from ._pool._items import Args
 from ._pool._map import Map, Progress, Results
@@ -410,7 +410,6 @@ class Executor(Submitter):
         if cancel_futures:
             self._loop.post(partial(self._loop.cancel_all, kill=False))
         if wait:
-            refuse_own_wait(self._loop._thread)
             self._loop.join()
             self._functions.clear()
 

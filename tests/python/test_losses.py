@@ -183,7 +183,7 @@ def test_a_callback_cannot_wait_for_its_own_executor_but_for_another(vm, job):
     with pvm.Executor(1) as other, pvm.Executor(1, job=job) as ex:
         ex.submit(work.held, 1).add_done_callback(wait)
         vm.write("go", "")
-        assert [outcomes.get(True, 60) for _ in range(5)] == [*[refusal] * 3, 2, refusal]
+        assert [outcomes.get(True, 60) for _ in range(5)] == [*[refusal] * 3, 2, None]
 
 
 def test_what_loses_its_only_host_names_several_as_the_remedy(stage, caplog):

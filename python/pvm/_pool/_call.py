@@ -45,23 +45,17 @@ def _log_unread(name: str, error: BaseException) -> None:
                                    exc_info=error)
 
 
-def refuse_own_wait(thread: object) -> None:
-    """Precedes a wait for the work of an executor's `thread`, which also runs the callbacks."""
-    if thread is threading.current_thread():
-        raise errors.Error("a callback cannot wait for its own executor or actor, whose thread it "
-                           "holds up; wait in another thread, or pass the future or the reference "
-                           "to a call; shutdown() takes wait=False")
-
-
 class _Condition(RLock):  # type: ignore[misc]
     """The part of a threading.Condition that a future uses, for a fraction of its cost."""
 
     _sleepers: Sequence[Any] = ()
-    thread: object = None  # of the loop that has taken the call
+    thread: object = None  # of the loop that has taken the call, and that runs its callbacks
 
     def wait(self, timeout: float | None = None) -> None:
-        if timeout != 0:
-            refuse_own_wait(self.thread)
+        if timeout != 0 and self.thread is threading.current_thread():
+            raise errors.Error("a callback cannot wait for its own executor or actor, whose thread "
+                               "it holds up; wait in another thread, or pass the future or the "
+                               "reference to a call")
         sleeper = threading.Lock()
         sleeper.acquire()
         self._sleepers = [*self._sleepers, sleeper]
