@@ -40,6 +40,18 @@ LINES = [
     (r"""mkdir -p a/b/raw c/d e; touch a/b/x.log a/keep.log c/d/f e/f raw top a/top '#'
         printf '\xef\xbb\xbf*.log \r\n\r\n!keep.log\r\n**/raw/\n \nc/**\n./top\n#\n/e' >.pvmignore
         RUN 'find * | sort | xargs; : {}' ::: 1""", "# a a/b a/keep.log a/top c raw\n", 0, COPY),
+    # A file that the job was not sent is kept, unless it is equal or --return names it.
+    ("""mkdir out; echo out/ >.pvmignore; echo old | tee out/1 out/2 >../up; echo 3 >out/3
+        RUN 'mkdir -p out; echo {} >>out/{}' ::: 1 2 3 2>&1 | grep -o 'copy lacks.*\\|being sent'
+        script s 'ls -A; mkdir out; echo 4 | tee out/1 >>../up'; RUN ./s ::: 4; cat out/* ../up
+        cd .pvm-replaced; grep . out/*; cat .$(dirname $OLDPWD)/up.earlier1""",
+     "copy lacks out\nbeing sent\n.pvmignore\ns\n4\n2\n3\n4\nout/1.earlier1:old\nout/1.earlier2:1\n"
+     "out/2.earlier1:old\nold\n", 0, "without being sent yours"),
+    ("""echo a >a; echo old | tee log >named; RUN --transfer --return named 'cat {} >named' ::: a
+        RUN --detach --name a --transfer 'cat {} >>log' ::: a >/dev/null
+        pvm runs a wait >/dev/null; pvm runs a remove >/dev/null; cat named log .pvm-replaced/*""",
+     "a\na\nold\n", 0, "which is now .pvm-replaced/log.earlier1"),
+    ("echo 1 >f; RUN 'ln -s $(pwd -P)/f {}' ::: link; cat link", "1\n", 0, COPY),
     # A file of the cache is sent again only if it is damaged, and earlier states go.
     ("""echo first >a; echo b >b; echo c >c; RUN true ::: 1
         cd $(dirname $(grep -rlx first ~/north/home/.cache/pvm/folders)); cache=$PWD
@@ -58,7 +70,12 @@ LINES = [
         RUN cat ::: a 2>told; grep -o 'a differs\\|b is missing\\|c [di]\\|results stay' told | sort
         RUN --copy sh -c 'cat a; : >made' ::: a
         ls made""", "old\na differs\nb is missing\nresults stay\nnew\nmade\n", 0, None),
+    ("mkdir -p $THERE .git; RUN true ::: 1", "", 0, "not compared: .git, and files that only the"),
+    ("mkdir -p $THERE; RUN --copy true ::: 1", "", 0, "still lead to the host's own folder"),
     # Paths that lead out of the copy.
+    ("script s 'mkdir -p ~/'${PWD#~/}; RUN ./s ::: 1", "", 1, "outside the copy, so files stay"),
+    ("""mkdir -p env/bin; : >env/pyvenv.cfg; ln -s $(command -v python3) env/bin/python
+        RUN env/bin/python ::: 1""", "", 255, "A venv is never copied"),
     ("RUN mkdir -p $PWD/out ::: 1", "", 255, "/out leads out of the copy"),
     ("RUN touch ::: $PWD/a", "", 255, "/a leads out of the copy"),
     ("echo 1 >../in; RUN 'cat {} || :' ::: ../in", "", 255, "../in leads out of the copy"),

@@ -15,7 +15,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define ALWAYS_IGNORED ".git\0.hg\0.svn\0__pycache__\0.pvm-run.*"
+#define ALWAYS_IGNORED ".git\0.hg\0.svn\0__pycache__\0.pvm-run.*\0" INVENTORY_REPLACED
 #define BLANKS " \t\r\n"
 #define BYTES_MAX ((uint64_t)INVENTORY_MIB_MAX << 20)
 
@@ -33,8 +33,8 @@ struct walk {
     char path[PATH_MAX];
     struct strbuf patterns;   /* list of strings */
     struct strbuf *inventory; /* NULL = only count */
-    struct strbuf large_parts;
-    uint64_t count, total_bytes, text_bytes;
+    struct strbuf large_parts, left_out;
+    uint64_t left_out_count, count, total_bytes, text_bytes;
 };
 
 /* ---- digests ---- */
@@ -128,6 +128,15 @@ static bool is_left_out(const struct walk *walk, bool is_folder)
     return is_out;
 }
 
+/* No job misses Python's caches, or PVM's own files. */
+static void note_left_out(struct walk *walk, const char *name)
+{
+    const char *last = strrchr(walk->path, '/') + 1;
+    if (!walk->inventory && !str_equal(last, "__pycache__") && !str_has_prefix(last, ".pvm-") &&
+        ++walk->left_out_count <= NAMED_MAX)
+        strbuf_addf(&walk->left_out, "%s%.100s", walk->left_out_count > 1 ? ", " : "", name);
+}
+
 /* ---- the walk ---- */
 
 static bool lies_in(const char *path, const char *folder)
@@ -178,8 +187,10 @@ static void walk_entry(struct walk *walk)
     const bool is_folder = S_ISDIR(status.st_mode);
     const bool is_readable = S_ISLNK(status.st_mode) ||
                              ((is_folder || S_ISREG(status.st_mode)) && !access(walk->path, R_OK));
-    if (!is_readable || is_left_out(walk, is_folder))
+    if (!is_readable || is_left_out(walk, is_folder)) {
+        note_left_out(walk, name);
         return;
+    }
     add_entry(walk, name, target, &status);
     if (is_folder)
         walk_folder(walk);
@@ -243,7 +254,9 @@ void inventory_make(struct strbuf *inventory, const char *folder, const char *ho
                     INVENTORY_MIB_MAX, INVENTORY_ENTRIES_MAX, strbuf_text(&walk.large_parts));
     else if (walk.text_bytes > text_bytes_max)
         strbuf_addf(inventory, "it has too many files (list parts in .pvmignore)");
-    strbuf_add(inventory, "", 1);
+    if (walk.left_out_count > NAMED_MAX)
+        strbuf_addf(&walk.left_out, " and %" PRIu64 " more", walk.left_out_count - NAMED_MAX);
+    strbuf_addf(inventory, "%c%s%c", 0, strbuf_text(&walk.left_out), 0);
     walk.inventory = inventory;
     walk.count = walk.total_bytes = 0;
     if (*strbuf_text(inventory))
@@ -253,15 +266,24 @@ void inventory_make(struct strbuf *inventory, const char *folder, const char *ho
     inventory->failed |= walk.patterns.failed;
     strbuf_fini(&walk.patterns);
     strbuf_fini(&walk.large_parts);
+    strbuf_fini(&walk.left_out);
 }
 
 /* ---- reading ---- */
+
+const char *inventory_left_out(const struct strbuf *inventory)
+{
+    const size_t start = strlen(strbuf_text(inventory)) + 1;
+    return start < inventory->length ? inventory->text + start : "";
+}
 
 bool inventory_next(const struct strbuf *inventory, struct inventory_entry *entry)
 {
     uint64_t *const numbers[] = {&entry->permissions, &entry->size_bytes, &entry->mtime_ns,
                                  &entry->digest};
-    const size_t start = entry->end ? entry->end : strlen(strbuf_text(inventory)) + 1;
+    const size_t start = entry->end ? entry->end
+                                    : strlen(strbuf_text(inventory)) +
+                                          strlen(inventory_left_out(inventory)) + 2;
     if (start >= inventory->length)
         return false;
     char *at = inventory->text + start;

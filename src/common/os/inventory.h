@@ -7,7 +7,8 @@
  * what cannot be read. A link that is absolute or leads out of the folder counts as its target.
  *
  * An inventory is a list of strings, each with its NUL; pvm-journal(5) has the format. The first
- * says why the inventory is not whole, or is empty. All calls block, and any thread may make them.
+ * says why the inventory is not whole, or is empty. The second names what is left out.
+ * All calls block, and any thread may make them.
  */
 #ifndef OS_INVENTORY_H
 #define OS_INVENTORY_H
@@ -16,6 +17,9 @@
 
 #include <stdbool.h>
 #include <sys/stat.h>
+
+/* In the folder: the files that results of a run have replaced unseen. It is left out too. */
+#define INVENTORY_REPLACED ".pvm-replaced"
 
 enum { INVENTORY_MIB_MAX = 200, INVENTORY_ENTRIES_MAX = 20000 };
 
@@ -35,6 +39,8 @@ struct inventory_entry {
  * folder. |words| is a list of strings. */
 void inventory_make(struct strbuf *inventory, const char *folder, const char *home,
                     const struct strbuf *words, size_t text_bytes_max);
+/* Names the first few entries that are left out, for the user; or is "". */
+const char *inventory_left_out(const struct strbuf *inventory);
 /* Moves |entry|, which begins as zeros, to the next one. False at the end. */
 bool inventory_next(const struct strbuf *inventory, struct inventory_entry *entry);
 /* Continues the sentence |text| with the entries that differ in |folder| or are missing, and with

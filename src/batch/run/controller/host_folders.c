@@ -28,8 +28,9 @@ static bool has_inventory(struct host_folders *folders)
     return folders->inventory.length > 0;
 }
 
-static void describe_copy(const struct strbuf *inventory, struct strbuf *text)
+static void describe_copy(const struct strbuf *inventory, bool has_own, struct strbuf *text)
 {
+    const char *left_out = inventory_left_out(inventory);
     size_t count = 0;
     uint64_t total_bytes = 0;
     for (struct inventory_entry entry = {0}; inventory_next(inventory, &entry);) {
@@ -42,6 +43,11 @@ static void describe_copy(const struct strbuf *inventory, struct strbuf *text)
               "jobs run in a copy of this folder (%zu file%s, %.1f MiB), and their files "
               "come back",
               count, count == 1 ? "" : "s", (double)total_bytes / (1 << 20));
+    if (*left_out)
+        text_addf(text, "; the copy lacks %s", left_out);
+    if (has_own)
+        text_addf(text, "; absolute paths inside files, as of `pip install -e`, still lead to the "
+                        "host's own folder");
 }
 
 /* Returns why |site| gets no inventory, or NULL. */
@@ -72,7 +78,7 @@ bool host_folders_decide(struct host_folders *folders, struct site *site)
     const char *reason = obstacle ? obstacle : folders->inventory.text;
     site->has_copy = wants_copy && !*reason;
     if (site->has_copy) {
-        describe_copy(site->inventory, &site->remark);
+        describe_copy(site->inventory, has_own, &site->remark);
     } else if (plan_uses_scratch(plan, site)) {
         site->inventory = NULL;
         text_addf(&site->remark,
@@ -94,12 +100,17 @@ static void describe_own(const struct host_folders *folders, const struct strbuf
                          struct strbuf *text)
 {
     const struct options *options = folders->plan->options;
+    const char *left_out = inventory_left_out(&folders->inventory);
     const bool is_returned = options->returns.length > 0;
     if (is_returned && differences->length == 0)
         return;
     text_addf(text, "jobs run in the host's own folder of this name%s%s",
               is_returned ? "" : ", and results stay there", strbuf_text(differences));
-    if (!*strbuf_text(&folders->inventory) && !is_returned && !options->workdir)
+    if (*strbuf_text(&folders->inventory))
+        return;
+    text_addf(text, "; not compared: %s%sfiles that only the host has", left_out,
+              *left_out ? ", and " : "");
+    if (!is_returned && !options->workdir)
         text_addf(text, "; with --copy they run in a copy of this folder");
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/hash.h"
 #include "base/mem.h"
+#include "base/program.h"
 #include "os/clock.h"
 #include "run/util/tree.h"
 
@@ -342,6 +343,18 @@ static const char *name_of(const struct collection *collection, const char *belo
     return str_has_prefix(below, folder) && below[length] == '/' ? below + length + 1 : below;
 }
 
+/* Makes a link to an absolute path in the job's tree lead to the user's file, whose path the tree
+ * repeats. The job may know the folders above the scratch folder by other names. */
+static void redirect_link(const struct collection *collection, const char *path)
+{
+    const char *scratch = collection->scratch->path;
+    const char *top = tree_of(collection)->top.text + (program_last_name(scratch) - scratch);
+    char target[PATH_BYTES] = "";
+    const char *found = readlink(path, target, sizeof(target) - 1) > 0 ? strstr(target, top) : NULL;
+    if (found && found[strlen(top)] == '/' && unlink(path) == 0)
+        (void)!symlink(found + strlen(top), path);
+}
+
 static void add_written(struct collection *collection, const char *below)
 {
     const struct known *known = map_get(&tree_of(collection)->known, path_key(below));
@@ -350,6 +363,8 @@ static void add_written(struct collection *collection, const char *below)
     str_format(path, sizeof(path), "%s%s", tree_of(collection)->top.text, below);
     if (lstat(path, &status) < 0 || map_get_flags(&collection->returned, file_stamp(&status)))
         return;
+    if (S_ISLNK(status.st_mode))
+        redirect_link(collection, path);
     if (collection->setup->returns_new_files)
         sender_add_file(
             &collection->sender, path, &status, 0, name_of(collection, below),

@@ -7,6 +7,7 @@
 
 #include "base/hash.h"
 #include "os/clock.h"
+#include "os/inventory.h"
 #include "run/files/file_receiver.h"
 #include "run/util/keyset.h"
 #include "run/util/tree.h"
@@ -77,6 +78,24 @@ static void report_sideline(const struct unpacking *unpacking, enum sideline sid
         display_say(unpacking->to->display, "further files are stored so without a word");
 }
 
+/* Moves our file to |prefix|NAME.earlierN, which it writes to |other|, and gives the name to the
+ * draft. A prefix may lead to another disk. */
+static int move_aside(struct unpacking *unpacking, const char *prefix, char other[PATH_BYTES])
+{
+    const char *path = unpacking->receiver.path.text;
+    const struct stat *ours = &unpacking->ours;
+    struct stat status;
+    unsigned turn = 0;
+    do
+        str_format(other, PATH_BYTES, "%s%s.earlier%u", prefix, path, ++turn);
+    while (lstat(other, &status) == 0);
+    if (make_parents(other) < 0 ||
+        (rename(path, other) < 0 &&
+         (file_copy(path, other, ours->st_mode, file_mtime_ns(ours)) < 0 || file_sync(other) < 0)))
+        return -1;
+    return file_receiver_replace(&unpacking->receiver);
+}
+
 /* Renames our file to NAME.earlierN, and gives its name to the draft. */
 static int displace_earlier(struct unpacking *unpacking)
 {
@@ -84,14 +103,9 @@ static int displace_earlier(struct unpacking *unpacking)
     struct file_receiver *receiver = &unpacking->receiver;
     const uint64_t job = unpacking->job->binding.number;
     char other[PATH_BYTES];
-    struct stat status;
-    unsigned turn = 0;
     if (file_receiver_is_there(receiver, false))
         return 0;
-    do
-        str_format(other, sizeof(other), "%s.earlier%u", receiver->path.text, ++turn);
-    while (lstat(other, &status) == 0);
-    if (rename(receiver->path.text, other) < 0 || file_receiver_replace(receiver) < 0)
+    if (move_aside(unpacking, "", other) < 0)
         return -1;
     if (++count <= TOLD_MAX)
         display_say(unpacking->to->display,
@@ -287,6 +301,25 @@ static bool is_as_at_start(const struct unpacking *unpacking)
                                                       to->detached_us + unpacking->skew_us);
 }
 
+/* The job could not see our file, so it may have begun anew what it would have continued here. */
+static int replace_unsent(struct unpacking *unpacking)
+{
+    static bool is_told;
+    char other[PATH_BYTES];
+    if (move_aside(unpacking, INVENTORY_REPLACED "/", other) < 0)
+        return -1;
+    if (!is_told)
+        display_say(
+            unpacking->to->display,
+            "job %" PRIu64 " wrote %s on %s without being sent yours, which is now %s; "
+            "further such files go to that folder too. If jobs need the old content, send "
+            "it in the copy of this folder or with --basefile; else remove " INVENTORY_REPLACED,
+            unpacking->job->binding.number, unpacking->receiver.path.text, unpacking->job->host,
+            other);
+    is_told = true;
+    return 0;
+}
+
 /* An equal file from before the run counts as this job's from here on. */
 static int store_new(struct unpacking *unpacking, bool is_taken)
 {
@@ -294,7 +327,9 @@ static int store_new(struct unpacking *unpacking, bool is_taken)
     if (S_ISREG(receiver->note.mode)) /* the umask has had its say on the job's host */
         chmod(receiver->draft.text, receiver->note.mode & 0777);
     if (is_taken && is_as_at_start(unpacking))
-        return replace_ours(receiver);
+        return receiver->note.sent_mtime_ns || file_receiver_is_there(receiver, false)
+                   ? replace_ours(receiver)
+                   : replace_unsent(unpacking);
     if (is_taken && is_of_this_run(unpacking))
         return store_beside(unpacking, SIDELINE_SHARED);
     const int status = file_receiver_offer(receiver, receiver->path.text);

@@ -7,6 +7,8 @@
  * beside it, and that is told. So are a failed job's files that --return does not name, whose names
  * stay free for a later attempt. A file that a job has removed from a copy of the folder is removed
  * here, if the job has succeeded and ours is still the file that the job was sent.
+ * A file from before the run that its job was not sent is kept in INVENTORY_REPLACED, unless
+ * --return names it.
  * A torn copy of the same file, as a power cut leaves it, is replaced when the run goes on.
  *
  * If a job succeeds after an earlier attempt, its file gets the name, and a file that was written

@@ -67,6 +67,16 @@ bool folder_enter(const struct strbuf *names, void (*prepare)(const char *path))
     return false;
 }
 
+bool folder_find(const struct strbuf *names, char path[PATH_BYTES])
+{
+    struct stat status;
+    WORDS_EACH(name, names)
+        if (stat(path_of(name, path), &status) == 0 && S_ISDIR(status.st_mode) &&
+            access(path, X_OK) == 0)
+            return true;
+    return false;
+}
+
 void folder_name_here(const struct strbuf *names, char path[PATH_BYTES])
 {
     char other[PATH_BYTES];

@@ -16,6 +16,8 @@ const char *folder_in_home(const struct strbuf *names);
 /* Enters the first of |names| that this host has, or returns false.
  * It calls |prepare| before each try. */
 bool folder_enter(const struct strbuf *names, void (*prepare)(const char *path));
+/* Writes the first of |names| that this host has, or returns false. */
+bool folder_find(const struct strbuf *names, char path[PATH_BYTES]);
 /* Writes the $PWD for the working directory: the last of |names| that leads there, if one does. */
 void folder_name_here(const struct strbuf *names, char path[PATH_BYTES]);
 /* Writes the $PWD after `cd |folder|` in the working directory |here|. 0, or -1 with errno. */

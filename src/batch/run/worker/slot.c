@@ -3,6 +3,7 @@
 #include "run/worker/slot.h"
 
 #include "base/mem.h"
+#include "base/program.h"
 #include "os/clock.h"
 #include "os/spawn.h"
 #include "os/spill.h"
@@ -192,9 +193,16 @@ static bool prepare_job(struct slot *slot)
 static bool take_failure(struct slot *slot, int failure, bool may_wait)
 {
     struct workplace *place = slot->place;
+    char path[PATH_BYTES];
     const bool is_lack = failure == EAGAIN || failure == EMFILE || failure == ENOMEM;
     if (is_lack && may_wait)
         return false;
+    if (failure == ENOENT && place->copy.scratch && program_is_relative_path(place->program) &&
+        workplace_find(place, slot->collection.folder.text, place->program, path) < 0)
+        text_fail(&place->problem,
+                  "the copy of this folder has no program %s; check its name and mode. A venv is "
+                  "never copied: use one outside this folder, and make it on that host too",
+                  place->program);
     if (is_lack || (*place->program && failure != E2BIG)) {
         text_fail(&place->problem, "cannot start %s: %s; %s",
                   *place->program ? place->program : "jobs", strerror(failure),
@@ -385,6 +393,7 @@ static void gather_files(struct slot *slot)
     struct collection *collection = &slot->collection;
     struct strbuf error = {0}, warnings = {0};
     collection_gather(collection, &error);
+    way_out_check_host(slot->place, &error);
     if (error.length > 0 && result_is_success(&slot->result))
         slot->result.exit_status = text_fail(&slot->result.reason, "%s", error.text);
     strbuf_fini(&error);

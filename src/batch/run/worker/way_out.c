@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/program.h"
 #include "os/spawn.h"
+#include "run/util/folder.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -102,6 +103,16 @@ void way_out_check_values(struct workplace *place, const struct strbuf *values)
 {
     WORDS_EACH(value, values)
         refuse_if_named(place, value);
+}
+
+void way_out_check_host(const struct workplace *place, struct strbuf *error)
+{
+    char path[PATH_BYTES];
+    if (place->copy.scratch && !place->has_folder && folder_find(&place->folders, path))
+        text_fail(error,
+                  "a job has made %s on that host, outside the copy, so files stay there; use "
+                  "relative paths in scripts and settings, and remove that folder there",
+                  path);
 }
 
 /* A venv is not copied, so its path must stay. A command of another kind may do without Python. */

@@ -18,6 +18,8 @@ bool way_out_name_in_copy(const struct workplace *place, const char *path, char 
 void way_out_check_command(struct workplace *place, struct strbuf *batch);
 /* The same for the word list of a job's values. */
 void way_out_check_values(struct workplace *place, const struct strbuf *values);
+/* After a job: sets |error| if the host lacked the folder and has it now. */
+void way_out_check_host(const struct workplace *place, struct strbuf *error);
 /* Returns the environment of a job that runs in |folder|. If that is not the place's own, it points
  * into the word list |moved|, and the caller frees both. */
 char **way_out_move_variables(const struct workplace *place, const char *folder,
