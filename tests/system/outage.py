@@ -128,6 +128,21 @@ def left_alone(build):
         wait_until(lambda: not machine.tasks("sleep"), "the task ends")
 
 
+def signalled(build):
+    """one SIGTERM ends `pvm PROGRAM` on a host without a majority, and its tasks end too"""
+    with machine_of(build, 3) as machine:
+        job = machine.popen([build.pvm, "-np", 3, "sh", "-c", "echo runs; exec sleep 600"])
+        lines = pvmtest.Lines(job)
+        assert [lines.next() for _ in range(3)] == ["runs"] * 3
+        with without_majority(machine):
+            machine.await_log("no majority")
+            job.terminate()
+            assert job.wait(60) == -signal.SIGTERM
+            assert b"they are killed" in job.stderr.read()
+            wait_until(lambda: not machine.spawned("sleep", "h0"), "the task of this host ends")
+        wait_until(lambda: not machine.tasks("sleep"), "the other tasks end", 60)
+
+
 def gives_up(build):
     """a host gives up in the end, and the console shows why"""
     with machine_of(build, 3, PVM_MAJORITY_WAIT="1") as machine:
@@ -173,8 +188,8 @@ def main():
         tap.skip("a descendant that its user stopped stays so",
                  "only Linux continues single processes, not the whole group of a task")
     chosen = []
-    for story in (paused, unplugged, family, debugged, far_nodes, left_alone, gives_up, busy,
-                  crowded):
+    for story in (paused, unplugged, family, debugged, far_nodes, left_alone, signalled, gives_up,
+                  busy, crowded):
         if story.__name__ not in OPTIONS.story if OPTIONS.story else story is crowded:
             continue
         if lacking.get(story):

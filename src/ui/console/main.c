@@ -249,6 +249,8 @@ int main(int argc, char **argv)
         run_single_command(&console, &startup);
     else
         run_interactively(&console);
+    if (startup.launch.is_cut_off)
+        end_by_signal(startup.launch.end_signal);
     fflush(stdout);
     startup_release(&startup);
     if (console.tid > 0 && !(console.leaving && signal_pending()))

@@ -301,12 +301,31 @@ static void check_tasks(struct follower *follower)
         follower->was_heard = false;
         owned_show_prompt(owned);
     }
-    owned_explain_losses(owned, RECOVERY_MS * settings_number_or(SETTING_PVM_PATIENCE, 1));
+    owned_explain_losses(owned, (int64_t)RECOVERY_MS * settings_number_or(SETTING_PVM_PATIENCE, 1));
     if (owned->is_ending || is_over(owned) || owned->living == 0 || !is_hopeless(follower))
         return;
     if (!owned->verdict.status)
         owned->verdict.status = owned->verdict.culprit_status ? owned->verdict.culprit_status : 1;
     end_tasks(follower, SIGTERM);
+}
+
+/* A host without a majority pauses its tasks and reaches no others, so no signal would end them
+ * for up to a day. Returns true after killing the tasks as far as that is possible. */
+static bool abandon_paused_tasks(struct follower *follower)
+{
+    const int host = pvm_tidtohost(follower->owned.console->tid);
+    if (!follower->launch->end_signal || clock_monotonic_ms() < follower->heard_ms + ASK_MS)
+        return false;
+    const char *report = inquire_quietly("absent", host);
+    FACTS_EACH(facts, report)
+        follower->launch->is_cut_off = facts_number(&facts, "waits", 0) > 0;
+    if (!follower->launch->is_cut_off)
+        return false;
+    end_tasks(follower, SIGKILL);
+    out_explain("this host reaches no majority of the hosts, so the tasks are paused and take no "
+                "signal; they are killed, on other hosts when these answer again; if the hosts "
+                "are gone for good, run `pvm halt`");
+    return true;
 }
 
 /* Polls signals, input and the daemon, and reads the input that has come. Returns -1 if the daemon
@@ -344,7 +363,7 @@ static int take_last_messages(struct follower *follower)
 /* Returns -1 if the daemon is gone. */
 static int run_loop(struct follower *follower)
 {
-    while (!is_over(&follower->owned)) {
+    while (!is_over(&follower->owned) && !abandon_paused_tasks(follower)) {
         saver_tick(follower->launch->saver);
         serve_signals(follower);
         check_tasks(follower);

@@ -299,7 +299,8 @@ int launch_run(struct console *console, struct launch *launch)
         explain_unfit(launch->program);
     for (int i = 0; started != count && i < started; i++)
         pvm_kill(tids[i]);
-    saver_close(launch->saver, status == 0 && !launch->end_signal, launch->has_lost_daemon);
+    saver_close(launch->saver, status == 0 && !launch->end_signal,
+                launch->has_lost_daemon || launch->is_cut_off);
     keep_arrived(false);
     mem_free(tids);
     return status;

@@ -25,9 +25,10 @@ struct launch {
     struct job_hosts hosts;
     struct checkpoint_request checkpoint;
     struct saver *saver; /* while the tasks run; NULL without --checkpoint */
-    bool always_copies; /* --copy */
+    bool always_copies;  /* --copy */
     bool has_labels;
     bool has_lost_daemon; /* while tasks ran */
+    bool is_cut_off;      /* a signal came while the host had no majority; calls would wait */
     enum launch_ending ending;
     int end_signal; /* after launch_run(): the signal by which the console must end, or 0 */
 };
