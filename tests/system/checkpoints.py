@@ -154,6 +154,21 @@ def builds(tap, site):
             expect_restart(site, ("--checkpoint-force", *words), 3, 2)
 
 
+def other_library(tap, site):
+    what = "a checkpoint is refused after a change of a library that `env` chooses"
+    if not recorder(site.machine.build):
+        return tap.skip(what, NO_RECORDER)
+    with tap.story(what):
+        library = site.tmp / "libextra.so"
+        library.write_bytes(recorder(site.machine.build).read_bytes())
+        words = ("--checkpoint", "extra", "-np", "2", "env",
+                 "LD_PRELOAD=%s %s" % (os.getenv("LD_PRELOAD", ""), library), "./seats")
+        stop_at_gate(site, *words)
+        with library.open("ab") as file:
+            file.write(b"changed")
+        assert "another program or build" in site.pvm(*words, status=1).err
+
+
 def larger_problem(tap, site):
     with tap.story("a smaller problem's checkpoint fills no larger region, unless forced"):
         words = "--checkpoint", "grid", "-np", "2", "sh", "-c", "exec ./seats $(cat input)"
@@ -295,6 +310,7 @@ def main():
         signals(tap, site)
         site.pvm("reset")
         builds(tap, site)
+        other_library(tap, site)
         larger_problem(tap, site)
         stored_sample(tap, site)
         living_team(tap, site)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Spawns for travel.py, and shows the output of its tasks.
- *   travel spawn COUNT FILE    on the hosts in turn
+ *   travel spawn COUNT FILE... on the hosts in turn, with its arguments
  *   travel watch HOST FILE     there, with the output in the log; it waits for the task's end
  *   travel chain HOST...       itself on the first host, by turns as argv[0] and as ./travel */
 #include <stdio.h>
@@ -35,9 +35,9 @@ int main(int argc, char **argv)
         return watch(argv[2], argv[3]);
     if (pvm_parent() < 0)
         pvm_catchout(stdout);
-    if (argc == 4 && strcmp(argv[1], "spawn") == 0) {
+    if (argc >= 4 && strcmp(argv[1], "spawn") == 0) {
         const int count = (int)strtol(argv[2], NULL, 10);
-        status = pvm_spawn(argv[3], NULL, PvmTaskDefault, "", count, NULL) != count;
+        status = pvm_spawn(argv[3], argv + 4, PvmTaskDefault, "", count, NULL) != count;
     } else {
         status = chain(argc, argv);
     }

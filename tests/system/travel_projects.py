@@ -236,6 +236,9 @@ def drawn_case(user, tap, seed):
             line = "export PVM_COPY=always; " + line
         if way == "replacement":
             line = line.replace("RUNNER", draw.choice(["", "env A=1"]))
+            if variables and "env A=1" in line:
+                assignment = variables[len("export "):-len("; ")]
+                line = line[len(variables):].replace("A=1", assignment)
             got = replace_member(user, draw, folder, line, files, seed)
             assert got == [wanted[0][1]], (line, wanted, got)
             return shutil.rmtree(user.tmp / folder)
@@ -283,6 +286,42 @@ int main(void) { printf("<%d %d>@\n", f(), dlopen("libf.so.1", RTLD_NOW) != NULL
                        "cc main.c libf.so.1 -ldl -Wl,-rpath,$PWD -o sim && "
                        "pvm run --no-local ./sim ::: 1")[2]
     assert "<7 1>" in said, said
+
+
+def behind_env(user):
+    """the libraries that `env LD_LIBRARY_PATH=...` chooses are compared and sent"""
+    def project(build):
+        return {"sim": user.program.make("sim", ["liba.so"], None, DT_RUNPATH, "$ORIGIN/v1"),
+                "v1/liba.so": user.library.make("v1"), "v2/liba.so": user.library.make(build)}
+
+    command = "/usr/bin/env LD_LIBRARY_PATH=$PWD/v2 $PWD/sim"
+    both = [(False, "<new><sim>"), (True, "<new><sim>")]
+    user.put("env", project("new"))
+    for line in "pvm -np 2 ", "travel spawn 2 ":
+        _, results, said = user.run_in("env", line + command)
+        assert sorted(results) == both, (line, results, said)
+    said = user.run_in("env", "pvm run --no-local 'LD_LIBRARY_PATH=v2 ./sim {}' ::: 1")[2]
+    assert "the command sets LD_LIBRARY_PATH" in said, said
+    user.put("env", project("old"), "north")
+    said = user.run_in("env", "pvm -np 2 " + command)[2]
+    assert re.search('north"?: it uses its own .*v2/liba.so', said), said
+    assert sorted(user.run_in("env", "pvm --copy -np 2 " + command)[1]) == both
+
+
+def preloaded(user):
+    """a host that lacks the library of LD_PRELOAD, or has another build, is named"""
+    user.put("preload", {"sim": user.program.make("sim")})
+    user.sh("cd preload; echo 'int build = 1;' | cc -shared -fPIC -xc - -o pre.so")
+    library = (user.tmp / "preload/pre.so").read_bytes()
+    for content, warning in ((None, "LD_PRELOAD there"), (library, None),
+                             (library + b"old", "it uses its own .*pre.so")):
+        if content:
+            user.put("preload", {"pre.so": content}, "north")
+        for line in ("pvm -np 2 env %s ./sim", "%s pvm -np 2 ./sim",
+                     "%s pvm run --no-local ./sim ::: 1"):
+            said = user.run_in("preload", line % 'LD_PRELOAD="$LD_PRELOAD $PWD/pre.so"')[2]
+            assert (re.search("north.*" + warning, said) if warning
+                    else "LD_PRELOAD" not in said), (line, warning, said)
 
 
 def beside_pvm(user):
@@ -353,8 +392,8 @@ def main():
         for seed in range(first, first + count):
             drawn_case(user, tap, seed)
         for story in [] if sys.argv[1:] else (
-                many_libraries, versions, beside_pvm, refused_by_name, installed_interpreter,
-                error_of_loader, without_exec):
+                many_libraries, versions, behind_env, preloaded, beside_pvm, refused_by_name,
+                installed_interpreter, error_of_loader, without_exec):
             with tap.story(story.__doc__):
                 story(user)
         user.sh("pvm halt")

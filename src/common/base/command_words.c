@@ -109,3 +109,15 @@ size_t command_find_code(const char *file, const char *const *argv, size_t count
     }
     return runner;
 }
+
+const char *command_find_assignment(const char *file, const char *const *argv, size_t count,
+                                    const char *prefix)
+{
+    struct command_reader reader = {0};
+    const char *assignment = NULL;
+    command_read(&reader, file);
+    for (size_t i = 0; i < count; i++)
+        if (command_read(&reader, argv[i]) == WORD_PREFIX && str_has_prefix(argv[i], prefix))
+            assignment = argv[i];
+    return assignment;
+}

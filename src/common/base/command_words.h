@@ -9,6 +9,10 @@
 /* A daemon adds this to its own questions: the path of the code that a spawn names. */
 #define PROGRAM_CALLER_SCRIPT PROGRAM_CALLER "SCRIPT="
 
+/* The variables that decide which libraries a program loads. */
+#define LOADER_PATH "LD_LIBRARY_PATH="
+#define LOADER_PRELOAD "LD_PRELOAD="
+
 enum word_role {
     WORD_PREFIX,   /* an assignment, a shell's keyword, or an option of a runner */
     WORD_RUNNER,   /* an interpreter, or a program like nice */
@@ -29,5 +33,9 @@ enum word_role command_read(struct command_reader *reader, const char *word);
 /* The place in |argv| of the script, or of the program with a path, that the runner |file| starts;
  * or |count|. */
 size_t command_find_code(const char *file, const char *const *argv, size_t count);
+/* The assignment that begins with |prefix|, and that a runner such as env makes last for the
+ * program; or NULL. */
+const char *command_find_assignment(const char *file, const char *const *argv, size_t count,
+                                    const char *prefix);
 
 #endif

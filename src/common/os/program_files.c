@@ -28,11 +28,13 @@ enum {
 
 #define TRIED "trying file="
 
-/* The arguments are the folder, LD_LIBRARY_PATH, the loader and the program. With the variable for
- * tracing, a missing library does not end the list. The loaders of the BSDs have no --list. */
+/* The arguments are the folder, LD_LIBRARY_PATH, the loader, the program and LD_PRELOAD. With the
+ * variable for tracing, a missing library does not end the list. The loaders of the BSDs have no
+ * --list. */
 static const char listing_script[] =
     "cd \"$1\" || cd /; unset LD_PRELOAD LD_AUDIT LD_DEBUG_OUTPUT; export LD_LIBRARY_PATH=\"$2\";"
-    "LD_DEBUG=libs LD_TRACE_LOADED_OBJECTS=1 \"$3\" --list \"$4\" 2>&1 || /usr/bin/ldd \"$4\"";
+    "LD_PRELOAD=\"$5\" LD_DEBUG=libs LD_TRACE_LOADED_OBJECTS=1 \"$3\" --list \"$4\" 2>&1 ||"
+    "/usr/bin/ldd \"$4\"";
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* never held while blocking */
 static struct answer {
@@ -190,18 +192,19 @@ static void read_line(struct answer *answer, const char *folder, char *line)
 }
 
 /* |words| are the arguments of listing_script. Returns 0 or an errno value. */
-static int ask_loader(struct answer *answer, const char *const words[4])
+static int ask_loader(struct answer *answer, const char *const words[5])
 {
     const char *loader = program_files_are_trusted(words[2]) ? words[2] : "false";
-    const char *argv[] = {"/bin/sh", "-c",   listing_script, "sh", words[0],
-                          words[1],  loader, words[3],       NULL};
+    const char *argv[] = {"/bin/sh", "-c",   listing_script, "sh",     words[0],
+                          words[1],  loader, words[3],       words[4], NULL};
     char *rest;
     struct strbuf output = {0};
     /* NOLINTNEXTLINE(performance-no-int-to-ptr): only drops the const, as for execve() */
     char *const *command = (char *const *)(uintptr_t)argv;
     int failure = capture_run(
         &(struct capture){.argv = command, .is_detached = true, .output = &output});
-    if (!strstr(strbuf_text(&output), TRIED) || strstr(output.text, " => not found"))
+    if (!strstr(strbuf_text(&output), TRIED) || strstr(output.text, " => not found") ||
+        strstr(output.text, "cannot be preloaded"))
         answer->question = 0;
     note_tried(answer, "/etc/ld.so.cache");
     note_tried(answer, words[3]);
@@ -232,11 +235,13 @@ static void answer_fini(struct answer *answer)
 
 /* Appends the libraries of the ELF file |path| to |libraries|. Returns 0 or an errno value. The
  * answer leaves the table while it is checked, since that may block. */
-static int list_libraries(const char *path, const char *loader, const char *folder,
-                          const char *library_path, struct strbuf *libraries)
+static int list_libraries(const char *path, const char *loader, const struct program_search *search,
+                          struct strbuf *libraries)
 {
     char real[PATH_BYTES]; /* from which the kernel would take $ORIGIN */
-    const char *const words[] = {folder, library_path, loader, real};
+    const char *const words[] = {search->folder ? search->folder : "/",
+                                 search->library_path ? search->library_path : "", loader, real,
+                                 search->preload ? search->preload : ""};
     struct answer answer = {0};
     uint64_t question = HASH_BEGIN;
     int failure = 0;
@@ -315,8 +320,8 @@ static int list_below_root(struct program *program, const char *loader, const ch
         return failure;
     program->is_complete = false;
     file_each(root, add_folders, &folders);
-    failure = list_libraries(program->files->source, loader, root, strbuf_text(&folders),
-                             libraries);
+    const struct program_search search = {.library_path = strbuf_text(&folders), .folder = root};
+    failure = list_libraries(program->files->source, loader, &search, libraries);
     strbuf_fini(&folders);
     return failure;
 }
@@ -336,8 +341,7 @@ int program_files_list(struct program *program, struct arena *arena, const char 
     if (*root)
         failure = list_below_root(program, loader, root, &libraries);
     else
-        failure = list_libraries(path, loader, search->folder ? search->folder : "/",
-                                 search->library_path ? search->library_path : "", &libraries);
+        failure = list_libraries(path, loader, search, &libraries);
     if (libraries.failed)
         failure = ENOMEM;
     for (char *text = libraries.text; !failure && libraries.text; text = NULL) {

@@ -15,7 +15,8 @@
 
 struct program_search {
     const char *library_path; /* LD_LIBRARY_PATH, or NULL */
-    const char *folder;       /* for its relative parts; NULL = they do not count */
+    const char *preload;      /* LD_PRELOAD, or NULL */
+    const char *folder;       /* for their relative parts; NULL = they do not count */
     const char *home;         /* may be NULL */
     const char *root;         /* NULL, or it stands for /, and all below it is the user's */
 };

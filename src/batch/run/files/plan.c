@@ -232,6 +232,7 @@ bool plan_list_libraries(const struct plan *plan, size_t index, struct program *
                          struct arena *arena)
 {
     const struct program_search search = {.library_path = variable_of(plan, "LD_LIBRARY_PATH"),
+                                          .preload = variable_of(plan, "LD_PRELOAD"),
                                           .folder = plan->folders.text,
                                           .home = getenv("HOME")};
     const char *path = program_at(plan, index);
@@ -262,10 +263,12 @@ bool plan_describe(const struct plan *plan, size_t index, struct strbuf *words)
     if (!path)
         return false;
     const char *libraries = variable_of(plan, "LD_LIBRARY_PATH"), *dot = strstr(path, "/./");
-    const char *copy = copy_setting(plan);
+    const char *copy = copy_setting(plan), *preload = variable_of(plan, "LD_PRELOAD");
     text_addf(words, "%.*s%s%c", dot ? (int)(dot - path) : 0, path, dot ? dot + 2 : path, 0);
     text_addf(words, "LD_LIBRARY_PATH=%s%c", libraries ? libraries : "", 0);
     text_addf(words, PROGRAM_CALLER_FOLDER "%s%c", plan->folders.text, 0);
+    if (preload)
+        text_addf(words, "LD_PRELOAD=%s%c", preload, 0);
     if (copy)
         text_addf(words, "PVM_COPY=%s%c", copy, 0);
     if (plan->root)

@@ -8,6 +8,7 @@
  * a copy in the cache, or a cleanup could remove the copy between two jobs. */
 #include "run/worker/job_program.h"
 
+#include "base/command_words.h"
 #include "base/mem.h"
 #include "libpvm/private.h"
 #include "os/cache.h"
@@ -21,8 +22,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#define LIBRARY_PATH "LD_LIBRARY_PATH="
 
 /* A question to the daemon. */
 struct request {
@@ -45,20 +44,20 @@ static void hold_copy(struct provision *provision, const char *copy)
     provision->used_fd = cache_hold(path, false);
 }
 
-/* The jobs' LD_LIBRARY_PATH without our additions, as NAME=value. */
-static const char *given_libraries(const struct workplace *place)
+/* The jobs' variable that begins with |prefix|, without our additions, as NAME=value. */
+static const char *given_variable(const struct workplace *place, const char *prefix)
 {
     const struct strbuf *lists[] = {&place->setup.named_variables, &place->variables};
     for (size_t i = 0; i < ARRAY_LEN(lists); i++)
         WORDS_EACH(variable, lists[i])
-            if (str_has_prefix(variable, LIBRARY_PATH))
+            if (str_has_prefix(variable, prefix))
                 return variable;
-    return LIBRARY_PATH;
+    return prefix;
 }
 
 static void add_folders(struct strbuf *variable, const char *folders)
 {
-    text_addf(variable, "%s%s", *folders && variable->length > strlen(LIBRARY_PATH) ? ":" : "",
+    text_addf(variable, "%s%s", *folders && variable->length > strlen(LOADER_PATH) ? ":" : "",
               folders);
 }
 
@@ -67,14 +66,14 @@ static void set_libraries(struct job_program *program, struct workplace *place)
 {
     struct strbuf variable = {0};
     char **before = place->environment;
-    text_addf(&variable, LIBRARY_PATH);
+    text_addf(&variable, LOADER_PATH);
     for (size_t i = 0; i < ARRAY_LEN(program->provisions); i++)
         add_folders(&variable, strbuf_text(&program->provisions[i].folders));
-    if (variable.length == strlen(LIBRARY_PATH) && program->libraries.length == 0) {
+    if (variable.length == strlen(LOADER_PATH) && program->libraries.length == 0) {
         strbuf_fini(&variable);
         return;
     }
-    add_folders(&variable, given_libraries(place) + strlen(LIBRARY_PATH));
+    add_folders(&variable, given_variable(place, LOADER_PATH) + strlen(LOADER_PATH));
     const char *const own[] = {variable.text, NULL};
     place->environment = spawn_environment(before, (const char *const *[]){own}, 1, NULL);
     need_memory(place->environment != NULL);
@@ -171,13 +170,24 @@ static void warn_of_cache(const struct request *request, const char *path)
         warn_once(request, text);
 }
 
+/* Only the job's shell knows the value of an assignment, so the description cannot follow it. */
+static void warn_of_assignment(const struct request *request)
+{
+    WORDS_EACH(word, &request->place->setup.template.words)
+        if (strstr(word, LOADER_PATH) || strstr(word, LOADER_PRELOAD))
+            warn_once(request, "the command sets LD_LIBRARY_PATH or LD_PRELOAD, so its libraries "
+                               "may be missing or stale; set the variable before `pvm run`");
+}
+
 /* Asks the daemon which file to run instead of |own|, and notes its libraries in |provision|.
  * Returns 0, or an error with the cause in |answer|. */
 static int provide_file(const struct request *request, const char *own, struct provision *provision,
                         struct pvmi_program *answer)
 {
     char folder[PATH_BYTES + 32];
-    const char *variables[] = {given_libraries(request->place), folder, request->copy, NULL};
+    const char *variables[] = {given_variable(request->place, LOADER_PATH),
+                               given_variable(request->place, LOADER_PRELOAD), folder,
+                               request->copy, NULL};
     str_format(folder, sizeof(folder), PROGRAM_CALLER_FOLDER "%s", request->place->here);
     *answer = (struct pvmi_program){.description = request->description.at,
                                     .length = rd_left(&request->description)};
@@ -290,6 +300,8 @@ static void provide_code(struct request request, const struct named_code *code,
     const bool may_travel = keeps_name || is_wanted || code->use == CODE_RUN;
     struct pvmi_program answer;
     char own[PATH_BYTES];
+    if (is_binary && (is_wanted || keeps_name || !request.place->setup.is_same_computer))
+        warn_of_assignment(&request);
     if (keeps_name)
         request.copy = "PVM_COPY=always";
     else if (!may_travel)

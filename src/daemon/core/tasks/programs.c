@@ -33,6 +33,7 @@ struct command_line {
     const char *file;
     const char *directory; /* of the tasks; "" = not given */
     const struct wire_texts *environment;
+    struct wire_texts argv;
 };
 
 static struct command_line command_of(const struct wait *wait)
@@ -43,21 +44,19 @@ static struct command_line command_of(const struct wait *wait)
 
     if (wait->kind == WAIT_SPAWN)
         return (struct command_line){spawn->file, place_directory(spawn->where),
-                                     &spawn->environment};
+                                     &spawn->environment, spawn->argv};
     if (wait->kind == WAIT_START)
-        return (struct command_line){start->file, start->directory, &start->environment};
-    return (struct command_line){program->file, "", &program->environment};
+        return (struct command_line){start->file, start->directory, &start->environment,
+                                     start->argv};
+    return (struct command_line){program->file, "", &program->environment, {0}};
 }
 
 /* Returns the argument that the spawn's program runs, or NULL. */
 static const char *const *script_of(const struct wait *wait)
 {
-    const struct wire_texts *argv = wait->kind == WAIT_SPAWN ? &wait->request.tm_spawn.argv
-                                                             : &wait->request.dm_spawn.argv;
-    if (wait->kind == WAIT_PROGRAM)
-        return NULL;
-    const size_t index = command_find_code(command_of(wait).file, argv->items, argv->count);
-    return index < argv->count ? &argv->items[index] : NULL;
+    const struct command_line command = command_of(wait);
+    const size_t index = command_find_code(command.file, command.argv.items, command.argv.count);
+    return index < command.argv.count ? &command.argv.items[index] : NULL;
 }
 
 /* True if the description is of the script among the arguments, and not of the program. The origin
@@ -72,22 +71,30 @@ static bool is_script_described(const struct wait *start)
 }
 
 /* The spawner's variables, and two more for the shell: the directory of the tasks, from which the
- * loader reads a library's relative path, and the script among the arguments. */
+ * loader reads a library's relative path, and the script among the arguments. The command's own
+ * assignments for the loader come first, and so hide the spawner's. */
 static const char *const *environment_for(struct node *node, const struct wait *wait,
                                           bool has_script)
 {
+    static const char *const of_loader[] = {LOADER_PATH, LOADER_PRELOAD};
     const struct command_line command = command_of(wait);
     const struct wire_texts *given = command.environment;
     const char *directory = command.directory;
-    const char **items = arena_calloc(&node->scratch, given->count + 2, sizeof(*items));
+    const char **items = arena_calloc(&node->scratch, given->count + 4, sizeof(*items));
     size_t count = 0;
 
     if (!items) {
         node_fatal(node, "no memory for an environment");
         return NULL;
     }
-    for (; count < given->count; count++)
-        items[count] = given->items[count];
+    for (size_t i = 0; i < ARRAY_LEN(of_loader); i++) {
+        items[count] = command_find_assignment(command.file, command.argv.items, command.argv.count,
+                                               of_loader[i]);
+        if (items[count])
+            count++;
+    }
+    for (size_t i = 0; i < given->count; i++)
+        items[count++] = given->items[i];
     if (*directory == '/' && *command.file == '/')
         items[count++] = start_require_text(
             node, arena_format(&node->scratch, PROGRAM_CALLER_FOLDER "%s", directory));

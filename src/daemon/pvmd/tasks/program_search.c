@@ -61,6 +61,7 @@ static int list_files(const struct program_question *question, const char *path,
 {
     const struct program_search search = {
         .library_path = libraries ? libraries : question->library_path,
+        .preload = question->preload,
         .folder = question->caller_folder ? question->caller_folder : question->owner_folder,
         .home = question->home,
         .root = question->root};
@@ -356,11 +357,15 @@ static void refuse_file(const struct program_question *question, const struct pr
 }
 
 /* Asks the loader about the copy too. The system's libraries know no private names, and the copy's
- * run path may lead to files of this host. */
+ * run path or LD_PRELOAD may lead to files of this host. A replacement must not load another build
+ * that way. */
 static void provide_copy(const struct program_question *question, const struct program *program,
                          struct comparison *result, struct program_answer *answer)
 {
-    static const char remedy[] = "link the program itself with each library of yours that it needs";
+    const char *remedy =
+        question->preload && *question->preload
+            ? "copy the files of LD_PRELOAD there, or link the program itself with your libraries"
+            : "link the program itself with each library of yours that it needs";
     char folder[PLACE_PATH_BYTES];
     if (!program_cache_take(program, folder)) {
         answer->status = PROGRAM_MUST_BE_FETCHED;
@@ -384,6 +389,8 @@ static void provide_copy(const struct program_question *question, const struct p
     else if (result->match == PROGRAM_LACKS_LIBRARY)
         strbuf_addf(&answer->text, "its loader leaves out a library that was sent with %s; %s",
                     program->files->name, remedy);
+    if (question->query.is_for_team && answer->status == 0 && result->match == PROGRAM_DIFFERS)
+        answer->status = STATUS_NO_FILE;
 }
 
 static void refuse_program(const struct program_question *question, const struct program *program,

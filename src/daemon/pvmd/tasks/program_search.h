@@ -12,6 +12,7 @@ struct program_question {
     const char *search;
     const char *home;
     const char *library_path;  /* of the tasks */
+    const char *preload;       /* their LD_PRELOAD */
     const char *own_libraries; /* the folder of PVM's, unless tasks find it anyway */
     const char *owner_folder;  /* from which tasks of `pvm PROGRAM` read relative paths */
     const char *caller_folder, *caller_copy, *root; /* the variables of base/program.h */

@@ -214,7 +214,7 @@ static void fill_question(struct job *job, const struct program_query *query)
 {
     const struct daemon *daemon = job->daemon;
     const char *const *given = query->environment;
-    const char *libraries = environment_value(given, "LD_LIBRARY_PATH=");
+    const char *libraries = environment_value(given, LOADER_PATH);
     struct owner owner;
     const bool has_owner = !daemon->tasks.has_directory &&
                            owner_parse(&owner, environment_value(given, OWNER_VARIABLE "=")) &&
@@ -224,6 +224,7 @@ static void fill_question(struct job *job, const struct program_query *query)
         .search = keep_text(job, daemon_search(daemon, query->file, query->is_for_nodes)),
         .home = keep_text(job, getenv("HOME")),
         .library_path = keep_text(job, libraries ? libraries : getenv("LD_LIBRARY_PATH")),
+        .preload = keep_text(job, environment_value(given, LOADER_PRELOAD)),
         .own_libraries = own_libraries(daemon->own_path),
         .owner_folder = keep_text(job, has_owner ? owner.directory : NULL),
         .caller_folder = keep_text(job, environment_value(given, PROGRAM_CALLER_FOLDER)),

@@ -7,6 +7,7 @@
  * the core does, and ends it if the daemon is killed. */
 #include "pvmd/tasks/tasks.h"
 
+#include "base/command_words.h"
 #include "base/mem.h"
 #include "base/str.h"
 #include "os/expand.h"
@@ -368,36 +369,75 @@ static void start_far(struct daemon *daemon, struct effect *effect,
         got_started(daemon, effect->ticket, result, 0, error);
 }
 
-/* Puts the libraries of a copy before the task's others. Returns 0, or -1 without memory. */
-static int add_libraries(struct daemon *daemon, struct child_start *child)
+static size_t count_words(const char *const *list)
 {
-    static const char name[] = "LD_LIBRARY_PATH=";
+    size_t count = 0;
+    while (list[count])
+        count++;
+    return count;
+}
+
+/* Returns a copy of |list| with |word| in place of |old|, or at its end if |old| is NULL. Returns
+ * NULL without memory, or if |word| is NULL. */
+static const char *const *replace_word(struct arena *arena, const char *const *list,
+                                       const char *old, const char *word)
+{
+    const size_t count = count_words(list);
+    const char **copy = word ? arena_calloc(arena, count + 2, sizeof(*copy)) : NULL;
+    for (size_t i = 0; copy && i <= count; i++)
+        copy[i] = list[i] == old ? word : list[i];
+    return copy;
+}
+
+/* Returns LD_LIBRARY_PATH with the libraries of a copy before |others|. NULL without memory. */
+static const char *prepend_libraries(struct arena *arena, const struct child_start *child,
+                                     const char *others)
+{
+    const char *own = child->found ? child->found->libraries : "";
+    return arena_format(arena, LOADER_PATH "%s%s%s", own, *own && others && *others ? ":" : "",
+                        others ? others : "");
+}
+
+/* Puts the libraries of a copy before the task's others. Returns 0, or -1 without memory. */
+static int add_libraries(struct arena *arena, struct child_start *child)
+{
     if (!child->found || !*child->found->libraries || child->is_proxy)
         return 0;
-    const char *others = getenv("LD_LIBRARY_PATH");
-    size_t count = 0;
-    while (child->environment[count])
-        count++;
-    const char **list = arena_calloc(&daemon->effects.arena, count + 2, sizeof(*list));
-    if (!list)
-        return -1;
-    count = 0;
-    for (const char *const *at = child->environment; *at; at++) {
-        if (str_has_prefix(*at, name))
-            others = *at + strlen(name);
-        else
-            list[count++] = *at;
-    }
-    list[count] = arena_format(&daemon->effects.arena, "%s%s%s%s", name, child->found->libraries,
-                               others && *others ? ":" : "", others ? others : "");
-    child->environment = list;
-    return list[count] ? 0 : -1;
+    const char *old = NULL;
+    for (const char *const *at = child->environment; *at; at++)
+        if (str_has_prefix(*at, LOADER_PATH))
+            old = *at;
+    const char *others = old ? old + strlen(LOADER_PATH) : getenv("LD_LIBRARY_PATH");
+    child->environment = replace_word(arena, child->environment, old,
+                                      prepend_libraries(arena, child, others));
+    return child->environment ? 0 : -1;
+}
+
+/* `env LD_LIBRARY_PATH=...` overwrites the variable, so the assignment gets the libraries of a copy
+ * and of a bundle too. Returns 0, or -1 without memory. */
+static int extend_assignment(struct arena *arena, struct child_start *child)
+{
+    struct strbuf text = {0};
+    const char *old = child->is_proxy
+                          ? NULL
+                          : command_find_assignment(child->file, child->argv,
+                                                    count_words(child->argv), LOADER_PATH);
+    if (!old)
+        return 0;
+    const char *word = prepend_libraries(arena, child, old + strlen(LOADER_PATH));
+    if (bundle_cache_library_path((const char *const[]){word, NULL}, &text))
+        word = arena_format(arena, "%s", text.text);
+    strbuf_fini(&text);
+    child->argv = replace_word(arena, child->argv, old, word);
+    return child->argv ? 0 : -1;
 }
 
 void perform_child_start(struct daemon *daemon, struct effect *effect)
 {
     const struct child_start *child = &effect->child;
-    if (owned_prepare(daemon, &effect->child) < 0 || add_libraries(daemon, &effect->child) < 0) {
+    struct arena *arena = &daemon->effects.arena;
+    if (owned_prepare(daemon, &effect->child) < 0 || add_libraries(arena, &effect->child) < 0 ||
+        extend_assignment(arena, &effect->child) < 0) {
         got_started(daemon, effect->ticket, CHILD_NO_RESOURCES, 0, "no memory for a task");
         return;
     }

@@ -4,6 +4,7 @@
 
 #include "base/arena.h"
 #include "base/command_words.h"
+#include "base/environment.h"
 #include "base/hash.h"
 #include "console/common/console.h"
 #include "console/common/out.h"
@@ -17,6 +18,8 @@
 
 #pragma weak pvmi_has_programs /* the original's library lacks these */
 #pragma weak pvmi_program
+
+extern char **environ;
 
 #define OTHER_FOLDER "name another folder"
 #define FORCE "add --checkpoint-force if its state has the same meaning"
@@ -73,25 +76,37 @@ static const char *make_absolute(struct arena *arena, const char *folder, const 
     return whole;
 }
 
+/* Returns the variable that begins with |prefix|, as the program gets it. */
+static char *find_variable(struct arena *arena, const struct checkpoint_request *request,
+                           size_t count, const char *prefix)
+{
+    const char *assignment = command_find_assignment(
+        request->program, (const char *const *)request->arguments, count, prefix);
+    const char *value = assignment ? assignment + strlen(prefix)
+                                   : environment_value((const char *const *)environ, prefix);
+    return arena_format(arena, "%s%s", prefix, value ? value : "");
+}
+
 /* Returns the program_id() of the command's program or script, or 0 if there is no description. The
  * system's programs have none, or the job could not go on from another host. */
 static uint64_t identify_program(const struct checkpoint_request *request)
 {
-    char folder[PATH_BYTES] = "", *variables[4] = {0};
+    char folder[PATH_BYTES] = "", *variables[5] = {0};
     struct arena arena = {0};
     struct pvmi_program answer = {0};
     struct program program;
     size_t count = 0;
     while (request->arguments[count])
         count++;
-    const char *file = request->program, *libraries = getenv("LD_LIBRARY_PATH");
+    const char *file = request->program;
     const char *script =
         request->arguments[command_find_code(file, (const char *const *)request->arguments, count)];
     (void)!getcwd(folder, sizeof(folder));
     variables[0] = arena_format(&arena, PROGRAM_CALLER_FOLDER "%s", folder);
-    variables[1] = arena_format(&arena, "LD_LIBRARY_PATH=%s", libraries ? libraries : "");
+    variables[1] = find_variable(&arena, request, count, LOADER_PATH);
+    variables[2] = find_variable(&arena, request, count, LOADER_PRELOAD);
     if (script)
-        variables[2] = arena_format(&arena, PROGRAM_CALLER_SCRIPT "%s",
+        variables[3] = arena_format(&arena, PROGRAM_CALLER_SCRIPT "%s",
                                     make_absolute(&arena, folder, script));
     if (strchr(file, '/'))
         file = make_absolute(&arena, folder, file);

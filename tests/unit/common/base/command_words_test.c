@@ -36,8 +36,18 @@ static void test_find(void)
     }
 }
 
+static void test_assignment(void)
+{
+    const char *const argv[] = {"env", "A=1", "AB=2", "A=3", "./m", "A=4"};
+    OK(command_find_assignment("nice", argv, ARRAY_LEN(argv), "A=") == argv[3],
+       "the last before the program counts");
+    OK(!command_find_assignment("nice", argv, ARRAY_LEN(argv), "B="), "another name is not found");
+    OK(!command_find_assignment("./n", argv, ARRAY_LEN(argv), "A="), "an argument is none");
+}
+
 int main(void)
 {
     TEST(test_find);
+    TEST(test_assignment);
     return tap_done();
 }
