@@ -121,7 +121,7 @@ static void send_wanted(const struct host_folders *folders, struct sender *sende
     char key[FOLDER_KEY_BYTES], path[PATH_BYTES];
     struct map wanted = {0};
     WORDS_EACH(each, keys)
-        need_memory(map_put_flags(&wanted, path_key(each), 1) == 0);
+        set_add(&wanted, path_key(each));
     for (struct inventory_entry entry = {0}; inventory_next(&folders->inventory, &entry);) {
         if (!map_get_flags(&wanted, path_key(folder_copy_key(&entry, key))))
             continue;

@@ -53,9 +53,7 @@ static void note_if_new(void *context, const char *path, const char *name,
 
 void baseline_note_all(struct baseline *baseline)
 {
-    struct strbuf ignored = {0};
-    tree_walk(baseline->top.text, &(struct tree_visitor){note_if_new, baseline, false}, &ignored);
-    strbuf_fini(&ignored);
+    tree_walk(baseline->top.text, note_if_new, baseline, NULL);
 }
 
 bool baseline_is_unchanged(const struct known *known, const char *path, const struct stat *status)
@@ -91,14 +89,13 @@ static void compare_suspect(struct comparison *comparison, const char *path, str
     const char *name = path + baseline->top.length;
     const struct known *known = map_get(&baseline->known, path_key(name));
     struct stat status;
-    if (map_get_flags(&comparison->visited, path_key(name)))
+    if (!set_add(&comparison->visited, path_key(name)))
         return;
-    need_memory(map_put_flags(&comparison->visited, path_key(name), 1) == 0);
     const bool is_there = lstat(path, &status) == 0;
     if (known && known->is_folder)
         comparison->needs_search = true;
     else if (is_there && S_ISDIR(status.st_mode))
-        tree_walk(path, &(struct tree_visitor){compare_entry, comparison, false}, error);
+        tree_walk(path, compare_entry, comparison, error);
     else if (is_there)
         compare_entry(comparison, path, "", &status);
     else if (known)
@@ -119,7 +116,7 @@ static void search_tree(struct comparison *comparison, struct strbuf *error)
     forget_changes(baseline);
     for (size_t i = 0; i < all->count; i++)
         ((struct known *)all->entries[i].value)->is_seen = false;
-    tree_walk(baseline->top.text, &(struct tree_visitor){compare_entry, comparison, false}, error);
+    tree_walk(baseline->top.text, compare_entry, comparison, error);
     for (size_t i = 0; i < all->count && error->length == 0; i++) {
         const struct known *known = all->entries[i].value;
         if (!known->is_seen)

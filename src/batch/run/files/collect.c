@@ -17,7 +17,6 @@
 enum { CLOCK_SLACK_S = 2 }; /* some file systems round their times */
 
 enum { RETURNED = 1, RETURNED_FOR_ALL = 2 };
-enum { TOLD_DROPPED = 1, TOLD_REMOVED = 2, TOLD_LEFT = 4, TOLD_UNTOUCHED = 8 };
 
 static const char wildcards[] = "*?[";
 
@@ -126,11 +125,9 @@ static void add_returned(void *context, const char *path, const char *below,
         (*below && file_receiver_is_draft(below)))
         return;
     text_addf(&name, "%s%s", origin->name, below);
-    const uint64_t key = plain_key(name.text);
-    if (!map_get_flags(&collection->returned, key))
+    if (set_add(&collection->returned, plain_key(name.text)))
         sender_add_file(&collection->sender, path, status, 0, name.text, note);
-    need_memory(map_put_flags(&collection->returned, key, RETURNED) == 0 &&
-                map_put_flags(&collection->returned, stamp,
+    need_memory(map_put_flags(&collection->returned, stamp,
                               is_for_all && note.is_in_place ? RETURNED_FOR_ALL : RETURNED) == 0);
     strbuf_fini(&name);
 }
@@ -192,7 +189,7 @@ static void add_found(struct origin origin, const struct strbuf *names, const ch
                                                     collection->folder.length == 0;
         origin.is_in_place = is_in_place && !*prefix;
         if (!origin.is_in_place || collection->setup->returns_in_place)
-            tree_walk(path.text, &(struct tree_visitor){add_returned, &origin, false}, error);
+            tree_walk(path.text, add_returned, &origin, error);
         strbuf_fini(&path);
         strbuf_fini(&destination);
     }
@@ -250,7 +247,7 @@ static uint64_t version_of(const struct collection *collection, const char *name
     return is_file ? hash_number(file_stamp(&status), file_ctime_ns(&status)) : 0;
 }
 
-/* Notes the versions of the files that |word| finds before the job, for warn_of_untouched(). A
+/* Notes the versions of the files that |word| finds before the job, for collection_warn(). A
  * pattern that all jobs share is left out, because it is meant to find other jobs' files too. */
 static void note_old(struct collection *collection, const char *word, const char *value)
 {
@@ -261,7 +258,8 @@ static void note_old(struct collection *collection, const char *word, const char
     find_word(&(struct origin){.collection = collection}, word, value, &name, &names);
     WORDS_EACH(found, &names) {
         const uint64_t version = version_of(collection, found);
-        need_memory(!version || map_put_flags(&collection->old, version, 1) == 0);
+        if (version)
+            set_add(&collection->old, version);
     }
     strbuf_fini(&name);
     strbuf_fini(&names);
@@ -420,17 +418,7 @@ void collection_gather(struct collection *collection, struct strbuf *error)
 
 /* ---- files that do not go back ---- */
 
-static bool warn_of_dropped(const struct collection *collection, struct strbuf *warnings)
-{
-    if (collection->dropped.length > 0)
-        text_addf(warnings,
-                  "job %" PRIu64 " wrote %.200s in its temporary folder, where such "
-                  "files are removed; name those to keep with --return%c",
-                  collection->job->number, collection->dropped.text, 0);
-    return collection->dropped.length > 0;
-}
-
-static bool warn_of_removed(const struct collection *collection, struct strbuf *warnings)
+static bool warn_of_removed(const struct collection *collection, struct strbuf *batch)
 {
     struct strbuf name = {0};
     if (!collection->slot_tree && tree_of(collection)->removed.length > 0)
@@ -438,17 +426,17 @@ static bool warn_of_removed(const struct collection *collection, struct strbuf *
     scratch_find_removed(collection->scratch, collection->job->number, &name);
     const bool is_found = name.length > 0;
     if (is_found)
-        text_addf(warnings,
-                  "job %" PRIu64 " removed or renamed its copy of %.200s; the originals "
-                  "of sent files stay%c",
-                  collection->job->number, name.text, 0);
+        record_put_note(batch,
+                        "job %" PRIu64 " removed or renamed its copy of %.200s; the originals "
+                        "of sent files stay",
+                        collection->job->number, name.text);
     strbuf_fini(&name);
     return is_found;
 }
 
 /* Warns of a result that stays on this host. With --return there is no warning, because the user
  * has named the files that are wanted. */
-static bool warn_of_left(const struct collection *collection, struct strbuf *warnings)
+static bool warn_of_left(const struct collection *collection, struct strbuf *batch)
 {
     struct strbuf path = {0};
     if (collection->setup->is_same_computer || collection->setup->returns.length > 0)
@@ -457,36 +445,38 @@ static bool warn_of_left(const struct collection *collection, struct strbuf *war
                                            collection->start_us, &path);
     const bool is_found = path.length > 0;
     if (is_found)
-        text_addf(warnings,
-                  "%s %.200s stays on that host, like all that jobs write outside a "
-                  "temporary folder; fetch results with --return, or use relative paths and no "
-                  "--workdir%c",
-                  is_sure ? "the result" : "any result in", path.text, 0);
+        record_put_note(
+            batch,
+            "%s %.200s stays on that host, like all that jobs write outside a "
+            "temporary folder; fetch results with --return, or use relative paths and no "
+            "--workdir",
+            is_sure ? "the result" : "any result in", path.text);
     strbuf_fini(&path);
     return is_found;
 }
 
-static bool warn_of_untouched(const struct collection *collection, struct strbuf *warnings)
+void collection_warn(struct collection *collection, bool has_succeeded, struct told_of_files *told,
+                     struct strbuf *batch)
 {
-    if (collection->untouched.length > 0)
-        text_addf(warnings,
-                  "job %" PRIu64 " has not written %.200s, so --return takes the file that was "
-                  "there before; if jobs are to make such files, remove the old ones first%c",
-                  collection->job->number, collection->untouched.text, 0);
-    return collection->untouched.length > 0;
-}
-
-void collection_warn(struct collection *collection, bool has_succeeded, unsigned *told,
-                     struct strbuf *warnings)
-{
-    if (!(*told & TOLD_UNTOUCHED) && has_succeeded && warn_of_untouched(collection, warnings))
-        *told |= TOLD_UNTOUCHED;
-    if (!(*told & TOLD_DROPPED) && warn_of_dropped(collection, warnings))
-        *told |= TOLD_DROPPED;
-    if (!(*told & TOLD_REMOVED) && warn_of_removed(collection, warnings))
-        *told |= TOLD_REMOVED;
-    if (!(*told & TOLD_LEFT) && warn_of_left(collection, warnings))
-        *told |= TOLD_LEFT;
+    if (!told->of_untouched && has_succeeded && collection->untouched.length > 0) {
+        told->of_untouched = true;
+        record_put_note(
+            batch,
+            "job %" PRIu64 " has not written %.200s, so --return takes the file that "
+            "was there before; if jobs are to make such files, remove the old ones first",
+            collection->job->number, collection->untouched.text);
+    }
+    if (!told->of_dropped && collection->dropped.length > 0) {
+        told->of_dropped = true;
+        record_put_note(batch,
+                        "job %" PRIu64 " wrote %.200s in its temporary folder, where such "
+                        "files are removed; name those to keep with --return",
+                        collection->job->number, collection->dropped.text);
+    }
+    if (!told->of_removed)
+        told->of_removed = warn_of_removed(collection, batch);
+    if (!told->of_left)
+        told->of_left = warn_of_left(collection, batch);
 }
 
 void collection_settle(struct collection *collection)
@@ -494,7 +484,7 @@ void collection_settle(struct collection *collection)
     for (size_t i = 0; i < collection->returned.count; i++) {
         const uint64_t key = collection->returned.entries[i].key;
         if (map_get_flags(&collection->returned, key) == RETURNED_FOR_ALL)
-            need_memory(map_put_flags(&collection->scratch->journaled, key, 1) == 0);
+            set_add(&collection->scratch->journaled, key);
     }
 }
 

@@ -31,15 +31,20 @@ struct collection {
     struct strbuf untouched; /* one of these that stands for the job's result */
 };
 
+/* Begins as zeros. */
+struct told_of_files {
+    bool of_untouched, of_dropped, of_removed, of_left;
+};
+
 /* Before the job starts, with the first seven members and |sender| set. Makes the folders that
  * --return needs. */
 void collection_begin(struct collection *collection);
 /* After the job: gives its files to |sender|. |error| tells of the first that is missing. */
 void collection_gather(struct collection *collection, struct strbuf *error);
-/* Then appends to the word list |warnings| what does not go back, and what a job that
- * |has_succeeded| has not written; each kind once for |told|, which begins as 0. */
-void collection_warn(struct collection *collection, bool has_succeeded, unsigned *told,
-                     struct strbuf *warnings);
+/* Then puts notes into |batch| of what does not go back, and of what a job that |has_succeeded| has
+ * not written; each kind once for |told|. */
+void collection_warn(struct collection *collection, bool has_succeeded, struct told_of_files *told,
+                     struct strbuf *batch);
 /* The files are sent, and the job has succeeded. */
 void collection_settle(struct collection *collection);
 void collection_fini(struct collection *collection);

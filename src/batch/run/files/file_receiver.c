@@ -59,21 +59,6 @@ int file_receiver_end(struct file_receiver *receiver)
     return close(fd);
 }
 
-int file_receiver_copy(const struct file_receiver *receiver, struct file_receiver *copy)
-{
-    static char bytes[CHUNK_BYTES];
-    copy->note = (struct file_note){.mode = receiver->note.mode,
-                                    .mtime_ns = receiver->note.mtime_ns};
-    const int fd = open(strbuf_text(&receiver->draft), O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return -1;
-    int status = file_receiver_begin(copy, receiver->path.text);
-    for (ssize_t got; status == 0 && (got = read(fd, bytes, sizeof(bytes))) != 0;)
-        status = got < 0 ? -1 : file_receiver_add(copy, bytes, (size_t)got);
-    close(fd);
-    return status < 0 ? -1 : file_receiver_end(copy);
-}
-
 int file_receiver_replace(struct file_receiver *receiver)
 {
     return receiver->draft.length ? rename(receiver->draft.text, receiver->path.text) : 0;

@@ -17,8 +17,6 @@ struct file_receiver {
 int file_receiver_begin(struct file_receiver *receiver, const char *path);
 int file_receiver_add(struct file_receiver *receiver, const void *bytes, size_t length);
 int file_receiver_end(struct file_receiver *receiver);
-/* Begins, fills and ends |copy|, which is zeros, with the plain file of |receiver|. */
-int file_receiver_copy(const struct file_receiver *receiver, struct file_receiver *copy);
 /* After the end: puts it in its place, instead of any file that is there. */
 int file_receiver_replace(struct file_receiver *receiver);
 /* After the end: puts it at |path| unless a file is there. Returns 1 if that file has the same

@@ -61,7 +61,7 @@ static void hold_cache(struct folder_copy *copy)
     struct map listed = {0};
     bool is_held;
     for (struct inventory_entry entry = {0}; inventory_next(&copy->inventory, &entry);)
-        need_memory(map_put_flags(&listed, path_key(cached_path(copy, &entry, path)), 1) == 0);
+        set_add(&listed, path_key(cached_path(copy, &entry, path)));
     if (copy->used_fd > 0)
         close(copy->used_fd);
     const int fd = cache_lock(cache, COPY_USED, false, &is_held);

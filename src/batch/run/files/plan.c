@@ -167,7 +167,7 @@ int plan_init(struct plan *plan, const struct options *options, struct strbuf *e
     find_basefiles(plan, error);
     find_program(plan, error);
     check_options(plan, error);
-    return error->length > 0 ? -1 : 0;
+    return text_status(error);
 }
 
 void plan_fini(struct plan *plan)
@@ -531,7 +531,7 @@ int plan_send_files(const struct plan *plan, struct site *site, struct strbuf *p
                    site->descriptions->text, site->descriptions->length);
     if (site->descriptions)
         send_named_code(plan, site);
-    return problem->length > 0 ? -1 : 0;
+    return text_status(problem);
 }
 
 int plan_send(const struct plan *plan, struct site *site, struct strbuf *problem)
@@ -545,7 +545,7 @@ int plan_send(const struct plan *plan, struct site *site, struct strbuf *problem
     plan_send_files(plan, site, problem);
     if (!site->inventory)
         record_put(sender_tail(&site->sender), RECORD_CHECK, 0, NULL, 0);
-    return problem->length > 0 ? -1 : 0;
+    return text_status(problem);
 }
 
 /* Appends to the word list a name for each value, unless a file has them all in its name. */

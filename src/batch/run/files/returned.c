@@ -357,11 +357,15 @@ static bool is_contested(const struct unpacking *unpacking)
  * hard link would not do: a job that overwrites the name would change the stored file too. */
 static int store_contested(struct unpacking *unpacking, bool is_taken)
 {
-    struct file_receiver copy = {0};
+    const struct file_receiver *receiver = &unpacking->receiver;
+    struct file_receiver copy = {.fd = -1};
     int status = 0;
-    if (!is_taken || !(unpacking->receiver.note.is_in_place || unpacking->to->missing ||
-                       is_of_this_run(unpacking))) {
-        status = file_receiver_copy(&unpacking->receiver, &copy);
+    if (!is_taken ||
+        !(receiver->note.is_in_place || unpacking->to->missing || is_of_this_run(unpacking))) {
+        text_addf(&copy.path, "%s", receiver->path.text);
+        text_addf(&copy.draft, "%s.copy", receiver->draft.text);
+        status = file_copy(receiver->draft.text, copy.draft.text, unpacking->theirs.st_mode,
+                           receiver->note.mtime_ns);
         if (status == 0 && is_taken)
             status = file_receiver_replace(&copy);
         else if (status == 0 && file_receiver_offer(&copy, copy.path.text) < 0 && errno != EEXIST)

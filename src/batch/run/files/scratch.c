@@ -110,8 +110,7 @@ void scratch_add_common(struct scratch *scratch, const char *top)
 {
     char common[PATH_BYTES];
     struct furnishing furnishing = {scratch, top};
-    tree_walk(scratch_tree(scratch, 0, common),
-              &(struct tree_visitor){add_common_entry, &furnishing, false}, scratch->problem);
+    tree_walk(scratch_tree(scratch, 0, common), add_common_entry, &furnishing, scratch->problem);
 }
 
 void scratch_furnish(struct scratch *scratch, uint64_t job, char folder[PATH_BYTES])
@@ -165,7 +164,7 @@ static void lend_folders(struct scratch *scratch, const char *path, bool is_fold
         if (mkdir(folder, 0777) == 0)
             add_to_account(scratch, folder);
         if (stat(folder, &status) == 0)
-            need_memory(map_put_flags(&scratch->ways, file_stamp(&status), 1) == 0);
+            set_add(&scratch->ways, file_stamp(&status));
     }
 }
 
@@ -281,14 +280,12 @@ static void take_back(void *context, const char *entry, const char *below,
 /* Repeats until nothing more goes, because a folder can be removed only after its content. */
 void scratch_take_back(const char *path)
 {
-    struct strbuf account = {0}, error = {0};
-    text_addf(&account, "%s/lent", path);
+    char account[PATH_BYTES];
+    str_format(account, sizeof(account), "%s/lent", path);
     for (bool has_removed = true; has_removed;) {
         has_removed = false;
-        tree_walk(account.text, &(struct tree_visitor){take_back, &has_removed, false}, &error);
+        tree_walk(account, take_back, &has_removed, NULL);
     }
-    strbuf_fini(&account);
-    strbuf_fini(&error);
 }
 
 void scratch_remove(const char *path)

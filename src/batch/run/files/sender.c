@@ -96,8 +96,7 @@ static void check_entry(void *context, const char *path, const char *below,
 
 static void walk_source(const char *path, struct source *source, struct strbuf *error)
 {
-    const struct tree_visitor visitor = {source->sender ? add_entry : check_entry, source, true};
-    tree_walk(path, &visitor, &source->failure);
+    tree_follow(path, source->sender ? add_entry : check_entry, source, &source->failure);
     if (source->failure.length > 0)
         text_fail(error, "cannot send %s; check the path", source->failure.text);
     strbuf_fini(&source->failure);

@@ -428,7 +428,7 @@ static int refuse_foreign_strings(const struct options *options, struct strbuf *
                       (int)MIN_OF(found.length, 80), found.text);
     }
     strbuf_fini(&patterns);
-    return error->length > 0 ? -1 : 0;
+    return text_status(error);
 }
 
 /* In `job {1} {2} --colsep ,` the option is ours: the command needs columns that it makes. */

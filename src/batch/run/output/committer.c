@@ -183,7 +183,7 @@ static int open_pending_file(struct committer *committer)
     if (write_pending_file(committer) == 0 && disk_sync_name(log->path) < 0)
         fail_to_write(log->error, log->path);
     log->lines = waiting;
-    return log->error->length > 0 ? -1 : 0;
+    return text_status(log->error);
 }
 
 static ssize_t read_answer(const struct committer *committer, char *text, size_t size_bytes)

@@ -303,7 +303,7 @@ int joblog_open(struct joblog *log, bool is_dry)
     if (is_dry && log->reader && !is_printed)
         read_lines(log, true);
     if (is_dry)
-        return log->error->length > 0 ? -1 : 0;
+        return text_status(log->error);
     log->fd = is_printed ? STDOUT_FILENO
                          : open(log->path, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
     if (log->fd < 0)

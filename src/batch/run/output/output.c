@@ -131,7 +131,7 @@ int output_open(struct output *output)
         display_say(output->display, "%s", output->log.remark.text);
     if (output->error->length == 0 && !options->is_dry)
         choose_committer(output);
-    return output->error->length > 0 ? -1 : 0;
+    return text_status(output->error);
 }
 
 void output_cut_rest(struct output *output)

@@ -537,7 +537,7 @@ int resume_open(struct resume *resume)
                   resume->log->path);
     else if (options->retries_failed)
         choose_failures(resume);
-    return resume->log->error->length > 0 ? -1 : 0;
+    return text_status(resume->log->error);
 }
 
 bool resume_goes_on(const struct resume *resume)

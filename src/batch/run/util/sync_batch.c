@@ -204,7 +204,7 @@ int sync_batch_commit(struct sync_batch *syncs, struct strbuf *error)
     text_cut(&syncs->renames, 0);
     if (error->length == 0 && syncs->paths.length > 0)
         sync_all(syncs, error);
-    return error->length > 0 ? -1 : 0;
+    return text_status(error);
 }
 
 void sync_batch_fini(struct sync_batch *syncs)

@@ -30,6 +30,13 @@ void *entry_make(struct map *map, uint64_t key, size_t size_bytes)
     return value;
 }
 
+bool set_add(struct map *set, uint64_t key)
+{
+    const bool is_new = !map_get_flags(set, key);
+    need_memory(map_put_flags(set, key, 1) == 0);
+    return is_new;
+}
+
 void text_add(struct strbuf *text, const void *bytes, size_t length)
 {
     strbuf_add(text, length ? bytes : "", length);
@@ -67,6 +74,11 @@ int text_fail(struct strbuf *error, const char *format, ...)
     va_end(args);
     need_memory(!error->failed);
     return -1;
+}
+
+int text_status(const struct strbuf *error)
+{
+    return error->length > 0 ? -1 : 0;
 }
 
 bool text_is_listed(const char *word, const char *list)

@@ -23,6 +23,8 @@ void need_memory(bool has_memory);
 void *allocate(size_t count, size_t size_bytes);
 /* As map_make(). */
 void *entry_make(struct map *map, uint64_t key, size_t size_bytes);
+/* Uses |set| as a set, which map_get_flags() reads. Returns true if |key| was not in it. */
+bool set_add(struct map *set, uint64_t key);
 
 void text_add(struct strbuf *text, const void *bytes, size_t length);
 void text_addf(struct strbuf *text, const char *format, ...) PRINTF_LIKE(2, 3);
@@ -32,6 +34,8 @@ void text_cut(struct strbuf *text, size_t length);
 void text_drop(struct strbuf *text, size_t length);
 /* Sets |error| unless it holds an earlier one. Returns -1. */
 int text_fail(struct strbuf *error, const char *format, ...) PRINTF_LIKE(2, 3);
+/* -1 if |error| is set, else 0. */
+int text_status(const struct strbuf *error);
 
 /* True if |word| is among the words of |list|, which blanks divide. */
 bool text_is_listed(const char *word, const char *list);

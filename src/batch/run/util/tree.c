@@ -16,10 +16,12 @@
 #include <unistd.h>
 
 struct walk {
-    const struct tree_visitor *visitor;
+    file_visit_f visit;
+    void *context;
+    struct strbuf *error;
+    bool follows_links;
     struct strbuf path;
     size_t top_length;
-    struct strbuf *error;
 };
 
 struct ancestor {
@@ -67,25 +69,39 @@ static void walk_entry(struct walk *walk, const struct ancestor *parent)
 {
     const char *path = walk->path.text;
     struct stat status;
-    const bool is_followed = (!parent || walk->visitor->follows_links) &&
-                             stat(path, &status) == 0 && !is_among(parent, &status);
+    const bool is_followed = (!parent || walk->follows_links) && stat(path, &status) == 0 &&
+                             !is_among(parent, &status);
     if (!is_followed && (!parent || lstat(path, &status) < 0)) {
         if (!parent || errno != ENOENT)
             fail_to_read(walk);
         return;
     }
-    walk->visitor->visit(walk->visitor->context, path, path + walk->top_length, &status);
+    walk->visit(walk->context, path, path + walk->top_length, &status);
     if (S_ISDIR(status.st_mode) && !is_among(parent, &status))
         walk_folder(walk, &(struct ancestor){&status, parent});
 }
 
-void tree_walk(const char *path, const struct tree_visitor *visitor, struct strbuf *error)
+static void walk_top(const char *path, struct walk walk)
 {
-    struct walk walk = {.visitor = visitor, .top_length = strlen(path), .error = error};
+    struct strbuf ignored = {0};
+    if (!walk.error)
+        walk.error = &ignored;
+    walk.top_length = strlen(path);
     text_add(&walk.path, path, walk.top_length);
-    if (error->length == 0)
+    if (walk.error->length == 0)
         walk_entry(&walk, NULL);
     strbuf_fini(&walk.path);
+    strbuf_fini(&ignored);
+}
+
+void tree_walk(const char *path, file_visit_f visit, void *context, struct strbuf *error)
+{
+    walk_top(path, (struct walk){visit, context, .error = error});
+}
+
+void tree_follow(const char *path, file_visit_f visit, void *context, struct strbuf *error)
+{
+    walk_top(path, (struct walk){visit, context, error, .follows_links = true});
 }
 
 size_t tree_match(const char *pattern, struct strbuf *paths)
@@ -117,10 +133,15 @@ int tree_make(const char *path)
     return is_there ? 0 : -1;
 }
 
+int file_set_looks(int fd, mode_t mode, uint64_t mtime_ns)
+{
+    const struct timespec time = {(time_t)(mtime_ns / NS_PER_S), (long)(mtime_ns % NS_PER_S)};
+    return fchmod(fd, mode & 0777) < 0 ? -1 : futimens(fd, (struct timespec[]){time, time});
+}
+
 int file_copy(const char *source, const char *path, mode_t mode, uint64_t mtime_ns)
 {
     static char bytes[CHUNK_BYTES];
-    const struct timespec time = {(time_t)(mtime_ns / NS_PER_S), (long)(mtime_ns % NS_PER_S)};
     const int from = open(source, O_RDONLY | O_CLOEXEC);
     if (from < 0)
         return -1;
@@ -129,8 +150,7 @@ int file_copy(const char *source, const char *path, mode_t mode, uint64_t mtime_
     while (to >= 0 && (got = read(from, bytes, sizeof(bytes))) > 0 &&
            write_all(to, bytes, (size_t)got) == 0)
         continue;
-    const bool is_written = got == 0 && fchmod(to, mode & 0777) == 0 &&
-                            futimens(to, (struct timespec[]){time, time}) == 0;
+    const bool is_written = got == 0 && file_set_looks(to, mode, mtime_ns) == 0;
     close(from);
     return to >= 0 && close(to) == 0 && is_written ? 0 : -1;
 }

@@ -4,22 +4,22 @@
 #define RUN_UTIL_TREE_H
 
 #include "run/util/system.h"
+#include "system/file.h"
 
 #include <sys/stat.h>
 
-struct tree_visitor {
-    /* |below| is the end of |path| that lies below the top: "" or "/a/b". */
-    void (*visit)(void *context, const char *path, const char *below, const struct stat *status);
-    void *context;
-    bool follows_links; /* below the top, which is always followed; dangling ones stay links */
-};
-
-/* Visits |path| and all below it, a folder before its content, until |error| is set. */
-void tree_walk(const char *path, const struct tree_visitor *visitor, struct strbuf *error);
+/* Visits |path| and all below it, a folder before its content, until |error| is set. |error| may be
+ * NULL. The name for |visit| is the end of the path that lies below the top: "" or "/a/b".
+ * A link is followed only if it is the top. */
+void tree_walk(const char *path, file_visit_f visit, void *context, struct strbuf *error);
+/* The same, but it follows all links that do not dangle. */
+void tree_follow(const char *path, file_visit_f visit, void *context, struct strbuf *error);
 /* Appends the existing paths that match the shell pattern to the word list. Returns how many. */
 size_t tree_match(const char *pattern, struct strbuf *paths);
 /* Makes the folder and those that lead to it. 0, or -1 with errno if it cannot be entered. */
 int tree_make(const char *path);
+/* Sets the permissions of |mode|, and the times. 0, or -1 with errno. */
+int file_set_looks(int fd, mode_t mode, uint64_t mtime_ns);
 /* Makes the new file |path| with the content of |source|. 0, or -1 with errno. */
 int file_copy(const char *source, const char *path, mode_t mode, uint64_t mtime_ns);
 /* Waits until the content of |path| is on the disk, unless that is a link. 0, or -1 with errno. */

@@ -388,20 +388,22 @@ bool slot_has_processes(const struct slot *slot)
     return slot->session && (slot->pid || job_processes_count(slot->session).count > 0);
 }
 
+/* Frees |error|, which becomes the result of a job that has succeeded so far. */
+static void take_file_error(struct slot *slot, struct strbuf *error)
+{
+    if (error->length > 0 && result_is_success(&slot->result))
+        slot->result.exit_status = text_fail(&slot->result.reason, "%s", error->text);
+    strbuf_fini(error);
+}
+
 static void gather_files(struct slot *slot)
 {
-    struct collection *collection = &slot->collection;
-    struct strbuf error = {0}, warnings = {0};
-    collection_gather(collection, &error);
+    struct strbuf error = {0};
+    collection_gather(&slot->collection, &error);
     way_out_check_host(slot->place, &error);
-    if (error.length > 0 && result_is_success(&slot->result))
-        slot->result.exit_status = text_fail(&slot->result.reason, "%s", error.text);
-    strbuf_fini(&error);
-    collection_warn(collection, result_is_success(&slot->result), &slot->outbox->told_of_files,
-                    &warnings);
-    WORDS_EACH(warning, &warnings)
-        record_put_note(&slot->outbox->batch, "%s", warning);
-    strbuf_fini(&warnings);
+    take_file_error(slot, &error);
+    collection_warn(&slot->collection, result_is_success(&slot->result),
+                    &slot->outbox->told_of_files, &slot->outbox->batch);
 }
 
 /* The kernel counts a victim before it sends the signal. Status and signal stay as they are. */
@@ -497,9 +499,7 @@ static void send_files(struct slot *slot)
     send_output(slot, STREAM_FILES, (uint8_t *)sender->batch.text,
                 sender->batch.length - sizeof(uint32_t));
     text_cut(&sender->batch, 0);
-    if (error.length > 0 && result_is_success(&slot->result))
-        slot->result.exit_status = text_fail(&slot->result.reason, "%s", error.text);
-    strbuf_fini(&error);
+    take_file_error(slot, &error);
 }
 
 static void send_result(struct slot *slot)

@@ -23,7 +23,7 @@ struct outbox {
     struct strbuf batch;
     uint64_t unacknowledged_bytes;
     bool has_given_up;      /* on a process that a job left */
-    unsigned told_of_files; /* for collection_warn() */
+    struct told_of_files told_of_files;
 };
 
 struct slot {

@@ -21,9 +21,7 @@ static void add_size(void *bytes, const char *path, const char *below, const str
 static uint64_t size_of(const char *path)
 {
     uint64_t bytes = 0;
-    struct strbuf ignored = {0};
-    tree_walk(path, &(struct tree_visitor){add_size, &bytes, false}, &ignored);
-    strbuf_fini(&ignored);
+    tree_walk(path, add_size, &bytes, NULL);
     return bytes;
 }
 

@@ -9,7 +9,6 @@
 #include "system/file.h"
 #include "system/self.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -133,14 +132,10 @@ static bool read_folder_name(const char *name, struct locator *locator)
     return locator->id && locator_name_is_valid(locator->name);
 }
 
-static void list_folder(const char *path, struct strbuf *names)
+static void list_name(void *names, const char *path, const char *name, const struct stat *status)
 {
-    DIR *folder = opendir(path);
-    for (const struct dirent *entry; folder && (entry = readdir(folder));)
-        if (*entry->d_name != '.')
-            words_add(names, entry->d_name);
-    if (folder)
-        closedir(folder);
+    if (*name != '.')
+        words_add(names, name);
 }
 
 void registry_each_folder(void (*visit)(void *context, const struct locator *named), void *context)
@@ -152,13 +147,10 @@ void registry_each_folder(void (*visit)(void *context, const struct locator *nam
     struct locator named = {0};
     for (size_t next = 0; places_next(PLACE_STATE, &next, &place);)
         if (place_has(&place, REGISTRY_RUNS, path))
-            list_folder(path, &names);
-    WORDS_EACH(name, &names) {
-        if (!read_folder_name(name, &named) || map_get_flags(&seen, path_key(name)))
-            continue;
-        need_memory(map_put_flags(&seen, path_key(name), 1) == 0);
-        visit(context, &named);
-    }
+            file_each(path, list_name, &names);
+    WORDS_EACH(name, &names)
+        if (read_folder_name(name, &named) && set_add(&seen, path_key(name)))
+            visit(context, &named);
     map_fini(&seen);
     strbuf_fini(&names);
 }
@@ -167,7 +159,7 @@ void registry_list_journals(const struct locator *locator, struct strbuf *source
 {
     char path[PATH_BYTES];
     struct strbuf names = {0};
-    list_folder(registry_path(locator, "", "", path), &names);
+    file_each(registry_path(locator, "", "", path), list_name, &names);
     WORDS_EACH(name, &names) {
         const char *dot = strrchr(name, '.');
         if (dot && str_equal(dot, JOURNAL_ENDING))
@@ -288,7 +280,7 @@ void registry_list_machines(struct strbuf *machines)
     char folder[PATH_BYTES], path[PATH_BYTES];
     struct strbuf names = {0};
     if (registry_machines_folder(folder))
-        list_folder(folder, &names);
+        file_each(folder, list_name, &names);
     WORDS_EACH(name, &names) {
         str_format(path, sizeof(path), "%s/%s/here/sock", folder, name);
         if (access(path, F_OK) == 0)

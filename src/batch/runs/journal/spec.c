@@ -106,7 +106,7 @@ int spec_read(const struct strbuf *body, struct spec *spec, struct strbuf *error
     plan->is_of_older_release = rd_left(&in) == 0;
     if (!rd_ok(&in) || *strbuf_text(&plan->folders) != '/')
         text_fail(error, "the journal lacks its beginning; remove the run, and start it again");
-    return error->length > 0 ? -1 : 0;
+    return text_status(error);
 }
 
 void spec_fini(struct spec *spec)

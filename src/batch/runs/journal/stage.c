@@ -100,10 +100,8 @@ static void stamp_entry(void *context, const char *path, const char *below,
 
 static uint32_t stamp_of(const char *path)
 {
-    struct strbuf ignored = {0};
     uint32_t sum = 0;
-    tree_walk(path, &(struct tree_visitor){stamp_entry, &sum, true}, &ignored);
-    strbuf_fini(&ignored);
+    tree_follow(path, stamp_entry, &sum, NULL);
     return MAX_OF(sum, 1);
 }
 
@@ -125,17 +123,15 @@ bool stage_differs(const struct packing *packing, const char *path)
 void stage_pack(struct packing *packing, const char *path, bool is_common)
 {
     char name[PATH_BYTES];
-    const uint64_t key = path_key(name_of(packing, path, name));
-    if (packing->error->length > 0 || map_get_flags(&packing->seen, key))
-        return;
-    need_memory(map_put_flags(&packing->seen, key, 1) == 0);
-    if (!stage_differs(packing, path))
+    if (packing->error->length > 0 ||
+        !set_add(&packing->seen, path_key(name_of(packing, path, name))) ||
+        !stage_differs(packing, path))
         return;
     const uint32_t stamp = stamp_of(path);
     if (packing->tells || catalog_stamp(packing->catalog, name))
         fprintf(stderr, "pvm run: %s has changed, and is sent for the jobs that start now\n", path);
     put_stamp(packing, name, 0, is_common); /* if this command is killed, the next sends it again */
-    tree_walk(path, &(struct tree_visitor){pack_entry, packing, true}, packing->error);
+    tree_follow(path, pack_entry, packing, packing->error);
     put_stamp(packing, name, stamp, is_common);
     packing->count++;
 }
@@ -214,7 +210,6 @@ void stage_finish(struct packing *packing, struct wr *jobs)
 static int write_piece(const char *path, uint32_t mode, uint64_t mtime_ns, uint64_t offset,
                        struct rd bytes)
 {
-    const struct timespec time = {(time_t)(mtime_ns / NS_PER_S), (long)(mtime_ns % NS_PER_S)};
     if (offset > 0)
         chmod(path, S_IRUSR | S_IWUSR);
     const int fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, S_IRUSR | S_IWUSR);
@@ -222,8 +217,7 @@ static int write_piece(const char *path, uint32_t mode, uint64_t mtime_ns, uint6
         return -1;
     const bool is_written = lseek(fd, (off_t)offset, SEEK_SET) >= 0 &&
                             write_all(fd, bytes.at, rd_left(&bytes)) == 0 &&
-                            fchmod(fd, (mode & PERMISSIONS) | S_IRUSR) == 0 &&
-                            futimens(fd, (struct timespec[]){time, time}) == 0;
+                            file_set_looks(fd, (mode_t)mode | S_IRUSR, mtime_ns) == 0;
     return close(fd) == 0 && is_written ? 0 : -1;
 }
 
@@ -266,5 +260,5 @@ int stage_unpack(const struct store *store, uint64_t offset, const char *root, s
                 unpack_piece(record, root, error);
     }
     strbuf_fini(&piece);
-    return error->length > 0 ? -1 : 0;
+    return text_status(error);
 }

@@ -286,7 +286,7 @@ int run_client_find(struct run_client *client, struct strbuf *error)
         explain_absence(client, error);
     else
         registry_save(&client->found.locator);
-    return error->length > 0 ? -1 : 0;
+    return text_status(error);
 }
 
 void run_client_probe(struct run_client *client, struct strbuf *error)
@@ -367,7 +367,7 @@ int run_client_ask(struct run_client *client, struct strbuf *request, struct rec
     if (error->length == 0 && request_is(answer, ANSWER_FAILED))
         text_fail(error, "%s: %.*s", run_client_host(client), (int)rd_left(&answer->body),
                   (const char *)answer->body.at);
-    return error->length > 0 ? -1 : 0;
+    return text_status(error);
 }
 
 int run_client_append(struct run_client *client, struct rd records, struct strbuf *error)

@@ -508,11 +508,9 @@ void primary_dismiss_workers(struct primary *primary)
     const int *workers;
     for (int count;
          (count = leader_lock_owners(live_run_workers(&primary->locator, entry), &workers)) > 0;) {
-        for (int i = 0; i < count; i++) {
-            if (!map_get_flags(&told, (uint64_t)workers[i]))
+        for (int i = 0; i < count; i++)
+            if (set_add(&told, (uint64_t)workers[i]))
                 pvm_kill(workers[i]);
-            need_memory(map_put_flags(&told, (uint64_t)workers[i], 1) == 0);
-        }
         poll(NULL, 0, DISMISS_PAUSE_MS);
         primary_act(primary);
     }

@@ -57,7 +57,7 @@ static int take_answer(struct store *store, struct strbuf *error)
         drop_if_due(store, error);
     }
     strbuf_fini(&batch);
-    return error->length > 0 ? -1 : 0;
+    return text_status(error);
 }
 
 /* Copies the journal until the controller ends. 0, or -1 with |error|. */
@@ -92,7 +92,7 @@ static int stand_by(struct primary *primary, int controller, struct strbuf *erro
             take_answer(store, error);
     }
     strbuf_fini(&request);
-    return error->length > 0 ? -1 : 0;
+    return text_status(error);
 }
 
 static void send_refusal(const struct primary *primary, int controller, const char *reason)

@@ -197,7 +197,7 @@ static int render_records(struct replay *replay, struct renderer *renderer, stru
         render_flush(renderer);
         commit_files(renderer, cursor);
     }
-    return renderer->error->length > 0 ? -1 : 0;
+    return text_status(renderer->error);
 }
 
 int fetch_output(struct run_client *client, const struct catalog *known, struct strbuf *error)
@@ -209,7 +209,7 @@ int fetch_output(struct run_client *client, const struct catalog *known, struct 
     render_flush(&renderer);
     render_close(&renderer);
     replay_fini(&replay, error->length > 0);
-    return error->length > 0 ? -1 : 0;
+    return text_status(error);
 }
 
 int fetch_follow(struct replay *replay, uint64_t only_job, struct strbuf *error)
@@ -225,7 +225,7 @@ int fetch_follow(struct replay *replay, uint64_t only_job, struct strbuf *error)
     }
     render_flush(&renderer);
     render_close(&renderer);
-    return renderer.error->length > 0 ? -1 : 0;
+    return text_status(renderer.error);
 }
 
 int fetch_confirm(struct run_client *client, uint64_t count, struct strbuf *error)
@@ -325,7 +325,7 @@ static int store_files(struct run_client *client, const struct spec *spec,
         output_cut_rest(&renderer.output);
     render_close(&renderer);
     replay_fini(&replay, error->length > 0);
-    return error->length > 0 ? -1 : 0;
+    return text_status(error);
 }
 
 static void tell_holder(const struct run_client *client, const struct cursor *cursor)
@@ -368,7 +368,7 @@ int fetch_files(struct run_client *client, const struct spec *spec, const struct
                   "or wait until the run is over",
                   folder);
     close(cursor.fd);
-    return error->length > 0 ? -1 : 0;
+    return text_status(error);
 }
 
 /* ---- results that have gone ---- */
@@ -398,7 +398,7 @@ static void find_missing_folders(struct run_client *client, const struct options
         if (job && job->result_number > 0 && job->result_number <= known->dropped_count)
             text_addf(dropped, "the folder of job %" PRIu64 "%c", number, 0);
         else
-            need_memory(map_put_flags(&missing->folders, number, 1) == 0);
+            set_add(&missing->folders, number);
     }
     map_fini(&all);
 }
@@ -440,7 +440,7 @@ int fetch_missing(struct run_client *client, const struct spec *spec, const stru
                 "and are fetched again\n",
                 missing_count(&missing));
     missing_fini(&missing);
-    return error->length > 0 ? -1 : 0;
+    return text_status(error);
 }
 
 int fetch_tell_left(struct run_client *client, const struct spec *spec, const struct catalog *known,
@@ -546,7 +546,7 @@ int fetch_check(struct run_client *client, const struct spec *spec, const struct
                   client->name, lacking.text, client->name);
     strbuf_fini(&paths);
     strbuf_fini(&lacking);
-    return error->length > 0 ? -1 : 0;
+    return text_status(error);
 }
 
 /* ---- the fetcher ---- */

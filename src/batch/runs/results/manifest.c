@@ -54,14 +54,6 @@ static bool parse_entry(char *entry, uint64_t *result_number, struct returned_fi
     return true;
 }
 
-/* Returns true if the flag was not set before. */
-static bool set_flag(struct map *flags, uint64_t key)
-{
-    const bool is_new = !map_get_flags(flags, key);
-    need_memory(map_put_flags(flags, key, 1) == 0);
-    return is_new;
-}
-
 static bool is_there(const struct returned_file *file, bool is_at_rest)
 {
     struct stat status;
@@ -82,15 +74,15 @@ void manifest_find_missing(const char *path, const struct catalog *catalog, stru
         if (!parse_entry(words[i], &result_number, &file))
             continue;
         const struct catalog_job *job = catalog_job(catalog, file.job);
-        const bool has_path = set_flag(&seen, path_key(file.path));
-        if (!set_flag(&seen, file.key) || !has_path || !job || job->state == CATALOG_OPEN ||
+        const bool has_path = set_add(&seen, path_key(file.path));
+        if (!set_add(&seen, file.key) || !has_path || !job || job->state == CATALOG_OPEN ||
             job->result_number != result_number || is_there(&file, catalog_is_over(catalog)))
             continue;
         if (result_number <= catalog->dropped_count) {
             words_add(dropped, file.path);
         } else {
-            set_flag(files, file.key);
-            set_flag(jobs, file.job);
+            set_add(files, file.key);
+            set_add(jobs, file.job);
         }
     }
     mem_free((void *)words);

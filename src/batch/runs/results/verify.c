@@ -46,9 +46,9 @@ int verify_results(struct run_client *client, const struct options *options, uin
             table_bytes += 1 + result.printed_bytes[STREAM_OUT] + result.printed_bytes[STREAM_ERR];
     }
     if (table_bytes && (stat(options->results, &table) < 0 || table.st_size < (off_t)table_bytes))
-        need_memory(map_put_flags(missing, 0, 1) == 0);
+        set_add(missing, 0);
     for (size_t i = 0; i < folders.count; i++)
-        need_memory(map_put_flags(missing, *(uint64_t *)folders.entries[i].value, 1) == 0);
+        set_add(missing, *(uint64_t *)folders.entries[i].value);
     map_free_values(&folders);
     replay_fini(&replay, error->length > 0);
     return step == REPLAY_FAILED ? -1 : 0;

@@ -235,7 +235,7 @@ int after_check(struct session *session)
         predecessor_explain(&seen, error);
         text_addf(error, ", unless `pvm runs %s set --no-after` drops that", session->client.name);
     }
-    return error->length > 0 ? -1 : 0;
+    return text_status(error);
 }
 
 void after_update_new(const struct locator *locator)

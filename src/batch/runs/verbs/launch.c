@@ -195,7 +195,7 @@ static int start_controller(struct launch *launch, struct run_client *client, st
     if (signal_to_end())
         text_fail(error, "interrupted");
     child_channel_close(&child, signal_to_end());
-    return error->length > 0 ? -1 : 0;
+    return text_status(error);
 }
 
 /* ---- telling the user ---- */
@@ -327,7 +327,7 @@ int launch_settle(struct run_client *client, const struct options *options, stru
         warn_of_place(client);
     }
     replay_fini(&replay, error->length > 0);
-    return error->length > 0 ? -1 : 0;
+    return text_status(error);
 }
 
 /* ---- a new run ---- */
@@ -464,7 +464,7 @@ int launch_run(char *const *argv, const struct plan *plan, struct feed *feed, st
     started->id = locator.id;
     str_copy(started->name, sizeof(started->name), locator.name);
     run_client_close(&client);
-    return error->length > 0 ? -1 : 0;
+    return text_status(error);
 }
 
 /* ---- an old run ---- */

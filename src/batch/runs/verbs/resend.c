@@ -101,7 +101,7 @@ int resend_changed(const struct resend *resend)
         run_client_order(client, JOURNAL_RESUME, 0, "", resend->error);
     strbuf_fini(&common);
     strbuf_fini(&inputs);
-    return resend->error->length > 0 ? -1 : 0;
+    return text_status(resend->error);
 }
 
 void resend_warn(const struct resend *resend)

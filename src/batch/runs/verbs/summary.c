@@ -194,5 +194,5 @@ int summary_put(struct run_client *client, bool wants_history, struct strbuf *ou
     strbuf_fini(&notes);
     strbuf_fini(&told);
     replay_fini(&replay, error->length > 0);
-    return error->length > 0 ? -1 : 0;
+    return text_status(error);
 }
