@@ -83,11 +83,12 @@ static void report_sideline(const struct unpacking *unpacking, enum sideline sid
 static int move_aside(struct unpacking *unpacking, const char *prefix, char other[PATH_BYTES])
 {
     const char *path = unpacking->receiver.path.text;
+    const char *name = *prefix ? path + strspn(path, "/") : path;
     const struct stat *ours = &unpacking->ours;
     struct stat status;
     unsigned turn = 0;
     do
-        str_format(other, PATH_BYTES, "%s%s.earlier%u", prefix, path, ++turn);
+        str_format(other, PATH_BYTES, "%s%s.earlier%u", prefix, name, ++turn);
     while (lstat(other, &status) == 0);
     if (make_parents(other) < 0 ||
         (rename(path, other) < 0 &&
