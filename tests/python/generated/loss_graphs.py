@@ -138,7 +138,7 @@ class Program:
             is_named = "of unsteady()" in text or "one number" in node.risks and "steady()" in text
             if node.risks and is_named and "with a seed" in text:
                 tally["refused reads"] += 1
-            elif not (is_callback and "get() in another thread" in text):
+            elif not (is_callback and "wait in another thread" in text):
                 self.faults.append(f"{node.label} fails: {error!r}")
 
     def submit(self, hosts, least, most):
