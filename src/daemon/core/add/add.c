@@ -343,11 +343,11 @@ static bool start_beside(struct node *node, struct add_item *item, const char *o
     return true;
 }
 
+/* The Python package of each release looks for the words ". It was added beside". */
 static void tell_of_occupant(struct node *node, const struct add_item *item)
 {
     const char *text =
-        arena_format(&node->scratch,
-                     "host \"%s\": %s. The host was added beside that, with PVM_VMID=%s",
+        arena_format(&node->scratch, "host \"%s\": %s. It was added beside that, with PVM_VMID=%s",
                      item->name, item->occupant, item->spec.vmid);
     node_log(node, LOG_LEVEL_INFO, "%s", text ? text : item->occupant);
     tell_requester(node, item, text);
