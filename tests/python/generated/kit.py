@@ -114,17 +114,14 @@ def edit(name, text):
         _write(name, text)
 
 
-def _reload(name):
-    importlib.reload(sys.modules[name])
-
-
 def reload(ex, module, name, text):
-    """For an executor with one worker, which has imported the module."""
+    """For an executor with one worker, which has imported the module. Our worker then begins anew,
+    so the reference gets a new worker."""
     settle()
     _write(name, text)
     importlib.reload(module)
     if is_reference:
-        ex.submit(_reload, module.__name__).result()
+        ex.begin_anew()
 
 
 def lose_worker(ex):
@@ -153,6 +150,10 @@ def _executor(side, workers, starts):
         def submit(self, *args, **kwargs):
             outstanding.append(super().submit(*args, **kwargs))
             return outstanding[-1]
+
+        def begin_anew(self):
+            self.shutdown()
+            self.__init__(workers, **options)
 
     return Reference(workers, **options)
 
