@@ -188,16 +188,17 @@ def drops_among_successes(tap):
 def ways_of_run(tap):
     with wallbed.site(HOSTS + ["east"]) as site:
         run = [site.machine.build.pvm, "run", "--no-local", "-S"]
+        own_folder = r"pvm run: \S+: jobs run in the host's own folder.*\n"
         with tap.story("pvm run -S takes a chain of gateways"):
             outcome = site.machine.run(run + [r"east via=north\,south", "hostname", ":::", "-s"],
                                        90)
-            assert outcome.out == "east\n" and not outcome.err, outcome
+            assert outcome.out == "east\n" and re.fullmatch(own_folder, outcome.err), outcome
         with tap.story("and an IPv6 address"):
             for host, address in ("home", "fd00::10"), ("north", "fd00::16"):
                 site.run(host, "ip", "addr", "add", address + "/64", "dev", "eth0", "nodad")
             site.configure("Host *\n    HostKeyAlias north")
             outcome = site.machine.run(run + ["fd00::16", "hostname", ":::", "-s"], 90)
-            assert outcome.out == "north\n" and not outcome.err, outcome
+            assert outcome.out == "north\n" and re.fullmatch(own_folder, outcome.err), outcome
 
 
 def two_relays(tap):
