@@ -493,6 +493,8 @@ def play(site, alone, case, counts, is_shown):
             assert wanted.status == 0 and len(wanted.out) >= len(case.keys), ("oracle", wanted)
             stale = {host: stale_names(before, read_tree(own))
                      for host, own in own_folders.items() if case.uses_own(host)}
+            for host in stale.keys() & case.below_home if case.way_out == "venv" else []:
+                stale[host].append(str(folder / ".venv"))  # the host has no venv at that path
             got = site.run_in(folder, line)
             story = (f"run {number}: {line}", f"status {got.status}", f"hosts {got.visits}",
                      f"wanted {wanted.out}", f"output {got.out}", got.said[:2000])
