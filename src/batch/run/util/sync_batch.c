@@ -173,7 +173,8 @@ static void sync_disk(struct sync_batch *syncs, size_t index, struct strbuf *err
     const char *top = find_top_folder(device, path);
     text_fail(&syncs->warning,
               "a write to a disk of the results has failed (%s), perhaps another program's; no "
-              "loss was found below %s, but check files written elsewhere", cause, top);
+              "loss was found below %s, but check files written elsewhere",
+              cause, top);
     file_each(top, sync_if_recent, &(struct search){syncs, device, error});
 }
 
