@@ -115,8 +115,7 @@ class Wrong(AssertionError):
 
 
 def is_announced(said, host=None, files=None):
-    """Whether one line of standard error names |host|, and one of |files|. No other function knows
-    the messages of the product."""
+    """Whether one line of standard error names |host|, and one of |files|."""
     def has(line, name):
         return re.search(r"(?<![\w-])%s(?![\w-])" % re.escape(name), line)
 
@@ -171,9 +170,10 @@ def differences(one, other):
 
 
 def stale_names(ours, theirs):
-    """A folder gets a slash, or else a name such as `in` would be found in any message."""
-    return [name + "/" * (FOLDER in (ours.get(name), theirs.get(name)))
-            for name in differences(ours, theirs)]
+    """A folder gets a slash, or else a name such as `in` would be found in any message. Files that
+    only the host has are announced all together."""
+    return [name + "/" * (FOLDER in (ours[name], theirs.get(name))) if name in ours
+            else "only the host has" for name in differences(ours, theirs)]
 
 
 def key_of(text):
@@ -386,6 +386,10 @@ def judge(case, wanted, got, owns):
         raise Wrong("a failure where success is promised")
     places = {key: host for key, host, *_ in got.visits}  # the last attempt counts
     stayed = {key: host for key, host in places.items() if host in owns}
+    if case.way_out == "venv" and any(
+            case.gets_copy(host) and is_announced(got.said, host, ["lacks your venv"])
+            for host in places.values()):
+        return {"announced: a host lacks the venv"}
     if [line for line in got.out if key_of(line) not in stayed] != [
             line for line in wanted.out if key_of(line) not in stayed]:
         raise Wrong("another output with status 0")
@@ -493,8 +497,8 @@ def play(site, alone, case, counts, is_shown):
             assert wanted.status == 0 and len(wanted.out) >= len(case.keys), ("oracle", wanted)
             stale = {host: stale_names(before, read_tree(own))
                      for host, own in own_folders.items() if case.uses_own(host)}
-            for host in stale.keys() & case.below_home if case.way_out == "venv" else []:
-                stale[host].append(str(folder / ".venv"))  # the host has no venv at that path
+            for host in stale.keys() & case.below_home if case.way_out else []:
+                stale[host].append(str(folder))  # the host has nothing at that path
             got = site.run_in(folder, line)
             story = (f"run {number}: {line}", f"status {got.status}", f"hosts {got.visits}",
                      f"wanted {wanted.out}", f"output {got.out}", got.said[:2000])

@@ -148,6 +148,9 @@ void workplace_take_inventory(struct workplace *place, const struct record *reco
     } else {
         inventory_compare(&inventory, ".", &answer);
         strbuf_fini(&inventory);
+        if (access(strbuf_text(&place->folders), F_OK) < 0)
+            text_addf(&answer, "; the folder has another path there, so %s leads nowhere",
+                      strbuf_text(&place->folders));
     }
     record_put(batch, RECORD_FOLDER, is_copied, answer.text, answer.length);
     strbuf_fini(&answer);
