@@ -66,7 +66,9 @@ uint64_t child_request_lane(const struct child_request *request)
 {
     const char *const paths[] = {request->file, request->directory, child_script(request)};
     uint64_t lane = HASH_BEGIN;
-    for (size_t i = 0; i < ARRAY_LEN(paths); i++)
-        lane = hash_bytes(lane, paths[i] ? paths[i] : "", paths[i] ? strlen(paths[i]) + 1 : 1);
+    for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
+        const char *path = paths[i] ? paths[i] : "";
+        lane = hash_bytes(lane, path, strlen(path) + 1);
+    }
     return lane;
 }

@@ -233,9 +233,11 @@ static void name_member(const struct teams *teams, const struct team *team, uint
 {
     const uint32_t tid = team->seats[seat].tid;
     const struct host *known = host_by_tid(teams->hosts, tid);
-    if (host || known)
+    if (!host && known)
+        host = known->info.name;
+    if (host)
         str_format(who, WHO_BYTES, "member %u (t%x on %shost \"%s\")", seat, tid,
-                   tid_is_node(tid) ? "a compute node of " : "", host ? host : known->info.name);
+                   tid_is_node(tid) ? "a compute node of " : "", host);
     else
         str_format(who, WHO_BYTES, "member %u (t%x)", seat, tid);
 }
