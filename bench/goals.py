@@ -75,7 +75,6 @@ class Goal:
     against: Union[Base, Sequence[str]] = ()
     unit: str = "µs"
     at_least: bool = False            # more is better
-    plus: Optional[Base] = None       # a figure of ours that is added to that of each contestant
 
     def peers(self) -> Sequence[str]:
         return () if isinstance(self.against, Base) else self.against
@@ -134,13 +133,8 @@ def references(goal: Goal, metric: str, samples: Samples) -> dict[str, Series]:
     if isinstance(goal.against, Base):
         series = samples.get(goal.against.key, {}).get(goal.against.metric or metric, {}).get(OURS)
         return {goal.against.name: series} if series else {}
-    peers = {who: series for who, series in samples[goal.key][metric].items()
-             if who in goal.against}
-    if not goal.plus:
-        return peers
-    added = samples[goal.plus.key].get(goal.plus.metric or metric, {}).get(OURS, ())
-    return {f"{who} + {goal.plus.name}": [a + b if a and b else None for a, b in zip(series, added)]
-            for who, series in peers.items()}
+    return {who: series for who, series in samples[goal.key][metric].items()
+            if who in goal.against}
 
 
 def worst(goal: Goal, results: Sequence[Result]) -> Optional[Result]:

@@ -15,8 +15,8 @@ import os
 from typing import Any, Callable, Iterator, NamedTuple, Optional
 
 import network
-from contestants import HERE, Lacking, run, values
-from goals import FLOOR, MIB, OPEN_MPI, OURS, Base, Goal, Measure, Scale, Topic
+from contestants import Lacking, run, values
+from goals import FLOOR, OPEN_MPI, OURS, Goal, Measure, Scale, Topic
 from network import Links, Network
 import pvmtest  # type: ignore  # contestants has put it on the path
 
@@ -29,9 +29,11 @@ KERNELS = {"oldcg": "conjugate gradients by reduce and bcast",
            "barrier": "barrier", "halo": "halo exchange",
            "halobarrier": "halo exchange, then barrier", "farm": "master and workers"}
 
-FLOORED = set(KERNELS) - {"oldvector", "vector", "farm"}  # team_tcp.c can run these
-# On fast links the floor of these is Open MPI's time plus that of the cipher for the same bytes.
-LARGE, LARGE_LIMIT = {"vector", "oldtranspose", "transpose"}, 1.15
+FLOORED = set(KERNELS) - {"farm"}  # team_tcp.c can run these
+# On fast links the cipher sets the time of these, so their goal is a ratio to the floor.
+LARGE, LARGE_LIMIT = {"oldvector", "vector", "oldtranspose", "transpose"}, 1.1
+# In the floor two tasks may both send before they receive, so a socket must hold a long message.
+WIDE_SOCKETS = "echo 4096 4194304 4194304 >/proc/sys/net/ipv4/tcp_wmem"
 HALO_LIMIT = 1.2
 
 
@@ -75,6 +77,8 @@ def program_of(player: Any) -> str:
 
 def launch(player: Any, net: Network, first: int) -> contextlib.AbstractContextManager[Any]:
     if player.name == FLOOR:
+        for pid in net.pids:
+            run([*network.enter(pid), "sh", "-c", WIDE_SOCKETS])
         return network.by_tcp(player, net, "kernels", "kernels.c", "team_tcp.c")
     by_player = network.by_pvm if player.name == OURS else network.by_mpi
     return by_player(player, net, program_of(player), first)
@@ -128,15 +132,6 @@ def is_large(kernel: str, layout: Layout) -> bool:
     return kernel in LARGE and layout.hosts > 1 and layout.links == Links()
 
 
-def cipher_us(player: Any, tasks: int, size: int, ms: int) -> float:
-    """Returns the time in which all tasks seal and open |size| bytes each."""
-    program = player.compile("cipher", ["cipher.c"], f"-I{HERE.parent}/src/transport",
-                             f"-I{HERE.parent}/src/common", "-ldl")
-    steps = 1 + ms * MIB // (tasks * size)
-    module = network.with_cipher(player)["BENCH_CIPHER"]
-    return float(values(run([program, module, str(tasks), str(size), str(steps)]))["us"])
-
-
 def play(player: Any, measure: Measure, scale: Scale) -> dict[str, float]:
     if absent(measure):
         raise Lacking(absent(measure))
@@ -145,10 +140,7 @@ def play(player: Any, measure: Measure, scale: Scale) -> dict[str, float]:
                   "long_steps" if layout.links == LONG else "kernel_steps"]
     if kernel == "oldvector" and layout.links == FAR:
         steps *= 5  # in the first steps the daemons still measure their links
-    found = figures(player, kernel, layout, scale["kernel_ms"], steps)
-    if player.name == OURS and is_large(kernel, layout):
-        found["cipher"] = cipher_us(player, layout.tasks, int(found["bytes"]), scale["kernel_ms"])
-    return found
+    return figures(player, kernel, layout, scale["kernel_ms"], steps)
 
 
 def has_floor(kernel: str, layout: Layout) -> bool:
@@ -165,21 +157,22 @@ def time_measures() -> Iterator[Measure]:
     for place, layout in LAYOUTS.items():
         counts = {"packets": "packets", "bytes": "B"} if layout.hosts > 1 else {}
         for kernel in KERNELS:
-            cipher = {"cipher": "µs of the cipher alone"} if is_large(kernel, layout) else {}
-            yield measure_of(kernel, place, layout, {"us": "µs", **cipher, **counts})
+            yield measure_of(kernel, place, layout, {"us": "µs", **counts})
     yield measure_of("cg", "sessions", OTHER_LAYOUTS["sessions"], {"us": "µs"})
 
 
-def time_goal(kernel: str, place: str, layout: Layout) -> Goal:
+def time_goals(kernel: str, place: str, layout: Layout) -> list[Goal]:
     title, key = f"{layout.title}: {KERNELS[kernel]}", f"{kernel}@{place}"
     if is_large(kernel, layout):
-        return Goal(title, key, "us", LARGE_LIMIT, OPEN_MPI, plus=Base(key, "cipher", "cipher"))
+        return [Goal(title, key, "us", LARGE_LIMIT, (FLOOR,)),
+                Goal("the same", key, "us", None, OPEN_MPI)]
     limit = min(layout.limit, HALO_LIMIT) if kernel == "halo" else layout.limit
-    return Goal(title, key, "us", limit, OPEN_MPI)
+    return [Goal(title, key, "us", limit, OPEN_MPI)]
 
 
 TIMES = Topic("kernels", "Whole programs: the time of a step", list(time_measures()), [
-    *(time_goal(kernel, place, layout) for place, layout in LAYOUTS.items() for kernel in KERNELS),
+    *(goal for place, layout in LAYOUTS.items() for kernel in KERNELS
+      for goal in time_goals(kernel, place, layout)),
     Goal("4 tasks in two sessions: conjugate gradients", "cg@sessions", "us", None, OPEN_MPI)])
 
 PACKETS = Topic("packets", "Whole programs: a step at the busiest of 8 hosts", (

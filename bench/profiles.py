@@ -41,7 +41,8 @@ CASES = {
     "reductions and barriers of 1,000": Case("grow_tasks", "later_reduce", {}),
 }
 USUAL = list(CASES)
-CASES.update({measure.key: Case(measure.key, "us", {"kernel_ms": 2000}, peer=OPEN_MPI[0])
+CASES.update({measure.key: Case(measure.key, "us", {"kernel_ms": 2000},
+                                peer=FLOOR if measure.floor else OPEN_MPI[0])
               for measure in kernels.TIMES.measures})
 PROGRAMS = "floor_tasks,growth,kernels,network,pvmd,spawner,tcp"
 OUR_CODE = "our other code"

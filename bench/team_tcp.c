@@ -5,10 +5,13 @@
  */
 #include "team.h"
 
+#include "direct/record.h"
 #include "world.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+enum { RECORD_ITEMS = RECORD_PAYLOAD_MAX / sizeof(double) };
 
 static int rank, ranks;
 
@@ -53,34 +56,55 @@ void team_barrier(void)
     team_sum(&(double){0}, 1);
 }
 
+/* Adds each record while it is in the cache. */
+static void receive_and_add(int from, double *items, int count)
+{
+    static double record[RECORD_ITEMS];
+    for (int done = 0; done < count; done += RECORD_ITEMS) {
+        const int part = count - done < RECORD_ITEMS ? count - done : RECORD_ITEMS;
+        team_receive(from, 0, record, part);
+        for (int i = 0; i < part; i++)
+            items[done + i] += record[i];
+    }
+}
+
+/* Recursive halving from the partner |bit| on, and doubling on the way back. */
+static void halve_and_double(double *items, int count, int bit)
+{
+    const int half = count / 2;
+    double *const mine = rank & bit ? items + half : items;
+    double *const theirs = rank & bit ? items : items + half;
+    team_send(rank ^ bit, 0, theirs, half);
+    receive_and_add(rank ^ bit, mine, half);
+    if (2 * bit < ranks)
+        halve_and_double(mine, half, 2 * bit);
+    team_send(rank ^ bit, 0, mine, half);
+    team_receive(rank ^ bit, 0, theirs, half);
+}
+
 void team_sum(double *items, int count)
 {
-    for (int i = 0; i < count; i++) {
-        for (int bit = 1; bit < ranks; bit *= 2) {
-            double other;
-            team_send(rank ^ bit, 0, &items[i], 1);
-            team_receive(rank ^ bit, 0, &other, 1);
-            items[i] += other;
-        }
+    if (count % ranks == 0) {
+        halve_and_double(items, count, 1);
+        return;
+    }
+    for (int bit = 1; bit < ranks; bit *= 2) {
+        team_send(rank ^ bit, 0, items, count);
+        receive_and_add(rank ^ bit, items, count);
     }
 }
 
 void team_sum_by_root(double *items, int count)
 {
-    for (int i = 0; i < count; i++) {
-        double other;
-        if (rank != 0) {
-            team_send(0, 0, &items[i], 1);
-            team_receive(0, 0, &items[i], 1);
-            continue;
-        }
-        for (int from = 1; from < ranks; from++) {
-            team_receive(from, 0, &other, 1);
-            items[i] += other;
-        }
-        for (int to = 1; to < ranks; to++)
-            team_send(to, 0, &items[i], 1);
+    if (rank != 0) {
+        team_send(0, 0, items, count);
+        team_receive(0, 0, items, count);
+        return;
     }
+    for (int from = 1; from < ranks; from++)
+        receive_and_add(from, items, count);
+    for (int to = 1; to < ranks; to++)
+        team_send(to, 0, items, count);
 }
 
 void team_all_to_all(double *in, double *out, int count)
