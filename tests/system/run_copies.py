@@ -52,6 +52,8 @@ LINES = [
         pvm runs a wait >/dev/null; pvm runs a remove >/dev/null; cat named log .pvm-replaced/*""",
      "a\na\nold\n", 0, "which is now .pvm-replaced/log.earlier1"),
     ("echo 1 >f; RUN 'ln -s $(pwd -P)/f {}' ::: link; cat link", "1\n", 0, COPY),
+    ("echo 1 >f; RUN 'mkdir {}; ln -s $(pwd -P)/f {}/link; chmod a-w {}' ::: d; chmod u+w d"
+     "; cat d/link", "1\n", 0, COPY),
     # A file of the cache is sent again only if it is damaged, and earlier states go.
     ("""echo first >a; echo b >b; echo c >c; RUN true ::: 1
         cd $(dirname $(grep -rlx first ~/north/home/.cache/pvm/folders)); cache=$PWD

@@ -341,16 +341,16 @@ static const char *name_of(const struct collection *collection, const char *belo
     return str_has_prefix(below, folder) && below[length] == '/' ? below + length + 1 : below;
 }
 
-/* Makes a link to an absolute path in the job's tree lead to the user's file, whose path the tree
- * repeats. The job may know the folders above the scratch folder by other names. */
-static void redirect_link(const struct collection *collection, const char *path)
+/* A link to an absolute path in the job's tree must lead to the user's file, whose path the tree
+ * repeats. Returns how many bytes of the link's target precede that path, or 0 for any other file.
+ * The job may know the folders above the scratch folder by other names. */
+static uint32_t measure_link_prefix(const struct collection *collection, const char *path)
 {
     const char *scratch = collection->scratch->path;
     const char *top = tree_of(collection)->top.text + (program_last_name(scratch) - scratch);
     char target[PATH_BYTES] = "";
     const char *found = readlink(path, target, sizeof(target) - 1) > 0 ? strstr(target, top) : NULL;
-    if (found && found[strlen(top)] == '/' && unlink(path) == 0)
-        (void)!symlink(found + strlen(top), path);
+    return found && found[strlen(top)] == '/' ? (uint32_t)(found + strlen(top) - target) : 0;
 }
 
 static void add_written(struct collection *collection, const char *below)
@@ -361,12 +361,11 @@ static void add_written(struct collection *collection, const char *below)
     str_format(path, sizeof(path), "%s%s", tree_of(collection)->top.text, below);
     if (lstat(path, &status) < 0 || map_get_flags(&collection->returned, file_stamp(&status)))
         return;
-    if (S_ISLNK(status.st_mode))
-        redirect_link(collection, path);
     if (collection->setup->returns_new_files)
-        sender_add_file(
-            &collection->sender, path, &status, 0, name_of(collection, below),
-            (struct file_note){.role = FILE_NEW, .sent_mtime_ns = known ? known->mtime_ns : 0});
+        sender_add_file(&collection->sender, path, &status, 0, name_of(collection, below),
+                        (struct file_note){.role = FILE_NEW,
+                                           .sent_mtime_ns = known ? known->mtime_ns : 0,
+                                           .cut_bytes = measure_link_prefix(collection, path)});
     else if (S_ISREG(status.st_mode))
         text_fail(&collection->dropped, "%s", name_of(collection, below));
 }

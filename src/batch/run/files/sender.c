@@ -119,8 +119,14 @@ uint64_t sender_check(const char *path, struct strbuf *error)
 /* The file is opened for each chunk, so that a thousand hosts need no thousand descriptors. */
 static ssize_t read_chunk(const struct upload *upload, char bytes[CHUNK_BYTES])
 {
-    if (S_ISLNK(upload->note.mode) && upload->offset == 0)
-        return readlink(upload->path.text, bytes, CHUNK_BYTES);
+    if (S_ISLNK(upload->note.mode) && upload->offset == 0) {
+        const ssize_t length = readlink(upload->path.text, bytes, CHUNK_BYTES);
+        const ssize_t rest = length - (ssize_t)upload->note.cut_bytes;
+        if (rest <= 0)
+            return length;
+        memmove(bytes, bytes + upload->note.cut_bytes, (size_t)rest);
+        return rest;
+    }
     if (!S_ISREG(upload->note.mode))
         return 0;
     const int fd = open(upload->path.text, O_RDONLY | O_NONBLOCK);

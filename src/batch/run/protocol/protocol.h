@@ -176,6 +176,7 @@ struct file_note {
     /* On the way back. */
     uint64_t source;        /* a hash of its path on the host; 0 = in the job's own tree */
     uint64_t sent_mtime_ns; /* of the file that the job found under this name; 0 = none */
+    uint32_t cut_bytes;     /* the sender leaves these out at the start of a link's target */
     bool is_common;         /* --return gives all jobs this name */
     bool is_in_place;       /* the job has written it where it belongs */
 };
