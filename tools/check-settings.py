@@ -17,6 +17,9 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent
 TABLE = "src/common/base/settings.def"
 PAGE = "docs/man/pvm-settings.7"
 TEXT = r'(?:"[^"]*"\s*)+'
+# The variables that the guides use, with which the page begins.
+USUAL = ("PVM_VMID PVM_TMP PVM_ALLOW_ROOT PVM_RSH PVM_COPY PVM_CARRY PVM_PORTS PVM_DEAD_AFTER "
+         "PVM_MAJORITY_WAIT PVM_MOBILE").split()
 ITEM = re.compile(rf'''^/\*\ ----\ (?P<heading>.*)\ ----\ \*/
     | ^SETTING\((?P<name>\w+),\s*(?P<type>\w+)(?:\((?P<limits>[^)]*)\))?,\s*(?P<default>{TEXT}),
         (?P<flags>[^,]*),\s*(?P<sentence>{TEXT}),\s*(?P<page>{TEXT})\)
@@ -31,11 +34,20 @@ HEAD = r'''.\" SPDX-License-Identifier: BSD-3-Clause
 .Nm pvm-settings
 .Nd the environment variables of PVM
 .Sh DESCRIPTION
+PVM works without any variable.
+This page begins with the ten variables that people set most often.
 .Ql pvm settings
-shows the values in force, and points out bad ones and unknown names.
-A daemon reads its variables when it starts, and its options go before them.
-A spawned task has those of its daemon, and those that its parent exports.
-.Ss Values
+shows the current values, and points out bad values and unknown names.
+.Pp
+A daemon reads its variables only when it starts, so halt PVM to change a value.
+An option of the daemon overrides the variable.
+A spawned task has the variables of its daemon, and the variables that its parent exports.
+If a
+.Em strict
+variable has a bad value, the daemon does not start.
+.Sh ENVIRONMENT
+'''
+VALUES = r'''.Sh VALUES
 .Bl -tag -width "a number"
 .It a switch
 .Cm 1 , on , yes
@@ -53,24 +65,22 @@ Seconds, with decimals or with a unit:
 Bytes, or with a unit:
 .Cm k , m , g , t ,
 also written as KB or KiB.
-Each is 1024 of the one before.
+Each unit is 1024 times the unit before it.
 .El
 .Pp
-Letter case and the blanks around a value do not matter in these, nor in choices and ports.
-A word for off is also the number 0.
-An empty variable is like none.
+In these values, in choices and in ports, letter case and surrounding blanks do not matter.
+A word for off also means the number 0.
+An empty variable counts as not set.
 .Pp
-A bad value is named on standard error, with what is allowed.
-Where a variable is
-.Em strict ,
-the daemon then does not start.
-Otherwise each process warns once and goes on, with the default unless noted.
+PVM reports a bad value on standard error, and says which values are allowed.
+If the variable is not strict, each process warns once and continues.
+The process then uses the default, unless the variable's entry says otherwise.
 '''
 GIVEN_HEAD = "PVM sets these for tasks, jobs and scripts.\nA wrapper script must pass them on.\n"
 TAIL = '''.El
 .Pp
 Other names that begin with PVM pass between PVM's own processes.
-.Sh SEE ALSO
+''' + VALUES + '''.Sh SEE ALSO
 .Xr pvm 1 ,
 .Xr pvm_intro 3 ,
 .Xr pvm_hostfile 5 ,
@@ -87,7 +97,7 @@ NOTES = {
     "REFUSED": "Strict.", "SPELLED_OUT": "No synonyms.", "OCTAL": "A leading 0 makes it octal.",
     "EMPTY_IS_ON": "Empty is on.", "BAD_IS_ON": "A bad value is on.",
     "BAD_IS_OFF": "For a task a bad value is off.",
-    "BAD_IS_CUT": "Of a bad value the leading number counts.",
+    "BAD_IS_CUT": "If the value is bad, the number at its start counts.",
 }
 
 
@@ -134,8 +144,10 @@ def marked_up(sentence: str) -> str:
 
 
 def page_of(rows: list[Row]) -> str:
-    text, heading = HEAD + ".Sh ENVIRONMENT\n", ""
-    for row in rows:
+    text, heading = HEAD, ""
+    by_name = {row.name: row for row in rows}
+    usual = [by_name.pop(name)._replace(heading="The usual variables") for name in USUAL]
+    for row in [*usual, *by_name.values()]:
         if row.heading != heading:
             text += ".El\n" * bool(heading) + f".Ss {row.heading}\n"
             text += GIVEN_HEAD * ("GIVEN" in row.flags)
