@@ -126,6 +126,12 @@ def _print_last_output() -> None:
             _print_output()
 
 
+def _path_advice(program: str) -> str:
+    from shutil import which
+    found = None if "/" in program else which(program)
+    return f"; spawn() does not search PATH, so write {found!r}" if found else ""
+
+
 def spawn(program: str | os.PathLike[str], *args: object, count: int = 1, where: str | None = None,
           output: bool = True) -> list[Task]:
     """Starts `count` tasks, all or none, on the host `where` or on the hosts in turn.
@@ -141,7 +147,8 @@ def spawn(program: str | os.PathLike[str], *args: object, count: int = 1, where:
     words = [os.fsdecode(arg) if isinstance(arg, bytes) else str(arg) for arg in args]
     is_script = path.endswith(".py")
     if is_script and not os.path.isfile(path):
-        raise errors.NoProgram(f"{os.path.abspath(path)}: no such file", "spawn")
+        raise errors.NoProgram(f"{os.path.abspath(path)}: no such file{_path_advice(path)}",
+                               "spawn")
     if is_script or os.path.isfile(path) and os.access(path, os.X_OK):
         path = os.path.abspath(path)
     _lifetime.hold_until_exit()
@@ -150,6 +157,9 @@ def spawn(program: str | os.PathLike[str], *args: object, count: int = 1, where:
         from ._deploy._spawn_script import spawn_script
         tids = spawn_script(path, words, where, count, sink)
     else:
-        tids = _launch.spawn(path, words, where, count, sink)
+        try:
+            tids = _launch.spawn(path, words, where, count, sink)
+        except errors.NoProgram as error:
+            raise errors.NoProgram(f"{error}{_path_advice(path)}", "spawn") from None
     _lifetime.note_spawn(tids)
     return list(map(Task, tids))

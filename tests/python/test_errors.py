@@ -117,6 +117,16 @@ def test_messages(vm):
         pvm.mailbox["large"] = np.zeros(300_000_000, "u1")
 
 
+@pytest.mark.parametrize("name", ["tool", "tool.py"])
+def test_program_in_path_gets_advice_that_works(vm, tmp_path, monkeypatch, name):
+    (tmp_path / name).write_text("#!/bin/sh\n")
+    (tmp_path / name).chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
+    with pytest.raises(pvm.NoProgram, match="does not search PATH, so write '") as caught:
+        pvm.spawn(name)
+    assert len(pvm.spawn(str(caught.value).split("'")[-2])) == 1
+
+
 def test_code_call_and_reason(vm):
     with pytest.raises(FileNotFoundError, match="no-such-program") as caught:
         pvm.spawn("no-such-program")

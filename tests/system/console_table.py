@@ -16,6 +16,7 @@ Row = collections.namedtuple("Row", "name fewest most group need kind manner opt
 ROW = (r"(?m)^COMMAND\((\w+),\s+\w+,\s+(\d+),\s+(\w+),\s+GROUP_(\w+),\s+COMMAND_(\w+),\s+"
        r'WORDS_(\w+),\s+(\w+)(?:\(((?:\s*"[^"]*")+)\))?,')
 TABLE = (SOURCE / "src/ui/console/commands/cmds.def").read_text()
+RUN_TABLE = (SOURCE / "src/batch/run/options/options.def").read_text()
 ROWS = [Row(*found) for found in re.findall(ROW, TABLE)]
 CTRL_A = "\x01"
 
@@ -56,8 +57,15 @@ def pages(machine, rows):
     each("--help is the same page", [row for row in rows if row.name not in ("echo", "complete")],
          is_same)
     page = next(seen[row][1] for row in rows if row.name == "run")
-    ok(len(re.findall(r"\n\n[A-Z][\w ]+:\n(?:-., | {4})--", page)) == 10,
-       "the options of run have their headings", page)
+    whole = machine.run("run", "--help-all")[1]
+    usual, listed = (re.findall(r"(?m)^(?:-., | {4})--(\S+)", text) for text in (page, whole))
+    ok(len(usual) == 16 and "transfer" in usual and "`pvm run --help-all`" in page,
+       "the help of run has the usual options, and leads to the others", page)
+    ok(listed == re.findall(r'(?m)^OPTION\("(.*?)".*[^"]"\)', RUN_TABLE) and
+       len(re.findall(r"\n\n[A-Z][\w ]+:\n(?:-., | {4})--", whole)) == 10,
+       "--help-all has all options, under their headings", whole)
+    offered = machine.run("complete", "run --")[1].split()
+    ok({"--" + name for name in listed} <= set(offered), "all of them complete", offered)
     ok(json.loads(machine.run("help", "run", "--json")[1])["text"] ==
        list(filter(None, page.splitlines())), "JSON has that page too")
     out = machine.run("help")[1]
@@ -83,7 +91,7 @@ def own_options(machine, rows):
              ("-np 2 --hostfle=list true", "did you mean --hostfile?"),
              ("--no-such", "`pvm help options`"), ("-d0 -V", "`pvm help options`"),
              ("run --jbos 2 true", "did you mean --jobs?"),
-             ("run --no-such true", "`pvm run --help`")]
+             ("run --no-such true", "`pvm run --help-all`")]
     slips += [("web --prot 1", "did you mean --port?") for row in rows if row.name == "web"]
     for line, remedy in slips:
         status, out, err = seen = machine.run(*line.split())
@@ -154,12 +162,20 @@ def wordings(machine, rows):
 
 
 def groups(machine):
-    out = machine.run("help")[1]
+    out = machine.run("help", "all")[1]
     parts = [re.findall(r"(?m)^  (\w+)", part) for part in out.split("\n\n")[1:]]
     wanted = collections.defaultdict(list)
     for row in ROWS:
         wanted[row.group] += [row.name] * (row.group != "HIDDEN")
-    ok(sorted(parts) == sorted(filter(None, wanted.values())), "help lists by group", out)
+    ok(sorted(parts) == sorted(filter(None, wanted.values())), "help all lists by group", out)
+    everything = [name for part in parts for name in part]
+    out = machine.run("help")[1]
+    described = re.findall(r"(?m)^  (\w+)", out)
+    named = " ".join(re.findall(r"(?m)^[A-Z][\w ]+: (\w.*)", out)).split()
+    ok(len(described) == 17 and described[0] == "run" and described + named == everything,
+       "help describes the usual commands, and names the others", out)
+    listed = json.loads(machine.run("help", "--json")[1])["commands"]
+    ok([row["name"] for row in listed] == everything, "JSON has all commands", listed)
 
 
 def shell_completion(machine, rows):
@@ -178,7 +194,8 @@ def shell_completion(machine, rows):
                          ("add nor", ["north"]), ("run -S a,nor", ["a,north"]),
                          ("--slurm 4 con", ["conf"]), ("spawn --host=", ["--host=" + host]),
                          ("ps -n ", [host]), ("export ZEB", ["ZEBRA"]), ("conf ", []),
-                         ("help op", ["options"]), ("-H list zeb", ["zebra-tool"])]:
+                         ("help op", ["options"]), ("help al", ["alias", "all"]),
+                         ("-H list zeb", ["zebra-tool"])]:
         ok(offers(line) == wanted, f"a shell completes `pvm {line}`", offers(line))
 
 

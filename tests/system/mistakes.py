@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Mistakes of newcomers, typed into a shell, and the message that each gets. A row has the line,
 its exit status, and regular expressions for the cause and for the remedy. `wrong` is mistakes.c,
-$FAR a second host. With --show all messages are printed."""
+$FAR a second host. The advice of further messages is followed. With --show all messages are
+printed."""
 import os
 import pathlib
 import re
@@ -34,13 +35,13 @@ WITHOUT_MACHINE = [
 WITH_MACHINE = [
     # at the prompt
     ('echo hlat | pvm', 0, '"hlat" is not a command', 'did you mean `halt`'),
-    ('echo ./script | pvm', 0, 'is not a command', '`spawn` starts programs'),
+    ('echo ./script | pvm', 0, 'is not a command', 'to start a program, use .*`spawn`'),
     ('echo "echo it\'s" | pvm', 0, 'ends inside a quotation', 'close it'),
     ('echo kill | pvm', 0, 'wrong #args', '`help kill`'),
     # programs that are not found, or do not run
     ('pvm spawn worker', 1, r'no program "worker" in \S+/pvm3/bin/', 'put it there.*ep='),
     ('pvm spawn --host=$FAR /opt/none', 1, 'host "$FAR": no program /opt/none', 'copy the program'),
-    ('pvm spawn script', 1, 'neither the current directory', r'write \./script'),
+    ('pvm spawn script', 1, 'neither the current folder', r'write \./script'),
     ('pvm spawn sleep 1', 1, 'nor PATH', r'write /\S+/sleep'),
     ('pvm spawn "/bin/echo hi"', 1, 'is one word', 'without quotes'),
     ('pvm spawn ./notes', 1, 'notes is not executable', r'chmod \+x'),
@@ -99,6 +100,52 @@ WITH_MACHINE = [
     ('wrong counts-from-one', 1, 'not in the group', 'count from 0'),
 ]
 
+# A line, a regular expression for the advice that it gets, the line that follows the advice, and a
+# part of that line's output. {0} is the first group of the expression. `local-tool` is only in the
+# current folder, `path-tool` only in PATH, and `spawn-tool` only where daemons look.
+RUN_FIRST = r'write `(pvm run) \[-H HOSTFILE\] PROGRAM ::: INPUTS`'
+ADVICE = [
+    # a forgotten or misplaced `run`
+    ('pvm ./local-tool {} ::: 1', RUN_FIRST, '{0} ./local-tool {{}} ::: 1', 'local-tool 1'),
+    ('pvm -j 2 path-tool :::: notes', RUN_FIRST, '{0} -j 2 path-tool :::: notes', 'some notes'),
+    ('pvm list run path-tool ::: 1', RUN_FIRST, '{0} -H list path-tool ::: 1', 'path-tool 1'),
+    ('pvm -H list run path-tool ::: 1', RUN_FIRST, '{0} -H list path-tool ::: 1', 'path-tool 1'),
+    ('pvm -np 1 path-tool ::: 1', RUN_FIRST, '{0} path-tool ::: 1', 'path-tool 1'),
+    ('pvm -H list run path-tool <notes', 'go after its name; begin with `(.*)`',
+     '{0} -H list path-tool <notes', 'path-tool some notes'),
+    ('pvm -j2 run path-tool ::: 1', 'option (-j2); the options of `run` go after its name',
+     'pvm run {0} path-tool ::: 1', 'path-tool 1'),
+    ('pvm path-tool', 'to start a program, use .*`(pvm -np) N`', '{0} 1 path-tool', 'path-tool'),
+    ('pvm local-tool', '`(pvm spawn .*)`', '{0}', 'local-tool'),
+    ('pvm run -S list.txt path-tool ::: 1', 'for a hostfile write `(.*)`',
+     'pvm run {0} path-tool ::: 1', 'path-tool 1'),
+    ('pvm -np 1 -S ./list path-tool', 'for a hostfile write `(.*)`', 'pvm -np 1 {0} path-tool',
+     'path-tool'),
+    # each command searches for a bare name in its own way; -np searches all three places
+    *((f'pvm run {name} ::: 1', r'is not in PATH; write (\S+)', 'pvm run {0} ::: 1', name + ' 1')
+      for name in ('local-tool', 'spawn-tool')),
+    *((f'pvm spawn {name}', r'nor PATH; write (\S+)', 'pvm spawn --follow {0}', name)
+      for name in ('local-tool', 'path-tool')),
+    ('pvm run text.sh ::: 1', 'not executable; .*write its interpreter before it',
+     'pvm run sh text.sh ::: 1', 'text.sh 1'),
+    ('pvm run text.sh ::: 1', 'try `(chmod .*)`', '{0} text.sh; pvm run ./text.sh ::: 1', 'sh 1'),
+    # options of `pvm run`
+    ('pvm run --no-such', '`(pvm run .*)` lists', '{0}', '--pipepart'),
+    ('pvm run --keep-o echo ::: 1', r'in full, as (\S+)', 'pvm run {0} echo ::: 1', '1'),
+    ('pvm run -np 2 path-tool', '`(pvm run -n 2) PROGRAM`', '{0} path-tool </dev/null', 'tool'),
+    ('pvm run -n 2 echo <notes', r'(--max-args 2) is the -n', 'pvm run {0} echo <notes', 'notes'),
+    ('pvm run --resume echo ::: 1', 'add (--log) FILE', 'pvm run {0} log --resume echo ::: 1', '1'),
+    ('pvm run path-tool </dev/null', '(--once) runs', 'pvm run {0} path-tool </dev/null', 'tool'),
+    ('pvm run --pipepart wc <notes', 'needs a file: (-a) FILE', 'pvm run --pipepart {0} notes wc',
+     '11'),
+    ('pvm run -H localhost echo ::: 1', '(-S) takes names', 'pvm run {0} localhost echo ::: 1',
+     '1'),
+    # commands
+    ('pvm add ./list', '`(pvm .*)` adds the hosts of a file', '{0}', 'pvmd already running'),
+    ('pvm list conf', 'write `(.*)` first, and then `(.*)`', '{0}; {1}', 'HOST'),
+    ('pvm spawn -np 4 ./script', 'write (-4)', 'pvm spawn --follow {0} ./script', '4 successful'),
+]
+
 
 def furnish(machine):
     """The newcomer's folder, which is not the home folder, and the programs in PATH."""
@@ -110,6 +157,8 @@ def furnish(machine):
         (work / name).write_bytes(text)
         (work / name).chmod(0o755)
     (work / 'wrong').symlink_to(BUILD / 'tests/system/mistakes')
+    for name in 'list', 'list.txt':
+        (work / name).write_text('# no other hosts\n')
     folders = [os.path.dirname(CONSOLE), work, machine.environment['PATH']]
     machine.environment['PATH'] = ':'.join(map(str, folders))
     machine.environment.pop('PVM_PATH', None)
@@ -117,12 +166,46 @@ def furnish(machine):
 
 def make(machine, mistakes):
     for line, wanted, cause, remedy in mistakes:
-        status, out, err = machine.run('-c', 'cd work; ' + line, program='/bin/sh')
+        status, out, err = type_line(machine, line)
         cause = cause.replace('$FAR', machine.environment.get('FAR', ''))
         ok(status == wanted and re.search(cause, out + err) and re.search(remedy, out + err) and
            'pvm: ' not in out, line, f'status {status}\n{out}{err}')
         if '--show' in sys.argv:
             print(''.join(f'# {text}\n' for text in (out + err).splitlines()), end='')
+
+
+def furnish_tools(machine):
+    """From here on the current folder is not in PATH."""
+    home = pathlib.Path(machine.directory)
+    arch = machine.run('conf')[1].splitlines()[2].split()[2]
+    for name in 'work/local-tool', 'bin/path-tool', f'pvm3/bin/{arch}/spawn-tool', 'work/text.sh':
+        (home / name).parent.mkdir(parents=True, exist_ok=True)
+        (home / name).write_text('#!/bin/sh\necho "${0##*/}" "$@"\n')
+        (home / name).chmod(0o644 if name.endswith('.sh') else 0o755)
+    search = machine.environment['PATH']
+    machine.environment['PATH'] = search.replace(f'{home}/work:', f'{home}/bin:')
+
+
+def type_line(machine, line):
+    return machine.run('-c', 'cd work; ' + line, program='/bin/sh')
+
+
+def follow(machine, advice):
+    for line, pattern, corrected, output in advice:
+        found = re.search(pattern, (first := type_line(machine, line))[2])
+        second = found and type_line(machine, corrected.format(*found.groups()))
+        ok(second and second[0] == 0 and output in second[1], f'the advice for {line} works',
+           (first, second))
+
+
+def search_like_shell(machine):
+    for name in 'local-tool', 'path-tool', 'spawn-tool':
+        seen = type_line(machine, f'pvm -np 1 {name}')
+        ok(seen == (0, name + '\n', ''), f'-np finds {name}', seen)
+    line = 'cp local-tool path-tool; PATH=%s pvm -np 1 path-tool; rm path-tool'
+    seen = type_line(machine, line % '$PATH'), type_line(machine, line % ':$PATH')
+    ok('./path-tool is started, not' in seen[0][2] and not seen[1][2],
+       'an empty part of PATH is the current folder', seen)
 
 
 def main():
@@ -131,6 +214,9 @@ def main():
     make(machine, WITHOUT_MACHINE)
     machine.environment['FAR'] = machine.run('add', 'local')[1].split()[-2]
     make(machine, WITH_MACHINE)
+    furnish_tools(machine)
+    follow(machine, ADVICE)
+    search_like_shell(machine)
     done()
 
 

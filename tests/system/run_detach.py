@@ -29,6 +29,7 @@ def one_host(desk):
     desk.sh(DETACH + "-j2 --results out --log log ./mark ::: a b c", err="not this computer")
     desk.wait_for("a.on", "b.on")
     assert "s " in desk.sh("pvm runs") and journals(desk)[0].parent.stat().st_mode & 0o77 == 0
+    assert ", detached runs (s)\n" in (status := desk.sh("pvm status")), status
     live = as_json(desk)
     desk.sh(DETACH + "echo ::: a", status=255, err="there is a detached run \"s\" already")
     desk.sh("pvm runs s remove", status=255, err="still runs")

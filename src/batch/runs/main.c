@@ -183,8 +183,9 @@ static int obey_options(char **argv, struct options *options, struct strbuf *err
     struct strbuf text = {0};
     if (options->wants_version)
         text_addf(&text, "pvm-run " PVM_VERSION_WORDS "\n");
-    else if (options->wants_help || (!options->template.words.length && reads_terminal(options)))
-        options_help(&text);
+    else if (options->wants_help || options->wants_all_help ||
+             (!options->template.words.length && reads_terminal(options)))
+        options_help(&text, options->wants_all_help);
     else
         return start_run(argv, options, error);
     fputs(text.text, stdout);

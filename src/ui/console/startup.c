@@ -44,8 +44,8 @@ static bool is_hostfile(const char *word)
     else if (S_ISDIR(status.st_mode))
         command_suggest(word, "is a directory, not a command or a hostfile");
     else if ((status.st_mode & S_IXUSR) && file_is_program(word))
-        out_explain("%s is a program, not a hostfile; start N tasks of it with `-np N` before its "
-                    "name, or one with `pvm spawn --follow %s%s`",
+        out_explain("%s is a program, not a hostfile; write `-np N` before it for N tasks, `run` "
+                    "for a job for each input, or `pvm spawn --follow %s%s` for one task",
                     word, strchr(word, '/') ? "" : "./", word);
     else if (getenv("SLURM_JOB_ID") && file_is_program(word))
         out_explain("%s is not an executable file; allow it with `chmod +x`", word);
@@ -129,9 +129,9 @@ static bool read_arguments(struct startup *startup, int argc, char **argv)
         }
         if (!command_find(argv[i])) {
             startup->hostfile = argv[i];
-            if (has_program(argv + i) && !all_may_precede_program(i - 1, argv + 1))
-                return false;
-            if (!is_hostfile(argv[i]))
+            if (launch_explain_inputs(argv + i) ||
+                (has_program(argv + i) && !all_may_precede_program(i - 1, argv + 1)) ||
+                !is_hostfile(argv[i]))
                 return false;
             if (has_program(argv + i + 1))
                 return may_precede_program(argv + i); /* refuses the hostfile, with the remedy */
@@ -159,8 +159,10 @@ static bool options_are_used(const struct command *command, const struct startup
 {
     for (int i = 0; i < startup->daemon_argc; i++) {
         const char *word = startup->daemon_argv[i];
-        if (str_has_prefix(word, "--") && !daemon_option_find(word)) {
-            out_explain("unknown option %s; those of `%s` go after its name", word, command->name);
+        if (str_has_prefix(word, command->function == command_run ? "-" : "--") &&
+            !daemon_option_find(word)) {
+            out_explain("unknown option %s; the options of `%s` go after its name", word,
+                        command->name);
             return false;
         }
     }

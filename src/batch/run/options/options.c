@@ -345,8 +345,8 @@ static int refuse_option(struct parser *parser, const char *dashes, const char *
     if (spelling.nearest)
         return text_fail(parser->error, "unknown option --%s; did you mean --%s?", name,
                          spelling.nearest);
-    return text_fail(parser->error, "unknown option %s%s; `pvm run --help` lists them", dashes,
-                     name);
+    return text_fail(parser->error, "unknown option %s%s; `pvm run --help-all` lists the options",
+                     dashes, name);
 }
 
 static int take_long_option(struct parser *parser, const char *word)
@@ -629,8 +629,10 @@ void limits_describe(const struct limits *limits, const struct options *options,
 
 /* ---- help ---- */
 
-void options_help(struct strbuf *text)
+void options_help(struct strbuf *text, bool lists_all)
 {
+    static const char usual[] = "dry-run jobs cpus hostfile hosts basefile transfer return retries "
+                                "timeout keep-order tag results log resume detach";
     /* The first option of each part, and its heading. */
     static const char *const parts[][2] = {
         {"arg-file", "Inputs"}, {"replace", "The command"}, {"jobs", "Resources"},
@@ -642,16 +644,19 @@ void options_help(struct strbuf *text)
               "       pvm run [OPTION ...] PROGRAM [ARGUMENT ...] < LIST\n"
               "       pvm run [OPTION ...] -n COPIES PROGRAM [ARGUMENT ...]\n\n"
               "Runs PROGRAM once for each input, on all processors of all hosts: pvm-run(1).\n"
-              "{} is the input, {.} the same without extension, {/} its file name, {//} its\n"
-              "folder, {1} its first column, {#} the job's number and {%%} its slot.\n\n"
+              "In the command, {} stands for the input, {.} for the input without extension,\n"
+              "{/} for its file name, {//} for its folder, and {1} for its first column.\n"
+              "{#} is the number of the job, and {%%} is the job's slot on its host.\n\n"
               "Example:  pvm run gzip ::: *.log\n"
-              "          pvm run -H hosts.txt ./simulate --seed {} ::: $(seq 200)\n");
+              "          pvm run -H hosts.txt ./simulate --seed {} ::: $(seq 200)\n%s",
+              lists_all ? "" : "\nThe usual options (`pvm run --help-all` lists all options):\n");
     for (const struct option *option = table; *option->help; option++) {
-        for (size_t i = 0; i < ARRAY_LEN(parts); i++)
+        for (size_t i = 0; lists_all && i < ARRAY_LEN(parts); i++)
             if (str_equal(option->name, parts[i][0]))
                 text_addf(text, "\n%s:\n", parts[i][1]);
         const char letter[] = {'-', option->letter, ',', '\0'};
-        text_addf(text, "%3s --%s %-*s%s\n", option->letter ? letter : "", option->name,
-                  20 - (int)strlen(option->name), option->value, option->help);
+        if (lists_all || text_is_listed(option->name, usual))
+            text_addf(text, "%3s --%s %-*s%s\n", option->letter ? letter : "", option->name,
+                      20 - (int)strlen(option->name), option->value, option->help);
     }
 }

@@ -87,13 +87,14 @@ struct options {
     const struct locator *locator; /* in the controller of a detached run: durable/locator.h */
     struct strbuf after, after_any;
     bool detaches, watches, is_once, prints_name;
-    bool is_dry, wants_help, wants_version, ignored;
+    bool is_dry, wants_help, wants_all_help, wants_version, ignored;
 };
 
 /* |argv| lacks the program's name and ends with NULL. 0, or -1 with |error|. */
 int options_parse(struct options *options, char **argv, struct strbuf *error);
 void options_fini(struct options *options);
-void options_help(struct strbuf *text);
+/* Lists the options that the guides begin with, or else all options under headings. */
+void options_help(struct strbuf *text, bool lists_all);
 /* Appends to a word list the command and all else that may have replacement strings. */
 void options_patterns(const struct options *options, struct strbuf *patterns);
 /* The replacement strings of the command. */

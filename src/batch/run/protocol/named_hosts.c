@@ -18,6 +18,7 @@
 #include <pvm3.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 /* The console also starts with the original's library. */
 #pragma weak pvm_reason
@@ -117,6 +118,9 @@ static void add_named_hosts(const struct named_hosts *hosts)
         pvm_addhosts(array, (int)words_count(&names), NULL);
         named_hosts_explain(hosts);
     }
+    WORDS_EACH(name, &names)
+        if (access(name, R_OK) == 0 && strpbrk(name, "./") && pvm_mstat((char *)name) != PvmOk)
+            say_line(hosts, "-S takes names of hosts; for a hostfile write `-H %s`", name);
     mem_free(array);
     strbuf_fini(&names);
 }

@@ -48,10 +48,7 @@ struct hello workplace_probe(struct workplace *place, const struct record *probe
 
 const char *workplace_variable(const struct workplace *place, const char *prefix)
 {
-    for (char **variable = place->environment; *variable; variable++)
-        if (str_has_prefix(*variable, prefix))
-            return *variable + strlen(prefix);
-    return NULL;
+    return environment_value((const char *const *)place->environment, prefix);
 }
 
 static void set_own_variables(struct workplace *place, const struct binding *job,
@@ -208,17 +205,31 @@ static bool find_sent_program(struct workplace *place, const char *name)
     return *place->scratch.path && workplace_find(place, "", path, place->program) == 0;
 }
 
+/* Looks where pvm_spawn() does, unless the hostfile has ep=. The daemon has set the variables. */
+static bool find_spawnable(const char *name, char path[PATH_BYTES])
+{
+    char usual[PATH_BYTES];
+    const char *given = settings_text(SETTING_PVM_PATH), *home = getenv("HOME");
+    const char *arch = settings_text(SETTING_PVM_ARCH);
+    str_format(usual, sizeof(usual), "%s/pvm3/bin/%s", home ? home : "", arch ? arch : "");
+    return spawn_find(name, given ? given : usual, path, PATH_BYTES) == 0;
+}
+
 static void find_program(struct workplace *place, const char *name)
 {
+    char path[PATH_BYTES];
     if (place->copy.scratch && program_is_relative_path(name)) {
         str_copy(place->program, PATH_BYTES, name);
     } else if (workplace_find(place, "", name, place->program) == 0) {
         if (place->setup.uses_scratch && program_is_relative_path(name))
             str_copy(place->program, PATH_BYTES, name); /* each job runs its own link to it */
-    } else if (strchr(name, '/') && access(name, F_OK) == 0) {
-        text_fail(&place->problem, "%s is not executable; try `chmod +x`", name);
-    } else if (access(name, X_OK) == 0) {
+    } else if (spawn_find(name, ".", path, sizeof(path)) == 0) {
         text_fail(&place->problem, "%s is not in PATH; write ./%s", name, name);
+    } else if (find_spawnable(name, path)) {
+        text_fail(&place->problem, "%s is not in PATH; write %s", name, path);
+    } else if (access(name, F_OK) == 0) {
+        text_fail(&place->problem,
+                  "%s is not executable; try `chmod +x`, or write its interpreter before it", name);
     } else if (place->setup.shares_folder) {
         text_fail(&place->problem, "there is no program %s; check its name", name);
     } else {

@@ -47,14 +47,15 @@ void command_suggest(const char *word, const char *complaint)
         if (str_equal(word, synonyms[i][0]))
             spelling.nearest = synonyms[i][1];
     if (str_equal(word, "start"))
-        out_explain("\"%s\" %s; `pvm add HOST` starts PVM here and there, and `pvm` alone here; "
-                    "`pvm run` and `pvm -np N` start it by themselves",
+        out_explain("\"%s\" %s; `pvm add HOST` starts PVM here and on HOST, and `pvm` starts it "
+                    "here; `pvm run` and `pvm -np N` start PVM by themselves",
                     word, complaint);
     else if (spelling.nearest)
         out_explain("\"%s\" %s; did you mean `%s`?", word, complaint, spelling.nearest);
     else
-        out_explain("\"%s\" %s; `help` lists the commands, `spawn` starts programs", word,
-                    complaint);
+        out_explain("\"%s\" %s; `help` lists the commands; to start a program, use `pvm run`, "
+                    "`pvm -np N` or `spawn`",
+                    word, complaint);
 }
 
 bool command_asks_help(int argc, char **argv)

@@ -8,21 +8,27 @@
 #include <string.h>
 
 static const char *const titles[GROUP_HIDDEN] = {
+    [GROUP_RUNNING] = "Running programs",
     [GROUP_HOSTS] = "Hosts",
-    [GROUP_RUNNING] = "Starting and ending programs",
     [GROUP_LOOKING] = "Watching, and finding faults",
-    [GROUP_SETTINGS] = "Settings and variables",
-    [GROUP_MAILBOXES] = "Mailboxes",
-    [GROUP_CONSOLE] = "The console, and leaving it",
+    [GROUP_ENDING] = "Stopping and cleaning up",
+    [GROUP_DETAILS] = "Details of tasks and hosts",
+    [GROUP_SETTINGS] = "Variables and mailboxes",
+    [GROUP_CONSOLE] = "The console",
 };
 
-static void print_group(enum command_group group)
+/* A brief group is one line with the names of its commands. */
+static void print_group(enum command_group group, bool is_brief)
 {
-    out_head("\n%s:\n", titles[group]);
+    out_head(is_brief ? "\n%s:" : "\n%s:\n", titles[group]);
     for (size_t i = 0; i < command_count; i++) {
         const struct command *command = &command_table[i];
         if (command->group != group)
             continue;
+        if (is_brief) {
+            out_head(" %s", command->name);
+            continue;
+        }
         out_row();
         out_text("name", "  %-12s", command->name);
         out_text("summary", "%s", command->summary);
@@ -31,12 +37,13 @@ static void print_group(enum command_group group)
     }
 }
 
-static void print_commands(void)
+/* The groups from |first_brief| on are brief. */
+static void print_commands(enum command_group first_brief)
 {
     out_head("Commands are:\n");
     out_list("commands");
     for (enum command_group group = 0; group < GROUP_HIDDEN; group++)
-        print_group(group);
+        print_group(group, group >= first_brief);
     out_list_end();
 }
 
@@ -44,7 +51,7 @@ void help_print(const struct command *command)
 {
     out_say("%-12s%s\n%s", command->name, command->summary, command->usage);
     if (command->function == command_help)
-        print_commands();
+        print_commands(GROUP_HIDDEN);
 }
 
 /* Prints the page of the program that carries out the command. False if that is missing. */
@@ -63,11 +70,13 @@ static bool print_helper_page(const struct console *console, char *name)
 
 int command_help(struct console *console, int argc, char **argv)
 {
-    const struct command *command = command_find(argc > 1 ? argv[1] : "help");
-    if (argc == 1) { /* scripts read this list, so it has no example */
+    const struct command *command = command_find(argc == 1 || str_equal(argv[1], "all") ? "help"
+                                                                                        : argv[1]);
+    if (argc == 1) { /* scripts read this list, so it names every command and has no example */
         out_say("%-12s%s\n%.*s\n", command->name, command->summary,
                 (int)strcspn(command->usage, "\n"), command->usage);
-        print_commands();
+        print_commands(out_is_json() ? GROUP_HIDDEN : GROUP_DETAILS);
+        out_head("\n\n`help all` describes these too. `help COMMAND` explains one command.\n");
     } else if (usage_print_topic(argv[1])) {
         return 0;
     } else if (!command) {

@@ -108,6 +108,17 @@ static void show_slurm_jobs(const char *report)
     }
 }
 
+/* Detached runs and Python's jobs both count as "holds_jobs", and only the runs are listed. */
+static void describe_jobs(char *text, size_t size_bytes)
+{
+    const char *report = inquire_quietly("absent", pvm_tidtohost(pvm_mytid()));
+    FACTS_EACH(facts, report) {
+        const char *runs = facts_text(&facts, "runs", "");
+        str_format(text, size_bytes,
+                   *runs ? ", detached runs (%s)" : ", Python jobs until pvm.forget()%s", runs);
+    }
+}
+
 /* Returns false unless the first host of |report| says that the machine is temporary. */
 static bool describe_holders(const char *report, char *text, size_t size_bytes)
 {
@@ -127,7 +138,7 @@ static bool describe_holders(const char *report, char *text, size_t size_bytes)
         if (*facts_text(&facts, "holds_output", ""))
             str_format(text + used, size_bytes - used, ", a team's output until `pvm halt`");
         else if (facts_number(&facts, "holds_jobs", 0) > 0)
-            str_format(text + used, size_bytes - used, ", Python jobs until pvm.forget()");
+            describe_jobs(text + used, size_bytes - used);
     }
     facts_fini(&facts);
     return is_temporary;

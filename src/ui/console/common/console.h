@@ -77,13 +77,14 @@ enum command_words {
     WORDS_SPAWN /* -host and -ARCH, then a program and its arguments */
 };
 
-/* In the order of help. */
+/* In the order of help. The groups before GROUP_DETAILS have the commands that the guides use. */
 enum command_group {
-    GROUP_HOSTS,
     GROUP_RUNNING,
+    GROUP_HOSTS,
     GROUP_LOOKING,
+    GROUP_ENDING,
+    GROUP_DETAILS,
     GROUP_SETTINGS,
-    GROUP_MAILBOXES,
     GROUP_CONSOLE,
     GROUP_HIDDEN
 };

@@ -138,6 +138,7 @@ static void offer_operands(const struct console *console, const struct command *
     case WORDS_COMMANDS:
         offer_commands(candidates);
         offer_names(candidates, usage_topic_name);
+        candidates_offer(candidates, "all");
         break;
     case WORDS_HOSTS:
         offer_hosts(candidates, false);

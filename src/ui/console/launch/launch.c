@@ -14,7 +14,9 @@
 #include "console/common/usage.h"
 #include "console/launch/linked.h"
 #include "libpvm/private.h"
+#include "run/util/text.h"
 #include "system/allowance.h"
+#include "system/file.h"
 #include "system/machine.h"
 #include "tracer/outfile.h"
 
@@ -29,14 +31,13 @@
 
 static bool take_flag(struct launch *launch, const char *word)
 {
-    if (str_equal(word, "-l") || str_equal(word, "--label"))
+    if (text_is_listed(word, "-l --label"))
         launch->has_labels = true;
     else if (str_equal(word, "--copy"))
         launch->always_copies = true;
-    else if (str_equal(word, "-K") || str_equal(word, "-K1") ||
-             str_equal(word, "--kill-on-bad-exit") || str_equal(word, "--kill-on-bad-exit=1"))
+    else if (text_is_listed(word, "-K -K1 --kill-on-bad-exit --kill-on-bad-exit=1"))
         launch->ending = LAUNCH_END_AT_ONCE;
-    else if (str_equal(word, "-K0") || str_equal(word, "--kill-on-bad-exit=0"))
+    else if (text_is_listed(word, "-K0 --kill-on-bad-exit=0"))
         launch->ending = LAUNCH_END_NEVER;
     else
         return false;
@@ -138,12 +139,6 @@ static void warn_of_colon(const struct launch *launch)
     }
 }
 
-static bool is_runnable(const char *path)
-{
-    char found[SPAWN_WHERE_BYTES_MAX];
-    return paths_find(path, found);
-}
-
 static void explain_unfit(const char *path)
 {
     out_explain("%s is not an executable file; compile it, or allow it with `chmod +x`%s", path,
@@ -154,7 +149,7 @@ void launch_explain_option(const char *word)
 {
     if (usage_suggest(word))
         return;
-    if (strstr(word, "host") || str_equal(word, "-H") || str_equal(word, "-S"))
+    if (strstr(word, "host") || text_is_listed(word, "-H -S"))
         out_explain("%s cannot take effect so; write `-H FILE` or `-S NAME,NAME` before the "
                     "program",
                     word);
@@ -164,20 +159,34 @@ void launch_explain_option(const char *word)
                     word);
 }
 
+bool launch_explain_inputs(char **words)
+{
+    while (*words && !str_has_prefix(*words, ":::"))
+        words++;
+    if (*words)
+        out_explain("only `pvm run` reads inputs after :::; write `pvm run [-H HOSTFILE] PROGRAM "
+                    "::: INPUTS`, with all options after `run`");
+    return *words != NULL;
+}
+
 bool launch_prepare(struct launch *launch)
 {
     const char *program = launch->program;
     const bool has_path = strchr(program, '/');
     fill_closed_streams();
-    if (!request_check(&launch->checkpoint))
+    /* With a count the words are the program's, and the explanation is a warning. */
+    if (!request_check(&launch->checkpoint) ||
+        (launch_explain_inputs(launch->argv) && !launch->count && !getenv("SLURM_JOB_ID")))
         return false;
     if (!*program)
         out_explain("the program is missing; name it after the options");
     else if (*program == '-')
         launch_explain_option(program);
+    else if (!launch->count && command_find(program))
+        out_explain("the options of a command go after its name; begin with `pvm %s`", program);
     else if (has_path && *program != '/' && access(program, F_OK) != 0)
         out_explain("there is no such program: %s; check the path", program);
-    else if (has_path && access(program, F_OK) == 0 && !is_runnable(program))
+    else if (has_path && access(program, F_OK) == 0 && !file_is_executable(program))
         explain_unfit(program);
     else if (has_path && is_mpi_program(program))
         out_explain("%s is an MPI program, and each copy would run alone; start it with mpirun or "
@@ -293,7 +302,7 @@ int launch_run(struct console *console, struct launch *launch)
                     count - MAX_OF(started, 0), count,
                     pvm_text(started < 0 ? started : tids[started]));
     if (started >= 0 && started < count && tids[started] == PvmNoFile &&
-        is_runnable(launch->program))
+        file_is_executable(launch->program))
         explain_python(launch->program);
     if (started == 0 && !strchr(launch->program, '/') && access(launch->program, F_OK) == 0)
         explain_unfit(launch->program);

@@ -40,6 +40,8 @@ bool launch_parse(struct launch *launch, char **words);
 bool launch_name_is_count(const char *name);
 /* Prints that a program takes no option |word|, and what serves instead. */
 void launch_explain_option(const char *word);
+/* If |words| have inputs for `pvm run`, prints how that command is written and returns true. */
+bool launch_explain_inputs(char **words);
 /* Call before a daemon is started. Returns false after printing why the program cannot run. */
 bool launch_prepare(struct launch *launch);
 /* Starts all tasks or none, and follows them to their end. Returns the exit status. */

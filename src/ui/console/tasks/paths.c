@@ -51,16 +51,16 @@ void paths_resolve(struct paths *paths, const char *program, const struct spawn_
         str_format(paths->where, sizeof(paths->where), "%s:%s", options->where, here);
 }
 
+/* As in a shell, an empty part of |search| is the current folder. */
 static bool find_along(const char *search, const char *program, char path[SPAWN_WHERE_BYTES_MAX])
 {
-    while (search && *search) {
-        const size_t length = strcspn(search, ":");
-        str_format(path, SPAWN_WHERE_BYTES_MAX, "%.*s/%s", (int)length, search, program);
+    while (search) {
+        const int length = (int)strcspn(search, ":");
+        str_format(path, SPAWN_WHERE_BYTES_MAX, length ? "%.*s/%s" : ".%.*s/%s", length, search,
+                   program);
         if (file_is_executable(path))
             return true;
-        search += length;
-        if (*search == ':')
-            search++;
+        search = search[length] ? search + length + 1 : NULL;
     }
     return false;
 }
@@ -79,7 +79,8 @@ void paths_warn_of_hidden(const char *program)
     char path[SPAWN_WHERE_BYTES_MAX];
     if (!strchr(program, '/') && file_is_executable(program) &&
         find_along(getenv("PATH"), program, path) && !is_same_file(program, path))
-        out_explain("./%s is started, not %s; write the path of the one you mean", program, path);
+        out_explain("./%s is started, not %s; write the path of the program that you mean", program,
+                    path);
 }
 
 int paths_copy_always(void)
@@ -94,10 +95,10 @@ void paths_suggest(const char *program)
                     program);
     if (strchr(program, '/')) {
         if (program[0] != '/' && !exists_here(program))
-            out_explain("%s is not in the current directory either", program);
+            out_explain("%s is not in the current folder either", program);
         return;
     }
     char path[SPAWN_WHERE_BYTES_MAX];
     if (paths_find(program, path))
-        out_explain("daemons search neither the current directory nor PATH; write %s", path);
+        out_explain("spawn searches neither the current folder nor PATH; write %s", path);
 }
