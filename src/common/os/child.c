@@ -356,13 +356,11 @@ static void stream_ready(struct child *child, int stream)
 
 static void output_ready(void *context, int events)
 {
-    (void)events;
     stream_ready(context, OUTPUT);
 }
 
 static void errors_ready(void *context, int events)
 {
-    (void)events;
     stream_ready(context, ERRORS);
 }
 

@@ -42,7 +42,6 @@ static void child_input_end(struct child_input *input)
 static void write_pieces(void *context, int events)
 {
     struct child_input *input = context;
-    (void)events;
     LIST_EACH(pos, following, &input->pieces) {
         struct piece *piece = LIST_ENTRY(pos, struct piece, link);
         const ssize_t wrote = write(input->fd, piece->bytes + piece->written,

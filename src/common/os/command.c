@@ -86,7 +86,6 @@ static void reader_read(struct line_reader *reader)
 
 static void reader_ready(void *context, int events)
 {
-    (void)events;
     reader_read(context);
 }
 

@@ -63,7 +63,6 @@ static void probe_server(struct errand *errand)
 static void finish_probe(struct errand *errand)
 {
     struct dir_watch *watch = prober.watch;
-    (void)errand;
     watch->is_probing = false;
     if (watch->timer)
         restore_and_rearm(watch);
@@ -83,7 +82,6 @@ static void check_is_due(void *context)
 static void got_report(void *context, int number)
 {
     struct dir_watch *watch = context;
-    (void)number;
     if (watch->timer)
         loop_timer_set(watch->timer, clock_now_ns() + SETTLE_NS);
 }

@@ -167,7 +167,6 @@ static void take_finished(void *context, int events)
 {
     struct errands *errands = context;
     void *finished[ERRAND_THREADS_BUSY];
-    (void)events;
     const ssize_t got = read(errands->pipe[0], finished, sizeof(finished));
     for (ssize_t i = 0; i < got / (ssize_t)sizeof(*finished); i++) {
         struct errand *errand = finished[i];

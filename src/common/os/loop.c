@@ -71,7 +71,6 @@ static void idle_run(uv_idle_t *idle)
 
 static void helper_ready(void *context, int events)
 {
-    (void)events;
     spill_dispatch((size_t)(uintptr_t)context);
 }
 
@@ -275,7 +274,6 @@ static void timer_fd_ready(void *context, int events)
 {
     struct loop_timer *timer = context;
     uint64_t expirations;
-    (void)events;
     if (read(timer->fd, &expirations, sizeof(expirations)) == (ssize_t)sizeof(expirations))
         timer_fire(timer);
 }

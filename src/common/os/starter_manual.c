@@ -66,7 +66,6 @@ static void question_end(struct manual *manual, const char *words)
 static void stdin_ready(void *context, int events)
 {
     struct manual *manual = context;
-    (void)events;
     char *end = manual->answer + manual->length;
     ssize_t got = read(STDIN_FILENO, end, sizeof(manual->answer) - 1 - manual->length);
     if (got < 0 && fd_may_retry(errno))

@@ -91,7 +91,6 @@ static void try_reap(struct pid_watch *watch)
 static void child_signal(void *context, int number)
 {
     struct pid_watcher *watcher = context;
-    (void)number;
     /* |ended| may close any watch: walk a list of our own, from which a close also unlinks. */
     struct list unchecked;
     list_init(&unchecked);
@@ -106,7 +105,6 @@ static void child_signal(void *context, int number)
 
 static void pidfd_ready(void *context, int events)
 {
-    (void)events;
     try_reap(context);
 }
 

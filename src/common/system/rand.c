@@ -56,7 +56,6 @@ int rand_fill(void *bytes, size_t length)
 
 void rand_bytes(void *context, uint8_t *bytes, size_t length)
 {
-    (void)context;
     if (rand_fill(bytes, length) == 0)
         return;
     fprintf(stderr, "pvmd: the system gives no random bytes (getrandom, /dev/urandom): %s\n",

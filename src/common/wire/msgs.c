@@ -148,37 +148,31 @@ void message_encode(struct wr *wr, const struct message *message)
 
 static void read_U8(struct rd *rd, struct arena *arena, uint8_t *value)
 {
-    (void)arena;
     *value = rd_u8(rd);
 }
 
 static void read_U16(struct rd *rd, struct arena *arena, uint16_t *value)
 {
-    (void)arena;
     *value = rd_u16(rd);
 }
 
 static void read_U32(struct rd *rd, struct arena *arena, uint32_t *value)
 {
-    (void)arena;
     *value = rd_u32(rd);
 }
 
 static void read_I32(struct rd *rd, struct arena *arena, int32_t *value)
 {
-    (void)arena;
     *value = (int32_t)rd_u32(rd);
 }
 
 static void read_U64(struct rd *rd, struct arena *arena, uint64_t *value)
 {
-    (void)arena;
     *value = rd_u64(rd);
 }
 
 static void read_KEY(struct rd *rd, struct arena *arena, struct wire_key *value)
 {
-    (void)arena;
     const uint8_t *bytes = rd_bytes(rd, sizeof(value->bytes));
     if (bytes)
         memcpy(value->bytes, bytes, sizeof(value->bytes));

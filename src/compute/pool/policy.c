@@ -46,7 +46,6 @@ static enum pool_answer place_in_partition(const struct pool *pool, uint32_t cou
                                            struct pool_place *places, uint32_t *placed,
                                            struct pool_want *want)
 {
-    (void)may_ask;
     const uint32_t group = free_group(pool);
     if (group == POOL_TID_PLACES)
         return POOL_FULL;
@@ -138,7 +137,6 @@ static enum pool_answer place_in_cube(const struct pool *pool, uint32_t count, b
                                       struct pool_place *places, uint32_t *placed,
                                       struct pool_want *want)
 {
-    (void)may_ask;
     uint32_t size = 1;
     while (size < count && size < POOL_NODES_MAX)
         size *= 2;
@@ -162,7 +160,6 @@ static enum pool_answer place_in_default(const struct pool *pool, uint32_t count
                                          struct pool_place *places, uint32_t *placed,
                                          struct pool_want *want)
 {
-    (void)may_ask;
     uint32_t run = 0;
     for (uint32_t i = 0; i < pool->count; i++) {
         run = is_free(&pool->nodes[i]) ? run + 1 : 0;

@@ -209,8 +209,6 @@ void tasklist_finish(struct node *node, struct wait *wait)
 
 void status_part_lost(struct node *node, struct wait *wait, struct wait_part *part)
 {
-    (void)node;
-    (void)part;
     wait->status = STATUS_HOST_FAIL;
 }
 
@@ -240,7 +238,6 @@ static void ask_pstat(struct node *node, struct conn *conn, uint32_t number, uin
 static void pstat_again(struct node *node, struct command *command, struct message *answer)
 {
     struct message barrier;
-    (void)answer;
     if (!command->conn)
         return;
     if (message_decode(command->body.data, command->body.length, &node->scratch, &barrier) < 0)
@@ -393,7 +390,6 @@ void signal_request(struct node *node, struct conn *conn, const struct message *
 {
     uint32_t tid = message->tm_signal.tid;
     const struct host *host = host_by_tid(&node->hosts, tid);
-    (void)conn;
     if (!tid_is_task(tid) || !host)
         return;
     if (host->info.epoch == node->config.epoch) {
@@ -407,6 +403,5 @@ void signal_request(struct node *node, struct conn *conn, const struct message *
 
 void signal_message(struct node *node, uint64_t peer, const struct message *message)
 {
-    (void)peer;
     signal_own(node, message->dm_signal.tid, message->dm_signal.signal);
 }

@@ -152,7 +152,6 @@ static void host_look(struct node *node, struct wait *wait, struct wait_part *pa
 static void settings_look(struct node *node, struct wait *wait, struct wait_part *part,
                           const struct question *question)
 {
-    (void)part;
     ask_shell(node, wait, question, node->config.majority_wait_ns);
 }
 

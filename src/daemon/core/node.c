@@ -339,7 +339,6 @@ static void (*const timer_handlers[TIMER_KINDS])(struct node *node, struct timer
 static void fire_timers(struct node *node, const struct event *event)
 {
     struct heap_node *first;
-    (void)event;
     while ((first = heap_first(&node->timers)) && first->key + node->stalled_ns <= node->now_ns) {
         struct timer *timer = CONTAINER_OF(first, struct timer, heap);
         heap_remove(&node->timers, first);
@@ -352,7 +351,6 @@ static void fire_timers(struct node *node, const struct event *event)
 
 static void start_node(struct node *node, const struct event *event)
 {
-    (void)event;
     if (node->state != NODE_CREATED)
         return;
     node->started_ns = node->now_ns;

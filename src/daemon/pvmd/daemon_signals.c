@@ -17,7 +17,6 @@ static void report_stop(void *context, int number)
 
 static void report_disowned(void *context, int number)
 {
-    (void)number;
     daemon_event(context, &(struct event){.kind = EVENT_DISOWNED});
 }
 

@@ -29,7 +29,6 @@ static void kill_descendants(const struct daemon *daemon)
 
 void perform_rejoin(struct daemon *daemon, struct effect *effect)
 {
-    (void)effect;
     if (daemon->rejoin != REJOIN_NONE)
         return;
     children_signal_all(daemon->children, SIGKILL);

@@ -234,7 +234,6 @@ static int run_handler(struct client *client, struct msg *msg, client_handler_f 
 
 static void call_plainly(client_handler_f function, int mid, int context)
 {
-    (void)context;
     function(mid);
 }
 

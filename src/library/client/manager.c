@@ -13,8 +13,6 @@
 
 static void write_nothing(struct wr *wr, const struct message *request)
 {
-    (void)wr;
-    (void)request;
 }
 
 static void write_where(struct wr *wr, const struct message *request)

@@ -60,7 +60,6 @@ static bool take_control_message(void *argument, int mid, int tag)
 
 static void host_lost(void *argument, int host)
 {
-    (void)argument;
     output_host_lost(host);
 }
 

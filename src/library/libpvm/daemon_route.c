@@ -109,7 +109,6 @@ static int read_frames(void)
 
 static HOT int daemon_poll(bool will_sleep)
 {
-    (void)will_sleep;
     if (!is_read_due())
         return 0;
     const int status = read_frames();

@@ -40,8 +40,6 @@ static int pin_object(struct dl_phdr_info *object, size_t size_bytes, void *cont
     const char *name = object->dlpi_name && *object->dlpi_name ? object->dlpi_name
                                                                : "/proc/self/exe";
     const uintptr_t page_bytes = (uintptr_t)sysconf(_SC_PAGESIZE);
-    (void)size_bytes;
-    (void)context;
     if (*name != '/' || filesystem_kind(name) != FILESYSTEM_REMOTE)
         return 0;
     for (size_t i = 0; i < object->dlpi_phnum; i++) {

@@ -100,7 +100,6 @@ static int child_own_files(const struct start *start)
     if (syscall(SYS_close_range, start->shared_above + 1, ~0u, UNSHARE) == 0)
         return 0;
 #else
-    (void)start;
 #endif
     return unshare(CLONE_FILES); /* before Linux 5.9: a copy of all */
 }

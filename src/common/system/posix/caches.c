@@ -4,6 +4,5 @@
 
 struct caches caches_read(const char *root)
 {
-    (void)root;
     return (struct caches){0};
 }

@@ -4,7 +4,6 @@
 
 enum filesystem_kind filesystem_kind(const char *path)
 {
-    (void)path;
     return FILESYSTEM_UNKNOWN;
 }
 

@@ -4,6 +4,5 @@
 
 uint64_t tcp_bytes_per_s(int fd)
 {
-    (void)fd;
     return 0;
 }

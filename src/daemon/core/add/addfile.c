@@ -38,7 +38,6 @@ static void tell_bad_line(void *context, enum log_level level, const char *line)
 {
     const struct reading *reading = context;
     char reason[2 * LOG_LINE_BYTES_MAX];
-    (void)level;
     str_format(reason, sizeof(reason), "%s (the line is left out)", line);
     if (reading->hostfile.errors <= BAD_LINES_TOLD_MAX)
         addfile_tell(reading->node, reading->asker, reason);

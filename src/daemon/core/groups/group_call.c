@@ -684,7 +684,6 @@ void barrier_message(struct node *node, uint64_t peer, const struct message *mes
     if (pending_barriers_arrive(&calls->pending_barriers, group, arrived) < 0)
         node_fatal(node, "no memory for the calls of a group");
     calls->barriers_changed = true;
-    (void)peer;
 }
 
 static void propose_pass(struct node *node, struct pending_barrier *pending)
@@ -723,7 +722,6 @@ void pending_barriers_run(struct node *node)
 void group_calls_timer(struct node *node, struct timer *timer)
 {
     struct group_calls *calls = &node->group_calls;
-    (void)timer;
     calls->barriers_changed = true;
     if (calls->batch_until_ns && calls->batch_until_ns <= node->now_ns) {
         calls->batch_until_ns = 0;

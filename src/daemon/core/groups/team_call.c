@@ -50,7 +50,6 @@ static void propose_call(struct node *node, struct conn *conn, const struct wire
 /* Without a copy the member joins too: a replacement may still find the build on its own host. */
 static void program_stored(struct node *node, const struct wait *wait, int32_t status)
 {
-    (void)status;
     if (wait->asker.conn->task)
         propose_call(node, wait->asker.conn, &wait->answer.tm_team);
 }

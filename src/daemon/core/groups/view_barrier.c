@@ -79,7 +79,6 @@ void view_barriers_timer(struct node *node, struct timer *timer)
 {
     struct view_barriers *barriers = barriers_of(node);
     const struct view_barrier *next = NULL;
-    (void)timer;
     for (size_t i = 0; i < barriers->by_group.count; i++) {
         struct view_barrier *barrier = barriers->by_group.entries[i].value;
         if (!barrier->patience_until_ns || barrier->is_stopped)
@@ -179,7 +178,6 @@ void round_message(struct node *node, uint64_t peer, const struct message *messa
 {
     const struct wire_dm_round *round = &message->dm_round;
     const struct group *group = group_by_id(&node->groups, round->group);
-    (void)peer;
     if (!group || round->view < group->view.number ||
         (round->view == group->view.number && group->view.state != VIEW_OPEN))
         return;

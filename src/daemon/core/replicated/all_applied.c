@@ -54,7 +54,6 @@ static void all_have(struct node *node, uint64_t index)
 
 void all_applied_message(struct node *node, uint64_t peer, const struct message *message)
 {
-    (void)peer;
     all_have(node, message->dm_all_applied.index);
 }
 

@@ -83,8 +83,6 @@ static struct message delete_command(const char *name, uint32_t owner, int32_t i
 
 static void finish_request(struct node *node, struct command *command, struct message *answer)
 {
-    (void)command;
-    (void)answer;
     node->holders.is_asking = false;
 }
 
@@ -332,7 +330,6 @@ void holders_restored(struct node *node)
 
 void holders_disowned(struct node *node, const struct event *event)
 {
-    (void)event;
     node->holders.is_disowned = true;
 }
 

@@ -391,7 +391,6 @@ void child_output(struct node *node, const struct event *event)
 void output_for_log(struct node *node, uint64_t peer, const struct message *message)
 {
     const struct wire_dm_output *output = &message->dm_output;
-    (void)peer;
     log_output(node, output->tid, output->text.data,
                MIN_OF(output->text.length, (size_t)OUTPUT_LINE_BYTES_MAX));
 }

@@ -70,6 +70,5 @@ void launch_run(struct node *node)
 
 void launch_timer(struct node *node, struct timer *timer)
 {
-    (void)timer;
     node->launches.in_batch = 0;
 }

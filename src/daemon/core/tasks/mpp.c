@@ -229,7 +229,6 @@ void mpp_leave(struct node *node, struct pool_place place)
 /* A waiting spawn counts on the idle nodes. The timer is set again when its wait ends. */
 void mpp_timer(struct node *node, struct timer *timer)
 {
-    (void)timer;
     if (!first_waiting(node))
         give_back_idle(node, POOL_RETURNS_IDLE);
 }

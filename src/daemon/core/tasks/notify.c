@@ -134,7 +134,6 @@ static void ask_host(struct node *node, const struct host *host, const struct wa
 static void host_never_joined(struct node *node, struct command *command, struct message *answer)
 {
     struct message barrier;
-    (void)answer;
     if (message_decode(command->body.data, command->body.length, &node->scratch, &barrier) < 0) {
         node_fatal(node, "no memory for a notice");
         return;

@@ -141,7 +141,6 @@ static int ask_about_tids(struct node *node, struct wait *wait)
 void retire_timer(struct node *node, struct timer *timer)
 {
     struct retiring *retiring = &node->retiring;
-    (void)timer;
     if (node->state != NODE_RUNNING)
         return;
     struct wait *wait = wait_create(node, WAIT_RETIRE, (struct asker){0});
@@ -157,7 +156,6 @@ void retire_timer(struct node *node, struct timer *timer)
 void retire_finish(struct node *node, struct wait *wait)
 {
     struct retiring *retiring = &node->retiring;
-    (void)wait;
     for (size_t i = retiring->tids.count; i-- > 0;) {
         const uint32_t tid = (uint32_t)retiring->tids.entries[i].key;
         const unsigned flags = map_get_flags(&retiring->tids, tid);

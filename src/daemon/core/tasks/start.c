@@ -233,7 +233,6 @@ static void seat_decided(struct node *node, struct command *command, struct mess
 {
     const struct task *task = task_find(&node->tasks, command->order);
     const struct team *team = team_of_task(&node->teams, command->order, NULL);
-    (void)answer;
     if (!task || !task->child)
         return;
     task->child->is_unwanted = !team;

@@ -50,7 +50,6 @@ static void deliver_note(struct node *node, struct wire_dm_note note)
 
 void note_message(struct node *node, uint64_t peer, const struct message *message)
 {
-    (void)peer;
     if (node_is_own_tid(node, message->dm_note.tid))
         deliver_note(node, message->dm_note);
 }

@@ -61,7 +61,6 @@ static void client_ready(void *context, int events)
     uint8_t bytes[TID_BYTES];
     int items[FDS_MAX];
     size_t count = 0;
-    (void)events;
     const ssize_t got = fds_receive(client->fd, bytes, sizeof(bytes), items, &count);
     if (got < 0 && fd_may_retry(errno))
         return;
@@ -98,7 +97,6 @@ static void listener_ready(void *context, int events)
     struct broker *broker = context;
     int fd;
     uint32_t pid, uid;
-    (void)events;
     while (unixsock_accept(broker->listener, &fd, &pid, &uid) == UNIXSOCK_ACCEPTED)
         client_accept(broker, fd);
 }

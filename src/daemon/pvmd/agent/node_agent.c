@@ -93,8 +93,6 @@ static struct agent_task *task_at(size_t index)
 static void task_tunnel_ended(void *context, struct tunnel *tunnel, int error)
 {
     struct agent_task *task = map_remove(&agent.tunnels, (uintptr_t)tunnel);
-    (void)context;
-    (void)error;
     if (task && --task->tunnels == 0 && !task->pid)
         loop_timer_set(agent.report_timer, 0);
 }
@@ -105,7 +103,6 @@ static void task_connects(void *context, int events)
     struct agent_task *task = context;
     int fd;
     uint32_t pid, uid;
-    (void)events;
     while (unixsock_accept(task->listener, &fd, &pid, &uid) == UNIXSOCK_ACCEPTED) {
         struct tunnel *tunnel =
             node_dial(&agent.dialer, agent.loop, fd, &task->token, task->calls++, &handler);
@@ -143,7 +140,6 @@ static int restore_names(void *context)
 {
     char error[DIR_ERROR_BYTES];
     int result = dir_restore(&agent.dir, error);
-    (void)context;
     for (size_t i = 0; result >= 0 && i < agent.tasks.count; i++) {
         if (dir_lacks(&agent.dir, task_at(i)->socket_name))
             result = task_listen(task_at(i), error) < 0 ? -1 : 1;
@@ -217,7 +213,6 @@ static void task_started(void *context, uint64_t ticket, enum child_result resul
 {
     struct message answer = {.type = NM_STARTED, .nm_started = {.ticket = ticket}};
     struct agent_task *task = map_get(&agent.tasks, ticket);
-    (void)context;
     if (result == CHILD_STARTED) {
         answer.nm_started.pid = task->pid = pid;
         task->is_starting = false;
@@ -248,7 +243,6 @@ static void task_printed(void *context, uint64_t ticket, struct slice bytes)
 {
     const struct message output = {.type = NM_OUTPUT,
                                    .nm_output = {ticket, {bytes.data, bytes.length}}};
-    (void)context;
     node_channel_send(agent.channel, &output);
     if (node_channel_queued_bytes(agent.channel) > QUEUED_BYTES_MAX) {
         agent.is_congested = true;
@@ -263,14 +257,12 @@ static void task_printed_errors(void *context, uint64_t ticket, struct slice byt
 
 static void task_fed(void *context, uint64_t ticket)
 {
-    (void)context;
     node_channel_send(agent.channel,
                       &(struct message){.type = NM_PAUSE, .nm_pause = {.ticket = ticket}});
 }
 
 static void task_drained(void *context, uint64_t ticket)
 {
-    (void)context;
     node_channel_send(agent.channel,
                       &(struct message){.type = NM_PAUSE, .nm_pause = {ticket, NODE_OUTPUT_DRAIN}});
 }
@@ -278,7 +270,6 @@ static void task_drained(void *context, uint64_t ticket)
 static void task_exited(void *context, uint64_t ticket, const struct child_end *end)
 {
     struct agent_task *task = map_get(&agent.tasks, ticket);
-    (void)context;
     task->pid = 0;
     task->end = (struct wire_nm_exit){ticket, end->wait_status, end->usage.user_us,
                                       end->usage.system_us, end->usage.memory_kib};
@@ -290,7 +281,6 @@ static void task_exited(void *context, uint64_t ticket, const struct child_end *
 static void report_exits(void *context)
 {
     uint64_t next_ns = UINT64_MAX;
-    (void)context;
     for (size_t i = agent.tasks.count; i-- > 0;) {
         struct agent_task *task = task_at(i);
         if (task->pid || task->is_starting)
@@ -313,7 +303,6 @@ static void enforce_lease(void *context)
 {
     static _Atomic int32_t pids[POOL_PLACES_MAX];
     const size_t count = MIN_OF(agent.tasks.count, ARRAY_LEN(pids));
-    (void)context;
     if (clock_now_ns() < agent.lease_until_ns) {
         freezer_release(agent.freezer, SIGCONT);
         loop_timer_set(agent.lease_timer, agent.lease_until_ns);
@@ -373,7 +362,6 @@ static void got_pause(const struct wire_nm_pause *pause)
 
 static void got_message(void *context, const struct message *message)
 {
-    (void)context;
     if (message->type == NM_WELCOME)
         got_welcome(&message->nm_welcome);
     else if (message->type == NM_LEASE)
@@ -392,7 +380,6 @@ static void got_message(void *context, const struct message *message)
 /* The tunnel passes the close on, and control_ended() follows when the daemon has closed too. */
 static void close_channel(void *context)
 {
-    (void)context;
     node_channel_close(agent.channel);
     agent.channel = NULL;
 }
@@ -408,7 +395,6 @@ static void channel_drained(void *context)
 
 static void stop_loop(void *context)
 {
-    (void)context;
     loop_stop(agent.loop);
 }
 
@@ -426,9 +412,6 @@ static void outlive_daemon(void)
 
 static void control_ended(void *context, struct tunnel *tunnel, int error)
 {
-    (void)context;
-    (void)tunnel;
-    (void)error;
     if (agent.shares_job && agent.tasks.count > 0 && clock_now_ns() < agent.lease_until_ns)
         outlive_daemon();
     else
@@ -437,7 +420,6 @@ static void control_ended(void *context, struct tunnel *tunnel, int error)
 
 static void scheduler_signalled(void *context, int number)
 {
-    (void)context;
     children_note_signal(agent.children, number);
     signal_probe_ask(agent.signal_probe, number);
     if (number != SIGTERM)
@@ -451,7 +433,6 @@ static void scheduler_signalled(void *context, int number)
 
 static void pass_signal_on(void *context, int number, bool is_missed)
 {
-    (void)context;
     if (is_missed)
         children_signal_all(agent.children, number);
 }
@@ -460,8 +441,6 @@ static void pass_signal_on(void *context, int number, bool is_missed)
 
 static void log_to_stderr(void *context, enum log_level level, const char *line)
 {
-    (void)context;
-    (void)level;
     fprintf(stderr, "pvmd: %s\n", line);
 }
 

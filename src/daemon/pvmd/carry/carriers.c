@@ -26,7 +26,6 @@ static uint64_t hash_addresses(void *context)
     struct net_address addresses[ADDRESSES_MAX];
     const size_t count = netif_list(addresses, ARRAY_LEN(addresses));
     uint64_t hash = 0;
-    (void)context;
     for (size_t i = 0; i < count; i++) {
         for (size_t j = 0; j < sizeof(addresses[i].ip); j++)
             hash = hash * 257 + addresses[i].ip[j];

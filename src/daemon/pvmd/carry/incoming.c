@@ -47,7 +47,6 @@ static void incoming_free(struct incoming *incoming)
 
 static void incoming_close(struct carrier *carrier, bool is_sound)
 {
-    (void)is_sound;
     incoming_free(CONTAINER_OF(carrier, struct incoming, carrier));
 }
 
@@ -89,7 +88,6 @@ static void incoming_ready(void *context, int events)
     struct incoming *incoming = context;
     char *const at = incoming->line + incoming->length;
     const size_t room = sizeof(incoming->line) - incoming->length;
-    (void)events;
     const ssize_t got = incoming->connection < 0 ? read(incoming->fds[0], at, room)
                                                  : fds_receive(incoming->connection, at, room,
                                                                incoming->fds, &incoming->fd_count);
@@ -150,7 +148,6 @@ static void listener_ready(void *context, int events)
     struct daemon *daemon = context;
     uint32_t pid, uid;
     int fd;
-    (void)events;
     const enum unixsock_result result = unixsock_accept(daemon->carriers->listener, &fd, &pid,
                                                         &uid);
     if (result == UNIXSOCK_ACCEPTED)

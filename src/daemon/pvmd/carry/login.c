@@ -167,7 +167,6 @@ static void got_end(void *context, int wait_status, bool timed_out)
     struct login *login = context;
     struct daemon *daemon = login->carrier.daemon;
     char how[64];
-    (void)timed_out;
     while (login->carrier.records && record_stream_read(login->carrier.records))
         continue; /* a death notice may be among the last */
     command_status_text(wait_status, how, sizeof(how));

@@ -63,7 +63,6 @@ bool record_stream_read(struct record_stream *stream)
 
 static void input_ready(void *context, int events)
 {
-    (void)events;
     record_stream_read(context);
 }
 
@@ -86,7 +85,6 @@ static void write_queue(struct record_stream *stream)
 
 static void output_ready(void *context, int events)
 {
-    (void)events;
     write_queue(context);
 }
 

@@ -41,15 +41,11 @@ static void got_frame(void *context, struct slice raw)
 static void got_closed(void *context, const char *why)
 {
     struct node_channel *channel = context;
-    (void)why;
     channel->is_broken = true;
 }
 
 static void got_taken(void *context, uint64_t bytes, struct stream_mark mark)
 {
-    (void)context;
-    (void)bytes;
-    (void)mark;
 }
 
 static void want_turn(void *context)

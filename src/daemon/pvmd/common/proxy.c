@@ -105,7 +105,6 @@ static void bridge_ready(void *context, int events)
 {
     struct bridge *bridge = context;
     struct lane *lanes = bridge->lanes;
-    (void)events;
     const int failed = pump(&lanes[0], bridge->ends[0], bridge->ends[1]) < 0 ||
                        pump(&lanes[1], bridge->ends[1], bridge->ends[0]) < 0;
     const bool is_over = lanes[0].has_ended && lanes[1].has_ended &&
@@ -173,7 +172,6 @@ static void listener_ready(void *context, int events)
     struct proxy *proxy = context;
     int task;
     uint32_t pid, uid;
-    (void)events;
     while (unixsock_accept(STDIN_FILENO, &task, &pid, &uid) == UNIXSOCK_ACCEPTED) {
         const int daemon = unixsock_connect(settings_text(SETTING_PVMSOCK));
         if (daemon >= 0)
@@ -188,7 +186,6 @@ static void own_ready(void *context, int events)
 {
     struct proxy *proxy = context;
     char bytes[4096];
-    (void)events;
     ssize_t got;
     while ((got = recv(proxy->own, bytes, sizeof(bytes), 0)) > 0)
         continue;

@@ -32,7 +32,6 @@ struct signal_probe {
 static void cat_ended(void *context, int wait_status, bool timed_out)
 {
     struct signal_probe *probe = context;
-    (void)timed_out;
     probe->command = NULL;
     if (!WIFSIGNALED(wait_status))
         return;

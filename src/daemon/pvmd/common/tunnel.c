@@ -144,7 +144,6 @@ static void update_watches(struct tunnel *tunnel)
 static void socket_ready(void *context, int events)
 {
     struct tunnel *tunnel = context;
-    (void)events;
     int error = pump_out(tunnel);
     while (!error) {
         error = pump_in(tunnel);

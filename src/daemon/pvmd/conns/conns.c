@@ -287,7 +287,6 @@ static void pause_accepting(struct daemon *daemon)
 static void listener_ready(void *context, int events)
 {
     struct daemon *daemon = context;
-    (void)events;
     for (int i = 0; i < ACCEPTS_PER_TURN && daemon->listener_watch; i++) {
         int fd;
         uint32_t pid, uid;

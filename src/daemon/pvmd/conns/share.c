@@ -136,7 +136,6 @@ void share_free(struct conn *conn)
 static void doorbell_rings(void *context, int events)
 {
     struct daemon *daemon = context;
-    (void)events;
     doorbell_clear(daemon->sharing->own.doorbell);
     shm_ready_awake(&daemon->sharing->ready);
 }

@@ -91,8 +91,6 @@ static void holder_printed(void *context, enum command_stream stream, const char
 static void holder_ended(void *context, int wait_status, bool timed_out)
 {
     struct allocation *allocation = context;
-    (void)wait_status;
-    (void)timed_out;
     allocation->holder = NULL;
     if (allocation->state == ALLOCATION_HELD || allocation->state == ALLOCATION_RELEASED)
         allocation_release(allocation);

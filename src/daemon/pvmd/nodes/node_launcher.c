@@ -100,7 +100,6 @@ static void printed(void *context, enum command_stream stream, const char *line)
 {
     struct launcher *launcher = context;
     const struct log_sink *log = launcher->launchers->daemon->log;
-    (void)stream;
     if (launcher->count > 1 || list_is_empty(&launcher->launches)) {
         log_line(log, LOG_LEVEL_INFO, "allocation %s: %s", launcher->id, line);
         return;
@@ -124,7 +123,6 @@ static void fail(struct launch *launch, int wait_status)
 static void ended(void *context, int wait_status, bool timed_out)
 {
     struct launcher *launcher = context;
-    (void)timed_out;
     launcher->command = NULL;
     let_go(launcher);
     if (launcher->count > 1)

@@ -105,7 +105,6 @@ void node_listener_forget(struct node_listener *listener, const struct node_toke
 static void tunnel_ended(void *context, struct tunnel *tunnel, int error)
 {
     struct node_listener *listener = context;
-    (void)error;
     map_remove(&listener->tunnels, (uintptr_t)tunnel);
 }
 
@@ -184,7 +183,6 @@ static void caller_destroy(struct caller *caller)
 static void caller_ready(void *context, int events)
 {
     struct caller *caller = context;
-    (void)events;
     const ssize_t got = recv(caller->fd, caller->preamble + caller->length,
                              sizeof(caller->preamble) - caller->length, 0);
     if (got < 0 && fd_may_retry(errno))
@@ -244,7 +242,6 @@ static void node_listener_ready(void *context, int events)
 {
     struct node_listener *listener = context;
     int fd = -1;
-    (void)events;
     /* Preambles are read between the batches, so that a burst does not reach CALLERS_MAX. */
     for (int i = 0; i < ACCEPTS_PER_TURN && (fd = accept(listener->fd, NULL, NULL)) >= 0; i++)
         caller_create(listener, fd);

@@ -266,7 +266,6 @@ void perform_pool_open(struct daemon *daemon, struct effect *effect)
     const struct event unnamed = {.kind = EVENT_POOL_OPENED,
                                   .count = settings->size ? settings->size : DEFAULT_NODES};
     const bool is_far = pool_is_far(daemon);
-    (void)effect;
     if (is_far && !daemon->remotes)
         daemon->remotes = remotes_open(daemon, daemon->pool->timer);
     if (is_far && !daemon->remotes)

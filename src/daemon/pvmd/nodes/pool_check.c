@@ -83,7 +83,6 @@ static void check_own_job(struct node_pool *pool, const char *queue)
 static void take_answer(void *context, const char *output, const char *error)
 {
     struct node_pool *pool = context;
-    (void)error;
     LIST_EACH(pos, following, &pool->allocations) {
         if (output && scheduler_is_slurm(pool->daemon))
             check_slurm_allocation(ALLOCATION_OF(pos), output);

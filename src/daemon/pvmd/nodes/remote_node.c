@@ -135,7 +135,6 @@ static int task_connected(void *context, int remote)
     struct remote_task *task = context;
     struct daemon *daemon = task->node->remotes->daemon;
     int ends[2];
-    (void)remote;
     task_started(task);
     if (task->proxy)
         return proxy_connect(daemon->dir, task->proxy);

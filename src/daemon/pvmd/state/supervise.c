@@ -56,7 +56,6 @@ static void watchdog_follow(struct daemon *daemon)
 static void watchdog_ended(void *context, int wait_status)
 {
     struct daemon *daemon = context;
-    (void)wait_status;
     log_line(daemon->log, LOG_LEVEL_WARN, "the watchdog process was ended");
     watchdog_follow(daemon);
 }
@@ -104,7 +103,6 @@ void supervise_task(struct daemon *daemon, pid_t pid, bool runs)
 static void starter_gone(void *context, int events)
 {
     struct daemon *daemon = context;
-    (void)events;
     loop_close_watched(&daemon->starter_watch, &daemon->starter_fd);
     if (!daemon->has_joined && !node_is_member(daemon->node))
         daemon_give_up(daemon, "the starter of this host ended before the host had joined");

@@ -40,7 +40,6 @@ static void sweep_again(void *context)
 
 void perform_sweep(struct daemon *daemon, struct effect *effect)
 {
-    (void)effect;
     daemon->sweep_timer = loop_timer_open(daemon->loop, sweep_again, daemon);
     daemon->sweep_kill_ns = clock_now_ns() + SWEEP_GRACE_NS;
     if (daemon->sweep_timer)

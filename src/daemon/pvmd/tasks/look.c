@@ -396,7 +396,6 @@ static void look_free(struct look *look)
 static void debugger_line(void *context, enum command_stream stream, const char *line)
 {
     struct look *look = context;
-    (void)stream;
     if (look->text.length + strlen(line) < LOOK_BYTES_MAX)
         strbuf_addf(&look->text, "%s\n", line);
 }
@@ -405,7 +404,6 @@ static void debugger_ended(void *context, int wait_status, bool timed_out)
 {
     struct look *look = context;
     struct daemon *daemon = look->daemon;
-    (void)wait_status;
     if (timed_out)
         strbuf_addf(&look->text, "gdb took more than %d s and was ended\n", LOOK_LIMIT_S);
     if (strstr(strbuf_text(&look->text), "Operation not permitted"))

@@ -726,7 +726,6 @@ int pvmi_part_find_tag(int tid, int group)
 
 void pvmi_group_collect(const char *name)
 {
-    (void)name;
 }
 
 static int list_groups(struct pvmi_group **groups)

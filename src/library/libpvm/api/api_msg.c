@@ -546,7 +546,6 @@ int pvmi_group_give_far(int tid, int tag, const struct pvmi_body *body)
 
 int pvmi_group_recv(int tid, int tag, const struct pvmi_body *body)
 {
-    (void)body;
     lock_enter();
     return api_unlock(receive_message(tid, tag, TASK_FOREVER));
 }
@@ -649,7 +648,6 @@ static int receive_part(struct part_id *id, bool is_doubtful)
 int pvmi_part_recv(struct pvmi_part *part, const struct pvmi_body *body, int is_doubtful)
 {
     struct part_id id = id_of(part);
-    (void)body;
     lock_enter();
     const int mid = task_tid() ? receive_part(&id, is_doubtful) : PvmSysErr;
     part->stamp = id.stamp;

@@ -156,15 +156,12 @@ char *pvmtmpnam(char *name)
  * |how|. */
 void i_dump(int how)
 {
-    (void)how;
     note("i_dump() %zu bytes total", allocator_used_bytes());
 }
 
 /* Callers of PVM 3.4's internal trace interface get "not traced". */
 int tev_begin(int kind, int entry_exit)
 {
-    (void)kind;
-    (void)entry_exit;
     return 0;
 }
 
