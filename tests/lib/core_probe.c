@@ -25,10 +25,10 @@ uint64_t hosts_hash(const struct host_table *table)
 uint64_t applied_hash(const struct applied *applied)
 {
     uint64_t hash = HASH_BEGIN;
-    LIST_EACH(pos, following, &applied->askers) {
-        hash = hash_number(hash, APPLIED_ASKER_OF(pos)->asker);
+    LIST_EACH_ENTRY(struct applied_asker, asker, &applied->askers, link) {
+        hash = hash_number(hash, asker->asker);
         for (size_t i = 0; i < COMMAND_LANES; i++) {
-            const struct applied_lane *lane = &APPLIED_ASKER_OF(pos)->lanes[i];
+            const struct applied_lane *lane = &asker->lanes[i];
             hash = hash_number(hash, lane->floor);
             for (size_t k = 0; k < lane->count; k++) {
                 hash = hash_number(hash, lane->known[k].number);
@@ -41,8 +41,7 @@ uint64_t applied_hash(const struct applied *applied)
 
 static uint64_t hash_classes(uint64_t hash, const struct mboxes *mboxes)
 {
-    LIST_EACH(pos, following, &mboxes->classes) {
-        const struct mbox_class *class = MBOX_CLASS_OF(pos);
+    LIST_EACH_ENTRY(const struct mbox_class, class, &mboxes->classes, link) {
         hash = hash_text(hash, class->name);
         for (size_t i = 0; i < class->count; i++) {
             const struct mbox_entry *entry = &class->entries[i];
@@ -58,15 +57,13 @@ static uint64_t hash_classes(uint64_t hash, const struct mboxes *mboxes)
 uint64_t mboxes_hash(const struct mboxes *mboxes)
 {
     uint64_t hash = hash_classes(hash_number(HASH_BEGIN, mboxes->last_body), mboxes);
-    LIST_EACH(pos, following, &mboxes->bodies) {
-        const struct mbox_body *body = MBOX_BODY_OF(pos);
+    LIST_EACH_ENTRY(const struct mbox_body, body, &mboxes->bodies, link) {
         hash = hash_number(hash, body->number);
         hash = hash_number(hash, (uint64_t)body->uploader << 32 | body->upload);
         for (size_t i = 0; i < body->pieces.count; i++)
             hash = hash_bytes(hash, body->pieces.items[i].data, body->pieces.items[i].length);
     }
-    LIST_EACH(pos, following, &mboxes->waiters) {
-        const struct mbox_waiter *waiter = MBOX_WAITER_OF(pos);
+    LIST_EACH_ENTRY(const struct mbox_waiter, waiter, &mboxes->waiters, link) {
         hash = hash_number(hash, waiter->asker.epoch);
         hash = hash_number(hash, waiter->asker.number);
         hash = hash_number(hash, waiter->asker.tid);
@@ -74,8 +71,7 @@ uint64_t mboxes_hash(const struct mboxes *mboxes)
         hash = hash_number(hash, (uint32_t)waiter->index);
         hash = hash_number(hash, waiter->flags);
     }
-    LIST_EACH(pos, following, &mboxes->taken) {
-        const struct mbox_taken *taken = MBOX_TAKEN_OF(pos);
+    LIST_EACH_ENTRY(const struct mbox_taken, taken, &mboxes->taken, link) {
         hash = hash_number(hash, taken->epoch);
         hash = hash_number(hash, taken->number);
         hash = hash_number(hash, (uint32_t)taken->status);
@@ -112,8 +108,8 @@ static uint64_t hash_group(uint64_t hash, const struct group *group)
 uint64_t groups_hash(const struct groups *groups)
 {
     uint64_t hash = hash_number(HASH_BEGIN, groups->last_id);
-    LIST_EACH(pos, following, &groups->all)
-        hash = hash_group(hash, GROUP_OF(pos));
+    LIST_EACH_ENTRY(struct group, group, &groups->all, link)
+        hash = hash_group(hash, group);
     return hash_number(hash, groups->bytes);
 }
 
@@ -149,8 +145,8 @@ static uint64_t hash_team(uint64_t hash, const struct wire_team *team)
 static uint64_t teams_hash(const struct teams *teams)
 {
     uint64_t hash = hash_number(HASH_BEGIN, teams->last_id);
-    LIST_EACH(pos, following, &teams->all)
-        hash = hash_team(hash, &TEAM_OF(pos)->info);
+    LIST_EACH_ENTRY(struct team, team, &teams->all, link)
+        hash = hash_team(hash, &team->info);
     return hash;
 }
 

@@ -332,7 +332,7 @@ MUTANTS = [
            "    return lane && id->number == UINT64_MAX;", "crashes",
            seed=32),
     Mutant("requests to a lost host are forgotten", "src/daemon/core/state/wait.c",
-           "        lose_parts(node, LIST_ENTRY(pos, struct wait, link), host);",
+           "        lose_parts(node, wait, host);",
            "        (void)host;", "crashes",
            seed=2),
     Mutant("tids are given again", "src/daemon/core/state/task.c",
@@ -408,7 +408,7 @@ MUTANTS = [
            "    if (call->is_in_rounds && group->view.state != VIEW_ENDED)\n", "    if (false)\n",
            "barriers", 33),
     Mutant("barriers: the level falls under an open view", "src/daemon/core/tables/group.c",
-           "        if (GROUP_OF(pos)->view.state != VIEW_ENDED)\n", "        if (false)\n",
+           "        if (group->view.state != VIEW_ENDED)\n", "        if (false)\n",
            "barriers", 12),
     # ---- rounds among the tasks ----
     Mutant("tokens: a leader does not wait for its host",

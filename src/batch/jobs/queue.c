@@ -469,8 +469,8 @@ bool pvmjobs_cancel(struct pvmjobs *queue, uint64_t id)
 
 void pvmjobs_cancel_all(struct pvmjobs *queue)
 {
-    LIST_EACH(at, next, &queue->all)
-        pvmjobs_cancel(queue, LIST_ENTRY(at, struct job, order)->status.job.id);
+    LIST_EACH_ENTRY(struct job, job, &queue->all, order)
+        pvmjobs_cancel(queue, job->status.job.id);
 }
 
 /* ---- actions ---- */
@@ -480,8 +480,7 @@ static struct job *job_for(const struct pvmjobs *queue, const struct worker *wor
 {
     if (!list_is_empty(&worker->promised))
         return first_job(&worker->promised);
-    LIST_EACH(at, next, &queue->retrying) {
-        struct job *job = LIST_ENTRY(at, struct job, link);
+    LIST_EACH_ENTRY(struct job, job, &queue->retrying, link) {
         if (job->status.worker != worker->id || queue->counts.workers <= queue->withheld_count + 1)
             return job;
     }
@@ -503,8 +502,7 @@ bool pvmjobs_has_job_for(const struct pvmjobs *queue, uint64_t id)
 
 static struct job *assign_among(struct pvmjobs *queue, struct list *workers)
 {
-    LIST_EACH(at, next, workers) {
-        struct worker *worker = LIST_ENTRY(at, struct worker, link);
+    LIST_EACH_ENTRY(struct worker, worker, workers, link) {
         struct job *job = job_for(queue, worker);
         if (!job || (workers == &queue->refill && job->status.job.loss_retries == 0))
             continue;
@@ -547,10 +545,8 @@ static struct job *next_recalled(struct pvmjobs *queue)
     struct job *withheld = next_withheld(queue);
     if (withheld)
         return withheld;
-    LIST_EACH(at, next, &queue->idle) {
-        const struct worker *worker = LIST_ENTRY(at, struct worker, link);
+    LIST_EACH_ENTRY(const struct worker, worker, &queue->idle, link)
         free_slots += worker->slots - worker->running_count;
-    }
     for (size_t i = 0; i < queue->workers.count && queue->recalled_count < free_slots; i++) {
         const struct worker *worker = queue->workers.entries[i].value;
         for (struct list *at = worker->backlog.prev; at != &worker->backlog; at = at->prev) {
@@ -650,9 +646,9 @@ void pvmjobs_destroy(struct pvmjobs *queue, void (*release)(void *data))
 {
     if (!queue)
         return;
-    LIST_EACH(at, next, &queue->all)
+    LIST_EACH_ENTRY(struct job, job, &queue->all, order)
         if (release)
-            release(LIST_ENTRY(at, struct job, order)->status.job.data);
+            release(job->status.job.data);
     map_free_values(&queue->jobs);
     map_free_values(&queue->workers);
     map_free_values(&queue->places);

@@ -72,4 +72,26 @@ static inline void list_splice_back(struct list *head, struct list *from)
     for (struct list *pos = (head)->next, *following = pos->next; pos != (head);                  \
          pos = following, following = pos->next)
 
+static inline size_t list_length(const struct list *head)
+{
+    size_t count = 0;
+    LIST_EACH(pos, following, head)
+        count++;
+    return count;
+}
+
+/* The struct that has the successor of |node| at |offset|, or NULL at the end of |head|. */
+static inline void *list_entry_after(const struct list *head, const struct list *node,
+                                     size_t offset)
+{
+    return node->next == head ? NULL : (char *)node->next - offset;
+}
+
+/* As LIST_EACH, but declares |entry|, a pointer to each |type| that is linked by its |member|. */
+#define LIST_EACH_ENTRY(type, entry, head, member)                                                 \
+    for (type *entry = list_entry_after(head, head, offsetof(type, member)), *entry##_after;       \
+         entry &&                                                                                  \
+         (entry##_after = list_entry_after(head, &entry->member, offsetof(type, member)), 1);      \
+         entry = entry##_after)
+
 #endif

@@ -186,14 +186,12 @@ void children_destroy(struct children *children)
 {
     if (!children)
         return;
-    LIST_EACH(at, following, &children->starting)
-    {
-        struct starting *starting = LIST_ENTRY(at, struct starting, link);
+    LIST_EACH_ENTRY(struct starting, starting, &children->starting, link) {
         starting_kill(starting);
         child_input_close(starting->child->input);
         starting->child->input = NULL;
         starting->child->children = NULL;
-        list_remove(at);
+        list_remove(&starting->link);
     }
     while (children->by_ticket.count > 0)
         child_free(children->by_ticket.entries[children->by_ticket.count - 1].value);
@@ -765,10 +763,9 @@ size_t children_signal_all(struct children *children, int number)
     for (size_t i = 0; i < children->by_pid.count; i++)
         kill((pid_t)children->by_pid.entries[i].key, number);
     size_t count = children->by_pid.count;
-    LIST_EACH(at, following, &children->starting)
-    {
+    LIST_EACH_ENTRY(struct starting, starting, &children->starting, link) {
         if (number == SIGKILL)
-            starting_kill(LIST_ENTRY(at, struct starting, link));
+            starting_kill(starting);
         count++;
     }
     return count;

@@ -34,16 +34,15 @@ static void piece_free(struct piece *piece)
 
 static void child_input_end(struct child_input *input)
 {
-    LIST_EACH(pos, following, &input->pieces)
-        piece_free(LIST_ENTRY(pos, struct piece, link));
+    LIST_EACH_ENTRY(struct piece, piece, &input->pieces, link)
+        piece_free(piece);
     loop_close_watched(&input->watch, &input->fd);
 }
 
 static void write_pieces(void *context, int events)
 {
     struct child_input *input = context;
-    LIST_EACH(pos, following, &input->pieces) {
-        struct piece *piece = LIST_ENTRY(pos, struct piece, link);
+    LIST_EACH_ENTRY(struct piece, piece, &input->pieces, link) {
         const ssize_t wrote = write(input->fd, piece->bytes + piece->written,
                                     piece->length - piece->written);
         if (piece->length == 0 || (wrote < 0 && !fd_may_retry(errno))) {

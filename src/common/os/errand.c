@@ -47,8 +47,7 @@ struct errand_stall errands_stalled(struct errands *errands)
 {
     struct errand_stall stall = {0};
     const uint64_t now_ns = clock_now_ns();
-    LIST_EACH(at, following, &errands->running) {
-        const struct errand *errand = LIST_ENTRY(at, struct errand, link);
+    LIST_EACH_ENTRY(const struct errand, errand, &errands->running, link) {
         if (now_ns < errand->began_ns + STALLED_NS)
             break;
         if (stall.count++ == 0)
@@ -133,8 +132,7 @@ static void retry_queued(void *context);
 
 static void begin_queued(struct errands *errands)
 {
-    LIST_EACH(at, following, &errands->queued) {
-        struct errand *errand = LIST_ENTRY(at, struct errand, link);
+    LIST_EACH_ENTRY(struct errand, errand, &errands->queued, link) {
         if (!may_begin(errands, errand) || begin_errand(errands, errand))
             continue;
         /* Running errands may stall meanwhile, and then no longer count against the limit. */

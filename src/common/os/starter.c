@@ -319,8 +319,7 @@ static void probe_begin(struct job *job)
 
 static struct job *first_due(struct starters *starters, uint64_t now_ns)
 {
-    LIST_EACH(pos, following, &starters->pending) {
-        struct job *job = LIST_ENTRY(pos, struct job, link);
+    LIST_EACH_ENTRY(struct job, job, &starters->pending, link) {
         if (job->due_ns <= now_ns)
             return job;
     }
@@ -332,13 +331,12 @@ static uint64_t next_look_ns(struct starters *starters, uint64_t now_ns)
 {
     const uint64_t usual_ns = now_ns + STARTER_SLOW_NS / 4;
     uint64_t next_ns = UINT64_MAX;
-    LIST_EACH(pos, following, &starters->running) {
-        const struct job *job = LIST_ENTRY(pos, struct job, link);
+    LIST_EACH_ENTRY(const struct job, job, &starters->running, link) {
         if (job->input >= 0 || job_has_notices(job))
             next_ns = usual_ns;
     }
-    LIST_EACH(pos, following, &starters->pending) {
-        const uint64_t due_ns = LIST_ENTRY(pos, struct job, link)->due_ns;
+    LIST_EACH_ENTRY(struct job, each, &starters->pending, link) {
+        const uint64_t due_ns = each->due_ns;
         next_ns = MIN_OF(next_ns, now_ns < due_ns && due_ns < usual_ns ? due_ns : usual_ns);
     }
     return next_ns;
@@ -348,8 +346,7 @@ static void begin_pending(void *context)
 {
     struct starters *starters = context;
     const uint64_t now_ns = clock_now_ns();
-    LIST_EACH(pos, following, &starters->running) {
-        struct job *job = LIST_ENTRY(pos, struct job, link);
+    LIST_EACH_ENTRY(struct job, job, &starters->running, link) {
         if (job_has_notices(job) && now_ns >= job->notices_due_ns)
             job_pass_notices(job);
         if (now_ns >= job->began_ns + STARTER_SLOW_NS)
@@ -391,10 +388,10 @@ void starters_destroy(struct starters *starters)
 {
     if (!starters)
         return;
-    LIST_EACH(pos, following, &starters->pending)
-    job_free(LIST_ENTRY(pos, struct job, link));
-    LIST_EACH(pos, following, &starters->running)
-    job_free(LIST_ENTRY(pos, struct job, link));
+    LIST_EACH_ENTRY(struct job, job, &starters->pending, link)
+        job_free(job);
+    LIST_EACH_ENTRY(struct job, job, &starters->running, link)
+        job_free(job);
     loop_timer_close(starters->kick);
     mem_free(starters);
 }
@@ -409,9 +406,7 @@ int starters_add(struct starters *starters, uint64_t ticket, const char *host, c
 
 static struct job *job_find(struct list *jobs, uint64_t ticket)
 {
-    LIST_EACH(pos, following, jobs)
-    {
-        struct job *job = LIST_ENTRY(pos, struct job, link);
+    LIST_EACH_ENTRY(struct job, job, jobs, link) {
         if (job->ticket == ticket)
             return job;
     }

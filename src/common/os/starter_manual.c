@@ -117,8 +117,8 @@ void manual_destroy(struct manual *manual)
 {
     if (!manual)
         return;
-    LIST_EACH(pos, following, &manual->jobs)
-    job_free(LIST_ENTRY(pos, struct manual_job, link));
+    LIST_EACH_ENTRY(struct manual_job, manual_job, &manual->jobs, link)
+        job_free(manual_job);
     loop_watch_close(manual->watch);
     loop_timer_close(manual->kick);
     mem_free(manual);
@@ -144,12 +144,10 @@ int manual_add(struct manual *manual, uint64_t ticket, const char *host, const c
 
 void manual_cancel(struct manual *manual, uint64_t ticket)
 {
-    LIST_EACH(pos, following, &manual->jobs)
-    {
-        struct manual_job *job = LIST_ENTRY(pos, struct manual_job, link);
+    LIST_EACH_ENTRY(struct manual_job, job, &manual->jobs, link) {
         if (job->ticket != ticket)
             continue;
-        bool is_asked = pos == list_first(&manual->jobs) && manual->watch;
+        bool is_asked = &job->link == list_first(&manual->jobs) && manual->watch;
         job_free(job);
         if (is_asked)
             question_close(manual);

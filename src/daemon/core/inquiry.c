@@ -224,10 +224,9 @@ static void ended_look(struct node *node, struct wait *wait, struct wait_part *p
     /* The answers of all hosts must fit into one text, unless a task's tid names this host. */
     size_t output_bytes = tid_is_task(question->tid) ? WIRE_TEXT_BYTES_MAX / 2
                                                      : WIRE_TEXT_BYTES_MAX / 16 / node->hosts.count;
-    LIST_EACH(pos, following, &node->ended.all) {
+    LIST_EACH_ENTRY(const struct ended, ended, &node->ended.all, link) {
         if (left-- == 0)
             break;
-        const struct ended *ended = LIST_ENTRY(pos, struct ended, link);
         report_ended(node, ended, &report);
         const size_t before = report.length;
         if (ended->output && strlen(ended->output) <= output_bytes)
@@ -298,8 +297,7 @@ static void report_call(struct strbuf *report, enum message_type type)
 /* The first host that has not answered a request of |conn|. */
 static const struct host *first_awaited_host(const struct node *node, const struct conn *conn)
 {
-    LIST_EACH(pos, following, &node->waits.all) {
-        const struct wait *wait = LIST_ENTRY(pos, struct wait, link);
+    LIST_EACH_ENTRY(const struct wait, wait, &node->waits.all, link) {
         for (size_t i = 0; wait->asker.conn == conn && i < wait->part_count; i++)
             if (!wait->parts[i].is_done)
                 return host_by_epoch(&node->hosts, wait->parts[i].host);
@@ -310,9 +308,9 @@ static const struct host *first_awaited_host(const struct node *node, const stru
 /* The entry that |tid| waits for, or NULL. */
 static const struct mbox_waiter *mailbox_of(const struct node *node, uint32_t tid)
 {
-    LIST_EACH(pos, following, &node->mboxes.waiters) {
-        if (MBOX_WAITER_OF(pos)->asker.tid == tid)
-            return MBOX_WAITER_OF(pos);
+    LIST_EACH_ENTRY(struct mbox_waiter, waiter, &node->mboxes.waiters, link) {
+        if (waiter->asker.tid == tid)
+            return waiter;
     }
     return NULL;
 }
@@ -518,8 +516,8 @@ static void report_pending(const struct pending_barrier *pending, const struct g
 
 static void report_barriers(const struct node *node, struct strbuf *report)
 {
-    LIST_EACH(pos, following, &node->group_calls.pending_barriers) {
-        const struct pending_barrier *pending = PENDING_OF(pos);
+    LIST_EACH_ENTRY(const struct pending_barrier, pending, &node->group_calls.pending_barriers,
+                    link) {
         const struct group *group = group_by_id(&node->groups, pending->group);
         if (group && pending->state == PENDING_COUNTING)
             report_pending(pending, group, report);

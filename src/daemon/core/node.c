@@ -619,8 +619,8 @@ void node_destroy(struct node *node)
     groups_fini(&node->groups);
     map_fini(&node->contexts.owners);
     alive_fini(node);
-    LIST_EACH(pos, following, &node->waits.all)
-        wait_destroy(node, LIST_ENTRY(pos, struct wait, link));
+    LIST_EACH_ENTRY(struct wait, wait, &node->waits.all, link)
+        wait_destroy(node, wait);
     map_fini(&node->waits.by_number);
     destroy_conns_and_children(node);
     mpp_fini(node);

@@ -52,8 +52,7 @@ static void log_tasks(const struct node *node)
 
 static void log_waits(const struct node *node)
 {
-    LIST_EACH(pos, following, &node->waits.all) {
-        const struct wait *wait = LIST_ENTRY(pos, struct wait, link);
+    LIST_EACH_ENTRY(const struct wait, wait, &node->waits.all, link) {
         node_log(node, LOG_LEVEL_INFO, "wait %u kind %d, %zu of %zu owe an answer", wait->number,
                  (int)wait->kind, wait->parts_open, wait->part_count);
     }
@@ -61,8 +60,7 @@ static void log_waits(const struct node *node)
 
 static void log_commands(const struct node *node, const struct list *commands, const char *state)
 {
-    LIST_EACH(pos, following, commands) {
-        const struct command *command = LIST_ENTRY(pos, struct command, link);
+    LIST_EACH_ENTRY(const struct command, command, commands, link) {
         node_log(node, LOG_LEVEL_INFO, "request %llu for the log, of t%x, %zu bytes: %s",
                  (unsigned long long)command->id.number, command->order, command->body.length,
                  state);
@@ -72,15 +70,13 @@ static void log_commands(const struct node *node, const struct list *commands, c
 static void log_mailboxes(const struct node *node)
 {
     const struct mboxes *mboxes = &node->mboxes;
-    LIST_EACH(pos, following, &mboxes->classes) {
-        const struct mbox_class *class = MBOX_CLASS_OF(pos);
+    LIST_EACH_ENTRY(const struct mbox_class, class, &mboxes->classes, link) {
         for (size_t i = 0; i < class->count; i++)
             node_log(node, LOG_LEVEL_INFO, "mailbox \"%s\" %d owner t%x flags 0x%x %zu bytes",
                      class->name, class->entries[i].index, class->entries[i].owner,
                      class->entries[i].flags, class->entries[i].body->length);
     }
-    LIST_EACH(pos, following, &mboxes->waiters) {
-        const struct mbox_waiter *waiter = MBOX_WAITER_OF(pos);
+    LIST_EACH_ENTRY(const struct mbox_waiter, waiter, &mboxes->waiters, link) {
         node_log(node, LOG_LEVEL_INFO, "mailbox \"%s\" %d: t%x waits, flags 0x%x", waiter->name,
                  waiter->index, waiter->asker.tid, waiter->flags & ~(uint32_t)MBOX_ONE_PIECE);
     }
@@ -92,8 +88,7 @@ static void log_groups(const struct node *node)
 {
     static const char *const states[] = {
         [GROUP_OPEN] = "open", [GROUP_FROZEN] = "frozen", [GROUP_BROKEN] = "broken"};
-    LIST_EACH(pos, following, &node->groups.all) {
-        const struct group *group = GROUP_OF(pos);
+    LIST_EACH_ENTRY(const struct group, group, &node->groups.all, link) {
         node_log(node, LOG_LEVEL_INFO, "group \"%s\": %zu members, %zu lost, %s", group->name,
                  group->size, group->lost, states[group->state]);
         for (size_t i = 0; i < group->seat_count; i++) {

@@ -182,9 +182,9 @@ static int add_watch(struct client *client, const struct route_watch *wanted)
 
 static void cancel_watches(struct client *client, const struct route_watch *wanted)
 {
-    LIST_EACH(pos, following, &client->route_watches)
-    if (is_same(LIST_ENTRY(pos, struct route_watch, link), wanted))
-        free_watch(LIST_ENTRY(pos, struct route_watch, link));
+    LIST_EACH_ENTRY(struct route_watch, route_watch, &client->route_watches, link)
+        if (is_same(route_watch, wanted))
+            free_watch(route_watch);
 }
 
 bool direct_is_open(const struct client *client, int tid)
@@ -222,9 +222,7 @@ int direct_notify(struct client *client, int what, int tag, int count, const int
 bool client_route_changed(struct client *client, int tid, int descriptor)
 {
     bool has_notified = false;
-    LIST_EACH(pos, following, &client->route_watches)
-    {
-        struct route_watch *watched = LIST_ENTRY(pos, struct route_watch, link);
+    LIST_EACH_ENTRY(struct route_watch, watched, &client->route_watches, link) {
         const bool is_add = watched->kind == NOTIFY_ROUTE_ADD;
         if (is_add != (descriptor >= 0) || (!is_add && watched->tid != tid) ||
             deliver_route_notice(client, watched, tid, descriptor) < 0)
@@ -238,6 +236,6 @@ bool client_route_changed(struct client *client, int tid, int descriptor)
 
 void direct_clear(struct client *client)
 {
-    LIST_EACH(pos, following, &client->route_watches)
-    free_watch(LIST_ENTRY(pos, struct route_watch, link));
+    LIST_EACH_ENTRY(struct route_watch, route_watch, &client->route_watches, link)
+        free_watch(route_watch);
 }

@@ -18,8 +18,8 @@ static struct peer *peer_find(const struct client *client, uint32_t tid)
 static bool keep_unread(const struct client *client, const struct list *messages, bool is_urgent)
 {
     bool has_unread = false;
-    LIST_EACH(pos, following, messages) {
-        struct peer *peer = peer_find(client, (uint32_t)LIST_ENTRY(pos, struct msg, link)->source);
+    LIST_EACH_ENTRY(struct msg, msg, messages, link) {
+        struct peer *peer = peer_find(client, (uint32_t)msg->source);
         if (!peer || !peer->is_to_go)
             continue;
         has_unread = true;

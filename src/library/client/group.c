@@ -14,13 +14,11 @@ struct cached_group {
     struct arena memory;
 };
 
-#define CACHED_OF(pos) LIST_ENTRY(pos, struct cached_group, link)
-
 const struct wire_group_info *client_cached_group(const struct client *client, const char *name)
 {
-    LIST_EACH(pos, following, &client->groups) {
-        if (strcmp(CACHED_OF(pos)->info.name, name) == 0)
-            return &CACHED_OF(pos)->info;
+    LIST_EACH_ENTRY(struct cached_group, cached, &client->groups, link) {
+        if (strcmp(cached->info.name, name) == 0)
+            return &cached->info;
     }
     return NULL;
 }
@@ -34,9 +32,9 @@ static void destroy(struct cached_group *cached)
 
 void client_forget_group(struct client *client, const char *name)
 {
-    LIST_EACH(pos, following, &client->groups) {
-        if (!name || strcmp(CACHED_OF(pos)->info.name, name) == 0)
-            destroy(CACHED_OF(pos));
+    LIST_EACH_ENTRY(struct cached_group, cached, &client->groups, link) {
+        if (!name || strcmp(cached->info.name, name) == 0)
+            destroy(cached);
     }
 }
 
@@ -52,9 +50,9 @@ static bool lists(const struct wire_group_info *info, uint32_t tid)
 
 void client_forget_groups_of(struct client *client, uint32_t tid)
 {
-    LIST_EACH(pos, following, &client->groups) {
-        if (!client_group_is_frozen(&CACHED_OF(pos)->info) && lists(&CACHED_OF(pos)->info, tid))
-            destroy(CACHED_OF(pos));
+    LIST_EACH_ENTRY(struct cached_group, cached, &client->groups, link) {
+        if (!client_group_is_frozen(&cached->info) && lists(&cached->info, tid))
+            destroy(cached);
     }
 }
 

@@ -30,8 +30,8 @@ void handlers_init(struct handlers *handlers)
 
 void handlers_drop_staged(struct handlers *handlers)
 {
-    LIST_EACH(node, following, &handlers->staged)
-    msg_destroy(LIST_ENTRY(node, struct msg, link));
+    LIST_EACH_ENTRY(struct msg, msg, &handlers->staged, link)
+        msg_destroy(msg);
 }
 
 /* ---- the table ---- */
@@ -255,9 +255,7 @@ static int pass_others(struct client *client)
 {
     struct handlers *handlers = &client->handlers;
     bool is_behind = false, is_any = false;
-    LIST_EACH(node, following, &handlers->staged)
-    {
-        struct msg *msg = LIST_ENTRY(node, struct msg, link);
+    LIST_EACH_ENTRY(struct msg, msg, &handlers->staged, link) {
         if (handler_of(handlers, msg)) {
             is_behind = true;
             continue;
@@ -277,11 +275,10 @@ static int pass_plain(struct client *client)
     sort_staged(handlers);
     if (handlers->is_running)
         return pass_others(client);
-    LIST_EACH(node, following, &handlers->staged)
-    {
-        if (handler_of(handlers, LIST_ENTRY(node, struct msg, link)))
+    LIST_EACH_ENTRY(struct msg, msg, &handlers->staged, link) {
+        if (handler_of(handlers, msg))
             return is_any;
-        pass_to_queue(client, LIST_ENTRY(node, struct msg, link));
+        pass_to_queue(client, msg);
         is_any = true;
     }
     handlers->is_overtaken = false;

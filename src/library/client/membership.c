@@ -72,8 +72,7 @@ static bool is_stale(const struct client *client, const struct msg *msg)
 
 static void free_stale_in_list(struct client *client, struct list *messages, bool takes_parts)
 {
-    LIST_EACH(pos, following, messages) {
-        struct msg *msg = LIST_ENTRY(pos, struct msg, link);
+    LIST_EACH_ENTRY(struct msg, msg, messages, link) {
         if (is_stale(client, msg) || (takes_parts && msg->context == TID_CONTEXT_GROUPS))
             bufs_release(client, msg);
     }
@@ -262,8 +261,7 @@ static int64_t count_unread(const struct client *client, const struct list *mess
                             const struct msg **oldest)
 {
     int64_t count = 0;
-    LIST_EACH(pos, following, messages) {
-        const struct msg *msg = LIST_ENTRY(pos, struct msg, link);
+    LIST_EACH_ENTRY(const struct msg, msg, messages, link) {
         if (!is_of_members(client, msg->source, msg->context))
             continue;
         *oldest = *oldest ? *oldest : msg;

@@ -33,8 +33,8 @@ static uint32_t subject_of(const struct client *client, const struct msg *msg)
 
 static bool has_notice(const struct client *client, const struct list *messages, uint32_t subject)
 {
-    LIST_EACH(node, following, messages) {
-        if (subject_of(client, LIST_ENTRY(node, struct msg, link)) == subject)
+    LIST_EACH_ENTRY(struct msg, msg, messages, link) {
+        if (subject_of(client, msg) == subject)
             return true;
     }
     return false;
@@ -280,13 +280,11 @@ struct giving {
     char name[];
 };
 
-#define GIVING_OF(pos) LIST_ENTRY(pos, struct giving, link)
-
 static struct giving *giving_find(const struct client *client, const char *name)
 {
-    LIST_EACH(pos, following, &client->roll.givings) {
-        if (strcmp(GIVING_OF(pos)->name, name) == 0)
-            return GIVING_OF(pos);
+    LIST_EACH_ENTRY(struct giving, giving, &client->roll.givings, link) {
+        if (strcmp(giving->name, name) == 0)
+            return giving;
     }
     return NULL;
 }
@@ -368,8 +366,8 @@ int roll_leave(struct client *client, const char *name)
 
 void roll_leave_all(struct client *client)
 {
-    LIST_EACH(pos, following, &client->roll.givings) {
-        const int wait = leave_as_giver(client, GIVING_OF(pos), true);
+    LIST_EACH_ENTRY(struct giving, giving, &client->roll.givings, link) {
+        const int wait = leave_as_giver(client, giving, true);
         if (wait > 0)
             client_forget(client, wait);
     }
@@ -377,8 +375,8 @@ void roll_leave_all(struct client *client)
 
 void roll_clear(struct client *client)
 {
-    LIST_EACH(pos, following, &client->roll.givings)
-        giving_destroy(GIVING_OF(pos));
+    LIST_EACH_ENTRY(struct giving, giving, &client->roll.givings, link)
+        giving_destroy(giving);
     map_fini(&client->roll.told[0]);
     map_fini(&client->roll.told[1]);
 }

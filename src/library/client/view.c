@@ -9,13 +9,11 @@
 
 #include <string.h>
 
-#define VIEW_OF(pos) LIST_ENTRY(pos, struct held_view, link)
-
 struct held_view *held_view_find(const struct client *client, const char *name)
 {
-    LIST_EACH(pos, following, &client->views) {
-        if (strcmp(VIEW_OF(pos)->name, name) == 0)
-            return VIEW_OF(pos);
+    LIST_EACH_ENTRY(struct held_view, held, &client->views, link) {
+        if (strcmp(held->name, name) == 0)
+            return held;
     }
     return NULL;
 }
@@ -58,11 +56,10 @@ int held_view_set(struct held_view *view, const struct wire_tm_viewed *viewed)
 
 void held_view_drop(struct client *client, const char *name)
 {
-    LIST_EACH(pos, following, &client->views) {
-        struct held_view *view = VIEW_OF(pos);
+    LIST_EACH_ENTRY(struct held_view, view, &client->views, link) {
         if (name && strcmp(view->name, name) != 0)
             continue;
-        list_remove(pos);
+        list_remove(&view->link);
         held_view_clear(view);
         mem_free(view->name);
         mem_free(view);
@@ -71,8 +68,8 @@ void held_view_drop(struct client *client, const char *name)
 
 size_t held_view_spelt(const struct client *client, const char *text, size_t size)
 {
-    LIST_EACH(pos, following, &client->views) {
-        const char *name = VIEW_OF(pos)->name;
+    LIST_EACH_ENTRY(struct held_view, held, &client->views, link) {
+        const char *name = held->name;
         const size_t length = strlen(name);
         size_t same = 0;
         while (same < size && text[same] == (same < length ? name[same] : ' '))
@@ -88,8 +85,7 @@ static bool is_left_over(const struct client *client, const struct msg *msg)
     if (msg->context != TID_CONTEXT_GROUPS || msg->tag < TAG_VIEW_FIRST ||
         msg->tag >= TAG_VIEW_FIRST + TAG_VIEW_IDS)
         return false;
-    LIST_EACH(pos, following, &client->views) {
-        const struct held_view *view = VIEW_OF(pos);
+    LIST_EACH_ENTRY(const struct held_view, view, &client->views, link) {
         if (view->number && TAG_VIEW_FIRST + (int)(view->info.id % TAG_VIEW_IDS) == msg->tag)
             return false;
     }
@@ -100,8 +96,7 @@ void held_view_sweep(struct client *client)
 {
     if (client->requests.count > 0) /* a message may overtake the answer that brings its view */
         return;
-    LIST_EACH(pos, following, &client->queue.messages) {
-        struct msg *msg = LIST_ENTRY(pos, struct msg, link);
+    LIST_EACH_ENTRY(struct msg, msg, &client->queue.messages, link) {
         if (is_left_over(client, msg))
             bufs_release(client, msg);
     }

@@ -54,8 +54,8 @@ static void add_waits(bool are_wanted, struct strbuf *json)
 
 static bool all_answered_since(double since_s)
 {
-    LIST_EACH(pos, following, &model.hosts)
-        if (!HOST_OF(pos)->end && HOST_OF(pos)->heard_s < since_s)
+    LIST_EACH_ENTRY(struct host, host, &model.hosts, link)
+        if (!host->end && host->heard_s < since_s)
             return false;
     return true;
 }
@@ -86,8 +86,8 @@ void answer_now(uint64_t serial, const char *view, const char *chosen, struct st
     json_addf(json, "{serial:%llu forgotten:%llu now:%.3f wall_us:%llu over:%.3f name:%s hosts:[",
               (unsigned long long)model.serial, (unsigned long long)model.forgotten, now_s(),
               (unsigned long long)clock_wall_us(), model.over_s, model.name);
-    LIST_EACH(pos, following, &model.hosts)
-        add_host(HOST_OF(pos), str_equal(view, "log"), json);
+    LIST_EACH_ENTRY(struct host, host, &model.hosts, link)
+        add_host(host, str_equal(view, "log"), json);
     json_addf(json, "] joined:%c tasks:[", (int)(model.tid > 0));
     for (struct list *pos = model.changed.prev; pos != &model.changed; pos = pos->prev) {
         const struct task *task = LIST_ENTRY(pos, struct task, change_link);
@@ -112,8 +112,8 @@ static void find_logged_output(int tid, struct strbuf *output)
     char label[16];
     const size_t length = str_format(label, sizeof(label), " [t%x] ", (unsigned)tid);
     model.log_s = now_s();
-    LIST_EACH(pos, following, &model.hosts) {
-        for (const char *at = strbuf_text(&HOST_OF(pos)->log); (at = strstr(at, label));) {
+    LIST_EACH_ENTRY(struct host, host, &model.hosts, link) {
+        for (const char *at = strbuf_text(&host->log); (at = strstr(at, label));) {
             const size_t line = strcspn(at += length, "\n");
             strbuf_addf(output, "%.*s\n", (int)line, at);
             at += line;

@@ -18,10 +18,9 @@ static void find_problems(struct problems *problems)
                             .barriers = strbuf_text(&model.barriers)};
     struct seen_host *hosts = NULL;
     size_t capacity = 0;
-    LIST_EACH(pos, following, &model.hosts) {
+    LIST_EACH_ENTRY(struct host, host, &model.hosts, link) {
         if (mem_grow((void **)&hosts, &capacity, survey.host_count + 1, sizeof(*hosts)) < 0)
             need(NULL);
-        struct host *host = HOST_OF(pos);
         hosts[survey.host_count++] = (struct seen_host){.name = host->name,
                                                         .state = host_state(host),
                                                         .heard_s = host->heard_s,
@@ -90,11 +89,10 @@ static void dismiss_task(struct task *task)
 
 static void dismiss_host(const char *name)
 {
-    LIST_EACH(pos, following, &model.hosts)
-        if (HOST_OF(pos)->end && str_equal(HOST_OF(pos)->name, name))
-            HOST_OF(pos)->is_dismissed = true;
-    LIST_EACH(pos, following, &model.ended) {
-        struct task *task = TASK_OF(pos);
+    LIST_EACH_ENTRY(struct host, host, &model.hosts, link)
+        if (host->end && str_equal(host->name, name))
+            host->is_dismissed = true;
+    LIST_EACH_ENTRY(struct task, task, &model.ended, link) {
         if (task->end && str_equal(task->end, "lost") && str_equal(task->seen.host, name))
             dismiss_task(task);
     }

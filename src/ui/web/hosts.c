@@ -120,10 +120,10 @@ static void end_all_but(struct host *host, const char *alive, const char *end)
         if (task && task->host == host)
             task_place(task, host);
     }
-    LIST_EACH(pos, following, &missing) {
+    LIST_EACH_ENTRY(struct task, each, &missing, link) {
         if (str_equal(end, "lost"))
             host->lost_tasks++;
-        task_end(TASK_OF(pos), end, now_s());
+        task_end(each, end, now_s());
     }
 }
 
@@ -184,13 +184,13 @@ static void take_use(struct poller *poller, struct facts *facts)
 static void take_paths(struct host *own, const char *report)
 {
     char path[PATH_TEXT_BYTES];
-    LIST_EACH(pos, following, &model.hosts)
-        replace_text(&HOST_OF(pos)->path, HOST_OF(pos) == own ? "this host" : "udp");
+    LIST_EACH_ENTRY(struct host, host, &model.hosts, link)
+        replace_text(&host->path, host == own ? "this host" : "udp");
     FACTS_EACH(facts, report) {
         path_describe(&facts, path);
-        LIST_EACH(pos, following, &model.hosts)
-            if (str_equal(HOST_OF(pos)->name, facts_text(&facts, "host", "")))
-                replace_text(&HOST_OF(pos)->path, path);
+        LIST_EACH_ENTRY(struct host, host, &model.hosts, link)
+            if (str_equal(host->name, facts_text(&facts, "host", "")))
+                replace_text(&host->path, path);
     }
 }
 
@@ -245,9 +245,9 @@ static void *poll_host(void *argument)
 
 static struct host *find_host(int tid)
 {
-    LIST_EACH(pos, following, &model.hosts)
-        if (HOST_OF(pos)->tid == tid && !HOST_OF(pos)->end)
-            return HOST_OF(pos);
+    LIST_EACH_ENTRY(struct host, host, &model.hosts, link)
+        if (host->tid == tid && !host->end)
+            return host;
     return NULL;
 }
 
@@ -318,7 +318,7 @@ static void forget_old_hosts(void)
 {
     int gone = 0;
     for (struct list *pos = model.hosts.prev; pos != &model.hosts;) {
-        struct host *host = HOST_OF(pos);
+        struct host *host = LIST_ENTRY(pos, struct host, link);
         pos = pos->prev;
         if (host->has_thread || ++gone <= GONE_HOSTS_MAX)
             continue;

@@ -157,9 +157,9 @@ static void count_tasks(void)
 {
     int counts[ACTIVITY_OTHER + 1] = {0};
     char text[96];
-    LIST_EACH(host, next_host, &model.hosts)
-        LIST_EACH(task, next_task, &HOST_OF(host)->tasks)
-            counts[TASK_OF(task)->activity]++;
+    LIST_EACH_ENTRY(struct host, host, &model.hosts, link)
+        LIST_EACH_ENTRY(struct task, task, &host->tasks, link)
+            counts[task->activity]++;
     journal_add(&model.counts, text,
                 str_format(text, sizeof(text), "[%.1f,%d,%d,%d,%llu]", now_s(),
                            counts[ACTIVITY_COMPUTES], counts[ACTIVITY_IN_PVM],

@@ -98,8 +98,8 @@ void journal_fini(struct journal *journal)
 
 void journal_read(const struct journal *journal, struct strbuf *text)
 {
-    LIST_EACH(pos, following, &journal->entries)
-        strbuf_add(text, ENTRY_OF(pos)->text, ENTRY_OF(pos)->length);
+    LIST_EACH_ENTRY(struct entry, entry, &journal->entries, link)
+        strbuf_add(text, entry->text, entry->length);
 }
 
 void journal_list(const struct journal *journal, const char *name, uint64_t serial,
@@ -218,7 +218,7 @@ static void move_to_history(struct task *task)
     list_remove(&task->link);
     list_push_back(&model.ended, &task->link);
     if (model.ended_count > ENDED_TASKS_MAX)
-        forget_task(TASK_OF(model.ended.next));
+        forget_task(LIST_ENTRY(model.ended.next, struct task, link));
 }
 
 /* A new task counts as history until a host reports it, since that may never happen. */

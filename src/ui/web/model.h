@@ -153,7 +153,4 @@ void task_print(struct task *task, const char *bytes, size_t length);
 /* Its last LINES_MAX lines. */
 const char *task_output(const struct task *task);
 
-#define HOST_OF(pos) LIST_ENTRY(pos, struct host, link)
-#define TASK_OF(pos) LIST_ENTRY(pos, struct task, link)
-
 #endif

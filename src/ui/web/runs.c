@@ -37,15 +37,14 @@ struct kept_run {
     struct run_report report;
     struct arena arena;
 };
-#define RUN_OF(pos) LIST_ENTRY(pos, struct kept_run, link)
 
 static struct list runs = {&runs, &runs}; /* oldest first */
 
 static struct kept_run *find_run(uint64_t id)
 {
-    LIST_EACH(pos, following, &runs)
-        if (RUN_OF(pos)->id == id)
-            return RUN_OF(pos);
+    LIST_EACH_ENTRY(struct kept_run, kept, &runs, link)
+        if (kept->id == id)
+            return kept;
     return NULL;
 }
 
@@ -75,8 +74,7 @@ static void forget_old_runs(void)
 {
     struct kept_run *oldest = NULL;
     int count = 0;
-    LIST_EACH(pos, following, &runs) {
-        struct kept_run *kept = RUN_OF(pos);
+    LIST_EACH_ENTRY(struct kept_run, kept, &runs, link) {
         if (kept->ended_s == 0 || kept->has_journal)
             continue;
         count++;
@@ -324,8 +322,8 @@ static void *follow_runs(void *unused)
 
 static bool is_any_working(void)
 {
-    LIST_EACH(pos, following, &runs)
-        if (runs_is_reporting(RUN_OF(pos)->id) && RUN_OF(pos)->report.phase < PHASE_FINISHED)
+    LIST_EACH_ENTRY(struct kept_run, kept, &runs, link)
+        if (runs_is_reporting(kept->id) && kept->report.phase < PHASE_FINISHED)
             return true;
     return false;
 }
@@ -338,8 +336,7 @@ void runs_await_ends(void)
 
 void runs_leave(void)
 {
-    LIST_EACH(pos, following, &runs) {
-        struct kept_run *kept = RUN_OF(pos);
+    LIST_EACH_ENTRY(struct kept_run, kept, &runs, link) {
         if (kept->is_stored)
             continue;
         if (kept->report.phase >= PHASE_FINISHED)
@@ -370,8 +367,7 @@ static void add_state(const struct kept_run *kept, struct strbuf *json)
 void runs_add(uint64_t serial, struct strbuf *json)
 {
     json_addf(json, "runs:[");
-    LIST_EACH(pos, following, &runs) {
-        const struct kept_run *kept = RUN_OF(pos);
+    LIST_EACH_ENTRY(const struct kept_run, kept, &runs, link) {
         json_addf(json, "{id:'%016llx' ended:%.3f", (unsigned long long)kept->id, kept->ended_s);
         if (kept->serial > serial)
             add_state(kept, json);
@@ -386,10 +382,10 @@ struct surveyed_run *runs_survey(size_t *count)
     struct surveyed_run *all = NULL;
     size_t capacity = 0;
     *count = 0;
-    LIST_EACH(pos, following, &runs) {
+    LIST_EACH_ENTRY(struct kept_run, kept, &runs, link) {
         if (mem_grow((void **)&all, &capacity, *count + 1, sizeof(*all)) < 0)
             need(NULL);
-        all[(*count)++] = RUN_OF(pos)->surveyed;
+        all[(*count)++] = kept->surveyed;
     }
     return all;
 }
@@ -397,8 +393,8 @@ struct surveyed_run *runs_survey(size_t *count)
 uint64_t runs_running_jobs(void)
 {
     uint64_t count = 0;
-    LIST_EACH(pos, following, &runs)
-        count += RUN_OF(pos)->ended_s > 0 ? 0 : RUN_OF(pos)->report.running;
+    LIST_EACH_ENTRY(struct kept_run, kept, &runs, link)
+        count += kept->ended_s > 0 ? 0 : kept->report.running;
     return count;
 }
 

@@ -35,8 +35,8 @@ static void free_upload(struct upload *upload)
 
 void sender_fini(struct sender *sender)
 {
-    LIST_EACH(at, next, &sender->files)
-        free_upload(LIST_ENTRY(at, struct upload, link));
+    LIST_EACH_ENTRY(struct upload, upload, &sender->files, link)
+        free_upload(upload);
     strbuf_fini(&sender->batch);
 }
 

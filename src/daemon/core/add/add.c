@@ -610,8 +610,7 @@ static void complete_applied_items(struct node *node, struct add_job *job)
 
 void add_run(struct node *node)
 {
-    ADD_JOBS_EACH(pos, following, node) {
-        struct add_job *job = ADD_JOB_OF(pos);
+    ADD_JOBS_EACH(job, node) {
         for (size_t i = 0; i < job->count; i++) {
             if (job->items[i].state == ADD_ANSWERED)
                 admit_daemon(node, &job->items[i], true);
@@ -628,8 +627,7 @@ void add_run(struct node *node)
 /* Proposed jobs stay, because the next master may still commit them. */
 void add_master_ended(struct node *node)
 {
-    ADD_JOBS_EACH(pos, following, node) {
-        struct add_job *job = ADD_JOB_OF(pos);
+    ADD_JOBS_EACH(job, node) {
         if (!job->is_proposed)
             abandon_job(node, job);
     }
@@ -637,8 +635,7 @@ void add_master_ended(struct node *node)
 
 void add_term_began(struct node *node)
 {
-    ADD_JOBS_EACH(pos, following, node) {
-        struct add_job *job = ADD_JOB_OF(pos);
+    ADD_JOBS_EACH(job, node) {
         if (job->is_proposed && job->term < node->master_term)
             abandon_job(node, job);
     }
@@ -667,8 +664,8 @@ void add_timer(struct node *node, struct timer *timer)
 
 void add_cancel(struct node *node)
 {
-    ADD_JOBS_EACH(pos, following, node)
-        finish_job(node, ADD_JOB_OF(pos), "this host is halting");
+    ADD_JOBS_EACH(job, node)
+        finish_job(node, job, "this host is halting");
 }
 
 /* ---- rejoining hosts ---- */

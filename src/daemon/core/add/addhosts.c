@@ -108,8 +108,8 @@ int added_answer(struct node *node, struct command_origin *origin,
 
 static bool is_busy(const struct node *node)
 {
-    ADD_JOBS_EACH(pos, following, node) {
-        if (ADD_JOB_OF(pos)->kind == ADD_ASKED)
+    ADD_JOBS_EACH(job, node) {
+        if (job->kind == ADD_ASKED)
             return true;
     }
     return false;

@@ -52,8 +52,8 @@ void addjobs_report(const struct node *node, struct strbuf *report)
 {
     strbuf_addf(report, "%s", strbuf_text(&node->adding.account));
     report->failed |= node->adding.account.failed;
-    ADD_JOBS_EACH(pos, following, node)
-        add_progress_write(node, ADD_JOB_OF(pos), report);
+    ADD_JOBS_EACH(job, node)
+        add_progress_write(node, job, report);
 }
 
 void addjob_destroy(struct node *node, struct add_job *job)
@@ -216,9 +216,9 @@ bool addjobs_are_idle(const struct node *node)
 void addjobs_fini(struct node *node)
 {
     strbuf_fini(&node->adding.reasons);
-    ADD_JOBS_EACH(pos, following, node) {
-        ADD_JOB_OF(pos)->is_begun = false; /* nobody will read its account */
-        addjob_destroy(node, ADD_JOB_OF(pos));
+    ADD_JOBS_EACH(job, node) {
+        job->is_begun = false; /* nobody will read its account */
+        addjob_destroy(node, job);
     }
     strbuf_fini(&node->adding.account);
 }

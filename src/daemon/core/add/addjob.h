@@ -73,7 +73,7 @@ struct add_job {
     uint64_t term;                 /* in which it was proposed */
 };
 
-#define ADD_JOBS_EACH(pos, following, node) LIST_EACH(pos, following, &(node)->adding.jobs)
+#define ADD_JOBS_EACH(job, node) LIST_EACH_ENTRY(struct add_job, job, &(node)->adding.jobs, link)
 #define ADD_JOB_OF(pos) LIST_ENTRY(pos, struct add_job, link)
 /* Walks the items of all jobs. No job may be freed meanwhile. */
 #define ADD_ITEMS_EACH(item, node)                                                                \

@@ -99,8 +99,7 @@ static void ask(struct node *node, struct add_job *job, size_t count)
 
 void hoster_run(struct node *node)
 {
-    ADD_JOBS_EACH(pos, following, node) {
-        struct add_job *job = ADD_JOB_OF(pos);
+    ADD_JOBS_EACH(job, node) {
         size_t count;
         if (is_complete(job, &count) && count)
             ask(node, job, count);

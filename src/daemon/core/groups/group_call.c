@@ -37,26 +37,26 @@ static void arrivals_destroy_if_empty(struct local_arrivals *arrivals)
 
 static void drop_calls(struct list *calls)
 {
-    LIST_EACH(pos, following, calls)
-        call_destroy(CALL_OF(pos));
+    LIST_EACH_ENTRY(struct call, call, calls, link)
+        call_destroy(call);
 }
 
 void group_calls_forget_conn(struct conn *conn)
 {
-    LIST_EACH(pos, following, &conn->group_calls) {
-        struct local_arrivals *arrivals = CALL_OF_CONN(pos)->arrivals;
+    LIST_EACH_ENTRY(struct call, call, &conn->group_calls, of_conn) {
+        struct local_arrivals *arrivals = call->arrivals;
         arrivals->revision = 0;
-        call_destroy(CALL_OF_CONN(pos));
+        call_destroy(call);
         arrivals_destroy_if_empty(arrivals);
     }
 }
 
 void group_calls_fini(struct node *node)
 {
-    LIST_EACH(pos, following, &node->group_calls.local_arrivals) {
-        drop_calls(&ARRIVALS_OF(pos)->calls);
-        drop_calls(&ARRIVALS_OF(pos)->passed);
-        arrivals_destroy_if_empty(ARRIVALS_OF(pos));
+    LIST_EACH_ENTRY(struct local_arrivals, arrivals, &node->group_calls.local_arrivals, link) {
+        drop_calls(&arrivals->calls);
+        drop_calls(&arrivals->passed);
+        arrivals_destroy_if_empty(arrivals);
     }
     pending_barriers_fini(&node->group_calls.pending_barriers);
     timer_stop(node, &node->group_calls.timer);
@@ -86,9 +86,9 @@ static void mark_changed(struct node *node, struct local_arrivals *arrivals)
 
 static struct local_arrivals *arrivals_of(struct node *node, uint64_t group)
 {
-    LIST_EACH(pos, following, &node->group_calls.local_arrivals) {
-        if (ARRIVALS_OF(pos)->group == group)
-            return ARRIVALS_OF(pos);
+    LIST_EACH_ENTRY(struct local_arrivals, arrivals, &node->group_calls.local_arrivals, link) {
+        if (arrivals->group == group)
+            return arrivals;
     }
     struct local_arrivals *arrivals = mem_calloc(1, sizeof(*arrivals));
     if (!arrivals)
@@ -126,8 +126,7 @@ static int32_t check_request(const struct group *group, uint32_t tid,
 static const struct call *oldest_call(const struct local_arrivals *arrivals,
                                       const struct conn *conn, uint32_t tid)
 {
-    LIST_EACH(pos, following, &conn->group_calls) {
-        const struct call *call = CALL_OF_CONN(pos);
+    LIST_EACH_ENTRY(const struct call, call, &conn->group_calls, of_conn) {
         if (call->arrivals == arrivals && call->tid == tid && !call->is_passed)
             return call;
     }
@@ -186,8 +185,7 @@ static int call_add(struct node *node, struct conn *conn, const struct group *gr
 /* The call that TM_ALL_HERE made on behalf of |conn|, or NULL. */
 static struct call *find_call(const struct conn *conn, uint64_t group, bool is_passed)
 {
-    LIST_EACH(pos, following, &conn->group_calls) {
-        struct call *call = CALL_OF_CONN(pos);
+    LIST_EACH_ENTRY(struct call, call, &conn->group_calls, of_conn) {
         if (call->arrivals->group == group && call->generation && call->is_passed == is_passed)
             return call;
     }
@@ -351,12 +349,12 @@ void group_calls_take_back(struct node *node, const struct event *event)
 
 const struct group *group_call_of(const struct node *node, uint32_t tid, enum group_call_kind *kind)
 {
-    LIST_EACH(pos, following, &node->group_calls.local_arrivals) {
-        LIST_EACH(at, next, &ARRIVALS_OF(pos)->calls) {
-            if (CALL_OF(at)->tid != tid)
+    LIST_EACH_ENTRY(struct local_arrivals, arrivals, &node->group_calls.local_arrivals, link) {
+        LIST_EACH_ENTRY(struct call, call, &arrivals->calls, link) {
+            if (call->tid != tid)
                 continue;
-            *kind = CALL_OF(at)->kind;
-            return group_by_id(&node->groups, ARRIVALS_OF(pos)->group);
+            *kind = call->kind;
+            return group_by_id(&node->groups, arrivals->group);
         }
     }
     return NULL;
@@ -439,10 +437,10 @@ static void answer_shm_barrier(struct node *node, const struct local_arrivals *a
     if (!shm_barrier)
         return;
     bool all_pass = true;
-    LIST_EACH(pos, following, &arrivals->calls)
-        all_pass &= CALL_OF(pos)->generation == 0;
-    LIST_EACH(pos, following, &arrivals->passed)
-        all_pass &= CALL_OF(pos)->status == 0;
+    LIST_EACH_ENTRY(struct call, call, &arrivals->calls, link)
+        all_pass &= call->generation == 0;
+    LIST_EACH_ENTRY(struct call, call, &arrivals->passed, link)
+        all_pass &= call->status == 0;
     if (all_pass)
         shm_barrier_open(node, shm_barrier);
     else
@@ -466,8 +464,7 @@ static void answer_calls(struct node *node, struct local_arrivals *arrivals,
     arrivals->revision = group ? group->revision : 0;
     arrivals->numbered = arrivals->local_members = 0;
     arrivals->is_mixed = false;
-    LIST_EACH(pos, following, &arrivals->calls) {
-        struct call *call = CALL_OF(pos);
+    LIST_EACH_ENTRY(struct call, call, &arrivals->calls, link) {
         if (!is_answered(call, group, &call->status)) {
             call->is_in_rounds &= group->view.state != VIEW_ENDED;
             count_call(call, group);
@@ -614,8 +611,7 @@ bool group_calls_run(struct node *node)
     if (!calls->has_changed)
         return false;
     calls->has_changed = false;
-    LIST_EACH(pos, following, &calls->local_arrivals) {
-        struct local_arrivals *arrivals = ARRIVALS_OF(pos);
+    LIST_EACH_ENTRY(struct local_arrivals, arrivals, &calls->local_arrivals, link) {
         if (!arrivals->has_changed)
             continue;
         arrivals->has_changed = false;
@@ -628,8 +624,7 @@ bool group_calls_run(struct node *node)
 void group_calls_passed(struct node *node, const struct wire_cmd_group_pass *pass)
 {
     const struct group *group = group_by_id(&node->groups, pass->group);
-    LIST_EACH(pos, following, &node->group_calls.local_arrivals) {
-        struct local_arrivals *arrivals = ARRIVALS_OF(pos);
+    LIST_EACH_ENTRY(struct local_arrivals, arrivals, &node->group_calls.local_arrivals, link) {
         if (arrivals->group != pass->group)
             continue;
         release_calls(node, arrivals, group);
@@ -642,9 +637,9 @@ void group_calls_passed(struct node *node, const struct wire_cmd_group_pass *pas
 
 void group_calls_restored(struct node *node)
 {
-    LIST_EACH(pos, following, &node->groups.all) {
-        if (GROUP_OF(pos)->view.state != VIEW_ENDED)
-            group_calls_touch(node, GROUP_OF(pos)->id);
+    LIST_EACH_ENTRY(struct group, group, &node->groups.all, link) {
+        if (group->view.state != VIEW_ENDED)
+            group_calls_touch(node, group->id);
     }
     group_calls_changed(node);
 }
@@ -653,18 +648,18 @@ void group_calls_changed(struct node *node)
 {
     shm_barriers_review(node);
     view_barriers_review(node);
-    LIST_EACH(pos, following, &node->group_calls.local_arrivals)
-        mark_changed(node, ARRIVALS_OF(pos));
+    LIST_EACH_ENTRY(struct local_arrivals, arrivals, &node->group_calls.local_arrivals, link)
+        mark_changed(node, arrivals);
     node->group_calls.barriers_changed = true;
 }
 
 void group_calls_again(struct node *node)
 {
     view_barriers_again(node);
-    LIST_EACH(pos, following, &node->group_calls.local_arrivals) {
-        LIST_EACH(at, next, &ARRIVALS_OF(pos)->calls)
-            CALL_OF(at)->is_sent = CALL_OF(at)->is_visited = false;
-        mark_changed(node, ARRIVALS_OF(pos));
+    LIST_EACH_ENTRY(struct local_arrivals, arrivals, &node->group_calls.local_arrivals, link) {
+        LIST_EACH_ENTRY(struct call, call, &arrivals->calls, link)
+            call->is_sent = call->is_visited = false;
+        mark_changed(node, arrivals);
     }
 }
 
@@ -712,9 +707,9 @@ void pending_barriers_run(struct node *node)
         return;
     calls->barriers_changed = !view_ends_run(node);
     pending_barriers_review(&calls->pending_barriers, &node->groups, node->now_ns);
-    LIST_EACH(pos, following, &calls->pending_barriers) {
-        if (PENDING_OF(pos)->state == PENDING_DECIDED)
-            propose_pass(node, PENDING_OF(pos));
+    LIST_EACH_ENTRY(struct pending_barrier, pending, &calls->pending_barriers, link) {
+        if (pending->state == PENDING_DECIDED)
+            propose_pass(node, pending);
     }
     set_timer(node);
 }
@@ -725,9 +720,9 @@ void group_calls_timer(struct node *node, struct timer *timer)
     calls->barriers_changed = true;
     if (calls->batch_until_ns && calls->batch_until_ns <= node->now_ns) {
         calls->batch_until_ns = 0;
-        LIST_EACH(pos, following, &calls->local_arrivals) {
-            ARRIVALS_OF(pos)->is_overdue = true;
-            mark_changed(node, ARRIVALS_OF(pos));
+        LIST_EACH_ENTRY(struct local_arrivals, arrivals, &calls->local_arrivals, link) {
+            arrivals->is_overdue = true;
+            mark_changed(node, arrivals);
         }
     }
     set_timer(node);

@@ -141,8 +141,8 @@ static int describe_all(const struct node *node, struct arena *arena,
     if (!infos)
         return -1;
     *list = (struct wire_group_info_list){0, infos};
-    LIST_EACH(pos, following, &node->groups.all) {
-        if (group_describe(node, GROUP_OF(pos), arena, &infos[list->count++]) < 0)
+    LIST_EACH_ENTRY(struct group, group, &node->groups.all, link) {
+        if (group_describe(node, group, arena, &infos[list->count++]) < 0)
             return -1;
     }
     return 0;

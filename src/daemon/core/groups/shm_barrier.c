@@ -5,13 +5,11 @@
 #include "base/mem.h"
 #include "core/state/state.h"
 
-#define SHM_BARRIER_OF(pos) LIST_ENTRY(pos, struct shm_barrier_record, link)
-
 struct shm_barrier_record *shm_barrier_find(const struct node *node, uint64_t group)
 {
-    LIST_EACH(pos, following, &node->shm_barriers) {
-        if (SHM_BARRIER_OF(pos)->group == group)
-            return SHM_BARRIER_OF(pos);
+    LIST_EACH_ENTRY(struct shm_barrier_record, shm_barrier, &node->shm_barriers, link) {
+        if (shm_barrier->group == group)
+            return shm_barrier;
     }
     return NULL;
 }
@@ -53,8 +51,7 @@ static struct shm_barrier_outcome outcome_of(const struct shm_barrier_record *sh
 bool shm_barrier_closed(struct node *node, const struct event *event,
                         struct shm_barrier_outcome *outcome)
 {
-    LIST_EACH(pos, following, &node->shm_barriers) {
-        struct shm_barrier_record *shm_barrier = SHM_BARRIER_OF(pos);
+    LIST_EACH_ENTRY(struct shm_barrier_record, shm_barrier, &node->shm_barriers, link) {
         if (shm_barrier->ticket == event->ticket) {
             *outcome = outcome_of(shm_barrier, event->count);
             free_record(shm_barrier);
@@ -90,14 +87,13 @@ static struct shm_barrier_record *create_barrier(struct node *node, const struct
 
 void shm_barriers_close_all(struct node *node)
 {
-    LIST_EACH(pos, following, &node->shm_barriers)
-        close_barrier(node, SHM_BARRIER_OF(pos));
+    LIST_EACH_ENTRY(struct shm_barrier_record, shm_barrier, &node->shm_barriers, link)
+        close_barrier(node, shm_barrier);
 }
 
 void shm_barriers_review(struct node *node)
 {
-    LIST_EACH(pos, following, &node->shm_barriers) {
-        struct shm_barrier_record *shm_barrier = SHM_BARRIER_OF(pos);
+    LIST_EACH_ENTRY(struct shm_barrier_record, shm_barrier, &node->shm_barriers, link) {
         const struct group *group = group_by_id(&node->groups, shm_barrier->group);
         if (!group || group->changes != shm_barrier->changes)
             close_barrier(node, shm_barrier);
@@ -138,12 +134,8 @@ static struct conn **members_of(struct node *node, const struct group *group,
 static bool pays_for_one(const struct node *node, const struct group *group)
 {
     enum { BARRIERS_MAX = 32 };
-    size_t count = 0;
-    if (group->view.state != VIEW_OPEN || group->size < 2 || group->lost)
-        return false;
-    LIST_EACH(pos, following, &node->shm_barriers)
-        count++;
-    return count < BARRIERS_MAX;
+    return group->view.state == VIEW_OPEN && group->size >= 2 && !group->lost &&
+           list_length(&node->shm_barriers) < BARRIERS_MAX;
 }
 
 void shm_barrier_offer(struct node *node, const struct group *group, shm_barrier_member_f member,

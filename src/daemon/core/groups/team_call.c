@@ -171,8 +171,8 @@ void teams_react(struct node *node)
     if (!teams->has_changed)
         return;
     teams->has_changed = false;
-    LIST_EACH(pos, following, &teams->all)
-        react_to_team(node, TEAM_OF(pos));
+    LIST_EACH_ENTRY(struct team, team, &teams->all, link)
+        react_to_team(node, team);
     if (list_is_empty(&teams->all))
         map_fini(&teams->spawned);
     group_calls_changed(node);

@@ -109,8 +109,8 @@ static bool calls_suit_rounds(const struct view_barrier *barrier,
 static void enter_rounds(struct view_barrier *barrier, struct local_arrivals *arrivals,
                          bool is_ready)
 {
-    LIST_EACH(pos, following, &arrivals->calls)
-        CALL_OF(pos)->is_in_rounds = CALL_OF(pos)->name.number != 0;
+    LIST_EACH_ENTRY(struct call, call, &arrivals->calls, link)
+        call->is_in_rounds = call->name.number != 0;
     rounds_arrive(&barrier->rounds, CALL_OF(arrivals->calls.next)->stamp, is_ready);
 }
 
@@ -159,8 +159,8 @@ static bool advance_rounds(struct node *node, struct view_barrier *barrier,
         enter_rounds(barrier, arrivals, are_ready(node, arrivals));
     const enum rounds_move move = send_tokens(node, barrier, group);
     if (move == ROUNDS_PASS) {
-        LIST_EACH(pos, following, &arrivals->calls)
-            CALL_OF(pos)->has_passed_rounds = CALL_OF(pos)->is_in_rounds;
+        LIST_EACH_ENTRY(struct call, call, &arrivals->calls, link)
+            call->has_passed_rounds = call->is_in_rounds;
         barrier->patience_until_ns = 0;
         if (barrier->rounds.were_all_ready)
             hand_over(node, barrier, group->id);
@@ -214,8 +214,7 @@ static void report_stop(struct node *node, struct view_barrier *barrier, const s
                                         .view = barrier->view,
                                         .passed = barrier->rounds.passed + barrier->passed_by_tasks,
                                         .calls = {0, names}};
-    LIST_EACH(pos, following, &arrivals->calls) {
-        const struct call *call = CALL_OF(pos);
+    LIST_EACH_ENTRY(const struct call, call, &arrivals->calls, link) {
         if (!is_next(barrier, call))
             continue;
         stopped->kind = (uint8_t)call->kind;

@@ -190,9 +190,9 @@ bool view_ends_run(struct node *node)
 bool views_end_all(struct node *node)
 {
     ends_of(node)->none_until_ns = node->now_ns + NO_VIEWS_NS;
-    LIST_EACH(pos, following, &node->groups.all) {
-        if (GROUP_OF(pos)->view.state != VIEW_ENDED)
-            end_of(node, GROUP_OF(pos));
+    LIST_EACH_ENTRY(struct group, group, &node->groups.all, link) {
+        if (group->view.state != VIEW_ENDED)
+            end_of(node, group);
     }
     return !groups_have_views(&node->groups);
 }

@@ -42,8 +42,7 @@ void all_applied_answer(struct node *node, struct command *command, struct messa
 
 static void all_have(struct node *node, uint64_t index)
 {
-    LIST_EACH(pos, following, &node->waits.all) {
-        struct wait *wait = LIST_ENTRY(pos, struct wait, link);
+    LIST_EACH_ENTRY(struct wait, wait, &node->waits.all, link) {
         if (wait->kind != WAIT_ALL_APPLIED)
             continue;
         if (wait->index > index)
@@ -59,8 +58,7 @@ void all_applied_message(struct node *node, uint64_t peer, const struct message 
 
 void all_applied_resend(struct node *node)
 {
-    LIST_EACH(pos, following, &node->waits.all) {
-        const struct wait *wait = LIST_ENTRY(pos, struct wait, link);
+    LIST_EACH_ENTRY(const struct wait, wait, &node->waits.all, link) {
         if (wait->kind == WAIT_ALL_APPLIED)
             ask_master(node, wait);
     }
@@ -128,8 +126,7 @@ static bool all_have_applied(const struct node *node, uint64_t index)
 
 void all_applied_run(struct node *node)
 {
-    LIST_EACH(pos, following, &node->all_applied.queries) {
-        struct query *query = LIST_ENTRY(pos, struct query, link);
+    LIST_EACH_ENTRY(struct query, query, &node->all_applied.queries, link) {
         struct message message = {.type = DM_ALL_APPLIED,
                                   .dm_all_applied = {.index = query->index}};
         if (!all_have_applied(node, query->index))
@@ -144,6 +141,6 @@ void all_applied_run(struct node *node)
 
 void all_applied_fini(struct node *node)
 {
-    LIST_EACH(pos, following, &node->all_applied.queries)
-        query_destroy(LIST_ENTRY(pos, struct query, link));
+    LIST_EACH_ENTRY(struct query, query, &node->all_applied.queries, link)
+        query_destroy(query);
 }

@@ -7,8 +7,6 @@
 #include "core/replicated/mbox_request.h"
 #include "core/state/wait.h"
 
-#define COMMAND_OF(pos) LIST_ENTRY(pos, struct command, link)
-
 void commands_init(struct commands *commands)
 {
     *commands = (struct commands){0};
@@ -31,8 +29,8 @@ static void command_destroy(struct node *node, struct command *command)
 
 static void destroy_all(struct node *node, struct list *commands)
 {
-    LIST_EACH(pos, following, commands)
-        command_destroy(node, COMMAND_OF(pos));
+    LIST_EACH_ENTRY(struct command, command, commands, link)
+        command_destroy(node, command);
 }
 
 void commands_fini(struct node *node)
@@ -95,17 +93,17 @@ void command_submit_end(struct node *node, uint32_t tid, bool is_lost, int32_t h
 /* The lowest number that is not applied yet. The list of open commands is in ascending order. */
 static uint64_t floor_of(const struct commands *commands, enum command_lane lane)
 {
-    LIST_EACH(pos, following, &commands->open) {
-        if (COMMAND_OF(pos)->id.lane == lane)
-            return COMMAND_OF(pos)->id.number;
+    LIST_EACH_ENTRY(struct command, command, &commands->open, link) {
+        if (command->id.lane == lane)
+            return command->id.number;
     }
     return commands->last_number[lane] + 1;
 }
 
 static bool order_is_open(const struct commands *commands, uint32_t order)
 {
-    LIST_EACH(pos, following, &commands->open) {
-        if (order && COMMAND_OF(pos)->order == order)
+    LIST_EACH_ENTRY(struct command, command, &commands->open, link) {
+        if (order && command->order == order)
             return true;
     }
     return false;
@@ -129,8 +127,7 @@ static void open_command(struct commands *commands, struct command *command)
 
 static void open_queued(struct commands *commands, enum command_lane lane)
 {
-    LIST_EACH(pos, following, &commands->queued[lane]) {
-        struct command *command = COMMAND_OF(pos);
+    LIST_EACH_ENTRY(struct command, command, &commands->queued[lane], link) {
         if (order_is_open(commands, command->order))
             continue;
         if (lane_is_full(commands, lane, command->body.length))
@@ -208,24 +205,23 @@ bool commands_run(struct node *node)
         return false;
     open_queued(commands, COMMAND_SHORT);
     open_queued(commands, COMMAND_LONG);
-    LIST_EACH(pos, following, &commands->open) {
-        if (!COMMAND_OF(pos)->is_sent && !timer_is_set(&commands->timer))
-            appended |= propose_request(node, master, COMMAND_OF(pos));
+    LIST_EACH_ENTRY(struct command, command, &commands->open, link) {
+        if (!command->is_sent && !timer_is_set(&commands->timer))
+            appended |= propose_request(node, master, command);
     }
     return appended;
 }
 
 void commands_resend(struct node *node)
 {
-    LIST_EACH(pos, following, &node->commands.open)
-        COMMAND_OF(pos)->is_sent = false;
+    LIST_EACH_ENTRY(struct command, command, &node->commands.open, link)
+        command->is_sent = false;
 }
 
 static void forget_conn(struct node *node, struct list *commands, const struct conn *conn,
                         bool destroy)
 {
-    LIST_EACH(pos, following, commands) {
-        struct command *command = COMMAND_OF(pos);
+    LIST_EACH_ENTRY(struct command, command, commands, link) {
         if (command->conn != conn)
             continue;
         command->conn = NULL;
@@ -244,8 +240,7 @@ void commands_forget_conn(struct node *node, const struct conn *conn)
 
 static struct command *open_find(const struct commands *commands, const struct command_id *id)
 {
-    LIST_EACH(pos, following, &commands->open) {
-        struct command *command = COMMAND_OF(pos);
+    LIST_EACH_ENTRY(struct command, command, &commands->open, link) {
         if (command->id.lane == id->lane && command->id.number == id->number)
             return command;
     }
@@ -518,9 +513,9 @@ void command_waits(struct node *node, struct command_origin *origin)
 
 struct command *command_waiting(const struct node *node, uint64_t number)
 {
-    LIST_EACH(pos, following, &node->commands.waiting) {
-        if (COMMAND_OF(pos)->id.number == number)
-            return COMMAND_OF(pos);
+    LIST_EACH_ENTRY(struct command, command, &node->commands.waiting, link) {
+        if (command->id.number == number)
+            return command;
     }
     return NULL;
 }
@@ -592,12 +587,11 @@ void commands_restored(struct node *node)
     struct list waiting;
     list_init(&waiting);
     list_splice_back(&waiting, &commands->waiting);
-    LIST_EACH(pos, following, &waiting) {
-        list_remove(pos);
-        settle_restored(node, COMMAND_OF(pos));
+    LIST_EACH_ENTRY(struct command, command, &waiting, link) {
+        list_remove(&command->link);
+        settle_restored(node, command);
     }
-    LIST_EACH(pos, following, &commands->open) {
-        struct command *command = COMMAND_OF(pos);
+    LIST_EACH_ENTRY(struct command, command, &commands->open, link) {
         command->id.floor = command->id.number;
         if (!applied_knows(&commands->applied, &command->id))
             continue;

@@ -53,8 +53,8 @@ static bool has_declared(const struct node *node, uint32_t tid)
  * it then stands for a job of Python, a detached run or the output of a team. */
 static bool has_kept_jobs(const struct node *node)
 {
-    LIST_EACH(pos, following, &node->mboxes.classes) {
-        const char *name = MBOX_CLASS_OF(pos)->name;
+    LIST_EACH_ENTRY(struct mbox_class, class, &node->mboxes.classes, link) {
+        const char *name = class->name;
 
         if (str_has_prefix(name, HOLDERS_KEPT) && !str_equal(name, HOLDERS_SPAWNED) &&
             !str_equal(name, HOLDERS_GUESTS) && !str_equal(name, HOLDERS_AWAY))
@@ -442,8 +442,8 @@ void await_halt_request(struct node *node, struct conn *conn, const struct messa
 
 void holders_list_runs(const struct node *node, struct strbuf *names)
 {
-    LIST_EACH(pos, following, &node->mboxes.classes) {
-        const char *name = MBOX_CLASS_OF(pos)->name;
+    LIST_EACH_ENTRY(struct mbox_class, class, &node->mboxes.classes, link) {
+        const char *name = class->name;
         if (str_has_prefix(name, HOLDERS_RUN))
             strbuf_addf(names, "%s%s", names->length ? " " : "", name + sizeof(HOLDERS_RUN) - 1);
     }

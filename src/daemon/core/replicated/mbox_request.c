@@ -121,9 +121,9 @@ static void confirm(struct node *node, uint64_t number)
 
 void mbox_confirm_own(struct node *node)
 {
-    LIST_EACH(pos, following, &node->mboxes.taken) {
-        if (MBOX_TAKEN_OF(pos)->epoch == node->config.epoch)
-            confirm(node, MBOX_TAKEN_OF(pos)->number);
+    LIST_EACH_ENTRY(struct mbox_taken, taken, &node->mboxes.taken, link) {
+        if (taken->epoch == node->config.epoch)
+            confirm(node, taken->number);
     }
 }
 

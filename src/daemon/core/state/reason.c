@@ -53,8 +53,7 @@ void reason_tell_adders(struct node *node, uint64_t epoch, const char *text)
         node_send(node, epoch, &message);
         return;
     }
-    LIST_EACH(pos, following, &node->commands.open) {
-        const struct command *command = LIST_ENTRY(pos, struct command, link);
+    LIST_EACH_ENTRY(const struct command, command, &node->commands.open, link) {
         const struct slice *body = &command->body;
         if (command->conn && command->id.lane == COMMAND_LONG &&
             message_decode(body->data, body->length, &node->scratch, &message) == 0 &&

@@ -127,8 +127,8 @@ static void lose_parts(struct node *node, struct wait *wait, uint64_t host)
 
 void waits_host_gone(struct node *node, uint64_t host)
 {
-    LIST_EACH(pos, following, &node->waits.all)
-        lose_parts(node, LIST_ENTRY(pos, struct wait, link), host);
+    LIST_EACH_ENTRY(struct wait, wait, &node->waits.all, link)
+        lose_parts(node, wait, host);
 }
 
 void wait_timer(struct node *node, struct timer *timer)
@@ -138,8 +138,7 @@ void wait_timer(struct node *node, struct timer *timer)
 
 void waits_forget_conn(struct node *node, const struct conn *conn)
 {
-    LIST_EACH(pos, following, &node->waits.all) {
-        struct wait *wait = LIST_ENTRY(pos, struct wait, link);
+    LIST_EACH_ENTRY(struct wait, wait, &node->waits.all, link) {
         if (wait->asker.conn != conn)
             continue;
         /* Children already started here belong to a spawn that goes on. */
@@ -152,8 +151,7 @@ void waits_forget_conn(struct node *node, const struct conn *conn)
 
 void waits_forget_peer(struct node *node, uint64_t peer)
 {
-    LIST_EACH(pos, following, &node->waits.all) {
-        struct wait *wait = LIST_ENTRY(pos, struct wait, link);
+    LIST_EACH_ENTRY(struct wait, wait, &node->waits.all, link) {
         if (wait->asker.peer == peer && wait->kind != WAIT_START)
             wait_destroy(node, wait);
     }

@@ -34,8 +34,8 @@ static void asker_destroy(struct applied_asker *asker)
 
 void applied_fini(struct applied *applied)
 {
-    LIST_EACH(pos, following, &applied->askers)
-        asker_destroy(APPLIED_ASKER_OF(pos));
+    LIST_EACH_ENTRY(struct applied_asker, asker, &applied->askers, link)
+        asker_destroy(asker);
     map_fini(&applied->by_asker);
     applied_init(applied);
 }
@@ -164,11 +164,11 @@ int applied_save(const struct applied *applied, struct arena *arena,
     size_t count = 0;
     if (!records)
         return -1;
-    LIST_EACH(pos, following, &applied->askers) {
+    LIST_EACH_ENTRY(struct applied_asker, asker, &applied->askers, link) {
         for (size_t i = 0; i < COMMAND_LANES; i++, count++) {
-            records[count].asker = APPLIED_ASKER_OF(pos)->asker;
+            records[count].asker = asker->asker;
             records[count].lane = (uint8_t)i;
-            if (save_lane(&APPLIED_ASKER_OF(pos)->lanes[i], arena, &records[count]) < 0)
+            if (save_lane(&asker->lanes[i], arena, &records[count]) < 0)
                 return -1;
         }
     }

@@ -49,8 +49,6 @@ struct applied_asker {
     struct applied_lane lanes[COMMAND_LANES];
 };
 
-#define APPLIED_ASKER_OF(pos) LIST_ENTRY(pos, struct applied_asker, link)
-
 struct applied {
     struct list askers;     /* struct applied_asker, in the order of their first request */
     struct map by_asker;

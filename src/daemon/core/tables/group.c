@@ -117,8 +117,8 @@ static void group_destroy(struct groups *groups, struct group *group)
 
 void groups_fini(struct groups *groups)
 {
-    LIST_EACH(pos, following, &groups->all)
-        group_destroy(groups, GROUP_OF(pos));
+    LIST_EACH_ENTRY(struct group, group, &groups->all, link)
+        group_destroy(groups, group);
     map_fini(&groups->by_id);
     map_fini(&groups->by_name);
     map_free_values(&groups->by_tid);
@@ -240,8 +240,7 @@ void groups_task_ended(struct groups *groups, uint32_t tid, bool is_lost)
 
 void groups_lose_leavers(struct groups *groups, uint32_t number)
 {
-    LIST_EACH(pos, following, &groups->all) {
-        struct group *group = GROUP_OF(pos);
+    LIST_EACH_ENTRY(struct group, group, &groups->all, link) {
         const struct view *view = &group->view;
         for (size_t i = 0; view->state != VIEW_ENDED && i < view->count; i++) {
             struct group_seat *seat = &group->seats[i];
@@ -255,8 +254,7 @@ void groups_lose_leavers(struct groups *groups, uint32_t number)
 
 void groups_host_gone(struct groups *groups, uint32_t number)
 {
-    LIST_EACH(pos, following, &groups->all) {
-        struct group *group = GROUP_OF(pos);
+    LIST_EACH_ENTRY(struct group, group, &groups->all, link) {
         view_host_gone(&group->view, number);
         for (size_t i = group->seat_count, left = group->size; i-- > 0 && left;) {
             const uint32_t tid = group->seats[i].tid;
@@ -301,8 +299,8 @@ int groups_pass(struct groups *groups, const struct wire_cmd_group_pass *pass, u
 
 bool groups_have_views(const struct groups *groups)
 {
-    LIST_EACH(pos, following, &groups->all) {
-        if (GROUP_OF(pos)->view.state != VIEW_ENDED)
+    LIST_EACH_ENTRY(struct group, group, &groups->all, link) {
+        if (group->view.state != VIEW_ENDED)
             return true;
     }
     return false;
@@ -310,8 +308,7 @@ bool groups_have_views(const struct groups *groups)
 
 void groups_forget_views(struct groups *groups)
 {
-    LIST_EACH(pos, following, &groups->all) {
-        struct group *group = GROUP_OF(pos);
+    LIST_EACH_ENTRY(struct group, group, &groups->all, link) {
         view_fini(&group->view);
         for (size_t i = 0; i < group->seat_count; i++)
             group_set_viewing(group, i, false);
@@ -343,9 +340,9 @@ int groups_save(const struct groups *groups, struct arena *arena, struct wire_cm
     state->last_group = groups->last_id;
     state->groups = (struct wire_group_list){0, records};
     state->views = (struct wire_view_list){0, views};
-    LIST_EACH(pos, following, &groups->all) {
-        if (save_group(GROUP_OF(pos), arena, &records[state->groups.count++]) < 0 ||
-            view_save(GROUP_OF(pos), arena, &views[state->views.count++]) < 0)
+    LIST_EACH_ENTRY(struct group, group, &groups->all, link) {
+        if (save_group(group, arena, &records[state->groups.count++]) < 0 ||
+            view_save(group, arena, &views[state->views.count++]) < 0)
             return -1;
     }
     return 0;

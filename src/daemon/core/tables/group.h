@@ -98,8 +98,6 @@ static inline void group_set_viewing(struct group *group, size_t instance, bool 
     group->seats[instance].is_viewing = is_viewing;
 }
 
-#define GROUP_OF(pos) LIST_ENTRY(pos, struct group, link)
-
 void groups_init(struct groups *groups);
 void groups_fini(struct groups *groups);
 

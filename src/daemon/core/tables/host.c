@@ -21,8 +21,8 @@ static void host_destroy(struct host *host)
 
 void host_table_fini(struct host_table *table)
 {
-    LIST_EACH(pos, following, &table->hosts)
-        host_destroy(HOST_OF(pos));
+    LIST_EACH_ENTRY(struct host, host, &table->hosts, link)
+        host_destroy(host);
     map_fini(&table->by_number);
     map_fini(&table->by_epoch);
     map_fini(&table->by_name);
@@ -40,8 +40,8 @@ void hosts_change_fini(struct hosts_change *change)
 {
     LIST_EACH(pos, following, &change->added)
         list_remove(pos);
-    LIST_EACH(pos, following, &change->removed)
-        host_destroy(HOST_OF(pos));
+    LIST_EACH_ENTRY(struct host, host, &change->removed, link)
+        host_destroy(host);
     hosts_change_init(change);
 }
 

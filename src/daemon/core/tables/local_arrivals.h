@@ -50,7 +50,5 @@ struct local_arrivals {
 };
 
 #define CALL_OF(pos) LIST_ENTRY(pos, struct call, link)
-#define CALL_OF_CONN(pos) LIST_ENTRY(pos, struct call, of_conn)
-#define ARRIVALS_OF(pos) LIST_ENTRY(pos, struct local_arrivals, link)
 
 #endif

@@ -261,12 +261,11 @@ static void taken_destroy(struct mboxes *mboxes, struct mbox_taken *taken)
 
 void mboxes_fini(struct mboxes *mboxes)
 {
-    LIST_EACH(pos, following, &mboxes->waiters)
-        mbox_waiter_destroy(mboxes, MBOX_WAITER_OF(pos));
-    LIST_EACH(pos, following, &mboxes->taken)
-        taken_destroy(mboxes, MBOX_TAKEN_OF(pos));
-    LIST_EACH(pos, following, &mboxes->classes) {
-        struct mbox_class *class = MBOX_CLASS_OF(pos);
+    LIST_EACH_ENTRY(struct mbox_waiter, waiter, &mboxes->waiters, link)
+        mbox_waiter_destroy(mboxes, waiter);
+    LIST_EACH_ENTRY(struct mbox_taken, taken, &mboxes->taken, link)
+        taken_destroy(mboxes, taken);
+    LIST_EACH_ENTRY(struct mbox_class, class, &mboxes->classes, link) {
         while (class->count)
             entry_remove(mboxes, class, &class->entries[class->count - 1]);
         class_destroy_if_empty(mboxes, class);
@@ -284,17 +283,17 @@ void mboxes_fini(struct mboxes *mboxes)
 
 const struct mbox_taken *mboxes_taken(const struct mboxes *mboxes, uint64_t epoch, uint64_t number)
 {
-    LIST_EACH(pos, following, &mboxes->taken) {
-        if (MBOX_TAKEN_OF(pos)->epoch == epoch && MBOX_TAKEN_OF(pos)->number == number)
-            return MBOX_TAKEN_OF(pos);
+    LIST_EACH_ENTRY(struct mbox_taken, taken, &mboxes->taken, link) {
+        if (taken->epoch == epoch && taken->number == number)
+            return taken;
     }
     return NULL;
 }
 
 bool mboxes_waits(const struct mboxes *mboxes, uint64_t epoch, uint64_t number)
 {
-    LIST_EACH(pos, following, &mboxes->waiters) {
-        const struct mbox_asker *asker = &MBOX_WAITER_OF(pos)->asker;
+    LIST_EACH_ENTRY(struct mbox_waiter, waiter, &mboxes->waiters, link) {
+        const struct mbox_asker *asker = &waiter->asker;
         if (asker->epoch == epoch && asker->number == number)
             return true;
     }
@@ -303,8 +302,7 @@ bool mboxes_waits(const struct mboxes *mboxes, uint64_t epoch, uint64_t number)
 
 void mboxes_confirm(struct mboxes *mboxes, uint64_t epoch, uint64_t number)
 {
-    LIST_EACH(pos, following, &mboxes->taken) {
-        struct mbox_taken *taken = MBOX_TAKEN_OF(pos);
+    LIST_EACH_ENTRY(struct mbox_taken, taken, &mboxes->taken, link) {
         if (taken->epoch == epoch && taken->number == number)
             taken_destroy(mboxes, taken);
     }
@@ -405,8 +403,7 @@ static int serve(struct mboxes *mboxes, struct mbox_waiter *waiter, struct mbox_
 
 static int serve_waiters(struct mboxes *mboxes, struct mbox_class *class, int32_t index)
 {
-    LIST_EACH(pos, following, &mboxes->waiters) {
-        struct mbox_waiter *waiter = MBOX_WAITER_OF(pos);
+    LIST_EACH_ENTRY(struct mbox_waiter, waiter, &mboxes->waiters, link) {
         struct mbox_entry *entry = entry_find(class, index, false);
         bool fits = waiter->flags & MBOX_FIRST_AVAIL ? waiter->index <= index
                                                      : waiter->index == index;
@@ -562,8 +559,7 @@ void mboxes_reset(struct mboxes *mboxes, const char *name, int32_t index,
                   const struct wire_u32s *tids)
 {
     struct reset reset = {index, tids};
-    LIST_EACH(pos, following, &mboxes->classes) {
-        struct mbox_class *class = MBOX_CLASS_OF(pos);
+    LIST_EACH_ENTRY(struct mbox_class, class, &mboxes->classes, link) {
         if (!*name || strcmp(class->name, name) == 0)
             entries_sweep(mboxes, class, is_reset, &reset);
     }
@@ -621,9 +617,9 @@ static void disown(struct mboxes *mboxes, uint32_t tid, const struct owners *own
 
 static void waiters_ended(struct mboxes *mboxes, const struct owners *owners)
 {
-    LIST_EACH(pos, following, &mboxes->waiters) {
-        if (is_of(MBOX_WAITER_OF(pos)->asker.tid, owners))
-            mbox_waiter_destroy(mboxes, MBOX_WAITER_OF(pos));
+    LIST_EACH_ENTRY(struct mbox_waiter, waiter, &mboxes->waiters, link) {
+        if (is_of(waiter->asker.tid, owners))
+            mbox_waiter_destroy(mboxes, waiter);
     }
 }
 
@@ -645,8 +641,8 @@ void mboxes_host_gone(struct mboxes *mboxes, uint32_t number, uint64_t epoch)
             disown(mboxes, tid, &owners);
     }
     waiters_ended(mboxes, &owners);
-    LIST_EACH(pos, following, &mboxes->taken) {
-        if (MBOX_TAKEN_OF(pos)->epoch == epoch)
-            taken_destroy(mboxes, MBOX_TAKEN_OF(pos));
+    LIST_EACH_ENTRY(struct mbox_taken, taken, &mboxes->taken, link) {
+        if (taken->epoch == epoch)
+            taken_destroy(mboxes, taken);
     }
 }

@@ -110,9 +110,6 @@ struct mboxes {
     uint64_t changes;      /* counts changes of entries; not replicated */
 };
 
-#define MBOX_CLASS_OF(pos) LIST_ENTRY(pos, struct mbox_class, link)
-#define MBOX_BODY_OF(pos) LIST_ENTRY(pos, struct mbox_body, link)
-#define MBOX_WAITER_OF(pos) LIST_ENTRY(pos, struct mbox_waiter, link)
 #define MBOX_TAKEN_OF(pos) LIST_ENTRY(pos, struct mbox_taken, link)
 
 void mboxes_init(struct mboxes *mboxes);

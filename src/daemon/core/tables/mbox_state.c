@@ -6,14 +6,6 @@
 
 #include <string.h>
 
-static size_t list_count(const struct list *head)
-{
-    size_t count = 0;
-    LIST_EACH(pos, following, head)
-        count++;
-    return count;
-}
-
 /* ---- lists for tasks ---- */
 
 /* True for a wildcard. As in PVM 3.4, a backslash escapes it unless the backslash begins the
@@ -80,12 +72,11 @@ int mboxes_list(const struct mboxes *mboxes, const char *pattern, struct arena *
                 struct wire_mbox_class_list *classes)
 {
     struct wire_mbox_class *records =
-        arena_calloc(arena, list_count(&mboxes->classes), sizeof(*records));
+        arena_calloc(arena, list_length(&mboxes->classes), sizeof(*records));
     size_t count = 0;
     if (!records)
         return -1;
-    LIST_EACH(pos, following, &mboxes->classes) {
-        const struct mbox_class *class = MBOX_CLASS_OF(pos);
+    LIST_EACH_ENTRY(const struct mbox_class, class, &mboxes->classes, link) {
         if (mbox_pattern_matches(pattern, class->name) &&
             list_class(class, arena, &records[count++]) < 0)
             return -1;
@@ -100,12 +91,11 @@ static int save_bodies(const struct mboxes *mboxes, struct arena *arena,
                        struct wire_mbox_body_list *list)
 {
     struct wire_mbox_body *records =
-        arena_calloc(arena, list_count(&mboxes->bodies), sizeof(*records));
+        arena_calloc(arena, list_length(&mboxes->bodies), sizeof(*records));
     if (!records)
         return -1;
     list->items = records;
-    LIST_EACH(pos, following, &mboxes->bodies) {
-        const struct mbox_body *body = MBOX_BODY_OF(pos);
+    LIST_EACH_ENTRY(const struct mbox_body, body, &mboxes->bodies, link) {
         const struct slice *first = &body->pieces.items[0];
         records[list->count++] =
             (struct wire_mbox_body){body->number, (uint32_t)body->length,
@@ -135,12 +125,12 @@ static int save_classes(const struct mboxes *mboxes, struct arena *arena,
                         struct wire_mbox_box_list *list)
 {
     struct wire_mbox_box *records =
-        arena_calloc(arena, list_count(&mboxes->classes), sizeof(*records));
+        arena_calloc(arena, list_length(&mboxes->classes), sizeof(*records));
     if (!records)
         return -1;
     list->items = records;
-    LIST_EACH(pos, following, &mboxes->classes) {
-        if (save_class(MBOX_CLASS_OF(pos), arena, &records[list->count++]) < 0)
+    LIST_EACH_ENTRY(struct mbox_class, class, &mboxes->classes, link) {
+        if (save_class(class, arena, &records[list->count++]) < 0)
             return -1;
     }
     return 0;
@@ -150,12 +140,11 @@ static int save_waiters(const struct mboxes *mboxes, struct arena *arena,
                         struct wire_mbox_waiter_list *list)
 {
     struct wire_mbox_waiter *records =
-        arena_calloc(arena, list_count(&mboxes->waiters), sizeof(*records));
+        arena_calloc(arena, list_length(&mboxes->waiters), sizeof(*records));
     if (!records)
         return -1;
     list->items = records;
-    LIST_EACH(pos, following, &mboxes->waiters) {
-        const struct mbox_waiter *waiter = MBOX_WAITER_OF(pos);
+    LIST_EACH_ENTRY(const struct mbox_waiter, waiter, &mboxes->waiters, link) {
         records[list->count++] = (struct wire_mbox_waiter){
             .asker = waiter->asker.epoch,
             .number = waiter->asker.number,
@@ -171,12 +160,11 @@ static int save_taken(const struct mboxes *mboxes, struct arena *arena,
                       struct wire_mbox_taken_list *list)
 {
     struct wire_mbox_taken *records =
-        arena_calloc(arena, list_count(&mboxes->taken), sizeof(*records));
+        arena_calloc(arena, list_length(&mboxes->taken), sizeof(*records));
     if (!records)
         return -1;
     list->items = records;
-    LIST_EACH(pos, following, &mboxes->taken) {
-        const struct mbox_taken *taken = MBOX_TAKEN_OF(pos);
+    LIST_EACH_ENTRY(const struct mbox_taken, taken, &mboxes->taken, link) {
         records[list->count++] = (struct wire_mbox_taken){
             taken->epoch, taken->number, taken->status, taken->body ? taken->body->number : 0};
     }
@@ -196,8 +184,8 @@ int mboxes_save(const struct mboxes *mboxes, struct arena *arena, struct wire_cm
 
 bool mboxes_fit_small(const struct mboxes *mboxes)
 {
-    LIST_EACH(pos, following, &mboxes->bodies) {
-        if (MBOX_BODY_OF(pos)->pieces.count > 1 || MBOX_BODY_OF(pos)->uploader)
+    LIST_EACH_ENTRY(struct mbox_body, body, &mboxes->bodies, link) {
+        if (body->pieces.count > 1 || body->uploader)
             return false;
     }
     return mboxes->table_bytes + mboxes->body_bytes <= MBOX_SMALL_BYTES_MAX;
@@ -207,8 +195,8 @@ int mboxes_save_pieces(const struct mboxes *mboxes, struct slices *pieces)
 {
     if (mboxes->are_small)
         return 0; /* the records hold the bytes */
-    LIST_EACH(pos, following, &mboxes->bodies) {
-        const struct slices *own = &MBOX_BODY_OF(pos)->pieces;
+    LIST_EACH_ENTRY(struct mbox_body, body, &mboxes->bodies, link) {
+        const struct slices *own = &body->pieces;
         if (slices_add(pieces, own->items, own->count) < 0)
             return -1;
     }

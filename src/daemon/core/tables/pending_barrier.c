@@ -10,8 +10,7 @@
 struct pending_barrier *pending_barrier_find(const struct list *pending_barriers, uint64_t group,
                                              enum group_call_kind kind)
 {
-    LIST_EACH(pos, following, pending_barriers) {
-        struct pending_barrier *pending = PENDING_OF(pos);
+    LIST_EACH_ENTRY(struct pending_barrier, pending, pending_barriers, link) {
         if (pending->state == PENDING_COUNTING && pending->group == group && pending->kind == kind)
             return pending;
     }
@@ -28,8 +27,8 @@ static void destroy_barrier(struct pending_barrier *pending)
 
 void pending_barriers_fini(struct list *pending_barriers)
 {
-    LIST_EACH(pos, following, pending_barriers)
-        destroy_barrier(PENDING_OF(pos));
+    LIST_EACH_ENTRY(struct pending_barrier, pending, pending_barriers, link)
+        destroy_barrier(pending);
 }
 
 static struct pending_barrier *create_barrier(struct list *pending_barriers,
@@ -68,8 +67,7 @@ static bool is_open(const struct group *group, const struct wire_group_call *cal
 static bool is_known(const struct list *pending_barriers, uint64_t group,
                      const struct wire_group_call *call)
 {
-    LIST_EACH(pos, following, pending_barriers) {
-        const struct pending_barrier *pending = PENDING_OF(pos);
+    LIST_EACH_ENTRY(const struct pending_barrier, pending, pending_barriers, link) {
         if (pending->group == group && map_get2(&pending->known, call->seat, call->number))
             return true;
     }
@@ -177,8 +175,7 @@ static void review_agreement(struct pending_barrier *pending, const struct group
 void pending_barriers_review(struct list *pending_barriers, const struct groups *groups,
                              uint64_t now_ns)
 {
-    LIST_EACH(pos, following, pending_barriers) {
-        struct pending_barrier *pending = PENDING_OF(pos);
+    LIST_EACH_ENTRY(struct pending_barrier, pending, pending_barriers, link) {
         const struct group *group = group_by_id(groups, pending->group);
         if (group && group->state == GROUP_BROKEN)
             group = NULL; /* the callers' own daemons have answered them */
@@ -196,8 +193,7 @@ void pending_barriers_review(struct list *pending_barriers, const struct groups 
 uint64_t pending_barriers_deadline(const struct list *pending_barriers)
 {
     uint64_t deadline_ns = UINT64_MAX;
-    LIST_EACH(pos, following, pending_barriers) {
-        const struct pending_barrier *pending = PENDING_OF(pos);
+    LIST_EACH_ENTRY(const struct pending_barrier, pending, pending_barriers, link) {
         if (pending->state == PENDING_COUNTING && pending->fails_at_ns &&
             pending->fails_at_ns < deadline_ns)
             deadline_ns = pending->fails_at_ns;

@@ -55,8 +55,6 @@ struct pending_barrier {
     uint64_t revision;    /* of the group, when the calls were last checked */
 };
 
-#define PENDING_OF(pos) LIST_ENTRY(pos, struct pending_barrier, link)
-
 /* Adds the calls of |arrived| that are new and unanswered, and decides full barriers. Returns 0, or
  * -1 without memory; some calls are then missing. */
 int pending_barriers_arrive(struct list *pending_barriers, const struct group *group,

@@ -150,9 +150,9 @@ int rolls_restored(struct rolls *rolls, const struct groups *groups)
         if (!group || entry.key2 >= group->seat_count)
             note_remove(rolls, entry.key, entry.key2);
     }
-    LIST_EACH(pos, following, &groups->all) {
-        for (size_t i = 0; i < GROUP_OF(pos)->seat_count; i++) {
-            if (restore_seat(rolls, GROUP_OF(pos), i) < 0)
+    LIST_EACH_ENTRY(struct group, each, &groups->all, link) {
+        for (size_t i = 0; i < each->seat_count; i++) {
+            if (restore_seat(rolls, each, i) < 0)
                 return -1;
         }
     }

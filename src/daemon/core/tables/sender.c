@@ -28,16 +28,15 @@ void sender_destroy(struct sender *sender)
         return;
     CHECK(list_is_empty(&sender->mcasts));
     list_remove(&sender->link);
-    LIST_EACH(pos, following, &sender->open)
-        mem_free(LIST_ENTRY(pos, struct open_message, link));
+    LIST_EACH_ENTRY(struct open_message, open_message, &sender->open, link)
+        mem_free(open_message);
     map_free_values(&sender->last);
     mem_free(sender);
 }
 
 static struct open_message *find_open(const struct sender *sender, const struct frame *frame)
 {
-    LIST_EACH(pos, following, &sender->open) {
-        struct open_message *open = LIST_ENTRY(pos, struct open_message, link);
+    LIST_EACH_ENTRY(struct open_message, open, &sender->open, link) {
         if (open->receiver == frame->destination && open->sequence == frame->sequence)
             return open;
     }

@@ -68,8 +68,8 @@ static void hold_frames(const struct node *node, struct search *search)
     hold_flows(node, search);
     hold_mcasts(search, &node->mcasts_in);
     hold_mcasts(search, &node->mcasts_out);
-    LIST_EACH(pos, following, &node->unknown_host_frames)
-        hold_tid(search, LIST_ENTRY(pos, struct held_frame, link)->frame.source);
+    LIST_EACH_ENTRY(struct held_frame, held_frame, &node->unknown_host_frames, link)
+        hold_tid(search, held_frame->frame.source);
 }
 
 /* ---- references ---- */

@@ -29,9 +29,9 @@ void ended_fini(struct ended_list *ended)
 
 const struct ended *ended_find(const struct ended_list *ended, uint32_t tid)
 {
-    LIST_EACH(pos, following, &ended->all) {
-        if (LIST_ENTRY(pos, struct ended, link)->tid == tid)
-            return LIST_ENTRY(pos, struct ended, link);
+    LIST_EACH_ENTRY(struct ended, each, &ended->all, link) {
+        if (each->tid == tid)
+            return each;
     }
     return NULL;
 }
@@ -49,8 +49,7 @@ uint64_t ended_first_start_ns(const struct node *node, uint32_t starter)
         if (starter_of(child) == starter)
             first_ns = MIN_OF(first_ns, child->created_ns);
     }
-    LIST_EACH(pos, following, &node->ended.all) {
-        const struct ended *ended = LIST_ENTRY(pos, struct ended, link);
+    LIST_EACH_ENTRY(const struct ended, ended, &node->ended.all, link) {
         if (ended->starter == starter)
             first_ns = MIN_OF(first_ns, ended->created_ns);
     }

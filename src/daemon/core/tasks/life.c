@@ -65,8 +65,7 @@ void ended_senders_trim(struct node *node)
 {
     if (!list_is_empty(&node->unknown_host_frames))
         return;
-    LIST_EACH(pos, following, &node->ended_senders) {
-        struct sender *sender = LIST_ENTRY(pos, struct sender, link);
+    LIST_EACH_ENTRY(struct sender, sender, &node->ended_senders, link) {
         if (node->ended_sender_count <= retire_batch(node))
             return;
         if (!has_messages_under_way(node, sender))
@@ -252,8 +251,7 @@ void life_fini(struct node *node)
         keep_sender(node, task);
         task_destroy(&node->tasks, task);
     }
-    LIST_EACH(pos, following, &node->ended_senders) {
-        struct sender *sender = LIST_ENTRY(pos, struct sender, link);
+    LIST_EACH_ENTRY(struct sender, sender, &node->ended_senders, link) {
         mcasts_drop(sender);
         ended_sender_destroy(node, sender);
     }

@@ -94,8 +94,7 @@ static void give_back_idle(struct node *node, enum pool_return returns)
 
 static struct wait *first_waiting(const struct node *node)
 {
-    LIST_EACH(pos, following, &node->waits.all) {
-        struct wait *wait = LIST_ENTRY(pos, struct wait, link);
+    LIST_EACH_ENTRY(struct wait, wait, &node->waits.all, link) {
         if (wait->wants_nodes)
             return wait;
     }
@@ -311,8 +310,7 @@ void mpp_queued(struct node *node, const struct event *event)
     if (!node->mpp.ticket || event->ticket != node->mpp.ticket || !event->text)
         return;
     node_log(node, LOG_LEVEL_INFO, "%s", event->text);
-    LIST_EACH(pos, following, &node->waits.all) {
-        const struct wait *wait = LIST_ENTRY(pos, struct wait, link);
+    LIST_EACH_ENTRY(const struct wait, wait, &node->waits.all, link) {
         if (wait->wants_nodes && node->mpp.may_queue)
             reason_tell_wait(node, wait->number, WIRE_REASON_WAITING "%s", event->text);
     }
@@ -396,8 +394,7 @@ void mpp_lost(struct node *node, const struct event *event)
  * the parts that wait for nodes. */
 void mpp_cancel(struct node *node, uint64_t peer, uint32_t number)
 {
-    LIST_EACH(pos, following, &node->waits.all) {
-        struct wait *wait = LIST_ENTRY(pos, struct wait, link);
+    LIST_EACH_ENTRY(struct wait, wait, &node->waits.all, link) {
         if (wait->asker.peer != peer || (number && wait->asker.wait != number))
             continue;
         wait->program.is_cancelled = true;
@@ -446,9 +443,7 @@ static void abandon_spawn(struct node *node, const struct wait *wait)
 
 void mpp_abandon(struct node *node, const struct conn *conn)
 {
-    LIST_EACH(pos, following, &node->waits.all) {
-        const struct wait *wait = LIST_ENTRY(pos, struct wait, link);
-
+    LIST_EACH_ENTRY(const struct wait, wait, &node->waits.all, link) {
         if (wait->asker.conn == conn && wait->kind == WAIT_SPAWN)
             abandon_spawn(node, wait);
     }

@@ -166,8 +166,7 @@ static bool was_asked(const struct node *node, const struct watch *watch)
 
 void notify_unknown_hosts(struct node *node)
 {
-    LIST_EACH(pos, following, &node->watches.all) {
-        struct watch *watch = LIST_ENTRY(pos, struct watch, link);
+    LIST_EACH_ENTRY(struct watch, watch, &node->watches.all, link) {
         const struct host *host = host_by_tid(&node->hosts, watch->subject);
         if (!watch->host_is_unknown || (!host && unknown_host_may_join(node, watch->subject)))
             continue;
@@ -384,8 +383,7 @@ void notify_host_gone(struct node *node, const struct host *host)
 {
     static const int32_t order[] = {NOTIFY_HOST_DELETE, NOTIFY_TASK_EXIT};
     for (size_t i = 0; i < ARRAY_LEN(order); i++) {
-        LIST_EACH(pos, following, &node->watches.all) {
-            struct watch *watch = LIST_ENTRY(pos, struct watch, link);
+        LIST_EACH_ENTRY(struct watch, watch, &node->watches.all, link) {
             if (watch->what == order[i] && tid_host_number(watch->subject) == host->info.number)
                 watch_fire(node, watch, 0);
         }
@@ -401,11 +399,10 @@ void notify_hosts_added(struct node *node, const struct hosts_change *change)
         node_fatal(node, "no memory for a notice");
         return;
     }
-    LIST_EACH(pos, following, &change->added)
-        ints[++filled] = (int32_t)tid_of_host(HOST_ADDED(pos)->info.number);
+    LIST_EACH_ENTRY(struct host, host, &change->added, added)
+        ints[++filled] = (int32_t)tid_of_host(host->info.number);
     ints[0] = (int32_t)filled;
-    LIST_EACH(pos, following, &node->watches.all) {
-        struct watch *watch = LIST_ENTRY(pos, struct watch, link);
+    LIST_EACH_ENTRY(struct watch, watch, &node->watches.all, link) {
         if (watch->what != NOTIFY_HOST_ADD)
             continue;
         route_notice(node, watch->watcher, 0, 0, watch->context, watch->tag, ints, filled + 1);
@@ -417,7 +414,7 @@ void notify_hosts_added(struct node *node, const struct hosts_change *change)
 
 void notify_fini(struct node *node)
 {
-    LIST_EACH(pos, following, &node->watches.all)
-        watch_destroy(node, LIST_ENTRY(pos, struct watch, link));
+    LIST_EACH_ENTRY(struct watch, watch, &node->watches.all, link)
+        watch_destroy(node, watch);
     map_fini(&node->watches.lists);
 }

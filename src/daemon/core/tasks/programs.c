@@ -308,8 +308,7 @@ static void fetch_program(struct node *node, struct wait *wait)
 
 void programs_fetched(struct node *node, uint64_t id, uint64_t origin, const char *cause)
 {
-    LIST_EACH(pos, following, &node->waits.all) {
-        struct wait *wait = LIST_ENTRY(pos, struct wait, link);
+    LIST_EACH_ENTRY(struct wait, wait, &node->waits.all, link) {
         struct wait_program *program = &wait->program;
         if (program->state != PROGRAM_FETCHING || program->id != id || program->origin != origin)
             continue;

@@ -111,8 +111,8 @@ static void forward_offer(struct node *node, struct conn *conn, struct conn *oth
 
 static bool waits_already(const struct task *task, const struct conn *conn)
 {
-    LIST_EACH(pos, following, &task->attaches) {
-        if (LIST_ENTRY(pos, struct waiting_attach, link)->conn == conn->id)
+    LIST_EACH_ENTRY(struct waiting_attach, waiting, &task->attaches, link) {
+        if (waiting->conn == conn->id)
             return true;
     }
     return false;
@@ -169,9 +169,9 @@ void share_task_ended(struct node *node, struct task *task)
 
 void share_drop_waiting(struct task *task)
 {
-    LIST_EACH(pos, following, &task->attaches) {
-        list_remove(pos);
-        mem_free(LIST_ENTRY(pos, struct waiting_attach, link));
+    LIST_EACH_ENTRY(struct waiting_attach, waiting, &task->attaches, link) {
+        list_remove(&waiting->link);
+        mem_free(waiting);
     }
 }
 

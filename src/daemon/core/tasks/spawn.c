@@ -364,8 +364,7 @@ void spawn_frame_routed(struct node *node, uint64_t peer, const struct frame *fr
 {
     if (!tracing_routed(node, peer, frame))
         return;
-    LIST_EACH(pos, following, &node->waits.all) {
-        struct wait *wait = LIST_ENTRY(pos, struct wait, link);
+    LIST_EACH_ENTRY(struct wait, wait, &node->waits.all, link) {
         if (wait->kind == WAIT_SPAWN)
             close_traced(node, wait, false);
     }

@@ -386,8 +386,7 @@ static int keep_request(struct wait *wait, const struct wire_dm_spawn *spawn)
 
 void start_held(struct node *node)
 {
-    LIST_EACH(pos, following, &node->waits.all) {
-        struct wait *wait = LIST_ENTRY(pos, struct wait, link);
+    LIST_EACH_ENTRY(struct wait, wait, &node->waits.all, link) {
         if (wait->kind == WAIT_START && !wait->is_started && !wait->wants_nodes &&
             wait->program.state == PROGRAM_KNOWN && node->state == NODE_RUNNING)
             begin_part(node, wait, &wait->request.dm_spawn);

@@ -69,8 +69,7 @@ uint32_t team_awaited(const struct team *team, uint32_t seat)
 
 void teams_report(const struct teams *teams, struct strbuf *report)
 {
-    LIST_EACH(pos, following, &teams->all) {
-        const struct team *team = TEAM_OF(pos);
+    LIST_EACH_ENTRY(const struct team, team, &teams->all, link) {
         struct strbuf members = {0};
         for (uint32_t i = 0; i < team->info.size; i++)
             strbuf_addf(&members, "%st%x", i ? " " : "", team->seats[i].tid);

@@ -192,8 +192,7 @@ static void conclude_change(struct teams *teams, struct team *team)
 
 static struct team *team_of_vacancy(const struct teams *teams, const struct wire_vacancy *vacancy)
 {
-    LIST_EACH(pos, following, &teams->all) {
-        struct team *team = TEAM_OF(pos);
+    LIST_EACH_ENTRY(struct team, team, &teams->all, link) {
         if (team->info.id != vacancy->team || vacancy->seat >= team->info.size)
             continue;
         const struct wire_team_seat *seat = &team->seats[vacancy->seat];
@@ -323,8 +322,7 @@ void teams_task_ended(struct teams *teams, uint32_t tid, int32_t how)
 
 void teams_host_gone(struct teams *teams, const struct wire_host *host)
 {
-    LIST_EACH(pos, following, &teams->all) {
-        struct team *team = TEAM_OF(pos);
+    LIST_EACH_ENTRY(struct team, team, &teams->all, link) {
         for (uint32_t i = 0; i < team->info.size; i++) {
             struct wire_team_seat *seat = &team->seats[i];
             if (seat->tid && tid_host_number(seat->tid) == host->number)

@@ -15,8 +15,8 @@ void teams_init(struct teams *teams, struct groups *groups, const struct host_ta
 
 static void destroy_all(struct teams *teams)
 {
-    LIST_EACH(pos, following, &teams->all)
-        team_destroy(teams, TEAM_OF(pos));
+    LIST_EACH_ENTRY(struct team, team, &teams->all, link)
+        team_destroy(teams, team);
 }
 
 void teams_fini(struct teams *teams)
@@ -72,8 +72,7 @@ bool team_add_unfit(struct team *team, uint32_t number)
 
 struct team *team_named(const struct teams *teams, const char *name)
 {
-    LIST_EACH(pos, following, &teams->all) {
-        struct team *team = TEAM_OF(pos);
+    LIST_EACH_ENTRY(struct team, team, &teams->all, link) {
         if (!team_is_over(&team->info) && str_equal(team->name, name))
             return team;
     }
@@ -95,12 +94,10 @@ struct group *teams_find_group(const struct teams *teams, uint32_t tid, const ch
 bool teams_have_namesakes(const struct teams *teams)
 {
     bool has_any = false;
-    LIST_EACH(pos, following, &teams->all) {
-        const struct team *team = TEAM_OF(pos);
+    LIST_EACH_ENTRY(const struct team, team, &teams->all, link)
         has_any |= !team_is_over(&team->info) && team_named(teams, team->name) != team;
-    }
-    LIST_EACH(pos, following, &teams->groups->all)
-        has_any |= group_find(teams->groups, GROUP_OF(pos)->name) != GROUP_OF(pos);
+    LIST_EACH_ENTRY(struct group, group, &teams->groups->all, link)
+        has_any |= group_find(teams->groups, group->name) != group;
     return has_any;
 }
 
@@ -159,16 +156,14 @@ void team_destroy(struct teams *teams, struct team *team)
 
 int teams_save(const struct teams *teams, struct arena *arena, struct wire_cmd_state *state)
 {
-    size_t count = 0;
-    LIST_EACH(pos, following, &teams->all)
-        count++;
+    size_t count = list_length(&teams->all);
     struct wire_team *records = arena_calloc(arena, count, sizeof(*records));
     if (!records)
         return -1;
     state->last_team = teams->last_id;
     state->teams = (struct wire_team_list){0, records};
-    LIST_EACH(pos, following, &teams->all)
-        records[state->teams.count++] = TEAM_OF(pos)->info;
+    LIST_EACH_ENTRY(struct team, team, &teams->all, link)
+        records[state->teams.count++] = team->info;
     return 0;
 }
 

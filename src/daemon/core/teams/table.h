@@ -38,8 +38,6 @@ struct teams {
     struct map spawned; /* the attempts that this host has made: core/groups/team_call.h */
 };
 
-#define TEAM_OF(pos) LIST_ENTRY(pos, struct team, link)
-
 void teams_init(struct teams *teams, struct groups *groups, const struct host_table *hosts,
                 const uint8_t *level);
 void teams_fini(struct teams *teams);

@@ -132,8 +132,7 @@ void incoming_take_channel(struct daemon *daemon, int input, int output)
 
 void incoming_drop_silent_channel(struct daemon *daemon)
 {
-    LIST_EACH(pos, following, &daemon->carriers->ungreeted) {
-        struct incoming *incoming = LIST_ENTRY(pos, struct incoming, link);
+    LIST_EACH_ENTRY(struct incoming, incoming, &daemon->carriers->ungreeted, link) {
         if (incoming->connection < 0)
             incoming_free(incoming);
     }
@@ -181,7 +180,7 @@ void incoming_listen(struct daemon *daemon)
 
 void incoming_destroy_all(struct daemon *daemon)
 {
-    LIST_EACH(pos, following, &daemon->carriers->ungreeted)
-        incoming_free(LIST_ENTRY(pos, struct incoming, link));
+    LIST_EACH_ENTRY(struct incoming, incoming, &daemon->carriers->ungreeted, link)
+        incoming_free(incoming);
     loop_close_watched(&daemon->carriers->listener_watch, &daemon->carriers->listener);
 }

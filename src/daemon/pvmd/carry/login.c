@@ -223,8 +223,7 @@ static void send_greeting(struct login *login, struct remote *remote)
 static bool should_unshare(const struct daemon *daemon, const struct remote *remote)
 {
     bool has_stalled = false;
-    LIST_EACH(pos, following, &daemon->carriers->logins) {
-        const struct login *login = LIST_ENTRY(pos, struct login, link);
+    LIST_EACH_ENTRY(const struct login, login, &daemon->carriers->logins, link) {
         has_stalled |= login->remote == remote && login->carrier.records &&
                        map_get(&daemon->carriers->open, login->carrier.number);
     }
@@ -267,8 +266,7 @@ void login_forget(void *context, void *host)
     struct remote *remote = host;
     if (!remote)
         return;
-    LIST_EACH(pos, following, &daemon->carriers->logins) {
-        struct login *login = LIST_ENTRY(pos, struct login, link);
+    LIST_EACH_ENTRY(struct login, login, &daemon->carriers->logins, link) {
         if (login->remote == remote)
             login->remote = NULL;
     }
@@ -339,8 +337,7 @@ void logins_cancel(struct daemon *daemon, uint64_t ticket)
     if (!daemon->carriers)
         return;
     login_forget(daemon, map_remove(&daemon->carriers->expected, ticket));
-    LIST_EACH(pos, following, &daemon->carriers->logins) {
-        const struct login *login = LIST_ENTRY(pos, struct login, link);
+    LIST_EACH_ENTRY(const struct login, login, &daemon->carriers->logins, link) {
         if (login->ticket == ticket)
             command_kill(login->command);
     }
@@ -356,8 +353,7 @@ void logins_cancel_all(struct daemon *daemon)
 void logins_destroy(struct daemon *daemon)
 {
     logins_cancel_all(daemon);
-    LIST_EACH(pos, following, &daemon->carriers->logins) {
-        struct login *login = LIST_ENTRY(pos, struct login, link);
+    LIST_EACH_ENTRY(struct login, login, &daemon->carriers->logins, link) {
         const bool is_open = map_get(&daemon->carriers->open, login->carrier.number) != NULL;
         if (is_open && login->carrier.records && daemon->watchdog->fd >= 0) {
             command_release(login->command);

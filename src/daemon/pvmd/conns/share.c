@@ -331,8 +331,7 @@ void shares_listen(struct daemon *daemon)
  * wake it after TIDY_NS, so that it frees the memory of its last burst. */
 static void release_loans(struct sharing *sharing)
 {
-    LIST_EACH(pos, following, &sharing->lenders) {
-        struct share *share = LIST_ENTRY(pos, struct share, lender);
+    LIST_EACH_ENTRY(struct share, share, &sharing->lenders, lender) {
         shm_pair_release(share->pair);
         const uint64_t untaken = shm_pair_waiting_slots(share->pair);
         const bool is_new = untaken != share->seen_untaken;
@@ -344,7 +343,7 @@ static void release_loans(struct sharing *sharing)
             sharing->tidy_ns = clock_now_ns() + TIDY_NS;
         if (!share->owes_ring && shm_pair_is_settled(share->pair)) {
             share->seen_untaken = 0;
-            list_remove(pos);
+            list_remove(&share->lender);
         }
     }
 }
@@ -354,8 +353,7 @@ static void wake_lenders(struct sharing *sharing)
     if (sharing->tidy_ns == UINT64_MAX || clock_now_ns() < sharing->tidy_ns)
         return;
     sharing->tidy_ns = UINT64_MAX;
-    LIST_EACH(pos, following, &sharing->lenders) {
-        struct share *share = LIST_ENTRY(pos, struct share, lender);
+    LIST_EACH_ENTRY(struct share, share, &sharing->lenders, lender) {
         if (share->owes_ring && shm_pair_waiting_slots(share->pair) > 0)
             share_wake(share);
         share->owes_ring = false;

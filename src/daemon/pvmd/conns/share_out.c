@@ -131,8 +131,7 @@ static void promise_to_later_receivers(struct daemon *daemon, const struct effec
 
 static struct gather *gather_find(const struct share *share, uint32_t source, uint64_t sequence)
 {
-    LIST_EACH(pos, following, &share->gathers) {
-        struct gather *gather = LIST_ENTRY(pos, struct gather, link);
+    LIST_EACH_ENTRY(struct gather, gather, &share->gathers, link) {
         if (gather->source == source && gather->sequence == sequence)
             return gather;
     }
@@ -276,8 +275,8 @@ void share_close_pair(struct share *share, const char *why)
                  why);
     share->pair = NULL;
     share->inbound = (struct inbound){0};
-    LIST_EACH(pos, following, &share->gathers)
-        gather_to_socket(share, LIST_ENTRY(pos, struct gather, link), false);
+    LIST_EACH_ENTRY(struct gather, gather, &share->gathers, link)
+        gather_to_socket(share, gather, false);
     daemon->sharing->by_index[share->index] = NULL;
     list_remove(&share->lender);
     shm_pair_close(pair);
@@ -288,8 +287,8 @@ void share_close_pair(struct share *share, const char *why)
 
 void gathers_drop(struct share *share)
 {
-    LIST_EACH(pos, following, &share->gathers)
-        gather_free(share, LIST_ENTRY(pos, struct gather, link));
+    LIST_EACH_ENTRY(struct gather, gather, &share->gathers, link)
+        gather_free(share, gather);
 }
 
 /* ---- frames ---- */
@@ -347,8 +346,7 @@ static bool write_next(struct share *share, const struct frame *frame, bool need
 static void abort_gathers(struct share *share, const struct frame *frame)
 {
     const bool is_host = frame->sequence == 0;
-    LIST_EACH(pos, following, &share->gathers) {
-        struct gather *gather = LIST_ENTRY(pos, struct gather, link);
+    LIST_EACH_ENTRY(struct gather, gather, &share->gathers, link) {
         const bool is_meant =
             is_host ? tid_host_number(gather->source) == tid_host_number(frame->source)
                     : gather->source == frame->source && gather->sequence == frame->sequence;

@@ -81,8 +81,7 @@ static void submitted(void *context, int wait_status, bool timed_out)
 
 void batch_cancel(struct daemon *daemon, uint64_t ticket)
 {
-    LIST_EACH(pos, following, &daemon->batches) {
-        struct batch *batch = LIST_ENTRY(pos, struct batch, link);
+    LIST_EACH_ENTRY(struct batch, batch, &daemon->batches, link) {
         if (batch->ticket != ticket)
             continue;
         batch->is_unwanted = true;
@@ -94,8 +93,8 @@ void batch_cancel(struct daemon *daemon, uint64_t ticket)
 
 void batches_forget(struct daemon *daemon)
 {
-    LIST_EACH(pos, following, &daemon->batches)
-        batch_free(LIST_ENTRY(pos, struct batch, link));
+    LIST_EACH_ENTRY(struct batch, batch, &daemon->batches, link)
+        batch_free(batch);
 }
 
 void batch_submit(struct daemon *daemon, uint64_t ticket, const char *name, const char *path)

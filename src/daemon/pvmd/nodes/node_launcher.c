@@ -83,9 +83,9 @@ static void end_if_unused(struct launcher *launcher)
 
 static void start_missing_alone(struct launcher *launcher)
 {
-    LIST_EACH(pos, following, &launcher->launches) {
-        if (!LAUNCH_OF(pos)->has_connected)
-            start_alone(LAUNCH_OF(pos));
+    LIST_EACH_ENTRY(struct launch, launch, &launcher->launches, link) {
+        if (!launch->has_connected)
+            start_alone(launch);
     }
 }
 
@@ -141,8 +141,7 @@ static int make_tokens(const struct launcher *launcher,
     const struct direct_secret common = node_listener_secret(listener);
     const bool is_shared = launcher->count > 1;
     node_listener_variables(listener, &common, is_shared, variables);
-    LIST_EACH(pos, following, &launcher->launches) {
-        const struct launch *launch = LAUNCH_OF(pos);
+    LIST_EACH_ENTRY(const struct launch, launch, &launcher->launches, link) {
         const struct direct_secret own = is_shared
                                              ? tunnel_secret_of_node(&common, launch->plan->name)
                                              : common;
@@ -176,13 +175,12 @@ static void run(struct launcher *launcher, const char *names, char error[SCHEDUL
 static void take(struct launcher *launcher, struct list *from, struct strbuf *names)
 {
     const int component = LAUNCH_OF(list_first(from))->plan->component;
-    LIST_EACH(pos, following, from) {
-        struct launch *launch = LAUNCH_OF(pos);
+    LIST_EACH_ENTRY(struct launch, launch, from, link) {
         if (launch->plan->component != component || names->length > NAMES_BYTES_MAX)
             return;
         strbuf_addf(names, "%s%s", launcher->count++ ? "," : "", launch->plan->name);
-        list_remove(pos);
-        list_push_back(&launcher->launches, pos);
+        list_remove(&launch->link);
+        list_push_back(&launcher->launches, &launch->link);
         launch->launcher = launcher;
         if (!scheduler_is_slurm(launcher->launchers->daemon))
             return;
@@ -208,9 +206,8 @@ static struct launcher *launcher_create(struct launchers *launchers, const char 
 
 static void fail_all(struct list *launches, const char *why)
 {
-    LIST_EACH(pos, following, launches) {
-        struct launch *launch = LAUNCH_OF(pos);
-        list_remove(pos);
+    LIST_EACH_ENTRY(struct launch, launch, launches, link) {
+        list_remove(&launch->link);
         launch->launcher = NULL;
         str_copy(launch->why, sizeof(launch->why), why);
         launch->failed(launch->context);
@@ -313,8 +310,7 @@ void launchers_close(struct launchers *launchers)
 {
     if (!launchers)
         return;
-    LIST_EACH(pos, following, &launchers->all) {
-        struct launcher *launcher = LIST_ENTRY(pos, struct launcher, link);
+    LIST_EACH_ENTRY(struct launcher, launcher, &launchers->all, link) {
         if (launcher->command && launcher->has_loss)
             kill(-command_pid(launcher->command), SIGTERM);
         launcher_destroy(launcher);

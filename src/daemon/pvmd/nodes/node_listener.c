@@ -228,8 +228,7 @@ static void expire_callers(void *context)
     struct node_listener *listener = context;
     const uint64_t now_ns = clock_now_ns();
     loop_watch_set(listener->watch, LOOP_READABLE);
-    LIST_EACH(pos, following, &listener->callers) {
-        struct caller *caller = LIST_ENTRY(pos, struct caller, link);
+    LIST_EACH_ENTRY(struct caller, caller, &listener->callers, link) {
         if (caller->until_ns > now_ns) {
             loop_timer_set(listener->timer, caller->until_ns);
             return;
@@ -315,8 +314,8 @@ void node_listener_close(struct node_listener *listener)
 {
     if (!listener)
         return;
-    LIST_EACH(pos, following, &listener->callers)
-        caller_destroy(LIST_ENTRY(pos, struct caller, link));
+    LIST_EACH_ENTRY(struct caller, caller, &listener->callers, link)
+        caller_destroy(caller);
     map_fini(&listener->tokens);
     map_fini(&listener->tunnels);
     loop_close_watched(&listener->watch, &listener->fd);

@@ -29,9 +29,9 @@ bool pool_is_far(const struct daemon *daemon)
 
 static struct allocation *find_allocation(const struct node_pool *pool, uint64_t ticket)
 {
-    LIST_EACH(pos, following, &pool->allocations) {
-        if (ALLOCATION_OF(pos)->ticket == ticket)
-            return ALLOCATION_OF(pos);
+    LIST_EACH_ENTRY(struct allocation, allocation, &pool->allocations, link) {
+        if (allocation->ticket == ticket)
+            return allocation;
     }
     return NULL;
 }
@@ -56,8 +56,8 @@ static bool is_in(const struct remote_node *node, uint64_t allocation, enum remo
 
 static bool is_starting(const struct node_pool *pool, uint64_t allocation)
 {
-    LIST_EACH(pos, following, &pool->nodes) {
-        if (is_in(REMOTE_NODE_OF(pos), allocation, REMOTE_STARTING))
+    LIST_EACH_ENTRY(struct remote_node, node, &pool->nodes, link) {
+        if (is_in(node, allocation, REMOTE_STARTING))
             return true;
     }
     return false;
@@ -67,8 +67,7 @@ static bool is_starting(const struct node_pool *pool, uint64_t allocation)
 static struct remote_node *find_node(const struct node_pool *pool, uint64_t allocation,
                                      const char *name)
 {
-    LIST_EACH(pos, following, &pool->nodes) {
-        struct remote_node *node = REMOTE_NODE_OF(pos);
+    LIST_EACH_ENTRY(struct remote_node, node, &pool->nodes, link) {
         if (is_in(node, allocation, REMOTE_UP) && (!*name || str_equal(node->plan.name, name)))
             return node;
     }
@@ -146,9 +145,9 @@ static void finish_opening(struct node_pool *pool)
 {
     struct strbuf names;
     strbuf_init(&names);
-    LIST_EACH(pos, following, &pool->nodes) {
-        if (REMOTE_NODE_OF(pos)->state == REMOTE_UP)
-            strbuf_addf(&names, "%s\n", REMOTE_NODE_OF(pos)->plan.name);
+    LIST_EACH_ENTRY(struct remote_node, node, &pool->nodes, link) {
+        if (node->state == REMOTE_UP)
+            strbuf_addf(&names, "%s\n", node->plan.name);
     }
     pool->open_until_ns = 0;
     report_opened(pool->daemon, names.text, names.length ? NULL : pool->why);
@@ -190,8 +189,7 @@ static void offer_nodes(struct allocation *allocation)
         .kind = EVENT_POOL_ALLOCATED, .ticket = allocation->ticket, .capacities = capacities};
     struct strbuf names;
     strbuf_init(&names);
-    LIST_EACH(pos, following, &pool->nodes) {
-        struct remote_node *node = REMOTE_NODE_OF(pos);
+    LIST_EACH_ENTRY(struct remote_node, node, &pool->nodes, link) {
         if (!capacities || !is_in(node, allocation->ticket, REMOTE_UP))
             continue;
         node->is_offered = true;
@@ -240,20 +238,20 @@ static void step_pool(void *context)
     struct node_pool *pool = context;
     const uint64_t now_ns = clock_now_ns();
     pool->is_woken = false;
-    LIST_EACH(pos, following, &pool->nodes)
-        step_node(pool, REMOTE_NODE_OF(pos));
+    LIST_EACH_ENTRY(struct remote_node, node, &pool->nodes, link)
+        step_node(pool, node);
     if (pool->open_until_ns && (pool->open_until_ns <= now_ns || !is_starting(pool, 0)))
         finish_opening(pool);
     /* After any change the nodes come first again, so that released ones are spare in time. */
-    LIST_EACH(pos, following, &pool->allocations) {
+    LIST_EACH_ENTRY(struct allocation, allocation, &pool->allocations, link) {
         if (!pool->is_woken)
-            step_allocation(ALLOCATION_OF(pos), now_ns);
+            step_allocation(allocation, now_ns);
     }
     uint64_t at_ns = pool_check_step(pool, now_ns);
     if (pool->open_until_ns)
         at_ns = MIN_OF(at_ns, pool->open_until_ns);
-    LIST_EACH(pos, following, &pool->allocations)
-        at_ns = MIN_OF(at_ns, ALLOCATION_OF(pos)->limit_at_ns);
+    LIST_EACH_ENTRY(struct allocation, allocation, &pool->allocations, link)
+        at_ns = MIN_OF(at_ns, allocation->limit_at_ns);
     if (!pool->is_woken)
         loop_timer_set(pool->timer, at_ns);
 }
@@ -338,8 +336,8 @@ void pool_destroy(struct daemon *daemon)
     if (!pool)
         return;
     remotes_close(daemon->remotes);
-    LIST_EACH(pos, following, &pool->allocations)
-        allocation_destroy(ALLOCATION_OF(pos));
+    LIST_EACH_ENTRY(struct allocation, allocation, &pool->allocations, link)
+        allocation_destroy(allocation);
     scheduler_cancel(&pool->listing);
     pool_check_fini(pool);
     loop_timer_close(pool->timer);

@@ -83,11 +83,11 @@ static void check_own_job(struct node_pool *pool, const char *queue)
 static void take_answer(void *context, const char *output, const char *error)
 {
     struct node_pool *pool = context;
-    LIST_EACH(pos, following, &pool->allocations) {
+    LIST_EACH_ENTRY(struct allocation, allocation, &pool->allocations, link) {
         if (output && scheduler_is_slurm(pool->daemon))
-            check_slurm_allocation(ALLOCATION_OF(pos), output);
+            check_slurm_allocation(allocation, output);
         else if (output)
-            check_command_allocation(ALLOCATION_OF(pos), output);
+            check_command_allocation(allocation, output);
     }
     if (output && own_job(pool))
         check_own_job(pool, output);
@@ -113,8 +113,7 @@ static void ask_scheduler(struct node_pool *pool, uint64_t now_ns)
     strbuf_init(&ids);
     if (own_job(pool))
         strbuf_addf(&ids, "%s\n", own_job(pool)->id);
-    LIST_EACH(pos, following, &pool->allocations) {
-        const struct allocation *allocation = ALLOCATION_OF(pos);
+    LIST_EACH_ENTRY(const struct allocation, allocation, &pool->allocations, link) {
         if (allocation->state == ALLOCATION_QUEUED && is_slurm)
             question = SCHEDULER_QUEUE;
         if (allocation->state == ALLOCATION_HELD && allocation->holder)
@@ -160,8 +159,7 @@ bool pool_report(struct daemon *daemon, uint64_t ticket, struct strbuf *report, 
     const char *id = job ? job->id : NULL;
     const uint64_t now_ns = clock_now_ns();
     uint64_t ends_at_ns = pool->job_ends_at_ns;
-    LIST_EACH(pos, following, &pool->allocations) {
-        const struct allocation *allocation = ALLOCATION_OF(pos);
+    LIST_EACH_ENTRY(const struct allocation, allocation, &pool->allocations, link) {
         if (allocation->state == ALLOCATION_HELD && allocation->ends_at_ns < ends_at_ns) {
             ends_at_ns = allocation->ends_at_ns;
             id = allocation->id;

@@ -61,9 +61,6 @@ struct node_pool {
     pool_again_f look_again; /* called for each of them then */
 };
 
-#define ALLOCATION_OF(pos) LIST_ENTRY(pos, struct allocation, link)
-#define REMOTE_NODE_OF(pos) LIST_ENTRY(pos, struct remote_node, link)
-
 /* Makes the timer fire soon. */
 void pool_wake(struct node_pool *pool);
 /* Brings the next check forward to |delay_ns| from now. */

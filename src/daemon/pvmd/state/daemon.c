@@ -106,9 +106,9 @@ static void step_core(struct daemon *daemon, const struct event *happened)
 
 void daemon_forget_posted(struct daemon *daemon)
 {
-    LIST_EACH(pos, following, &daemon->posted) {
-        list_remove(pos);
-        mem_free(LIST_ENTRY(pos, struct posted, link));
+    LIST_EACH_ENTRY(struct posted, posted, &daemon->posted, link) {
+        list_remove(&posted->link);
+        mem_free(posted);
     }
 }
 

@@ -494,8 +494,7 @@ void perform_look(struct daemon *daemon, struct effect *effect)
 void looks_end(struct daemon *daemon)
 {
     samples_free(daemon);
-    LIST_EACH(pos, following, &daemon->looks) {
-        struct look *look = LIST_ENTRY(pos, struct look, link);
+    LIST_EACH_ENTRY(struct look, look, &daemon->looks, link) {
         command_destroy(look->command);
         look_free(look);
     }

@@ -183,8 +183,7 @@ void samples_report_changes(struct daemon *daemon, uint64_t serial, struct strbu
     serial = samples->serial - ((samples->serial - serial) & INT32_MAX); /* it travels as an int */
     uint64_t reached = samples->serial;
     report_end(report);
-    LIST_EACH(pos, following, &samples->by_serial) {
-        const struct sample *sample = LIST_ENTRY(pos, struct sample, link);
+    LIST_EACH_ENTRY(const struct sample, sample, &samples->by_serial, link) {
         if (report->length > CHANGES_BYTES_MAX) {
             reached = sample->serial - 1;
             break;

@@ -177,9 +177,7 @@ static void reenter_library(unsigned depth)
 
 static void wake_all(void)
 {
-    LIST_EACH(node, following, &lock.sleepers)
-    {
-        struct sleeper *sleeper = LIST_ENTRY(node, struct sleeper, link);
+    LIST_EACH_ENTRY(struct sleeper, sleeper, &lock.sleepers, link) {
         if (!sleeper->is_woken)
             wakeup_post(&sleeper->wake);
         sleeper->is_woken = true;

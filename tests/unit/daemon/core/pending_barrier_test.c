@@ -43,8 +43,7 @@ static void arrive(struct desk *desk, enum group_call_kind kind, uint32_t count,
 /* The answer that was decided for the member, 1000 = none. */
 static int32_t decided(const struct desk *desk, uint32_t seat)
 {
-    LIST_EACH(pos, following, &desk->pending_barriers) {
-        const struct pending_barrier *pending = PENDING_OF(pos);
+    LIST_EACH_ENTRY(const struct pending_barrier, pending, &desk->pending_barriers, link) {
         for (size_t i = 0; pending->state != PENDING_COUNTING && i < pending->call_count; i++) {
             if (pending->calls[i].seat == seat)
                 return pending->status;
@@ -147,7 +146,8 @@ static void test_over(void)
     struct desk desk;
     begin(&desk, 2);
     arrive(&desk, GROUP_CALL_BARRIER, 1, 0);
-    struct pending_barrier *pending = PENDING_OF(desk.pending_barriers.next);
+    struct pending_barrier *pending =
+        LIST_ENTRY(desk.pending_barriers.next, struct pending_barrier, link);
     pending->state = PENDING_PROPOSED;
     pending_barriers_review(&desk.pending_barriers, &desk.groups, SECOND);
     arrive(&desk, GROUP_CALL_BARRIER, 1, 0);
