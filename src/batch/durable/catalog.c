@@ -72,11 +72,8 @@ static enum catalog_effect set_flag(bool *flag, bool value)
 static enum catalog_effect apply_term(struct catalog *catalog, struct journal_record record,
                                       uint64_t offset)
 {
-    void *terms = catalog->terms;
-    if (mem_grow(&terms, &catalog->term_capacity, catalog->term_count + 1,
-                 sizeof(*catalog->terms)) < 0)
+    if (MEM_GROW(&catalog->terms, &catalog->term_capacity, catalog->term_count + 1) < 0)
         return CATALOG_NO_MEMORY;
-    catalog->terms = terms;
     catalog->terms[catalog->term_count++] = (struct catalog_term){record.number, offset};
     catalog->term_number = rd_u64(&record.body);
     return CATALOG_APPLIED;
@@ -140,14 +137,12 @@ static bool count_jobs(struct rd body, size_t *count)
 /* A user repeats an append that got no answer, so the jobs of each token are added only once. */
 static enum catalog_effect apply_jobs(struct catalog *catalog, struct journal_record record)
 {
-    void *jobs = catalog->jobs;
     const uint64_t token = record.number;
     size_t count;
     if (map_get_flags(&catalog->tokens, token) || !count_jobs(record.body, &count))
         return CATALOG_IGNORED;
-    if (mem_grow(&jobs, &catalog->capacity, catalog->count + count, sizeof(*catalog->jobs)) < 0)
+    if (MEM_GROW(&catalog->jobs, &catalog->capacity, catalog->count + count) < 0)
         return CATALOG_NO_MEMORY;
-    catalog->jobs = jobs;
     while (rd_left(&record.body) > 0) {
         const struct rd values = journal_read_text(&record.body);
         strbuf_add(&catalog->values, (const char *)values.at, rd_left(&values));

@@ -60,10 +60,8 @@ int predecessors_apply(struct predecessors *all, struct journal_record record)
         known->state = seen.state;
         return 1;
     }
-    void *items = all->items;
-    if (mem_grow(&items, &all->capacity, all->count + 1, sizeof(seen)) < 0)
+    if (MEM_GROW(&all->items, &all->capacity, all->count + 1) < 0)
         return -1;
-    all->items = items;
     all->items[all->count++] = seen;
     return 1;
 }

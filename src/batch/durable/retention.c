@@ -6,11 +6,9 @@
 
 int retention_add(struct retention *retention, struct retained item)
 {
-    void *items = retention->items;
-    if (mem_grow_queue(&items, &retention->capacity, &retention->first, &retention->end,
-                       sizeof(item)) < 0)
+    if (mem_grow_queue((void **)&retention->items, &retention->capacity, &retention->first,
+                       &retention->end, sizeof(item)) < 0)
         return -1;
-    retention->items = items;
     if (!map_make(&retention->positions, item.job, sizeof(uint64_t)))
         return -1;
     item.bytes = mem_dup(item.bytes, item.length);

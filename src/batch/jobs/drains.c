@@ -37,11 +37,9 @@ static const char *begin(struct drains *drains, struct pvmjobs *queue,
                          const struct pvmjobs_run_config *config, struct drain_order order,
                          struct arena *arena)
 {
-    void *orders = drains->orders;
     if (!has_order(drains, order.drainer, (uint32_t)order.host)) {
-        if (mem_grow(&orders, &drains->capacity, drains->count + 1, sizeof(order)))
+        if (MEM_GROW(&drains->orders, &drains->capacity, drains->count + 1))
             return "it has no memory for the order";
-        drains->orders = orders;
         drains->orders[drains->count++] = order;
     }
     const struct drains only = {.orders = &order, .count = 1};

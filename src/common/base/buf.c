@@ -88,8 +88,7 @@ uint64_t buf_live_count(void)
 
 int slices_add(struct slices *slices, const struct slice *items, size_t count)
 {
-    if (mem_grow((void **)&slices->items, &slices->capacity, slices->count + count,
-                 sizeof(*items)) < 0)
+    if (MEM_GROW(&slices->items, &slices->capacity, slices->count + count) < 0)
         return -1;
     for (size_t i = 0; i < count; i++) {
         slices->items[slices->count++] = slice_hold(items[i]);

@@ -62,8 +62,7 @@ static void heap_sift_down(struct heap *heap, struct heap_node *node)
 int heap_set(struct heap *heap, struct heap_node *node, uint64_t key)
 {
     if (node->position == HEAP_NOT_QUEUED) {
-        if (mem_grow((void **)&heap->nodes, &heap->capacity, heap->count + 1,
-                     sizeof(heap->nodes[0])) < 0)
+        if (MEM_GROW(&heap->nodes, &heap->capacity, heap->count + 1) < 0)
             return -1;
         heap_place(heap, node, heap->count++);
     }

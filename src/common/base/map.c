@@ -88,8 +88,7 @@ int map_put2(struct map *map, uint64_t key, uint64_t key2, void *value)
         map->entries[map->slots[at] - 1].value = value;
         return 0;
     }
-    if (mem_grow((void **)&map->entries, &map->capacity, map->count + 1,
-                 sizeof(map->entries[0])) < 0)
+    if (MEM_GROW(&map->entries, &map->capacity, map->count + 1) < 0)
         return -1;
     map->entries[map->count++] = (struct map_entry){key, key2, value};
     map->slots[at] = (uint32_t)map->count;

@@ -18,8 +18,11 @@ void *mem_realloc(void *ptr, size_t size_bytes);
 /* Grows the array *|items| (capacity *|capacity|, element |size_bytes|) to hold at least |need|
  * elements, doubling. Returns 0, or -1 without any change. */
 int mem_grow(void **items, size_t *capacity, size_t need, size_t size_bytes);
-/* The same for one more element of a queue that lies in [*|first|, *|end|) of the array. It moves
- * the queue to the front only if that frees half of the array, so the cost stays constant. */
+/* The same, with the size of an element from the type of |items|. */
+#define MEM_GROW(items, capacity, need)                                                            \
+    mem_grow((void **)(items), capacity, need, sizeof(**(items)))
+/* As mem_grow(), for one more element of a queue that lies in [*|first|, *|end|) of the array. It
+ * moves the queue to the front only if that frees half of the array, to keep the cost constant. */
 int mem_grow_queue(void **items, size_t *capacity, size_t *first, size_t *end, size_t size_bytes);
 char *mem_strdup(const char *text);
 char *mem_strndup(const char *text, size_t length);

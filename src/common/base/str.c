@@ -130,7 +130,7 @@ void strbuf_fini(struct strbuf *sb)
 
 void strbuf_add(struct strbuf *sb, const char *text, size_t length)
 {
-    if (sb->failed || mem_grow((void **)&sb->text, &sb->capacity, sb->length + length + 1, 1) < 0) {
+    if (sb->failed || MEM_GROW(&sb->text, &sb->capacity, sb->length + length + 1) < 0) {
         sb->failed = 1;
         return;
     }
@@ -153,7 +153,7 @@ void strbuf_addf_args(struct strbuf *sb, const char *format, va_list args)
     va_copy(again, args);
     int wanted = vsnprintf(NULL, 0, format, args);
     if (wanted < 0 || sb->failed ||
-        mem_grow((void **)&sb->text, &sb->capacity, sb->length + (size_t)wanted + 1, 1) < 0) {
+        MEM_GROW(&sb->text, &sb->capacity, sb->length + (size_t)wanted + 1) < 0) {
         sb->failed = 1;
     } else {
         vsnprintf(sb->text + sb->length, (size_t)wanted + 1, format, again);

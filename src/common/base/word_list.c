@@ -7,12 +7,10 @@
 int word_list_add(struct word_list *list, const char *word)
 {
     char *copy = mem_strdup(word);
-    void *words = list->words;
-    if (!copy || mem_grow(&words, &list->capacity, (size_t)list->count + 2, sizeof(copy)) < 0) {
+    if (!copy || MEM_GROW(&list->words, &list->capacity, (size_t)list->count + 2) < 0) {
         mem_free(copy);
         return -1;
     }
-    list->words = words;
     list->words[list->count++] = copy;
     list->words[list->count] = NULL;
     return 0;

@@ -97,7 +97,7 @@ void wr_fini(struct wr *wr)
 static NOINLINE bool wr_grow(struct wr *wr, size_t length)
 {
     wr->bad = wr->fixed || length > SIZE_MAX / 2 - wr->length ||
-              mem_grow((void **)&wr->bytes, &wr->capacity, wr->length + length, 1) < 0;
+              MEM_GROW(&wr->bytes, &wr->capacity, wr->length + length) < 0;
     return !wr->bad;
 }
 

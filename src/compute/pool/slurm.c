@@ -34,7 +34,7 @@ static bool take_text(const char **at, const char *text)
 static int add_node(struct slurm_job *job, const struct slurm_node *node)
 {
     if (!node->name[0] || job->count == POOL_NODES_MAX ||
-        mem_grow((void **)&job->nodes, &job->capacity, job->count + 1, sizeof(*node)) < 0)
+        MEM_GROW(&job->nodes, &job->capacity, job->count + 1) < 0)
         return -1;
     job->nodes[job->count++] = *node;
     return 0;

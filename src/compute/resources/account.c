@@ -15,8 +15,7 @@ enum kinds { KIND_CPUS = 1, KIND_GPUS = 2, KIND_MEMORY = 4 };
 
 static struct bidder *add_bidder(struct account *account)
 {
-    if (mem_grow((void **)&account->bidders, &account->capacity, account->count + 1,
-                 sizeof(void *)) < 0)
+    if (MEM_GROW(&account->bidders, &account->capacity, account->count + 1) < 0)
         return NULL;
     struct bidder *bidder = mem_calloc(1, sizeof(*bidder));
     if (bidder)
@@ -26,8 +25,7 @@ static struct bidder *add_bidder(struct account *account)
 
 static struct grant *add_grant(struct bidder *bidder)
 {
-    if (mem_grow((void **)&bidder->grants, &bidder->grant_capacity, bidder->grant_count + 1,
-                 sizeof(struct grant)) < 0)
+    if (MEM_GROW(&bidder->grants, &bidder->grant_capacity, bidder->grant_count + 1) < 0)
         return NULL;
     return memset(&bidder->grants[bidder->grant_count++], 0, sizeof(struct grant));
 }

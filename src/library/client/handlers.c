@@ -43,8 +43,7 @@ static int row_add(struct handlers *handlers, const struct handler *handler)
         handlers->free_row = handlers->rows[row].next_free;
     } else {
         if (handlers->count == INT32_MAX ||
-            mem_grow((void **)&handlers->rows, &handlers->capacity, handlers->count + 1,
-                     sizeof(*handlers->rows)) < 0)
+            MEM_GROW(&handlers->rows, &handlers->capacity, handlers->count + 1) < 0)
             return CLIENT_PvmNoMem;
         row = (int)handlers->count++;
     }
@@ -60,8 +59,7 @@ static int rows_begin(struct handlers *handlers)
 {
     if (handlers->rows)
         return 0;
-    if (mem_grow((void **)&handlers->rows, &handlers->capacity, ARRAY_LEN(system_tags) + 1,
-                 sizeof(*handlers->rows)) < 0)
+    if (MEM_GROW(&handlers->rows, &handlers->capacity, ARRAY_LEN(system_tags) + 1) < 0)
         return CLIENT_PvmNoMem;
     for (size_t i = 0; i < ARRAY_LEN(system_tags); i++) {
         const struct handler system = {.source = ANY,

@@ -135,8 +135,7 @@ static uint32_t bucket_make(struct shape *shape, const struct queue_key *key)
     if (number) {
         shape->bucket_free = shape->buckets[number].chain;
     } else {
-        if (mem_grow((void **)&shape->buckets, &shape->bucket_capacity,
-                     (size_t)shape->bucket_end + 1, sizeof(*shape->buckets)) < 0)
+        if (MEM_GROW(&shape->buckets, &shape->bucket_capacity, (size_t)shape->bucket_end + 1) < 0)
             return 0;
         number = shape->bucket_end++;
     }
@@ -213,8 +212,7 @@ static void shape_fini(struct shape *shape)
 
 static int shape_reserve(struct shape *shape, size_t slot_count)
 {
-    return mem_grow((void **)&shape->places, &shape->place_capacity, slot_count,
-                    sizeof(*shape->places));
+    return MEM_GROW(&shape->places, &shape->place_capacity, slot_count);
 }
 
 /* The bucket of |msg| in shape |which|, made if need be; 0 without memory. */
@@ -267,8 +265,7 @@ static int slot_take(struct queue_index *index, struct msg *msg)
         index->slot_free = index->slots[slot].next_free;
     } else {
         if (index->slot_end == UINT32_MAX ||
-            mem_grow((void **)&index->slots, &index->slot_capacity, (size_t)index->slot_end + 1,
-                     sizeof(*index->slots)) < 0)
+            MEM_GROW(&index->slots, &index->slot_capacity, (size_t)index->slot_end + 1) < 0)
             return -1;
         slot = index->slot_end++;
     }

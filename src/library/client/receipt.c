@@ -111,7 +111,7 @@ int receipts_ask(struct client *client, struct receipt_wait *wait, const int *ti
             return CLIENT_PvmNoMem;
         if (!receipt || !receipt->awaited)
             continue;
-        if (mem_grow((void **)&wait->tids, &wait->capacity, wait->left + 1, sizeof(int)) < 0)
+        if (MEM_GROW(&wait->tids, &wait->capacity, wait->left + 1) < 0)
             return CLIENT_PvmNoMem;
         wait->tids[wait->left++] = tids[i];
     }
@@ -229,8 +229,8 @@ bool receipts_take(struct client *client, int source, size_t length)
 {
     struct receipts *receipts = &client->receipts;
     struct receipt *receipt = receipt_of(client, source);
-    if (length == 0 && mem_grow((void **)&receipts->owed, &receipts->owed_capacity,
-                                receipts->owed_count + 1, sizeof(*receipts->owed)) == 0) {
+    if (length == 0 &&
+        MEM_GROW(&receipts->owed, &receipts->owed_capacity, receipts->owed_count + 1) == 0) {
         receipts->owed[receipts->owed_count++] = source;
     } else if (length && receipt && receipt->open) {
         receipt->has_answered = true;

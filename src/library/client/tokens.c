@@ -90,8 +90,7 @@ static void empty_gathered(struct gathered *gathered)
 
 static bool make_room(struct gathered *gathered, size_t more)
 {
-    return mem_grow((void **)&gathered->marks, &gathered->capacity, gathered->count + more,
-                    sizeof(*gathered->marks)) == 0;
+    return MEM_GROW(&gathered->marks, &gathered->capacity, gathered->count + more) == 0;
 }
 
 /* ---- members ---- */

@@ -124,8 +124,7 @@ static bool renew_held_list(struct copies *copies)
     for (uint32_t seat = 0; seat < copies->size; seat++) {
         if (!buddies_include(&copies->buddies, seat, copies->seat) || find_held(copies, seat))
             continue;
-        if (mem_grow((void **)&copies->held, &copies->held_capacity, copies->held_count + 1,
-                     sizeof(*copies->held)) < 0)
+        if (MEM_GROW(&copies->held, &copies->held_capacity, copies->held_count + 1) < 0)
             return false;
         copies->held[copies->held_count++] = (struct held_image){.seat = seat};
     }

@@ -90,8 +90,7 @@ int regions_keep(struct regions *regions, void *data, int count, int type)
     if (!region) {
         if (regions->count == REGIONS_MAX)
             return STATUS_OUT_OF_RES;
-        if (mem_grow((void **)&regions->items, &regions->capacity, regions->count + 1,
-                     sizeof(*region)) < 0)
+        if (MEM_GROW(&regions->items, &regions->capacity, regions->count + 1) < 0)
             return STATUS_NO_MEM;
         region = &regions->items[regions->count++];
     }
@@ -103,7 +102,7 @@ int regions_replace(struct regions *regions, const struct region *items, size_t 
 {
     if (count > REGIONS_MAX)
         return STATUS_OUT_OF_RES;
-    if (mem_grow((void **)&regions->items, &regions->capacity, count, sizeof(*items)) < 0)
+    if (MEM_GROW(&regions->items, &regions->capacity, count) < 0)
         return STATUS_NO_MEM;
     for (regions->count = 0; regions->count < count; regions->count++)
         regions->items[regions->count] = items[regions->count];
@@ -143,7 +142,7 @@ bool regions_measure(struct regions *regions)
     for (size_t i = 0; i < regions->count; i++)
         length += region_bytes(&regions->items[i]);
     if (length > SIZE_MAX / 2 ||
-        mem_grow((void **)&regions->head, &regions->head_capacity, regions->head_bytes, 1) < 0)
+        MEM_GROW(&regions->head, &regions->head_capacity, regions->head_bytes) < 0)
         return false;
     regions->image_bytes = (size_t)length;
     uint8_t *at = regions->head;

@@ -20,8 +20,7 @@ void transfer_fini(struct image_transfer *transfer)
 
 bool transfer_add(struct image_transfer *transfer, struct image_stream stream)
 {
-    if (mem_grow((void **)&transfer->streams, &transfer->capacity, transfer->count + 1,
-                 sizeof(stream)) < 0)
+    if (MEM_GROW(&transfer->streams, &transfer->capacity, transfer->count + 1) < 0)
         return false;
     stream.length = SIZE_MAX; /* until its first piece */
     transfer->streams[transfer->count++] = stream;

@@ -35,8 +35,7 @@ static const char *plural(size_t count)
 static struct problem *add_problem(struct problems *problems, enum problem_kind kind,
                                    uint64_t subject)
 {
-    if (mem_grow((void **)&problems->items, &problems->capacity, problems->count + 1,
-                 sizeof(*problems->items)) < 0) {
+    if (MEM_GROW(&problems->items, &problems->capacity, problems->count + 1) < 0) {
         problems->has_failed = true;
         return NULL;
     }
@@ -47,8 +46,7 @@ static struct problem *add_problem(struct problems *problems, enum problem_kind 
 
 static void add_tid(struct problem *problem, int tid)
 {
-    if (mem_grow((void **)&problem->tids, &problem->tid_capacity, problem->tid_count + 1,
-                 sizeof(*problem->tids)) < 0)
+    if (MEM_GROW(&problem->tids, &problem->tid_capacity, problem->tid_count + 1) < 0)
         problem->text.failed = true;
     else
         problem->tids[problem->tid_count++] = tid;

@@ -48,8 +48,7 @@ static void collect(void *argument, const struct trc_event *event)
     if (end)
         strbuf_add(&sorted.head, text, (size_t)(record - text));
     char *copy = record ? mem_strdup(record) : NULL;
-    if (!copy || mem_grow((void **)&sorted.records, &sorted.capacity, sorted.count + 1,
-                          sizeof(*sorted.records)) < 0) {
+    if (!copy || MEM_GROW(&sorted.records, &sorted.capacity, sorted.count + 1) < 0) {
         mem_free(copy);
         sorted.failed = true;
         return;

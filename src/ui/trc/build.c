@@ -43,7 +43,7 @@ struct trc_field *build_field(struct build *build, const char *name, const char 
     field.name = build_text(build, name, strlen(name));
     field.text = build_text(build, text, strlen(text));
     if (build->failed || !(field.texts || field.reals || field.ints) ||
-        mem_grow((void **)&build->fields, &build->capacity, at + 1, sizeof(field)) < 0) {
+        MEM_GROW(&build->fields, &build->capacity, at + 1) < 0) {
         build->failed = true;
         return NULL;
     }

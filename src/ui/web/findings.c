@@ -19,7 +19,7 @@ static void find_problems(struct problems *problems)
     struct seen_host *hosts = NULL;
     size_t capacity = 0;
     LIST_EACH_ENTRY(struct host, host, &model.hosts, link) {
-        if (mem_grow((void **)&hosts, &capacity, survey.host_count + 1, sizeof(*hosts)) < 0)
+        if (MEM_GROW(&hosts, &capacity, survey.host_count + 1) < 0)
             need(NULL);
         hosts[survey.host_count++] = (struct seen_host){.name = host->name,
                                                         .state = host_state(host),

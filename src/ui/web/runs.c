@@ -383,7 +383,7 @@ struct surveyed_run *runs_survey(size_t *count)
     size_t capacity = 0;
     *count = 0;
     LIST_EACH_ENTRY(struct kept_run, kept, &runs, link) {
-        if (mem_grow((void **)&all, &capacity, *count + 1, sizeof(*all)) < 0)
+        if (MEM_GROW(&all, &capacity, *count + 1) < 0)
             need(NULL);
         all[(*count)++] = kept->surveyed;
     }

@@ -121,11 +121,9 @@ static void acknowledge_output(void *self, struct remote *remote)
 static void keep_input(struct attached *run, const struct binding *binding)
 {
     const size_t bytes = KEPT_JOB_BYTES + binding->values.length;
-    void *items = run->kept;
     if (!run->run_status->publisher->config.can_retry || run->kept_bytes + bytes > KEPT_BYTES_MAX)
         return;
-    need_memory(mem_grow(&items, &run->kept_capacity, run->kept_count + 1, sizeof(*binding)) == 0);
-    run->kept = items;
+    need_memory(MEM_GROW(&run->kept, &run->kept_capacity, run->kept_count + 1) == 0);
     run->kept_bytes += bytes;
     struct binding *copy = &run->kept[run->kept_count++];
     *copy = (struct binding){.number = binding->number};

@@ -130,10 +130,7 @@ static void set_aside(struct health *health, struct standing *worker, const stru
         repeat(health, worker, attempt->job, 0);
         return;
     }
-    void *items = worker->aside;
-    need_memory(mem_grow(&items, &worker->aside_capacity, worker->aside_count + 1,
-                         sizeof(*worker->aside)) == 0);
-    worker->aside = items;
+    need_memory(MEM_GROW(&worker->aside, &worker->aside_capacity, worker->aside_count + 1) == 0);
     worker->aside[worker->aside_count++] = attempt->job;
     worker->due_us = now_us + MAX_OF(2 * attempt->run_us, ASIDE_US);
 }

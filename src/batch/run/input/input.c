@@ -38,8 +38,7 @@ struct input {
 
 static struct source *add_source(struct input *input, const char *file, bool is_linked)
 {
-    need_memory(mem_grow((void **)&input->sources, &input->capacity, input->count + 1,
-                         sizeof(struct source)) == 0);
+    need_memory(MEM_GROW(&input->sources, &input->capacity, input->count + 1) == 0);
     struct source *source = &input->sources[input->count];
     source_open(source, &input->reader, file);
     source->is_linked = input->count++ > 0 && (is_linked || input->reader.options->is_linked);

@@ -58,9 +58,7 @@ struct joblog_entry joblog_entry_of(uint64_t key, uint64_t number, uint64_t outp
 
 void joblog_index_add(struct joblog_index *index, struct joblog_entry entry)
 {
-    void *entries = index->entries;
-    need_memory(mem_grow(&entries, &index->capacity, index->count + 1, sizeof(entry)) == 0);
-    index->entries = entries;
+    need_memory(MEM_GROW(&index->entries, &index->capacity, index->count + 1) == 0);
     entry.order = (uint32_t)index->count;
     index->entries[index->count++] = entry;
 }

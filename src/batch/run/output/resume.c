@@ -80,10 +80,8 @@ static bool had_input(const struct joblog_line *line)
 
 static void keep_failure(struct resume *resume, const struct joblog_line *line, uint64_t key)
 {
-    void *failures = resume->failures;
-    need_memory(mem_grow(&failures, &resume->failure_capacity, resume->failure_count + 1,
-                         sizeof(struct failure)) == 0);
-    resume->failures = failures;
+    need_memory(MEM_GROW(&resume->failures, &resume->failure_capacity, resume->failure_count + 1) ==
+                0);
     struct failure *failure = &resume->failures[resume->failure_count++];
     *failure = (struct failure){.number = line->number,
                                 .key = key,

@@ -15,9 +15,7 @@
 
 static void chunk_push(struct chunk_list *list, uint32_t chunk)
 {
-    void *items = list->items;
-    need_memory(mem_grow(&items, &list->capacity, list->count + 1, sizeof(chunk)) == 0);
-    list->items = items;
+    need_memory(MEM_GROW(&list->items, &list->capacity, list->count + 1) == 0);
     list->items[list->count++] = chunk;
 }
 

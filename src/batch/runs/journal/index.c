@@ -16,9 +16,7 @@ enum { STRETCH_BYTES_MIN = 1024 };
 
 static void add_stretch(struct index *index, struct stretch stretch)
 {
-    void *stretches = index->stretches;
-    need_memory(mem_grow(&stretches, &index->capacity, index->count + 1, sizeof(stretch)) == 0);
-    index->stretches = stretches;
+    need_memory(MEM_GROW(&index->stretches, &index->capacity, index->count + 1) == 0);
     index->stretches[index->count++] = stretch;
 }
 

@@ -210,11 +210,8 @@ void spec_read_hosts(const struct strbuf *hosts, bool wants_all, struct options 
         }
         if (!is_wanted)
             continue;
-        void *items = host_list->hosts;
-        need_memory(mem_grow(&items, &host_list->capacity, host_list->count + 1, sizeof(host)) ==
-                    0);
+        need_memory(MEM_GROW(&host_list->hosts, &host_list->capacity, host_list->count + 1) == 0);
         host.is_of_file = host.spec.length == 0; /* nothing can bring it */
-        host_list->hosts = items;
         host_list->hosts[host_list->count++] = host;
         words_add(&options->hosts, host.name.text);
     }

@@ -98,10 +98,7 @@ static bool probe_endpoint(struct run_client *client, size_t index, struct strbu
 static void add_endpoint(struct run_client *client, struct child_channel *child, uint64_t number,
                          struct rd host)
 {
-    void *endpoints = client->endpoints;
-    need_memory(mem_grow(&endpoints, &client->capacity, client->count + 1,
-                         sizeof(*client->endpoints)) == 0);
-    client->endpoints = endpoints;
+    need_memory(MEM_GROW(&client->endpoints, &client->capacity, client->count + 1) == 0);
     struct query_endpoint *endpoint = &client->endpoints[client->count++];
     *endpoint = (struct query_endpoint){.child = child, .number = number};
     str_format(endpoint->host, sizeof(endpoint->host), "%.*s", (int)rd_left(&host),

@@ -75,7 +75,7 @@ void addjob_destroy(struct node *node, struct add_job *job)
 /* Items may still move: no timer is set before add_begin(). */
 static struct add_item *new_item(struct add_job *job)
 {
-    if (mem_grow((void **)&job->items, &job->capacity, job->count + 1, sizeof(*job->items)) < 0)
+    if (MEM_GROW(&job->items, &job->capacity, job->count + 1) < 0)
         return NULL;
     struct add_item *item = &job->items[job->count++];
     memset(item, 0, sizeof(*item));

@@ -70,8 +70,7 @@ static int take_report(struct view_end *end, uint32_t host, const struct wire_dm
 {
     if (map_get_flags(&end->reported, host))
         return 0;
-    if (mem_grow((void **)&end->calls, &end->call_capacity, end->call_count + stopped->calls.count,
-                 sizeof(*end->calls)) < 0)
+    if (MEM_GROW(&end->calls, &end->call_capacity, end->call_count + stopped->calls.count) < 0)
         return -1;
     for (size_t i = 0; i < stopped->calls.count; i++)
         end->calls[end->call_count++] = (struct waiting_call){

@@ -85,8 +85,7 @@ static int take_spec(struct hostfile *hostfile, const struct place *place, struc
         return 0;
     }
     if (host_spec_inherit(spec, &hostfile->defaults) < 0 ||
-        mem_grow((void **)&hostfile->specs, &hostfile->capacity, hostfile->count + 1,
-                 sizeof(*hostfile->specs)) < 0)
+        MEM_GROW(&hostfile->specs, &hostfile->capacity, hostfile->count + 1) < 0)
         return -1;
     if (hostfile->count >= HOSTFILE_HOSTS_MAX)
         leave_out(hostfile, place, "too many hosts");

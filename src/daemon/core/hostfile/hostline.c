@@ -238,7 +238,7 @@ static int take_name(struct reader *reader, struct host_line *line)
     }
     if (!*name && name != reader->word)
         return 0;
-    if (mem_grow((void **)&line->specs, &line->capacity, line->count + 1, sizeof(*line->specs)) < 0)
+    if (MEM_GROW(&line->specs, &line->capacity, line->count + 1) < 0)
         return refuse(reader, "no memory");
     struct host_spec *spec = &line->specs[line->count++];
     host_spec_init(spec);

@@ -50,8 +50,7 @@ int wait_keep_request(struct node *node, struct wait *wait)
 
 struct wait_part *wait_expect(struct wait *wait, uint64_t host, uint32_t first, uint32_t count)
 {
-    if (mem_grow((void **)&wait->parts, &wait->part_capacity, wait->part_count + 1,
-                 sizeof(*wait->parts)) < 0)
+    if (MEM_GROW(&wait->parts, &wait->part_capacity, wait->part_count + 1) < 0)
         return NULL;
     struct wait_part *part = &wait->parts[wait->part_count++];
     *part = (struct wait_part){.host = host, .first = first, .count = count};

@@ -104,7 +104,7 @@ int applied_note(struct applied *applied, const struct command_id *id)
         forget_first(lane, place_of(lane, lane->floor));
     }
     CHECK(lane->count < COMMANDS_OPEN_MAX);
-    if (mem_grow((void **)&lane->known, &lane->capacity, lane->count + 1, sizeof(*lane->known)) < 0)
+    if (MEM_GROW(&lane->known, &lane->capacity, lane->count + 1) < 0)
         return -1;
     size_t at = place_of(lane, id->number);
     memmove(lane->known + at + 1, lane->known + at, (lane->count - at) * sizeof(*lane->known));

@@ -47,7 +47,7 @@ void effects_reset(struct effects *effects)
 struct effect *effects_add(struct effects *effects, enum effect_kind kind)
 {
     size_t need = effects->count + (kind == EFFECT_STOP ? 1 : 2);
-    if (mem_grow((void **)&effects->items, &effects->capacity, need, sizeof(*effects->items)) < 0)
+    if (MEM_GROW(&effects->items, &effects->capacity, need) < 0)
         return NULL;
     struct effect *effect = &effects->items[effects->count++];
     memset(effect, 0, sizeof(*effect));

@@ -127,8 +127,7 @@ void groups_fini(struct groups *groups)
 
 static int add_seat(struct groups *groups, struct group *group, const struct group_seat *seat)
 {
-    if (mem_grow((void **)&group->seats, &group->seat_capacity, group->seat_count + 1,
-                 sizeof(*group->seats)) < 0 ||
+    if (MEM_GROW(&group->seats, &group->seat_capacity, group->seat_count + 1) < 0 ||
         (seat->tid && index_member(groups, group, seat->tid, group->seat_count) < 0))
         return -1;
     group->seats[group->seat_count++] = *seat;

@@ -156,8 +156,7 @@ static struct mbox_entry *entry_find(const struct mbox_class *class, int32_t ind
 int mbox_entry_insert(struct mboxes *mboxes, struct mbox_class *class,
                       const struct mbox_entry *entry)
 {
-    if (mem_grow((void **)&class->entries, &class->capacity, class->count + 1,
-                 sizeof(*class->entries)) < 0 ||
+    if (MEM_GROW(&class->entries, &class->capacity, class->count + 1) < 0 ||
         body_own(mboxes, entry->body, entry->owner, class, entry->index) < 0)
         return -1;
     size_t at = place_of(class, entry->index);

@@ -90,8 +90,7 @@ static int add_call(struct list *pending_barriers, const struct group *group,
         pending = create_barrier(pending_barriers, arrived);
     if (!pending)
         return -1;
-    if (mem_grow((void **)&pending->calls, &pending->call_capacity, pending->call_count + 1,
-                 sizeof(*pending->calls)) < 0 ||
+    if (MEM_GROW(&pending->calls, &pending->call_capacity, pending->call_count + 1) < 0 ||
         map_put2(&pending->known, call->seat, call->number, pending) < 0) {
         if (pending->call_count == 0)
             destroy_barrier(pending);

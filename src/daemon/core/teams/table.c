@@ -60,8 +60,7 @@ void team_vacate(struct teams *teams, struct team *team, uint32_t seat)
 bool team_add_unfit(struct team *team, uint32_t number)
 {
     struct wire_u32s *unfit = &team->info.unfit;
-    if (mem_grow((void **)&team->unfit, &team->unfit_capacity, unfit->count + 1, sizeof(number)) <
-        0)
+    if (MEM_GROW(&team->unfit, &team->unfit_capacity, unfit->count + 1) < 0)
         return false;
     team->unfit[unfit->count++] = number;
     unfit->items = team->unfit;

@@ -105,7 +105,7 @@ static bool make_room(struct record_stream *stream, size_t length)
         stream->first = 0;
         stream->end = queued;
     }
-    return mem_grow((void **)&stream->queue, &stream->capacity, stream->end + length, 1) == 0;
+    return MEM_GROW(&stream->queue, &stream->capacity, stream->end + length) == 0;
 }
 
 void record_stream_add(struct record_stream *stream, const uint8_t *bytes, size_t length)

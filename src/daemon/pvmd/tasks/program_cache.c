@@ -296,8 +296,7 @@ static void note_other(void *context, const char *folder, const char *name,
     char path[PLACE_PATH_BYTES];
     struct stat used;
     if (!S_ISDIR(status->st_mode) || !bundle_is_hash(name) || str_equal(name, others->own_name) ||
-        mem_grow((void **)&others->entries, &others->capacity, others->count + 1,
-                 sizeof(*others->entries)) < 0)
+        MEM_GROW(&others->entries, &others->capacity, others->count + 1) < 0)
         return;
     if (stat(path_in(folder, COPY_USED, path), &used) < 0)
         used = *status;

@@ -9,7 +9,7 @@
 void *list_memory_calloc(struct list_memory *memory, size_t count, size_t size_bytes)
 {
     const size_t need = memory->count + 1;
-    if (mem_grow((void **)&memory->blocks, &memory->capacity, need, sizeof(void *)) < 0)
+    if (MEM_GROW(&memory->blocks, &memory->capacity, need) < 0)
         return NULL;
     void *block = mem_calloc(count, size_bytes);
     if (block)
