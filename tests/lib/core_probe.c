@@ -9,11 +9,6 @@
 
 /* ---- hashes ---- */
 
-static uint64_t hash_text(uint64_t hash, const char *text)
-{
-    return hash_bytes(hash, text, strlen(text) + 1);
-}
-
 uint64_t hosts_hash(const struct host_table *table)
 {
     uint64_t hash = hash_number(HASH_BEGIN, table->hash);
@@ -42,7 +37,7 @@ uint64_t applied_hash(const struct applied *applied)
 static uint64_t hash_classes(uint64_t hash, const struct mboxes *mboxes)
 {
     LIST_EACH_ENTRY(const struct mbox_class, class, &mboxes->classes, link) {
-        hash = hash_text(hash, class->name);
+        hash = hash_word(hash, class->name);
         for (size_t i = 0; i < class->count; i++) {
             const struct mbox_entry *entry = &class->entries[i];
             hash = hash_number(hash, (uint32_t)entry->index);
@@ -67,7 +62,7 @@ uint64_t mboxes_hash(const struct mboxes *mboxes)
         hash = hash_number(hash, waiter->asker.epoch);
         hash = hash_number(hash, waiter->asker.number);
         hash = hash_number(hash, waiter->asker.tid);
-        hash = hash_text(hash, waiter->name);
+        hash = hash_word(hash, waiter->name);
         hash = hash_number(hash, (uint32_t)waiter->index);
         hash = hash_number(hash, waiter->flags);
     }

@@ -45,7 +45,7 @@ bool catalog_has_replaced(const struct catalog *catalog, uint64_t number, uint64
 
 uint32_t catalog_stamp(const struct catalog *catalog, const char *path)
 {
-    return map_get_flags(&catalog->stamps, hash_bytes(HASH_BEGIN, path, strlen(path)));
+    return map_get_flags(&catalog->stamps, hash_text(HASH_BEGIN, path));
 }
 
 bool catalog_is_over(const struct catalog *catalog)

@@ -21,6 +21,7 @@ void arena_reset(struct arena *arena);
 /* |size_bytes| bytes aligned for any type, zeroed; NULL without memory. */
 void *arena_alloc(struct arena *arena, size_t size_bytes);
 void *arena_calloc(struct arena *arena, size_t count, size_t size_bytes);
+char *arena_strdup(struct arena *arena, const char *text);
 char *arena_strndup(struct arena *arena, const char *text, size_t length);
 char *arena_format(struct arena *arena, const char *format, ...);
 

@@ -3,8 +3,8 @@
 #ifndef BASE_HASH_H
 #define BASE_HASH_H
 
-#include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #define HASH_BEGIN UINT64_C(0xcbf29ce484222325)
 
@@ -14,6 +14,17 @@ static inline uint64_t hash_bytes(uint64_t hash, const void *bytes, size_t lengt
     for (size_t i = 0; i < length; i++)
         hash = (hash ^ at[i]) * UINT64_C(0x100000001b3);
     return hash;
+}
+
+static inline uint64_t hash_text(uint64_t hash, const char *text)
+{
+    return hash_bytes(hash, text, strlen(text));
+}
+
+/* The same with the NUL, which keeps successive words apart. */
+static inline uint64_t hash_word(uint64_t hash, const char *word)
+{
+    return hash_bytes(hash, word, strlen(word) + 1);
 }
 
 static inline uint64_t hash_number(uint64_t hash, uint64_t value)

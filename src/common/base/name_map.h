@@ -17,7 +17,7 @@ struct name_link {
 
 static inline uint64_t name_map_key(const char *name)
 {
-    return hash_bytes(HASH_BEGIN, name, strlen(name));
+    return hash_text(HASH_BEGIN, name);
 }
 
 /* Returns the newest link with this name, or NULL. */

@@ -99,7 +99,7 @@ uint64_t program_id(const struct program *program)
     uint64_t id = HASH_BEGIN;
     for (size_t i = 0; i < program->count; i++) {
         const char *name = program_last_name(program->files[i].name);
-        id = hash_bytes(id, name, strlen(name) + 1);
+        id = hash_word(id, name);
         id = hash_bytes(id, program->files[i].digest, PROGRAM_DIGEST_BYTES);
     }
     return id;
@@ -134,19 +134,12 @@ bool program_is_relative_path(const char *file)
 
 /* ---- which programs it concerns ---- */
 
-static bool has_any_prefix(const char *text, const char *const *prefixes)
-{
-    while (*prefixes && !str_has_prefix(text, *prefixes))
-        prefixes++;
-    return *prefixes != NULL;
-}
-
 bool program_is_in_system(const char *path)
 {
     static const char *const folders[] = {"/bin/",         "/sbin/",     "/lib/",     "/lib64/",
                                           "/usr/bin/",     "/usr/sbin/", "/usr/lib/", "/usr/lib64/",
                                           "/usr/libexec/", NULL};
-    return has_any_prefix(path, folders) && !strstr(path, "/../");
+    return str_has_any_prefix(path, folders) && !strstr(path, "/../");
 }
 
 bool program_is_of_pvm(const char *file)
@@ -154,7 +147,7 @@ bool program_is_of_pvm(const char *file)
     static const char *const libraries[] = {"libpvm3.so", "libgpvm3.so", "libfpvm3.so", NULL};
     const char *name = program_last_name(file);
     return str_equal(name, "pvm") || str_equal(name, "pvmd") || str_equal(name, "pvm-run") ||
-           has_any_prefix(name, libraries);
+           str_has_any_prefix(name, libraries);
 }
 
 /* As in python3.13t, a version may follow the name. */
@@ -181,7 +174,7 @@ bool program_is_users(const char *path, const char *home, uint32_t owner, uint32
         return false;
     if (length > 1 && str_has_prefix(path, home) && path[length] == '/')
         return true;
-    return owner == user && (user != 0 || !has_any_prefix(path, installed));
+    return owner == user && (user != 0 || !str_has_any_prefix(path, installed));
 }
 
 bool program_is_copy(const char *path)

@@ -47,6 +47,21 @@ int str_has_prefix(const char *text, const char *prefix)
     return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
+int str_has_any_prefix(const char *text, const char *const *prefixes)
+{
+    while (*prefixes && !str_has_prefix(text, *prefixes))
+        prefixes++;
+    return *prefixes != NULL;
+}
+
+size_t str_list_length(const char *const *list)
+{
+    size_t length = 0;
+    while (list && list[length])
+        length++;
+    return length;
+}
+
 int str_to_i64(const char *text, int64_t *value)
 {
     if (text[0] == '\0' || text[0] == ' ')

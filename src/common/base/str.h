@@ -18,6 +18,10 @@ size_t str_format_args(char *dst, size_t size_bytes, const char *format, va_list
 int str_copy(char *dst, size_t size_bytes, const char *src);
 int str_equal(const char *a, const char *b);
 int str_has_prefix(const char *text, const char *prefix);
+/* |prefixes| ends with NULL. */
+int str_has_any_prefix(const char *text, const char *const *prefixes);
+/* The number of strings before the NULL that ends |list|; 0 for no list. */
+size_t str_list_length(const char *const *list);
 /* Whole decimal, 0x hex or 0 octal number. Returns 0, or -1 when |text| is anything else. */
 int str_to_i64(const char *text, int64_t *value);
 /* |size_bytes| bytes as lower-case hex; |dst| holds 2 * size_bytes + 1. */

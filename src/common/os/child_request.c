@@ -30,7 +30,7 @@ char **child_request_argv(const struct child_request *request, const char *path)
 /* These two replace their argument by a copy in |arena|, and return false without memory. */
 static bool keep_text(struct arena *arena, const char **text)
 {
-    return !*text || (*text = arena_strndup(arena, *text, strlen(*text)));
+    return !*text || (*text = arena_strdup(arena, *text));
 }
 
 static bool keep_list(struct arena *arena, const char *const **list)
@@ -68,7 +68,7 @@ uint64_t child_request_lane(const struct child_request *request)
     uint64_t lane = HASH_BEGIN;
     for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
         const char *path = paths[i] ? paths[i] : "";
-        lane = hash_bytes(lane, path, strlen(path) + 1);
+        lane = hash_word(lane, path);
     }
     return lane;
 }

@@ -48,14 +48,14 @@ void attributes_tell_once(struct process_attributes *attributes, const char *con
     while (*given && !str_has_prefix(*given, OWNER_VARIABLE "="))
         given++;
     const uint64_t owner = hash_bytes(HASH_BEGIN, *given, *given ? strlen(*given) : 0);
-    const unsigned key = (unsigned)hash_bytes(owner, directory, strlen(directory));
+    const unsigned key = (unsigned)hash_text(owner, directory);
     if (atomic_exchange(&told, key) == key)
         attributes->flags &= ~(unsigned)ATTRIBUTES_TELLS_DIRECTORY;
 }
 
 static const char *digest_of(const char *variable, char digest[DIGEST_BYTES])
 {
-    const unsigned long long hash = hash_bytes(HASH_BEGIN, variable, strlen(variable));
+    const unsigned long long hash = hash_text(HASH_BEGIN, variable);
     str_format(digest, DIGEST_BYTES, " %016llx", hash);
     return digest;
 }

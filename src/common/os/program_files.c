@@ -248,7 +248,7 @@ static int list_libraries(const char *path, const char *loader, const struct pro
     if (!realpath(path, real))
         return errno;
     for (size_t i = 0; i < ARRAY_LEN(words); i++)
-        question = hash_bytes(question, words[i], strlen(words[i]) + 1);
+        question = hash_word(question, words[i]);
     swap_answer(question, &answer);
     const struct program_found tried = {.files = answer.tried.text, .stamp = answer.stamp};
     if (answer.question != question || program_files_have_changed(&tried)) {

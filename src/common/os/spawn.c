@@ -353,14 +353,6 @@ static bool is_named(const char *entry, const char *const *names)
     return false;
 }
 
-static size_t list_length(const char *const *list)
-{
-    size_t length = 0;
-    while (list && list[length])
-        length++;
-    return length;
-}
-
 void spawn_environment_drop(char **environment, const char *prefix)
 {
     char **kept = environment;
@@ -373,9 +365,9 @@ void spawn_environment_drop(char **environment, const char *prefix)
 char **spawn_environment(char *const *base, const char *const *const *lists, size_t count,
                          const char *const *without)
 {
-    size_t total = list_length((const char *const *)(const void *)base), used = 0;
+    size_t total = str_list_length((const char *const *)base), used = 0;
     for (size_t i = 0; i < count; i++)
-        total += list_length(lists[i]);
+        total += str_list_length(lists[i]);
     char **result = mem_calloc(total + 1, sizeof(*result));
     if (!result)
         return NULL;

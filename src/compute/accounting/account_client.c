@@ -382,8 +382,8 @@ static uint64_t computer_key(void)
     const char *job = getenv("SLURM_JOB_ID");
     self_boot_id(boot, sizeof(boot));
     gethostname(name, sizeof(name) - 1);
-    const uint64_t hash = hash_bytes(HASH_BEGIN, name, strlen(name) + 1);
-    return hash_bytes(hash_bytes(hash, boot, strlen(boot) + 1), job, job ? strlen(job) : 0);
+    const uint64_t hash = hash_word(HASH_BEGIN, name);
+    return hash_bytes(hash_word(hash, boot), job, job ? strlen(job) : 0);
 }
 
 static int make_doorbell(struct account_client *client)

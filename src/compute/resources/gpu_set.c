@@ -91,7 +91,7 @@ static void add_gpu(struct gpu_set *set, const char *name, const struct gpu_devi
     const char *identity = name;
     if (device)
         identity = device->state == GPU_INSTANCE ? device->uuid : device->address;
-    struct gpu gpu = {.key = hash_bytes(HASH_BEGIN, identity, strlen(identity))};
+    struct gpu gpu = {.key = hash_text(HASH_BEGIN, identity)};
     for (uint32_t i = 0; i < set->count; i++)
         if (set->items[i].key == gpu.key)
             return;

@@ -34,7 +34,7 @@ struct question {
 static void answer_part(struct node *node, struct wait *wait, struct wait_part *part,
                         int32_t status, const char *text)
 {
-    part->text = text ? arena_strndup(&wait->arena, text, strlen(text)) : "";
+    part->text = text ? arena_strdup(&wait->arena, text) : "";
     if (!part->text)
         status = STATUS_NO_MEM;
     if (status < 0)

@@ -486,7 +486,7 @@ static int copy_config(struct node *node, const struct node_config *config)
     node->config.hostfile_name =
         arena_format(keep, "%s", config->hostfile_name ? config->hostfile_name : "");
     const char *text = config->hostfile_text ? config->hostfile_text : "";
-    node->config.hostfile_text = arena_strndup(keep, text, strlen(text));
+    node->config.hostfile_text = arena_strdup(keep, text);
     if (!node->config.name || !node->config.arch || !node->config.hostfile_name ||
         !node->config.hostfile_text ||
         wire_addresses_copy(keep, &own, config->addresses, config->address_count) < 0 ||

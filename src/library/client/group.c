@@ -66,7 +66,7 @@ void client_cache_group(struct client *client, const struct wire_group_info *inf
     arena_init(&cached->memory);
     list_push_back(&client->groups, &cached->link);
     cached->info = *info;
-    cached->info.name = arena_strndup(&cached->memory, info->name, strlen(info->name));
+    cached->info.name = arena_strdup(&cached->memory, info->name);
     uint32_t *tids = arena_calloc(&cached->memory, info->tids.count, sizeof(*tids));
     if (!cached->info.name || !tids) { /* the next call asks the daemon again */
         destroy(cached);

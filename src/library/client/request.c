@@ -381,10 +381,8 @@ void requests_clear(struct client *client)
 
 static struct wire_texts texts_of(char *const *texts)
 {
-    struct wire_texts list = {.count = 0, .items = (const char *const *)texts};
-    while (texts && texts[list.count])
-        list.count++;
-    return list;
+    const char *const *items = (const char *const *)texts;
+    return (struct wire_texts){str_list_length(items), items};
 }
 
 static bool has_overlong(const struct wire_texts *texts)

@@ -21,11 +21,6 @@ static const char *const kind_names[] = {
     [PROBLEM_BARRIER] = "barrier",         [PROBLEM_QUEUE] = "queue",
     [PROBLEM_FILE_SYSTEM] = "file system"};
 
-static uint64_t hash_text(uint64_t hash, const char *text)
-{
-    return hash_bytes(hash, text, strlen(text) + 1);
-}
-
 static const char *plural(size_t count)
 {
     return count == 1 ? "" : "s";
@@ -79,7 +74,7 @@ static bool is_replaced(const struct survey *survey, const struct seen_host *hos
 static struct problem *add_for_host(struct problems *problems, enum problem_kind kind,
                                     const struct seen_host *host)
 {
-    struct problem *problem = add_problem(problems, kind, hash_text(HASH_BEGIN, host->name));
+    struct problem *problem = add_problem(problems, kind, hash_word(HASH_BEGIN, host->name));
     if (problem)
         problem->host = host->name;
     return problem;
@@ -275,7 +270,7 @@ static int newest_first(const void *a, const void *b)
  * of failed tasks begin at the index |first|. */
 static void add_failure(const struct seen_task *task, struct problems *problems, size_t first)
 {
-    const uint64_t subject = hash_text(hash_text(HASH_BEGIN, task->name), task->failure);
+    const uint64_t subject = hash_word(hash_word(HASH_BEGIN, task->name), task->failure);
     const uint64_t key = hash_number(subject, PROBLEM_FAILED_TASKS);
     size_t i = first;
     while (i < problems->count && problems->items[i].key != key)

@@ -18,7 +18,7 @@ uint64_t waits_group_key(struct facts *facts)
     const char *call = facts_text(facts, "call", "");
     if (!name)
         return 0;
-    return hash_bytes(hash_bytes(HASH_BEGIN, name, strlen(name) + 1), call, strlen(call));
+    return hash_text(hash_word(HASH_BEGIN, name), call);
 }
 
 /* A wait with a time limit can end by itself, and so can a wait in a task with several threads. */

@@ -42,11 +42,11 @@ static void end(struct trc_writer *writer)
 
 static uint64_t kind_of(const struct trc_event *event)
 {
-    uint64_t hash = hash_bytes(HASH_BEGIN, event->name, strlen(event->name) + 1);
+    uint64_t hash = hash_word(HASH_BEGIN, event->name);
     hash = hash_number(hash, (uint64_t)event->step);
     for (int i = 0; i < event->field_count; i++) {
         const struct trc_field *field = &event->fields[i];
-        hash = hash_bytes(hash, field->name, strlen(field->name) + 1);
+        hash = hash_word(hash, field->name);
         hash = hash_number(hash, (uint64_t)field->type * 2 + (field->is_array != 0));
     }
     return hash;
@@ -89,7 +89,7 @@ static int index_of(struct trc_writer *writer, const struct trc_event *event)
 {
     int *described = map_make(&writer->seen, kind_of(event), sizeof(*described)); /* plus one */
     if (described && *described == 0) {
-        const uint64_t name = hash_bytes(HASH_BEGIN, event->name, strlen(event->name));
+        const uint64_t name = hash_text(HASH_BEGIN, event->name);
         int *kinds = map_make(&writer->seen, name, sizeof(*kinds));
         *described = kinds ? ++*kinds : 1;
         describe(&writer->text, event, *described - 1);

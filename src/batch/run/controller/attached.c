@@ -127,7 +127,7 @@ static void keep_input(struct attached *run, const struct binding *binding)
     run->kept_bytes += bytes;
     struct binding *copy = &run->kept[run->kept_count++];
     *copy = (struct binding){.number = binding->number};
-    text_add(&copy->values, binding->values.text, binding->values.length);
+    text_append(&copy->values, &binding->values);
 }
 
 static void count_aside(void *self, struct job *job, bool is_aside)

@@ -53,7 +53,7 @@ void run_status_note_end(struct run_status *run_status, const struct job *job,
             text_addf(&how, "lost with its host");
         else
             result_describe(&job->result, &how);
-        run_status_add_bytes(&lines, rd_init(job->last_output.text, job->last_output.length));
+        run_status_add_bytes(&lines, text_reader(&job->last_output));
         note.failure = how.text;
         note.last_lines = lines.text;
     }

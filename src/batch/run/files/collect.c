@@ -90,7 +90,7 @@ static struct file_note note_for(const struct origin *origin, const char *path, 
         return note;
     }
     const struct known *known = map_get(&tree_of(collection)->known,
-                                        hash_bytes(path_key(origin->place), below, strlen(below)));
+                                        hash_text(path_key(origin->place), below));
     note.sent_mtime_ns = known ? known->mtime_ns : 0;
     note.role = baseline_is_unchanged(known, path, status) ? FILE_UNCHANGED : FILE_NAMED;
     return note;

@@ -344,7 +344,7 @@ void plan_make_inventory(const struct plan *plan, struct strbuf *inventory)
 {
     const struct template *template = &plan->options->template;
     struct strbuf words = {0};
-    text_add(&words, template->words.text, template->words.length);
+    text_append(&words, &template->words);
     for (size_t i = 0; template->is_shell && i < words.length; i++)
         if (strchr(shell_characters, words.text[i]) || strchr("'\"()", words.text[i]))
             words.text[i] = '\0';
@@ -433,7 +433,7 @@ static void add_named_variables(const struct plan *plan, const struct site *site
     text_addf(list, "PARALLEL_PID=%ld%c", (long)getpid(), 0);
     text_addf(list, "PARALLEL_SSHLOGIN=%s%c", is_named ? site->entry->login.text : host, 0);
     text_addf(list, "PARALLEL_SSHHOST=%s%c", host, 0);
-    text_add(list, plan->variables.named.text, plan->variables.named.length);
+    text_append(list, &plan->variables.named);
     if (copy_setting(plan)) /* for the tasks that a job spawns */
         text_addf(list, "PVM_COPY=%s%c", copy_setting(plan), 0);
     if (plan->options->copies) {
@@ -494,7 +494,7 @@ static void send_named_code(const struct plan *plan, struct site *site)
         const struct strbuf *description = &site->descriptions[1 + i];
         struct strbuf body = {0};
         named_code_put(&body, &code);
-        text_add(&body, description->text, description->length);
+        text_append(&body, description);
         record_put(sender_tail(&site->sender), RECORD_NAMED_CODE, i, body.text, body.length);
         strbuf_fini(&body);
     }

@@ -502,7 +502,7 @@ static int take_piece(void *context, const char *bytes, size_t length)
     struct unpacking *unpacking = context;
     struct record record;
     text_add(&unpacking->rest, bytes, length);
-    struct rd records = rd_init(unpacking->rest.text, unpacking->rest.length);
+    struct rd records = text_reader(&unpacking->rest);
     while (record_next(&records, &record))
         if (take_record(unpacking, &record) < 0)
             return fail_to_write(unpacking->to->error, unpacking->receiver.path.text);

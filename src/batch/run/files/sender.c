@@ -154,7 +154,7 @@ static void send_chunk(struct sender *sender, struct upload *upload, struct strb
     if (got == 0)
         record_put(&sender->batch, RECORD_FILE_END, 0, NULL, 0);
     if (got == 0 || (may_vanish && errno == ENOENT))
-        text_add(&sender->batch, upload->following.text, upload->following.length);
+        text_append(&sender->batch, &upload->following);
     else
         text_fail(error, "cannot send %s: %s; check the path", upload->path.text, strerror(errno));
     free_upload(upload);

@@ -200,8 +200,8 @@ void cutter_add(struct cutter *cutter, const void *bytes, size_t length)
 void cutter_init(struct cutter *cutter, const struct cutter_rules *rules)
 {
     *cutter = (struct cutter){.rules = rules, .step_bytes = rules->block_bytes};
-    text_add(&cutter->separator, rules->end.text, rules->end.length);
-    text_add(&cutter->separator, rules->start.text, rules->start.length);
+    text_append(&cutter->separator, &rules->end);
+    text_append(&cutter->separator, &rules->start);
     begin_step(cutter);
 }
 

@@ -65,7 +65,7 @@ void group_add(struct group *group, const struct strbuf *values)
         group->used_bytes = 0;
     }
     text_add(&group->queue, &values->length, sizeof(values->length));
-    text_add(&group->queue, values->text, values->length);
+    text_append(&group->queue, values);
     group->used_bytes += bytes;
     /* Inputs that may be the last, and so be divided, wait for one more. */
     if (++group->count == group->inputs_max && !group->ready && !group->shares) {

@@ -214,7 +214,7 @@ static struct block *next_of_files(struct splitter *splitter)
 static void list_files(struct splitter *splitter)
 {
     const struct options *options = splitter->options;
-    text_add(&splitter->paths, options->arg_files.text, options->arg_files.length);
+    text_append(&splitter->paths, &options->arg_files);
     for (char **word = options->sources; *word; word++) {
         if (!is_source_mark(*word))
             words_add(&splitter->paths, *word);

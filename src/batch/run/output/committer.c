@@ -100,7 +100,7 @@ static bool read_news(struct committer *committer, struct strbuf *unread)
     while ((got = read(committer->jobs_fd, bytes, sizeof(bytes))) > 0)
         text_add(unread, bytes, (size_t)got);
     const bool is_open = got < 0 && errno == EAGAIN;
-    struct rd rest = rd_init(unread->text, unread->length);
+    struct rd rest = text_reader(unread);
     while (record_next(&rest, &news)) {
         if ((int)news.type == NEWS_END)
             return false;

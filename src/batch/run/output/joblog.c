@@ -228,7 +228,7 @@ static int add_line(struct joblog *log, const struct strbuf *line)
 {
     if (!*log->pending_path)
         return append_lines(log, line->text, line->length);
-    text_add(&log->lines, line->text, line->length);
+    text_append(&log->lines, line);
     return 0;
 }
 

@@ -75,8 +75,7 @@ static void add_folder(struct naming *naming, const char *value)
     }
     const size_t length = path->length - start;
     if (length > NAME_BYTES_MAX || (length == NAME_BYTES_MAX && !naming->is_old)) {
-        str_format(mark, sizeof(mark), "\\%016" PRIx64,
-                   hash_bytes(HASH_BEGIN, value, strlen(value)));
+        str_format(mark, sizeof(mark), "\\%016" PRIx64, hash_text(HASH_BEGIN, value));
         text_cut(path, start + NAME_BYTES_MAX);
         if (naming->is_old || !claim_folder(naming, path->text, mark)) {
             text_cut(path, start + NAME_BYTES_KEPT);

@@ -112,7 +112,7 @@ static void make_env_mark(struct resume *resume)
     if (!resume->variables || resume->variables->length == 0)
         return;
     WORDS_EACH(variable, resume->variables)
-        sum += hash_number(hash_bytes(HASH_BEGIN, variable, strlen(variable)), 0);
+        sum += hash_number(hash_text(HASH_BEGIN, variable), 0);
     str_format(resume->env_mark, sizeof(resume->env_mark), ENV_MARK "%0*" PRIx32, ENV_DIGITS,
                (uint32_t)(sum ^ sum >> 32));
 }
@@ -334,7 +334,7 @@ static void lend_line(struct resume *resume, struct joblog_entry *entry,
     struct loan *loan = allocate(1, sizeof(*loan));
     *loan = (struct loan){map_get(&resume->loans, entry->number), entry, *borrower, has_run};
     loan->borrower.values = (struct strbuf){0};
-    text_add(&loan->borrower.values, borrower->values.text, borrower->values.length);
+    text_append(&loan->borrower.values, &borrower->values);
     need_memory(map_put(&resume->loans, entry->number, loan) == 0);
 }
 

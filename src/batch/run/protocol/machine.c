@@ -90,7 +90,7 @@ static int start_machine(struct machine *machine)
     const struct options *options = machine->options;
     const char *name = settings_text(SETTING_PVM_VMID);
     struct strbuf words = {0};
-    text_add(&words, options->daemon_words.text, options->daemon_words.length);
+    text_append(&words, &options->daemon_words);
     if (options->hostfile)
         words_add(&words, options->hostfile);
     char **argv = words_array(&words);

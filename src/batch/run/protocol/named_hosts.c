@@ -208,7 +208,7 @@ static void add_exclusively(struct named_hosts *hosts, bool is_new)
     host_marks_put_kinds(hosts->list);
     mark_named(hosts->list, &before, &known);
     add_all(hosts, is_new);
-    text_add(&known, before.text, before.length);
+    text_append(&known, &before);
     mark_new(hosts->list, &known);
     host_marks_remove_kinds(hosts->list);
     strbuf_fini(&before);

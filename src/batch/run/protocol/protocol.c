@@ -70,7 +70,7 @@ bool record_next(struct rd *batch, struct record *record)
 struct strbuf record_text(const struct record *record)
 {
     struct strbuf text = {0};
-    text_add(&text, record->body.at, rd_left(&record->body));
+    text_add_rest(&text, record->body);
     return text;
 }
 

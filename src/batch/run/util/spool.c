@@ -99,7 +99,7 @@ const char *spool_draft_of(const char *path, char draft[PATH_BYTES])
 {
     const char *slash = strrchr(path, '/');
     str_format(draft, PATH_BYTES, "%.*s.pvm-run.%" PRIx64, slash ? (int)(slash - path) + 1 : 0,
-               path, hash_bytes(HASH_BEGIN, path, strlen(path)));
+               path, hash_text(HASH_BEGIN, path));
     return draft;
 }
 

@@ -83,7 +83,7 @@ uint64_t computer_identity(void)
     gethostname(name, sizeof(name) - 1);
     self_boot_id(boot, sizeof(boot));
     const uint64_t hash = hash_bytes(hash_file(HASH_BEGIN, "/"), boot, sizeof(boot));
-    return hash_number(hash_bytes(hash, name, strlen(name)), getuid());
+    return hash_number(hash_text(hash, name), getuid());
 }
 
 uint64_t folder_identity(void)

@@ -43,6 +43,21 @@ void text_add(struct strbuf *text, const void *bytes, size_t length)
     need_memory(!text->failed);
 }
 
+void text_append(struct strbuf *text, const struct strbuf *more)
+{
+    text_add(text, more->text, more->length);
+}
+
+void text_add_rest(struct strbuf *text, struct rd rd)
+{
+    text_add(text, rd.at, rd_left(&rd));
+}
+
+struct rd text_reader(const struct strbuf *text)
+{
+    return rd_init(strbuf_text(text), text->length);
+}
+
 void text_addf(struct strbuf *text, const char *format, ...)
 {
     va_list args;

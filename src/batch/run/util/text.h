@@ -10,6 +10,7 @@
 
 #include "base/map.h"
 #include "base/str.h"
+#include "wire/rw.h"
 
 #include <stdbool.h>
 
@@ -27,7 +28,12 @@ void *entry_make(struct map *map, uint64_t key, size_t size_bytes);
 bool set_add(struct map *set, uint64_t key);
 
 void text_add(struct strbuf *text, const void *bytes, size_t length);
+void text_append(struct strbuf *text, const struct strbuf *more);
+/* Appends the bytes that |rd| has left. */
+void text_add_rest(struct strbuf *text, struct rd rd);
 void text_addf(struct strbuf *text, const char *format, ...) PRINTF_LIKE(2, 3);
+/* The reader is valid until |text| changes. */
+struct rd text_reader(const struct strbuf *text);
 /* Keeps the first |length| bytes. */
 void text_cut(struct strbuf *text, size_t length);
 /* Removes the first |length| bytes. */

@@ -190,7 +190,7 @@ uint64_t file_stamp(const struct stat *status)
 
 uint64_t path_key(const char *path)
 {
-    return hash_bytes(HASH_BEGIN, path, strlen(path));
+    return hash_text(HASH_BEGIN, path);
 }
 
 const char *path_after_dot(const char *path)

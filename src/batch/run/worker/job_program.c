@@ -90,7 +90,7 @@ static void set_words(struct job_program *program, struct template *template)
     struct strbuf *words = &template->words;
     size_t done = 0;
     if (program->words.length == 0)
-        text_add(&program->words, words->text, words->length);
+        text_append(&program->words, words);
     const char *text = program->words.text;
     text_cut(words, 0);
     for (size_t i = 0; i < ARRAY_LEN(program->provisions); i++) {
@@ -250,7 +250,7 @@ static bool provide_first(struct request request, bool insists)
     struct pvmi_program answer;
     char own[PATH_BYTES];
     request.copy = insists ? "PVM_COPY=always" : NULL;
-    request.description = rd_init(program->description.text, program->description.length);
+    request.description = text_reader(&program->description);
     if (workplace_find(place, "", name, own) < 0)
         *own = '\0';
     text_cut(&program->files, 0);

@@ -175,12 +175,12 @@ void stdin_pipe_take(struct stdin_pipe *stdin_pipe, const struct record *record,
     }
     stdin_pipe->is_waiting = false;
     stdin_pipe->block_length = delivery.block_length;
-    text_add(&stdin_pipe->ranges, delivery.ranges.at, rd_left(&delivery.ranges));
+    text_add_rest(&stdin_pipe->ranges, delivery.ranges);
     while (rd_left(&delivery.ranges) > 0)
         stdin_pipe->received_bytes += read_range(&delivery.ranges).length;
     text_drop(&stdin_pipe->bytes, stdin_pipe->bytes_done);
     stdin_pipe->bytes_done = 0;
-    text_add(&stdin_pipe->bytes, delivery.bytes.at, rd_left(&delivery.bytes));
+    text_add_rest(&stdin_pipe->bytes, delivery.bytes);
     stdin_pipe->received_bytes += rd_left(&delivery.bytes);
     stdin_pipe_write(stdin_pipe, problem);
 }

@@ -330,7 +330,7 @@ static void take_messages(struct worker *worker)
             worker->state = DISMISSED;
         } else if (tag == TAG_BATCH && source == worker->gateway) {
             batch_unpack(&worker->inbox);
-            struct rd batch = rd_init(worker->inbox.text, worker->inbox.length);
+            struct rd batch = text_reader(&worker->inbox);
             while (worker->state == WORKING && record_next(&batch, &record))
                 take_record(worker, &record);
         }

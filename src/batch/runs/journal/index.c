@@ -94,8 +94,8 @@ bool index_load(struct index *index, const char *journal, const struct stat *sta
     char path[PATH_BYTES];
     struct strbuf bytes = {0};
     file_read(path_of(journal, path), JOURNAL_BODY_BYTES_MAX, &bytes);
-    const bool fits = index_read(index, rd_init(strbuf_text(&bytes), bytes.length),
-                                 (uint64_t)status->st_size, file_mtime_ns(status));
+    const bool fits = index_read(index, text_reader(&bytes), (uint64_t)status->st_size,
+                                 file_mtime_ns(status));
     strbuf_fini(&bytes);
     return fits;
 }

@@ -23,7 +23,7 @@ static void merge_run(struct map *runs, struct found *seen)
     }
     run->locator.fetched = MIN_OF(fetched, run->locator.results);
     run->finding = MAX_OF(run->finding, seen->finding);
-    text_add(&run->sources, seen->sources.text, seen->sources.length);
+    text_append(&run->sources, &seen->sources);
     if (seen->remark.length > 0)
         text_fail(&run->remark, "%s", seen->remark.text);
     found_fini(seen);

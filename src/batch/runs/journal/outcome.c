@@ -70,7 +70,7 @@ struct binding outcome_binding(const struct catalog *catalog, uint64_t number, u
 {
     const struct rd values = catalog_values(catalog, number);
     struct binding binding = {.number = number, .slot = slot};
-    text_add(&binding.values, values.at, rd_left(&values));
+    text_add_rest(&binding.values, values);
     return binding;
 }
 
@@ -82,7 +82,7 @@ struct run_job outcome_job(const struct catalog *catalog, const struct options *
     struct result ended = {.exit_status = result->exit_status, .signal = result->signal};
     struct strbuf command = {0}, status = {0};
     template_show(&options->template, &binding, &command);
-    text_add(&ended.reason, result->reason.at, rd_left(&result->reason));
+    text_add_rest(&ended.reason, result->reason);
     if (!result_is_success(&ended))
         result_describe(&ended, &status);
     const struct run_job job = {.id = number,
@@ -91,8 +91,8 @@ struct run_job outcome_job(const struct catalog *catalog, const struct options *
                                 .start_us = MAX_OF(result->start_us, catalog->id) - catalog->id,
                                 .run_us = result->run_us,
                                 .host = text_of(result->host, arena),
-                                .command = text_of(rd_init(command.text, command.length), arena),
-                                .status = text_of(rd_init(status.text, status.length), arena),
+                                .command = text_of(text_reader(&command), arena),
+                                .status = text_of(text_reader(&status), arena),
                                 .last_lines = text_of(result->last_lines, arena)};
     strbuf_fini(&binding.values);
     strbuf_fini(&ended.reason);

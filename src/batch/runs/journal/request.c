@@ -53,7 +53,7 @@ void found_read(const struct record *record, struct found *found)
     journal_read_string(&body, found->source, sizeof(found->source));
     for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
         const struct rd text = journal_read_text(&body);
-        text_add(texts[i], text.at, rd_left(&text));
+        text_add_rest(texts[i], text);
     }
     if (locator_read(journal_read_text(&body), &found->locator) &&
         request_is(record, ANSWER_FOUND) && finding <= FOUND_LIVE)
@@ -61,7 +61,7 @@ void found_read(const struct record *record, struct found *found)
     const uint8_t daemon = rd_u8(&body);
     const struct rd table = journal_read_text(&body);
     found->daemon = daemon <= DAEMON_WAITS ? (enum daemon_state)daemon : DAEMON_UNKNOWN;
-    text_add(&found->table, table.at, rd_left(&table));
+    text_add_rest(&found->table, table);
     found->has_rebooted = rd_u8(&body);
 }
 
@@ -114,7 +114,7 @@ static int add_piece(const struct store *store, uint64_t *offset, uint64_t limit
         if (status < 0)
             break;
         if (brief_until)
-            add_wanted(rd_init(piece.text, piece.length), *offset, brief_until, body);
+            add_wanted(text_reader(&piece), *offset, brief_until, body);
         else
             wr_bytes(body, piece.text, piece.length);
         *offset += piece.length;

@@ -32,7 +32,7 @@ static void read_text(struct rd *in, struct strbuf *text)
     const struct rd found = journal_read_text(in);
     text_cut(text, 0);
     if (rd_left(&found) > 0)
-        text_add(text, found.at, rd_left(&found));
+        text_add_rest(text, found);
 }
 
 void spec_put(struct wr *body, char *const *argv, const struct plan *plan)
@@ -73,7 +73,7 @@ static void read_allowance(struct rd *in, struct allowance *allowance)
 
 int spec_read(const struct strbuf *body, struct spec *spec, struct strbuf *error)
 {
-    struct rd in = rd_init(strbuf_text(body), body->length);
+    struct rd in = text_reader(body);
     struct options *options = &spec->options;
     struct plan *plan = &spec->plan;
     struct strbuf *texts[] = SPEC_TEXTS(options, plan), problem = {0};
@@ -194,7 +194,7 @@ void spec_put_hosts(struct strbuf *hosts, const struct host_list *host_list)
 void spec_read_hosts(const struct strbuf *hosts, bool wants_all, struct options *options)
 {
     struct host_list *host_list = &options->host_list;
-    for (struct rd in = rd_init(strbuf_text(hosts), hosts->length); rd_left(&in) > 0;) {
+    for (struct rd in = text_reader(hosts); rd_left(&in) > 0;) {
         const uint8_t kind = rd_u8(&in);
         struct listed_host host = {MIN_OF(kind, LISTED_NAMED), .processors = rd_u32(&in)};
         struct strbuf *const texts[] = {&host.name, &host.login, &host.spec};
@@ -206,7 +206,7 @@ void spec_read_hosts(const struct strbuf *hosts, bool wants_all, struct options 
         for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
             const struct rd text = journal_read_text(&in);
             if (is_wanted)
-                text_add(texts[i], text.at, rd_left(&text));
+                text_add_rest(texts[i], text);
         }
         if (!is_wanted)
             continue;

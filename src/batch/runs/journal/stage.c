@@ -148,7 +148,7 @@ void stage_pack_lists(struct packing *packing, const struct plan *plan)
         for (size_t i = 1; i < program.count; i++)
             text_addf(&list, "%s\n%s\n", program.files[i].name, program.files[i].source);
         str_format(name, sizeof(name), PROGRAM_LISTS "%s", program.files->source);
-        put_piece(packing, name, &(struct stat){0}, 0, rd_init(strbuf_text(&list), list.length));
+        put_piece(packing, name, &(struct stat){0}, 0, text_reader(&list));
         strbuf_fini(&list);
     }
     arena_fini(&arena);
@@ -254,7 +254,7 @@ int stage_unpack(const struct store *store, uint64_t offset, const char *root, s
     for (; offset < end && error->length == 0; offset += piece.length) {
         if (store_read(store, offset, end, &piece) < 0)
             text_fail(error, "cannot read %s: %s; check that disk", store->path, strerror(errno));
-        for (struct rd rest = rd_init(piece.text, piece.length);
+        for (struct rd rest = text_reader(&piece);
              error->length == 0 && journal_next(&rest, &record) == JOURNAL_WHOLE;)
             if (record.type == JOURNAL_FILE)
                 unpack_piece(record, root, error);

@@ -107,8 +107,7 @@ static int scan_file(struct store *store, uint64_t size, bool has_index)
         status = read_piece(store, store->length, next ? next->start : size, &piece, &ending);
         if (status < 0 || piece.length == 0)
             break;
-        for (struct rd rest = rd_init(piece.text, piece.length);
-             journal_next(&rest, &record) == JOURNAL_WHOLE;) {
+        for (struct rd rest = text_reader(&piece); journal_next(&rest, &record) == JOURNAL_WHOLE;) {
             const uint64_t bytes = JOURNAL_FRAME_BYTES + rd_left(&record.body);
             apply_record(store, &record, store->length);
             if (!has_index)

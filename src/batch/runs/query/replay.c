@@ -27,8 +27,8 @@ static int read_piece(struct replay *replay, struct strbuf *error)
     replay->end = answer.number; /* the offset behind the piece */
     replay->limit = replay->end > replay->start ? replay->limit : replay->end;
     text_cut(&replay->piece, 0);
-    text_add(&replay->piece, answer.body.at, rd_left(&answer.body));
-    replay->rest = rd_init(replay->piece.text, replay->piece.length);
+    text_add_rest(&replay->piece, answer.body);
+    replay->rest = text_reader(&replay->piece);
     return 0;
 }
 

@@ -37,8 +37,8 @@ bool run_client_exchange(struct run_client *client, size_t index, const struct s
         if (record.type != RECORD_BATCH)
             return false;
         text_cut(&client->answer, 0);
-        text_add(&client->answer, record.body.at, rd_left(&record.body));
-        struct rd rest = rd_init(client->answer.text, client->answer.length);
+        text_add_rest(&client->answer, record.body);
+        struct rd rest = text_reader(&client->answer);
         return record_next(&rest, answer);
     }
     return false;
@@ -79,12 +79,12 @@ static bool probe_endpoint(struct run_client *client, size_t index, struct strbu
         client, index, REQUEST_FIND, client->wants_stored ? FIND_STORED : 0, &answer, error);
     if (has_answer)
         found_read(&answer, &found);
-    text_add(&client->sources, found.sources.text, found.sources.length);
+    text_append(&client->sources, &found.sources);
     struct query_endpoint *endpoint = &client->endpoints[index];
     endpoint->daemon = found.daemon;
     endpoint->has_rebooted = found.has_rebooted;
     text_cut(&endpoint->table, 0);
-    text_add(&endpoint->table, found.table.text, found.table.length);
+    text_append(&endpoint->table, &found.table);
     if (found.locator.id && is_better(&found, &client->found)) {
         const struct found worse = client->found;
         client->found = found;

@@ -116,7 +116,7 @@ void primary_put_result(struct primary *primary, const struct job *job)
                                     .signal = got->signal,
                                     .slot = got->slot,
                                     .host = rd_init(host, strlen(host)),
-                                    .reason = rd_init(got->reason.text, got->reason.length),
+                                    .reason = text_reader(&got->reason),
                                     .last_lines = last_lines_of(job)};
     struct wr record = {0};
     if (job->position > 0)
@@ -133,7 +133,7 @@ bool primary_read_result(const struct primary *primary, uint64_t number, struct 
     struct journal_record record;
     if (offset < store->length && store_read(store, offset, store->length, piece) < 0)
         return false;
-    struct rd rest = offset < store->length ? rd_init(piece->text, piece->length)
+    struct rd rest = offset < store->length ? text_reader(piece)
                                             : rd_init(store->pending.bytes, store->pending.length);
     rd_bytes(&rest, offset - MIN_OF(offset, store->length));
     return journal_next(&rest, &record) == JOURNAL_WHOLE &&
@@ -282,7 +282,7 @@ static void kill_standby(void *context, int32_t tid)
 static void serve_standby(struct primary *primary)
 {
     struct strbuf *waiting = &primary->standby_request, answer = {0};
-    struct rd rest = rd_init(waiting->text, waiting->length);
+    struct rd rest = text_reader(waiting);
     struct record request;
     if (!record_next(&rest, &request))
         return;
@@ -344,10 +344,10 @@ static void take_request(struct primary *primary, int source)
     struct strbuf batch = {0}, answer = {0};
     struct record request = {0};
     batch_unpack(&batch);
-    struct rd rest = rd_init(batch.text, batch.length);
+    struct rd rest = text_reader(&batch);
     record_next(&rest, &request);
     if (request_is(&request, REQUEST_READ) && source == primary->leader.standby.tid) {
-        text_add(&primary->standby_request, batch.text, batch.length);
+        text_append(&primary->standby_request, &batch);
     } else if (request_is(&request, REQUEST_READ)) {
         reading_answer(&request, &primary->store, primary->leader.replication.safe, &answer);
         primary->read_us = now_us();

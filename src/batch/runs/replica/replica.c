@@ -42,7 +42,7 @@ static int take_answer(struct store *store, struct strbuf *error)
     struct strbuf batch = {0};
     struct record answer = {0};
     batch_unpack(&batch);
-    struct rd rest = rd_init(batch.text, batch.length);
+    struct rd rest = text_reader(&batch);
     record_next(&rest, &answer);
     if (request_is(&answer, ANSWER_CUT)) {
         const uint64_t common_bytes = answer.number;

@@ -504,7 +504,7 @@ uint64_t fetch_find_folder(const struct locator *locator, const struct spec *spe
     WORDS_EACH(path, &paths) {
         struct strbuf bytes = {0};
         const char *name = read_folder(locator, spec, path, &bytes);
-        const uint64_t count = rd_u64((struct rd[]){rd_init(bytes.text, bytes.length)});
+        const uint64_t count = rd_u64((struct rd[]){text_reader(&bytes)});
         if (name && (folder->length == 0 || count > most ||
                      (count == most && str_equal(name, spec->plan.folders.text)))) {
             text_cut(folder, 0);
@@ -530,7 +530,7 @@ int fetch_check(struct run_client *client, const struct spec *spec, const struct
     WORDS_EACH(path, &paths) {
         struct strbuf bytes = {0};
         const char *folder = read_folder(&client->found.locator, spec, path, &bytes);
-        struct rd in = rd_init(bytes.text, bytes.length);
+        struct rd in = text_reader(&bytes);
         const bool is_behind = rd_u64(&in) < known->result_count;
         if (!has_all && folder &&
             ((needs_cursor && is_behind) || has_lost(client, &spec->options, known, folder, error)))

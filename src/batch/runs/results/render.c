@@ -98,7 +98,7 @@ static void copy_result(struct assembly *assembly, const struct journal_result *
     job->result = (struct result){result->start_us, result->run_us, result->exit_status,
                                   result->signal, .slot = result->slot};
     if (rd_left(&result->reason) > 0)
-        text_add(&job->result.reason, result->reason.at, rd_left(&result->reason));
+        text_add_rest(&job->result.reason, result->reason);
 }
 
 /* True if the result has to do without its output. Counts those whose output was wanted. */

@@ -163,7 +163,7 @@ void history_put(const struct history *history, const struct replay *replay,
     tell_delivery(replay, spec, &head, &delivery);
     head.delivery = strbuf_text(&delivery);
     stored_history_write(out, head);
-    text_add(out, history->controllers.text, history->controllers.length);
+    text_append(out, &history->controllers);
     for (uint64_t n = catalog->result_count - head.job_count; n < catalog->result_count; n++)
         put_job(history, (size_t)(n % STORED_JOBS_MAX), catalog, &spec->options, out);
     need_memory(!out->failed && !history->controllers.failed);

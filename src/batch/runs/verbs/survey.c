@@ -138,7 +138,7 @@ static void print_report(const char *host, struct rd body)
 {
     struct strbuf report = {0};
     size_t count = 0;
-    text_add(&report, body.at, rd_left(&body));
+    text_add_rest(&report, body);
     WORDS_EACH(word, &report) {
         if (count++ % SWEEP_WORDS == 0)
             printf("%s%c", host, 0);

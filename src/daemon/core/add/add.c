@@ -48,7 +48,7 @@ void add_item_fail(struct node *node, struct add_item *item, int32_t status, con
     set_state(node, item, ADD_FAILED);
     timer_stop(node, &item->timer);
     item->status = status;
-    const char *words = arena_strndup(&job->arena, why, strlen(why));
+    const char *words = arena_strdup(&job->arena, why);
     item->error = words ? words : "";
     if (item->ticket && before >= ADD_STARTING && before <= ADD_WELCOMED)
         node_effect(node, EFFECT_HOST_CANCEL)->ticket = item->ticket;
@@ -689,7 +689,7 @@ static int fill_rejoined(struct node *node, struct add_job *job,
     item->epoch = request->epoch;
     item->signature = request->signature;
     item->public_key = *key;
-    item->arch = arena_strndup(&job->arena, request->arch, strlen(request->arch));
+    item->arch = arena_strdup(&job->arena, request->arch);
     return item->arch ? wire_addresses_copy(&job->arena, &item->addresses,
                                             request->addresses.items, request->addresses.count)
                       : -1;

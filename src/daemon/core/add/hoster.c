@@ -31,7 +31,7 @@ void hoster_command(struct node *node, const struct event *event)
     struct add_item *item = item_without_command(node, event->ticket);
     if (!item)
         return;
-    item->command = arena_strndup(&item->job->arena, event->text, strlen(event->text));
+    item->command = arena_strdup(&item->job->arena, event->text);
     if (item->spec.port)
         add_item_fail(node, item, STATUS_BAD_PARAM,
                       "a hoster cannot be told a port: write it into ~/.ssh/config instead");

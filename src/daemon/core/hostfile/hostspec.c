@@ -62,10 +62,10 @@ const struct host_spec *host_spec_keep(struct arena *arena, const struct host_sp
     *copy = *spec;
     for (size_t i = 0; i < ARRAY_LEN(text_options); i++) {
         char **text = host_spec_text(copy, i);
-        if (*text && !(*text = arena_strndup(arena, *text, strlen(*text))))
+        if (*text && !(*text = arena_strdup(arena, *text)))
             return NULL;
     }
-    copy->name = arena_strndup(arena, spec->name, strlen(spec->name));
+    copy->name = arena_strdup(arena, spec->name);
     return copy->name ? copy : NULL;
 }
 

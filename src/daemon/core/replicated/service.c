@@ -88,7 +88,7 @@ bool service_tracer(const struct node *node, struct arena *arena, struct wire_tr
     tracer->output_context = rd_u32(&rd);
     tracer->output_tag = unpack_int(&rd);
     const char *mask = unpack_text(&rd);
-    tracer->mask = arena_strndup(arena, mask, strlen(mask));
+    tracer->mask = arena_strdup(arena, mask);
     tracer->buffer = unpack_int(&rd);
     tracer->options = unpack_int(&rd);
     return rd_ok(&rd) && tracer->mask && tracer->tid == entry->owner;

@@ -40,7 +40,7 @@ const char *node_text(struct node *node, const char *text)
 {
     if (!text || !*text)
         return "";
-    const char *copy = arena_strndup(&node->effects->arena, text, strlen(text));
+    const char *copy = arena_strdup(&node->effects->arena, text);
     if (copy)
         return copy;
     node_fatal(node, "no memory");

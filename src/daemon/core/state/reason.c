@@ -42,7 +42,7 @@ void reason_tell_wait(struct node *node, uint32_t number, const char *format, ..
         return;
     wait->reason_hash = hash;
     if (wait->spawned)
-        wait->reason = arena_strndup(&wait->arena, text, strlen(text));
+        wait->reason = arena_strdup(&wait->arena, text);
     reason_tell(node, &wait->asker, "%s", text);
 }
 

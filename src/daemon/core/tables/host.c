@@ -2,8 +2,8 @@
 /* The host table: indexes, commands, snapshots and hash. */
 #include "core/tables/host.h"
 
-#include "base/hash.h"
 #include "base/mem.h"
+#include "base/name_map.h"
 
 #include <string.h>
 
@@ -60,15 +60,10 @@ struct host *host_by_epoch(const struct host_table *table, uint64_t epoch)
     return map_get(&table->by_epoch, epoch);
 }
 
-static uint64_t name_key(const char *name)
-{
-    return hash_bytes(HASH_BEGIN, name, strlen(name));
-}
-
 struct host *host_by_name(const struct host_table *table, const char *name)
 {
     if (!table->names_collide) {
-        struct host *host = map_get(&table->by_name, name_key(name));
+        struct host *host = map_get(&table->by_name, name_map_key(name));
         return host && str_equal(host->info.name, name) ? host : NULL;
     }
     HOSTS_EACH(pos, following, table) {
@@ -140,7 +135,7 @@ static void insert_by_number(struct host_table *table, struct host *host)
 /* 0; -1 without memory, then nothing changed. */
 static int index_host(struct host_table *table, struct host *host)
 {
-    const uint64_t key = name_key(host->info.name);
+    const uint64_t key = name_map_key(host->info.name);
     if (map_get(&table->by_name, key))
         table->names_collide = true;
     else if (map_put(&table->by_name, key, host) < 0)
@@ -166,8 +161,8 @@ static uint64_t hash_host(const struct wire_host *info)
 {
     uint64_t hash = hash_number(HASH_BEGIN, info->number);
     hash = hash_number(hash, info->epoch);
-    hash = hash_bytes(hash, info->name, strlen(info->name) + 1);
-    hash = hash_bytes(hash, info->arch, strlen(info->arch) + 1);
+    hash = hash_word(hash, info->name);
+    hash = hash_word(hash, info->arch);
     hash = hash_number(hash, (uint32_t)info->speed);
     hash = hash_number(hash, info->signature);
     hash = hash_bytes(hash, info->public_key.bytes, sizeof(info->public_key.bytes));
@@ -208,8 +203,8 @@ static void host_remove(struct host_table *table, struct host *host, struct host
 {
     map_remove(&table->by_number, host->info.number);
     map_remove(&table->by_epoch, host->info.epoch);
-    if (map_get(&table->by_name, name_key(host->info.name)) == host)
-        map_remove(&table->by_name, name_key(host->info.name));
+    if (map_get(&table->by_name, name_map_key(host->info.name)) == host)
+        map_remove(&table->by_name, name_map_key(host->info.name));
     list_remove(&host->link);
     table->hash -= host->hash;
     table->count--;

@@ -22,7 +22,7 @@ bool owner_is_spawning(uint32_t flags, const struct wire_texts *environment)
 static uint64_t hash_mark(const struct wire_texts *environment)
 {
     const char *value = start_find_variable(environment, CHECKPOINT_VARIABLE "=");
-    return value ? hash_bytes(HASH_BEGIN, value, strlen(value)) : 0;
+    return value ? hash_text(HASH_BEGIN, value) : 0;
 }
 
 bool owner_has_marked_child(const struct node *node, const char *variable)

@@ -452,7 +452,7 @@ void start_resolved(struct node *node, uint32_t number, uint32_t part, int32_t r
 /* Splits a copy of |line| into words. The list is empty without memory. */
 static struct wire_texts split_words(struct arena *arena, const char *line)
 {
-    char *at = arena_strndup(arena, line, strlen(line));
+    char *at = arena_strdup(arena, line);
     const char **words = arena_calloc(arena, strlen(line) / 2 + 1, sizeof(*words));
     size_t count = 0;
     while (at && words && *(at += strspn(at, " \t"))) {

@@ -17,21 +17,13 @@ uint32_t tasker_connected(const struct node *node)
 
 /* ---- handing over ---- */
 
-static size_t count_of(const char *const *list)
-{
-    size_t count = 0;
-    while (list[count])
-        count++;
-    return count;
-}
-
 /* The program's path is the first argument; PVMEPID is the first variable. */
 static void write_process(struct node *node, struct wr *wr, const char *path,
                           const struct child_start *start)
 {
     const char *socket = node->config.task_socket;
-    const size_t argc = count_of(start->argv);
-    const size_t variables = count_of(start->environment);
+    const size_t argc = str_list_length(start->argv);
+    const size_t variables = str_list_length(start->environment);
     pack_text(wr, path);
     pack_int(wr, (int32_t)argc + 1);
     pack_text(wr, path);

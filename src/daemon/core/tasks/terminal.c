@@ -24,7 +24,7 @@ static void show_line(struct node *node, struct conn *conn, const char *text)
 /* Returns true if |task| has not got |text| before, and remembers the text. */
 static bool remember_line(struct task *task, const char *text)
 {
-    const uint64_t hash = hash_bytes(HASH_BEGIN, text, strlen(text));
+    const uint64_t hash = hash_text(HASH_BEGIN, text);
     if (map_get_flags(&task->told, hash))
         return false;
     if (task->told.count < TOLD_MAX)

@@ -242,6 +242,6 @@ struct direct_secret tunnel_secret_of_node(const struct direct_secret *common, c
     str_format(label, sizeof(label), "pvm agent %s", name);
     common->crypto->hmac(common->crypto->context, common->key, label, strlen(label), NULL, 0,
                          secret.key);
-    secret.id = common->id + hash_bytes(HASH_BEGIN, name, strlen(name)) * TOKEN_CALLS_MAX;
+    secret.id = common->id + hash_text(HASH_BEGIN, name) * TOKEN_CALLS_MAX;
     return secret;
 }

@@ -168,10 +168,7 @@ static struct remote_task *task_create(struct remote_node *node, const struct ef
 
 static struct wire_texts texts_of(const char *const *items)
 {
-    struct wire_texts texts = {.items = items};
-    while (items && items[texts.count])
-        texts.count++;
-    return texts;
+    return (struct wire_texts){str_list_length(items), items};
 }
 
 /* The agent may have started before the daemon entered its working directory. */

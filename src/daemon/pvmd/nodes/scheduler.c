@@ -153,13 +153,6 @@ void scheduler_note_error(char error[SCHEDULER_ERROR_BYTES], const char *line)
     str_format(error + used, SCHEDULER_ERROR_BYTES - used, "%s%s", used ? "; " : "", line);
 }
 
-static bool has_any_prefix(const char *text, const char *const *prefixes)
-{
-    while (*prefixes && !str_has_prefix(text, *prefixes))
-        prefixes++;
-    return *prefixes;
-}
-
 static bool is_hidden(const char *variable)
 {
     static const char *const hidden[] = {"SLURM_",   "SRUN_",            "SQUEUE_", "SINFO_",
@@ -168,7 +161,7 @@ static bool is_hidden(const char *variable)
     static const char *const needed[] = {"SLURM_CONF",  "SLURM_JWT=",    "SLURM_WORKING_CLUSTER=",
                                          "SLURM_SACK_", "SLURM_STEPMGR", "SLURM_SPANK",
                                          "SLURM_NETWORK=", NULL};
-    return has_any_prefix(variable, hidden) && !has_any_prefix(variable, needed);
+    return str_has_any_prefix(variable, hidden) && !str_has_any_prefix(variable, needed);
 }
 
 /* Keeps only the variables that are hidden, or only the others. Accepts NULL. */
@@ -309,7 +302,7 @@ static const char *gpus_text(void)
     static const char *const signs[] = {"SLURM_GPUS", "SLURM_NTASKS_PER_GPU", "SALLOC_GPUS",
                                         "PVM_SALLOC=", NULL};
     char **at = environ;
-    while (*at && !has_any_prefix(*at, signs))
+    while (*at && !str_has_any_prefix(*at, signs))
         at++;
     return *at ? "gpus" : "";
 }

@@ -30,7 +30,7 @@ static uint64_t turns;
 /* NULL without memory. */
 static struct hold *hold_of(const char *folder)
 {
-    return map_make(&holds, hash_bytes(HASH_BEGIN, folder, strlen(folder)), sizeof(struct hold));
+    return map_make(&holds, hash_text(HASH_BEGIN, folder), sizeof(struct hold));
 }
 
 /* Takes out the oldest hold without tasks, if there are too many of those. */

@@ -39,7 +39,7 @@ static const char **to_list(struct arena *arena, struct strbuf *variables)
     const char **list = variables->failed ? NULL : arena_calloc(arena, count + 1, sizeof(*list));
     const char *next = variables->text;
     for (size_t i = 0; list && i < count; i++, next += strlen(next) + 1) {
-        list[i] = arena_strndup(arena, next, strlen(next));
+        list[i] = arena_strdup(arena, next);
         if (!list[i])
             list = NULL;
     }

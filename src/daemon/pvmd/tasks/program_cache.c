@@ -181,8 +181,7 @@ const char *program_cache_link_pvm(const char *folder, const char *libraries,
 {
     static const char *const names[] = {"libpvm3.so.3", "libgpvm3.so.3", "libfpvm3.so.3", "pvm3"};
     char from[PLACE_PATH_BYTES], to[PLACE_PATH_BYTES];
-    str_format(path, PLACE_PATH_BYTES, "%s/pvm.%" PRIx64, folder,
-               hash_bytes(HASH_BEGIN, libraries, strlen(libraries)));
+    str_format(path, PLACE_PATH_BYTES, "%s/pvm.%" PRIx64, folder, hash_text(HASH_BEGIN, libraries));
     if (access(path_in(path, "pvm3", from), F_OK) == 0)
         return path;
     mkdir(path, 0700);

@@ -369,20 +369,12 @@ static void start_far(struct daemon *daemon, struct effect *effect,
         got_started(daemon, effect->ticket, result, 0, error);
 }
 
-static size_t count_words(const char *const *list)
-{
-    size_t count = 0;
-    while (list[count])
-        count++;
-    return count;
-}
-
 /* Returns a copy of |list| with |word| in place of |old|, or at its end if |old| is NULL. Returns
  * NULL without memory, or if |word| is NULL. */
 static const char *const *replace_word(struct arena *arena, const char *const *list,
                                        const char *old, const char *word)
 {
-    const size_t count = count_words(list);
+    const size_t count = str_list_length(list);
     const char **copy = word ? arena_calloc(arena, count + 2, sizeof(*copy)) : NULL;
     for (size_t i = 0; copy && i <= count; i++)
         copy[i] = list[i] == old ? word : list[i];
@@ -421,7 +413,7 @@ static int extend_assignment(struct arena *arena, struct child_start *child)
     const char *old = child->is_proxy
                           ? NULL
                           : command_find_assignment(child->file, child->argv,
-                                                    count_words(child->argv), LOADER_PATH);
+                                                    str_list_length(child->argv), LOADER_PATH);
     if (!old)
         return 0;
     const char *word = prepend_libraries(arena, child, old + strlen(LOADER_PATH));

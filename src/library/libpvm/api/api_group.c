@@ -339,7 +339,7 @@ static int describe_whole(const struct wire_group_info *info, struct arena *memo
                           struct pvmi_group *group)
 {
     const int status = describe_group(info, memory, group);
-    group->name = arena_strndup(memory, info->name, strlen(info->name));
+    group->name = arena_strdup(memory, info->name);
     group->barrier_count = info->barrier_count;
     group->waiting = keep_tids(&info->waiting, memory);
     group->waiting_count = (int)info->waiting.count;

@@ -248,7 +248,7 @@ static int ask_for_report(const char *topic, int tid, int limit, char **text)
     if (answered < 0)
         return answered;
     const char *report = answer.tm_report.text;
-    if (text && !(*text = arena_strndup(api_memory(LOCK_RESULT_INQUIRY), report, strlen(report))))
+    if (text && !(*text = arena_strdup(api_memory(LOCK_RESULT_INQUIRY), report)))
         return PvmNoMem;
     return answer.tm_report.status;
 }

@@ -407,9 +407,7 @@ static int ask_for_program(struct pvmi_program *program, const char *file, int o
                            char **variables)
 {
     struct message answer, request = {.type = TM_PROGRAM};
-    size_t count = 0;
-    while (variables[count])
-        count++;
+    const size_t count = str_list_length((const char *const *)variables);
     request.tm_program =
         (struct wire_tm_program){.program = {program->description, program->length},
                                  .origin = (uint32_t)origin,
