@@ -43,10 +43,9 @@ static const struct report_line *line_find(const struct facts *facts, const char
 const char *facts_text(struct facts *facts, const char *name, const char *fallback)
 {
     const struct report_line *line = line_find(facts, name);
-    struct strbuf value;
+    struct strbuf value = {0};
     if (!line)
         return fallback;
-    strbuf_init(&value);
     const char *text = json_read_text(line->value, &value)
                            ? arena_strndup(&facts->texts, strbuf_text(&value), value.length)
                            : NULL;

@@ -123,8 +123,6 @@ struct children *children_create(struct loop *loop, struct pid_watcher *watcher,
     children->needs_sessions = !session_is_own();
     children->needs_groups = !proctable_is_direct();
     children->handler = *handler;
-    map_init(&children->by_ticket);
-    map_init(&children->by_pid);
     list_init(&children->starting);
     pthread_sigmask(SIG_BLOCK, NULL, &children->mask);
     children->kick = loop_timer_open(loop, finish_resumed, children);

@@ -77,8 +77,7 @@ static int read_tail(int fd, uint64_t lines, size_t bytes_max, struct strbuf *te
 static void rewrite_log(struct logfile *logfile, const char *head, size_t head_bytes, int from_fd,
                         uint64_t kept_bytes)
 {
-    struct strbuf text;
-    strbuf_init(&text);
+    struct strbuf text = {0};
     strbuf_add(&text, head, head_bytes);
     kept_bytes = MIN_OF(kept_bytes, (uint64_t)LOGFILE_KEPT_BYTES_MAX);
     (void)read_tail(from_fd, 0, (size_t)kept_bytes, &text); /* new lines matter more */

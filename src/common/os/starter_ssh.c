@@ -49,8 +49,7 @@ void starter_remote_command(struct strbuf *text, const struct starter_target *ta
         return;
     }
     /* Try our own path first, as most clusters share their files; then PATH. */
-    struct strbuf script;
-    strbuf_init(&script);
+    struct strbuf script = {0};
     strbuf_addf(&script, "%s%sp=", target->forbids_copy ? "export PVM_COPY=0; " : "",
                 target->forbids_carry ? "export PVM_CARRY=0; " : "");
     shell_quote(&script, target->own_path);
@@ -212,8 +211,7 @@ char **starter_ssh_unshared_argv(char *const *argv)
 char **starter_local_argv(const struct starter_target *target)
 {
     struct word_list list = {0};
-    struct strbuf command;
-    strbuf_init(&command);
+    struct strbuf command = {0};
     strbuf_addf(&command, "exec ");
     if (target->daemon)
         strbuf_addf(&command, "%s", target->daemon);

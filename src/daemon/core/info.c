@@ -311,13 +311,11 @@ void mstat_request(struct node *node, struct conn *conn, const struct message *m
 static void tell_clock(struct node *node, struct conn *conn, uint32_t number, int32_t status,
                        uint64_t clock_us)
 {
-    struct message answer = {.type = TM_CLOCK};
-    answer.tm_clock = (struct wire_tm_clock){
-        .wait = number,
-        .status = status,
-        .seconds = clock_us / US_PER_S,
-        .microseconds = (uint32_t)(clock_us % US_PER_S),
-    };
+    struct message answer = {.type = TM_CLOCK,
+                             .tm_clock = {.wait = number,
+                                          .status = status,
+                                          .seconds = clock_us / US_PER_S,
+                                          .microseconds = (uint32_t)(clock_us % US_PER_S)}};
     node_answer(node, conn, &answer);
 }
 
@@ -337,12 +335,11 @@ void hostsync_request(struct node *node, struct conn *conn, const struct message
 
 void clock_question(struct node *node, uint64_t peer, const struct message *message)
 {
-    struct message answer = {.type = DM_CLOCKED};
-    answer.dm_clocked = (struct wire_dm_clocked){
-        .wait = message->dm_clock.wait,
-        .seconds = node->wall_clock_us / US_PER_S,
-        .microseconds = (uint32_t)(node->wall_clock_us % US_PER_S),
-    };
+    struct message answer = {
+        .type = DM_CLOCKED,
+        .dm_clocked = {.wait = message->dm_clock.wait,
+                       .seconds = node->wall_clock_us / US_PER_S,
+                       .microseconds = (uint32_t)(node->wall_clock_us % US_PER_S)}};
     node_send(node, peer, &answer);
 }
 

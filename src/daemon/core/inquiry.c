@@ -479,8 +479,8 @@ static void wait_look(struct node *node, struct wait *wait, struct wait_part *pa
     } else if (timer_set(node, &wait->timer, node->now_ns + ASK_NS) < 0) {
         answer_part(node, wait, part, STATUS_NO_MEM, NULL);
     } else {
-        struct message ask = {.type = TM_ASK};
-        ask.tm_ask.question = wait->number | WIRE_QUESTION_TAKES_UNREAD;
+        struct message ask = {.type = TM_ASK,
+                              .tm_ask = {.question = wait->number | WIRE_QUESTION_TAKES_UNREAD}};
         node_answer(node, task->conn, &ask);
     }
 }
@@ -623,12 +623,12 @@ static int ask_host(struct node *node, struct wait *wait, const struct topic *to
         topic->look(node, wait, part, question);
         return 0;
     }
-    struct message message = {.type = DM_INQUIRE};
-    message.dm_inquire = (struct wire_dm_inquire){
-        .wait = wait->number,
-        .topic = question->topic,
-        .tid = question->tid ? question->tid : tid_of_host(host->info.number),
-        .limit = question->limit};
+    struct message message = {
+        .type = DM_INQUIRE,
+        .dm_inquire = {.wait = wait->number,
+                       .topic = question->topic,
+                       .tid = question->tid ? question->tid : tid_of_host(host->info.number),
+                       .limit = question->limit}};
     node_send(node, host->info.epoch, &message);
     return 0;
 }

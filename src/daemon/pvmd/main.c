@@ -345,13 +345,12 @@ static int give_answer(const struct parts *parts)
                                  .signature = arch_signature(),
                                  .addresses = parts->wire_addresses,
                                  .address_count = parts->address_count};
-    struct strbuf line;
+    struct strbuf line = {0};
     str_copy(answer.arch, sizeof(answer.arch),
              parts->config.pool.provider ? arch_name_of_nodes() : arch_name());
     memcpy(answer.public_key, mesh_public_key(parts->mesh), sizeof(answer.public_key));
     if (parts->config.token_text)
         return answer_by_token(parts, &answer);
-    strbuf_init(&line);
     answer_write(&line, &answer);
     int result = line.failed || printf("%s\n", strbuf_text(&line)) < 0 ? -1 : fflush(stdout);
     strbuf_fini(&line);

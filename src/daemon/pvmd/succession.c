@@ -127,12 +127,11 @@ void succession_catch_crashes(const struct host_dir *dir, struct logfile *logfil
 void succession_report_failure(const struct host_dir *dir, const struct log_sink *log)
 {
     char failed[PATH_BYTES], previous[PATH_BYTES];
-    struct strbuf line;
+    struct strbuf line = {0};
     str_format(failed, sizeof(failed), "%s/" LOGTEXT_FAILED, dir->vm_path);
     str_format(previous, sizeof(previous), "%s/" LOGTEXT_PREVIOUS, dir->vm_path);
     if (rename(failed, previous) < 0)
         return;
-    strbuf_init(&line);
     (void)logfile_tail(previous, 1, 2 * LOG_LINE_BYTES_MAX, &line);
     const char *why = logtext_without_tid(strbuf_text(&line));
     log_line(log, LOG_LEVEL_WARN, "the last daemon failed (%.*s); its log is %s",

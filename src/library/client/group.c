@@ -63,7 +63,6 @@ void client_cache_group(struct client *client, const struct wire_group_info *inf
     struct cached_group *cached = mem_calloc(1, sizeof(*cached));
     if (!cached)
         return;
-    arena_init(&cached->memory);
     list_push_back(&client->groups, &cached->link);
     cached->info = *info;
     cached->info.name = arena_strdup(&cached->memory, info->name);

@@ -62,9 +62,6 @@ struct client *client_create(const struct client_config *config)
     client->sent = &client->own_sent;
     client->thread = &client->main_thread;
     client_set_routes(client, &config->routes);
-    map_init(&client->peers);
-    map_init(&client->requests);
-    map_init(&client->lost_hosts);
     queue_init(&client->queue);
     handlers_init(&client->handlers);
     list_init(&client->groups);

@@ -186,9 +186,8 @@ int manager_ask(struct client *client, int wait, const struct message *request)
 {
     const struct rule *rule = rule_of((int)request->type, false);
     const int context = client->thread->context, manager = client->identity.manager;
-    struct wr wr;
+    struct wr wr = {0};
     struct msg *msg = msg_create(&client->pool, ENCODING_XDR);
-    wr_init(&wr);
     rule->write(&wr, request);
     int status = !msg || wr.bad || msg_append(msg, wr.bytes, wr.length) < 0 ? CLIENT_PvmNoMem : 0;
     if (status == 0) {

@@ -169,10 +169,10 @@ static int check_on_receiver(struct client *client, struct receipt_wait *wait,
         return ask_daemon(client, wait,
                           &(struct message){.type = TM_GROUP, .tm_group = {.name = ""}});
     }
-    struct message question = {.type = TM_VIEW};
-    question.tm_view = (struct wire_tm_view){.name = wait->group,
-                                             .kind = WIRE_VIEW_NEEDS,
-                                             .number = (uint64_t)wait->count << 32 | (uint32_t)tid};
+    struct message question = {.type = TM_VIEW,
+                               .tm_view = {.name = wait->group,
+                                           .kind = WIRE_VIEW_NEEDS,
+                                           .number = (uint64_t)wait->count << 32 | (uint32_t)tid}};
     return ask_daemon(client, wait, &question);
 }
 
@@ -213,9 +213,8 @@ int receipts_step(struct client *client, struct receipt_wait *wait, int64_t now_
     if (!wait->request)
         return now_ns < wait->deadline_ns ? RECEIPTS_WAIT
                                           : check_on_receiver(client, wait, receipt, now_ns);
-    struct arena arena;
+    struct arena arena = {0};
     struct message answer;
-    arena_init(&arena);
     int move = client_answer(client, wait->request, &arena, &answer);
     if (move >= 0)
         move = move ? take_answer(client, wait, receipt, &answer, now_ns) : RECEIPTS_WAIT;

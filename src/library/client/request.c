@@ -51,8 +51,7 @@ struct request {
 /* 0 and the encoded |message|, or an error. */
 static int encode_message(const struct message *message, struct slice *body)
 {
-    struct wr wr;
-    wr_init(&wr);
+    struct wr wr = {0};
     message_encode(&wr, message);
     *body = (struct slice){0};
     if (!wr.bad && wr.length <= FRAME_CONTROL_BYTES_MAX)
@@ -210,10 +209,9 @@ bool request_takes(struct client *client, const struct msg *msg)
 {
     struct request *request = map_get(&client->requests, (uint64_t)(uint32_t)msg->wait_id);
     struct message answer;
-    struct arena arena;
+    struct arena arena = {0};
     if (!request || !request->manager || request->manager != msg->source || request->is_answered)
         return false;
-    arena_init(&arena);
     request->failure = manager_read(msg, msg->wait_id, &arena, &answer)
                            ? encode_message(&answer, &request->answer)
                            : CLIENT_PvmBadMsg;
@@ -300,9 +298,8 @@ static int take_answer(struct client *client, struct request *request,
 
 int request_answered(struct client *client, const struct slice *body)
 {
-    struct arena arena;
+    struct arena arena = {0};
     struct message message;
-    arena_init(&arena);
     const int decoded = message_decode(body->data, body->length, &arena, &message);
     if (decoded < 0) {
         arena_fini(&arena);
@@ -376,7 +373,6 @@ void requests_clear(struct client *client)
     for (size_t i = 0; i < client->requests.count; i++)
         request_destroy(client->requests.entries[i].value);
     map_fini(&client->requests);
-    map_init(&client->requests);
 }
 
 static struct wire_texts texts_of(char *const *texts)

@@ -344,9 +344,8 @@ static int leave_as_giver(struct client *client, struct giving *giving, bool exi
         const uint32_t root = (uint32_t)giving->roots.entries[i].key;
         gifts[count++] = (struct wire_gift){root, client_sent_sequence(client, (int)root)};
     }
-    struct message request = {.type = TM_GIVER_LEAVES};
-    request.tm_giver_leaves.name = giving->name;
-    request.tm_giver_leaves.gifts = (struct wire_gift_list){count, gifts};
+    struct message request = {.type = TM_GIVER_LEAVES,
+                              .tm_giver_leaves = {.name = giving->name, .gifts = {count, gifts}}};
     const int wait = client_request(client, &request);
     mem_free(gifts);
     if (wait > 0)

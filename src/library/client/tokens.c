@@ -131,7 +131,6 @@ struct tokens *tokens_create(struct client *client, const struct wire_tm_rounds 
         return NULL;
     tokens->client = client;
     tokens->group = members->group;
-    arena_init(&tokens->memory);
     tokens->name = arena_format(&tokens->memory, "%s", members->name);
     if (tokens->name && add_members(tokens, &members->tids))
         return tokens;
@@ -420,11 +419,11 @@ static int await_messages(struct tokens *tokens, int64_t now_ns)
 
 static int ask_for_verdict(struct tokens *tokens)
 {
-    struct message request = {.type = TM_BARRIER};
-    request.tm_barrier = (struct wire_tm_barrier){.name = tokens->name,
-                                                  .kind = WIRE_BARRIER_VERDICT,
-                                                  .count = -1,
-                                                  .generation = tokens->call.generation};
+    struct message request = {.type = TM_BARRIER,
+                              .tm_barrier = {.name = tokens->name,
+                                             .kind = WIRE_BARRIER_VERDICT,
+                                             .count = -1,
+                                             .generation = tokens->call.generation}};
     tokens->call.state = CALL_ASKS;
     tokens->call.deadline_ns = INT64_MAX;
     tokens->call.wait = client_request(tokens->client, &request);
@@ -434,9 +433,8 @@ static int ask_for_verdict(struct tokens *tokens)
 /* An error in the answer comes again, with its reason, when the caller asks the daemon. */
 static int await_verdict(struct tokens *tokens, int64_t now_ns)
 {
-    struct arena arena;
+    struct arena arena = {0};
     struct message answer;
-    arena_init(&arena);
     const int status = client_answer(tokens->client, tokens->call.wait, &arena, &answer);
     const int verdict = status > 0 && answer.type == TM_DONE ? answer.tm_done.status : -1;
     arena_fini(&arena);

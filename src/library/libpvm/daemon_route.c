@@ -29,9 +29,8 @@ static COLD void report_suspension(const struct wire_tm_suspended *suspended)
 /* Control messages about shared memory are handled here; the others go to the client layer. */
 static int take_control_frame(struct client *client, const struct frame *frame)
 {
-    struct arena arena;
+    struct arena arena = {0};
     struct message message;
-    arena_init(&arena);
     int status = 0;
     /* The client layer counts an invalid one. */
     if (message_decode(frame->body.data, frame->body.length, &arena, &message) == MESSAGE_NO_MEMORY)

@@ -19,10 +19,9 @@ enum { PATIENCE_NS = 1000 * 1000 * 1000, PAUSE_NS = 1000 * 1000 };
 static int ping_daemon(void)
 {
     struct message message = {.type = TM_CONTEXT, .tm_context = {.context = TID_CONTEXT_CONTROL}};
-    struct arena arena;
+    struct arena arena = {0};
     const int wait = client_request(task_client(), &message);
     int status = wait < 0 ? wait : task_flush();
-    arena_init(&arena);
     while (status >= 0 && (status = client_answer(task_client(), wait, &arena, &message)) == 0)
         status = task_wait(TASK_FOREVER);
     arena_fini(&arena);

@@ -43,7 +43,6 @@ static struct source *source_get(int tid)
     if (!source)
         return NULL;
     source->tid = tid;
-    strbuf_init(&source->line);
     if (map_put(&output.sources, (uint32_t)tid, source) < 0) {
         mem_free(source);
         return NULL;
@@ -64,7 +63,6 @@ void output_reset(void)
     for (size_t i = 0; i < output.sources.count; i++)
         source_destroy(output.sources.entries[i].value);
     map_fini(&output.sources);
-    map_init(&output.sources);
 }
 
 bool output_is_expected(void)
@@ -85,7 +83,6 @@ static void write_line(struct source *source)
     fwrite(strbuf_text(&source->line), 1, source->line.length, output.file);
     fputc('\n', output.file);
     strbuf_fini(&source->line);
-    strbuf_init(&source->line);
 }
 
 static void source_begin(struct source *source)

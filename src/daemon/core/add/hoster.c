@@ -82,8 +82,7 @@ static void ask(struct node *node, struct add_job *job, size_t count)
 {
     const uint32_t service_msg = (uint32_t)node_ticket(node);
     uint32_t number = hosts_free_number(&node->hosts, node->hosts.last_number);
-    struct wr wr;
-    wr_init(&wr);
+    struct wr wr = {0};
     pack_int(&wr, (int32_t)count);
     for (size_t i = 0; i < job->count; i++) {
         struct add_item *item = &job->items[i];

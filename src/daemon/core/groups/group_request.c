@@ -31,9 +31,9 @@ static void ask_for_change(struct node *node, struct conn *conn, uint32_t wait,
 
 void joingroup_request(struct node *node, struct conn *conn, const struct message *message)
 {
-    struct message command = {.type = CMD_GROUP_JOIN};
-    command.cmd_group_join.tid = conn->task->tid;
-    command.cmd_group_join.name = message->tm_joingroup.name;
+    struct message command = {
+        .type = CMD_GROUP_JOIN,
+        .cmd_group_join = {.tid = conn->task->tid, .name = message->tm_joingroup.name}};
     ask_for_change(node, conn, message->tm_joingroup.wait, &command);
 }
 
@@ -47,18 +47,17 @@ void join_viewing_request(struct node *node, struct conn *conn, const struct mes
 
 void lvgroup_request(struct node *node, struct conn *conn, const struct message *message)
 {
-    struct message command = {.type = CMD_GROUP_LEAVE};
-    command.cmd_group_leave.tid = conn->task->tid;
-    command.cmd_group_leave.name = message->tm_lvgroup.name;
+    struct message command = {
+        .type = CMD_GROUP_LEAVE,
+        .cmd_group_leave = {.tid = conn->task->tid, .name = message->tm_lvgroup.name}};
     ask_for_change(node, conn, message->tm_lvgroup.wait, &command);
 }
 
 void giver_leaves_request(struct node *node, struct conn *conn, const struct message *message)
 {
     const struct wire_tm_giver_leaves *request = &message->tm_giver_leaves;
-    struct message command = {.type = CMD_GROUP_LEAVE};
-    command.cmd_group_leave =
-        (struct wire_cmd_group_leave){conn->task->tid, request->name, request->gifts};
+    struct message command = {.type = CMD_GROUP_LEAVE,
+                              .cmd_group_leave = {conn->task->tid, request->name, request->gifts}};
     ask_for_change(node, conn, request->wait, &command);
 }
 
@@ -217,8 +216,8 @@ void groups_answer(struct node *node, uint64_t peer, const struct message *list)
 
 void groups_question(struct node *node, uint64_t peer, const struct message *message)
 {
-    struct message answer = {.type = DM_GROUPLIST};
-    answer.dm_grouplist.wait = message->dm_groups.wait;
+    struct message answer = {.type = DM_GROUPLIST,
+                             .dm_grouplist = {.wait = message->dm_groups.wait}};
     if (describe_all(node, &node->scratch, &answer.dm_grouplist.groups) < 0)
         answer.dm_grouplist.groups.count = 0;
     if (peer == node->config.epoch)

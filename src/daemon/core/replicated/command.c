@@ -172,12 +172,11 @@ static bool send_request(struct node *node, uint64_t master, struct command *com
     command->is_sent = true;
     if (master == node->config.epoch)
         return accept_request(node, &id, body);
-    struct message message = {.type = DM_PROPOSE};
-    message.dm_propose = (struct wire_dm_propose){
-        .lane = (uint8_t)id.lane,
-        .number = id.number,
-        .floor = id.floor,
-        .request = {body.data, body.length}};
+    struct message message = {.type = DM_PROPOSE,
+                              .dm_propose = {.lane = (uint8_t)id.lane,
+                                             .number = id.number,
+                                             .floor = id.floor,
+                                             .request = {body.data, body.length}}};
     node_send(node, master, &message);
     return false;
 }
@@ -289,9 +288,9 @@ static bool is_in_work(const struct node *node, const struct command_id *id)
 
 static void request_retry(struct node *node, const struct command_id *id)
 {
-    struct message message = {.type = DM_PROPOSE_AGAIN};
-    message.dm_propose_again.lane = (uint8_t)id->lane;
-    message.dm_propose_again.number = id->number;
+    struct message message = {
+        .type = DM_PROPOSE_AGAIN,
+        .dm_propose_again = {.lane = (uint8_t)id->lane, .number = id->number}};
     map_remove2(&node->commands.in_work, id->asker, work_key(id));
     if (id->asker == node->config.epoch)
         ask_again_later(node, id);
@@ -303,13 +302,13 @@ static void request_retry(struct node *node, const struct command_id *id)
 static uint64_t append_request(struct node *node, const struct command_id *id,
                                struct wire_bytes command, struct wire_bytes answer)
 {
-    struct message entry = {.type = CMD_REQUEST};
-    entry.cmd_request = (struct wire_cmd_request){.asker = id->asker,
-                                                  .lane = (uint8_t)id->lane,
-                                                  .number = id->number,
-                                                  .floor = id->floor,
-                                                  .command = command,
-                                                  .answer = answer};
+    struct message entry = {.type = CMD_REQUEST,
+                            .cmd_request = {.asker = id->asker,
+                                            .lane = (uint8_t)id->lane,
+                                            .number = id->number,
+                                            .floor = id->floor,
+                                            .command = command,
+                                            .answer = answer}};
     uint64_t index = node_is_master(node) ? command_propose(node, &entry) : 0;
     if (!index)
         request_retry(node, id);

@@ -35,15 +35,15 @@ static bool ask(struct node *node, struct conn *conn, uint32_t wait, const struc
 static void ask_put(struct node *node, struct conn *conn, const struct wire_tm_putpiece *put)
 {
     const uint32_t tid = conn->task->tid;
-    struct message command = {.type = CMD_MBOX_PUT};
-    command.cmd_mbox_put = (struct wire_cmd_mbox_put){.tid = tid,
-                                                      .name = put->name,
-                                                      .index = put->index,
-                                                      .flags = put->flags,
-                                                      .message = put->message,
-                                                      .upload = put->wait,
-                                                      .offset = put->offset,
-                                                      .left = put->left};
+    struct message command = {.type = CMD_MBOX_PUT,
+                              .cmd_mbox_put = {.tid = tid,
+                                               .name = put->name,
+                                               .index = put->index,
+                                               .flags = put->flags,
+                                               .message = put->message,
+                                               .upload = put->wait,
+                                               .offset = put->offset,
+                                               .left = put->left}};
     conn->task->is_in_log = true;
     if (put->message.length > WIRE_MBOX_PIECE_BYTES_MAX) {
         node_answer_done(node, conn, put->wait, STATUS_NO_MEM);
@@ -72,11 +72,10 @@ void recvinfo_request(struct node *node, struct conn *conn, const struct message
     const uint32_t flags = download_is_possible(recv->wait)
                                ? recv->flags & ~(uint32_t)MBOX_ONE_PIECE
                                : recv->flags | MBOX_ONE_PIECE;
-    struct message command = {.type = CMD_MBOX_RECV};
-    command.cmd_mbox_recv = (struct wire_cmd_mbox_recv){.tid = conn->task->tid,
-                                                        .name = recv->name,
-                                                        .index = recv->index,
-                                                        .flags = flags};
+    struct message command = {
+        .type = CMD_MBOX_RECV,
+        .cmd_mbox_recv = {
+            .tid = conn->task->tid, .name = recv->name, .index = recv->index, .flags = flags}};
     conn->task->is_in_log |= recv->flags & MBOX_WAIT_FOR_INFO;
     ask(node, conn, recv->wait, &command);
 }
@@ -84,20 +83,19 @@ void recvinfo_request(struct node *node, struct conn *conn, const struct message
 void delinfo_request(struct node *node, struct conn *conn, const struct message *message)
 {
     const struct wire_tm_delinfo *request = &message->tm_delinfo;
-    struct message command = {.type = CMD_MBOX_DEL};
-    command.cmd_mbox_del = (struct wire_cmd_mbox_del){.tid = conn->task->tid,
-                                                      .name = request->name,
-                                                      .index = request->index,
-                                                      .flags = request->flags};
+    struct message command = {.type = CMD_MBOX_DEL,
+                              .cmd_mbox_del = {.tid = conn->task->tid,
+                                               .name = request->name,
+                                               .index = request->index,
+                                               .flags = request->flags}};
     ask(node, conn, request->wait, &command);
 }
 
 void listinfo_request(struct node *node, struct conn *conn, const struct message *message)
 {
     const struct wire_tm_listinfo *list = &message->tm_listinfo;
-    struct message command = {.type = CMD_MBOX_LIST};
-    command.cmd_mbox_list.tid = conn->task->tid;
-    command.cmd_mbox_list.pattern = list->pattern;
+    struct message command = {.type = CMD_MBOX_LIST,
+                              .cmd_mbox_list = {.tid = conn->task->tid, .pattern = list->pattern}};
     const bool is_long = node->mboxes.table_bytes > SHORT_TABLES_BYTES;
     ask_in_order(node, conn, list->wait, is_long ? node_daemon_tid(node) : conn->task->tid,
                  &command);
@@ -106,10 +104,9 @@ void listinfo_request(struct node *node, struct conn *conn, const struct message
 void resetinfo_request(struct node *node, struct conn *conn, const struct message *message)
 {
     const struct wire_tm_resetinfo *reset = &message->tm_resetinfo;
-    struct message command = {.type = CMD_MBOX_RESET};
-    command.cmd_mbox_reset.name = reset->name;
-    command.cmd_mbox_reset.index = reset->index;
-    command.cmd_mbox_reset.tids = reset->tids;
+    struct message command = {
+        .type = CMD_MBOX_RESET,
+        .cmd_mbox_reset = {.name = reset->name, .index = reset->index, .tids = reset->tids}};
     ask(node, conn, reset->wait, &command);
 }
 

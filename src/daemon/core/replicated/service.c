@@ -100,9 +100,8 @@ bool service_tracer(const struct node *node, struct arena *arena, struct wire_tr
 static void registered_manager(struct node *node, struct command *command, struct message *answer)
 {
     const struct host *master = host_by_epoch(&node->hosts, node->master);
-    struct message hosts = {.type = TM_HOSTS};
-    hosts.tm_hosts.wait = command->wait;
-    hosts.tm_hosts.status = answer->tm_done.status;
+    struct message hosts = {.type = TM_HOSTS,
+                            .tm_hosts = {.wait = command->wait, .status = answer->tm_done.status}};
     if (master)
         hosts.tm_hosts.hosts = (struct wire_host_list){1, &master->info};
     node_answer(node, command->conn, &hosts);
@@ -113,9 +112,10 @@ void register_request(struct node *node, struct conn *conn, const struct message
     const struct wire_tm_register *request = &message->tm_register;
     struct command_ask ask = {
         .conn = conn, .wait = request->wait, .lane = COMMAND_SHORT, .order = conn->task->tid};
-    struct message command = {.type = CMD_SERVICE};
-    command.cmd_service = (struct wire_cmd_service){
-        .tid = conn->task->tid, .service = request->service, .tracer = request->tracer};
+    struct message command = {.type = CMD_SERVICE,
+                              .cmd_service = {.tid = conn->task->tid,
+                                              .service = request->service,
+                                              .tracer = request->tracer}};
     if (request->service == SERVICE_MANAGER)
         ask.finish = registered_manager;
     conn->task->is_in_log = true;
@@ -128,8 +128,8 @@ void register_request(struct node *node, struct conn *conn, const struct message
 
 void service_hand_over(struct node *node, enum service service, uint32_t tid)
 {
-    struct message command = {.type = CMD_SERVICE};
-    command.cmd_service = (struct wire_cmd_service){.tid = tid, .service = (uint8_t)service};
+    struct message command = {.type = CMD_SERVICE,
+                              .cmd_service = {.tid = tid, .service = (uint8_t)service}};
     command_submit(node, 0, &command);
 }
 

@@ -13,7 +13,6 @@ enum { EFFECTS_KEPT_MAX = 4096 };
 void effects_init(struct effects *effects)
 {
     *effects = (struct effects){0};
-    arena_init(&effects->arena);
 }
 
 static void effects_drop(struct effects *effects)

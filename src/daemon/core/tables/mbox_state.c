@@ -294,8 +294,7 @@ static int restore_askers(struct mboxes *mboxes, const struct wire_cmd_state *st
 int mboxes_restore(struct mboxes *mboxes, const struct wire_cmd_state *state,
                    const struct slices *pieces)
 {
-    struct map bodies;
-    map_init(&bodies);
+    struct map bodies = {0};
     const bool are_small = mboxes->are_small;
     mboxes_fini(mboxes);
     mboxes->are_small = are_small;

@@ -10,9 +10,9 @@
 
 static void refuse_enrolment(struct node *node, struct conn *conn, int32_t status, const char *why)
 {
-    struct message answer = {.type = TM_ENROLLED};
-    answer.tm_enrolled = (struct wire_tm_enrolled){
-        .status = status, .error = why, .version = PROTOCOL_TASK_VERSION};
+    struct message answer = {
+        .type = TM_ENROLLED,
+        .tm_enrolled = {.status = status, .error = why, .version = PROTOCOL_TASK_VERSION}};
     node_answer(node, conn, &answer);
     if (node->state == NODE_RUNNING)
         conn_close(node, conn, why);
@@ -31,17 +31,16 @@ static const char *describe_version(struct node *node, uint32_t version)
 
 static void answer_enrolled(struct node *node, struct conn *conn, const struct task *task)
 {
-    struct message answer = {.type = TM_ENROLLED};
-    answer.tm_enrolled = (struct wire_tm_enrolled){
-        .version = conn->protocol,
-        .tid = task->tid,
-        .parent = task->parent ? task->parent : STATUS_NO_PARENT,
-        .sinks = {.count = ARRAY_LEN(task->sinks), .items = task->sinks},
-        .signature = node->config.signature,
-        .host_name = node->config.name,
-        .daemon_tid = node_daemon_tid(node),
-        .share_index = conn->share_index,
-    };
+    struct message answer = {
+        .type = TM_ENROLLED,
+        .tm_enrolled = {.version = conn->protocol,
+                        .tid = task->tid,
+                        .parent = task->parent ? task->parent : STATUS_NO_PARENT,
+                        .sinks = {.count = ARRAY_LEN(task->sinks), .items = task->sinks},
+                        .signature = node->config.signature,
+                        .host_name = node->config.name,
+                        .daemon_tid = node_daemon_tid(node),
+                        .share_index = conn->share_index}};
     node_answer(node, conn, &answer);
 }
 

@@ -58,13 +58,13 @@ static void refuse_offer(struct node *node, struct conn *conn, uint32_t tid, int
 static void send_peer(struct node *node, struct conn *conn, uint32_t tid, uint32_t index,
                       const struct share_offer *offer, uint64_t fds_of)
 {
-    struct message peer = {.type = TM_PEER};
-    peer.tm_peer = (struct wire_tm_peer){.tid = tid,
-                                         .index = index,
-                                         .ring_offset = offer->ring_offset,
-                                         .ring_slots = offer->ring_slots,
-                                         .back_offset = offer->back_offset,
-                                         .fds = fds_of ? SHARE_FDS_COUNT : 0};
+    struct message peer = {.type = TM_PEER,
+                           .tm_peer = {.tid = tid,
+                                       .index = index,
+                                       .ring_offset = offer->ring_offset,
+                                       .ring_slots = offer->ring_slots,
+                                       .back_offset = offer->back_offset,
+                                       .fds = fds_of ? SHARE_FDS_COUNT : 0}};
     conn_send_fds(node, conn, &peer, fds_of);
 }
 

@@ -54,24 +54,24 @@ static void get_sinks(struct node *node, const struct wait *wait, struct wire_si
 static void send_part(struct node *node, const struct wait *wait, struct wait_part part)
 {
     const struct wire_tm_spawn *request = &wait->request.tm_spawn;
-    struct message message = {.type = DM_SPAWN};
-    message.dm_spawn = (struct wire_dm_spawn){
-        .wait = wait->number,
-        .parent = request->flags & SPAWN_NO_PARENT ? STATUS_PARENT_NOT_SET : wait->parent,
-        .file = request->file,
-        .flags = request->flags,
-        .directory = place_directory(request->where),
-        .count = part.count,
-        .argv = request->argv,
-        .environment = request->environment,
-        .context = request->context,
-        .sinks = request->sinks,
-        .instance = part.first,
-        .total = (uint32_t)wait->tid_count,
-        .spawner = (uint32_t)wait->parent,
-        .program = wait->program.description,
-        .vacancy = {wait->spawned != NULL, &wait->vacancy},
-    };
+    struct message message = {.type = DM_SPAWN,
+                              .dm_spawn = {.wait = wait->number,
+                                           .parent = request->flags & SPAWN_NO_PARENT
+                                                         ? STATUS_PARENT_NOT_SET
+                                                         : wait->parent,
+                                           .file = request->file,
+                                           .flags = request->flags,
+                                           .directory = place_directory(request->where),
+                                           .count = part.count,
+                                           .argv = request->argv,
+                                           .environment = request->environment,
+                                           .context = request->context,
+                                           .sinks = request->sinks,
+                                           .instance = part.first,
+                                           .total = (uint32_t)wait->tid_count,
+                                           .spawner = (uint32_t)wait->parent,
+                                           .program = wait->program.description,
+                                           .vacancy = {wait->spawned != NULL, &wait->vacancy}}};
     if (part.host == node->config.epoch) {
         start_own_part(node, wait, &message.dm_spawn);
         return;
@@ -414,9 +414,9 @@ static void announce_tasks(struct node *node, struct wait *wait)
         tracing_spawned(node, &sinks[SINK_TRACE], (uint32_t)sorted[i], wait->parent);
         output_tell(node, &sinks[SINK_OUTPUT], (uint32_t)sorted[i], OUTPUT_SPAWNED, wait->parent);
     }
-    struct message answer = {.type = TM_SPAWNED};
-    answer.tm_spawned.wait = wait->asker.wait;
-    answer.tm_spawned.tids = (struct wire_i32s){.count = wait->tid_count, .items = sorted};
+    struct message answer = {.type = TM_SPAWNED,
+                             .tm_spawned = {.wait = wait->asker.wait,
+                                            .tids = {.count = wait->tid_count, .items = sorted}}};
     if (wait->asker.conn)
         holders_spawned(node, wait->asker.conn->task, &answer.tm_spawned.tids);
     node_answer(node, wait->asker.conn, &answer);

@@ -44,10 +44,9 @@ static void hand_over(struct node *node, struct child *child, const char *path,
 {
     struct child_start start = start_parameters(node, child->task, spawn);
     struct event started = {.kind = EVENT_CHILD_STARTED, .ticket = child->ticket};
-    struct wr wr;
+    struct wr wr = {0};
     if (node->is_broken)
         return;
-    wr_init(&wr);
     pack_int(&wr, (int32_t)child->tid);
     pack_int(&wr, (int32_t)spawn->flags);
     write_process(node, &wr, path, &start);

@@ -448,8 +448,6 @@ static int open_loop(void)
 {
     static const int signals[] = {SIGTERM, SIGINT, SIGUSR1, SIGUSR2};
     agent.log = (struct log_sink){.write = log_to_stderr, .level = LOG_LEVEL_WARN};
-    map_init(&agent.tasks);
-    map_init(&agent.tunnels);
     agent.loop = loop_create();
     agent.pids = agent.loop ? pid_watcher_create(agent.loop, &agent.log) : NULL;
     agent.errands = agent.pids ? errands_create(agent.loop) : NULL;

@@ -29,8 +29,7 @@ static void got_frame(void *context, struct slice raw)
 {
     struct node_channel *channel = context;
     struct message message;
-    struct arena arena;
-    arena_init(&arena);
+    struct arena arena = {0};
     if (message_decode(raw.data + LENGTH_BYTES, raw.length - LENGTH_BYTES, &arena, &message) < 0)
         channel->is_broken = true;
     if (!channel->is_broken)
@@ -105,10 +104,9 @@ void node_channel_close(struct node_channel *channel)
 void node_channel_send(struct node_channel *channel, const struct message *message)
 {
     uint8_t length[LENGTH_BYTES];
-    struct wr wr, header;
+    struct wr wr = {0}, header;
     if (!channel)
         return;
-    wr_init(&wr);
     message_encode(&wr, message);
     wr_init_fixed(&header, length, sizeof(length));
     wr_u32(&header, (uint32_t)wr.length);

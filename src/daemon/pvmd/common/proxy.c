@@ -196,15 +196,14 @@ static void own_ready(void *context, int events)
 static int enrol(int fd)
 {
     const char *cookie = settings_text(SETTING_PVMEPID);
-    struct message message = {.type = TM_ENROL};
-    message.tm_enrol = (struct wire_tm_enrol){.version = PROTOCOL_TASK_OLDEST,
-                                              .cookie = strtoull(cookie ? cookie : "", NULL, 10),
-                                              .pid = (uint32_t)getpid(),
-                                              .name = "proxy"};
+    struct message message = {.type = TM_ENROL,
+                              .tm_enrol = {.version = PROTOCOL_TASK_OLDEST,
+                                           .cookie = strtoull(cookie ? cookie : "", NULL, 10),
+                                           .pid = (uint32_t)getpid(),
+                                           .name = "proxy"}};
     uint8_t header[FRAME_HEADER_BYTES];
     struct frame frame = {.kind = FRAME_CONTROL};
-    struct wr wr;
-    wr_init(&wr);
+    struct wr wr = {0};
     message_encode(&wr, &message);
     frame.body = (struct slice){.data = wr.bytes, .length = wr.length};
     frame_header_encode(&frame, header);

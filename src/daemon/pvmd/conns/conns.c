@@ -62,10 +62,9 @@ static uint64_t read_start_ticks(uint32_t pid)
  * of our user, and neither this daemon nor its watchdog. */
 static uint32_t check_stated_pid(const struct daemon *daemon, const struct frame *frame)
 {
-    struct arena arena;
+    struct arena arena = {0};
     struct message message;
     pid_t pid = 0;
-    arena_init(&arena);
     if (message_decode(frame->body.data, frame->body.length, &arena, &message) == 0)
         pid = (pid_t)message.tm_enrol.pid;
     arena_fini(&arena);

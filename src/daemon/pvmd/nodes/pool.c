@@ -143,8 +143,7 @@ static void open_own_job(struct node_pool *pool)
 
 static void finish_opening(struct node_pool *pool)
 {
-    struct strbuf names;
-    strbuf_init(&names);
+    struct strbuf names = {0};
     LIST_EACH_ENTRY(struct remote_node, node, &pool->nodes, link) {
         if (node->state == REMOTE_UP)
             strbuf_addf(&names, "%s\n", node->plan.name);
@@ -187,8 +186,7 @@ static void offer_nodes(struct allocation *allocation)
     struct pool_capacity *capacities = mem_calloc(allocation->count, sizeof(*capacities));
     struct event event = {
         .kind = EVENT_POOL_ALLOCATED, .ticket = allocation->ticket, .capacities = capacities};
-    struct strbuf names;
-    strbuf_init(&names);
+    struct strbuf names = {0};
     LIST_EACH_ENTRY(struct remote_node, node, &pool->nodes, link) {
         if (!capacities || !is_in(node, allocation->ticket, REMOTE_UP))
             continue;

@@ -109,8 +109,7 @@ static void ask_scheduler(struct node_pool *pool, uint64_t now_ns)
                                         [SCHEDULER_REVOKED] = COMMAND_EVERY_NS};
     const bool is_slurm = scheduler_is_slurm(pool->daemon);
     enum scheduler_question question = is_slurm ? SCHEDULER_JOBS : SCHEDULER_REVOKED;
-    struct strbuf ids;
-    strbuf_init(&ids);
+    struct strbuf ids = {0};
     if (own_job(pool))
         strbuf_addf(&ids, "%s\n", own_job(pool)->id);
     LIST_EACH_ENTRY(const struct allocation, allocation, &pool->allocations, link) {

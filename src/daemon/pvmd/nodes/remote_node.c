@@ -189,16 +189,16 @@ int remote_node_start(struct remote_node *node, const struct effect *effect, con
     if (!task)
         return -1;
     char directory[CHILD_PATH_BYTES];
-    struct message start = {.type = NM_START};
-    start.nm_start = (struct wire_nm_start){.ticket = task->ticket,
-                                            .id = task->token.secret.id,
-                                            .file = path,
-                                            .debugger = debugger,
-                                            .directory = make_absolute(child->directory, directory),
-                                            .argv = texts_of(child->argv),
-                                            .environment = texts_of(child->environment),
-                                            .place = child->place.place,
-                                            .together = child->place.together};
+    struct message start = {.type = NM_START,
+                            .nm_start = {.ticket = task->ticket,
+                                         .id = task->token.secret.id,
+                                         .file = path,
+                                         .debugger = debugger,
+                                         .directory = make_absolute(child->directory, directory),
+                                         .argv = texts_of(child->argv),
+                                         .environment = texts_of(child->environment),
+                                         .place = child->place.place,
+                                         .together = child->place.together}};
     memcpy(start.nm_start.key.bytes, task->token.secret.key, WIRE_KEY_BYTES);
     node_channel_send(node->channel, &start);
     return 0;
@@ -442,9 +442,6 @@ struct remotes *remotes_open(struct daemon *daemon, struct loop_timer *changed)
                                 .renewal = renewal,
                                 .listener = listener,
                                 .launchers = launchers};
-    map_init(&remotes->nodes);
-    map_init(&remotes->by_ticket);
-    map_init(&remotes->by_pid);
     return remotes;
 }
 

@@ -34,8 +34,7 @@ void token_path(const struct host_dir *dir, uint64_t ticket, const char *name,
 /* " -j A -m B" as lines "-jA", "-mB". */
 static void write_join(struct strbuf *text, const struct host_start *start)
 {
-    struct strbuf join;
-    strbuf_init(&join);
+    struct strbuf join = {0};
     join_args_write(&join, start);
     for (const char *at = strbuf_text(&join); *at;) {
         at += strspn(at, " ");
@@ -81,9 +80,8 @@ int token_write(const char *path, const struct host_start *start, const char *op
 {
     const struct seal_crypto *crypto = crypto_openssl();
     uint8_t private_key[WIRE_KEY_BYTES];
-    struct strbuf text;
+    struct strbuf text = {0};
     rand_bytes(NULL, private_key, sizeof(private_key));
-    strbuf_init(&text);
     write_text(&text, start, options, private_key);
     int result = -1;
     if (text.failed || text.length > TOKEN_BYTES_MAX)

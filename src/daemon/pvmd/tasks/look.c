@@ -122,9 +122,8 @@ static void report_stall(struct errands *errands, struct strbuf *text)
 
 static void look_at_host(struct daemon *daemon, uint64_t ticket)
 {
-    struct strbuf text;
+    struct strbuf text = {0};
     double load;
-    strbuf_init(&text);
     report_number(&text, "cpus", machine_cpus_online());
     report_capacity(&daemon->size, &text);
     if (getloadavg(&load, 1) == 1)
@@ -153,8 +152,7 @@ static void begin_host(struct daemon *daemon, const struct effect *effect)
 
 static void look_at_tasks(struct daemon *daemon, const struct effect *effect)
 {
-    struct strbuf text;
-    strbuf_init(&text);
+    struct strbuf text = {0};
     if (str_equal(effect->text, "changes"))
         samples_report_changes(daemon, effect->count, &text);
     else
@@ -459,7 +457,6 @@ static void look_at_stack(struct daemon *daemon, const struct effect *effect)
     look->daemon = daemon;
     look->epoch = daemon->epoch;
     look->ticket = effect->ticket;
-    strbuf_init(&look->text);
     list_init(&look->link);
     list_push_back(&daemon->looks, &look->link);
     const int failure = debugger_start(look, effect->pid);

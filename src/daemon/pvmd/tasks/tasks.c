@@ -192,8 +192,7 @@ static char *variable_of_node(const char *name)
 static char *search_of_nodes(const char *search, const char *here)
 {
     char *nodes = expand_variables(search, variable_of_node);
-    struct strbuf both;
-    strbuf_init(&both);
+    struct strbuf both = {0};
     strbuf_addf(&both, "%s:%s", nodes ? nodes : "", here ? here : "");
     mem_free(nodes);
     char *result = both.failed || !nodes || !here ? NULL : mem_strdup(strbuf_text(&both));

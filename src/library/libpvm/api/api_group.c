@@ -218,13 +218,13 @@ static NOINLINE int pass_by_daemon(const char *name, enum pvmi_group_call call, 
                                    uint32_t generation)
 {
     struct message answer;
-    struct message request = {.type = TM_BARRIER};
-    request.tm_barrier = (struct wire_tm_barrier){.name = name,
-                                            .kind = (uint8_t)call,
-                                            .count = count,
-                                            .grace_ms = task_grace_ms(),
-                                            .could_meet = could_meet(),
-                                            .generation = generation};
+    struct message request = {.type = TM_BARRIER,
+                              .tm_barrier = {.name = name,
+                                             .kind = (uint8_t)call,
+                                             .count = count,
+                                             .grace_ms = task_grace_ms(),
+                                             .could_meet = could_meet(),
+                                             .generation = generation}};
     const int status = task_answer(api_request(&request), &answer);
     if (status < 0)
         return status;

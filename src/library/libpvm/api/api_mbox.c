@@ -188,10 +188,9 @@ static int noreset_wait; /* of the request that puts this task on the list, whil
  * by then, or an error. */
 static int noreset_settle(int64_t deadline_ns)
 {
-    struct arena arena;
+    struct arena arena = {0};
     struct message answer;
     int status = task_flush();
-    arena_init(&arena);
     while (status >= 0 && !(status = client_answer(task_client(), noreset_wait, &arena, &answer)) &&
            task_now_ns() < deadline_ns)
         status = task_wait(deadline_ns);
@@ -321,9 +320,8 @@ static int signal_tasks(int mytid, struct list_memory *memory, struct victims *v
 static int find_ended(struct victims *victims)
 {
     struct wire_task_list tasks;
-    struct map living;
+    struct map living = {0};
     int status = list_tasks(&tasks);
-    map_init(&living);
     for (size_t i = 0; status == 0 && i < tasks.count; i++)
         status = map_put(&living, tasks.items[i].tid, victims) < 0 ? PvmNoMem : 0;
     for (int i = victims->ended; status == 0 && i < victims->count; i++) {

@@ -184,8 +184,7 @@ static int export_add(const char *name)
     const char *list = export_list();
     if (!*name || list_find(list, name))
         return 0;
-    struct strbuf text;
-    strbuf_init(&text);
+    struct strbuf text = {0};
     strbuf_addf(&text, "%s%s%s", list, *list ? ":" : "", name);
     return export_set(&text);
 }
@@ -197,8 +196,7 @@ static int export_remove(const char *name)
     if (!found)
         return 0;
     const char *rest = found + strlen(name);
-    struct strbuf text;
-    strbuf_init(&text);
+    struct strbuf text = {0};
     /* Also remove the colon before the name, or after it if it is the first. */
     if (found > list)
         strbuf_add(&text, list, (size_t)(found - list) - 1);
@@ -322,8 +320,7 @@ static int sort_results(const struct wire_i32s *results, int count, int *tids)
 static int spawn_request(const char *file, char **argv, int flags, const char *where, int count,
                          char **variables)
 {
-    struct arena arena;
-    arena_init(&arena);
+    struct arena arena = {0};
     char **environment = environment_make(&arena, file, variables);
     const int wait = environment ? client_spawn(task_client(), file, argv, spawn_flags(flags),
                                                 where, count, environment)

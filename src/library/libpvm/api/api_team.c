@@ -65,8 +65,7 @@ static bool copy_news(const struct wire_tm_team_state *from, const struct wire_t
     static struct arena memory;
     static struct message copy;
     const struct message message = {.type = TM_TEAM_STATE, .tm_team_state = *from};
-    struct wr wr;
-    wr_init(&wr);
+    struct wr wr = {0};
     message_encode(&wr, &message);
     arena_reset(&memory);
     const bool is_copied = !wr.bad && message_decode(wr.bytes, wr.length, &memory, &copy) == 0;
