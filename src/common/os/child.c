@@ -523,9 +523,9 @@ static void plan_fini(const struct spawn_plan *plan)
         close(plan->stderr_fd);
     if (plan->attributes && plan->stdin_fd >= 0)
         close(plan->stdin_fd);
-    mem_free((void *)(uintptr_t)plan->attributes);
-    mem_free((void *)(uintptr_t)plan->argv);
-    mem_free((void *)(uintptr_t)plan->environment);
+    mem_free((void *)plan->attributes);
+    mem_free((void *)plan->argv);
+    mem_free((void *)plan->environment);
 }
 
 /* Starts watching the process. Returns 0, or -1 after killing it and freeing |child|. */
@@ -562,9 +562,9 @@ static void check_directory(const struct spawn_plan *plan, const struct child_re
     if (!plan->directory || !*plan->directory || access(plan->directory, X_OK) == 0 ||
         !plan->attributes)
         return;
-    attributes_tell_once((struct process_attributes *)(uintptr_t)plan->attributes,
-                         request->environment, plan->directory);
-    spawn_environment_drop((char **)(uintptr_t)plan->environment, "PWD=");
+    attributes_tell_once((struct process_attributes *)plan->attributes, request->environment,
+                         plan->directory);
+    spawn_environment_drop((char **)plan->environment, "PWD=");
 }
 
 static enum child_result starting_find(struct starting *starting)

@@ -24,7 +24,7 @@ char **child_request_argv(const struct child_request *request, const char *path)
     for (size_t i = 0; i < count; i++)
         argv[used++] = request->argv[i];
     /* NOLINTNEXTLINE(performance-no-int-to-ptr): only drops the const, as for execve() */
-    return (char **)(uintptr_t)argv;
+    return (char **)argv;
 }
 
 /* These two replace their argument by a copy in |arena|, and return false without memory. */

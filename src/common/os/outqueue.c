@@ -224,7 +224,7 @@ static size_t add_part(struct iovec *parts, size_t count, const uint8_t *bytes, 
     *skip -= cut;
     if (cut == length)
         return count;
-    parts[count] = (struct iovec){(void *)(uintptr_t)(bytes + cut), length - cut};
+    parts[count] = (struct iovec){(void *)(bytes + cut), length - cut};
     return count + 1;
 }
 

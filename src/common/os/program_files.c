@@ -200,7 +200,7 @@ static int ask_loader(struct answer *answer, const char *const words[5])
     char *rest;
     struct strbuf output = {0};
     /* NOLINTNEXTLINE(performance-no-int-to-ptr): only drops the const, as for execve() */
-    char *const *command = (char *const *)(uintptr_t)argv;
+    char *const *command = (char *const *)argv;
     int failure = capture_run(
         &(struct capture){.argv = command, .is_detached = true, .output = &output});
     if (!strstr(strbuf_text(&output), TRIED) || strstr(output.text, " => not found") ||

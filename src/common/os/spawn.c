@@ -340,7 +340,7 @@ static void environment_set(char **result, size_t *count, const char *entry)
     size_t i = 0;
     while (i < *count && !same_name(result[i], entry))
         i++;
-    result[i] = (char *)(uintptr_t)entry; /* execve() takes no const, but changes nothing */
+    result[i] = (char *)entry; /* execve() takes no const, but changes nothing */
     if (i == *count)
         ++*count;
 }

@@ -113,7 +113,7 @@ static int keep_own_tasks(struct node *node, struct wait *wait, struct wait_part
     if (list_tasks(node, where, &wait->arena, &list) < 0)
         return -1;
     for (size_t i = 0; i < list.count; i++) {
-        struct wire_task *task = (struct wire_task *)(uintptr_t)&list.items[i];
+        struct wire_task *task = (struct wire_task *)&list.items[i];
         task->name = arena_format(&wait->arena, "%s", task->name);
         if (!task->name)
             return -1;

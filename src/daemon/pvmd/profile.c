@@ -81,7 +81,7 @@ static bool take_variables(const char *profile)
     const char *const argv[] = {"/bin/sh", "-c", script, NULL};
     struct strbuf output = {0};
     size_t at = 0;
-    capture_run(&(struct capture){.argv = (char *const *)(uintptr_t)argv, .output = &output});
+    capture_run(&(struct capture){.argv = (char *const *)argv, .output = &output});
     while (at < output.length && output.text[at]) {
         char *variable = output.text + at;
         at += strlen(variable) + 1;

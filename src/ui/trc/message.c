@@ -65,7 +65,7 @@ void reader_int(struct trc_reader *reader, const char *name, const char *text, l
 {
     const struct trc_field *field = build_field(&reader->build, name, text, TRC_INT, false, 1);
     if (field)
-        *(long long *)(size_t)field->ints = value;
+        *(long long *)field->ints = value;
 }
 
 static void text(struct trc_reader *reader, const char *name, const char *meaning,
@@ -74,8 +74,7 @@ static void text(struct trc_reader *reader, const char *name, const char *meanin
     const struct trc_field *field =
         build_field(&reader->build, name, meaning, TRC_TEXT, false, 1);
     if (field)
-        ((const char **)(size_t)field->texts)[0] =
-            build_text(&reader->build, value, strlen(value));
+        ((const char **)field->texts)[0] = build_text(&reader->build, value, strlen(value));
 }
 
 /* Converts |time_us| to the clock of the task's host, as reader_emit() expects. */
@@ -153,13 +152,13 @@ static void read_values(struct trc_reader *reader, struct rd *rd, const struct t
 {
     for (int i = 0; i < field->count && rd_ok(rd); i++)
         if (field->type == TRC_TEXT)
-            ((const char **)(size_t)field->texts)[i] = read_text(reader, rd, rd_count(rd, 1));
+            ((const char **)field->texts)[i] = read_text(reader, rd, rd_count(rd, 1));
         else if (field->type == TRC_FLOAT || field->type == TRC_DOUBLE)
-            ((double *)(size_t)field->reals)[i] = read_real(rd, field->type);
+            ((double *)field->reals)[i] = read_real(rd, field->type);
         else if (field->type == TRC_CHAR)
-            ((long long *)(size_t)field->ints)[i] = rd_u32(rd) >> 24;
+            ((long long *)field->ints)[i] = rd_u32(rd) >> 24;
         else
-            ((long long *)(size_t)field->ints)[i] = unpack_int(rd);
+            ((long long *)field->ints)[i] = unpack_int(rd);
 }
 
 /* Reads a field whose |type| is an enum trace_type. */

@@ -222,14 +222,14 @@ static void parse_value(struct cursor *cursor, struct build *build, const struct
                         size_t size, size_t i)
 {
     if (field->type == TRC_TEXT) {
-        ((const char **)(size_t)field->texts)[i] = parse_text(cursor, build, size);
+        ((const char **)field->texts)[i] = parse_text(cursor, build, size);
     } else if (field->type == TRC_FLOAT || field->type == TRC_DOUBLE) {
-        ((double *)(size_t)field->reals)[i] = parse_real(cursor);
+        ((double *)field->reals)[i] = parse_real(cursor);
     } else if (field->type == TRC_CHAR) {
         skip_space(cursor);
-        ((long long *)(size_t)field->ints)[i] = cursor->at < cursor->end ? *cursor->at++ : 0;
+        ((long long *)field->ints)[i] = cursor->at < cursor->end ? *cursor->at++ : 0;
     } else {
-        ((long long *)(size_t)field->ints)[i] = parse_integer(cursor);
+        ((long long *)field->ints)[i] = parse_integer(cursor);
     }
 }
 

@@ -136,8 +136,7 @@ static void add_chain(int tid, struct strbuf *json)
     struct map seen = {0};
     char *report;
     while (seen.count < CHAIN_MAX && !map_get(&seen, (uint64_t)tid) && may_ask(tid) &&
-           map_put(&seen, (uint64_t)tid, &seen) == 0 &&
-           pvm_inquire((char *)"wait", tid, 0, &report) == 0) {
+           map_put(&seen, (uint64_t)tid, &seen) == 0 && pvm_inquire("wait", tid, 0, &report) == 0) {
         FACTS_EACH(facts, report) {
             tid = facts_tid(&facts, "from");
             record_add(json, &facts);

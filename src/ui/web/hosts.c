@@ -263,7 +263,7 @@ static struct host *create_host(const char *name)
 void hosts_recall_lost(void)
 {
     char *report;
-    if (pvm_inquire((char *)"lost", model.tid, 0, &report) < 0)
+    if (pvm_inquire("lost", model.tid, 0, &report) < 0)
         return;
     FACTS_EACH(facts, report) {
         struct host *host = create_host(facts_text(&facts, "host", ""));
@@ -303,7 +303,7 @@ static bool was_deleted(const struct host *host)
     char subject[300], *log;
     bool is_deleted = false;
     const size_t length = str_format(subject, sizeof(subject), "host \"%s\": ", host->name);
-    if (pvm_inquire((char *)"log", model.tid, 0, &log) < 0)
+    if (pvm_inquire("log", model.tid, 0, &log) < 0)
         return false;
     for (const char *at = log; (at = strstr(at, subject));) {
         at += length;

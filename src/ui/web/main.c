@@ -198,17 +198,16 @@ static const char *examine_daemon(int tid)
 {
     char *report = "";
     struct facts facts = {0};
-    if (pvm_inquire((char *)"absent", pvm_tidtohost(tid), 0, &report) == 0 &&
-        strstr(report, "waits 1"))
+    if (pvm_inquire("absent", pvm_tidtohost(tid), 0, &report) == 0 && strstr(report, "waits 1"))
         return "this host waits for most of the others; see `pvm status`";
-    if (pvm_inquire((char *)"host", tid, 0, &report) < 0)
+    if (pvm_inquire("host", tid, 0, &report) < 0)
         report = "";
     facts_next(&facts, &(const char *){report});
     daemon_pid = (uint32_t)facts_number(&facts, "pid", 0);
     str_copy(daemon_folder, sizeof(daemon_folder), facts_text(&facts, "socket", ""));
     facts_fini(&facts);
     char *slash = strrchr(daemon_folder, '/');
-    if (!slash || pvm_inquire((char *)"tasks", tid, 1, NULL) < 0)
+    if (!slash || pvm_inquire("tasks", tid, 1, NULL) < 0)
         return "the daemon is of an older release; halt and start it again";
     *slash = '\0';
     return NULL;
@@ -244,7 +243,7 @@ static int explain_obstacle(const char *obstacle)
     if (*obstacle)
         fprintf(stderr, "pvm web: %s\n", obstacle);
     else
-        pvm_perror((char *)"pvm web");
+        pvm_perror("pvm web");
     return 1;
 }
 

@@ -192,7 +192,7 @@ static int provide_file(const struct request *request, const char *own, struct p
     *answer = (struct pvmi_program){.description = request->description.at,
                                     .length = rd_left(&request->description)};
     /* NOLINTNEXTLINE(performance-no-int-to-ptr): only drops the const, as for execve() */
-    const int status = pvmi_program(answer, own, request->gateway, (char **)(uintptr_t)variables);
+    const int status = pvmi_program(answer, own, request->gateway, (char **)variables);
     if (status < 0)
         return status;
     warn_once(request, answer->text);

@@ -52,7 +52,7 @@ struct wire_address *node_addresses(struct node *node, const struct wire_address
 {
     struct wire_address_list copy;
     if (wire_addresses_copy(&node->effects->arena, &copy, addresses, count) == 0)
-        return (struct wire_address *)(uintptr_t)copy.items;
+        return (struct wire_address *)copy.items;
     node_fatal(node, "no memory");
     return NULL;
 }

@@ -21,7 +21,7 @@ static struct wire_sink take_sink(struct rd *rd)
 /* The value of |name|, which ends in '='; it is taken out of |environment|. "" = not there. */
 static const char *take_variable(struct wire_texts *environment, const char *name)
 {
-    const char **items = (const char **)(uintptr_t)environment->items;
+    const char **items = (const char **)environment->items;
     const char *value = "";
     size_t kept = 0;
     for (size_t i = 0; i < environment->count; i++) {

@@ -51,8 +51,8 @@ static void leave_queue(struct batch *batch)
     static const char cancel[] = "IFS=';'; set -- $1; scancel -Q -t PENDING ${2:+-M \"$2\"} \"$1\"";
     const char *const argv[] = {"sh", "-c", cancel, "pvm-batch", batch->id, NULL};
     int failure;
-    (void)command_start(batch->daemon->loop, batch->daemon->pids, (char *const *)(uintptr_t)argv,
-                        environ, -1, SUBMIT_LIMIT_NS, &nobody, &failure);
+    (void)command_start(batch->daemon->loop, batch->daemon->pids, (char *const *)argv, environ, -1,
+                        SUBMIT_LIMIT_NS, &nobody, &failure);
     batch_free(batch);
 }
 
@@ -108,9 +108,8 @@ void batch_submit(struct daemon *daemon, uint64_t ticket, const char *name, cons
         list_push_back(&daemon->batches, &batch->link);
         const struct command_handler handler = {
             .context = batch, .line = got_line, .ended = submitted};
-        batch->command =
-            command_start(daemon->loop, daemon->pids, (char *const *)(uintptr_t)argv, environ, -1,
-                          SUBMIT_LIMIT_NS, &handler, &failure);
+        batch->command = command_start(daemon->loop, daemon->pids, (char *const *)argv, environ, -1,
+                                       SUBMIT_LIMIT_NS, &handler, &failure);
         if (batch->command)
             return;
         batch_free(batch);

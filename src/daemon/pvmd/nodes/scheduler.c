@@ -181,7 +181,7 @@ static char **keep_if_hidden(char **variables, bool wanted)
 const char **scheduler_hidden_variables(void)
 {
     char **hidden = keep_if_hidden(spawn_environment(environ, NULL, 0, NULL), true);
-    return (const char **)(uintptr_t)hidden;
+    return (const char **)hidden;
 }
 
 struct script {
@@ -207,8 +207,8 @@ static struct command *run(struct daemon *daemon, const struct script *script,
     if (scheduler_is_slurm(daemon))
         keep_if_hidden(environment, false);
     if (environment)
-        command = command_start(daemon->loop, daemon->pids, (char *const *)(uintptr_t)argv,
-                                environment, script->input, script->limit_ns, handler, &failure);
+        command = command_start(daemon->loop, daemon->pids, (char *const *)argv, environment,
+                                script->input, script->limit_ns, handler, &failure);
     if (!command)
         str_format(error, SCHEDULER_ERROR_BYTES, "cannot start /bin/sh: %s", strerror(failure));
     mem_free(environment);

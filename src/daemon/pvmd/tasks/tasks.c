@@ -184,8 +184,7 @@ static void enter_directory(struct daemon *daemon, const char *directory, bool i
 
 static char *variable_of_node(const char *name)
 {
-    return str_equal(name, "PVM_ARCH") ? (char *)(uintptr_t)arch_name_of_nodes()
-                                       : get_variable(name);
+    return str_equal(name, "PVM_ARCH") ? (char *)arch_name_of_nodes() : get_variable(name);
 }
 
 /* Returns |search| expanded for compute nodes, followed by |here|. */

@@ -54,7 +54,7 @@ char *pvm_reason(void)
     const struct client *client = task_client();
     const char *text = client ? reasons_text(client) : "";
     lock_leave();
-    return (char *)(size_t)text;
+    return (char *)text;
 }
 
 /* |code| 0 leaves the last error as it is. */
@@ -134,5 +134,5 @@ int pvm_perror(char *message)
 
 char *pvm_strerror(void)
 {
-    return (char *)(size_t)text_of(*last_error());
+    return (char *)text_of(*last_error());
 }

@@ -59,14 +59,14 @@ int pvmputenv(char *assignment)
 
 char *pvmgettmp(void)
 {
-    return (char *)(size_t)find_tmp();
+    return (char *)find_tmp();
 }
 
 char *pvmgetrsh(void)
 {
     static char standard[] = "ssh";
     const char *given = settings_text(SETTING_PVM_RSH);
-    return given ? (char *)(size_t)given : standard;
+    return given ? (char *)given : standard;
 }
 
 /* Decimal, 0 octal, 0x hexadecimal; what follows the number is ignored. */
@@ -116,7 +116,7 @@ char *pvmnametag(int tag, int *found)
             continue;
         if (found)
             *found = 1;
-        return (char *)(size_t)tag_families[i].names[ordinal];
+        return (char *)tag_families[i].names[ordinal];
     }
     if (found)
         *found = 0;

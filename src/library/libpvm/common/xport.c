@@ -70,7 +70,7 @@ enum xport_result xport_send(struct xport *xport, const struct client_piece *pie
         return XPORT_LOST;
     count = MIN_OF(count, (size_t)PIECES_MAX);
     for (size_t i = 0; i < count; i++)
-        vectors[i] = (struct iovec){.iov_base = (void *)(uintptr_t)pieces[i].data,
+        vectors[i] = (struct iovec){.iov_base = (void *)pieces[i].data,
                                     .iov_len = pieces[i].length};
     ssize_t written;
     while ((written = passing_send(xport->fd, vectors, count, xport->given,
