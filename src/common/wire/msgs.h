@@ -91,51 +91,19 @@ struct wire_texts {
 #define WIRE_TYPE_U32S struct wire_u32s
 #define WIRE_TYPE_I32S struct wire_i32s
 #define WIRE_TYPE_TEXTS struct wire_texts
-#define WIRE_TYPE_LIST_address struct wire_address_list
-#define WIRE_TYPE_LIST_host struct wire_host_list
-#define WIRE_TYPE_LIST_task struct wire_task_list
-#define WIRE_TYPE_LIST_added struct wire_added_list
-#define WIRE_TYPE_LIST_entry struct wire_entry_list
-#define WIRE_TYPE_LIST_voter struct wire_voter_list
-#define WIRE_TYPE_LIST_lost struct wire_lost_list
-#define WIRE_TYPE_LIST_sink struct wire_sink_list
-#define WIRE_TYPE_LIST_piggyback struct wire_piggyback_list
-#define WIRE_TYPE_LIST_answer struct wire_answer_list
-#define WIRE_TYPE_LIST_applied struct wire_applied_list
-#define WIRE_TYPE_LIST_mbox_place struct wire_mbox_place_list
-#define WIRE_TYPE_LIST_mbox_class struct wire_mbox_class_list
-#define WIRE_TYPE_LIST_mbox_entry struct wire_mbox_entry_list
-#define WIRE_TYPE_LIST_mbox_box struct wire_mbox_box_list
-#define WIRE_TYPE_LIST_mbox_body struct wire_mbox_body_list
-#define WIRE_TYPE_LIST_mbox_waiter struct wire_mbox_waiter_list
-#define WIRE_TYPE_LIST_mbox_taken struct wire_mbox_taken_list
-#define WIRE_TYPE_LIST_group_info struct wire_group_info_list
-#define WIRE_TYPE_LIST_group_call struct wire_group_call_list
-#define WIRE_TYPE_LIST_group_seat struct wire_group_seat_list
-#define WIRE_TYPE_LIST_group struct wire_group_list
-#define WIRE_TYPE_LIST_view struct wire_view_list
-#define WIRE_TYPE_LIST_team_seat struct wire_team_seat_list
-#define WIRE_TYPE_LIST_team struct wire_team_list
-#define WIRE_TYPE_LIST_team_call struct wire_team_call_list
-#define WIRE_TYPE_LIST_vacancy struct wire_vacancy_list
-#define WIRE_TYPE_LIST_gift struct wire_gift_list
-#define WIRE_TYPE_LIST_roll_seat struct wire_roll_seat_list
-#define WIRE_TYPE_LIST_tracer struct wire_tracer_list
-#define WIRE_TYPE_LIST_want struct wire_want_list
-#define WIRE_TYPE_LIST_attachment struct wire_attachment_list
-#define WIRE_TYPE_LIST_unread struct wire_unread_list
 
 #define WIRE_FIELD(kind, name) WIRE_TYPE_##kind name;
 
-/* struct wire_host, struct wire_host_list and so on for each record. */
+/* struct wire_host, struct wire_host_list and so on for each record. The typedef is the type of a
+ * field LIST_host. */
 #define WIRE_RECORD(record)                                                                       \
     struct wire_##record {                                                                        \
         RECORD_##record(WIRE_FIELD)                                                               \
     };                                                                                            \
-    struct wire_##record##_list {                                                                 \
+    typedef struct wire_##record##_list {                                                         \
         size_t count;                                                                             \
         const struct wire_##record *items;                                                        \
-    };
+    } WIRE_TYPE_LIST_##record;
 RECORD_TABLE(WIRE_RECORD)
 
 #define WIRE_MESSAGE(TYPE, message, number)                                                       \
