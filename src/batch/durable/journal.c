@@ -2,6 +2,7 @@
 /* Frames, checksums and the bodies of several fields. */
 #include "durable/journal.h"
 
+#include "base/check.h"
 #include "base/hash.h"
 
 #include <string.h>
@@ -107,7 +108,7 @@ struct rd journal_read_text(struct rd *in)
 void journal_read_string(struct rd *in, char *text, size_t size_bytes)
 {
     const struct rd found = journal_read_text(in);
-    const size_t length = rd_left(&found) < size_bytes ? rd_left(&found) : size_bytes - 1;
+    const size_t length = MIN_OF(rd_left(&found), size_bytes - 1);
     memcpy(text, found.at, length);
     text[length] = '\0';
 }

@@ -35,7 +35,7 @@ bool facts_next(struct facts *facts, const char **at)
 static const struct report_line *line_find(const struct facts *facts, const char *name)
 {
     for (size_t i = 0; i < facts->count; i++)
-        if (strcmp(facts->lines[i].name, name) == 0)
+        if (str_equal(facts->lines[i].name, name))
             return &facts->lines[i];
     return NULL;
 }

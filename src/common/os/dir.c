@@ -34,7 +34,7 @@ static void host_file_name(char *dst, size_t size_bytes, const char *host)
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-:";
     size_t length = 0;
     dst[0] = '\0';
-    bool is_reserved = strcmp(host, "here") == 0;
+    bool is_reserved = str_equal(host, "here");
     for (size_t i = 0; host[i] && length + 4 < size_bytes && length < 240; i++) {
         bool keep = strchr(plain, host[i]) && !(i == 0 && (host[i] == '.' || is_reserved));
         length += str_format(dst + length, size_bytes - length, keep ? "%c" : "%%%02X",
@@ -503,7 +503,7 @@ static bool here_is_good(const struct host_dir *dir)
 {
     char host[512];
     here_get(dir, host, sizeof(host));
-    return host[0] != '\0' && strcmp(host, program_last_name(dir->path)) != 0 &&
+    return host[0] != '\0' && !str_equal(host, program_last_name(dir->path)) &&
            host_is_alive(dir->vm_path, host);
 }
 
@@ -531,8 +531,8 @@ static void other_host(const struct host_dir *dir, char *host, size_t size_bytes
     struct dirent *entry;
     while (host[0] == '\0' && (entry = readdir(listing))) {
         const char *name = entry->d_name;
-        if (name[0] != '.' && strcmp(name, "here") != 0 &&
-            strcmp(name, program_last_name(dir->path)) != 0 && host_is_alive(dir->vm_path, name))
+        if (name[0] != '.' && !str_equal(name, "here") &&
+            !str_equal(name, program_last_name(dir->path)) && host_is_alive(dir->vm_path, name))
             str_copy(host, size_bytes, name);
     }
     closedir(listing);

@@ -3,6 +3,7 @@
 #include "os/resolve.h"
 
 #include "base/mem.h"
+#include "base/str.h"
 #include "os/limits.h"
 
 #include <netdb.h>
@@ -51,7 +52,7 @@ int resolve_start(struct loop *loop, const char *name,
     struct addrinfo hints = {
         .ai_family = AF_UNSPEC, .ai_socktype = SOCK_DGRAM, .ai_flags = AI_ADDRCONFIG};
     /* "localhost" must resolve on a machine without a network. */
-    if (strcmp(name, "localhost") == 0)
+    if (str_equal(name, "localhost"))
         hints.ai_flags = 0;
     if (uv_getaddrinfo(loop_native(loop), &resolve->request, resolved, name, NULL, &hints) == 0) {
         limits_count_threads(1);

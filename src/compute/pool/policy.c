@@ -209,7 +209,7 @@ static enum pool_answer place_on_nodes(const struct pool *pool, uint32_t count, 
         away += pool->nodes[i].state == POOL_NODE_AWAY;
     }
     if (free < count && away && may_ask) {
-        want->count = count - free < away ? count - free : away;
+        want->count = MIN_OF(count - free, away);
         return POOL_ASKS;
     }
     deal(pool, false, count, places, placed);
@@ -232,7 +232,7 @@ static const struct pool_policy policies[] = {
 
 const struct pool_policy *pool_policy_find(const char *name)
 {
-    for (size_t i = 0; i < sizeof(policies) / sizeof(*policies); i++) {
+    for (size_t i = 0; i < ARRAY_LEN(policies); i++) {
         if (str_equal(policies[i].name, name))
             return &policies[i];
     }

@@ -17,7 +17,7 @@ struct cached_group {
 const struct wire_group_info *client_cached_group(const struct client *client, const char *name)
 {
     LIST_EACH_ENTRY(struct cached_group, cached, &client->groups, link) {
-        if (strcmp(cached->info.name, name) == 0)
+        if (str_equal(cached->info.name, name))
             return &cached->info;
     }
     return NULL;
@@ -33,7 +33,7 @@ static void destroy(struct cached_group *cached)
 void client_forget_group(struct client *client, const char *name)
 {
     LIST_EACH_ENTRY(struct cached_group, cached, &client->groups, link) {
-        if (!name || strcmp(cached->info.name, name) == 0)
+        if (!name || str_equal(cached->info.name, name))
             destroy(cached);
     }
 }

@@ -283,7 +283,7 @@ struct giving {
 static struct giving *giving_find(const struct client *client, const char *name)
 {
     LIST_EACH_ENTRY(struct giving, giving, &client->roll.givings, link) {
-        if (strcmp(giving->name, name) == 0)
+        if (str_equal(giving->name, name))
             return giving;
     }
     return NULL;

@@ -12,7 +12,7 @@
 struct held_view *held_view_find(const struct client *client, const char *name)
 {
     LIST_EACH_ENTRY(struct held_view, held, &client->views, link) {
-        if (strcmp(held->name, name) == 0)
+        if (str_equal(held->name, name))
             return held;
     }
     return NULL;
@@ -57,7 +57,7 @@ int held_view_set(struct held_view *view, const struct wire_tm_viewed *viewed)
 void held_view_drop(struct client *client, const char *name)
 {
     LIST_EACH_ENTRY(struct held_view, view, &client->views, link) {
-        if (name && strcmp(view->name, name) != 0)
+        if (name && !str_equal(view->name, name))
             continue;
         list_remove(&view->link);
         held_view_clear(view);

@@ -36,17 +36,9 @@ static struct {
 
 static struct source *source_get(int tid)
 {
-    struct source *source = map_get(&output.sources, (uint32_t)tid);
+    struct source *source = map_make(&output.sources, (uint32_t)tid, sizeof(*source));
     if (source)
-        return source;
-    source = mem_calloc(1, sizeof(*source));
-    if (!source)
-        return NULL;
-    source->tid = tid;
-    if (map_put(&output.sources, (uint32_t)tid, source) < 0) {
-        mem_free(source);
-        return NULL;
-    }
+        source->tid = tid;
     return source;
 }
 

@@ -76,7 +76,7 @@ static void describe(struct strbuf *text, const struct trc_event *event, int ind
     strbuf_addf(text, "\n#%d: ", 1000 * (index + 1) + 2 * event->number + step);
     write_name(text, event, index);
     strbuf_addf(text, "\n{\n");
-    for (size_t i = 0; i < sizeof(head) / sizeof(head[0]); i++)
+    for (size_t i = 0; i < ARRAY_LEN(head); i++)
         describe_field(text, &head[i]);
     for (int i = 0; i < event->field_count; i++)
         describe_field(text, &event->fields[i]);
@@ -133,8 +133,7 @@ static int text_size(const struct trc_field *field)
 {
     size_t size = 1;
     for (int i = 0; i < field->count; i++)
-        if (strlen(field->texts[i]) + 1 > size)
-            size = strlen(field->texts[i]) + 1;
+        size = MAX_OF(size, strlen(field->texts[i]) + 1);
     return (int)size;
 }
 

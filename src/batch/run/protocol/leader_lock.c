@@ -2,6 +2,7 @@
 /* Claims a mailbox entry, and finds its owner. */
 #include "run/protocol/leader_lock.h"
 
+#include "base/str.h"
 #include "durable/succession.h"
 
 #include <poll.h>
@@ -16,7 +17,7 @@ int leader_lock_owners(const char *name, const int **owners)
     int count = 0;
     const int status = pvm_getmboxinfo((char *)name, &count, &classes);
     for (int i = 0; status == 0 && i < count; i++) {
-        if (strcmp(classes[i].mi_name, name) == 0) {
+        if (str_equal(classes[i].mi_name, name)) {
             *owners = classes[i].mi_owners;
             return classes[i].mi_nentries;
         }

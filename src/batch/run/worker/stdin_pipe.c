@@ -76,10 +76,8 @@ int stdin_pipe_open(struct stdin_pipe *stdin_pipe, uint32_t slots)
 
 void stdin_pipe_close(struct stdin_pipe *stdin_pipe)
 {
-    if (stdin_pipe->pipe_fd >= 0)
-        close(stdin_pipe->pipe_fd);
-    if (stdin_pipe->file_fd >= 0)
-        close(stdin_pipe->file_fd);
+    fd_close(&stdin_pipe->pipe_fd);
+    fd_close(&stdin_pipe->file_fd);
     strbuf_fini(&stdin_pipe->ranges);
     strbuf_fini(&stdin_pipe->bytes);
     *stdin_pipe = STDIN_PIPE_CLOSED;

@@ -45,7 +45,7 @@ struct group *group_find_own(const struct groups *groups, uint32_t tid, const ch
     struct group *newest = group_find(groups, name);
     for (struct name_link *link = newest ? newest->by_name.next : NULL; link; link = link->next) {
         struct group *group = CONTAINER_OF(link, struct group, by_name);
-        if (group_instance(group, tid) >= 0 && strcmp(link->name, name) == 0)
+        if (group_instance(group, tid) >= 0 && str_equal(link->name, name))
             return group;
     }
     return newest;

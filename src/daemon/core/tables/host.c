@@ -106,7 +106,7 @@ int wire_addresses_copy(struct arena *arena, struct wire_address_list *copy,
 
 static const char *text_copy(struct arena *arena, const char *text)
 {
-    return arena_strndup(arena, text ? text : "", text ? strlen(text) : 0);
+    return arena_strdup(arena, text ? text : "");
 }
 
 int wire_host_copy(struct arena *arena, struct wire_host *copy, const struct wire_host *info)

@@ -408,8 +408,7 @@ static int serve_waiters(struct mboxes *mboxes, struct mbox_class *class, int32_
                                                      : waiter->index == index;
         if (!entry)
             break;
-        if (fits && strcmp(waiter->name, class->name) == 0 &&
-            serve(mboxes, waiter, class, entry) < 0)
+        if (fits && str_equal(waiter->name, class->name) && serve(mboxes, waiter, class, entry) < 0)
             return -1;
     }
     class_destroy_if_empty(mboxes, class);
@@ -559,7 +558,7 @@ void mboxes_reset(struct mboxes *mboxes, const char *name, int32_t index,
 {
     struct reset reset = {index, tids};
     LIST_EACH_ENTRY(struct mbox_class, class, &mboxes->classes, link) {
-        if (!*name || strcmp(class->name, name) == 0)
+        if (!*name || str_equal(class->name, name))
             entries_sweep(mboxes, class, is_reset, &reset);
     }
 }

@@ -70,36 +70,29 @@ static const char *const *make_environment(struct node *node, const struct wire_
         node_fatal(node, "no memory for an environment");
         return NULL;
     }
-    items[count++] = start_require_text(node, arena_format(arena, "PVMEPID=%" PRIu64, cookie));
+    items[count++] = arena_format(arena, "PVMEPID=%" PRIu64, cookie);
     for (size_t i = 0; i < spawn->environment.count; i++) {
         const char *variable = spawn->environment.items[i];
         if (str_has_prefix(variable, "PVM_TID=")) /* pvm_export(3) */
-            items[count++] = start_require_text(
-                node, arena_format(arena, "PVM_TID=%u", child->task->tid));
+            items[count++] = arena_format(arena, "PVM_TID=%u", child->task->tid);
         else if (!str_has_prefix(variable, OWNER_FIRST "=") &&
                  !str_has_prefix(variable, PROGRAM_CALLER))
             items[count++] = node_text(node, variable);
     }
     if (child->owned.is_first) {
-        items[count++] = start_require_text(
-            node, arena_format(arena, "PVM_INDEX=%u", child->owned.index));
-        items[count++] = start_require_text(node,
-                                            arena_format(arena, "PVM_COUNT=%u", spawn->total));
+        items[count++] = arena_format(arena, "PVM_INDEX=%u", child->owned.index);
+        items[count++] = arena_format(arena, "PVM_COUNT=%u", spawn->total);
     }
     for (size_t i = 0; i < ARRAY_LEN(defaults); i++) {
         if (!is_given(&spawn->environment, defaults[i]))
             items[count++] = defaults[i];
     }
-    items[count++] = start_require_text(node,
-                                        arena_format(arena, "PVMCTX=0x%" PRIx32, spawn->context));
+    items[count++] = arena_format(arena, "PVMCTX=0x%" PRIx32, spawn->context);
     if (*spawn->directory)
-        items[count++] = start_require_text(node,
-                                            arena_format(arena, "PVMSPAWNWD=%s", spawn->directory));
+        items[count++] = arena_format(arena, "PVMSPAWNWD=%s", spawn->directory);
     if (child->is_on_node) {
-        items[count++] = start_require_text(node,
-                                            arena_format(arena, "PVM_NODE=%u", child->place.node));
-        items[count++] = start_require_text(node,
-                                            arena_format(arena, "PVM_ARCH=%s", node->config.arch));
+        items[count++] = arena_format(arena, "PVM_NODE=%u", child->place.node);
+        items[count++] = arena_format(arena, "PVM_ARCH=%s", node->config.arch);
         for (size_t i = 0; i < ARRAY_LEN(node_defaults); i++) {
             if (!is_given(&spawn->environment, node_defaults[i]))
                 items[count++] = node_defaults[i];
@@ -108,7 +101,9 @@ static const char *const *make_environment(struct node *node, const struct wire_
     if (child->proxy)
         items[count++] = "PVMPROXIED=1";
     if (child->is_on_node && fabric)
-        items[count++] = start_require_text(node, arena_format(arena, "PVM_FABRIC=%s", fabric));
+        items[count++] = arena_format(arena, "PVM_FABRIC=%s", fabric);
+    for (size_t i = 0; i < count; i++)
+        start_require_text(node, items[i]);
     return items;
 }
 

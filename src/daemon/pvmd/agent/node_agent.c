@@ -116,10 +116,7 @@ static void task_stop_listening(struct agent_task *task)
     char path[VARIABLE_BYTES];
     str_format(path, sizeof(path), "%s/%s", agent.dir.path, task->socket_name);
     unlink(path);
-    loop_watch_close(task->watch);
-    task->watch = NULL;
-    if (task->listener >= 0)
-        close(task->listener);
+    loop_close_watched(&task->watch, &task->listener);
 }
 
 static int task_listen(struct agent_task *task, char error[DIR_ERROR_BYTES])

@@ -4,6 +4,7 @@
 #include "client/roll.h"
 #include "libpvm/api/api.h"
 #include "libpvm/route.h"
+#include "system/clock.h"
 #include "wire/arch.h"
 
 #include "pvm3.h"
@@ -149,11 +150,6 @@ int pvm_pstat(int tid)
     return report_status("pvm_pstat", status, PvmNoTask, PvmNoTask);
 }
 
-static int64_t microseconds(const struct timeval *time)
-{
-    return (int64_t)time->tv_sec * 1000000 + time->tv_usec;
-}
-
 /* Microseconds are 0..999999 even for negative times: -1 us is (-1, 999999). */
 static struct timeval timeval_of(int64_t us)
 {
@@ -172,10 +168,9 @@ static int read_host_clock(int host, struct timeval *clock, struct timeval *delt
         return status;
     struct message request = {.type = TM_HOSTSYNC, .tm_hostsync = {.host_tid = (uint32_t)host}},
                    answer;
-    struct timeval before, after;
-    gettimeofday(&before, NULL);
+    const int64_t asked = clock_read_ns(CLOCK_REALTIME) / NS_PER_US;
     status = task_answer(api_request(&request), &answer);
-    gettimeofday(&after, NULL);
+    const int64_t answered = clock_read_ns(CLOCK_REALTIME) / NS_PER_US;
     if (status < 0)
         return status;
     /* A daemon may answer a failure without contents. */
@@ -190,7 +185,6 @@ static int read_host_clock(int host, struct timeval *clock, struct timeval *delt
     if (clock)
         *clock = timeval_of(remote);
     /* A remote time between request and answer is consistent with equal clocks. */
-    const int64_t asked = microseconds(&before), answered = microseconds(&after);
     const bool is_equal = asked <= remote && remote <= answered;
     if (delta)
         *delta = timeval_of(is_equal ? 0 : (asked + answered) / 2 - remote);

@@ -7,6 +7,7 @@
 #include "libpvm/common/state.h"
 #include "libpvm/common/want.h"
 #include "settings/settings.h"
+#include "system/clock.h"
 #include "wire/trace_window.h"
 
 #include "pvm3.h"
@@ -41,9 +42,7 @@ static struct {
 
 static int64_t now_us(void)
 {
-    struct timeval now;
-    gettimeofday(&now, NULL);
-    return (int64_t)now.tv_sec * 1000000 + now.tv_usec;
+    return clock_read_ns(CLOCK_REALTIME) / NS_PER_US;
 }
 
 static const struct wire_sink *sink(void)
