@@ -11,9 +11,6 @@
 
 #include "base/str.h"
 
-#include <stddef.h>
-#include <stdint.h>
-
 #define LOGTEXT_FAILED "@failed.log"
 #define LOGTEXT_PREVIOUS "@previous.log"
 

@@ -5,8 +5,6 @@
 #include "base/check.h"
 #include "base/mem.h"
 
-#include <string.h>
-
 enum { MAP_SLOTS_MIN = 16 };
 
 void map_init(struct map *map)

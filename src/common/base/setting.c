@@ -5,7 +5,6 @@
 #include "base/str.h"
 #include "base/vmname.h"
 
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -8,7 +8,6 @@
 #include "base/check.h"
 
 #include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 
 /* Formats into |dst|; returns the length written (cut to fit, never negative). */

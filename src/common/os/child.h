@@ -19,9 +19,6 @@
 #include "os/loop.h"
 #include "os/watchpid.h"
 
-#include <stdbool.h>
-#include <stdint.h>
-
 enum { CHILD_ERROR_BYTES = 1536, CHILD_PATH_BYTES = 4096 };
 
 struct child_end {

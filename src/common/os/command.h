@@ -7,8 +7,6 @@
 #include "os/loop.h"
 #include "os/watchpid.h"
 
-#include <stdbool.h>
-#include <stdint.h>
 #include <sys/types.h>
 
 enum { COMMAND_LINE_BYTES_MAX = 4096 };

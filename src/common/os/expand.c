@@ -2,7 +2,6 @@
 /* Expands environment variables in the options of a host. */
 #include "os/expand.h"
 
-#include "base/mem.h"
 #include "base/str.h"
 
 #include <stdbool.h>

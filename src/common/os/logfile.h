@@ -18,8 +18,6 @@
 #include "os/errand.h"
 
 #include <pthread.h>
-#include <stdbool.h>
-#include <stdint.h>
 
 enum {
     LOGFILE_KEPT_BYTES_MAX = 16 * 1024 * 1024, /* the daemon blocks while it copies them */

@@ -12,10 +12,6 @@
 #include "os/fds.h"
 #include "os/stream.h"
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
 struct outqueue_item;
 struct outqueue_postponed;
 

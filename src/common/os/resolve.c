@@ -7,7 +7,6 @@
 #include "os/limits.h"
 
 #include <netdb.h>
-#include <string.h>
 #include <sys/socket.h>
 #include <uv.h>
 

@@ -6,8 +6,6 @@
 #include "os/loop.h"
 #include "os/netif.h"
 
-#include <stddef.h>
-
 enum { RESOLVE_ADDRESSES_MAX = 8 };
 
 /* Starts resolving |name|. The loop later calls |done| once, with borrowed addresses (port 0), or

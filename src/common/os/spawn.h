@@ -7,8 +7,6 @@
 #include "os/process_attributes.h"
 
 #include <signal.h>
-#include <stdbool.h>
-#include <stddef.h>
 #include <sys/types.h>
 
 struct spawn_plan {

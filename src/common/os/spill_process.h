@@ -5,8 +5,6 @@
 
 #include "system/waitset.h"
 
-#include <stdint.h>
-
 enum {
     SPILL_NUMBERS = 1024, /* a helper's descriptors are below this */
     SPILL_OWN_FDS = 8,    /* at most so many of them are its own */

@@ -15,7 +15,6 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "os/clock.h"
-#include "os/command.h"
 #include "os/fds.h"
 #include "os/spawn.h"
 #include "os/starter_ssh.h"

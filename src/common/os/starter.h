@@ -17,8 +17,6 @@
 #include "os/loop.h"
 #include "os/watchpid.h"
 
-#include <stdbool.h>
-#include <stdint.h>
 #include <sys/types.h>
 
 enum { STARTERS_AT_ONCE_MAX = 5, STARTER_TRIES = 7, STARTER_WORDS_BYTES = 1024 };

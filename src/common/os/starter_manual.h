@@ -8,9 +8,6 @@
 
 #include "os/loop.h"
 
-#include <stdbool.h>
-#include <stdint.h>
-
 struct manual_handler {
     void *context;
     void (*line)(void *context, uint64_t ticket, const char *line);

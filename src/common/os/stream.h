@@ -17,9 +17,6 @@
 #include "os/fds.h"
 #include "os/loop.h"
 
-#include <stdbool.h>
-#include <stdint.h>
-
 enum {
     STREAM_SMALL_CHUNK_BYTES = 4 * 1024,       /* until a read fills it */
     STREAM_CHUNK_BYTES = 4 * (64 * 1024 + 24), /* one read: four of the largest frames */

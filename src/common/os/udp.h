@@ -13,10 +13,6 @@
 #include "os/loop.h"
 #include "os/netif.h"
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
 enum {
     UDP_DATAGRAM_BYTES_MAX = 65507,
     UDP_BATCH_MAX = 64, /* datagrams; Linux makes no more segments of one send */

@@ -4,8 +4,6 @@
 
 #include "base/check.h"
 
-#include <string.h>
-
 void frame_header_encode(const struct frame *frame, uint8_t bytes[FRAME_HEADER_BYTES])
 {
     struct wr wr;

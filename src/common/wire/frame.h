@@ -26,9 +26,6 @@
 #include "base/buf.h"
 #include "wire/rw.h"
 
-#include <stdbool.h>
-#include <stdint.h>
-
 enum {
     FRAME_HEADER_BYTES = 24,
     FRAME_TIME_BYTES = 8,

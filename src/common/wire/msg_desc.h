@@ -7,7 +7,6 @@
 #include "base/buf.h"
 
 #include <stdbool.h>
-#include <stdint.h>
 
 struct msg_desc {
     int32_t tag;

@@ -2,7 +2,6 @@
 /* Expands wire/msgs.def into encoders and decoders. */
 #include "wire/msgs.h"
 
-#include "base/check.h"
 #include "wire/level.h"
 
 #include <string.h>

@@ -14,9 +14,6 @@
 #include "wire/msgs.def"
 #include "wire/rw.h"
 
-#include <stdbool.h>
-#include <stdint.h>
-
 /* Set in a request's wait number by a library that understands TM_REASON and TM_PIECE. Older
  * daemons just echo it. */
 #define WIRE_WAIT_WANTS_REASONS UINT32_C(0x80000000)

@@ -11,9 +11,6 @@
 #include "wire/rw.h"
 #include "wire/trace.def"
 
-#include <stdbool.h>
-#include <stdint.h>
-
 enum trace_event {
 #define TRACE_NUMBER(name) TRACE_##name,
     TRACE_EVENT_TABLE(TRACE_NUMBER)

@@ -5,8 +5,6 @@
 
 #include "base/str.h"
 
-#include <stddef.h>
-
 static bool is_free(const struct pool_node *node)
 {
     return node->state == POOL_NODE_HELD && !node->tasks;

@@ -4,7 +4,6 @@
 
 #include "core/messages/unknown_host.h"
 #include "core/tasks/child.h"
-#include "core/state/wait.h"
 
 /* Sends |question| to |host|, after storing the number of a new wait in its field |number|. Returns
  * 0, or -1 without memory. */

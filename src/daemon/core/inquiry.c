@@ -8,7 +8,6 @@
 #include "core/tasks/child.h"
 #include "core/tasks/notify.h"
 #include "core/tasks/owner.h"
-#include "core/state/wait.h"
 #include "core/teams/report.h"
 #include "wire/reserved.h"
 

@@ -35,7 +35,6 @@
 #include "core/groups/group_request.h"
 #include "core/groups/team_call.h"
 #include "core/replicated/mbox_request.h"
-#include "core/tables/mbox_state.h"
 #include "core/hosts/replica.h"
 #include "core/tasks/child.h"
 #include "core/messages/context.h"

@@ -14,9 +14,6 @@
 #include "core/tables/effect.h"
 #include "core/tables/event.h"
 
-#include <stdbool.h>
-#include <stdint.h>
-
 struct node;
 
 /* Compute nodes of this host: core/tasks/mpp.h. */

@@ -3,7 +3,6 @@
 #include "deploy/portable.h"
 
 #include "base/elf.h"
-#include "base/mem.h"
 #include "base/str.h"
 
 #include <string.h>

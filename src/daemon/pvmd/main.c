@@ -7,7 +7,6 @@
  * (pvmd/state/daemonize.h), and prints its answer with addresses and public key, which the master
  * reads through ssh. Either line comes last, when the directory is locked and the sockets are open,
  * because the reader connects at once. */
-#include "base/mem.h"
 #include "base/owner.h"
 #include "base/str.h"
 #include "base/time_units.h"

@@ -23,8 +23,6 @@
 #include "wire/sent.h"
 
 #include <stdarg.h>
-#include <stdbool.h>
-#include <stdint.h>
 
 /* CLIENT_PvmBadParam and so on: the numbers of pvm3.h, which a pure layer does not include. */
 enum client_error {

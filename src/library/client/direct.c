@@ -8,7 +8,6 @@
 #include "client/opts.h"
 #include "client/pack.h"
 #include "client/seq.h"
-#include "client/state.h"
 
 enum {
     ROUTE_DONT = 1,

@@ -6,7 +6,6 @@
 #include "base/mem.h"
 #include "client/request.h"
 #include "client/seq.h"
-#include "client/state.h"
 
 static struct peer *peer_find(const struct client *client, uint32_t tid)
 {

@@ -4,7 +4,6 @@
 #include "client/group.h"
 
 #include "base/mem.h"
-#include "client/state.h"
 
 #include <string.h>
 

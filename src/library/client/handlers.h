@@ -15,7 +15,6 @@
 #include "base/list.h"
 
 #include <stdbool.h>
-#include <stddef.h>
 
 struct client;
 struct handler;

@@ -2,7 +2,6 @@
 /* Creates, enrols and destroys a client. Also has the error texts and the data signature. */
 #include "client/life.h"
 
-#include "base/hints.h"
 #include "base/mem.h"
 #include "client/bufs.h"
 #include "client/direct.h"
@@ -12,7 +11,6 @@
 #include "client/out.h"
 #include "client/request.h"
 #include "client/seq.h"
-#include "client/state.h"
 #include "client/view.h"
 
 #include <string.h>

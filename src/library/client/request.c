@@ -14,7 +14,6 @@
 #include "client/opts.h"
 #include "client/out.h"
 #include "client/refuse.h"
-#include "client/state.h"
 #include "client/upload.h"
 
 #include <string.h>

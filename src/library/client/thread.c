@@ -3,7 +3,6 @@
 #include "client/thread.h"
 
 #include "client/bufs.h"
-#include "client/state.h"
 
 void client_enter(struct client *client, struct client_thread *thread)
 {

@@ -11,7 +11,6 @@
 #include "libpvm/wait/passive.h"
 
 #include "pvm3.h"
-#include "pvmtev.h"
 #include "libpvm/common/data.h"
 
 /* The body is a count and the tids. A truncated message is ignored. */

@@ -14,10 +14,8 @@
 #include "base/str.h"
 
 #include "pvm3.h"
-#include "pvmtev.h"
 #include "libpvm/common/data.h"
 
-#include <stdio.h>
 #include <string.h>
 
 /* One task whose output comes here. */

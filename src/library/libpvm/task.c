@@ -23,7 +23,6 @@
 #include "system/peer.h"
 
 #include "pvm3.h"
-#include "pvmtev.h"
 #include "libpvm/common/data.h"
 #include "settings/settings.h"
 

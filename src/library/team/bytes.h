@@ -6,7 +6,6 @@
 #include "base/str.h"
 
 #include <stdarg.h>
-#include <stdint.h>
 
 /* Both are big-endian, and advance *|at| by |bytes|. */
 static inline void number_put(uint8_t **at, uint64_t number, size_t bytes)

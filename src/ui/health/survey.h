@@ -9,8 +9,6 @@
 #include "base/map.h"
 #include "jobs/run_report.h"
 
-#include <stdbool.h>
-
 enum host_state { HOST_WELL, HOST_SILENT, HOST_LOST, HOST_DELETED };
 
 struct seen_host {

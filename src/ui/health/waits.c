@@ -4,8 +4,6 @@
 
 #include "base/hash.h"
 
-#include <string.h>
-
 struct seen_task *waits_awaited(const struct map *tasks, const struct seen_task *task)
 {
     const int tid = task->wait.from ? task->wait.from : task->wait.absentee;

@@ -10,7 +10,6 @@
 #include "base/check.h"
 
 #include <stdbool.h>
-#include <stddef.h>
 
 enum outfile_mode {
     /* Written to a temporary file and renamed when complete. Falls back to OUTFILE_LIVE for a

@@ -8,7 +8,6 @@
 
 #include "pvmtrc.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 
 struct sink {

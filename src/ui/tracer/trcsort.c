@@ -12,7 +12,6 @@
 #include "pvmtrc.h"
 
 #include <errno.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,6 @@
 #include "trc/reader.h"
 
 #include "base/hash.h"
-#include "base/mem.h"
 #include "base/str.h"
 #include "wire/trace.h"
 

@@ -13,7 +13,6 @@
 #include "base/hash.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 enum { HOST_SHIFT = 18, HOST_MASK = 0xfff };
 

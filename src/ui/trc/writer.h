@@ -11,7 +11,6 @@
 #include "pvmtrc.h"
 
 #include <stdbool.h>
-#include <stdint.h>
 
 struct trc_writer;
 

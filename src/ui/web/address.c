@@ -9,7 +9,6 @@
 
 #include <fcntl.h>
 #include <pwd.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

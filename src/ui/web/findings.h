@@ -6,7 +6,6 @@
 #include "base/str.h"
 
 #include <stdbool.h>
-#include <stdint.h>
 
 /* Appends the JSON members "problems", "problem_count", "failed_jobs", "cycles", "barriers" and
  * "teams". */

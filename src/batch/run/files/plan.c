@@ -13,7 +13,6 @@
 
 #include "base/program.h"
 #include "os/inventory.h"
-#include "os/program_files.h"
 #include "os/spawn.h"
 #include "run/util/folder.h"
 #include "run/util/termseq.h"

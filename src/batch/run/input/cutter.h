@@ -14,8 +14,6 @@
 
 #include "run/util/text.h"
 
-#include <stdint.h>
-
 struct cutter_rules {
     struct strbuf end, start;
     uint64_t block_bytes; /* 1 or more */

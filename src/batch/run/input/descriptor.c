@@ -3,7 +3,6 @@
 #include "run/input/descriptor.h"
 
 #include "run/options/shell.h"
-#include "run/util/system.h"
 #include "system/paths.h"
 #include "system/proctable.h"
 

@@ -2,8 +2,6 @@
 /* Reads the rows of one source, and tells where they are not what the command expects. */
 #include "run/input/source.h"
 
-#include "run/util/system.h"
-
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>

@@ -7,8 +7,6 @@
 
 #include "run/util/text.h"
 
-#include <stdint.h>
-
 struct joblog_entry {
     uint64_t key, number;
     uint32_t order;             /* when added; once sealed, how many of this key are passed over */

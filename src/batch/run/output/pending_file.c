@@ -6,7 +6,6 @@
 #include "system/disk.h"
 
 #include <fcntl.h>
-#include <stddef.h>
 #include <sys/stat.h>
 #include <unistd.h>
 

@@ -9,7 +9,6 @@
 
 #include <inttypes.h>
 #include <pvm3.h>
-#include <string.h>
 
 enum { BOX_BYTES = 32 + LOCATOR_NAME_BYTES };
 

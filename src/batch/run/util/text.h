@@ -12,8 +12,6 @@
 #include "base/str.h"
 #include "wire/rw.h"
 
-#include <stdbool.h>
-
 enum { EXIT_TROUBLE = 255 }; /* the run itself failed; lower numbers count failed jobs */
 
 #define WORDS_EACH(word, list)                                                                     \

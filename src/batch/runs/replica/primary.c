@@ -13,7 +13,6 @@
 #include "os/clock.h"
 #include "run/protocol/leader_lock.h"
 #include "run/protocol/machine.h"
-#include "run/util/tree.h"
 #include "runs/journal/drop.h"
 #include "runs/journal/outcome.h"
 #include "runs/journal/registry.h"

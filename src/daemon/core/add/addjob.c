@@ -5,7 +5,6 @@
 #include "base/mem.h"
 #include "base/report.h"
 #include "core/add/add_progress.h"
-#include "core/add/add.h"
 
 #include <string.h>
 

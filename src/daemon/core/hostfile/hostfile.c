@@ -2,7 +2,6 @@
 /* Splits a hostfile into lines, and handles defaults and repeated hosts. */
 #include "core/hostfile/hostfile.h"
 
-#include "base/check.h"
 #include "base/mem.h"
 #include "base/str.h"
 

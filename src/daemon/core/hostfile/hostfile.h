@@ -7,8 +7,6 @@
 #include "base/log.h"
 #include "core/hostfile/hostline.h"
 
-#include <stddef.h>
-
 enum {
     HOSTFILE_LINES_MAX = 65536,
     HOSTFILE_HOSTS_MAX = 4095,

@@ -9,8 +9,6 @@
 
 #include "core/hostfile/hostspec.h"
 
-#include <stddef.h>
-
 /* The hosts of one line. */
 struct host_line {
     struct host_spec *specs;

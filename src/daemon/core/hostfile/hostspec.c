@@ -5,9 +5,6 @@
 #include "base/mem.h"
 #include "base/str.h"
 
-#include <stddef.h>
-#include <string.h>
-
 enum { HOST_SPEED_DEFAULT = 1000 };
 
 /* The options that are plain strings: written once, used for reading, copying and freeing. */

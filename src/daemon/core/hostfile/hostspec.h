@@ -8,7 +8,6 @@
 #include "base/arena.h"
 
 #include <stdbool.h>
-#include <stdint.h>
 
 enum {
     HOST_LINE_BYTES_MAX = 4096,

@@ -2,7 +2,6 @@
 /* Proposes requests, appends them at the master, and answers them when they are applied. */
 #include "core/replicated/command.h"
 
-#include "base/check.h"
 #include "base/mem.h"
 #include "core/replicated/mbox_request.h"
 #include "core/state/wait.h"

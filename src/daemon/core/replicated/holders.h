@@ -26,8 +26,6 @@
 #include "core/state/timer.h"
 #include "wire/msgs.h"
 
-#include <stdbool.h>
-
 struct node;
 struct conn;
 struct event;

@@ -7,8 +7,6 @@
 #include "wire/packed.h"
 #include "wire/reserved.h"
 
-#include <string.h>
-
 /* A mailbox message consists of the writer's tid, a message head and the body (client/mbox.c). */
 enum { BODY_HEAD_BYTES = 4 + MESSAGE_HEAD_BYTES };
 

@@ -17,8 +17,6 @@
 
 #include "wire/msgs.h"
 
-#include <stdbool.h>
-
 struct node;
 struct conn;
 struct task;

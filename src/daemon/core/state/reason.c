@@ -5,8 +5,6 @@
 #include "base/hash.h"
 #include "base/str.h"
 
-#include <string.h>
-
 enum { REASON_BYTES = 2048 };
 
 void reason_tell(struct node *node, const struct asker *asker, const char *format, ...)

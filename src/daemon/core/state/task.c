@@ -3,7 +3,6 @@
 #include "core/state/task.h"
 
 #include "base/mem.h"
-#include "base/str.h"
 #include "wire/status.h"
 
 /* A BOUND task is a child that enrolled itself; it ends with its process. An UNBOUND task was

@@ -14,8 +14,6 @@
 #include "base/map.h"
 #include "wire/msgs.h"
 
-#include <stdbool.h>
-
 enum { COMMANDS_OPEN_MAX = 64 }; /* proposed and not yet applied, of one daemon in one lane */
 
 /* Independent sequences of requests. A long request, such as adding hosts, may take the master a

@@ -2,7 +2,6 @@
 /* The list of effects of one step. */
 #include "core/tables/effect.h"
 
-#include "base/check.h"
 #include "base/mem.h"
 
 #include <string.h>

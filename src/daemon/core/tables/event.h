@@ -16,9 +16,6 @@
 #include "wire/frame.h"
 #include "wire/level.h"
 
-#include <stdbool.h>
-#include <stdint.h>
-
 enum event_kind {
     EVENT_START,          /* exactly once, before all others */
     EVENT_PEER_UP,        /* peer: the link is established */

@@ -21,8 +21,6 @@
 #include "core/tables/view.h"
 #include "wire/msgs.h"
 
-#include <stdbool.h>
-
 enum {
     GROUPS_BYTES_MAX = 2 * 1024 * 1024, /* for all groups; a join beyond it gets PvmNoMem */
     GROUP_SEAT_BYTES = 24,

@@ -8,8 +8,6 @@
 
 #include "wire/msgs.h"
 
-#include <stddef.h>
-
 enum { LOST_MAX = 64 };
 
 struct lost {

@@ -18,8 +18,6 @@
 #include "base/name_map.h"
 #include "wire/msgs.h"
 
-#include <stdbool.h>
-
 enum {
     MBOX_BODIES_BYTES_MAX = 512 * 1024 * 1024,
     /* names and items; a snapshot writes them in one step */

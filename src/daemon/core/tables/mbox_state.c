@@ -4,8 +4,6 @@
 
 #include "base/map.h"
 
-#include <string.h>
-
 /* ---- lists for tasks ---- */
 
 /* True for a wildcard. As in PVM 3.4, a backslash escapes it unless the backslash begins the

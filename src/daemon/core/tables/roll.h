@@ -11,8 +11,6 @@
 #include "base/map.h"
 #include "wire/msgs.h"
 
-#include <stdbool.h>
-
 struct group;
 struct groups;
 

@@ -12,8 +12,6 @@
 #include "base/list.h"
 #include "core/state/timer.h"
 
-#include <stdbool.h>
-
 struct node;
 struct child;
 struct wait;

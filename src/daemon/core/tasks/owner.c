@@ -10,8 +10,6 @@
 #include "core/tables/place.h"
 #include "core/tasks/start.h"
 
-#include <string.h>
-
 enum { SIGNAL_NUMBER_MAX = 64 };
 
 bool owner_is_spawning(uint32_t flags, const struct wire_texts *environment)

@@ -17,8 +17,6 @@
 #include "base/map.h"
 #include "core/state/timer.h"
 
-#include <stdbool.h>
-
 struct message;
 struct node;
 struct wait;

@@ -6,8 +6,6 @@
 #include "core/tasks/child.h"
 #include "core/tasks/start.h"
 
-#include <string.h>
-
 uint32_t tasker_connected(const struct node *node)
 {
     const uint32_t tid = service_tid(node, SERVICE_TASKER);

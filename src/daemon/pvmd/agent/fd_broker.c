@@ -2,7 +2,6 @@
 /* Stores the descriptors of tasks and passes them to other tasks of their node. */
 #include "pvmd/agent/fd_broker.h"
 
-#include "base/check.h"
 #include "base/mem.h"
 #include "base/str.h"
 #include "os/dir.h"

@@ -6,7 +6,6 @@
 #include "crypto/crypto.h"
 #include "os/fds.h"
 #include "os/netif.h"
-#include "pvmd/common/tunnel.h"
 
 #include <errno.h>
 #include <netinet/in.h>

@@ -9,8 +9,6 @@
 
 #include "os/dir.h"
 
-#include <stdint.h>
-
 /* Runs until the daemon closes the connection. Returns the exit status. */
 int proxy_main(void);
 

@@ -11,8 +11,6 @@
 #include "os/loop.h"
 #include "os/watchpid.h"
 
-#include <stdbool.h>
-
 struct signal_probe;
 
 /* |is_missed| means that the children have not got the signal |number|. */

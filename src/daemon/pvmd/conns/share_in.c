@@ -2,7 +2,6 @@
 /* Reads the pairs of tasks. */
 #include "pvmd/conns/share_in.h"
 
-#include "base/mem.h"
 #include "os/clock.h"
 #include "pvmd/conns/share_out.h"
 #include "pvmd/conns/share_state.h"

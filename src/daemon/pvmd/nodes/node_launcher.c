@@ -7,8 +7,6 @@
 #include "os/fds.h"
 #include "os/spawn.h"
 #include "pvmd/common/tunnel.h"
-#include "pvmd/nodes/node_listener.h"
-#include "pvmd/nodes/scheduler.h"
 
 #include <fcntl.h>
 #include <signal.h>

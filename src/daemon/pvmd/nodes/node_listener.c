@@ -8,7 +8,6 @@
 #include "os/clock.h"
 #include "os/fds.h"
 #include "os/netif.h"
-#include "pvmd/common/tunnel.h"
 #include "system/rand.h"
 
 #include <errno.h>

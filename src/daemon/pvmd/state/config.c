@@ -5,7 +5,6 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "core/hostfile/hostfile.h"
-#include "pvmd/state/token.h"
 #include "settings/daemon_option.h"
 #include "settings/settings.h"
 #include "system/file.h"

@@ -19,9 +19,6 @@
 #include "pvmd/state/poolconf.h"
 #include "pvmd/state/token.h"
 
-#include <stdbool.h>
-#include <stdint.h>
-
 enum {
     CONFIG_SERVICES_MAX = 4
 };

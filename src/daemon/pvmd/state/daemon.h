@@ -27,9 +27,6 @@
 #include "pvmd/state/config.h"
 #include "pvmd/watchdog/watchdog.h"
 
-#include <stdbool.h>
-#include <stdint.h>
-
 /* The settings of EFFECT_CONFIGURE with variables expanded. The strings are owned. */
 struct task_settings {
     char *search;

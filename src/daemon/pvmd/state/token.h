@@ -17,9 +17,6 @@
 #include "core/tables/effect.h"
 #include "os/dir.h"
 
-#include <stddef.h>
-#include <stdint.h>
-
 enum { TOKEN_BYTES_MAX = 8192, TOKEN_ERROR_BYTES = 512 };
 #define TOKEN_ANSWER_S 10
 

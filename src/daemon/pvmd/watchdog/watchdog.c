@@ -3,7 +3,6 @@
 #include "pvmd/watchdog/watchdog.h"
 
 #include "base/check.h"
-#include "base/mem.h"
 #include "os/clock.h"
 #include "os/fds.h"
 

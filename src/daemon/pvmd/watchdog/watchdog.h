@@ -25,9 +25,6 @@
 #include "base/map.h"
 #include "pvmd/watchdog/watchdog_process.h"
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <sys/types.h>
 
 struct watchdog {

@@ -8,8 +8,6 @@
 #include "os/netif.h"
 
 #include <stdatomic.h>
-#include <stdbool.h>
-#include <stdint.h>
 
 enum {
     WATCHDOG_DEATH_NOTICES_MAX = 32,

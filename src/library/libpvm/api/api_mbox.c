@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Mailboxes (API-63 to API-68), and PvmNoReset and pvmreset(), which use them (API-61, API-69). */
 #include "base/map.h"
-#include "base/mem.h"
 #include "base/str.h"
 #include "client/reason.h"
 #include "libpvm/api/api.h"

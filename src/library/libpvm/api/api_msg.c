@@ -16,12 +16,10 @@
 #include "wire/reserved.h"
 
 #include "pvm3.h"
-#include "pvmtev.h"
 #include "libpvm/common/data.h"
 #include "settings/settings.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 /* Ends a send, which does not poll unless there are handlers. Returns |status|. */
 static int poll_for_handlers(int status)

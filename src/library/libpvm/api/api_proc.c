@@ -11,7 +11,6 @@
 #include "libpvm/trace/trace.h"
 
 #include "pvm3.h"
-#include "pvmtev.h"
 #include "libpvm/common/data.h"
 #include "settings/settings.h"
 #include "system/self.h"

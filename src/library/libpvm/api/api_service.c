@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Registering as a service of the virtual machine (API-80 to API-82). */
-#include "base/mem.h"
 #include "libpvm/api/api.h"
 
 #include "pvm3.h"
-#include "pvmtev.h"
 
 #include <string.h>
 

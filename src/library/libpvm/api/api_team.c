@@ -11,7 +11,6 @@
 #include "system/descriptors.h"
 
 #include "pvm3.h"
-#include "pvmtev.h"
 #include "libpvm/common/data.h"
 
 #include <unistd.h>

@@ -7,7 +7,6 @@
 #include "libpvm/common/state.h"
 
 #include "pvm3.h"
-#include "pvmtev.h"
 #include "libpvm/common/data.h"
 
 #include <stdatomic.h>

@@ -10,7 +10,6 @@
 
 #include "pvm3.h"
 #include "pvmproto.h"
-#include "pvmtev.h"
 #include "libpvm/common/data.h"
 #include "settings/settings.h"
 

@@ -5,8 +5,6 @@
 
 #include "libpvm/common/xport.h"
 
-#include <stdbool.h>
-
 #pragma GCC visibility push(hidden)
 
 struct daemon_conn {

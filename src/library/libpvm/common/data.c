@@ -3,8 +3,6 @@
 #include "client/client.h"
 #include "wire/trace.h"
 
-#include "pvm3.h"
-#include "pvmtev.h"
 #include "libpvm/common/data.h"
 
 #define MASK_NOTHING "@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@"

@@ -14,7 +14,6 @@
 #include "system/wakeup.h"
 
 #include "pvm3.h"
-#include "pvmtev.h"
 #include "libpvm/common/data.h"
 
 #include <errno.h>

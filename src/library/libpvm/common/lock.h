@@ -35,9 +35,6 @@
 #include "libpvm/common/list_memory.h"
 #include "system/platform.h"
 
-#include <stdbool.h>
-#include <stdint.h>
-
 #define LOCK_ALONE PROCESS_HAS_ONE_THREAD
 
 #pragma GCC visibility push(hidden)

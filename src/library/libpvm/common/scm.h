@@ -5,7 +5,6 @@
 
 #include "system/passing.h"
 
-#include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
 #include <sys/uio.h>

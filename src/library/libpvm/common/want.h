@@ -12,10 +12,6 @@
 
 #include "wire/msgs.h"
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
 #pragma GCC visibility push(hidden)
 
 /* The object of a wait: a message, an answer, or something else. */

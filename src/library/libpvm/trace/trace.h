@@ -16,8 +16,6 @@
 #include "wire/trace.h"
 
 #include <stdatomic.h>
-#include <stdbool.h>
-#include <stdint.h>
 
 struct client;
 
