@@ -46,8 +46,7 @@ int items_check(const struct pvmminfo *info, PyObject *array, const Py_buffer *v
     }
     if (own && info->enc != ENCODING_XDR && view->itemsize && info->len % view->itemsize) {
         PyErr_Format(PyExc_TypeError,
-                     "t%x has sent %d bytes, which are no whole items of the "
-                     "array's type %c%d",
+                     "t%x has sent %d bytes, which are not whole items of the array's type %c%d",
                      info->src, info->len, (own & ~MARK) >> KIND_SHIFT, own & SIZE_MASK);
         return -1;
     }

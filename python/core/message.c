@@ -349,7 +349,7 @@ static int copy_into(int mid, const struct pvmminfo *info, const Py_buffer *view
     if (fits)
         WITHOUT_GIL_IF(info->len > LARGE_BYTES, pvm_upkbyte(view->buf, info->len, 1));
     else
-        PyErr_Format(PyExc_OverflowError, "the message of t%x has %d bytes, the array only %zd",
+        PyErr_Format(PyExc_OverflowError, "the message from t%x has %d bytes, the array only %zd",
                      info->src, info->len, view->len);
     pvm_freebuf(mid);
     return fits ? 0 : -1;

@@ -166,7 +166,7 @@ def parse(words: list[str]) -> argparse.Namespace:
     mapper.add_argument("-w", "--workers", type=int, metavar="N", help="default: all processors")
     mapper.add_argument("--items", metavar="FILE", help="one item a line; - is standard input")
     mapper.add_argument("-o", "--output", metavar="OUT.jsonl", help="default: standard output")
-    mapper.add_argument("--job", metavar="NAME", help="go on if this command is killed")
+    mapper.add_argument("--job", metavar="NAME", help="keep running if this command is killed")
     mapper.add_argument("--store", metavar="DIR", help="keep the job there")
     mapper.add_argument("--retry-failed", action="store_true",
                         help="run the job's failed items again")

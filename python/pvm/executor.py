@@ -180,8 +180,8 @@ class Submitter(concurrent.futures.Executor):
             raise errors.BadParam("retry_on= repeats nothing with retries=0; give retries= too",
                                   "options")
         if keep and self._is_job:
-            raise errors.BadParam("keep=True does not work with job=, whose results outlive this "
-                                  "process; write large results to files", "options")
+            raise errors.BadParam("keep=True does not work with job=, whose results remain after "
+                                  "this process ends; write large results to files", "options")
         if keep is not None:
             new = new._replace(keep=bool(keep))
         other = object.__new__(Submitter)
@@ -271,8 +271,8 @@ class Submitter(concurrent.futures.Executor):
         """Takes a copy that travels once to each host that needs it. In a call's arguments the
         reference arrives as the object, whose arrays all workers of a host share read-only."""
         if isinstance(self._loop, Client):
-            raise errors.BadParam("put() does not work with job=, whose calls outlive this "
-                                  "process; pass the data in initargs=", "put")
+            raise errors.BadParam("put() does not work with job=, whose calls continue after this "
+                                  "process ends; pass the data in initargs=", "put")
         self._loop.check_open()
         return Ref.to_copy(self._functions.put(obj))
 

@@ -185,9 +185,9 @@ class Client(Loop):
         if stored.items_digest != batch.items_digest:
             difference = f"has {len(stored.items):,} other items"
         elif stored.function_digest != batch.function_digest:
-            difference = f"was begun with another function {stored.name}()"
+            difference = f"was started with another function {stored.name}()"
         elif changed := _changed(stored.helpers, batch.helpers):
-            difference = f"was begun with other code in {min(changed)}"
+            difference = f"was started with other code in {min(changed)}"
         else:
             return self._warn_of_values(_changed(stored.values, batch.values))
         raise errors.BadParam(f"job {self._store.job!r} {difference}; {self._store.remedy()}",
@@ -196,8 +196,8 @@ class Client(Loop):
     def _warn_of_values(self, changed: set[str]) -> None:
         if names := changed - self._changed_values:
             self._changed_values |= names
-            log.warning("job %r was begun with other values of %s, and its results are the stored "
-                        "ones, from those values; if that matters, %s", self._store.job,
+            log.warning("job %r was started with other values of %s, and its results are the "
+                        "stored ones, from those values; if that matters, %s", self._store.job,
                         ", ".join(sorted(names)), self._store.remedy())
 
     def _deliver(self, number: int) -> None:
@@ -251,7 +251,7 @@ class Client(Loop):
         """A leader of another release does the calls that it has, and then ends."""
         leader = 0 if self._leader else self._store.leader()
         if leader and leader != self._foreign_leader and is_foreign(leader):
-            log.warning("job %r is led by another release of pvm; waiting for its end",
+            log.warning("job %r runs under another release of pvm; waiting for its end",
                         self._store.job)
             self._foreign_leader = leader
             self.channel.watch(leader)
@@ -325,7 +325,8 @@ class Client(Loop):
         with self.lock:
             calls, self._calls = self._calls, {}
         for call in calls.values():
-            call.fail(self.failure or CancelledError(f"job {self._store.job!r} goes on by itself"))
+            call.fail(self.failure or CancelledError(f"job {self._store.job!r} continues by "
+                                                     "itself"))
 
 
 def forget(job: str, store: str | os.PathLike[str] | None = None) -> None:

@@ -190,10 +190,10 @@ class Backend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[misc]
         _check_options(options)
         self.parallel, self._options = parallel, {**self._own_options, **options}
         if given and self._options.get("initializer"):
-            raise errors.BadParam("the workers of your executor have begun; give initializer= to "
+            raise errors.BadParam("the workers of your executor have started; give initializer= to "
                                   "pvm.Executor()", "joblib")
         if given and self.inner_max_num_threads is not None:
-            raise errors.BadParam("the workers of your executor have begun; in place of "
+            raise errors.BadParam("the workers of your executor have started; in place of "
                                   "inner_max_num_threads, set OMP_NUM_THREADS before", "joblib")
         if given and given._options.keep:
             raise errors.BadParam("keep=True does not work with joblib, which reads all results; "

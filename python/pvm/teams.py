@@ -139,7 +139,7 @@ class Team(groups.Membership):
         """Copies of the parts of the last version."""
         with _core.calls["stored"](self.name) as stored:
             if stored[:len(MARK)] != MARK:
-                raise errors.Error(f"team {self.name!r}: its stored version is not of pvm.team; "
+                raise errors.Error(f"team {self.name!r}: its checkpoint was not made by pvm.team; "
                                    "give --checkpoint another folder", "recover", lib.PvmMismatch)
             count, = struct.unpack_from("<Q", stored, len(MARK))
             parts, start = [], len(MARK) + 8 + 8 * count

@@ -103,7 +103,7 @@ def test_the_end_does_not_hang_in_silence(box, vm, caplog, monkeypatch):
     monkeypatch.setattr(_actor.log, "filters", [let_go])
     with pvm.ActorOptions(timeout=3600).actor(Clinging, []) as clinging:
         slow = clinging.run(work.hold, "slow", "go")
-    assert slow.result(0) == "slow" and "ends when Clinging.run() is over" in caplog.text
+    assert slow.result(0) == "slow" and "ends when Clinging.run() has finished" in caplog.text
     assert "for the end of its process" in caplog.text
     with pytest.raises(KeyError), pvm.actor(work.Diary, []) as diary:
         stuck = diary.run(time.sleep, 3600)

@@ -50,7 +50,7 @@ def test_other_items_or_another_function(vm):
         run(abs, 5)
     assert str(caught.value) == ("job 'sweep' has 1,000 other items; choose another name, "
                                  'or pvm.forget("sweep")')
-    with pytest.raises(ValueError, match="was begun with another function"):
+    with pytest.raises(ValueError, match="was started with another function"):
         run(lambda x: x + 1, 1000)
     pvm.forget("sweep")
     assert run(abs, 2) == [0, 1]
@@ -216,7 +216,7 @@ def test_a_leader_of_another_revision_is_awaited(vm, caplog):
     """))
     pvm.recv(leader)
     with pvm.Executor(1, job="j") as ex:
-        wait_until(lambda: "led by another release" in caplog.text, "the warning comes")
+        wait_until(lambda: "under another release" in caplog.text, "the warning comes")
         leader.kill()
         assert ex.submit(abs, -1).result() == 1 and not (vm.tmp / "spoken to").exists()
 

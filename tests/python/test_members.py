@@ -81,7 +81,7 @@ def test_recv_into_refuses_another_type(vm, count):
         with pytest.raises(TypeError, match=words):
             pvm.recv_into(target)
     pvm.send_array(me, bytes(12))
-    with pytest.raises(TypeError, match="12 bytes, which are no whole items"):
+    with pytest.raises(TypeError, match="12 bytes, which are not whole items"):
         pvm.recv_into(target)
     for same in array.array("d", range(count)), np.arange(count, dtype="f8").tobytes():
         target[:] = 0

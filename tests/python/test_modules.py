@@ -148,7 +148,7 @@ def test_other_files_beside_a_single_module_are_named(box, job):
         pvm.forget("j")
     """) == (f"reads.py uses __file__, and on node1 these files of {box.tmp}/project/a are missing "
              "or not the client's: removed, z.json, only/new; if it reads them, copy them there, "
-             "or make it a package, whose files travel\n")
+             "or make it a package, whose files are sent\n")
 
 
 VALUES = """
@@ -177,7 +177,7 @@ def test_a_job_names_changed_values_and_resumes(vm):
 
     assert run(1) == run(1) == "2 3\n"
     assert run(2) == (
-        "job 'j' was begun with other values of SCALE, Settings.rate, initargs, offset in "
+        "job 'j' was started with other values of SCALE, Settings.rate, initargs, offset in "
         "make.<locals>.cost, own.K, the defaults of make.<locals>.cost, and its results are "
         "the stored ones, from those values; if that matters, choose another name, or "
         f'pvm.forget("j", store="{vm.tmp}/store")\n2 3\n')
@@ -210,7 +210,7 @@ def test_a_job_notices_changed_helpers(vm):
     assert run() == run(unused=2) == "4"
     for change, name in dict(method="Case.cost", own="own.g",
                              **size({}, dict(helper="helper", late="the module late"))).items():
-        assert run(**{change: 2}) == f"job 'j' was begun with other code in {name}"
+        assert run(**{change: 2}) == f"job 'j' was started with other code in {name}"
 
 
 OLD_JOB = """

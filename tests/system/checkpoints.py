@@ -24,7 +24,7 @@ SAMPLE = pathlib.Path(__file__).resolve().parent / "stored/f62fb806/pvm.checkpoi
 
 def expect_restart(site, words, version, size):
     ended = site.pvm(*words)
-    assert "goes on from version %d in" % version in ended.err, ended
+    assert "resumes from commit %d in" % version in ended.err, ended
     assert ended.out.count(" version %d\n" % version) == size, ended
     assert result_of(size) in ended.out, ended
 
@@ -40,12 +40,12 @@ def signals(tap, site):
         assert ended.status == -signal.SIGTERM, ended
         assert re.findall("^pvm: (.*)", ended.err, re.M) == [
             "deep/saved has no checkpoint yet, so the job starts from the beginning",
-            "the same command goes on from version 3 in deep/saved"], ended
+            "the same command resumes from commit 3 in deep/saved"], ended
     refusals(tap, site, saved)
-    with tap.story("the same command goes on, and after a good end it starts anew and says so"):
+    with tap.story("the same command resumes, and after a good end it starts anew and says so"):
         expect_restart(site, JOB, 3, 2)
         ended = site.pvm(*JOB)
-        assert "has ended well, so this one starts from the beginning" in ended.err, ended
+        assert "has succeeded, so this job starts from the beginning" in ended.err, ended
         assert result_of(2) in ended.out and not saved.exists(), ended
     with tap.story("a warning stores a version, also through a recovery; wrappers and the job go "
                    "on, and the finished job leaves no checkpoint"):
@@ -57,9 +57,9 @@ def signals(tap, site):
         pvmtest.wait_until(saved.exists, "it is stored")
         site.open_gate()
         ended = job.end()
-        assert ended.status == 0 and "version 3 is stored" in ended.err, ended
+        assert ended.status == 0 and "commit 3 is stored" in ended.err, ended
         assert "signal 10" not in ended.err and ended.out.count("wrapper has 0") == 2, ended
-        assert "the same command goes on" not in ended.err and not saved.exists(), ended
+        assert "the same command resumes" not in ended.err and not saved.exists(), ended
     for command in JOB[-1:], WRAPPED:
         site.pvm("reset")
         with tap.story("the handler of `%s` gets it, so its checkpoint stays" % command[0]):
@@ -102,9 +102,9 @@ def refusals(tap, site, saved):
         program.write(b"another build")
     folder = " ".join(JOB[:2])
     with tap.story("another program, size or argument, and wrong options are refused by name"):
-        for line, words in [(folder + " -np 2 ./other", "is of `seats`, not of `other`"),
-                            (folder + " -np 2 ./seats 1", "not of `seats 1`"),
-                            (folder + " -np 3 --checkpoint-force ./seats", "of 2 tasks of seats"),
+        for line, words in [(folder + " -np 2 ./other", "was made by `seats`, not by `other`"),
+                            (folder + " -np 2 ./seats 1", "not by `seats 1`"),
+                            (folder + " -np 3 --checkpoint-force ./seats", "by 2 tasks of seats"),
                             (folder + " -np 2 built/seats", "another program or build"),
                             (folder + " ./seats", "write `-np N`"),
                             ("--checkpoint -np 2 ./seats", "folder for checkpoints is missing"),
@@ -134,7 +134,7 @@ def stop_at_gate(site, *words, **variables):
     job = site.start(*words, GATE="wait", **variables)
     job.await_gate(2)
     job.process.terminate()
-    assert "goes on from version 3" in (ended := job.end()).err, ended
+    assert "resumes from commit 3" in (ended := job.end()).err, ended
 
 
 def builds(tap, site):
@@ -216,7 +216,7 @@ def power_cuts(tap, site, count, draw):
                 tried.add(key)
                 recording.restore(state)
                 ended = site.machine.run([site.machine.build.pvm, *words])
-                found = re.search(r"goes on from version (\d+)|has ended well", ended.err)
+                found = re.search(r"resumes from commit (\d+)|has succeeded", ended.err)
                 if ended.status or result_of(2) not in ended.out or (
                         is_told and not (found and int(found[1] or told) >= told)):
                     return "after step %d: %s" % (point, ended)
@@ -228,7 +228,7 @@ def power_cuts(tap, site, count, draw):
         job = Job(site.machine, [*traced, site.machine.build.pvm, *words], GATE="commit")
         pvmtest.wait_until(lambda: saved.exists() and version_in(saved) > 4, "some are stored")
         job.process.terminate()
-        told = int(re.search(r"same command goes on from version (\d+)", job.end().err)[1])
+        told = int(re.search(r"same command resumes from commit (\d+)", job.end().err)[1])
         site.machine.run([*traced, "sh", "-c", ">disk/said"])
         assert site.machine.run([*traced, site.machine.build.pvm, *words]).status == 0
         recording.read(trace)

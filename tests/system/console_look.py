@@ -34,7 +34,7 @@ def until(machine, words, pattern):
 def why(machine, hosts):
     tid = spawn(machine, '-' + hosts[1], WAITS, 'anybody')
     out = until(machine, ('why', tid), 'waits for')
-    ok(re.fullmatch(rf'{tid} ".*waits" on {hosts[1]} waits for a message of anybody, any tag, '
+    ok(re.fullmatch(rf'{tid} ".*waits" on {hosts[1]} waits for a message from anybody, any tag, '
                     r'for \d+\.\d s\n', out), 'why: a task of another host that waits', out)
     letter = spawn(machine, WAITS, 'mailbox')
     out = until(machine, ('why', letter), 'mailbox')
@@ -42,14 +42,15 @@ def why(machine, hosts):
     one = spawn(machine, WAITS, 'pair')
     out = until(machine, ('why', one), 'each other')
     ok(len(out.splitlines()) == 3 and 'tag 7' in out and 'tag 8' in out and
-       'These wait for each other: none of them can go on.' in out, 'why: a deadlock is told', out)
+       'These wait for each other: none of them can continue.' in out, 'why: a deadlock is told',
+       out)
     ok(not re.search(r'for 0\.[01] s', out), 'why: but not of waits that have just begun', out)
     missing = spawn(machine, WAITS, 'meet', '3')
     come = spawn(machine, WAITS, 'meet', '9')
     out = until(machine, ('why', come), r'not yet .*\n.* any tag')
     ok(re.fullmatch(rf'{come} .* waits in pvm_barrier for others of group "crowd", for \d+\.\d s\n'
-                    rf'    1 of 2 have come, not yet {missing}\n'
-                    rf'{missing} .* waits for a message of anybody, .*\n', out),
+                    rf'    1 of 2 have arrived, not yet {missing}\n'
+                    rf'{missing} .* waits for a message from anybody, .*\n', out),
        'why: who is missing at a barrier, and why', out)
     deaf = spawn(machine, '-' + hosts[1], WAITS, 'unread')
     out = until(machine, ('why', deaf), '4 messages')

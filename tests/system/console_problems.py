@@ -44,7 +44,7 @@ def deadlock(machine):
     tid = machine.spawn("waits", "pair")[0]
     see(machine, "status", rf"^Problem: 2 tasks wait for each other. Deadlock of .*{tid} ")
     see(machine, "why", rf"^    {tid} .* tag 7, for")
-    see(machine, "why", rf"^    t.* of {tid}, tag 8, for")
+    see(machine, "why", rf"^    t.* from {tid}, tag 8, for")
     report = report_with(machine, "why", "deadlock")
     assert any(row["kind"] == "deadlock" and tid in row["tasks"] for row in report["problems"])
     assert len(report["tasks"]) >= 2
@@ -55,7 +55,7 @@ def barrier(machine):
     absent = machine.spawn("waits", "meet", "0")[0]
     machine.spawn("waits", "meet", "1")
     see(machine, "status", rf'^Problem: barrier "crowd" is not full. 1 of 2 .*Missing: {absent} ')
-    see(machine, "why", rf"Missing: .*\n    {absent} .* waits for a message of anybody")
+    see(machine, "why", rf"Missing: .*\n    {absent} .* waits for a message from anybody")
 
 
 def hosts(machine):

@@ -202,7 +202,7 @@ def gave_up(build):
             for pid in others:
                 end_pid(pid, number)
         machine.expect_nothing_left()
-        why = "the virtual machine is over"
+        why = "the virtual machine has ended"
         told = machine.run([build.pvm, "conf"])
         assert told.status == 1 and why in told.err and "pvm log" in told.err, told
         assert "h0 (port " in pvm(machine, "log").out

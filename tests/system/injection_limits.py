@@ -188,7 +188,8 @@ def has_ended(work):
     names = gone()
     for name in names:
         expect("stopping: no memory" in machine.log(name) or
-               "cannot go on: no memory" in machine.log(name), "%s: %s" % (name, machine.log(name)))
+               "cannot continue: no memory" in machine.log(name),
+               "%s: %s" % (name, machine.log(name)))
         print("# %s ended: no memory" % name)
     if names:
         pvmtest.wait_until(lambda: len(machine.host_names()) == HOSTS - len(names), "it is out", 60,

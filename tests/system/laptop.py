@@ -143,7 +143,7 @@ def outages(tap, build, has_pool):
                 ":::", *range(1, JOBS + 1)]
 
     def is_anew(errors, _):
-        return "started anew" in errors
+        return "is started again" in errors
 
     for title, command, walls in [("hosts that waited", run("--no-local"), True)] + pvmtest.size(
             [], [("hosts that went on", run("--no-local"), False),
@@ -153,11 +153,11 @@ def outages(tap, build, has_pool):
     if has_pool and pvmtest.FULL:
         with tap.story("Python's pool waits for its hosts, and leaves nothing"):
             outlasts(build, [sys.executable, "-c", POOL, JOBS, *HOSTS[1:]],
-                     True, lambda _, bed: "stand still" in bed.log("south"))
+                     True, lambda _, bed: "here pause" in bed.log("south"))
 
 
 def clients(tap, build):
-    removed, paused = '"laptop": failed', "the tasks here stand still"
+    removed, paused = '"laptop": failed', "the tasks here pause"
     cases = [("two servers remove it", HOSTS[1:], removed, {})] + pvmtest.size([], [
         ("one server waits for it", ["south"], paused, {}),
         ("one server removes it", ["south"], removed, {"PVM_MOBILE": "1"})])

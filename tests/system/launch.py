@@ -217,7 +217,7 @@ def prompt(site):
     program = start(site, "-K", "-np", 2, "sh", "-c", script, stdin=subprocess.PIPE)
     assert program.stdout.read(3) == b"n? "
     out, err = program.communicate(b"5\n", STEP_LIMIT_S)
-    assert (program.returncode, out) == (4, b"5\n") and b"so all others are ended" in err, err
+    assert (program.returncode, out) == (4, b"5\n") and b"so all other tasks are ended" in err, err
 
 
 @story("hosts", "nodes")
@@ -368,7 +368,7 @@ def stuck(site):
     """tasks that wait for good after a failure are named with their nodes, and ended"""
     outcome = pvm(site, "-np", 3, launched(site), "failure", "barrier")
     assert outcome.status == 3, outcome
-    assert re.search(r"task t\w+ on c\d \(number 2\) has failed, and all others wait", outcome.err)
+    assert re.search(r"task t\w+ on c\d \(number 2\) has failed, and all other tasks", outcome.err)
     assert len(re.findall(r'on c\d \(number [01]\) waits in pvm_barrier .* "all"',
                           outcome.err)) == 2, outcome
 
@@ -384,7 +384,7 @@ def survivors(site):
     # It begins to wait later, so the others have been judged by its end.
     outcome = pvm(site, "-np", 1, "sh", "-c", 'sleep 3; exec "$@"', "sh", launched(site), "master",
                   "collects", "/bin/sh", "-c", "exit 5")
-    assert outcome.status == 5 and "waits for a message of anybody, tag 7" in outcome.err, outcome
+    assert outcome.status == 5 and "waits for a message from anybody, tag 7" in outcome.err, outcome
     (folder / "go").touch()
     for program in others[1:]:
         program.terminate()
@@ -408,10 +408,10 @@ def waits_after_end(site):
     others = [start(site, "-np", 3, launched(site), "end", mode)
               for mode in ("anybody", "barrier", "thread", "alarm", "child")]
     outcome = pvm(site, "-np", 3, launched(site), "end", "sibling")
-    assert outcome.status == 1 and re.search(r"for good.*(\n.*[01]\) waits.*){2}", outcome.err)
+    assert outcome.status == 1 and re.search(r"for ever.*(\n.*[01]\) waits.*){2}", outcome.err)
     for program in others:
         lines = program.stderr.readline() + program.stderr.readline()
-        assert re.search(rb"they go on.*\n.*\(number [01]\) waits", lines), lines
+        assert re.search(rb"are not ended.*\n.*\(number [01]\) waits", lines), lines
         program.terminate()
         assert program.wait(STEP_LIMIT_S) == -signal.SIGTERM
 
@@ -425,12 +425,12 @@ def deadlocks(site):
     outcome = pvm(site, "-np", 3, "sh", "-c", 'sleep 2; exec "$@"', "sh", launched(site), "hang",
                   "roots")
     assert outcome.status == 1, outcome
-    assert re.search(r"deadlock.*for good.*(\n.* waits in pvm_reduce.*){3}", outcome.err), outcome
+    assert re.search(r"deadlock.*for ever.*(\n.* waits in pvm_reduce.*){3}", outcome.err), outcome
     lines = b"".join(calls.stderr.readline() for _ in range(4))
-    assert re.search(rb"deadlock.*they go on", lines), lines
+    assert re.search(rb"deadlock.*they are not ended", lines), lines
     assert (lines.count(b"in pvm_allreduce"), lines.count(b"in pvm_barrier")) == (2, 1), lines
     lines = b"".join(few.stderr.readline() for _ in range(4))
-    assert re.search(rb'needs 4 members, its group has 3.*they go on(.*\n.*"few"){3}', lines), lines
+    assert re.search(rb'needs 4 members, its group has 3.*not ended(.*\n.*"few"){3}', lines), lines
     for program in servers, calls, few:
         program.terminate()
         assert program.communicate(timeout=STEP_LIMIT_S)[1] == b""

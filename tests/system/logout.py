@@ -40,12 +40,12 @@ def advice(site):
     """without lingering the console and --detach say what to type, and an attached run does not"""
     assert site.sh("pvm run echo ::: a") == "a\n"
     said = site.sh("pvm run --detach --name d true ::: 1 && pvm runs d wait")
-    assert said.count(ADVICE) == 1 and "outlives" not in said, said
+    assert said.count(ADVICE) == 1 and "continues without" not in said, said
     site.machine.end_all()
     assert site.sh("pvm add local").count(ADVICE) == 1
     site.put("laptop", LINGER, "")
     said = site.sh("pvm run --detach --name e true ::: 1")
-    assert ADVICE not in said and "outlives this terminal" in said, said
+    assert ADVICE not in said and "continues without this terminal" in said, said
 
 
 def servers(site):
@@ -62,7 +62,7 @@ def both(site):
     log_in(site, "north")
     said = site.sh("pvm run --detach --name d -S north sleep ::: 100")
     assert said.count(ADVICE) == 2 and "pvm run: systemd ends" in said, said
-    assert "outlives" not in said, said
+    assert "continues without" not in said, said
 
 
 def python(site):

@@ -195,7 +195,7 @@ static void a_gap_leaves_no_part_behind(void)
         lose(1);
         WANT(all(order, PvmNoInst), PvmNoTask);
         WANT(all(order, PvmNoInst), PvmNoInst);
-        WANT(reason_has("instance 1 of group \"roll\" is free because a member was lost"), 1);
+        WANT(reason_has("number 1 of group \"roll\" is free because a member was lost"), 1);
         fill();
         WANT(all(order, 0), 0);
         WANT(sum(), 15);
@@ -209,7 +209,7 @@ static void a_gap_is_judged_alike(void)
         tell(1, EXIT);
         await_gone(1);
         WANT(perform(order, 0), PvmNoInst);
-        WANT(reason_has("instance 1 of group \"roll\" is free because a member has gone"), 1);
+        WANT(reason_has("number 1 of group \"roll\" is free because a member has gone"), 1);
         lose(LAST);
         tell(2, (int)order);
         WANT(hear(2), PvmNoInst);

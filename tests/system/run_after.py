@@ -35,7 +35,7 @@ def failure(desk):
                 err="start this run after `pvm runs a wait`")
     desk.go()
     desk.sh("pvm runs b wait", status=255, err="after a, which has failed")
-    desk.sh("pvm runs b resume", "", 255, "b cannot go on: it comes after a, which has failed")
+    desk.sh("pvm runs b resume", "", 255, "b cannot continue: it comes after a, which has failed")
     desk.shut()
     desk.sh("touch mended; pvm runs a retry && pvm runs b resume")
     assert not (desk.tmp / "ran").exists()

@@ -41,7 +41,7 @@ def appended_since(desk):
     desk.go()
     desk.sh("cp l l1; cp l.pending l1.pending; printf '\\0note\\n' >>out; " + line +
             "; cat out l.removed", "1\n2\n\0note\n", err="is moved to l.removed")
-    desk.sh(line.replace("log l", "log l1 --line-buffer"), err="it may have torn lines")
+    desk.sh(line.replace("log l", "log l1 --line-buffer"), err="it may have incomplete lines")
 
 
 def old_checkpoint(desk):

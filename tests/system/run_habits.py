@@ -94,7 +94,7 @@ TOLD = [
     ("RUN cat <(echo a) ::: /dev/null", "", 1, "do not inherit descriptors"),
     ("RUN 'echo {} >&3' ::: a 3>/dev/null", "", 1, "cannot use >&3"),
     ("RUN 'exec 3>&1; cat <(echo {}) >&3' ::: a 3>/dev/null", "a\n", 0, ""),
-    ("seq 2 >n; RUN -n 1 echo <n; echo $?", "255\n", 0, "--copies 1 says that copies are meant"),
+    ("seq 2 >n; RUN -n 1 echo <n; echo $?", "255\n", 0, "--copies 1 confirms that you mean"),
     ("seq 2 >n; RUN --copies 1 echo <n; :", "\n", 0, "standard input was not read"),
     ("seq 2 | while read n; do RUN -n 1 echo $n; done", "1\n2\n", 0, "--max-args 1"),
     ("RUN -I @ echo {2} ::: a ::: b", "b\n", 0, "columns such as {1} are replaced as well as @"),

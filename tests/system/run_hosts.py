@@ -44,7 +44,7 @@ def of_a_run(desk):
     desk.go()
     desk.end(waiter)
     desk.end(night)
-    desk.sh("pvm run --only-hosts true ::: a", status=255, err="name them by -S or -H")
+    desk.sh("pvm run --only-hosts true ::: a", status=255, err="name them with -S or -H")
 
 
 def of_a_detached_run(desk):

@@ -129,7 +129,7 @@ def old_worker(desk):
     shutil.copy(desk.build.pvmd, desk.tmp / "old")
     (desk.tmp / "old" / "pvm-run").symlink_to(desk.build.helpers / "run_old_worker")
     desk.sh("echo local dx=$PWD/old/pvmd >h; pvm run --no-local -H h echo ::: 1", "", 255,
-            "its pvm-run is of another release")
+            "its pvm-run runs another release")
 
 
 def main():

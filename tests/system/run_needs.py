@@ -68,7 +68,7 @@ def refusals(desk):
             err="would wait for itself")
     desk.sh("mkdir -p open/pvm-$(id -u); chmod 700 open/*; PVM_TMP=$PWD/open pvm run --cpus 1 true "
             "::: 1; chmod 755 open/*/.account*; PVM_TMP=$PWD/open pvm run --cpus 1 true ::: 1",
-            status=255, err="no private folder")
+            status=255, err="not a private folder")
 
 
 def use_nvml(desk, devices):

@@ -13,7 +13,7 @@ import fakessh
 # (line, output, status, part of the messages); the file n has the numbers up to 400,000.
 LINES = [
     ("cat n | RUN --pipe --block 300k cat | cmp - n", "", 0, ""),
-    ("RUN --pipepart -a n cat :::: /dev/null n", "", 255, "/dev/null is no plain file"),
+    ("RUN --pipepart -a n cat :::: /dev/null n", "", 255, "/dev/null is not a plain file"),
     (">e; RUN --pipepart -a n cat :::: e n | cmp - <(cat n n)", "", 0, ""),
     ("RUN --pipe wc -c <n", "1048571\n1048572\n591752\n", 0, ""),
     ("RUN --pipe --block 1.5m wc -c <n", "1499994\n1188901\n", 0, ""),

@@ -137,7 +137,7 @@ def reboot(desk, bed):
         assert said, "the run has ended"
     desk.wait_for(bed.home("south") / "on")
     desk.sh("pvm delete south")
-    desk.end(run, "", 255, "no host can run the jobs; mend what keeps the named hosts out")
+    desk.end(run, "", 255, "no host can run the jobs; fix the problems of the named hosts")
 
 
 def power_failure(desk, bed):

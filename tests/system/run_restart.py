@@ -64,9 +64,9 @@ def servers(site):
     seen = read_until(lines, "reaches no majority of its hosts")
     site.write("go", "")
     gate.write_text(gate.read_text().replace("exit 255", ""))
-    seen += read_until(lines, "taking it up")
+    seen += read_until(lines, "resuming it from")
     assert waiter.wait(LIMIT_S) == 0
-    assert max(collections.Counter(seen).values()) == 1 and "for good" in seen[-2], seen
+    assert max(collections.Counter(seen).values()) == 1 and "by a reboot" in seen[-2], seen
     expect_results(site)
 
 
@@ -126,7 +126,7 @@ def beside(site):
     site.write("go", "")
     pvmtest.wait_until(lambda: "waits" in site.sh("PVM_TMP=~/north PVM_VMID=beside-1 "
                                                   "pvm status || :"), "it waits", LIMIT_S, 0.5)
-    assert "for good" in site.sh("pvm runs r wait") and pvmtest.is_alive(other)
+    assert "by a reboot" in site.sh("pvm runs r wait") and pvmtest.is_alive(other)
     expect_results(site)
 
 

@@ -160,7 +160,7 @@ def stopped(desk):
     text = desk.sh("PVM_PATIENCE=1 pvm runs")
     assert " silent " in text and listed[0] + " does not answer" in text, text
     desk.sh("pvm runs %s pause" % listed[1])
-    desk.end(order, "", 1, "it will cancel when it goes on")
+    desk.end(order, "", 1, "it will cancel when it answers again")
     assert patient.poll() is None, "PVM_PATIENCE has no effect"
     runs[0].send_signal(signal.SIGCONT)
     assert "does not answer" not in desk.end(patient)
@@ -190,7 +190,7 @@ def ends(desk):
     # A persistent entry, of version 0, once that of the run has gone.
     pvmtest.wait_until(lambda: desk.run(["pvm", "put", "pvm.runs", 1, 0]).status == 0, "an entry")
     expect("unknown foreign 0 0")
-    desk.sh("pvm runs unknown pause", "", 1, "of another release")
+    desk.sh("pvm runs unknown pause", "", 1, "runs another release")
 
 
 def farm(desk):
@@ -203,7 +203,7 @@ def farm(desk):
     assert shown["running_jobs"][0]["command"].startswith("item "), shown
     desk.sh("pvm runs primes pause")
     assert seen(desk, state="paused", running=0)["done"] > 0
-    desk.sh("pvm runs primes cancel", "", 1, "its program does not take this order")
+    desk.sh("pvm runs primes cancel", "", 1, "its program does not take this request")
 
 
 def archive(desk):

@@ -24,14 +24,14 @@ def recoveries(tap, site):
     job = site.start("-np", "3", "-l", "./seats", GATE="wait")
     with tap.story("status shows a team and its version"):
         assert job.await_gate(3) == 0
-        assert 'Team: "seats" of 3 is whole at version 3\n' in site.pvm("status").out
+        assert 'Team: "seats" of 3 is whole at commit 3\n' in site.pvm("status").out
     with tap.story("and the seat for which a recovery waits"):
         site.pvm("add", "east")
         os.kill(job.pids[2], signal.SIGSTOP)
         os.kill(job.pids[0], signal.SIGKILL)
         pvmtest.eventually(lambda: team_of(site).get("missing"), "2", "the others have come")
         team = team_of(site)
-        waits = r"is recovering at version 3, and waits for member 2 \(%s on \w+\).*: member 0"
+        waits = r"is recovering at commit 3, and waits for member 2 \(%s on \w+\).*: member 0"
         waits %= team["members"].split()[2]
         assert (team["state"], team["version"]) == ("recovering", 3), team
         assert re.search(waits, said := site.pvm("status").out), said
@@ -53,7 +53,7 @@ def recoveries(tap, site):
         assert ended.status == 0 and "0: " + result_of(3) in ended.out, ended
         assert all(re.match(r"(\d): (seat \1|gate \1|result)", line)
                    for line in ended.out.splitlines()), ended
-        head = r'pvm: team "seats" has recovered at version 3: task t\w+ on '
+        head = r'pvm: team "seats" has recovered at commit 3: task t\w+ on '
         tail = r", and is replaced by t\w+ on \w+\n"
         assert re.fullmatch(
             head + r"\w+ \(member 0\) (ended by signal 9 \(Killed\)|was lost)" + tail +

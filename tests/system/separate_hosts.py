@@ -96,7 +96,7 @@ def waves(tap, user):
         user.sh("cd primes; cc -O2 waves.c -o waves -lgpvm3 -lm $(pkg-config --cflags --libs pvm3)")
         said = user.sh("cd primes; pvm -np 1 ./waves a && pvm -np 3 ./waves b south 2>&1 && "
                        "cmp a b")
-        assert re.search(r"has recovered at version 4: .* on south", said), said
+        assert re.search(r"has recovered at commit 4: .* on south", said), said
 
 
 def programs(tap, user):

@@ -100,9 +100,9 @@ def waits(tap, machine):
         wait_until(lambda: "deadlock" in machine.run([machine.build.pvm, "why"]).out.lower(),
                    "pvm why finds them", step_s=0.5)
         said = job.stderr.read()
-        assert job.wait() == 1 and "wait for each other for good" in said, said
+        assert job.wait() == 1 and "wait for each other for ever" in said, said
         assert re.search(r"\(member 2\) waits in pvm_commit", said), said
-        assert re.search(r"\(member 3\) waits for a message of t\w+, tag 1\n", said), said
+        assert re.search(r"\(member 3\) waits for a message from t\w+, tag 1\n", said), said
 
 
 def fortran(tap, machine):

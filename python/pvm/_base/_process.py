@@ -129,8 +129,8 @@ def _end_despite_threads(deciding: _thread.LockType, place: str) -> None:
     if deciding.acquire(False):
         names = [thread.name for thread in threading.enumerate()
                  if not thread.daemon and thread is not threading.main_thread()]
-        print(f"pvm: the worker {place} ends although threads have run on for {THREADS_LIMIT_S:g} "
-              f"s: {', '.join(names)}; join them in the call", file=sys.stderr)
+        print(f"pvm: the worker {place} ends although threads have kept running for "
+              f"{THREADS_LIMIT_S:g} s: {', '.join(names)}; join them in the call", file=sys.stderr)
         end_now()
 
 

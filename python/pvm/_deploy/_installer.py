@@ -163,7 +163,7 @@ class Installer:
                 with self._room:
                     place = self._places[host] = self._bring(visit)
             except errors.BadParam as error:
-                raise Unfit(f"{host} cannot be supplied: {error}", "spawn") from error
+                raise Unfit(f"{host} cannot get Python's files: {error}", "spawn") from error
             except OSError as error:
                 if isinstance(error, errors.Error):
                     raise

@@ -73,9 +73,9 @@ class Streak:
 
     def explain(self, job: str, last_words: str) -> str:
         cause = (f"with {last_words}" if last_words else
-                 "perhaps for lack of memory, since a leader holds all calls")
-        return (f"the leader of job {job!r} has ended {self.count} times in a row without a "
-                f"result, {cause}; mend that, and run the script again")
+                 "perhaps for lack of memory, since a controller holds all calls")
+        return (f"the controller of job {job!r} has ended {self.count} times in a row without a "
+                f"result, {cause}; fix that, and run the script again")
 
 
 class Candidates:
@@ -273,7 +273,7 @@ class Leader:
         self.candidates.handle(message)
         if message.tag == p.HELLO and isinstance(message.obj, int):  # of the first revision
             self.channel.send(message.source, p.FAILED, (None, (
-                f"job {self.store.job!r} is led by pvm {_launch.DIALECT}; use that here"), ""),
+                f"job {self.store.job!r} runs under pvm {_launch.DIALECT}; use that here"), ""),
                 message.obj)
         elif message.tag == p.HELLO:
             self.add_client(message.source, message.obj[0])

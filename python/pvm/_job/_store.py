@@ -247,7 +247,7 @@ class FolderStore(Store):
             return index
         except OSError as error:
             raise errors.Error(f"job {self.job!r} cannot write to {self._path}: {error.strerror}; "
-                               "mend that and run it again") from None
+                               "fix that, and run the job again") from None
         finally:
             with suppress(OSError):
                 os.unlink(draft)

@@ -229,7 +229,8 @@ class Life(PendingCalls):
             return False
         if self.failure is None:
             remedy = ", or raise restarts=" if has_host else (
-                "; restarts= outlives a host only if host= names several hosts, or none")
+                "; restarts= survives the loss of a host only if host= names several hosts, or "
+                "none")
             self.failure = self.engine.failure or errors.WorkerLost(
                 f"the actor {self.name} {self._describe_loss()}; make a new one{remedy}", "actor")
             self.engine.close()
@@ -259,8 +260,8 @@ class Life(PendingCalls):
             self.kill(reason)
         elif not self._has_told:
             self._has_told = True
-            log.warning("the actor %s ends when %s is over; Ctrl-C ends it now, and a program can "
-                        "use pvm.kill() or timeout=", self.name, subject)
+            log.warning("the actor %s ends when %s has finished; Ctrl-C ends it now, and a program "
+                        "can use pvm.kill() or timeout=", self.name, subject)
 
     def advance(self) -> float:
         """Does the work that is due. Returns how long the thread may sleep."""

@@ -54,7 +54,7 @@ class _Condition(RLock):  # type: ignore[misc]
     def wait(self, timeout: float | None = None) -> None:
         if timeout != 0 and self.thread is threading.current_thread():
             raise errors.Error("a callback cannot wait for its own executor or actor, whose thread "
-                               "it holds up; wait in another thread, or pass the future or the "
+                               "it blocks; wait in another thread, or pass the future or the "
                                "reference to a call")
         sleeper = threading.Lock()
         sleeper.acquire()

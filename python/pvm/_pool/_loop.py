@@ -174,7 +174,7 @@ class Loop(ABC):
         if not _session.state.socket:
             raise errors.NoDaemon("the daemon that started this task is gone")
         if _lifetime.renew():
-            log.warning("the daemon has died; going on in a new virtual machine")
+            log.warning("the daemon has died; continuing in a new virtual machine")
             try:
                 machine.restore_hosts(self._host_lines)
             except errors.Error as error:

@@ -31,7 +31,7 @@ class Loader(ExtensionFileLoader):
 
     def _create_clients(self, spec: ModuleSpec) -> ModuleType:
         if not self.path:
-            raise ImportError("it is too large to travel", path=self.path)
+            raise ImportError("it is too large to send", path=self.path)
         before = _own_libraries()
         module = super().create_module(spec)
         for path in sorted(_own_libraries() - before - {os.path.realpath(self.path)}):

@@ -100,8 +100,8 @@ def _write_files(folder: str, contents: Mapping[str, bytes]) -> None:
 
 
 def _warn_of_size(clients: str, name: str) -> None:
-    _logs.warn_once(f"{clients}/{name} does not travel with its package, which may bring "
-                    f"{FILES_MIB} MiB; copy it to each host")
+    _logs.warn_once(f"{clients}/{name} is not sent with its package, which may have {FILES_MIB} "
+                    "MiB; copy it to each host")
 
 
 class Importer:
@@ -156,7 +156,7 @@ class Importer:
         compiled = {name for name, _ in self._digests
                     if isinstance(imports.names_of(name).get("__loader__"), _compiled.Loader)}
         for name in compiled.intersection(changed):
-            raise ImportError(f"{name} was built anew after a call had imported it; make a new "
+            raise ImportError(f"{name} was built again after a call had imported it; make a new "
                               "executor", name=name)
         staying = set(map(_top_of, compiled)).difference(map(_top_of, changed))
         for name, folder in sorted(self._digests):
@@ -262,7 +262,7 @@ class Importer:
         """For a file that only an import hook can load, or a .pyc without its text."""
         spec = find_on_host(name, imports.names_of(name.rpartition(".")[0]).get("__path__"))
         if spec and digest_of_file(spec.origin or "") != source.digest:
-            _logs.warn_once(f"{source.path} cannot travel, and {self.host} has another {name}; "
+            _logs.warn_once(f"{source.path} cannot be sent, and {self.host} has another {name}; "
                             "copy the file there")
         return spec
 
@@ -298,7 +298,7 @@ class Importer:
     def _warn_of_edits(self, folder: str, clients: str, names: list[str]) -> bool:
         if names := self._unequal_edits(folder, clients, names):
             _logs.warn_once(f"the client has changed {name_some(names)} in {clients}, but calls "
-                            f"on {self.host} go on with the files of that host; make a new "
+                            f"on {self.host} keep using the files of that host; make a new "
                             "executor, which brings the client's")
         return not names
 
@@ -321,7 +321,7 @@ class Importer:
                 _logs.warn_once(
                     f"{os.path.basename(path)} uses __file__, and on {self.host} these files of "
                     f"{folder} are missing or not the client's: {name_some(names)}; if it reads "
-                    "them, copy them there, or make it a package, whose files travel")
+                    "them, copy them there, or make it a package, whose files are sent")
             return not names
 
         def follow(names: list[str]) -> bool:

@@ -175,8 +175,8 @@ class Modules:
         """True for a module that is the host's affair, False for one that the client lacks.
         `folder` is where a call has made the worker look for it."""
         if name in self._makers and _is_being_imported(name):
-            raise ImportError("its import makes calls that import it again, in each new worker "
-                              "without end; move the use of the executor or actor into a function, "
+            raise ImportError("its import makes calls that import it again, in each new worker for "
+                              "ever; move the use of the executor or actor into a function, "
                               'or below `if __name__ == "__main__":`')
         epoch = self._first_epoch if epoch is None else epoch
         imports.take_news()
@@ -246,8 +246,9 @@ class StoredModules(Modules):
         for name, fields in sources.items():
             if (source := Source(*fields)).swaps:
                 source = source._replace(warnings=(
-                    f"the job was begun with {name} patched in memory, and its other calls run the "
-                    "stored text of the file; if that matters, choose another name for the job",))
+                    f"the job was started with {name} patched in memory, and its other calls run "
+                    "the stored text of the file; if that matters, choose another name for the "
+                    "job",))
             self._history.setdefault(name, []).append((self.epoch, source))
         self._packages.update(packages)
         self._neighbours.update(neighbours)

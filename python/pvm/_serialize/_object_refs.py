@@ -305,8 +305,8 @@ class JobRefs(ObjectRefs):
     def reduce(self, obj: Any) -> Any:
         if type(obj) is Ref or issubclass(type(obj), Future):
             noun, method = ("reference", "get") if type(obj) is Ref else ("future", "result")
-            raise errors.BadType(f"a {noun} does not work with job=, whose calls outlive this "
-                                 f"process; use its {method}()", "submit")
+            raise errors.BadType(f"a {noun} does not work with job=, whose calls continue after "
+                                 f"this process ends; use its {method}()", "submit")
         return super().reduce(obj)
 
 

@@ -39,7 +39,7 @@ static const char *begin(struct drains *drains, struct pvmjobs *queue,
 {
     if (!has_order(drains, order.drainer, (uint32_t)order.host)) {
         if (MEM_GROW(&drains->orders, &drains->capacity, drains->count + 1))
-            return "it has no memory for the order";
+            return "it has no memory for the request";
         drains->orders[drains->count++] = order;
     }
     const struct drains only = {.orders = &order, .count = 1};
@@ -74,7 +74,7 @@ const char *drains_follow(struct drains *drains, struct pvmjobs *queue,
     const struct drain_order order = {question->drainer,
                                       question->job == RUN_ALL_JOBS ? 0 : (int32_t)question->job};
     if (!config->can_drain)
-        return "its program does not take this order";
+        return "its program does not take this request";
     if (question->order == ORDER_DRAIN)
         return begin(drains, queue, config, order, arena);
     if (question->order == ORDER_DELETED)

@@ -78,14 +78,14 @@ static const char *follow_order(struct publisher *publisher, const struct run_qu
     const struct pvmjobs_run_config *config = &publisher->config;
     const enum run_order order = question->order;
     if (order == ORDER_COUNT)
-        return "it is of an older release, which lacks this order";
+        return "it runs an older release, which lacks this request";
     if (order <= ORDER_RESUME && question->job != RUN_ALL_JOBS)
         return "only the whole run can pause and resume";
     const char *refusal = config->obey ? config->obey(config->context, (enum pvmjobs_order)order,
                                                       question->job)
                                        : NULL;
     if (!refusal && !(orders_of(config) >> order & 1))
-        return "its program does not take this order";
+        return "its program does not take this request";
     if (!refusal && order <= ORDER_RESUME)
         set_paused(publisher, order == ORDER_PAUSE);
     return refusal;

@@ -321,7 +321,7 @@ static int give_order(struct viewer *viewer, struct seen_run *run, struct run_qu
     if (watched->has_order && run->contact != CONTACT_SILENT) {
         run->report.is_refused = true;
         run->report.reply = run->contact == CONTACT_FOREIGN
-                                ? "it is of another release; use the pvm of that release"
+                                ? "it runs another release; use the pvm of that release"
                                 : "it has ended";
     }
     return leave_context(&outside, status);

@@ -32,7 +32,7 @@ static void logfile_put(struct logfile *logfile, const char *line, size_t length
     logfile->failing = true;
     char text[256];
     size_t text_length = str_format(text, sizeof(text),
-                                    "pvmd: cannot write the log: %s; going on without it\n",
+                                    "pvmd: cannot write the log: %s; continuing without the log\n",
                                     strerror(errno));
     write_stderr(text, text_length);
 }

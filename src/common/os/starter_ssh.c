@@ -363,7 +363,7 @@ const char *starter_advice(const char *last_error)
         {"open refused by peer", SESSIONS},
         {"open failed: connect failed: open failed", SESSIONS},
         {"Host key verification", " (log in there once with ssh, and check its key)"},
-        {"Connection refused", " (start sshd there, or write port=NUMBER behind the host's name)"},
+        {"Connection refused", " (start sshd there, or write port=NUMBER after the host's name)"},
         {"Connection timed out", " (see whether it is up, and whether a firewall drops ssh)"},
         {"No route to host", " (see whether it is up, and whether a firewall rejects ssh)"},
         {STARTER_NO_ANSWER,

@@ -24,7 +24,7 @@ enum {
 
 /* Takes the cause of the last break, and PVM_RECOVERIES. */
 #define TEAM_FRUITLESS_FORMAT                                                                      \
-    "%s, after %u recoveries without a new state; mend the cause, commit more often, or raise "    \
+    "%s, after %u recoveries without a new state; fix the cause, commit more often, or raise "     \
     "PVM_RECOVERIES"
 
 enum team_state { TEAM_GATHERING, TEAM_RESTORING, TEAM_WHOLE, TEAM_CLOSED, TEAM_FAILED };

@@ -154,7 +154,7 @@ static int choose_name(struct parts *parts)
         return 0;
     }
     if (gethostname(parts->name, sizeof(parts->name)) < 0 || parts->name[0] == '\0')
-        return complain("the machine has no host name; give one by -nNAME");
+        return complain("this computer has no host name; give one by -nNAME");
     parts->name[sizeof(parts->name) - 1] = '\0';
     return 0;
 }
@@ -237,7 +237,7 @@ static int open_directory(struct parts *parts)
         dir_set_starter(&parts->dir, config->starter, config->starters_machine);
         logfile_attach(&parts->logfile, dir_open_log(&parts->dir));
         if (parts->logfile.fd < 0)
-            fprintf(stderr, "pvmd: %s/log: %s; going on without a log\n", parts->dir.path,
+            fprintf(stderr, "pvmd: %s/log: %s; continuing without a log\n", parts->dir.path,
                     strerror(errno));
         return 0;
     }

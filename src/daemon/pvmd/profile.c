@@ -117,7 +117,7 @@ void profile_read(void)
         return;
     str_format(profile, sizeof(profile), "%s/.pvmprofile", home);
     if (access(profile, F_OK) == 0 && !take_variables(profile))
-        fprintf(stderr, "pvmd: %s is not used: sh did not come to its end; try it with `sh -x`\n",
+        fprintf(stderr, "pvmd: %s is not used: sh did not finish it; try it with `sh -x`\n",
                 profile);
     check_arch(home);
 }

@@ -102,14 +102,14 @@ static const char *usual_reason(int code)
         return "the name of the group is empty; pass a name\n";
     case CLIENT_PvmDupGroup:
         return "the task is a member already, or the group is frozen; join once, and ask "
-               "pvm_getinst() for the instance\n";
+               "pvm_getinst() for the member's number\n";
     case CLIENT_PvmNoGroup:
         return "no task has joined a group of that name; call pvm_joingroup() first\n";
     case CLIENT_PvmNotInGroup:
         return "the task is not a member of the group; it must call pvm_joingroup() first\n";
     case CLIENT_PvmNoInst:
-        return "the caller or that instance is not in the group; instances count from 0, and "
-               "pvm_barrier() waits until all have joined\n";
+        return "the caller or the member with that number is not in the group; members count from "
+               "0, and pvm_barrier() waits until all have joined\n";
     case CLIENT_PvmHostFail:
         return "a host was lost or does not answer; `pvm log` says which\n";
     case CLIENT_PvmNoTask:

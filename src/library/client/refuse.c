@@ -9,14 +9,15 @@ int refuse_tid(struct client *client, int code, int tid)
 {
     if (tid == CLIENT_PvmNoParent)
         return reason_give(client, code,
-                           "%d is no task id: pvm_parent() returns it to a program that was not "
+                           "%d is not a task id: pvm_parent() returns it to a program that was not "
                            "spawned; start this one with pvm_spawn()", tid);
     if (tid < -1 && tid >= CLIENT_PvmIPLoopback)
         return reason_give(client, code,
-                           "%d is no task id but an error code; check the result of the call that "
+                           "%d is an error code, not a task id; check the result of the call that "
                            "gave it, such as pvm_spawn()", tid);
     return reason_give(client, code,
-                       "%d is no task id%s; use one from pvm_spawn(), pvm_parent() or pvm_gettid()",
+                       "%d is not a task id%s; use one from pvm_spawn(), pvm_parent() or "
+                       "pvm_gettid()",
                        tid, tid == 0 || tid_is_index(tid) ? " (an index or a rank?)" : "");
 }
 
@@ -42,13 +43,13 @@ int refuse_count(struct client *client, int count)
 int refuse_type(struct client *client, int type)
 {
     return reason_give(client, CLIENT_PvmBadParam,
-                       "%d is no data type; use PVM_INT, PVM_DOUBLE or another of pvm3.h", type);
+                       "%d is not a data type; use PVM_INT, PVM_DOUBLE or another of pvm3.h", type);
 }
 
 int refuse_encoding(struct client *client, int encoding)
 {
     return reason_give(client, CLIENT_PvmBadParam,
-                       "%d is no encoding; use PvmDataDefault, PvmDataRaw or PvmDataInPlace",
+                       "%d is not an encoding; use PvmDataDefault, PvmDataRaw or PvmDataInPlace",
                        encoding);
 }
 

@@ -308,10 +308,10 @@ static COLD void explain_error(const struct call *call, const struct series *ser
     if (run_is_loss(status))
         explain_member(status, tid, call->name, "was lost or has ended before its turn",
                        series->is_frozen
-                           ? "a frozen group cannot go on without it, so the survivors must join a "
-                             "new one"
-                           : "the survivors can go on without it, but some may have finished this "
-                             "call, so all must first " HOW_TO_RESUME);
+                           ? "a frozen group cannot continue without it, so the survivors must "
+                             "join a new one"
+                           : "the survivors can continue without it, but some may have finished "
+                             "this call, so all must first " HOW_TO_RESUME);
     else if (status == RUN_APART)
         explain_member(PvmMismatch, 0, call->name,
                        "repeats a call that has failed, but the members have not all finished the "
@@ -324,7 +324,9 @@ static COLD void explain_error(const struct call *call, const struct series *ser
         explain_member(status, 0, call->name, "has longs of 32 bits, and a value does not fit",
                        "pass PVM_INT64 or PVM_UINT64");
     else if (status == PvmNoInst)
-        explain_member(status, 0, call->name, "has gone and left a gap between the instances",
+        explain_member(status, 0, call->name,
+                       "has gone and left a gap between the numbers of the "
+                       "members",
                        series->is_frozen ? "fill it before pvm_freezegroup()"
                                          : "let another task join in its place");
     else if (status == PvmBadParam && plan_is_uneven(call->operation))
@@ -341,8 +343,8 @@ static COLD void warn_of_exit(struct series *series)
     char text[REASON_BYTES];
     snprintf(text, sizeof(text),
              "t%x of group \"%.200s\" has called pvm_exit() before its turn, so the result of "
-             "pvm_allreduce() or its kin lacks its part; all members must make the call, or first "
-             "call pvm_lvgroup()",
+             "pvm_allreduce() or a similar call lacks its part; all members must make the call, or "
+             "first call pvm_lvgroup()",
              (unsigned)series->exited, series->name);
     if (!atomic_flag_test_and_set(&has_warned))
         pvmi_group_warn(text);
@@ -356,8 +358,8 @@ static int attempt_call(const struct call *call, struct series *series)
     const char *reason = NULL;
     const int status = prepare_view(series, &failure);
     if (status == PvmNotImpl)
-        explain_member(status, 0, call->name, "or its daemon is of an earlier build of PVM",
-                       "this call needs the present one in all members and hosts");
+        explain_member(status, 0, call->name, "or its daemon is from an earlier build of PVM",
+                       "this call needs the present build in all members and hosts");
     if (status < 0)
         return status == PvmNoMem ? pvmi_group_abandon() : status;
     if (failure.status == 0)

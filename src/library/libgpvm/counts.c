@@ -25,7 +25,7 @@ static const char *find_invalid_argument(const struct call *call, int members)
         return "the tag must be at least 0";
     if ((!call->data && call_data_items(call, members) > 0) ||
         (!call->result && call_result_items(call, members) > 0))
-        return "the data or the result is NULL, but must be memory unless its counts are 0";
+        return "the data or the result is NULL, but must point to memory unless its counts are 0";
     return NULL;
 }
 
@@ -38,6 +38,7 @@ int counts_check(const struct call *call, const struct circle *circle, const cha
     const int given = call->operation == PLAN_ALLTOALLV ? call->data_counts[own] : call->count;
     if (given == call->counts[own])
         return 0;
-    *reason = "this task gives itself another count than it expects; the counts are by instance";
+    *reason = "this task gives itself another count than it expects; the counts are in the order "
+              "of the members' numbers";
     return PvmMismatch;
 }

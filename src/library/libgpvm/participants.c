@@ -165,10 +165,10 @@ COLD void explain_member(int status, int tid, const char *name, const char *what
 static const char *remedy_for_loss(const struct participants *participants, int tid)
 {
     if (participants->group.is_frozen)
-        return "a frozen group cannot go on without it, so the survivors must join a new one";
+        return "a frozen group cannot continue without it, so the survivors must join a new one";
     if (tid == participants->root)
         return "it was the root, so the survivors must choose another";
-    return "the parts of this call are used up, so all survivors must repeat it, also those that "
+    return "the parts of this call are consumed, so all survivors must repeat it, also those that "
            "got no error";
 }
 
@@ -206,10 +206,13 @@ COLD void explain_failure(const struct participants *participants, const char *n
     else if (status == PvmNoMem && failure->tid)
         explain_member(status, failure->tid, name,
                        "had no memory for the call, or its partner had none",
-                       "the call is used up, so all members must repeat it or none");
+                       "the call counts as made, so either all members or no member must repeat "
+                       "it");
     else if (status == PvmOverflow)
-        explain_member(status, failure->tid, name, "has an integer that does not fit its taker",
-                       "pass the same type in all members, and mind that a long may have 32 bits");
+        explain_member(status, failure->tid, name,
+                       "has an integer that does not fit the "
+                       "receiver's type",
+                       "pass the same type in all members, and note that a long may have 32 bits");
     else if (status == PvmNoInst)
         explain_member(status, failure->tid, name, "has gone, and the root has found a gap",
                        "let another task join in its place");
@@ -221,7 +224,7 @@ COLD void explain_gap(const struct participants *participants, const char *name,
     const int lost = participants_failure(participants).status;
     char text[REASON_BYTES];
     snprintf(text, sizeof(text),
-             "instance %d of group \"%.200s\" is free because a member %s, and a gather or scatter "
+             "number %d of group \"%.200s\" is free because a member %s, and a gather or scatter "
              "allows no gap; %s",
              instance, name, has_lost ? "was lost" : "has gone",
              participants->group.is_frozen ? "fill it before pvm_freezegroup()"

@@ -24,7 +24,7 @@ COLD bool explain_arguments(int count, int type, int tag, bool has_memory, bool 
     else if (tag < 0)
         snprintf(cause, sizeof(cause), "the tag is %d, but must be at least 0", tag);
     else if (!has_memory)
-        snprintf(cause, sizeof(cause), "the data or the result is NULL, but must be memory");
+        snprintf(cause, sizeof(cause), "the data or the result is NULL, but must point to memory");
     else
         return false;
     pvmi_group_explain(PvmBadParam, cause);

@@ -197,7 +197,9 @@ static int keep_region(void *data, int count, int type)
     if (status == PvmBadParam)
         explain_error(status, "give memory, a count of at least 0, and a type such as PVM_BYTE");
     if (status == PvmOutOfRes)
-        explain_error(status, "a member keeps at most %d regions; put small ones into one",
+        explain_error(status,
+                      "a member keeps at most %d regions; combine small regions into one "
+                      "region",
                       REGIONS_MAX);
     return status;
 }

@@ -84,7 +84,7 @@ static int check_sources(const struct recovery *recovery, char why[TEAM_REASON_B
     if (lost == 0)
         return 0;
     return text_put(STATUS_NO_DATA, why, TEAM_REASON_BYTES,
-                    "version %u of member%s %s%s is gone, because all members that held it were "
+                    "commit %u of member%s %s%s is gone, because all members that held a copy were "
                     "lost; start again, and raise PVM_COPIES or use more hosts",
                     recovery->team->version, lost > 1 ? "s" : "", seats,
                     lost > LOST_NAMED_MAX ? " and more" : "");

@@ -266,10 +266,10 @@ static int copy_items(struct regions *regions, const struct image *image, const 
         if (!fits || is_of_other_problem)
             text_put(
                 0, why, why_bytes,
-                "keeps %u of PVM_%s as region %zu, but its stored version has %u of PVM_%s; %s",
+                "keeps %u of PVM_%s as region %zu, but its last commit has %u of PVM_%s; %s",
                 region->count, type_names[region->type], number, stored, type_names[type],
-                fits ? "if the sizes of the problem have changed, start from the beginning; "
-                       "if only their limits have, add --checkpoint-force"
+                fits ? "if the sizes of your data have changed, start from the beginning; if only "
+                       "their limits have, add --checkpoint-force"
                      : "keep room for the largest size before pvm_recover()");
         if (!fits || (is_of_other_problem && head->shape))
             return STATUS_MISMATCH;
@@ -292,14 +292,14 @@ int regions_restore(struct regions *regions, const struct image *image, char *wh
     const size_t filled = settle_regions(regions);
     *why = '\0';
     if (!read_head(image, &head))
-        return text_put(STATUS_BAD_MSG, why, why_bytes, "has a stored version that is damaged");
+        return text_put(STATUS_BAD_MSG, why, why_bytes, "has a damaged copy of its last commit");
     if (regions->is_loose)
         return 0;
     if (head.count != regions->count && head.filled != filled)
         return text_put(
             STATUS_MISMATCH, why, why_bytes,
-            "keeps %zu regions, but its stored version has %zu; call pvm_keep() for all "
-            "of them before the first pvm_recover()",
+            "keeps %zu regions, but its last commit has %zu; call pvm_keep() for all of them "
+            "before the first pvm_recover()",
             regions->count, head.count);
     return copy_items(regions, image, &head, why, why_bytes);
 }

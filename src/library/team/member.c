@@ -114,7 +114,8 @@ static int handle_failure(struct member *member, int status)
         return status;
     if (status == STATUS_NO_MEM)
         return give_up(member, status,
-                       "has no memory for the copies of the state; a member needs room for three");
+                       "has no memory for the copies of the state; a member needs room for three "
+                       "copies");
     if (status != STATUS_REVOKED)
         return give_up(member, status, "could not exchange the copies of the state");
     member->phase = PHASE_VERDICT;
@@ -313,7 +314,7 @@ static int collect_votes(struct member *member)
     if (copies->seat > 0)
         return GOES_ON;
     if (sum->oldest != sum->newest) {
-        str_format(why, sizeof(why), "finds that the members begin with the versions %u and %u",
+        str_format(why, sizeof(why), "finds that the members begin with the commits %u and %u",
                    sum->oldest, sum->newest);
         return give_up(member, STATUS_MISMATCH, why);
     }
@@ -342,8 +343,8 @@ static int accept_verdict(struct member *member, const struct wire_team *team)
     member->decisions = team->decisions;
     if (team->verdict < 0)
         return text_put(team->verdict, member->reason, sizeof(member->reason),
-                        "a message between members was sent and not received, so no version was "
-                        "made; receive all before pvm_commit()");
+                        "a message between members was sent and not received, so no commit was "
+                        "made; receive all messages before pvm_commit()");
     note_progress(member, team);
     copies_adopt(&member->copies);
     if (!member->join)
@@ -354,7 +355,7 @@ static int accept_verdict(struct member *member, const struct wire_team *team)
         !member->has_warned) {
         member->has_warned = true;
         member->port->warn(member->context, "all members are on one host, so the team does not "
-                                            "survive the loss of that; add a host");
+                                            "survive the loss of that host; add a host");
     }
     return member->join ? (int)member->copies.seat : (int)member->version;
 }
@@ -417,7 +418,7 @@ int member_advance(struct member *member)
         return member->end;
     if (!member->join && !member->was_whole)
         return text_put(STATUS_NOT_IN_GROUP, member->reason, sizeof(member->reason),
-                        "this task is no member; call pvm_recover() first");
+                        "this task is not a member; call pvm_recover() first");
     while (status == GOES_ON)
         status = phases[member->phase](member);
     return status;

@@ -103,7 +103,8 @@ static bool ends_with_hostfile(const char *hostfile, char **words)
             out_explain("a command cannot follow the hostfile; write `pvm %s </dev/null` first, "
                         "and then `pvm %s`", hostfile, *words);
         else
-            out_explain("\"%s\" is a word too many; there is one hostfile, %s", *words, hostfile);
+            out_explain("\"%s\" is a word too many; pvm takes only one hostfile, which is %s",
+                        *words, hostfile);
         return false;
     }
     return true;
@@ -352,8 +353,8 @@ static bool is_unwanted_root(void)
     if (geteuid() != 0 || settings_is_on(SETTING_PVM_ALLOW_ROOT))
         return false;
     fprintf(stderr,
-            "pvm: not started: you are root. A virtual machine belongs to an ordinary user; "
-            "set PVM_ALLOW_ROOT=1\nif you want one of root's all the same.\n");
+            "pvm: not started: you are root. A virtual machine belongs to an ordinary user; set "
+            "PVM_ALLOW_ROOT=1\nif you really want a virtual machine for root.\n");
     return true;
 }
 

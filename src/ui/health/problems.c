@@ -146,8 +146,8 @@ static void find_stalled_paths(const struct survey *survey, struct problems *pro
             return;
         strbuf_addf(&problem->title, "host %s waits for a file system", host->name);
         strbuf_addf(&problem->text,
-                    "It has waited %s for %s. Work that needs this path goes on when its "
-                    "server or disk answers.",
+                    "It has waited %s for %s. Work that needs this path continues when its server "
+                    "or disk answers.",
                     duration_text(host->stalled_s, since), host->stalled_path);
     }
 }
@@ -192,7 +192,7 @@ static void find_deadlocks(const struct survey *survey, struct problems *problem
 /* The daemon reports every collective call without a root as "allreduce". */
 static void name_call(struct strbuf *text, const char *call)
 {
-    strbuf_addf(text, "pvm_%s%s", call, str_equal(call, "allreduce") ? " or its kin" : "");
+    strbuf_addf(text, "pvm_%s%s", call, str_equal(call, "allreduce") ? " or a similar call" : "");
 }
 
 /* Each call of a group counts its own arrivals. */
@@ -227,7 +227,7 @@ static void describe_barrier(const struct survey *survey, struct facts *facts,
         name_call(&problem->title, call);
         strbuf_addf(&problem->title, " waits for members of \"%s\"", group);
     }
-    strbuf_addf(&problem->text, "%.0f of %.0f have come. %s", facts_number(facts, "came", 0),
+    strbuf_addf(&problem->text, "%.0f of %.0f have arrived. %s", facts_number(facts, "came", 0),
                 facts_number(facts, "count", 0),
                 problem->tid_count ? "Missing: " : "The group has too few members");
     name_tasks(survey, problem);
@@ -335,7 +335,7 @@ static void find_lost_runs(const struct survey *survey, struct problems *problem
             continue;
         if (run->is_interrupted) {
             strbuf_addf(&problem->title, "run %s is interrupted", run->name);
-            strbuf_addf(&problem->text, "It has no controller; `pvm runs %s resume` goes on.",
+            strbuf_addf(&problem->text, "It has no controller; `pvm runs %s resume` resumes it.",
                         run->name);
             continue;
         }

@@ -81,9 +81,9 @@ void want_describe(struct facts *facts, char *text, size_t size_bytes)
         str_format(text, size_bytes, "waits for the answer to %s%s%s", call,
                    owes ? ", owed by " : "", owes ? owes : "");
     } else if (context < 0) {
-        str_copy(text, size_bytes, "waits inside of a call of PVM");
+        str_copy(text, size_bytes, "waits inside a call of PVM");
     } else {
-        size_t used = str_format(text, size_bytes, "waits for a message of %s, ",
+        size_t used = str_format(text, size_bytes, "waits for a message from %s, ",
                                  from ? from : "anybody");
         used += tag < 0 ? str_format(text + used, size_bytes - used, "any tag")
                         : str_format(text + used, size_bytes - used, "tag %.0f", tag);
@@ -96,7 +96,7 @@ const char *state_words(const char *state)
 {
     static const char *const states[][2] = {
         {"runs", "runs code of its own"},
-        {"sends", "sends more than is taken: its messages wait for their receivers"},
+        {"sends", "sends more than is received: its messages wait for their receivers"},
         {"starts", "is being started"},
         {"starting", "is being started"},
         {"in PVM", "exchanges messages"},
@@ -126,7 +126,7 @@ void team_describe(struct facts *team, struct strbuf *text)
     const char *waits_for = facts_text(team, "waits_for", "");
     const double recoveries = facts_number(team, "recoveries", 0);
     const bool is_whole = str_equal(state, "whole"), is_closed = str_equal(state, "closed");
-    strbuf_addf(text, "\"%s\" of %.0f %s%s at version %.0f", facts_text(team, "team", ""),
+    strbuf_addf(text, "\"%s\" of %.0f %s%s at commit %.0f", facts_text(team, "team", ""),
                 facts_number(team, "size", 0), str_equal(state, "failed") ? "has " : "is ", state,
                 facts_number(team, "version", 0));
     if (recoveries > 0 && (is_whole || is_closed))

@@ -32,7 +32,7 @@ static const char *remedy_for(int failure)
 {
     switch (failure) {
     case ENOENT:
-        return "make its directory first";
+        return "make its folder first";
     case EEXIST:
         return "remove it, or name another file";
     case ENOSPC:

@@ -141,7 +141,7 @@ enum action_result action_run(struct word_list *words, bool wants_text, struct s
         if (str_equal(words->words[0], commands[i]))
             return i ? run_console(words, wants_text, output)
                      : spawn_tasks(words, wants_text, output);
-    strbuf_addf(output, "\"%s\" is no action of this page; use one of:", words->words[0]);
+    strbuf_addf(output, "\"%s\" is not an action of this page; use one of:", words->words[0]);
     for (size_t i = 0; i < ARRAY_LEN(commands); i++)
         strbuf_addf(output, " %s", commands[i]);
     return ACTION_INVALID;

@@ -208,7 +208,7 @@ static const char *examine_daemon(int tid)
     facts_fini(&facts);
     char *slash = strrchr(daemon_folder, '/');
     if (!slash || pvm_inquire("tasks", tid, 1, NULL) < 0)
-        return "the daemon is of an older release; halt and start it again";
+        return "the daemon runs an older release; halt and start it again";
     *slash = '\0';
     return NULL;
 }
@@ -330,7 +330,7 @@ static void show_new_address(bool opens_browser)
     struct address fresh = address;
     access_make_token(fresh.token);
     address_show(&fresh, opens_browser);
-    printf("The address is good once, within %d s. Enter makes a new one; Ctrl-C ends.\n",
+    printf("The address is valid once, within %d s. Enter makes a new address; Ctrl-C ends.\n",
            TOKEN_LIFE_S);
 }
 
@@ -378,7 +378,7 @@ int main(int argc, char **argv)
     const int claim = model.tid ? address_claim(&address) : 0;
     if (claim > 0) {
         address_show(&address, !options.has_no_browser);
-        printf("pvm web already runs. The address is good once, within %d s.\n", TOKEN_LIFE_S);
+        printf("pvm web already runs. The address is valid once, within %d s.\n", TOKEN_LIFE_S);
     }
     if (claim != 0)
         return claim < 0 ? 1 : 0;

@@ -210,7 +210,7 @@ static const char *retry_jobs(struct attached *run, uint64_t id)
     const struct pvmjobs_status *status = pvmjobs_find(dispatch->queue, id);
     if (id == PVMJOBS_ALL ? aside_before > 0
                           : status && ((const struct job *)status->job.data)->is_noted)
-        return "that is queued again already, to see whether a host is to blame";
+        return "that job is queued again already, to see whether its host is the cause";
     if (run_status->publisher->tally.failed > kept_before + aside_before)
         return "it has kept the inputs of its first failures only; use --log and --resume-failed";
     if (id == PVMJOBS_ALL)

@@ -105,7 +105,7 @@ static void give_up_if_due(struct controller *run)
 {
     if (!run->suspended_daemon || now_us() < run->give_up_us)
         return;
-    display_say(run->display, "the hosts do not answer, so the virtual machine is started anew");
+    display_say(run->display, "the hosts do not answer, so the virtual machine is started again");
     kill(run->suspended_daemon, SIGKILL);
     run->suspended_daemon = 0;
 }
@@ -201,7 +201,7 @@ static bool expects_workers(const struct controller *run)
 static const char *remedy_for_hosts(const struct options *options)
 {
     if (options->hosts.length + options->hostfiles.length > 0)
-        return "; mend what keeps the named hosts out, or name others";
+        return "; fix the problems of the named hosts, or name other hosts";
     return options->no_local ? "; add one with -H or -S" : "";
 }
 

@@ -725,7 +725,7 @@ void dispatch_give_up_hosts(struct dispatch *dispatch)
             continue;
         struct job *job = status->job.data;
         job->host = options->host_list.hosts[i].name.text;
-        give_up_job(dispatch, job, "the host is missing or unfit");
+        give_up_job(dispatch, job, "the host is missing or cannot run the job");
     }
 }
 

@@ -381,7 +381,7 @@ static void take_exit(struct gateway *gateway, int tid)
         host->workers--;
     if (host && member && member->is_foreign) {
         host->failures = MAX_OF(host->failures, QUICK_TRIES - 1);
-        host_failed(gateway, host, "its " WORKER_PROGRAM " is of another release, so it gets no "
+        host_failed(gateway, host, "its " WORKER_PROGRAM " runs another release, so it gets no "
                                    "jobs; install this version of PVM there");
     } else if (host && member) {
         host_failed(gateway, host, WORKER_PROGRAM " ended at once; see `pvm log`, and install the "

@@ -53,7 +53,8 @@ void pacing_begin(struct pacing *pacing)
     pacing_limit(pacing, &options->limits);
     if (options->limits.priority && !has_needs(pacing) && !limits_share(&options->limits, options))
         display_say(pacing->display, "--priority has no effect: with -j, -n or --nonall a run "
-                                     "waits for no other; --max-running limits one that does");
+                                     "waits for no other; to limit a run that does wait, use "
+                                     "--max-running");
 }
 
 void pacing_greet(const struct pacing *pacing, struct remote *remote)
@@ -86,7 +87,7 @@ static void tell_wait(const struct pacing *pacing)
                     "the jobs wait for resources that other runs have; `pvm runs` lists those");
     else
         display_say(pacing->display, "the jobs wait for processors that other runs have; `pvm "
-                                     "runs` lists those, and with -j N a run does not wait");
+                                     "runs` lists those runs, and with -j N a run does not wait");
 }
 
 void pacing_answer(struct pacing *pacing, uint64_t now_us, uint64_t *due_us)

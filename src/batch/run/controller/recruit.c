@@ -74,7 +74,7 @@ static int spawn_and_report(const struct options *options, int gateway, int host
     str_copy(reason, sizeof(reason), *pvm_reason() ? pvm_reason() : pvm_strerror());
     if (tids[started] == PvmNoFile)
         str_copy(reason, sizeof(reason), "the daemon finds no " WORKER_PROGRAM " beside its pvmd; "
-                                         "install this version of PVM there and start it anew");
+                                         "install this version of PVM there, and start it again");
     pvm_initsend(PvmDataDefault);
     pvm_pkint((int[]){host, wanted, started}, 3, 1);
     pvm_pkint(tids, started, 1);

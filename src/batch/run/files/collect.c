@@ -468,8 +468,8 @@ void collection_warn(struct collection *collection, bool has_succeeded, struct t
     if (!told->of_dropped && collection->dropped.length > 0) {
         told->of_dropped = true;
         record_put_note(batch,
-                        "job %" PRIu64 " wrote %.200s in its temporary folder, where such "
-                        "files are removed; name those to keep with --return",
+                        "job %" PRIu64 " wrote %.200s in its temporary folder, where such files "
+                        "are removed; name the files that you want to keep with --return",
                         collection->job->number, collection->dropped.text);
     }
     if (!told->of_removed)

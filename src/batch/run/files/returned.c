@@ -25,7 +25,7 @@ enum sideline { SIDELINE_TAKEN, SIDELINE_SHARED, SIDELINE_COMMON, SIDELINE_FAILE
 static const struct {
     const char *suffix, *cause, *remedy;
 } sidelines[SIDELINE_COUNT] = {
-    {"job", "the file of that name here has changed meanwhile or is no plain file", ""},
+    {"job", "the file of that name here has changed meanwhile or is not a plain file", ""},
     {"job", "that name was written before in this run", "; give each job a name of its own"},
     {"job", "jobs on this computer may overwrite that name", "; give each job a name of its own"},
     {"failed", "it has failed", ""}};
@@ -75,7 +75,8 @@ static void report_sideline(const struct unpacking *unpacking, enum sideline sid
                 unpacking->job->binding.number, unpacking->receiver.path.text, unpacking->job->host,
                 sidelines[sideline].cause, other, sidelines[sideline].remedy);
     if (counts[sideline] == TOLD_MAX)
-        display_say(unpacking->to->display, "further files are stored so without a word");
+        display_say(unpacking->to->display, "further files are stored in this way without a "
+                                            "warning");
 }
 
 /* Moves our file to |prefix|NAME.earlierN, which it writes to |other|, and gives the name to the
@@ -114,7 +115,8 @@ static int displace_earlier(struct unpacking *unpacking)
                     "written under that name is now %s",
                     job, receiver->path.text, unpacking->job->host, other);
     if (count == TOLD_MAX)
-        display_say(unpacking->to->display, "further files are moved so without a word");
+        display_say(unpacking->to->display, "further files are moved in this way without a "
+                                            "warning");
     return 0;
 }
 
@@ -257,7 +259,8 @@ static void report_replacement(const struct unpacking *unpacking)
                     "job %" PRIu64 " has failed, and its %s replaces the one from before the run",
                     unpacking->job->binding.number, unpacking->receiver.path.text);
     if (count == TOLD_MAX)
-        display_say(unpacking->to->display, "further files are replaced so without a word");
+        display_say(unpacking->to->display, "further files are replaced in this way without a "
+                                            "warning");
 }
 
 /* The job's input must not be lost before its successor is on the disk. */

@@ -401,8 +401,8 @@ static void explain_file_failure(struct scratch *scratch)
         return;
     if (errno == EEXIST)
         text_fail(scratch->problem,
-                  "it has another %s, which is not overwritten; remove that there, or send the "
-                  "file under a relative path and without --workdir",
+                  "it has another %s, which is not overwritten; remove that file there, or send "
+                  "yours under a relative path and without --workdir",
                   path);
     else
         fail_to_write(scratch->problem, path);

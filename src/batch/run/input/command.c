@@ -172,7 +172,7 @@ static void warn_of_words(const struct options *options, struct display *display
     if (word)
         display_say(display,
                     "the program gets \"%.80s\" as an argument; --shell lets a shell read it, as "
-                    "GNU parallel does, and -q says that an argument is meant",
+                    "GNU parallel does, and -q confirms that you mean an argument",
                     word);
     if (template->mark.length > 0 && !template->hides_braces && has_braces(template))
         display_say(display,
@@ -214,7 +214,7 @@ static void check_unread_input(const struct options *options, struct display *di
     if (options->has_short_copies && descriptor_has_own_input())
         text_fail(error,
                   "-n starts copies, which do not read standard input; --max-args %u is the -n of "
-                  "xargs and GNU parallel, and --copies %u says that copies are meant",
+                  "xargs and GNU parallel, and --copies %u confirms that you mean copies",
                   options->copies, options->copies);
     else if (!options->is_quiet && descriptor_may_have_input())
         display_say(display,
@@ -230,7 +230,7 @@ void command_prepare(struct options *options, struct display *display, struct st
     warn_of_words(options, display);
     if (options->adds_local)
         display_say(display, "this computer gets jobs too, unlike with GNU parallel; add "
-                             "--no-local, or : to the hosts");
+                             "--no-local to prevent that, or add : to the hosts to confirm it");
     if (!options->ignores_defaults && !options->copies)
         warn_of_defaults(display);
     WORDS_EACH(word, &options->template.words)

@@ -54,7 +54,7 @@ static void warn_of_lines(const struct input *input, char **word)
     if (is_source_mark(word[-1]) && (!word[1] || is_source_mark(word[1])) && strchr(*word, '\n') &&
         !options->is_gnu && !options->is_null && !options->delimiter.text)
         display_say(input->reader.display, "the word after ::: is one input; -d '\\n' makes one of "
-                    "each line, as GNU parallel does, and -0 says that one is meant");
+                    "each line, as GNU parallel does, and -0 confirms that you mean one input");
 }
 
 static void add_sources(struct input *input)

@@ -125,11 +125,11 @@ static bool is_skipped(struct source *source, const char *line)
     if (source->is_linked || source->is_paired)
         warn_once(source, &source->has_told_shift,
                   "blank lines are skipped, so later lines are paired with other inputs; "
-                  "--keep-empty keeps the pairs as GNU parallel does, and -r says that this is "
-                  "meant");
+                  "--keep-empty keeps the pairs as GNU parallel does, and -r confirms that you "
+                  "mean this");
     else if (options->template.words.length > 0)
         warn_once(source, &reader->has_told_blank,
-                  "blank lines are skipped; -r says that this is meant, and --keep-empty runs "
+                  "blank lines are skipped; -r confirms that you mean this, and --keep-empty runs "
                   "them as GNU parallel does");
     return true;
 }
@@ -149,7 +149,7 @@ static const char *join(struct source *source, const char *line)
         text_cut(&source->row, 0);
     text_addf(&source->row, "%s%s", line, source->is_row_open && !by_blanks ? "\n" : "");
     if (source->row.length > LINE_BYTES_MAX)
-        source_fail(source, "this row goes on for over 4 MiB; is a quotation mark not closed?");
+        source_fail(source, "this row is longer than 4 MiB; is a quotation mark not closed?");
     return source->is_row_open ? NULL : source->row.text;
 }
 
@@ -247,8 +247,8 @@ void source_split(struct source *source, const char *row, struct strbuf *values)
         return;
     if (!reader->options->is_csv && columns_are_quoted(&reader->columns, row))
         warn_once(source, &reader->has_told_quotes,
-                  "quotes enclose a column, where GNU parallel keeps them; --csv says that this "
-                  "is meant");
+                  "quotes enclose a column, where GNU parallel keeps them; --csv confirms that you "
+                  "mean this");
     check_width(source,
                 &(struct strbuf){.text = values->text + start, .length = values->length - start});
 }

@@ -134,7 +134,7 @@ static int open_file(struct splitter *splitter, const char *path, uint64_t *size
     struct stat status;
     const bool is_there = stat(path, &status) == 0;
     if (str_equal(path, "-") || (is_there && !S_ISREG(status.st_mode) && !S_ISBLK(status.st_mode)))
-        return text_fail(splitter->error, "%s is no plain file; give it to --pipe by <", path);
+        return text_fail(splitter->error, "%s is not a plain file; give it to --pipe by <", path);
     const int fd = open(path, O_RDONLY | O_CLOEXEC);
     const off_t end = fd < 0 ? -1 : lseek(fd, 0, SEEK_END);
     *size_bytes = (uint64_t)MAX_OF(end, 0);

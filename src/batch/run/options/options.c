@@ -450,7 +450,7 @@ static const char *find_conflict(const struct options *options)
          options->template.words.length == 0))
         return "--once runs a command as one job; give it a command, and no inputs, {} or -n";
     if (options->prints_name && !options->detaches)
-        return "--print-name is for a run that goes on by itself; add --detach";
+        return "--print-name is only for a detached run; add --detach";
     if (options->copies && options->template.words.length == 0)
         return "-n needs a program: pvm run -n 4 ./program";
     if (options->copies && (options->resumes || options->tries > 1))
@@ -463,7 +463,7 @@ static const char *find_conflict(const struct options *options)
     if (options->copies && options->limits.max_running)
         return "the copies of -n run together; leave out --max-running";
     if (options->only_hosts && options->hosts.length + options->hostfiles.length == 0)
-        return "--only-hosts needs hosts; name them by -S or -H, and this computer as :";
+        return "--only-hosts needs hosts; name them with -S or -H, and write : for this computer";
     if (options->header_lines > 1 && !options_have_blocks(options))
         return "without --pipe a header is one line; write --header :";
     if (!options->log && (options->resumes_failed || (options->resumes && !options->results)))

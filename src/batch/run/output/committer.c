@@ -240,7 +240,7 @@ static void await_end(struct committer *committer)
         text_fail(committer->log->error, "%.*s", (int)got, text);
     else if (status != 0)
         text_fail(committer->log->error, "the process that logs the jobs was killed; the same "
-                                         "command with --resume goes on");
+                                         "command with --resume runs the remaining jobs");
 }
 
 /* Frees |body|. */

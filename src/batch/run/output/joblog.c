@@ -170,7 +170,8 @@ static void warn_if_written(struct joblog *log, int fd)
     struct stat status;
     if (fstat(fd, &status) == 0 && S_ISREG(status.st_mode) && status.st_size > 0)
         text_fail(&log->remark, "the earlier run ended suddenly, and its output cannot be cut back "
-                                "to the log: it may have torn lines, NUL bytes or jobs twice");
+                                "to the log: it may have incomplete lines, NUL bytes or jobs "
+                                "twice");
 }
 
 /* Others may have appended to standard output, but not to a table. */

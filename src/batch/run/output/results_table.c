@@ -103,8 +103,8 @@ void results_table_check(struct results_table *table, uint64_t job_count)
         fail_to_write(printer->error, table->path);
     else if (*end)
         display_say(printer->display,
-                    "the last row of %s was cut short and stays so; to repeat its job, remove the "
-                    "row and the job's line in %s",
+                    "the last row of %s was cut short and stays incomplete; to repeat its job, "
+                    "remove the row and the job's line in %s",
                     table->path, log);
     if (*end != '\0')
         rows++;

@@ -154,7 +154,7 @@ static void await_hosts(const struct named_hosts *hosts)
         poll(NULL, 0, ADDING_PAUSE_MS);
     WORDS_EACH(name, &names)
         if (pvm_mstat((char *)name) != PvmOk)
-            say_line(hosts, "host \"%s\" was being added, but has not come; see `pvm log`", name);
+            say_line(hosts, "host \"%s\" was being added, but has not joined; see `pvm log`", name);
     strbuf_fini(&names);
 }
 

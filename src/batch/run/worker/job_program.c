@@ -387,7 +387,8 @@ bool job_program_check(struct job_program *program, struct workplace *place, int
         return false;
     if (provide_first((struct request){program, place, gateway, .batch = batch}, true))
         record_put_note(batch,
-                        "%s has changed; the jobs go on with a copy of the build that the run has",
+                        "%s has changed; the jobs continue with a copy of the build that the run "
+                        "has",
                         place->setup.program.text);
     return true;
 }

@@ -235,7 +235,7 @@ static void find_program(struct workplace *place, const char *name)
     } else {
         text_fail(&place->problem, "there is no program %s; %s", name,
                   program_interpreter_folder(name)
-                      ? "install it there: an interpreter or a venv does not travel"
+                      ? "install it there: PVM does not send an interpreter or a venv"
                       : "install it there, or send it with --copy");
     }
 }

@@ -55,10 +55,11 @@ static void judge_run(const struct found *run, const struct locator *named, cons
     if (!run && sweep_is_fresh(folder))
         text_fail(reason, "may be starting");
     if (!run && sources.length == 0)
-        text_fail(reason, "has neither card nor journal; remove it unless it is yours");
+        text_fail(reason, "has neither a description of a run nor a journal; remove it unless it "
+                          "is yours");
     WORDS_EACH(source, &sources) {
         if (!run && !str_equal(source, REGISTRY_FIRST_SOURCE))
-            text_fail(reason, "has a journal, but no card that this release reads");
+            text_fail(reason, "has a journal, but no description that this release reads");
         else if (run && reason->length == 0)
             judge_journal(&run->locator, source, reason);
     }

@@ -158,21 +158,21 @@ const char *spec_problem(const struct options *options)
                "input with split(1), and send the parts with --transfer";
     if (options->copies)
         return "the copies of -n cannot start again one by one; `pvm spawn` starts programs that "
-               "outlive the terminal";
+               "continue without the terminal";
     if (options->watches)
         return "it has no terminal for --watch; `pvm runs NAME follow` prints its lines";
     if (options->is_nonall)
         return "a job of --nonall belongs to one host; run it without --detach";
     if (options->resumes)
-        return "a detached run has a journal in place of --resume; `pvm runs NAME resume` takes it "
-               "up again, and `pvm runs NAME retry` repeats its failed jobs";
+        return "a detached run has a journal in place of --resume; `pvm runs NAME resume` resumes "
+               "it, and `pvm runs NAME retry` repeats its failed jobs";
     if (options->log && *options->log == '+')
         return "each fetch writes the whole log, so it cannot append; leave out the + of --log";
     if (is_stream(options->log) || is_stream(options->results))
         return "nobody would read --log or --results there; name a file";
     if (options->daemon_words.length > 0)
-        return "a run that is taken up again would lack --slurm and other options of the daemon; "
-               "start the virtual machine with them first, as in `pvm --slurm 8`";
+        return "a resumed run would lack --slurm and other options of the daemon; start the "
+               "virtual machine with them first, as in `pvm --slurm 8`";
     return NULL;
 }
 

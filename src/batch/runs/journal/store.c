@@ -223,7 +223,7 @@ static int check_header(struct store *store, enum store_mode mode, struct strbuf
     struct rd header = rd_init(bytes, (size_t)MAX_OF(got, 0));
     const uint32_t version = journal_read_header(&header);
     if (version == 0)
-        return text_fail(error, "%s is no journal of a run; remove it", store->path);
+        return text_fail(error, "%s is not a journal of a run; remove it", store->path);
     if (version != JOURNAL_VERSION)
         return text_fail(error,
                          "%s has version %u of the journal, and this PVM reads %d; use the "

@@ -20,7 +20,7 @@ static int read_piece(struct replay *replay, struct strbuf *error)
         return -1;
     if (!request_is(&answer, ANSWER_PIECE))
         return text_fail(error,
-                         "%s goes on from an older journal than was read; repeat the command",
+                         "%s has resumed from an older journal than was read; repeat the command",
                          replay->client->name);
     const uint64_t limit = rd_u64(&answer.body);
     replay->limit = replay->limit ? replay->limit : limit;

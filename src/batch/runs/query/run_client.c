@@ -200,18 +200,18 @@ static void explain_absence(const struct run_client *client, struct strbuf *text
     const struct found *found = &client->found;
     const char *first = found->locator.holders[0], *second = found->locator.holders[1];
     if (signal_to_end())
-        text_fail(text, "interrupted; `pvm runs` shows whether %s goes on", client->name);
+        text_fail(text, "interrupted; `pvm runs` shows whether %s still runs", client->name);
     else if (found->finding == FOUND_LEADERLESS)
         text_fail(text,
                   "%s has no controller, because its journal is on %s%s%s, where none can start; "
-                  "`pvm add %s` tries that host again, and `pvm runs %s resume --force` goes on "
-                  "from an older journal",
+                  "`pvm add %s` tries that host again, and `pvm runs %s resume --force` resumes "
+                  "the run from an older journal",
                   client->name, first, *second ? " and " : "", second, first, client->name);
     else if (found->remark.length > 0)
         text_fail(text, "%s", found->remark.text);
     else if (found->locator.id)
         text_fail(text,
-                  "no journal of %s is within reach; it was last on %s%s%s, so check that host, or "
+                  "no journal of %s can be reached; it was last on %s%s%s, so check that host, or "
                   "forget the run by `pvm runs %s remove --force`",
                   client->name, first, *second ? " and " : "", second, client->name);
     else
@@ -253,9 +253,9 @@ static void tell_wait(const struct run_client *client)
         explain_absence(client, &text);
     else
         text_addf(&text,
-                  "%s has no controller within reach, and this computer reaches no majority of "
-                  "its hosts; check these and the network, or go on without them by `pvm runs %s "
-                  "resume --force`",
+                  "%s has no controller that can be reached, and this computer reaches no majority "
+                  "of its hosts; check these and the network, or continue without them by `pvm "
+                  "runs %s resume --force`",
                   client->name, client->name);
     fprintf(stderr, "pvm run: %s; waiting\n", text.text);
     strbuf_fini(&text);

@@ -88,8 +88,7 @@ static void summarise_run(void *self, struct pvmjobs_summary *summary)
         summary->remark = run->awaiting.text.text;
     else if (!summary->remark && run->run_status->aside_count > 0)
         summary->remark = run_status_format(
-            run->run_status,
-            "%zu of its jobs failed and will count unless their host turns out to be to blame",
+            run->run_status, "%zu of its jobs failed and will count unless their host is the cause",
             run->run_status->aside_count);
 }
 

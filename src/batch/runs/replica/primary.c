@@ -361,7 +361,7 @@ static void take_request(struct primary *primary, int source)
             primary->read_us = now_us();
         need_memory(leader_appended(&primary->leader, source, length_of(primary)) == 0);
     } else {
-        static const char reason[] = "the controller is of another release; use that one here";
+        static const char reason[] = "the controller runs another release; use that release here";
         request_put(&answer, ANSWER_FAILED, 0, reason, strlen(reason));
     }
     if (answer.length > 0)
@@ -375,7 +375,7 @@ static void answer_append(void *context, int32_t tid, bool is_safe)
     const struct primary *primary = context;
     struct strbuf text = {0}, answer = {0};
     if (!is_safe)
-        text_addf(&text, "the order is not stored yet: %s", primary->trouble.text);
+        text_addf(&text, "the request is not stored yet: %s", primary->trouble.text);
     request_put(&answer, is_safe ? ANSWER_DONE : ANSWER_FAILED, 0, text.text, text.length);
     batch_send(tid, answer.text, answer.length);
     strbuf_fini(&text);

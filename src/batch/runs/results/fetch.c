@@ -364,8 +364,8 @@ int fetch_files(struct run_client *client, const struct spec *spec, const struct
         store_files(client, spec, known, &cursor, mode, error);
     else if (mode == FETCH_ALL)
         text_fail(error,
-                  "results are being fetched to %s just now; name another folder, "
-                  "or wait until the run is over",
+                  "results are being fetched to %s just now; name another folder, or wait until "
+                  "the run has ended",
                   folder);
     close(cursor.fd);
     return text_status(error);

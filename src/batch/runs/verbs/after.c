@@ -92,7 +92,7 @@ static void judge_predecessor(const struct predecessor *predecessor, bool may_wa
         text_addf(error, "no job has started: ");
         predecessor_explain(predecessor, error);
     } else if (verdict == PREDECESSOR_AWAITED && !may_wait) {
-        text_fail(error, "no job has started: it comes after %s, which has not come to its end",
+        text_fail(error, "no job has started: it comes after %s, which has not ended",
                   predecessor->name);
     }
 }
@@ -124,7 +124,7 @@ int after_prepare(const struct options *options, void (*wait)(const char *name),
         if (locator_name_is_valid(name))
             owes_files[i] = find_predecessor(&all[i], error);
         else
-            text_fail(error, "--after: \"%s\" is no name of a detached run", name);
+            text_fail(error, "--after: \"%s\" is not the name of a detached run", name);
         judge_predecessor(&all[i], true, error);
     }
     for (size_t i = 0; i < count && error->length == 0; i++) {
@@ -206,8 +206,8 @@ void after_update(struct session *session)
             fprintf(stderr, "pvm run: %s\n", look.error.text);
         else if (seen.state == PREDECESSOR_ABSENT && !session->after_pause_us)
             fprintf(stderr,
-                    "pvm run: %s waits for %s, which does not run; `pvm runs %s resume` "
-                    "takes that up\n",
+                    "pvm run: %s waits for %s, which does not run; `pvm runs %s resume` resumes "
+                    "that run\n",
                     session->client.name, seen.name, seen.name);
         if (predecessor_verdict(&seen) != PREDECESSOR_AWAITED)
             predecessor_put(&records, &seen);
@@ -231,7 +231,7 @@ int after_check(struct session *session)
             (seen.state == PREDECESSOR_REMOVED &&
              !fetch_is_at_origin(&session->client.found.locator)))
             continue;
-        text_addf(error, "%s cannot go on: ", session->client.name);
+        text_addf(error, "%s cannot continue: ", session->client.name);
         predecessor_explain(&seen, error);
         text_addf(error, ", unless `pvm runs %s set --no-after` drops that", session->client.name);
     }

@@ -124,7 +124,7 @@ static void tell_delivery(const struct replay *replay, const struct spec *spec,
         text_addf(text, "Its printed output waits on %s for `pvm runs %s fetch`. ",
                   run_client_host(client), client->name);
     if (run_client_missing(client))
-        text_addf(text, "%s is out of reach, and may have more of it. ",
+        text_addf(text, "%s cannot be reached, and may have more of it. ",
                   run_client_missing(client));
     if (text->length > 0)
         text_cut(text, text->length - 1); /* the blank behind the last sentence */

@@ -245,30 +245,31 @@ static void warn_of_place(const struct run_client *client)
         fprintf(stderr, "pvm run: %s\n", client->logout_warning);
     if (locator_burden(locator, controller) > 0 && !client->outlives_logout)
         fprintf(stderr,
-                "pvm run: the run stops with the daemon on %s; `pvm runs %s resume` then takes it "
-                "up again\n",
+                "pvm run: the run stops with the daemon on %s; `pvm runs %s resume` then resumes "
+                "it\n",
                 controller, locator->name);
     else if (locator_burden(locator, controller) > 0)
         fprintf(stderr,
-                "pvm run: the run outlives this terminal, but not this computer; after a reboot "
-                "`pvm runs %s resume` takes it up again\n",
+                "pvm run: the run continues without this terminal, but not this computer; after "
+                "a reboot `pvm runs %s resume` resumes it\n",
                 locator->name);
     else if (client->found.needs_origin)
         fprintf(stderr,
-                "pvm run: only %s can run the jobs, so the run stands still while that is closed; "
-                "give the servers what they lack, as with --copy and --transfer, and start it "
-                "again after `pvm runs %s remove --force`\n",
+                "pvm run: only %s can run the jobs, so the run pauses while that computer is "
+                "closed; give the servers what they lack, as with --copy and --transfer, and start "
+                "it again after `pvm runs %s remove --force`\n",
                 locator->origin, locator->name);
     else if (client->found.is_bridged)
         fprintf(stderr,
-                "pvm run: %s reaches other hosts only through %s, so the run may stand still while "
-                "that is closed; let UDP pass between the servers, as `pvm check` explains\n",
+                "pvm run: %s reaches other hosts only through %s, so the run may pause while that "
+                "computer is closed; let UDP pass between the servers, as `pvm check` explains\n",
                 controller, locator->origin);
     else if (!*standby || locator_burden(locator, standby) > 0)
         fprintf(stderr,
-                "pvm run: two hosts have no majority after a loss: the run stands still if %s is "
-                "lost, and also while this computer is closed, unless its daemon has PVM_MOBILE=1, "
-                "as one that --detach starts; a third host lets it survive the loss of any\n",
+                "pvm run: two hosts have no majority after a loss: the run pauses if %s is lost. "
+                "The run also pauses while this computer is closed, unless its daemon has "
+                "PVM_MOBILE=1; a daemon that --detach starts has that. With a third host, the run "
+                "survives the loss of any one host\n",
                 controller);
 }
 
@@ -479,8 +480,8 @@ static void check_alone(const struct run_client *client, bool is_forced, struct 
                   client->name, run_client_host(client), client->name);
     else if (missing && !is_forced)
         text_fail(error,
-                  "%s may still run on %s, which is out of reach; if that host is gone, `pvm runs "
-                  "%s resume --force` goes on from the journal on %s",
+                  "%s may still run on %s, which cannot be reached; if that host is gone, `pvm "
+                  "runs %s resume --force` resumes the run from the journal on %s",
                   client->name, missing, client->name, run_client_host(client));
 }
 

@@ -44,8 +44,8 @@ static bool halt_hopeless_daemons(struct run_client *client, struct strbuf *erro
         if (endpoint->daemon == DAEMON_WAITS && waits_in_vain(client, endpoint, &gone)) {
             if (!has_halted)
                 fprintf(stderr,
-                        "pvm run: the virtual machine of %s has lost its daemons on %s for good, "
-                        "as by a reboot; halting the rest of it\n",
+                        "pvm run: the virtual machine of %s has lost its daemons on %s, perhaps by "
+                        "a reboot; halting the rest of it\n",
                         client->name, gone.text);
             run_client_request(client, i, REQUEST_HALT, 0, &(struct record){0}, error);
             endpoint->daemon = DAEMON_NONE;
@@ -101,7 +101,7 @@ void restart_recover(void *context, struct strbuf *error)
         return;
     if (restart->aim < RESTART_PAUSED || !may_go_on(client, restart->has_halted))
         return;
-    fprintf(stderr, "pvm run: hosts of %s have restarted; taking it up from the journal on %s\n",
+    fprintf(stderr, "pvm run: hosts of %s have restarted; resuming it from the journal on %s\n",
             client->name, run_client_host(client));
     restart->has_halted = false;
     launch_again(client, false, restart->aim == RESTART_PAUSED, error);

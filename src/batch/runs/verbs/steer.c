@@ -168,7 +168,7 @@ static bool is_working(struct session *session)
 void steer_pause(struct session *session)
 {
     if (is_working(session))
-        give_to_all(session, JOURNAL_PAUSE, "", "no further job starts; the running ones go on");
+        give_to_all(session, JOURNAL_PAUSE, "", "no further job starts; the running jobs continue");
 }
 
 void steer_cancel(struct session *session)
@@ -199,7 +199,7 @@ void steer_resume(struct session *session)
                   "all jobs of %s have ended; `pvm runs %s retry` repeats those that failed",
                   client->name, client->name);
     else if (after_check(session) == 0)
-        give_to_all(session, JOURNAL_RESUME, "", "the jobs go on");
+        give_to_all(session, JOURNAL_RESUME, "", "the jobs continue");
 }
 
 void steer_retry(struct session *session)
@@ -324,7 +324,7 @@ static int check_drop(struct session *session, const struct catalog *fetched)
     if (results_table_is_named(&session->spec.options))
         return text_fail(session->error,
                          "each fetch writes the whole table of %s from its output; `pvm runs %s "
-                         "remove` frees the room at the end",
+                         "remove` frees the disk space at the end",
                          client->name, client->name);
     if (!run_client_is_live(client) && !catalog_is_over(fetched))
         return text_fail(session->error, "%s has no controller; `pvm runs %s resume` starts one",
@@ -368,7 +368,9 @@ void steer_drop(struct session *session)
         return;
     str_format(failure, sizeof(failure), DROP_FAILURE, catalog->drop_count);
     if (catalog->drop_count == fetched.drop_count)
-        text_fail(session->error, "the controller of %s is of an older release, which cannot drop",
+        text_fail(session->error,
+                  "the controller of %s runs an older release, which cannot drop "
+                  "results",
                   client->name);
     else if (str_has_prefix(strbuf_text(&catalog->note), failure))
         text_fail(session->error, "%s", catalog->note.text);

@@ -27,7 +27,7 @@ enum { END_PAUSE_MS = 100 };
 static void warn_if_outdated(const struct run_client *client)
 {
     if (run_client_missing(client))
-        fprintf(stderr, "pvm run: %s is out of reach, and may have more of %s than %s\n",
+        fprintf(stderr, "pvm run: %s cannot be reached, and may have more of %s than %s\n",
                 run_client_missing(client), client->name, run_client_host(client));
 }
 
@@ -40,7 +40,9 @@ static void set_exit_status(struct session *session, const struct catalog *catal
     session->status = outcome.exit_status;
     if (outcome.phase == PHASE_FINISHED)
         return;
-    text_addf(&text, "%s has stopped with %" PRIu64 " job%s left: %s; `pvm runs %s resume` goes on",
+    text_addf(&text,
+              "%s has stopped with %" PRIu64 " job%s left: %s; `pvm runs %s resume` resumes "
+              "it",
               name, catalog->open_count, catalog->open_count == 1 ? "" : "s",
               catalog->is_stopped ? strbuf_text(&catalog->reason) : "it has no controller", name);
     if (outcome.is_halted)
@@ -215,11 +217,11 @@ static void check_copies(const struct session *session)
     const char *missing = run_client_missing_copy(client, &session->replay.catalog);
     missing = missing ? missing : run_client_missing(client);
     if (missing && session->has_flag)
-        fprintf(stderr, "pvm run: %s is out of reach, and keeps its journal of %s\n", missing,
+        fprintf(stderr, "pvm run: %s cannot be reached, and keeps its journal of %s\n", missing,
                 client->name);
     else if (missing)
         text_fail(session->error,
-                  "%s has a journal on %s, which is out of reach; --force removes the others",
+                  "%s has a journal on %s, which cannot be reached; --force removes the others",
                   client->name, missing);
 }
 

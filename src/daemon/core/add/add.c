@@ -368,7 +368,8 @@ void add_started(struct node *node, const struct event *event)
         add_item_fail(node, item, event->status, why);
     } else if (!start_beside(node, item, why)) {
         const char *text = arena_format(
-            &node->scratch, "%s. To begin anew beside it, write id=NAME behind its name", why);
+            &node->scratch, "%s. To start a second virtual machine beside it, write id=NAME after "
+                            "the host's name", why);
         add_item_fail(node, item, event->status, text ? text : why);
     }
 }

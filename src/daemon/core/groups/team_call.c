@@ -25,7 +25,7 @@ static int32_t check_join(struct node *node, const struct asker *asker)
         return STATUS_DENIED;
     }
     if (task->team_revision) {
-        reason_tell(node, asker, "this task has left its team, and can join no other");
+        reason_tell(node, asker, "this task has left its team, and cannot join another team");
         return STATUS_ALREADY;
     }
     return STATUS_OK;
@@ -82,7 +82,7 @@ static void tell_whole(struct node *node, const struct task *task, const struct 
     if (owner_team_is_whole(node, task->child, team, seat))
         holders_keep_output(node);
     if (seat == 0 && *team->reason)
-        node_log(node, LOG_LEVEL_INFO, "team \"%s\": t%x goes on from version %u, since %s",
+        node_log(node, LOG_LEVEL_INFO, "team \"%s\": t%x resumes from commit %u, because %s",
                  team->name, task->tid, team->info.version, team->reason);
 }
 

@@ -370,7 +370,7 @@ static const char *why_not_one(const struct host_line *line)
         return line->count ? "several hosts in one word: put blanks between them" : "no host name";
     const struct host_spec *spec = line->specs;
     const bool has_prefix = spec->deferred || spec->duplicate_allowed || *spec->name == '*';
-    return has_prefix ? "* & $ and # are for host files only" : NULL;
+    return has_prefix ? "* & $ and # are for hostfiles only" : NULL;
 }
 
 int host_spec_parse(const char *text, struct host_spec *spec, char *error, size_t error_bytes)

@@ -113,8 +113,8 @@ void suspend_begin(struct node *node)
     suspension->probed = 0;
     suspension->left_ns = node->config.majority_wait_ns;
     node_log(node, LOG_LEVEL_WARN,
-             "no majority of the hosts that decide can be reached: the tasks here stand still "
-             "until one can");
+             "no majority of the voting hosts can be reached: the tasks here pause until a "
+             "majority can be reached");
     tell_tasks(node);
     accept_bare_links(node, true);
     probe_and_wait(node);
@@ -124,7 +124,7 @@ static void resume_tasks(struct node *node)
 {
     struct suspension *suspension = &node->suspension;
     node_log(node, LOG_LEVEL_INFO,
-             "a majority of the hosts can be reached again: the tasks here go on after %.1f s",
+             "a majority of the hosts can be reached again: the tasks here resume after %.1f s",
              seconds_of(node->now_ns - suspension->since_ns));
     suspension->is_on = false;
     timer_stop(node, &suspension->timer);
@@ -207,8 +207,8 @@ static void give_up(struct node *node)
 {
     if (most_voters_are_dead(node))
         node_log(node, LOG_LEVEL_ERROR,
-                 "the virtual machine is over: most of the hosts that decide are dead; start a "
-                 "new one with `pvm`");
+                 "the virtual machine has ended: most of the voting hosts are dead; start a new "
+                 "one with `pvm`");
     else
         node_log(node, LOG_LEVEL_ERROR,
                  "no majority of the hosts was reached for %.0f s: giving up, the tasks here end; "

@@ -50,7 +50,7 @@ void enrol_tell_suspension(struct node *node, const struct task *task)
     const char *text = is_on ? "this host reaches no majority of the virtual machine: its tasks "
                                "are stopped, and calls that need other hosts wait; check the "
                                "network, or end this host with `pvm halt`"
-                             : "this host reaches the virtual machine again and goes on";
+                             : "this host reaches the virtual machine again and resumes";
     const struct message message = {
         .type = TM_SUSPENDED,
         .tm_suspended = {.is_on = is_on, .text = task->was_forked ? "" : text}};

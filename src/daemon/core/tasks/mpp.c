@@ -259,7 +259,7 @@ const char *mpp_node_name(const struct node *node, struct pool_place place)
 static void fail_pool(struct node *node, const char *why)
 {
     node->mpp.state = MPP_BROKEN;
-    node_log(node, LOG_LEVEL_ERROR, "no compute nodes, %s; tasks can only run on this machine",
+    node_log(node, LOG_LEVEL_ERROR, "no compute nodes, %s; tasks can only run on this computer",
              why);
     for (struct wait *wait; (wait = first_waiting(node));)
         serve_spawn(node, wait, &(struct refusal){STATUS_OUT_OF_RES, why});

@@ -286,7 +286,7 @@ static void note_departure(struct teams *teams, struct team *team, uint32_t seat
         return;
     }
     str_format(team->reason, sizeof(team->reason),
-               "%s %s after version %u, which has closed the team; all must end with the same "
+               "%s %s after commit %u, which has closed the team; all must end with the same "
                "pvm_commit()",
                who, what, team->info.version);
     team->info.status = STATUS_NO_TASK;

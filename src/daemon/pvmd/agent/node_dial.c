@@ -30,7 +30,7 @@ const char *node_dial_init(struct node_dialer *dialer)
     dialer->secret.id = strtoull(key, &rest, 16);
     if (*rest != ' ' || str_from_hex(dialer->secret.key, SEAL_KEY_BYTES, rest + 1) < 0 ||
         !dialer->secret.crypto)
-        return "the token is damaged, or this machine cannot encrypt";
+        return "the token is damaged, or this computer cannot encrypt";
     dialer->secret.mode = (enum seal_mode)strtol(seal, &rest, 10);
     dialer->dead_after_ns = strtoull(rest, &rest, 10);
     const char *node = getenv("SLURMD_NODENAME");

@@ -57,8 +57,9 @@ static void explain_duplicate(const struct daemon *daemon, const char *line, str
     if (pid > 0)
         str_format(remedy, sizeof(remedy), "`kill %ld` on that host", pid);
     str_format(words, STARTER_WORDS_BYTES,
-               "it is in another virtual machine of yours, %.200s. To go on with that one, run "
-               "your script or command on that host; you lose its work and stored results by %s",
+               "it is in another virtual machine of yours, %.200s. To continue with that virtual "
+               "machine, run your script or command on that host; you lose its work and stored "
+               "results by %s",
                *reason ? reason : occupant_reason(OCCUPANT_IS_SILENT), remedy);
     event->text = words;
     event->is_occupied = true;

@@ -50,7 +50,7 @@ static void answer(struct lookup *lookup, const struct net_address *addresses, s
     event.address_count = count;
     if (count == 0 && !lookup->has_proxy) {
         str_format(words, sizeof(words), "%s: no address for \"%s\"; check the spelling%s, or "
-                                         "write ip=ADDRESS behind the name",
+                                         "write ip=ADDRESS after the name",
                    lookup->error, lookup->name, lookup->is_renamed ? " in ~/.ssh/config" : "");
         event.status = STATUS_NO_HOST;
         event.text = words;

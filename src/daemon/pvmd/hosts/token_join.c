@@ -40,11 +40,12 @@ static void nobody_answered(struct attempt *attempt, const char *what)
     const uint64_t now_s = clock_wall_us() / 1000000;
     char words[CONFIG_ERROR_BYTES];
     if (now_s > expires_s)
-        str_format(words, sizeof(words), "%s: the token expired %llu s ago by this machine's clock",
+        str_format(words, sizeof(words), "%s: the token expired %llu s ago by this computer's "
+                                         "clock",
                    what, (unsigned long long)(now_s - expires_s));
     else
         str_format(words, sizeof(words),
-                   "%s: is the token used, expired or damaged, or the master gone or out of reach? "
+                   "%s: is the token used, expired or damaged, or the master gone or unreachable? "
                    "A firewall must let UDP through: see PVM_PORTS in pvmd(8)",
                    what);
     end(attempt, words);

@@ -139,6 +139,6 @@ void daemon_event(struct daemon *daemon, const struct event *event)
 
 void daemon_give_up(struct daemon *daemon, const char *why)
 {
-    log_line(daemon->log, LOG_LEVEL_ERROR, "cannot go on: %s", why);
+    log_line(daemon->log, LOG_LEVEL_ERROR, "cannot continue: %s", why);
     begin_stop(daemon, 1);
 }

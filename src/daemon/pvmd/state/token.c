@@ -133,8 +133,8 @@ int token_load(const char *path, char *text, char error[TOKEN_ERROR_BYTES])
         return refuse(error, strerror(errno));
     int result = -1;
     if (fstat(fd, &status) < 0 || (S_ISREG(status.st_mode) && (status.st_mode & 077)))
-        refuse(error, "others may read the file, so the key in it is no secret; chmod 600, and "
-                      "think who may have read it");
+        refuse(error, "others may read the file, so the key in it is not secret; chmod 600, and "
+                      "consider who may have read it");
     else if (read_all(fd, text) < 0)
         refuse(error, strerror(errno));
     else

@@ -454,7 +454,7 @@ enum program_stored program_cache_open(struct program_draft *draft)
         discard_draft(draft, STORED_UNWRITTEN);
     }
     strbuf_addf(draft->cause, "%smake room there, or name a folder with XDG_CACHE_HOME",
-                draft->cause->length ? "; " : "no folder takes it; ");
+                draft->cause->length ? "; " : "no folder can store it; ");
     return STORED_NOWHERE;
 }
 

@@ -208,8 +208,8 @@ static COLD int explain_no_group(const char *name)
         str_format(who, sizeof(who), "t%x", gone);
     if (info->state != 0) /* else a task has just founded it */
         explain(PvmNoGroup,
-                "%s of group \"%s\" has left or was lost; a frozen group cannot go on without it, "
-                "so the others must join a new one",
+                "%s of group \"%s\" has left or was lost; a frozen group cannot continue without "
+                "it, so the others must join a new one",
                 who, name);
     return PvmNoGroup;
 }
@@ -647,8 +647,8 @@ int pvmi_group_check(const char *name)
     free(roll.tids);
     if (roll.status < 0)
         explain(roll.status,
-                "t%x of group \"%s\" was lost before its turn; replace it, or call again to go on "
-                "without it", (unsigned)roll.missing, name);
+                "t%x of group \"%s\" was lost before its turn; replace it, or call again to "
+                "continue without it", (unsigned)roll.missing, name);
     return result_quiet(status < 0 ? status : roll.status);
 }
 

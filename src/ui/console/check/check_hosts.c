@@ -190,7 +190,7 @@ static void examiner_main(const struct check_hosts *check, FILE *output)
 {
     const int status = check_facts_gather(check->private_name, check->usual_name, output);
     if (status < 0)
-        write_problems(output, "the check broke off", status, reason_lines());
+        write_problems(output, "the check was interrupted", status, reason_lines());
 }
 
 /* ---- in the console ---- */

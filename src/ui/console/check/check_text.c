@@ -117,7 +117,7 @@ static bool print_failed_link(const struct check_text *text)
 {
     print_stop(text, "udp");
     if (!has_value(text, "starter", "shell"))
-        return print_step(text, "ssh", RESULT_FAILED, "no login of ours can take the place of UDP");
+        return print_step(text, "ssh", RESULT_FAILED, "no ssh login of PVM can replace UDP");
     if (text->carry_refusal)
         return print_step(text, "ssh", RESULT_FAILED, "not tried, because %s forbids it",
                           text->carry_refusal);

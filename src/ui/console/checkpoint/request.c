@@ -146,16 +146,16 @@ static bool fits_checkpoint(const struct checkpoint_request *request,
     bool fits = false;
     if (!request->is_forced && (found->words.length != job->words.length ||
                                 memcmp(found->words.text, job->words.text, job->words.length) != 0))
-        out_explain("%s is of `%s`, not of `%s`; give that command, " OTHER_FOLDER ", or " FORCE,
-                    store->path, format_command(found, &found_command),
-                    format_command(job, &own_command));
+        out_explain(
+            "%s was made by `%s`, not by `%s`; give that command, " OTHER_FOLDER ", or " FORCE,
+            store->path, format_command(found, &found_command), format_command(job, &own_command));
     else if (found->size != job->size)
-        out_explain("%s is of %u tasks of %s, not of %u; write -np %u, or " OTHER_FOLDER,
+        out_explain("%s was made by %u tasks of %s, not by %u; write -np %u, or " OTHER_FOLDER,
                     store->path, (unsigned)found->size, found->words.text, (unsigned)job->size,
                     (unsigned)found->size);
     else if (!request->is_forced && !is_same_build(found->digest, job->digest, request->program))
-        out_explain("%s is of another program or build of `%s`: its file, script or libraries "
-                    "differ; " OTHER_FOLDER ", or " FORCE,
+        out_explain("%s was made by another program or build of `%s`: its file, script or "
+                    "libraries differ; " OTHER_FOLDER ", or " FORCE,
                     store->path, format_command(job, &own_command));
     else
         fits = true;

@@ -80,10 +80,10 @@ static void explain_start(const struct saver *saver)
     struct strbuf age = {0};
     units_add_time(&age, MAX_OF((double)time(NULL) - (double)store->found.time_s, 0));
     if (saver->stored)
-        out_explain("the job goes on from version %d in %s, which is %s old", saver->stored,
+        out_explain("the job resumes from commit %d in %s, which is %s old", saver->stored,
                     store->folder, strbuf_text(&age));
     else if (access(store->ended_path, F_OK) == 0)
-        out_explain("the last job in %s has ended well, so this one starts from the beginning",
+        out_explain("the last job in %s has succeeded, so this job starts from the beginning",
                     store->folder);
     else
         out_explain("%s has no checkpoint yet, so the job starts from the beginning",
@@ -187,11 +187,11 @@ void saver_close(struct saver *saver, bool is_good, bool may_go_on)
         out_explain("warning: --checkpoint had no effect, because the tasks have formed no team; "
                     "see pvm_recover(3)");
     else if (is_good && saver->stored && may_be_early)
-        out_explain("the program may have stopped early at the signal, so the same command goes on "
-                    "from version %d; if the job has finished, remove %s",
+        out_explain("the program may have stopped early at the signal, so the same command resumes "
+                    "from commit %d; if the job has finished, remove %s",
                     saver->stored, saver->store.path);
     else if (saver->stored && (!is_over || error.length > 0))
-        out_explain("the same command goes on from version %d in %s", saver->stored, folder);
+        out_explain("the same command resumes from commit %d in %s", saver->stored, folder);
     else if (!is_over && saver->tids)
         out_explain("%s has no checkpoint, so the same command starts from the beginning", folder);
     if (!may_go_on)
@@ -293,11 +293,11 @@ static void note_outcome(struct saver *saver, const struct strbuf *error)
     const bool was_failing = saver->is_failing;
     saver->is_failing = error->length > 0;
     if (saver->is_failing && (!was_failing || saver->is_hurried))
-        out_explain("version %d is not stored: %s", saver->wanted, error->text);
+        out_explain("commit %d is not stored: %s", saver->wanted, error->text);
     if (!saver->is_failing)
         saver->stored = saver->wanted;
     if (!saver->is_failing && (was_failing || (saver->is_hurried && !saver->is_last)))
-        out_explain("version %d is stored in %s", saver->stored, saver->store.folder);
+        out_explain("commit %d is stored in %s", saver->stored, saver->store.folder);
     pause_rounds(saver, clock_monotonic_ms() - saver->began_ms);
 }
 
@@ -404,8 +404,8 @@ void saver_tick(struct saver *saver)
     if (!saver->wanted && !saver->is_last && clock_monotonic_ms() >= saver->due_ms)
         begin_checkpoint(saver);
     if (saver->is_hurried && clock_monotonic_ms() > saver->heard_ms + silence_ms()) {
-        out_explain("the last version is not stored, because a member has not answered for %d s; "
-                    "it answers in its next call of PVM",
+        out_explain("the last commit is not stored, because a member has not answered for %d s; it "
+                    "answers in its next call of PVM",
                     (int)(silence_ms() / 1000));
         end_hurry(saver);
     }

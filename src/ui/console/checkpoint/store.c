@@ -40,14 +40,14 @@ static int explain_result(const struct checkpoint_store *store, enum checkpoint_
     case CHECKPOINT_OK:
         return 0;
     case CHECKPOINT_FOREIGN:
-        return text_fail(error, "%s is no checkpoint, or its beginning is damaged" ANEW,
+        return text_fail(error, "%s is not a checkpoint, or its beginning is damaged" ANEW,
                          store->path);
     case CHECKPOINT_NEWER:
         return text_fail(error,
                          "%s has format %u, and this PVM reads %d; use the PVM that wrote it",
                          store->path, (unsigned)store->found.format, CHECKPOINT_FORMAT);
     case CHECKPOINT_DAMAGED:
-        return text_fail(error, "%s is damaged or cut short behind byte %" PRIu64 ANEW, store->path,
+        return text_fail(error, "%s is damaged or cut short after byte %" PRIu64 ANEW, store->path,
                          place);
     case CHECKPOINT_UNREADABLE:
         return text_fail(error, "cannot read %s: %s; check its permissions and its disk",

@@ -365,7 +365,7 @@ static int delete_now(struct console *console, int argc, char **argv)
         out_list_end();
     }
     if (console->leaving)
-        out_explain("this console ends with its host; the other hosts go on");
+        out_explain("this console ends with its host; the other hosts keep running");
     mem_free(results);
     return deleted != argc - 1;
 }

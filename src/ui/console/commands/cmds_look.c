@@ -346,7 +346,7 @@ static int print_missing(const char *command, const char *group, const char *cal
         const double members = facts_number(&facts, "members", 0);
         if (out_is_json())
             out_facts(&facts);
-        out_head("    %.0f of %.0f have come%s%s", came, count, *missing ? ", not yet " : "",
+        out_head("    %.0f of %.0f have arrived%s%s", came, count, *missing ? ", not yet " : "",
                  missing);
         if (count > members)
             out_head("; %.0f more must join", count - members);
@@ -416,8 +416,8 @@ static void print_cycle(const double *ages_s, int count, int64_t began_ms)
     bool is_proven = true;
     for (int i = 0; i < count; i++)
         is_proven &= ages_s[i] < 0 || ages_s[i] > needed_s;
-    out_say(is_proven ? "These wait for each other: none of them can go on.\n"
-                      : "These waits have just begun, and a message may be under way.\n");
+    out_say(is_proven ? "These wait for each other: none of them can continue.\n"
+                      : "These waits have just begun, and a message may be on its way.\n");
 }
 
 /* Follows the chain of waiting tasks until it ends or forms a cycle. */

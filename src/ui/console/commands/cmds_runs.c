@@ -187,7 +187,7 @@ static bool give_order(const struct runs_call *call, uint64_t job, bool is_in_ra
     if (result < 0)
         explain_failure(result);
     else if (run->contact == CONTACT_SILENT)
-        out_refuse("%s does not answer; it will %s when it goes on", call->name, verb);
+        out_refuse("%s does not answer; it will %s when it answers again", call->name, verb);
     else if (is_in_range && run->contact == CONTACT_ANSWERS && has_had_turn(&run->report, job))
         return false;
     else

@@ -128,11 +128,11 @@ static int show_named(const char *name, struct facts *daemon)
 {
     const enum setting setting = setting_find(name, strlen(name));
     if (setting == SETTING_COUNT) {
-        explain_unknown(name, "is no setting");
+        explain_unknown(name, "is not a setting");
         return 1;
     }
     if (setting_has(setting, SETTING_GIVEN)) {
-        out_explain("%s is no setting, because PVM sets it. %s", name, manual[setting].sentence);
+        out_explain("%s is not a setting, because PVM sets it. %s", name, manual[setting].sentence);
         return 1;
     }
     const int status = show(setting, daemon);

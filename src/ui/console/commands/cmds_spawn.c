@@ -220,7 +220,7 @@ int command_spawn(struct console *console, int argc, char **argv)
     char error[SPAWN_ERROR_BYTES_MAX];
     if (spawn_options_parse(argc, argv, &options, error)) {
         out_say("spawn: %s\n", error);
-        out_explain("`help spawn` lists the options; those of the program go after its name");
+        out_explain("`help spawn` lists the options; the program's options go after its name");
         return 1;
     }
     if (redirection_hit_program(console, &options))

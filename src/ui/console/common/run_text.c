@@ -172,8 +172,8 @@ static void print_stored_row(const struct stored_run *run, bool is_first, int re
     struct strbuf results = {0};
     char done[48], date[DATE_BYTES];
     if (is_first)
-        out_head("Detached runs that have ended or are out of sight, as last seen; "
-                 "`pvm runs NAME` looks again:\n%-16s %-9s %13s %7s  %-*s  STARTED\n",
+        out_head("Detached runs that have ended or cannot be reached, as last seen; `pvm runs "
+                 "NAME` looks again:\n%-16s %-9s %13s %7s  %-*s  STARTED\n",
                  "NAME", "STATE", "DONE", "FAILED", results_width, "RESULTS");
     str_format(done, sizeof(done), "%" PRIu64 "/%" PRIu64, report->done, report->total);
     format_results(run, &results);
@@ -201,7 +201,7 @@ void run_print_stored(const struct stored_run *run)
                  report->home.standby);
     if (report->done < report->total && run->source != STORED_BUSY &&
         (run->source != STORED_LIVE || run->is_stopped))
-        out_say("`pvm runs %s resume` goes on\n", run->name);
+        out_say("`pvm runs %s resume` resumes it\n", run->name);
     out_head("the results are kept in %s", report->home.results);
     if (!run->is_fetched)
         out_head("; `pvm runs %s fetch` brings them", run->name);
@@ -292,7 +292,7 @@ static void print_trouble(const struct seen_run *run)
         out_head("%s does not answer: it is stopped or its output is not read, or %s is silent\n",
                  run->name, run->host);
     else if (run->contact == CONTACT_FOREIGN)
-        out_head("t%x is of another release; the pvm of that release shows it\n",
+        out_head("t%x runs another release; the pvm of that release shows it\n",
                  (unsigned)run->tid);
     else if (*run->report.remark)
         out_head("%s: %s\n", run->name, run->report.remark);

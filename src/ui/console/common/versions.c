@@ -137,8 +137,8 @@ static void describe_daemon(struct facts *daemon)
         return;
     out_explain("daemon %s%s%s", release, *program ? ", " : "", program);
     if (!str_equal(release, PVM_RELEASE))
-        out_explain("this daemon is %s, this console " PVM_RELEASE "; both work; `halt` and start "
-                    "again to renew", release);
+        out_explain("this daemon is %s, this console " PVM_RELEASE "; both work together; to "
+                    "update the daemon, `halt` and start again", release);
 }
 
 void versions_describe(const struct console *console)

@@ -221,7 +221,7 @@ static void read_input(struct follower *follower)
     /* Two errors count as the end of the input: EBADF, because nohup leaves a descriptor that is
      * not open for reading, and EIO from a terminal that has hung up. */
     if (error && error != EBADF && !(error == EIO && follower->came_ms[SIGHUP])) {
-        out_explain("standard input could not be read: %s; the first task finds its end",
+        out_explain("standard input could not be read: %s; the first task gets an end of file",
                     strerror(error));
         follower->has_failed = true;
     }
@@ -284,7 +284,7 @@ static bool is_hopeless(struct follower *follower)
     if (ending == LAUNCH_END_NEVER)
         return false;
     if (owned->verdict.culprit_status && ending == LAUNCH_END_AT_ONCE) {
-        out_explain("%s has failed, so all others are ended", owned->verdict.culprit);
+        out_explain("%s has failed, so all other tasks are ended", owned->verdict.culprit);
         return true;
     }
     if (clock_monotonic_ms() < next_ask_ms(follower))
@@ -324,7 +324,7 @@ static bool abandon_paused_tasks(struct follower *follower)
     end_tasks(follower, SIGKILL);
     out_explain("this host reaches no majority of the hosts, so the tasks are paused and take no "
                 "signal; they are killed, on other hosts when these answer again; if the hosts "
-                "are gone for good, run `pvm halt`");
+                "will not come back, run `pvm halt`");
     return true;
 }
 
@@ -403,8 +403,8 @@ int follow(struct console *console, struct launch *launch, int *tids, int count)
     else if (is_lost && (!launch->end_signal || launch->end_signal == SIGTERM))
         console_explain_loss();
     if (is_lost && had_team && !owned->is_halted && !launch->end_signal)
-        out_explain("if most hosts are left, the team goes on there, and `pvm log` on one of them "
-                    "shows its output");
+        out_explain("if most hosts are left, the team continues there, and `pvm log` on one of "
+                    "these hosts shows its output");
     const bool has_lost_output = owned->lines[0].has_lost || owned->lines[1].has_lost;
     if (has_lost_output)
         out_explain("output is missing: memory ran out, or TMPDIR could not be read");

@@ -116,7 +116,7 @@ bool job_hosts_check(const struct job_hosts *hosts)
         wants_any |= !is_own;
     }
     if (wants_any)
-        out_explain("none of the other hosts has come, so nothing is started; `pvm check HOST` "
+        out_explain("none of the other hosts has joined, so nothing is started; `pvm check HOST` "
                     "finds the cause, and without -H and -S the program runs here");
     return !wants_any;
 }

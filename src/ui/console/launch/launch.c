@@ -150,8 +150,8 @@ void launch_explain_option(const char *word)
     if (usage_suggest(word))
         return;
     if (strstr(word, "host") || text_is_listed(word, "-H -S"))
-        out_explain("%s cannot take effect so; write `-H FILE` or `-S NAME,NAME` before the "
-                    "program",
+        out_explain("%s cannot take effect in this form; write `-H FILE` or `-S NAME,NAME` before "
+                    "the program",
                     word);
     else
         out_explain("%s cannot take effect here; `-np N` starts N tasks, and options for the "
@@ -264,8 +264,8 @@ static int spawn_tasks(const struct console *console, struct launch *launch, int
 static void explain_python(const char *program)
 {
     if (program_interpreter_folder(program) && str_has_prefix(program_last_name(program), "python"))
-        out_explain("Python and its venv do not travel; make that venv on each host, or start the "
-                    "tasks from Python by pvm.spawn(\"script.py\", count=N), which brings the "
+        out_explain("PVM does not send Python and its venv; make that venv on each host, or start "
+                    "the tasks from Python by pvm.spawn(\"script.py\", count=N), which brings the "
                     "script and the package pvm; pvm.Executor(ship=True) sends a whole venv");
 }
 

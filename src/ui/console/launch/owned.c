@@ -364,7 +364,7 @@ static void got_met(struct owned *owned)
     (void)pvm_upkbyte(group, MIN_OF(words[GROUP_LENGTH], GROUP_SHOWN_BYTES - 1), 1);
     const bool is_left = pvm_pstat(words[OWNER]) == PvmNoTask;
     out_explain("warning: group \"%s\" also has task t%x of %s, so results may be wrong; unless "
-                "they are to meet, %sgive each run its own PVM_VMID",
+                "they should be in one group, %sgive each run its own PVM_VMID",
                 group, (unsigned)words[TASK], is_left ? "a `pvm` that has ended" : "another `pvm`",
                 is_left ? "end such tasks by `pvm kill`, or " : "");
 }

@@ -87,7 +87,7 @@ static void take_members(struct owned *owned, struct known_team *team, const str
     if (count > NAMED_MAX)
         strbuf_addf(&line, "; and %d more", count - NAMED_MAX);
     if ((count > 0 || news->era > 0) && !owned->is_ending)
-        out_explain("team \"%s\" has recovered at version %d: %s", news->name, news->version,
+        out_explain("team \"%s\" has recovered at commit %d: %s", news->name, news->version,
                     count > 0 ? strbuf_text(&line) : news->reason);
     strbuf_fini(&line);
     strbuf_fini(&unnamed);

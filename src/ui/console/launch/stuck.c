@@ -173,14 +173,14 @@ static bool explain_without_failure(struct owned *owned, const struct waits *wai
         return false;
     const bool is_certain = !waits->is_open && are_passive(owned);
     if (is_certain)
-        out_explain("%s for good, so they are ended; %s%s", state,
+        out_explain("%s for ever, so they are ended; %s%s", state,
                     owned->teams.count > 0 ? "all members must make the same calls"
                                            : "send them what they wait for, or give "
                                              "--kill-on-bad-exit=0 if they are servers",
                     strbuf_text(&waits->list));
     else if (!owned->has_told_waits)
-        out_explain("%s; they go on, since another program or a thread may wake them; if none "
-                    "will, press Ctrl-C or kill this pvm%s",
+        out_explain("%s; they are not ended, because another program or a thread may wake them; if "
+                    "nothing will wake them, press Ctrl-C or kill this pvm%s",
                     state, strbuf_text(&waits->list));
     owned->has_told_waits = true;
     return is_certain;
@@ -201,7 +201,7 @@ bool stuck_explain(struct owned *owned)
     if (must_end && !owned->verdict.culprit_status)
         must_end = explain_without_failure(owned, &waits);
     else if (must_end)
-        out_explain("%s has failed, and all others wait for good, so they are ended; %s%s",
+        out_explain("%s has failed, and all other tasks wait for ever, so they are ended; %s%s",
                     owned->verdict.culprit,
                     owned->teams.count > 0
                         ? "a replacement runs the program from its start, and must reach "

@@ -146,7 +146,7 @@ static void print_problems(const struct overview *overview, bool is_why)
         out_head("         and %zu more problems: why --json lists all\n", rows - rows_max);
     if (overview->unasked)
         out_explain("%zu waiting tasks were not asked in time, so a deadlock may be missing; %s",
-                    overview->unasked, is_why ? "`pvm web` goes on asking" : "`why` asks longer");
+                    overview->unasked, is_why ? "`pvm web` keeps asking" : "`why` asks longer");
 }
 
 static void print_overview(const struct overview *overview, bool is_why)

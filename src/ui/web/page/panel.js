@@ -25,7 +25,7 @@ function describeWait(wait) {
 function showDetails(tid, {chain, output}) {
   if (tid !== store.selected) return;
   setText(byId("panel-chain"), chain.length ? chain.map(describeWait) : "Nothing is known.");
-  setTail(byId("panel-output"), (output.trimEnd() || "None has come here.").split(/\r?\n/));
+  setTail(byId("panel-output"), (output.trimEnd() || "None has arrived here.").split(/\r?\n/));
 }
 
 /** @param {string} tid */

@@ -80,7 +80,7 @@ function remarksOf({run, ended, stored, journal, trouble}) {
   return [
     run.remark.replace(/^its?\b/, word => `I${word.slice(1)}`).replace(/[^.]$/, "$&."),
     run.state === "silent" ? `It has not answered for ${duration(run.silent)}.` : "",
-    run.state === "foreign" ? "It is of another release, whose reports this page cannot read." : "",
+    run.state === "foreign" ? "It runs another release, whose reports this page cannot read." : "",
     run.detached && !ended ? `Detached on ${run.host}, standby ${run.standby || "none"}.` : "",
     stored && ended ? `Kept on ${[run.host, run.standby].filter(Boolean).join(" and ")}.` : "",
     run.results && !hasJournal(run) ? `Results: ${run.results}` : "",

@@ -88,8 +88,8 @@ static void test_refusals(void)
     refused("node xx=1", "unknown option \"xx=1\": known are lo= dx=");
     refused("node lo", "unknown option");
     refused("node sp=fast", "sp= takes a positive number");
-    refused("* sp=1", "for host files only");
-    refused("& node", "for host files only");
+    refused("* sp=1", "for hostfiles only");
+    refused("& node", "for hostfiles only");
     refused("local:0", "must be 1 to 4094");
     refused("local:5000", "must be 1 to 4094");
     memset(line, 'x', sizeof(line));

@@ -219,7 +219,7 @@ static void test_most_voters_die(void)
     fake_crash(fake, 0);
     fake_advance(fake, HALT_HOSTS_NS);
     OK(fake->nodes[1].is_stopped, "the last host waits for nobody");
-    OK(fake_logged(fake, "most of the hosts that decide are dead"), "with words");
+    OK(fake_logged(fake, "most of the voting hosts are dead"), "with words");
     fake_destroy(fake);
 }
 

@@ -69,8 +69,9 @@ static void waits_are_named(void)
               "a task waits for itself | Deadlock of t3 \"solve\" on north.\n"
               "2 tasks wait for each other | "
               "Deadlock of t1 \"solve\" on north, t2 \"solve\" on north.\n"
-              "barrier \"a\" is not full | 1 of 3 have come. Missing: t8 \"solve\" on north, t77.\n"
-              "barrier \"b\" is not full | 1 of 2 have come. The group has too few members.\n",
+              "barrier \"a\" is not full | 1 of 3 have arrived. Missing: t8 \"solve\" on north, "
+              "t77.\n"
+              "barrier \"b\" is not full | 1 of 2 have arrived. The group has too few members.\n",
               "each cycle once, and late barriers");
 }
 
@@ -84,9 +85,10 @@ static void calls_of_one_group_are_told_apart(void)
     answer(6, 100, "group \"a\"\ncall \"allreduce\"\nfor 11\n\n");
     SAME_TEXT(
         found((struct survey){.barriers = calls}),
-        "barrier \"a\" is not full | 1 of 3 have come. Missing: t7 \"solve\" on north. Other "
-        "members wait in pvm_allreduce or its kin; all must make the same call.\n"
-        "pvm_allreduce or its kin waits for members of \"a\" | 2 of 3 have come. Missing: t8 "
+        "barrier \"a\" is not full | 1 of 3 have arrived. Missing: t7 \"solve\" on north. Other "
+        "members wait in pvm_allreduce or a similar call; all must make the same call.\n"
+        "pvm_allreduce or a similar call waits for members of \"a\" | 2 of 3 have arrived. "
+        "Missing: t8 "
         "\"solve\" on north. Other members wait in pvm_barrier; all must make the same call.\n",
         "each has its name, and names the other");
 }
