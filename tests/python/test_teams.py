@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """pvm.team under `pvm -np`. Each fault happens once, marked by a file of its name."""
 import re
+import shutil
 import sys
 
 import numpy
@@ -129,3 +130,17 @@ def test_the_example_of_the_manual_goes_on_from_a_checkpoint(vm):
     randoms = [numpy.random.default_rng(rank) for rank in range(2)]
     assert float(spread) == sum(sum(random.normal(size=10000) for _ in range(100)).var()
                                 for random in randoms) / 2
+
+
+def test_a_checkpoint_of_f62fb806_goes_on(vm):
+    stored = SOURCE / "tests/python/stored"
+    vm.write("team.py", (stored / "team.py").read_text())
+    start = vm.write("start.sh", '#!/bin/sh\nexec "$PYTHON" - <team.py\n')
+    start.chmod(0o755)
+    (start.parent / "saved").mkdir()
+    shutil.copy(stored / "f62fb806/pvm.checkpoint", start.parent / "saved")
+    vm.env.update(PYTHON=sys.executable, PYTHONUTF8="1")
+    outcome = vm.run([vm.build.pvm, "--checkpoint", "saved", "-np", 2, "./start.sh"], 120)
+    assert outcome.status == 0 and sorted(outcome.out.splitlines()) == [
+        "member 0 from State(step=7, names=['é', 0]), 0 bytes, sum 0",
+        "member 1 from State(step=7, names=['é', 1]), 70000 bytes, sum 3465000"], str(outcome)
