@@ -53,7 +53,7 @@ GIVENS = {
     "docs/run.md": {
         "pvm run -S west --no-local ./scale ::: 3": Given(
             ['old=~/west$PWD && mkdir -p "$old" && cp -r . "$old"',
-             'echo factor=2 >"$old/settings"'],
+             'echo factor=2 >"$old/settings.sh"'],
             obstacle="" if fakessh.has_namespaces() else "the kernel allows no namespaces here"),
         "pvm runs": Given([until("pvm runs slow", "sleep 600$")]),
     },

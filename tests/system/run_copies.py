@@ -72,7 +72,7 @@ LINES = [
         RUN cat ::: a 2>told; grep -o 'a differs\\|b is missing\\|c [di]\\|results stay' told | sort
         RUN --copy sh -c 'cat a; : >made' ::: a
         ls made""", "old\na differs\nb is missing\nresults stay\nnew\nmade\n", 0, None),
-    ("mkdir -p $THERE .git; RUN true ::: 1", "", 0, "not compared: .git, and files that only the"),
+    ("mkdir -p $THERE .git; RUN true ::: 1", "", 0, "not compared .git, or the files that only"),
     ("mkdir -p $THERE; RUN --copy true ::: 1", "", 0, "still lead to the host's own folder"),
     # Paths that lead out of the copy.
     ("script s 'mkdir -p ~/'${PWD#~/}; RUN ./s ::: 1", "", 1, "outside the copy, so files stay"),

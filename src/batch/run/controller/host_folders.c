@@ -46,8 +46,8 @@ static void describe_copy(const struct strbuf *inventory, bool has_own, struct s
     if (*left_out)
         text_addf(text, "; the copy lacks %s", left_out);
     if (has_own)
-        text_addf(text, "; absolute paths inside files, as of `pip install -e`, still lead to the "
-                        "host's own folder");
+        text_addf(text, "; absolute paths inside files still lead to the host's own folder "
+                        "(`pip install -e` writes such paths)");
 }
 
 /* Returns why |site| gets no inventory, or NULL. */
@@ -108,10 +108,10 @@ static void describe_own(const struct host_folders *folders, const struct strbuf
               is_returned ? "" : ", and results stay there", strbuf_text(differences));
     if (*strbuf_text(&folders->inventory))
         return;
-    text_addf(text, "; not compared: %s%sfiles that only the host has", left_out,
-              *left_out ? ", and " : "");
+    text_addf(text, "; PVM has not compared %s%sthe files that only the host has", left_out,
+              *left_out ? ", or " : "");
     if (!is_returned && !options->workdir)
-        text_addf(text, "; with --copy they run in a copy of this folder");
+        text_addf(text, "; to run the jobs in a copy of your folder, give --copy");
 }
 
 static void send_wanted(const struct host_folders *folders, struct sender *sender,
