@@ -62,7 +62,7 @@ SOLVERS = [row("a step of conjugate gradients on 8 hosts, with the calls of PVM 
            row("the same, with the hosts 1 ms apart", "oldcg@8far", "us", OPEN_MPI),
            row("the same, 1 ms apart, with `pvm_allreduce`", "cg@8far", "us", OPEN_MPI)]
 HOSTS = row("adding 60 hosts, all on this computer", "grow_hosts", "ms", unit="ms")
-TAKEOVER = row("time to recover from the crash of one of five computers, the coordinator",
+TAKEOVER = row("time until the work goes on, after one of five computers has crashed",
                "masterkill", "again_s", unit="s")
 
 Table = Mapping[str, Sequence[Goal]]  # by heading
