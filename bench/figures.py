@@ -61,8 +61,9 @@ SOLVERS = [row("a step of conjugate gradients on 8 hosts, with the calls of PVM 
                "oldcg@8", "us", OPEN_MPI),
            row("the same, with the hosts 1 ms apart", "oldcg@8far", "us", OPEN_MPI),
            row("the same, 1 ms apart, with `pvm_allreduce`", "cg@8far", "us", OPEN_MPI)]
+START = row("starting and ending a program of 50 processes", "job", "ms", OPEN_MPI, "ms")
 HOSTS = row("adding 60 hosts, all on this computer", "grow_hosts", "ms", unit="ms")
-TAKEOVER = row("time until the work goes on, after one of five computers has crashed",
+TAKEOVER = row("from killing the master's daemon until the other four hosts start tasks again",
                "masterkill", "again_s", unit="s")
 
 Table = Mapping[str, Sequence[Goal]]  # by heading
@@ -102,7 +103,7 @@ PERFORMANCE: Table = {
         *SOLVERS,
         row("the same, at the busiest host", "cg@8far", "packets", OPEN_MPI, "packets")),
     "Starting": (
-        row("a job of 50 tasks, from start to end", "job", "ms", OPEN_MPI, "ms"),
+        START,
         row("4,096 tasks on 64 compute nodes, all on this computer", "full_pool", "spawn",
             unit="s"),
         row("adding a host that only ssh reaches", "long_lines", "add", unit="s"),
@@ -111,7 +112,7 @@ PERFORMANCE: Table = {
 # By file and section.
 TABLES: dict[tuple[str, str], Table] = {
     ("docs/performance.md", "figures"): PERFORMANCE,
-    ("README.md", "figures"): {"": (*JOBS, CALLS, FUTURES[0], SMALL, TAKEOVER)},
+    ("README.md", "figures"): {"": (*JOBS, CALLS, FUTURES[0], SMALL, START)},
     ("docs/mpp.md", "streams"): {"": (
         beside("200 MB through standard input and output", "streams", "ours", "srun", "srun",
                "MB/s"),)},

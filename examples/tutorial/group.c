@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Step 3 of docs/tutorial.md: equal tasks divide the pieces among themselves and add up. */
+/* Section 3 of docs/tutorial.md: equal tasks divide the pieces among themselves and add up. */
 #include "primes.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Step 1 of docs/tutorial.md: one worker counts the primes of one piece. */
+/* Section 1 of docs/tutorial.md: one worker counts the primes of one piece. */
 #include "primes.h"
 
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Step 5 of docs/tutorial.md: the piece of a lost worker goes to another one.
+ * Section 5 of docs/tutorial.md: the piece of a lost worker goes to another one.
  *
  *     survive [HOST]     removes this host after ten pieces, to have a loss
  */

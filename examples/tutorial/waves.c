@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Step 6 of docs/tutorial.md: waves pass two slits. Each member of a team has a strip of the grid,
- * and the picture is the same whichever members are lost on the way.
+ * Section 6 of docs/tutorial.md: waves pass two slits. Each member of a team has a strip of the
+ * grid, and the picture is the same whichever members are lost on the way.
  *
  *     pvm -np N ./waves FILE.ppm [HOST]     removes this host half way, to have a loss
  */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Step 2 of docs/tutorial.md: each worker gets the next piece when it has finished one. */
+/* Section 2 of docs/tutorial.md: each worker gets the next piece when it has finished one. */
 #include "primes.h"
 
 #include <stdio.h>
