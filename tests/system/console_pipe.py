@@ -38,7 +38,7 @@ def no_daemon(machine):
     status, _, _ = machine.run('halt')
     ok(status == 0, 'but halt has nothing to do')
     status, out, err = machine.run('help', 'conf')
-    ok(status == 0 and 'List virtual machine configuration' in out and not err,
+    ok(status == 0 and 'List the hosts of the virtual' in out and not err,
        'help works without a daemon', (out, err))
     status, out, _ = machine.run('--version')
     ok(status == 0 and re.fullmatch(r'pvm 3\.4\.6 \(.*\d\.\d.*\)\n', out), '--version', out)

@@ -15,7 +15,6 @@
 #include "base/str.h"
 #include "system/signals.h"
 
-#include <errno.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>

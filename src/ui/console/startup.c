@@ -113,9 +113,7 @@ static bool ends_with_hostfile(const char *hostfile, char **words)
 /* Prints an error and returns false if the arguments are invalid. */
 static bool read_arguments(struct startup *startup, int argc, char **argv)
 {
-    memset(startup, 0, sizeof(*startup));
-    startup->daemon_argv = argv + 1;
-    startup->daemon_argc = argc - 1;
+    *startup = (struct startup){.daemon_argc = argc - 1, .daemon_argv = argv + 1};
     for (int i = 1; i < argc; i++) {
         if (launch_parse(&startup->launch, argv + i)) {
             startup->daemon_argc = i - 1;
@@ -160,15 +158,14 @@ static bool options_are_used(const struct command *command, const struct startup
 {
     for (int i = 0; i < startup->daemon_argc; i++) {
         const char *word = startup->daemon_argv[i];
-        if (str_has_prefix(word, command->function == command_run ? "-" : "--") &&
+        if (str_has_prefix(word, command->words == WORDS_RUN ? "-" : "--") &&
             !daemon_option_find(word)) {
             out_explain("unknown option %s; the options of `%s` go after its name", word,
                         command->name);
             return false;
         }
     }
-    if (startup->daemon_argc == 0 || command->need >= COMMAND_DAEMON ||
-        command->function == command_run)
+    if (startup->daemon_argc == 0 || command->need >= COMMAND_DAEMON || command->words == WORDS_RUN)
         return true;
     out_explain("%s cannot take effect, because `%s` takes no options for a daemon; start one with "
                 "it first, or set the variable of pvm-settings(7)", startup->daemon_argv[0],

@@ -6,7 +6,6 @@
  * console is killed; otherwise daemons would stay on all hosts that were tried. */
 #include "console/check/check_hosts.h"
 
-#include "base/mem.h"
 #include "base/owner.h"
 #include "base/report.h"
 #include "base/vmname.h"

@@ -12,7 +12,6 @@
 #include "run/util/quantity.h"
 #include "system/file.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 

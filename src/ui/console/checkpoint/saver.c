@@ -22,9 +22,7 @@
 #include "settings/settings.h"
 #include "system/clock.h"
 
-#include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 #include <time.h>
 #include <unistd.h>
 

@@ -28,7 +28,7 @@ const struct command *command_find(const char *name)
     if (str_equal(name, "--help") || str_equal(name, "--version"))
         name += strlen("--");
     for (size_t i = 0; i < command_count; i++) {
-        if (strcmp(command_table[i].name, name) == 0)
+        if (str_equal(command_table[i].name, name))
             return &command_table[i];
     }
     return NULL;
@@ -182,7 +182,7 @@ int command_alias(struct console *console, int argc, char **argv)
         out_list("aliases");
         LIST_EACH(node, next, &console->aliases.list) {
             const struct alias *alias = LIST_ENTRY(node, struct alias, link);
-            if (argc == 1 || strcmp(alias->name, argv[1]) == 0) {
+            if (argc == 1 || str_equal(alias->name, argv[1])) {
                 print_alias(alias);
                 found = true;
             }

@@ -6,13 +6,11 @@
 #include "console/commands/cmds.h"
 
 #include "base/check.h"
-#include "base/mem.h"
 #include "base/str.h"
 #include "console/common/line.h"
 #include "settings/settings.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -111,19 +109,11 @@ const char *option_name(int index)
 static int option_find(const char *name)
 {
     for (size_t i = 0; i < ARRAY_LEN(option_table); i++) {
-        if (strcmp(option_table[i].name, name) == 0)
+        if (str_equal(option_table[i].name, name))
             return (int)i;
     }
     out_say("PVM Option \"%s\" Unknown.\n", name);
     return -1;
-}
-
-static void option_print(int index)
-{
-    out_row();
-    out_text("option", "%s", option_table[index].name);
-    out_number("value", " Currently Set to %d", pvm_getopt(option_table[index].number));
-    out_row_end();
 }
 
 int command_getopt(struct console *console, int argc, char **argv)
@@ -132,8 +122,12 @@ int command_getopt(struct console *console, int argc, char **argv)
     if (index < 0)
         return 1;
     out_list("options");
-    for (int i = index; argc == 1 ? option_name(i) != NULL : i == index; i++)
-        option_print(i);
+    for (int i = index; argc == 1 ? option_name(i) != NULL : i == index; i++) {
+        out_row();
+        out_text("option", "%s", option_table[i].name);
+        out_number("value", " Currently Set to %d", pvm_getopt(option_table[i].number));
+        out_row_end();
+    }
     out_list_end();
     return 0;
 }
@@ -142,9 +136,7 @@ int command_setopt(struct console *console, int argc, char **argv)
 {
     int64_t value;
     const int index = option_find(argv[1]);
-    if (index < 0)
-        return 1;
-    if (!number_read(argv[2], INT32_MIN, INT32_MAX, &value))
+    if (index < 0 || !number_read(argv[2], INT32_MIN, INT32_MAX, &value))
         return 1;
     /* A negative result is an error unless it is the old value, such as -1 for "no sink". */
     const int before = pvm_getopt(option_table[index].number);

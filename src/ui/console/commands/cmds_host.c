@@ -14,7 +14,6 @@
 #include "console/common/versions.h"
 #include "publish/host_table.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -136,7 +135,7 @@ static const char *name_shown(const struct additions *list, int index,
     if (local_count(list->names.words[index]) == 0 || list->results[index] < 0)
         return list->names.words[index];
     const char *name = host_name(hosts, host_count, list->results[index]);
-    return strcmp(name, "-") == 0 ? list->names.words[index] : name;
+    return str_equal(name, "-") ? list->names.words[index] : name;
 }
 
 /* Removes the line of |reasons| about the host |name|. */
@@ -179,18 +178,22 @@ static int await_lost_hosts(const struct console *console, struct additions *lis
     return count;
 }
 
-static void print_added(const struct additions *list, int added, const char *reasons)
+/* Appends a line to |present| for each host of |list| that is in the virtual machine now. */
+static void print_added(const struct additions *list, int added, const char *reasons,
+                        struct strbuf *present)
 {
     struct pvmhostinfo *hosts = NULL;
     int host_count = 0;
-    if (pvm_config(&host_count, NULL, &hosts) < 0)
-        host_count = 0;
+    pvm_config(&host_count, NULL, &hosts);
     out_number("successful", "%d successful\n", added);
     out_head("%24s %8s\n", "HOST", "DTID");
     out_list("hosts");
     for (int i = 0; i < list->names.count; i++) {
+        const char *name = name_shown(list, i, hosts, host_count);
+        if (list->results[i] > 0 || list->results[i] == PvmDupHost)
+            strbuf_addf(present, "%s\n", name);
         out_row();
-        out_text("host", "%24s ", name_shown(list, i, hosts, host_count));
+        out_text("host", "%24s ", name);
         if (list->results[i] < 0)
             out_text("error", "%s", pvm_text(list->results[i]));
         else
@@ -220,20 +223,6 @@ static void suggest_check(const struct additions *list)
     }
 }
 
-/* A host that a run has added for itself serves all runs once the user adds it too. */
-static void share_added(const struct additions *list)
-{
-    struct pvmhostinfo *hosts = NULL;
-    struct strbuf lines = {0};
-    int host_count = 0;
-    pvm_config(&host_count, NULL, &hosts);
-    for (int i = 0; i < list->names.count; i++)
-        if (list->results[i] > 0 || list->results[i] == PvmDupHost)
-            strbuf_addf(&lines, "%s\n", name_shown(list, i, hosts, host_count));
-    hosts_share(strbuf_text(&lines));
-    strbuf_fini(&lines);
-}
-
 int command_add(struct console *console, int argc, char **argv)
 {
     struct additions list = {0};
@@ -246,7 +235,7 @@ int command_add(struct console *console, int argc, char **argv)
     if (list.results) {
         const int report = pvm_setopt(PvmAutoErr, 0); /* the reasons follow the table */
         char *paths = reach_paths(console->tid);
-        struct strbuf reasons = {0};
+        struct strbuf reasons = {0}, present = {0};
         int added = pvm_addhosts(list.names.words, list.names.count, list.results);
         pvm_setopt(PvmAutoErr, report);
         if (added < 0) {
@@ -254,13 +243,14 @@ int command_add(struct console *console, int argc, char **argv)
         } else {
             strbuf_addf(&reasons, "%s", reason_lines());
             added += await_lost_hosts(console, &list, paths, &reasons);
-            print_added(&list, added, strbuf_text(&reasons));
+            print_added(&list, added, strbuf_text(&reasons), &present);
             suggest_check(&list);
-            share_added(&list);
+            hosts_share(strbuf_text(&present)); /* also those that a run has added for itself */
             status = added == list.names.count ? 0 : 1;
         }
         notice_hosts_known(console);
         strbuf_fini(&reasons);
+        strbuf_fini(&present);
         mem_free(paths);
     }
     word_list_fini(&list.names);

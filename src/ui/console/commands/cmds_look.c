@@ -13,7 +13,6 @@
 #include "publish/host_table.h"
 #include "system/clock.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

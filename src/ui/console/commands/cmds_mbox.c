@@ -2,7 +2,6 @@
 /* Commands about mailboxes: names, put, reset. Layout: CON-18, CON-20. */
 #include "console/commands/cmds.h"
 
-#include <stdio.h>
 #include <string.h>
 
 int pvmreset(int mytid, int kill_tasks, char *class_name, int index);

@@ -8,7 +8,6 @@
 
 #include <errno.h>
 #include <signal.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -32,12 +31,12 @@ static void exec_helper(char **words, bool needs_own_path)
 
 bool command_is_helper(const struct command *command)
 {
-    return command->function == command_run || command->function == command_web;
+    return command->function == command_helper;
 }
 
 void helper_exec(int daemon_argc, char **daemon_argv, int argc, char **argv)
 {
-    const bool is_web = command_find(argv[0])->function == command_web;
+    const bool is_web = str_equal(argv[0], "web");
     char **words = mem_calloc((size_t)(2 * daemon_argc + argc + 1), sizeof(*words));
     if (words) {
         char **next = words;
@@ -106,12 +105,7 @@ int helper_run(const struct console *console, int argc, char **argv, struct strb
     return status < 0 ? 128 - status : status;
 }
 
-int command_run(struct console *console, int argc, char **argv)
-{
-    return helper_run(console, argc, argv, NULL) != 0;
-}
-
-int command_web(struct console *console, int argc, char **argv)
+int command_helper(struct console *console, int argc, char **argv)
 {
     return helper_run(console, argc, argv, NULL) != 0;
 }

@@ -10,6 +10,7 @@
 #include "console/tasks/unqueue.h"
 
 #include "base/mem.h"
+#include "run/util/text.h"
 #include "settings/settings.h"
 #include "tracer/outfile.h"
 
@@ -67,9 +68,6 @@ struct redirect {
     int options[3]; /* task, context, code */
     int values[3];
 };
-static const struct redirect output_redirect = {{PvmOutputTid, PvmOutputContext, PvmOutputCode},
-                                                {0}};
-static const struct redirect event_redirect = {{PvmTraceTid, PvmTraceContext, PvmTraceCode}, {0}};
 
 /* Makes this console the sink, with tag |code|, and saves the old values in |redirect|. */
 static void set_redirect(const struct console *console, int code, struct redirect *redirect)
@@ -91,7 +89,7 @@ static void explain_failure(const struct spawn_options *options, const char *pro
 {
     if (error == PvmNoFile)
         paths_suggest(program);
-    if (error == PvmNoHost && (str_equal(options->where, "n") || str_equal(options->where, "np")))
+    if (error == PvmNoHost && text_is_listed(options->where, "n np"))
         out_explain("-%s names a host; for four tasks write -4", options->where);
 }
 
@@ -114,7 +112,8 @@ static int spawn_at(struct paths *paths, const struct spawn_options *options, ch
 static int start_tasks(struct console *console, struct spawn_options *options, char **argv,
                        struct job *job, int *tids)
 {
-    struct redirect output = output_redirect, events = event_redirect;
+    struct redirect output = {.options = {PvmOutputTid, PvmOutputContext, PvmOutputCode}};
+    struct redirect events = {.options = {PvmTraceTid, PvmTraceContext, PvmTraceCode}};
     struct paths paths;
     paths_resolve(&paths, argv[options->first], options);
     if (job)
@@ -274,12 +273,11 @@ static void print_job_long(const struct console *console, const struct job *job,
 
 int command_jobs(struct console *console, int argc, char **argv)
 {
-    const bool is_long = argc > 1 && strcmp(argv[1], "-l") == 0;
+    const bool is_long = argc > 1 && str_equal(argv[1], "-l");
     struct pvmhostinfo *hosts = NULL;
     int host_count = 0;
     if (is_long) {
-        if (pvm_config(&host_count, NULL, &hosts) < 0)
-            host_count = 0;
+        pvm_config(&host_count, NULL, &hosts);
         task_head_print(false);
     }
     out_list(is_long ? "tasks" : "jobs");

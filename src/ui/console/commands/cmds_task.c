@@ -7,10 +7,9 @@
 #include "base/check.h"
 #include "base/str.h"
 #include "console/commands/syntax.h"
+#include "publish/host_table.h"
 
 #include <signal.h>
-#include <stdio.h>
-#include <string.h>
 
 /* ---- the table of tasks ---- */
 
@@ -64,28 +63,19 @@ void task_row_print(const struct console *console, const struct pvmhostinfo *hos
 /* ---- ps ---- */
 
 struct ps_options {
-    int where; /* for pvm_tasks(); -1: the host of this console */
+    int where; /* for pvm_tasks(); if negative, the host of this console */
     bool is_long;
     bool is_everything;
     bool has_ended;
     int status;
 };
 
-static void place_option_read(struct ps_options *options, const struct pvmhostinfo *hosts,
-                              int host_count, char letter, const char *value)
+static void place_option_read(struct ps_options *options, char letter, const char *value)
 {
-    if (letter == 'h') {
-        options->where = tid_read(value);
-    } else {
-        options->where = -1;
-        for (int i = 0; i < host_count && options->where < 0; i++) {
-            if (strcmp(hosts[i].hi_name, value) == 0)
-                options->where = hosts[i].hi_tid;
-        }
-        if (options->where < 0) {
-            out_say("unknown host %s\n", value);
-            explain_no_host(value);
-        }
+    options->where = letter == 'h' ? tid_read(value) : host_table_tid(value);
+    if (options->where == PvmNoHost) {
+        out_say("unknown host %s\n", value);
+        explain_no_host(value);
     }
     if (options->where < 0)
         options->status = 1;
@@ -93,8 +83,7 @@ static void place_option_read(struct ps_options *options, const struct pvmhostin
 
 /* Parses one group of flags. The value of h or n is the rest of |word|, or else |next|. Returns
  * true if it consumed |next|. */
-static bool letters_read(struct ps_options *options, const struct pvmhostinfo *hosts,
-                         int host_count, const char *word, const char *next)
+static bool letters_read(struct ps_options *options, const char *word, const char *next)
 {
     for (const char *letter = word + 1; *letter; letter++) {
         switch (*letter) {
@@ -113,7 +102,7 @@ static bool letters_read(struct ps_options *options, const struct pvmhostinfo *h
         case 'h':
         case 'n': {
             const char *value = letter[1] || !next ? letter + 1 : next;
-            place_option_read(options, hosts, host_count, *letter, value);
+            place_option_read(options, *letter, value);
             return value == next;
         }
         default:
@@ -131,22 +120,20 @@ int command_ps(struct console *console, int argc, char **argv)
     struct pvmtaskinfo *tasks;
     int host_count;
     int task_count;
-    int result = pvm_config(&host_count, NULL, &hosts);
+    for (int i = 1; i < argc; i++) {
+        if (argv[i][0] == '-' && argv[i][1] != '-' && letters_read(&options, argv[i], argv[i + 1]))
+            i++;
+    }
+    const int result = pvm_config(&host_count, NULL, &hosts);
     if (result < 0) {
         out_say("ps: %s\n", pvm_text(result));
         return 1;
-    }
-    for (int i = 1; i < argc; i++) {
-        if (argv[i][0] == '-' && argv[i][1] != '-' &&
-            letters_read(&options, hosts, host_count, argv[i], argv[i + 1]))
-            i++;
     }
     if (options.where < 0)
         options.where = pvm_tidtohost(console->tid);
     if (options.has_ended)
         return ended_print(options.where) | options.status;
-    result = pvm_tasks(options.where, &task_count, &tasks);
-    if (result < 0)
+    if (pvm_tasks(options.where, &task_count, &tasks) < 0)
         return 1;
     task_head_print(options.is_long);
     out_list("tasks");
@@ -222,7 +209,7 @@ static int children_kill(const struct console *console, const char *word)
 
 int command_kill(struct console *console, int argc, char **argv)
 {
-    const bool children = strcmp(argv[1], "-c") == 0;
+    const bool children = str_equal(argv[1], "-c");
     if (argv[1][0] == '-' && !children) {
         out_say("unknown flag %s\n", argv[1]);
         out_explain("kill sends SIGTERM; for another signal write `sig KILL TID`");
@@ -264,7 +251,7 @@ static int signal_parse(const char *text)
     if (str_has_prefix(text, "SIG"))
         text += 3;
     for (size_t i = 0; i < ARRAY_LEN(signals); i++) {
-        if (strcmp(text, signals[i].name) == 0)
+        if (str_equal(text, signals[i].name))
             return signals[i].number;
     }
     return -1;

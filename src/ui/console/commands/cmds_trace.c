@@ -4,13 +4,11 @@
 #include "console/commands/cmds.h"
 
 #include "base/check.h"
-#include "base/mem.h"
 #include "base/str.h"
 #include "console/tasks/record.h"
 #include "tracer/mask.h"
 
 #include <pvmtev.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -22,17 +20,6 @@ enum { EVENTS = TEV_MAX + 1, COLUMNS = 4 };
 const char *event_name(int index)
 {
     return index < EVENTS ? pvmtevinfo[index].name : NULL;
-}
-
-static void mask_change(int event, bool is_on)
-{
-    Pvmtmask mask;
-    pvm_gettmask(PvmTaskChild, mask);
-    if (is_on)
-        TEV_MASK_SET(mask, event);
-    else
-        TEV_MASK_UNSET(mask, event);
-    pvm_settmask(PvmTaskChild, mask);
 }
 
 void trace_usual(void)
@@ -97,7 +84,7 @@ static int detail_set(const char *word)
     for (size_t i = 0; i < ARRAY_LEN(details); i++) {
         if (!word && details[i].value == now)
             out_text("opt", "\nTrace Options set to \"%s\"\n\n", details[i].name);
-        if (word && strcmp(details[i].name, word) == 0) {
+        if (word && str_equal(details[i].name, word)) {
             pvm_setopt(PvmTraceOptions, details[i].value);
             return 0;
         }
@@ -119,13 +106,19 @@ static int buffer_set(const char *word)
 static int event_set(const char *word, bool is_on)
 {
     const char *name = str_has_prefix(word, "pvm_") ? word + 4 : word;
-    int found = 0;
+    bool found = false;
+    Pvmtmask mask;
+    pvm_gettmask(PvmTaskChild, mask);
     for (int i = 0; i < EVENTS; i++) {
-        if (strcmp(word, "*") == 0 || strcmp(pvmtevinfo[i].name, name) == 0) {
-            mask_change(i, is_on);
-            found = 1;
-        }
+        if (!str_equal(word, "*") && !str_equal(pvmtevinfo[i].name, name))
+            continue;
+        if (is_on)
+            TEV_MASK_SET(mask, i);
+        else
+            TEV_MASK_UNSET(mask, i);
+        found = true;
     }
+    pvm_settmask(PvmTaskChild, mask);
     if (!found)
         out_say("no such event \"%s\"\n", word);
     return !found;
@@ -141,12 +134,12 @@ int command_trace(struct console *console, int argc, char **argv)
         mask_print();
     for (int i = 1; i < argc; i++) {
         const char *word = argv[i];
-        const bool is_buffer = strcmp(word, "buf") == 0;
-        if (strcmp(word, "+") == 0 || strcmp(word, "-") == 0)
+        const bool is_buffer = str_equal(word, "buf");
+        if (str_equal(word, "+") || str_equal(word, "-"))
             is_on = *word == '+';
-        else if (strcmp(word, "xpvm") == 0)
+        else if (str_equal(word, "xpvm"))
             trace_usual();
-        else if (is_buffer || strcmp(word, "opt") == 0) {
+        else if (is_buffer || str_equal(word, "opt")) {
             const char *value = argv[i + 1];
             status |= is_buffer ? buffer_set(value) : detail_set(value);
             i += value != NULL;

@@ -8,9 +8,6 @@
 #include "base/mem.h"
 #include "base/str.h"
 
-#include <stdio.h>
-#include <string.h>
-
 enum { TASK_FORKED = 2 }; /* in ti_flag: a daemon started it (CST-14) */
 
 static bool all_ended(const struct console *console)
