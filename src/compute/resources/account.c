@@ -15,7 +15,8 @@ enum kinds { KIND_CPUS = 1, KIND_GPUS = 2, KIND_MEMORY = 4 };
 
 static struct bidder *add_bidder(struct account *account)
 {
-    if (MEM_GROW(&account->bidders, &account->capacity, account->count + 1) < 0)
+    if (mem_grow((void **)&account->bidders, &account->capacity, account->count + 1,
+                 sizeof(void *)) < 0)
         return NULL;
     struct bidder *bidder = mem_calloc(1, sizeof(*bidder));
     if (bidder)

@@ -172,7 +172,7 @@ static void run(struct launcher *launcher, const char *names, char error[SCHEDUL
 /* Takes launches from the front of |from| as long as one command can serve them. */
 static void take(struct launcher *launcher, struct list *from, struct strbuf *names)
 {
-    const int component = LAUNCH_OF(list_first(from))->plan->component;
+    const int component = LAUNCH_OF(from->next)->plan->component;
     LIST_EACH_ENTRY(struct launch, launch, from, link) {
         if (launch->plan->component != component || names->length > NAMES_BYTES_MAX)
             return;
