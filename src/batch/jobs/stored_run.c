@@ -81,7 +81,7 @@ static bool pass_run(struct rd *in, struct strbuf *out, struct stored_run *run)
     run->trouble = pass_text(in, out, run->trouble);
     run->notes = pass_text(in, out, run->notes);
     const size_t count = (size_t)pass_number(in, out, report->failures.count);
-    report->failures = (struct run_jobs){run->failures, MIN_OF(count, (size_t)RUN_FAILURES_MAX)};
+    report->failures = (struct run_jobs){run->failures, MIN_OF(count, RUN_FAILURES_MAX)};
     for (struct run_job *job = run->failures; job < run->failures + report->failures.count; job++)
         pass_job(in, out, job);
     return has_mark;
@@ -139,7 +139,7 @@ void stored_run_tell_lines(struct strbuf *text, const char *margin, const struct
 
 void stored_run_tell_failures(struct strbuf *text, const struct run_report *report)
 {
-    const size_t shown = MIN_OF(report->failures.count, (size_t)FAILURES_SHOWN_MAX);
+    const size_t shown = MIN_OF(report->failures.count, FAILURES_SHOWN_MAX);
     for (size_t i = 0; i < shown; i++) {
         const struct run_job *job = &report->failures.items[i];
         strbuf_addf(text, "job %" PRIu64 " failed%s%s (%s): %.200s\n", job->id,

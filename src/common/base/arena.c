@@ -51,7 +51,7 @@ void arena_reset(struct arena *arena)
 static size_t next_capacity(const struct arena *arena)
 {
     const size_t doubled = arena->blocks ? 2 * arena->blocks->capacity : ARENA_BLOCK_BYTES_MIN;
-    return MIN_OF(doubled, (size_t)ARENA_BLOCK_BYTES);
+    return MIN_OF(doubled, ARENA_BLOCK_BYTES);
 }
 
 void *arena_alloc(struct arena *arena, size_t size_bytes)

@@ -95,7 +95,7 @@ static bool start_thread(struct errands *errands, struct errand *errand)
     pthread_attr_t attributes;
     sigset_t all, before;
     const size_t count_max = ERRAND_THREADS_BUSY + errands_stalled(errands).count;
-    if (errands->running_count >= MIN_OF(count_max, (size_t)ERRAND_THREADS_MAX) ||
+    if (errands->running_count >= MIN_OF(count_max, ERRAND_THREADS_MAX) ||
         pthread_attr_init(&attributes) != 0)
         return false;
     if (!errands->has_grown_table)

@@ -220,7 +220,7 @@ ssize_t spill_read(int fd, void *bytes, size_t length)
 {
     if (!is_spilled(fd))
         return read(fd, bytes, length);
-    length = MIN_OF(length, (size_t)SPILL_BUFFER_BYTES);
+    length = MIN_OF(length, SPILL_BUFFER_BYTES);
     const int got = call_helper(helper_of(fd), SPILL_READ, fd, length);
     if (got > 0)
         memcpy(bytes, buffer, (size_t)got);

@@ -126,8 +126,8 @@ static void deliver_frames(struct stream *stream)
 /* Returns a large buffer, or one that just holds |need| bytes if memory is short, or NULL. */
 static struct buf *chunk_create(size_t need)
 {
-    const size_t large = MAX_OF(need, (size_t)STREAM_CHUNK_BYTES);
-    const size_t small = MAX_OF(need, (size_t)STREAM_SMALL_CHUNK_BYTES);
+    const size_t large = MAX_OF(need, STREAM_CHUNK_BYTES);
+    const size_t small = MAX_OF(need, STREAM_SMALL_CHUNK_BYTES);
     if (limits_can_afford(large))
         return buf_create(large);
     return limits_can_spare(small) ? buf_create(small) : NULL;

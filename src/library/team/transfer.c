@@ -52,8 +52,8 @@ static const uint8_t *next_piece(struct image_transfer *transfer, const struct i
 {
     const uint8_t *piece = piece_at(stream, stream->offset, length);
     if (*length >= TRANSFER_SHORT_BYTES) {
-        *length = MIN_OF(*length, stream->offset ? (size_t)TRANSFER_PIECE_BYTES
-                                                 : (size_t)TRANSFER_SHORT_BYTES);
+        *length = MIN_OF(*length,
+                         stream->offset ? (size_t)TRANSFER_PIECE_BYTES : TRANSFER_SHORT_BYTES);
         return piece;
     }
     const size_t wanted = MIN_OF(stream->length - stream->offset, sizeof(transfer->gathered));
@@ -107,9 +107,8 @@ static int receive_piece(struct image_transfer *transfer, struct image_stream *s
 {
     const bool is_first = stream->offset == 0;
     uint8_t *place = is_first ? transfer->gathered : stream->to->bytes + stream->offset;
-    const size_t room = is_first
-                            ? sizeof(transfer->gathered)
-                            : MIN_OF(stream->length - stream->offset, (size_t)TRANSFER_PIECE_BYTES);
+    const size_t room = is_first ? sizeof(transfer->gathered)
+                                 : MIN_OF(stream->length - stream->offset, TRANSFER_PIECE_BYTES);
     const int length = port->receive(context, stream->tid, (int)stream->seat, place, room);
     if (length <= 0 || (size_t)length > room)
         return length < 0 ? length : STATUS_BAD_MSG;

@@ -49,7 +49,7 @@ static void add_tid(struct problem *problem, int tid)
 
 static void name_tasks(const struct survey *survey, struct problem *problem)
 {
-    for (size_t i = 0; i < MIN_OF(problem->tid_count, (size_t)NAMED_MAX); i++) {
+    for (size_t i = 0; i < MIN_OF(problem->tid_count, NAMED_MAX); i++) {
         const struct seen_task *task = map_get(survey->tasks, (uint64_t)problem->tids[i]);
         strbuf_addf(&problem->text, "%st%x", i ? ", " : "", (unsigned)problem->tids[i]);
         if (!task || !task->name || !task->host)
@@ -366,7 +366,7 @@ static int commonest_first(const void *a, const void *b)
 static size_t sort_by_cause(const struct run_jobs *failures, struct cause causes[RUN_FAILURES_MAX])
 {
     size_t count = 0;
-    for (size_t i = 0; i < MIN_OF(failures->count, (size_t)RUN_FAILURES_MAX); i++) {
+    for (size_t i = 0; i < MIN_OF(failures->count, RUN_FAILURES_MAX); i++) {
         const struct run_job *job = &failures->items[i];
         struct cause *cause = causes;
         while (cause < causes + count && !str_equal(cause->status, job->status))
@@ -391,7 +391,7 @@ static void quote_last_line(const struct cause *cause, struct strbuf *text)
     const char *line = end;
     while (line > cause->last_lines && line[-1] != '\n')
         line--;
-    size_t length = MIN_OF((size_t)(end - line), (size_t)QUOTED_BYTES_MAX);
+    size_t length = MIN_OF((size_t)(end - line), QUOTED_BYTES_MAX);
     while (length && (line[length] & 0xc0) == 0x80) /* inside a character */
         length--;
     if (length && strncmp(line, cause->status, length) != 0)
@@ -402,7 +402,7 @@ static void quote_last_line(const struct cause *cause, struct strbuf *text)
 static void describe_causes(const struct surveyed_run *run, struct strbuf *text)
 {
     struct cause causes[RUN_FAILURES_MAX];
-    const size_t count = MIN_OF(sort_by_cause(&run->report->failures, causes), (size_t)CAUSES_MAX);
+    const size_t count = MIN_OF(sort_by_cause(&run->report->failures, causes), CAUSES_MAX);
     uint64_t rest = run->report->failed;
     strbuf_addf(text, "In run %s", run->name);
     for (size_t i = 0; i < count; i++) {
@@ -473,7 +473,7 @@ void problems_write(const struct problems *problems, size_t count_max, struct st
         if (problem->run)
             json_addf(json, "run:'%016llx'", (unsigned long long)problem->run);
         json_addf(json, "tasks:[");
-        for (size_t j = 0; j < MIN_OF(problem->tid_count, (size_t)PROBLEM_TIDS_MAX); j++)
+        for (size_t j = 0; j < MIN_OF(problem->tid_count, PROBLEM_TIDS_MAX); j++)
             json_addf(json, "'t%x'", (unsigned)problem->tids[j]);
         json_addf(json, "]}");
     }

@@ -234,7 +234,7 @@ static void parse_value(struct cursor *cursor, struct build *build, const struct
 
 static void copy(char to[NAME_BYTES_MAX], const char *from, size_t length)
 {
-    str_format(to, NAME_BYTES_MAX, "%.*s", (int)MIN_OF(length, (size_t)NAME_BYTES_MAX), from);
+    str_format(to, NAME_BYTES_MAX, "%.*s", (int)MIN_OF(length, NAME_BYTES_MAX), from);
 }
 
 static void parse_values(struct cursor *cursor, struct build *build, const struct file_field *kind)

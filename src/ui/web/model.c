@@ -316,7 +316,7 @@ static void log_lines(struct task *task)
             log_line(task->seen.tid, notice, strlen(notice));
         at = newline + 1;
     }
-    const size_t rest = MIN_OF((size_t)(end - at), (size_t)KEPT_LINE_BYTES_MAX);
+    const size_t rest = MIN_OF((size_t)(end - at), KEPT_LINE_BYTES_MAX);
     task->unlogged_bytes = bytes < BYTES_PER_S ? rest : 0;
 }
 

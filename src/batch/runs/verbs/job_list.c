@@ -146,7 +146,7 @@ static void print_head(struct listing *listing)
         else if (running)
             width = MAX_OF(width, strlen(running->host));
     }
-    listing->host_width = (int)MIN_OF(width, (size_t)LOCATOR_HOST_BYTES);
+    listing->host_width = (int)MIN_OF(width, LOCATOR_HOST_BYTES);
     printf("%7s  %-9s  %-*s  %-19s  %10s  %6s  COMMAND\n", "JOB", "STATE", listing->host_width,
            "HOST", "STARTED", "SECONDS", "STATUS");
 }

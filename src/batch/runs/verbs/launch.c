@@ -416,7 +416,7 @@ static void name_run(const struct options *options, struct locator *locator, str
     struct locator other;
     run_status_name(options, &chosen);
     if (options->prints_name && !options->name) { /* scripts start many at once */
-        text_cut(&chosen, MIN_OF(chosen.length, (size_t)NAME_STEM_BYTES));
+        text_cut(&chosen, MIN_OF(chosen.length, NAME_STEM_BYTES));
         text_addf(&chosen, "-%08" PRIx32, (uint32_t)rand_u64());
     }
     const char *name = chosen.text;

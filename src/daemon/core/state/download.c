@@ -25,7 +25,7 @@ static void send_piece(struct node *node, struct conn *conn, uint32_t wait,
                        struct download *download)
 {
     const struct slice *slice = &download->answer.items[download->next];
-    const size_t length = MIN_OF(slice->length - download->offset, (size_t)PIECE_BYTES);
+    const size_t length = MIN_OF(slice->length - download->offset, PIECE_BYTES);
     download->sent_bytes += length;
     const uint32_t left = (uint32_t)(download->answer.bytes - download->sent_bytes);
     const struct message piece = {

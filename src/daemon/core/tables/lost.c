@@ -49,7 +49,7 @@ const struct wire_lost *lost_find(const struct lost *lost, uint64_t epoch)
 
 void lost_restore(struct lost *lost, const struct wire_lost_list *list)
 {
-    lost->count = MIN_OF(list->count, (size_t)LOST_MAX);
+    lost->count = MIN_OF(list->count, LOST_MAX);
     for (size_t i = 0; i < lost->count; i++)
         lost->hosts[i] = list->items[i];
 }

@@ -94,7 +94,7 @@ int view_restore(struct group *group, const struct wire_view *record)
     struct view *view = &group->view;
     if (record->viewing.length != group->seat_count || record->state > VIEW_CLOSING ||
         record->tids.count > group->seat_count ||
-        record->hosts.count > MIN_OF(record->tids.count, (size_t)HOST_NUMBER_MAX))
+        record->hosts.count > MIN_OF(record->tids.count, HOST_NUMBER_MAX))
         return -1;
     for (size_t i = 0; i < group->seat_count; i++)
         group_set_viewing(group, i, record->viewing.data[i] && group->seats[i].tid);

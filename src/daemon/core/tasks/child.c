@@ -341,7 +341,7 @@ bool sink_is_slow(const struct node *node, uint32_t sink)
 /* Keeps at least the last ENDED_OUTPUT_BYTES, and less than twice as many. */
 static void keep_tail(struct strbuf *tail, const uint8_t *bytes, size_t length)
 {
-    const size_t added = MIN_OF(length, (size_t)ENDED_OUTPUT_BYTES);
+    const size_t added = MIN_OF(length, ENDED_OUTPUT_BYTES);
     if (tail->length + added >= 2 * ENDED_OUTPUT_BYTES) {
         const size_t kept = ENDED_OUTPUT_BYTES - added;
         memmove(tail->text, tail->text + tail->length - kept, kept);
@@ -377,7 +377,7 @@ void child_output(struct node *node, const struct event *event)
         owner_tell_output(node, child, event);
     } else if (has_sink(&child->sink)) {
         for (size_t done = 0; done < length;) {
-            size_t piece = MIN_OF(length - done, (size_t)OUTPUT_PIECE_BYTES_MAX);
+            size_t piece = MIN_OF(length - done, OUTPUT_PIECE_BYTES_MAX);
             send_piece(node, child, bytes + done, piece);
             done += piece;
         }
@@ -392,7 +392,7 @@ void output_for_log(struct node *node, uint64_t peer, const struct message *mess
 {
     const struct wire_dm_output *output = &message->dm_output;
     log_output(node, output->tid, output->text.data,
-               MIN_OF(output->text.length, (size_t)OUTPUT_LINE_BYTES_MAX));
+               MIN_OF(output->text.length, OUTPUT_LINE_BYTES_MAX));
 }
 
 /* ---- flushing ---- */

@@ -79,7 +79,7 @@ static void log_failure(const struct node *node, const struct ended *ended)
 
 static char *copy_output(const struct strbuf *tail)
 {
-    const size_t length = MIN_OF(tail->length, (size_t)ENDED_OUTPUT_BYTES);
+    const size_t length = MIN_OF(tail->length, ENDED_OUTPUT_BYTES);
     char *text = length ? mem_calloc(length + 1, 1) : NULL;
     for (size_t i = tail->length - length, used = 0; text && i < tail->length; i++)
         if (tail->text[i])

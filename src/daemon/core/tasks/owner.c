@@ -92,7 +92,7 @@ void owner_tell_started(struct node *node, const struct child *child)
 void owner_tell_output(struct node *node, const struct child *child, const struct event *event)
 {
     for (size_t done = 0; done < event->bytes.length;) {
-        const size_t length = MIN_OF(event->bytes.length - done, (size_t)OWNER_PIECE_BYTES);
+        const size_t length = MIN_OF(event->bytes.length - done, OWNER_PIECE_BYTES);
         struct wr body = begin_notice(child->tid, (int32_t)length);
 
         output_pack(&body, event->bytes.data + done, length);

@@ -36,7 +36,7 @@ size_t retire_batch(const struct node *node)
     size_t space = node->tasks.tid_count;
     if (node->mpp.pool.count > 0)
         space = MIN_OF(space, (size_t)pool_rounds(&node->mpp.pool));
-    return MAX_OF(MIN_OF(space / BATCHES_PER_SPACE, (size_t)BATCH_MAX), (size_t)1);
+    return MAX_OF(MIN_OF(space / BATCHES_PER_SPACE, BATCH_MAX), 1);
 }
 
 bool retire_has(const struct node *node, uint32_t tid)

@@ -57,7 +57,7 @@ static size_t small_length(const struct inbound *inbound)
         total += rest;
         offset = 0;
     }
-    return MIN_OF(total, (size_t)FRAME_BODY_BYTES_MAX);
+    return MIN_OF(total, FRAME_BODY_BYTES_MAX);
 }
 
 static void copy_pieces(struct inbound *inbound, struct wr *wr, size_t length)
@@ -124,7 +124,7 @@ static int emit_next(struct share *share)
         body = slice_of(buf, 0, small);
         buf_drop(buf);
     } else {
-        const size_t part = MIN_OF(piece->length - inbound->offset, (size_t)FRAME_BODY_BYTES_MAX);
+        const size_t part = MIN_OF(piece->length - inbound->offset, FRAME_BODY_BYTES_MAX);
         body = slice_part(*piece, inbound->offset, part);
         advance(inbound, part);
     }

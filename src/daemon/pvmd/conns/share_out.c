@@ -253,7 +253,7 @@ static void gather_to_socket(struct share *share, struct gather *gather, bool is
         const struct slice *block = &gather->blocks[i];
         const size_t used = MIN_OF(left, block->length);
         for (size_t at = 0; at < used;) {
-            const size_t part = MIN_OF(used - at, (size_t)FRAME_BODY_BYTES_MAX);
+            const size_t part = MIN_OF(used - at, FRAME_BODY_BYTES_MAX);
             struct slice body = slice_part(*block, at, part);
             at += part;
             left -= part;

@@ -171,7 +171,7 @@ void watchdog_set_death_notices(struct watchdog *watchdog,
         return;
     uint32_t fresh = 1 - atomic_load(&shared->set_in_use);
     struct death_notice_set *set = &shared->sets[fresh];
-    set->count = (uint32_t)MIN_OF(count, (size_t)WATCHDOG_DEATH_NOTICES_MAX);
+    set->count = (uint32_t)MIN_OF(count, WATCHDOG_DEATH_NOTICES_MAX);
     if (count)
         memcpy(set->items, death_notices, set->count * sizeof(set->items[0]));
     atomic_store(&shared->set_in_use, fresh);

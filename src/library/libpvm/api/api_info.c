@@ -214,7 +214,7 @@ static int tickle_daemon(int narg, int *args, int *nresp, int *resp)
         return status;
     if (answer.tm_tickled.status < 0)
         return answer.tm_tickled.status;
-    const size_t count = MIN_OF(answer.tm_tickled.results.count, (size_t)TICKLE_INTS_MAX);
+    const size_t count = MIN_OF(answer.tm_tickled.results.count, TICKLE_INTS_MAX);
     if (nresp)
         *nresp = (int)count;
     for (size_t i = 0; resp && i < count; i++)

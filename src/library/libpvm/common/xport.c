@@ -68,7 +68,7 @@ enum xport_result xport_send(struct xport *xport, const struct client_piece *pie
     *sent = 0;
     if (xport->ended != XPORT_OK)
         return XPORT_LOST;
-    count = MIN_OF(count, (size_t)PIECES_MAX);
+    count = MIN_OF(count, PIECES_MAX);
     for (size_t i = 0; i < count; i++)
         vectors[i] = (struct iovec){.iov_base = (void *)pieces[i].data,
                                     .iov_len = pieces[i].length};
