@@ -52,6 +52,7 @@ class Blob:
     size = 0
     hosts: frozenset[str] = frozenset()  # that are likely to have the bytes
     is_used = False  # a call or the program has read it
+    is_unfit = False  # the client has found no room for it when its host was drained
     recipe: Any = None  # of _lineage.py, for a value that can be lost
     holds_actor = False  # see Anchor in _lending.py
 
@@ -64,14 +65,14 @@ class Blob:
         """True if the client knows the blob's size, but only other hosts have the bytes."""
         return bool(self.size and not (self.content or self.region))
 
-    def fill(self, parts: Sequence[Any], headroom: int = 0) -> "Blob":
+    def fill(self, parts: Sequence[Any]) -> "Blob":
         """Copies the parts, which are flat buffers of bytes."""
         pieces = list(laid_out(parts))
         size = sum(map(len, pieces))
         if size <= SMALL_BYTES:
             self.content = b"".join(pieces)
         else:
-            region = Region(size, headroom)
+            region = Region(size)
             for piece in pieces:
                 region.append(piece)
             self.region = region

@@ -46,9 +46,7 @@ class ObjectServer:
         self._address = self.channel.tid, self.channel.context
         self._caches: dict[str, int] = {}  # by place
         self._spawned: set[str] = set()  # the places whose object caches are, or will be, tasks
-        self._sizes: dict[int, int] = {}  # of the blobs that the directory knows
-        self._headroom: dict[int, int] = {}  # of the reservations that wait
-        self.unfit: set[int] = set()  # the blobs for which evacuate() has found no room
+        self._sizes: dict[int, tuple[int, int]] = {}  # of the directory's blobs, with headroom
         self._posted: deque[Callable[[], object]] = deque()
         self._is_closing = False
         self._thread = threading.Thread(target=self._run, name="pvm data", daemon=True)
@@ -95,13 +93,12 @@ class ObjectServer:
     def fetch(self, cache: Address, key: int, source: Address | None) -> None:
         source = source or self._address
         if cache != self._address:
-            self.channel.send(cache[0], p.FETCH, (key, self._sizes[key], source), cache[1])
+            self.channel.send(cache[0], p.FETCH, (key, self._sizes[key][0], source), cache[1])
         elif blob := _blob.by_key.get(key):  # else its drop follows
             _process.start_thread(self._copy_home, blob, source)
 
     def reserve(self, cache: Address, key: int) -> None:
-        self.channel.send(cache[0], p.RESERVE, (key, self._sizes[key], self._headroom.pop(key)),
-                          cache[1])
+        self.channel.send(cache[0], p.RESERVE, (key, *self._sizes[key]), cache[1])
 
     def answer(self, asker: Address | Reply, outcome: object) -> None:
         if callable(asker):
@@ -137,7 +134,7 @@ class ObjectServer:
 
     def bring(self, blob: Blob, place: str, asker: Address | Reply) -> bool:
         """True if the place needs an object cache."""
-        self._track(blob)
+        self._track(blob, 0)
         is_new = self.directory.want(place, blob.key, asker, blob.is_elsewhere)
         if is_new and place == self.place:
             self.directory.cache_ready(place, self._address)
@@ -145,24 +142,17 @@ class ObjectServer:
 
     def make_room(self, worker: Address, offer: Offer, python: Place, blob: Blob, headroom: int,
                   reply: Reply) -> None:
-        self._track(blob)
-        self._headroom[blob.key] = headroom
+        self._track(blob, headroom)
         if self.directory.reserve(offer.place, blob.key, reply):
             self._start_cache(worker, offer, python)
 
-    def note_unfit(self, key: int, outcome: object) -> None:
-        if isinstance(outcome, Exception):
-            self.unfit.add(key)
-
-    def _track(self, blob: Blob) -> None:
+    def _track(self, blob: Blob, headroom: int) -> None:
         if blob.key not in self._sizes:
-            self._sizes[blob.key] = blob.size
+            self._sizes[blob.key] = blob.size, headroom
             weakref.finalize(blob, self.post, partial(self._drop, blob.key)).atexit = False
 
     def _drop(self, key: int) -> None:
         self.directory.drop(key)
-        self._headroom.pop(key, None)
-        self.unfit.discard(key)
         del self._sizes[key]
 
     def _start_cache(self, worker: Address, request: Want | Offer, python: Place) -> None:
@@ -316,13 +306,18 @@ def await_home(blob: Blob) -> None:
                 break
 
 
+def _note_unfit(blob: Blob, outcome: object) -> None:
+    blob.is_unfit |= isinstance(outcome, Exception)
+
+
 def evacuate(hosts: Collection[int]) -> bool:
     """Has the blobs that only these hosts have come to the client. True while some are left."""
     if (server := _state.server) is None or not server.is_alive():
         return False
     names = [name for name in list(server.directory.places) if int(name.split()[0], 16) in hosts]
-    blobs = [blob for key in server.directory.only_in(names) - server.unfit
-             if (blob := _blob.by_key.get(key)) and blob.is_elsewhere and blob.hosts]  # is written
+    blobs = [blob for key in server.directory.only_in(names)
+             if (blob := _blob.by_key.get(key)) and blob.is_elsewhere and not blob.is_unfit and
+             blob.hosts]  # is written
     for blob in blobs:
-        bring_home(blob, partial(server.note_unfit, blob.key))
+        bring_home(blob, partial(_note_unfit, blob))
     return bool(blobs)
