@@ -144,6 +144,12 @@ class World:
             self.answers[number] += 1
             assert self.pool.withdraw(number)
 
+    def hurry(self):
+        for call in self.calls[-6:]:
+            if not call.losses:
+                self.pool.hurry(call, self.draw.choice(NAMES))
+        self.pool.dispatch()
+
     def change_hosts(self):
         name = self.draw.choice(NAMES[1:])
         if not self.hosts.pop(name, None):
@@ -160,8 +166,8 @@ class World:
 
     def run(self):
         for step in self.draw.choices([self.progress, self.submit, self.end, self.withdraw,
-                                       self.change_hosts, self.disconnect, self.give_way],
-                                      [40, 8, 3, 2, 3, 0.5, 2], k=30):
+                                       self.change_hosts, self.disconnect, self.give_way,
+                                       self.hurry], [40, 8, 3, 2, 3, 0.5, 2, 4], k=30):
             step()
         self.pool.set_leaving("")
         self.pool.expire(len(self.calls) + PATIENCE_S)

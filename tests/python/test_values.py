@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Large results that stay on their hosts: their travel, their order, their memory, their loss."""
 import concurrent.futures
+import functools
 import gc
 import operator
 import os
@@ -144,6 +145,41 @@ def test_a_value_is_used_before_the_next_is_made(vm):
         ex._loop.wait_until(lambda: True)
         vm.write("go on", "")
     assert order() == "x0 x1 end0 later"
+
+
+def test_a_host_gets_a_branch_of_a_tree_but_only_one_link_of_a_chain(vm):
+    def order_beside_a_slow_host(ex, name, join):
+        """The slow host makes the first leaf, and is then held. The other one does the rest."""
+        slow, fast = (ex.options(host=host) for host in ("h0", "h0-1"))
+        fast.submit(work.hold, f"{name} held", f"{name} fast")
+        leaves = [slow.submit(work.block, "first", until=f"{name} go")]
+        holder = slow.submit(lambda _: work.hold(f"{name} slow", f"{name} end"), leaves[0])
+        leaves += [ex.submit(work.noted_block, number) for number in range(1, 8)]
+        ex.submit(work.note, "other", 0)
+        total = ex.submit(len, join(ex, leaves))
+        del leaves
+        ex._loop.wait_until(lambda: True)
+        vm.write(f"{name} go", "")
+        wait_until(lambda: os.path.exists(f"{name} slow"), "the first leaf is made")
+        vm.write(f"{name} fast", "")
+        assert total.result(60) == 300_000
+        vm.write(f"{name} end", "")
+        holder.result(60)
+        order = work.text_of("order").split()
+        os.remove("order")
+        return order
+
+    def tree(ex, level):
+        while len(level) > 1:
+            level = [ex.submit(max, *level[at:at + 2]) for at in range(0, len(level), 2)]
+        return level[0]
+
+    def fold(ex, leaves):
+        return functools.reduce(functools.partial(ex.submit, max), leaves)
+
+    for join, expected in (tree, ["other", *"7654321"]), (fold, [*"234567", "other", "1"]):
+        with pvm.Executor(2, hosts="local:1") as ex:  # new workers get no backlog
+            assert order_beside_a_slow_host(ex, join.__name__, join) == expected
 
 
 def test_values_take_no_descriptor_each(box):

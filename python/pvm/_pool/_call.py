@@ -92,8 +92,11 @@ class Call(Future[Any]):
     stay: Any = None
     fingerprint: Any = None  # of its result
     convert: Callable[[Any], Any] | None = None  # makes the future's result of the call's
-    is_large = False  # whether other calls wait for a large result of this call
+    large_on = ""  # the host that has made its large result, if other calls wait for that
+    home = ""  # the host that has its branch of a tree; arguments there count double
+    has_hurried = False  # whether a large argument has sent the other arguments ahead
     depth = rank = 0  # see Claim
+    last_reader = staticmethod(lambda: None)  # a weak reference to the last call that has taken it
     _handle: Callable[[], "Call | None"] | None = None
 
     def __init__(self, function: Function, parts: Parts, options: Options, index: int) -> None:

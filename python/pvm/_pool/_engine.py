@@ -15,7 +15,6 @@ import os
 import threading
 import time
 from collections.abc import Callable
-from concurrent.futures import Future
 from contextlib import suppress
 from functools import partial
 from queue import SimpleQueue
@@ -40,7 +39,7 @@ from ..task import Ended, how_ended
 from . import _own_folder
 from ._call import Call
 from ._missing_packages import MissingPackages
-from ._pending_calls import PendingCalls, waits
+from ._pending_calls import PendingCalls, futures_of
 from ._loop import Broken, Loop, log
 from ._placement import Claim
 from ._pool import BACKLOG_US, Host, Pool, State
@@ -87,7 +86,6 @@ class Engine(Loop):
         self.counts_tasks = bool(setup.max_tasks)  # so items may not travel in chunks unasked
         self.modules = Modules()
         self.results = LargeResults(self, not (setup.max_tasks or setup.is_actor or origin.needs))
-        self._expire_at = math.inf  # when a call has waited enough for the host of its arguments
         self._is_dispatch_due = False  # once the dependants of a large result are in the pool
         self._warns = True
         self._tell_wait_at = math.inf  # when the user learns that other runs have all resources
@@ -158,11 +156,13 @@ class Engine(Loop):
         if problems and (has_named_hosts or self.failure):
             raise Broken("\n".join(problems), "spawn")
 
-    def submit(self, call: Call) -> None:
-        if waits(call):
-            return PendingCalls(self).add(call)
+    def submit(self, call: Call, is_accepted: bool = False) -> None:
+        """A call that `is_accepted` enters even after a shutdown."""
+        if futures_of(call):
+            return PendingCalls(self).add(call, is_accepted)
         with self.lock:
-            self.check_open()
+            if not is_accepted:
+                self.check_open()
             if call.host or call.hosts:
                 self._look_for_hosts(call)
             if not self.pool.calls:
@@ -177,9 +177,8 @@ class Engine(Loop):
         self.pool.add(call, claim)
         if not self._is_dispatch_due:
             self.pool.dispatch()
-        if claim and self.pool.deadline() < self._expire_at:
-            self._expire_at = self.pool.deadline()
-            self.wake()
+        if claim and self.pool.deadline() < math.inf:
+            self.wake()  # for _watch_placement()
 
     def run_again(self, call: Call) -> bool:
         """For a call whose result was lost. False if the engine has ended."""
@@ -188,12 +187,6 @@ class Engine(Loop):
                 return False
             self._enter(call, Claim({}, 0, 0, 0))
             return True
-
-    def hurry(self, futures: list[Future[Any]]) -> None:
-        with self.lock:
-            for future in futures:
-                if isinstance(future, Call):
-                    self.pool.hurry(future, Claim({}, 0, future.number, 0))
 
     def collect(self, call: Call) -> None:
         """A caller that waits for the only call receives the result itself, if that comes soon.
@@ -218,14 +211,7 @@ class Engine(Loop):
         self._has_collector = False
         self._resume.set()
 
-    def resubmit(self, call: Call) -> None:
-        """For the parts of a call that was accepted before a shutdown."""
-        if waits(call):
-            return PendingCalls(self).add(call, is_accepted=True)
-        with self.lock:
-            self._enter(call)
-
-    def hold(self, call: Call, is_accepted: bool = False) -> None:
+    def hold(self, call: Call, is_accepted: bool) -> None:
         """Takes a call that release() or withdraw() will follow."""
         with self.lock:
             if not is_accepted:
@@ -505,7 +491,8 @@ class Engine(Loop):
                     host = self.pool.workers[message._source].host.name
                     finished.append((call, parts, succeeded, run_us, host))
                     if (call.stay or message.nbytes > SMALL_BYTES) and awaiting_value(call):
-                        self._is_dispatch_due = defers = call.is_large = True
+                        self._is_dispatch_due = defers = True
+                        call.large_on = host
             if not self._is_dispatch_due:
                 self.pool.dispatch()
         for call, parts, succeeded, run_us, host in finished:
@@ -577,8 +564,9 @@ class Engine(Loop):
             call.cut(*message.obj[1:])
         elif tag == p.BEGUN and (call := self.pool.calls.get(message.obj)):
             self._deadlines[tid] = time.monotonic() + (call.options.timeout or 0), call.number
-        elif tag == p.RAISED:
-            self._take_raised(tid, *message.obj)
+        elif tag == p.RAISED and (call := self.pool.calls.get(message.obj[0])):
+            if call.may_repeat(message.obj[1]):
+                self._repeated.add((tid, call.number))
         elif tag == p.WANT_DATA:
             _object_server.want(self.channel, message, self._places[tid])
         elif tag == p.FINGERPRINT and (call := self.pool.calls.get(message.obj[0])):
@@ -601,11 +589,6 @@ class Engine(Loop):
             error = Broken(f"the initializer failed: {message.obj[1]}", "submit")
             error.__cause__ = exception_of(message.obj)
             self.fail_all(error)
-
-    def _take_raised(self, tid: int, number: int, names: list[str]) -> None:
-        with self.lock:
-            if (call := self.pool.calls.get(number)) and call.may_repeat(names):
-                self._repeated.add((tid, number))
 
     def _take_parked(self, tid: int, room: int, slots: int, amounts: str, warning: str) -> None:
         """Compute nodes get their usual tasks, of which those that do not fit stay parked."""
@@ -686,15 +669,14 @@ class Engine(Loop):
                 self._missing.settle()
                 self.pool.dispatch()
         sleep_s = min(self._watch_wait(), self._watch_deadlines(), self._starts.sleep_s())
-        if self._expire_at == math.inf and not self.results.short:
+        if self.pool.deadline() == math.inf and not self.results.short:
             return sleep_s
         return min(sleep_s, self._watch_placement(), self.results.advance())
 
     def _watch_placement(self) -> float:
         with self.lock:
             self.pool.expire(now := time.monotonic())
-            self._expire_at = self.pool.deadline()
-            return max(self._expire_at - now, 0)
+            return max(self.pool.deadline() - now, 0)
 
     def _watch_wait(self) -> float:
         if not self._origin.needs:
@@ -711,8 +693,8 @@ class Engine(Loop):
             return math.inf
         now = time.monotonic()
         for tid, (deadline, number) in list(self._deadlines.items()):
-            call = self.pool.calls.get(number)
-            if call is None or not self.pool.is_running(tid, number):
+            call = self.pool.call_of(tid)
+            if call is None or call.number != number:
                 del self._deadlines[tid]
             elif deadline <= now and call.may_repeat(class_names(TimeoutError)):
                 del self._deadlines[tid]

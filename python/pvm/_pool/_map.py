@@ -293,7 +293,7 @@ class Map(Results):
         except Exception:
             if self.engine.failure:
                 return self.failed(self.engine.failure)
-            self.engine.resubmit(piece)  # the map was accepted before the shutdown
+            self.engine.submit(piece, is_accepted=True)  # with the map, before the shutdown
         return piece
 
     # ---- the supply ----

@@ -140,11 +140,22 @@ class Pool(Generic[C]):
                 [call.host] if call.host else call.hosts)):
             self._enqueue(call)
 
-    def hurry(self, call: C, claim: Claim) -> None:
-        """Lets a call that waits go ahead as well, since a large value waits for its result."""
-        if (self.calls.get(call.number) is call and call.number not in self._placement.calls and
-                not self.queue.worker_of(call.number) and self._max_workers != 1):
-            self._placement.add(call.number, claim, (), [call.host] if call.host else call.hosts)
+    def hurry(self, call: C, host: str) -> None:
+        """A large value on `host` waits for the call's result. So the call becomes the first choice
+        of that host, and goes to the end of the queue for the others. The call must not have run
+        before, because the queue forgets its losses."""
+        number, allowed = call.number, [call.host] if call.host else call.hosts
+        if (self.calls.get(number) is not call or number in self._placement.calls or
+                self.queue.worker_of(number) or call in self._unbound or self._max_workers == 1):
+            return
+        if self._host(host).target and host in (allowed or [host]):
+            allowed = [host]
+        self._placement.add(number, Claim({}, 0, number, 0), (), allowed)
+        self.undecided.get(call.hosts, OrderedDict()).pop(number, None)
+        if self.queue.cancel(number):
+            while (change := self.queue.next()) and change[1] != number:
+                pass  # the queue tells ends before assignments, and then forgets the number
+        self._enqueue(call)
 
     def expire(self, now: float) -> None:
         """Queues the calls that have waited enough for a near worker. Due at the deadline()."""
@@ -203,9 +214,6 @@ class Pool(Generic[C]):
         if self._has_needs:
             self._tell_demand()
         return call
-
-    def is_running(self, tid: int, number: int) -> bool:
-        return self.queue.running_on(tid) == number
 
     def _is_idle(self, worker: Worker) -> bool:
         return worker.state is State.READY and not self.queue.running_on(worker.tid)

@@ -47,22 +47,22 @@ HEADROOM_BYTES_MAX = 1 << 30  # at the last attempt
 class Stay:
     """A result that is to stay, from its offer to its delivery."""
 
+    blob: Blob | None = None
+    is_last_attempt = needs_recipe = False
+    inspection: Inspection | None = None
+
     def __init__(self, channel: p.Channel, tid: int, python: Place, offer: Offer,
                  must_send: bool) -> None:
         self.channel, self.tid, self.python = channel, tid, python
         self.offer, self.must_send = offer, must_send
-        self.blob: Blob | None = None
-        self.is_last_attempt = False
-        self.needs_recipe = False
-        self.inspection: Inspection | None = None
 
 
 def _values(call: Call) -> list[Value]:
     return [blob for blob in call.blobs() if type(blob) is Value]
 
 
-def _large(values: list[Value]) -> list[Blob]:
-    return [value.blob for value in values if value.blob and not value.blob.content]
+def _large(call: Call) -> list[Blob]:
+    return [value.blob for value in _values(call) if value.blob and not value.blob.content]
 
 
 def lost_values(call: Call, *more: object) -> list[Value]:
@@ -89,17 +89,17 @@ class LargeResults:
         if not (values := _values(call)):
             return None
         call.depth = max(value.depth for value in values)
-        if not (blobs := _large(values)):
+        if not (blobs := _large(call)):
             return None
         held: dict[str, int] = {}
         own = self._engine.hosts.get(_session.state.host, "")
         for blob in blobs:
             for host in blob.hosts | {own} if blob.region else blob.hosts:
-                held[host] = held.get(host, 0) + blob.size
+                held[host] = held.get(host, 0) + blob.size * (2 if host == call.home else 1)
         return Claim(held, call.depth, call.rank, time.monotonic())
 
     def note_assignment(self, call: Call, host: str) -> None:
-        for blob in _large(_values(call)):
+        for blob in _large(call):
             blob.hosts |= {host}
 
     # ---- offers ----
