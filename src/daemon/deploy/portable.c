@@ -13,11 +13,8 @@ static bool is_of_host(const char *name)
     static const char *const prefixes[] = {
         "ld-",         "ld64.",       "ld.",      "libc.",    "libm.",     "libdl.",   "librt.",
         "libutil.",    "libanl.",     "libasan.", "libtsan.", "libubsan.", "libgcc_s", "libresolv.",
-        "libnsl.so.1", "libpthread.", "libthr.",  "libsys.",  "libkvm."};
-    for (size_t i = 0; i < ARRAY_LEN(prefixes); i++)
-        if (str_has_prefix(name, prefixes[i]))
-            return true;
-    return false;
+        "libnsl.so.1", "libpthread.", "libthr.",  "libsys.",  "libkvm.",   NULL};
+    return str_has_any_prefix(name, prefixes);
 }
 
 static bool is_member(const char *name)

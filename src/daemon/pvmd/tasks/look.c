@@ -44,6 +44,12 @@ static void report_lines(struct daemon *daemon, uint64_t ticket, const struct st
     report_result(daemon, ticket, text->failed ? STATUS_NO_MEM : STATUS_OK, strbuf_text(text));
 }
 
+static void submit_errand(struct daemon *daemon, struct path_errand *errand, const char *path)
+{
+    if (!path_errand_submit(daemon, errand, path))
+        report_result(daemon, errand->ticket, STATUS_NO_MEM, NULL);
+}
+
 /* ---- this computer ---- */
 
 /* The console compares these settings with its options (console/commands/daemon_options.h). */
@@ -247,8 +253,7 @@ static void look_at_log(struct daemon *daemon, const struct effect *effect)
                                  .ticket = effect->ticket,
                                  .count = effect->count};
     str_format(path, sizeof(path), "%s/log", daemon->dir->path);
-    if (!path_errand_submit(daemon, &errand, path))
-        report_result(daemon, effect->ticket, STATUS_NO_MEM, NULL);
+    submit_errand(daemon, &errand, path);
 }
 
 /* ---- a host's own folder ---- */
@@ -329,8 +334,7 @@ static void look_at_kept(struct daemon *daemon, const struct effect *effect)
         return;
     }
     strbuf_add(&errand.text, mark, (size_t)(blank - mark));
-    if (!path_errand_submit(daemon, &errand, blank + 1))
-        report_result(daemon, effect->ticket, STATUS_NO_MEM, NULL);
+    submit_errand(daemon, &errand, blank + 1);
 }
 
 /* The topic goes on with the folder, and then with a list of strings. */
@@ -346,8 +350,7 @@ static void look_at_folder(struct daemon *daemon, const struct effect *effect)
     str_format(path, sizeof(path), "%.*s", (int)length, folder);
     strbuf_addf(&errand.text, "%s", folder[length] ? folder + length + 1 : "");
     replace_bytes(&errand.text, *FOLDER_SEPARATOR, '\0');
-    if (!path_errand_submit(daemon, &errand, path))
-        report_result(daemon, effect->ticket, STATUS_NO_MEM, NULL);
+    submit_errand(daemon, &errand, path);
 }
 
 /* ---- the processes of an earlier job ---- */
@@ -368,8 +371,7 @@ static void look_at_marked(struct daemon *daemon, const struct effect *effect)
 {
     struct path_errand errand = {
         .work = find_marked, .finish = report_finding, .ticket = effect->ticket};
-    if (!path_errand_submit(daemon, &errand, effect->text + strlen("marked ")))
-        report_result(daemon, effect->ticket, STATUS_NO_MEM, NULL);
+    submit_errand(daemon, &errand, effect->text + strlen("marked "));
 }
 
 /* ---- the stack of a task ---- */
@@ -457,7 +459,6 @@ static void look_at_stack(struct daemon *daemon, const struct effect *effect)
     look->daemon = daemon;
     look->epoch = daemon->epoch;
     look->ticket = effect->ticket;
-    list_init(&look->link);
     list_push_back(&daemon->looks, &look->link);
     const int failure = debugger_start(look, effect->pid);
     if (failure == 0)

@@ -53,12 +53,10 @@ static const char **to_list(struct arena *arena, struct strbuf *variables)
  * owner's. */
 static bool describes_job(const char *variable)
 {
-    static const char *const names[] = {"SLURM_JOB_NAME=", "SLURM_JOB_NODELIST=", "SLURM_NODELIST=",
-                                        "SLURM_NNODES=", "SLURM_TASKS_PER_NODE="};
-    for (size_t i = 0; i < ARRAY_LEN(names); i++)
-        if (str_has_prefix(variable, names[i]))
-            return true;
-    return false;
+    static const char *const names[] = {
+        "SLURM_JOB_NAME=", "SLURM_JOB_NODELIST=",   "SLURM_NODELIST=",
+        "SLURM_NNODES=",   "SLURM_TASKS_PER_NODE=", NULL};
+    return str_has_any_prefix(variable, names);
 }
 
 /* Scripts that were written for srun read these. */

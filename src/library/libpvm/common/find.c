@@ -53,12 +53,9 @@ static void add_path(struct find *find, const char *directory, const char *host)
 /* True for the variables of a task, but not for those that a user sets. */
 static bool is_of_submitter(const char *variable)
 {
-    static const char *const kept[] = {"PVM_TMP=",  "PVM_VMID=", "PVM_NODE_TASKS=",
-                                       "PVM_ARCH=", "PWD=",      VM_NO_JOB "="};
-    for (size_t i = 0; i < ARRAY_LEN(kept); i++)
-        if (str_has_prefix(variable, kept[i]))
-            return false;
-    return environment_is_of_task(variable);
+    static const char *const kept[] = {
+        "PVM_TMP=", "PVM_VMID=", "PVM_NODE_TASKS=", "PVM_ARCH=", "PWD=", VM_NO_JOB "=", NULL};
+    return !str_has_any_prefix(variable, kept) && environment_is_of_task(variable);
 }
 
 void find_forget_submitter(void)
