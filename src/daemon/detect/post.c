@@ -3,14 +3,27 @@
 #include "base/mem.h"
 #include "detect/state.h"
 
-struct outgoing_note *post(struct detect *detect, uint64_t to, enum message_type type)
+static void add_note(struct detect *detect, const struct outgoing_note *note)
 {
     if (mem_grow((void **)&detect->notes, &detect->note_capacity, detect->note_count + 1,
-                 sizeof(*detect->notes)))
-        return NULL;
-    struct outgoing_note *note = &detect->notes[detect->note_count++];
-    *note = (struct outgoing_note){.to = to, .type = type};
-    return note;
+                 sizeof(*note)) == 0)
+        detect->notes[detect->note_count++] = *note;
+    else
+        mem_free(note->renewal);
+}
+
+void post(struct detect *detect, uint64_t to, struct message message)
+{
+    add_note(detect, &(struct outgoing_note){.to = to, .message = message});
+}
+
+void post_renewal(struct detect *detect, const struct renewal *renewal)
+{
+    const struct outgoing_note note = {.to = renewal->hops[renewal->next],
+                                       .message.type = DM_RENEWAL,
+                                       .renewal = mem_dup(renewal, sizeof(*renewal))};
+    if (note.renewal)
+        add_note(detect, &note);
 }
 
 void post_clear(struct detect *detect)
@@ -30,12 +43,8 @@ static bool renewal_write(const struct renewal *renewal, struct arena *arena,
         return false;
     for (size_t i = 0; i < renewal->hop_count; i++)
         hops[i].id = renewal->hops[i];
-    for (size_t i = 0; i < renewal->piggyback_count; i++) {
-        const struct piggyback *piggyback = &renewal->piggybacks[i];
-        piggybacks[i] = (struct wire_piggyback){.hop = piggyback->hop,
-                                        .round = piggyback->round,
-                                        .seen = piggyback->seen};
-    }
+    for (size_t i = 0; i < renewal->piggyback_count; i++)
+        piggybacks[i] = renewal->piggybacks[i];
     *out = (struct wire_dm_renewal){
         .forwards = renewal->forwards,
         .next = renewal->next,
@@ -49,47 +58,15 @@ static bool renewal_write(const struct renewal *renewal, struct arena *arena,
     return true;
 }
 
-static bool note_write(const struct outgoing_note *note, struct arena *arena,
-                       struct message *message)
-{
-    *message = (struct message){.type = note->type};
-    switch (note->type) {
-    case DM_RENEWAL:
-        return renewal_write(note->renewal, arena, &message->dm_renewal);
-    case DM_PROBE:
-        message->dm_probe = (struct wire_dm_probe){note->about, note->origin, note->round};
-        return true;
-    case DM_PROBED:
-        message->dm_probed = (struct wire_dm_probed){note->about, note->origin, note->round};
-        return true;
-    case DM_SUSPECTED:
-        message->dm_suspected = (struct wire_dm_suspected){note->about, note->silent_ns};
-        return true;
-    case DM_ASK_HEARD:
-        message->dm_ask_heard = (struct wire_dm_ask_heard){note->about, note->round};
-        return true;
-    case DM_LAST_HEARD:
-        message->dm_last_heard = (struct wire_dm_last_heard){note->about, note->round,
-                                                             note->silent_ns,
-                                                             note->voters_index};
-        return true;
-    case DM_DEAD:
-        message->dm_dead = (struct wire_dm_dead){note->about};
-        return true;
-    default:
-        CHECK(!"a note of another layer");
-        return false;
-    }
-}
-
 bool detect_pull(struct detect *detect, struct arena *arena, uint64_t *to, struct message *message)
 {
     bool is_written = false;
     while (!is_written && detect->note_head < detect->note_count) {
         struct outgoing_note *note = &detect->notes[detect->note_head++];
         *to = note->to;
+        *message = note->message;
         /* Without memory it is lost, as notes may be. */
-        is_written = note_write(note, arena, message);
+        is_written = !note->renewal || renewal_write(note->renewal, arena, &message->dm_renewal);
         mem_free(note->renewal);
         note->renewal = NULL;
     }

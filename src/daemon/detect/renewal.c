@@ -3,7 +3,6 @@
 #include "detect/renewal.h"
 
 #include "base/ids.h"
-#include "base/mem.h"
 #include "detect/lease.h"
 
 #include <stdlib.h>
@@ -108,24 +107,13 @@ static uint64_t newest_voters(const struct detect *detect)
 static void renewal_add_self(struct detect *detect, struct renewal *renewal, size_t hop,
                              uint32_t round)
 {
-    renewal->piggybacks[renewal->piggyback_count++] = (struct piggyback){.hop = (uint8_t)hop,
-                                                                         .round = round};
+    renewal->piggybacks[renewal->piggyback_count++] =
+        (struct wire_piggyback){.hop = (uint8_t)hop, .round = round};
     if (is_leading(detect)) {
         renewal->leader = (uint8_t)(hop + 1);
         renewal->term = detect->term;
         renewal->follows = 0;
     }
-}
-
-static void renewal_post(struct detect *detect, const struct renewal *renewal)
-{
-    struct renewal *copy = mem_dup(renewal, sizeof(*renewal));
-    struct outgoing_note *note = copy ? post(detect, renewal->hops[renewal->next], DM_RENEWAL)
-                                      : NULL;
-    if (note)
-        note->renewal = copy;
-    else
-        mem_free(copy);
 }
 
 static void renewal_send(struct detect *detect, uint32_t round, const uint64_t *hops, size_t count)
@@ -136,7 +124,7 @@ static void renewal_send(struct detect *detect, uint32_t round, const uint64_t *
     renewal.hops[0] = detect->self;
     memcpy(renewal.hops + 1, hops, count * sizeof(*hops));
     renewal_add_self(detect, &renewal, 0, round);
-    renewal_post(detect, &renewal);
+    post_renewal(detect, &renewal);
 }
 
 /* ---- choosing the path ---- */
@@ -389,7 +377,7 @@ void renewal_hurry(struct detect *detect, bool spread)
 /* A direct request that returns unconfirmed suggests that our configuration is out of date
  * (voters_may_confirm()). */
 static void note_refusal(struct detect *detect, const struct renewal *renewal,
-                         const struct piggyback *piggyback)
+                         const struct wire_piggyback *piggyback)
 {
     struct member *voter = member_find(detect, renewal->hops[1]);
     if (renewal->hop_count == 2 && !piggyback->seen && voter && member_votes(voter)) {
@@ -400,7 +388,7 @@ static void note_refusal(struct detect *detect, const struct renewal *renewal,
 
 /* Records the confirmations of this member's returning renewal. */
 static void piggyback_home(struct detect *detect, const struct renewal *renewal,
-                           const struct piggyback *piggyback)
+                           const struct wire_piggyback *piggyback)
 {
     uint64_t at_ns = departure_home(detect, piggyback->round);
     bool leads = is_leading(detect) && renewal->leader == piggyback->hop + 1 &&
@@ -453,7 +441,7 @@ static void round_check(struct detect *detect)
 /* True if a voter has confirmed |piggyback|. A set bit alone does not tell, because the non-voters
  * of a batch set their bits too. */
 static bool has_passed_voter(const struct detect *detect, const struct renewal *renewal,
-                             const struct piggyback *piggyback)
+                             const struct wire_piggyback *piggyback)
 {
     for (size_t i = 0; i < renewal->hop_count; i++) {
         const struct member *hop =
@@ -465,7 +453,7 @@ static bool has_passed_voter(const struct detect *detect, const struct renewal *
 }
 
 static void piggyback_confirm(struct detect *detect, struct renewal *renewal,
-                              struct piggyback *piggyback, size_t here)
+                              struct wire_piggyback *piggyback, size_t here)
 {
     struct member *member = member_find(detect, renewal->hops[piggyback->hop]);
     if (!member || member->is_dead)
@@ -482,7 +470,7 @@ static void piggybacks_pass(struct detect *detect, struct renewal *renewal, size
 {
     size_t kept = 0;
     for (size_t i = 0; i < renewal->piggyback_count; i++) {
-        struct piggyback *piggyback = &renewal->piggybacks[i];
+        struct wire_piggyback *piggyback = &renewal->piggybacks[i];
         if (piggyback->hop == here) {
             piggyback_home(detect, renewal, piggyback);
             continue;
@@ -569,7 +557,7 @@ static bool is_hop_useful(const struct detect *detect, const struct renewal *ren
     bool lives = member && !member->is_dead && !member->is_suspected;
     bool confirms = lives && member_votes(member);
     for (size_t i = 0; i < renewal->piggyback_count; i++) {
-        const struct piggyback *piggyback = &renewal->piggybacks[i];
+        const struct wire_piggyback *piggyback = &renewal->piggybacks[i];
         bool has_seen = piggyback->seen >> at & 1;
         if (piggyback->hop == at || (!has_seen && (confirms || (lives && piggyback->hop == 0))))
             return true;
@@ -587,7 +575,7 @@ static void renewal_forward(struct detect *detect, struct renewal *renewal, size
         if (renewal->hops[at] == detect->self || !is_hop_useful(detect, renewal, at))
             continue;
         renewal->next = (uint8_t)at;
-        renewal_post(detect, renewal);
+        post_renewal(detect, renewal);
         return;
     }
 }
@@ -610,11 +598,9 @@ static int renewal_read(const struct wire_dm_renewal *message, struct renewal *r
     for (size_t i = 0; i < hops; i++)
         renewal->hops[i] = message->hops.items[i].id;
     for (size_t i = 0; i < piggybacks; i++) {
-        const struct wire_piggyback *piggyback = &message->piggybacks.items[i];
-        if (piggyback->hop >= hops)
+        renewal->piggybacks[i] = message->piggybacks.items[i];
+        if (renewal->piggybacks[i].hop >= hops)
             return -1;
-        renewal->piggybacks[i] = (struct piggyback){
-            .hop = piggyback->hop, .round = piggyback->round, .seen = piggyback->seen};
     }
     return 0;
 }

@@ -72,12 +72,6 @@ struct voters {
     struct detect_voter list[DETECT_VOTERS_MAX];
 };
 
-struct piggyback {
-    uint8_t hop;
-    uint32_t round;
-    uint16_t seen;
-};
-
 struct renewal {
     uint8_t forwards;
     uint8_t next;
@@ -89,18 +83,13 @@ struct renewal {
     size_t hop_count;
     uint64_t hops[HOPS_MAX];
     size_t piggyback_count;
-    struct piggyback piggybacks[HOPS_MAX];
+    struct wire_piggyback piggybacks[HOPS_MAX];
 };
 
 /* One message to send. */
 struct outgoing_note {
     uint64_t to;
-    enum message_type type;
-    uint32_t round;
-    uint64_t about;
-    uint64_t origin;
-    uint64_t silent_ns;
-    uint64_t voters_index;
+    struct message message;
     struct renewal *renewal; /* of DM_RENEWAL, owned */
 };
 
@@ -227,8 +216,9 @@ void health_change(struct detect *detect, int by);
 
 /* ---- post.c ---- */
 
-/* A note to fill in; NULL without memory: then it is lost like any other note. */
-struct outgoing_note *post(struct detect *detect, uint64_t to, enum message_type type);
+/* Queue a note, which for post() has no lists. Without memory it is lost, as any note may be. */
+void post(struct detect *detect, uint64_t to, struct message message);
+void post_renewal(struct detect *detect, const struct renewal *renewal);
 void post_clear(struct detect *detect);
 
 #endif

@@ -127,11 +127,8 @@ static void ask_missing(struct detect *detect, struct inquiry *inquiry)
         if (answer->has_come || answer->id == inquiry->about->id ||
             !member_find(detect, answer->id))
             continue;
-        struct outgoing_note *note = post(detect, answer->id, DM_ASK_HEARD);
-        if (!note)
-            continue;
-        note->about = inquiry->about->id;
-        note->round = inquiry->round;
+        post(detect, answer->id,
+             (struct message){DM_ASK_HEARD, .dm_ask_heard = {inquiry->about->id, inquiry->round}});
     }
     inquiry->tries++;
 }
@@ -315,16 +312,16 @@ void verdict_receive_ask(struct detect *detect, uint64_t from,
                          const struct wire_dm_ask_heard *asked)
 {
     struct member *about = member_find(detect, asked->about);
-    struct outgoing_note *note =
-        about != detect->me && !lease_is_stale(detect) ? post(detect, from, DM_LAST_HEARD) : NULL;
-    if (!note)
+    if (about == detect->me || lease_is_stale(detect))
         return;
     /* A host that is no member here never got our confirmation, or is removed for good. */
-    note->about = asked->about;
-    note->round = asked->round;
-    note->silent_ns = about ? member_silence(detect, about) : UINT64_MAX;
-    note->voters_index = about ? about->voters_index : 0;
-    if (about && note->silent_ns >= duration(detect, TIME_FRESH))
+    const struct wire_dm_last_heard last = {
+        .about = asked->about,
+        .round = asked->round,
+        .ago_ns = about ? member_silence(detect, about) : UINT64_MAX,
+        .voters_index = about ? about->voters_index : 0};
+    post(detect, from, (struct message){DM_LAST_HEARD, .dm_last_heard = last});
+    if (about && last.ago_ns >= duration(detect, TIME_FRESH))
         watch_ask(detect, about);
 }
 

@@ -100,12 +100,8 @@ void watch_heard(struct detect *detect, struct member *member)
 
 static void send_probe(struct detect *detect, uint64_t to, const struct member *about)
 {
-    struct outgoing_note *note = post(detect, to, DM_PROBE);
-    if (!note)
-        return;
-    note->about = about->id;
-    note->origin = detect->self;
-    note->round = about->probe_round;
+    post(detect, to,
+         (struct message){DM_PROBE, .dm_probe = {about->id, detect->self, about->probe_round}});
 }
 
 /* Uses voters, because other intermediaries would need new links just when the network is bad. */
@@ -152,17 +148,12 @@ void watch_receive_probe(struct detect *detect, uint64_t from, const struct wire
 {
     if (!member_find(detect, from))
         return;
-    bool is_for_us = asked->about == detect->self;
     /* Forward only a probe that comes straight from its origin, so that no chain forms. */
-    if (!is_for_us && (asked->origin != from || !member_find(detect, asked->about)))
-        return;
-    struct outgoing_note *note =
-        post(detect, is_for_us ? from : asked->about, is_for_us ? DM_PROBED : DM_PROBE);
-    if (!note)
-        return;
-    note->about = asked->about;
-    note->origin = asked->origin;
-    note->round = asked->round;
+    if (asked->about == detect->self)
+        post(detect, from,
+             (struct message){DM_PROBED, .dm_probed = {asked->about, asked->origin, asked->round}});
+    else if (asked->origin == from && member_find(detect, asked->about))
+        post(detect, asked->about, (struct message){DM_PROBE, .dm_probe = *asked});
 }
 
 void watch_receive_probed(struct detect *detect, uint64_t from,
@@ -177,12 +168,7 @@ void watch_receive_probed(struct detect *detect, uint64_t from,
             member_heard(detect, about);
         }
     } else if (probed->about == from && member_find(detect, probed->origin)) {
-        struct outgoing_note *note = post(detect, probed->origin, DM_PROBED);
-        if (!note)
-            return;
-        note->about = probed->about;
-        note->origin = probed->origin;
-        note->round = probed->round;
+        post(detect, probed->origin, (struct message){DM_PROBED, .dm_probed = *probed});
     }
 }
 
@@ -196,17 +182,12 @@ static uint64_t suspect_after_ns(const struct detect *detect)
 static void tell_leader(struct detect *detect, struct member *member)
 {
     member->told_ns = detect->now_ns;
-    if (is_leading(detect)) {
+    if (is_leading(detect))
         verdict_open(detect, member);
-        return;
-    }
-    struct outgoing_note *note = detect->leader && detect->leader != member->id
-                                     ? post(detect, detect->leader, DM_SUSPECTED)
-                                     : NULL;
-    if (!note)
-        return;
-    note->about = member->id;
-    note->silent_ns = member_silence(detect, member);
+    else if (detect->leader && detect->leader != member->id)
+        post(detect, detect->leader,
+             (struct message){DM_SUSPECTED,
+                              .dm_suspected = {member->id, member_silence(detect, member)}});
 }
 
 static void suspect_member(struct detect *detect, struct member *member)
@@ -280,24 +261,20 @@ static void targets_run(struct detect *detect)
 
 static void tell_dead(struct detect *detect, struct member *dead)
 {
+    const struct message news = {DM_DEAD, .dm_dead = {dead->id}};
     dead->told_ns = detect->now_ns;
     if (is_leading(detect))
         return;
     if (detect->leader && detect->leader != dead->id) {
-        struct outgoing_note *note = post(detect, detect->leader, DM_DEAD);
-        if (note)
-            note->about = dead->id;
+        post(detect, detect->leader, news);
         return;
     }
     /* There is no live leader: notify the voters, so that they elect one sooner. */
     const struct voters *now = voters_now(detect);
     for (size_t i = 0; now && i < now->count; i++) {
         const struct member *voter = member_find(detect, now->list[i].id);
-        struct outgoing_note *note = voter && voter != detect->me && !voter->is_dead
-                                         ? post(detect, voter->id, DM_DEAD)
-                                         : NULL;
-        if (note)
-            note->about = dead->id;
+        if (voter && voter != detect->me && !voter->is_dead)
+            post(detect, voter->id, news);
     }
 }
 
