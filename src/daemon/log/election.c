@@ -7,6 +7,7 @@
 #include <string.h>
 
 enum { RANK_STEPS = 8 }; /* slots in election_spread_ns, after a death notice */
+enum { DOUBLINGS_MAX = 4 };
 
 /* A removed voter may campaign and lead until its removal is committed, because it may hold entries
  * that the others need (section 4.2.2). Its vote counts only in sets that contain it. */
@@ -26,11 +27,20 @@ bool log_is_voter(const struct log *log, uint64_t id)
 
 /* ---- time-outs ---- */
 
+/* Votes that take longer than the spread are split again and again, as on an overloaded machine. So
+ * each term that has ended without a leader's entry doubles the spread. An outage does not, because
+ * pre-votes begin no term. */
+static uint64_t find_spread_ns(const struct log *log)
+{
+    const uint64_t led_term = entry_term(log, log_last_index(log));
+    const uint64_t vain_terms = log->term > led_term ? log->term - led_term - 1 : 0;
+    return log->config.election_spread_ns << MIN_OF(vain_terms, (uint64_t)DOUBLINGS_MAX);
+}
+
 /* The timeout is random, so that two members rarely campaign at once (section 3.4). */
 static void set_timer(struct log *log, uint64_t wait_ns)
 {
-    log->election_at_ns = log->now_ns + wait_ns +
-                          rng_below(&log->rng, log->config.election_spread_ns);
+    log->election_at_ns = log->now_ns + wait_ns + rng_below(&log->rng, find_spread_ns(log));
 }
 
 /* Was there a leader, this member included, within the minimum timeout? */
@@ -118,9 +128,9 @@ void election_step_down(struct log *log, uint64_t term)
     become_follower(log);
     log->leader = 0;
     if (led)
-        election_hurry(log, log->config.election_spread_ns);
+        election_hurry(log, find_spread_ns(log));
     else
-        set_timer(log, log->config.election_spread_ns);
+        set_timer(log, find_spread_ns(log));
 }
 
 /* Raft adopts any newer term, so a faulty member could end all elections by sending the largest. A
@@ -188,7 +198,7 @@ static void count_votes(struct log *log)
         begin_campaign(log);
     } else if (lead_begin(log) < 0) {
         become_follower(log);
-        set_timer(log, log->config.election_spread_ns);
+        set_timer(log, find_spread_ns(log));
     }
 }
 
@@ -201,7 +211,7 @@ static void request_votes(struct log *log, enum log_role role)
     log->leader = 0;
     log->granted_count = 1;
     log->granted[0] = log->config.self;
-    set_timer(log, log->config.election_spread_ns);
+    set_timer(log, find_spread_ns(log));
     for (size_t i = 0; i < count; i++) {
         if (ids[i] != log->config.self)
             ask_for_vote(log, ids[i]);
@@ -336,7 +346,7 @@ static const char *give_vote(struct log *log, uint64_t from, const struct wire_d
     if (!is_up_to_date(log, vote))
         return old_log;
     log->voted_for = from;
-    set_timer(log, 2 * log->config.election_spread_ns);
+    set_timer(log, 2 * find_spread_ns(log));
     return NULL;
 }
 
@@ -385,14 +395,14 @@ static void take_refusal(struct log *log, const struct wire_dm_voted *voted)
 {
     if (voted->term > log->term) {
         election_step_down(log, voted->term);
-        election_hurry(log, log->config.election_spread_ns);
+        election_hurry(log, find_spread_ns(log));
     }
     if (voted->leader == 0 || is_dead(log, voted->leader) || voted->term < log->term ||
         log->leader || !may_campaign(log))
         return;
     become_follower(log);
     election_learn(log, voted->term, voted->leader);
-    set_timer(log, 2 * log->config.election_spread_ns);
+    set_timer(log, 2 * find_spread_ns(log));
 }
 
 int election_receive_voted(struct log *log, uint64_t from, const struct wire_dm_voted *voted)

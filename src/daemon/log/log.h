@@ -41,7 +41,7 @@ struct log_config {
     uint64_t self;
     uint64_t resend_ns;          /* timeout of an unanswered append */
     uint64_t election_ns;        /* minimum election timeout */
-    uint64_t election_spread_ns; /* upper bound of the random addition to it */
+    uint64_t election_spread_ns; /* upper bound of the random addition; split votes widen it */
     uint64_t seed;
     uint64_t entries_max;        /* LOG_ENTRIES_MAX when 0 */
     size_t part_bytes;           /* LOG_PART_BYTES when 0 */

@@ -110,6 +110,19 @@ static void test_death_notice_elects_at_once(void)
     }
 }
 
+/* Each message takes longer than the spread, as on an overloaded machine. */
+static void test_slow_votes(void)
+{
+    for (uint64_t seed = 1; seed <= 5; seed++) {
+        cluster_begin(&cluster, seed, 7, 7);
+        cluster.delay_min_ns = 2 * SPREAD_NS;
+        cluster_kill(&cluster, 1);
+        cluster_death_notice(&cluster, 1);
+        OK(next_leader_after(1, 30000 * MS) != UINT64_MAX, "slow votes are not split for ever");
+        end_story();
+    }
+}
+
 /* One voter alone hears of the death: the others believe the one who stands. */
 static void test_death_notice_to_one(void)
 {
@@ -390,6 +403,7 @@ int main(void)
     TEST(test_three_survive_any);
     TEST(test_death_notice_elects_at_once);
     TEST(test_death_notice_to_one);
+    TEST(test_slow_votes);
     TEST(test_voter_comes_back);
     TEST(test_voter_without_link_to_leader);
     TEST(test_removed_voter_comes_back);
