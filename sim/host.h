@@ -62,6 +62,7 @@ struct sim_host {
     uint64_t busy_until_ns; /* the daemon reads its socket at a bounded rate */
     uint64_t turn_ns;       /* at the shared processor: processor.h */
     uint64_t work_done;
+    uint64_t processes_started; /* tasks and daemons */
     struct sim_event receive_turn;
     struct sim_event node_timer;
     struct sim_event mesh_timer;

@@ -3,9 +3,11 @@
 #include "sim/processor.h"
 
 #include "sim/host.h"
+#include "sim/toycrypto.h"
 
-/* The work of waking a daemon and of a key exchange, in datagrams sent or received. */
-enum { WAKE_WORK = 2, HANDSHAKE_WORK = 16 };
+/* The work of waking a daemon, of one X25519 multiplication and of starting a process, in datagrams
+ * sent or received. */
+enum { WAKE_WORK = 2, MULTIPLICATION_WORK = 3, PROCESS_WORK = 20 };
 
 uint64_t sim_processor_turn_ns(struct sim_host *host)
 {
@@ -24,7 +26,8 @@ void sim_processor_charge(struct sim_host *host)
     struct sim_world *world = host->world;
     const struct mesh_counters *counters = mesh_counters(host->mesh);
     const uint64_t work = counters->datagrams_in + counters->datagrams_out +
-                          HANDSHAKE_WORK * counters->handshakes;
+                          MULTIPLICATION_WORK * toycrypto_multiplications(host->crypto) +
+                          PROCESS_WORK * host->processes_started;
     if (work > host->work_done) /* a rejoin may begin the counts anew */
         world->processor_free_ns = MAX_OF(world->processor_free_ns, world->now_ns) +
                                    (work - host->work_done) * world->settings.datagram_work_ns;

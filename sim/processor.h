@@ -11,7 +11,8 @@ struct sim_host;
 
 /* When the daemon of |host| may run next. It joins the queue unless it is in it. */
 uint64_t sim_processor_turn_ns(struct sim_host *host);
-/* Charges the datagrams and key exchanges of |host| since the last call. */
+/* Charges the datagrams, key exchanges (wasted ones too) and new processes of |host| since the last
+ * call. */
 void sim_processor_charge(struct sim_host *host);
 
 #endif

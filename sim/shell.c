@@ -19,6 +19,7 @@ enum {
     RECEIVE_BATCH = 16,         /* datagrams read before the daemon does anything else */
     RECEIVE_NS = 3000,          /* the cost of a datagram, and of each byte */
     RECEIVE_BYTE_NS = 1,
+    LATE_NS = 2000000,
     TIMER_TURNS_MAX = 1000      /* at one moment of virtual time */
 };
 
@@ -204,6 +205,8 @@ static void perform_peer_send(struct sim_host *host, struct effect *effect)
 {
     (effect->flag ? mesh_send_counted : mesh_send_control)(
         host->mesh, effect->peer, effect->bytes.data, effect->bytes.length, sim_host_now(host));
+    if (effect->is_urgent)
+        mesh_peer_hurry(host->mesh, effect->peer);
 }
 
 static void perform_peer_note(struct sim_host *host, struct effect *effect)
@@ -273,7 +276,14 @@ static void perform_nothing(struct sim_host *host, struct effect *effect)
 
 static void perform_child_start(struct sim_host *host, struct effect *effect)
 {
+    host->processes_started++;
     sim_child_start(host, effect->ticket, &effect->child);
+}
+
+static void perform_host_start(struct sim_host *host, struct effect *effect)
+{
+    host->processes_started++;
+    sim_perform_host_start(host, effect);
 }
 
 static void perform_child_signal(struct sim_host *host, struct effect *effect)
@@ -365,7 +375,7 @@ static const perform_f performers[EFFECT_KINDS] = {
     [EFFECT_POOL_ALLOCATE] = sim_perform_pool_allocate,
     [EFFECT_POOL_FREE] = sim_perform_pool_free,
     [EFFECT_RESOLVE] = sim_perform_resolve,
-    [EFFECT_HOST_START] = sim_perform_host_start,
+    [EFFECT_HOST_START] = perform_host_start,
     [EFFECT_HOST_WANTED] = perform_host_wanted,
     [EFFECT_HOST_CANCEL] = sim_perform_host_cancel,
     [EFFECT_CONFIGURE] = perform_configure,
@@ -481,8 +491,14 @@ static void mesh_timer_run(struct sim_world *world, struct sim_event *event)
 {
     if (timer_spins(world, event->host, "mesh"))
         return;
-    mesh_expire(event->host->mesh, sim_host_now(event->host));
-    sim_host_settle(event->host);
+    struct sim_host *host = event->host;
+    /* As in pvmd/loop.c, a late daemon reads the waiting answers before its timers expire. */
+    if (mesh_deadline(host->mesh) + LATE_NS <= sim_host_now(host)) {
+        while (sim_socket_read(world, host))
+            ;
+    }
+    mesh_expire(host->mesh, sim_host_now(host));
+    sim_host_settle(host);
 }
 
 void sim_host_receive(struct sim_world *world, struct sim_host *host,

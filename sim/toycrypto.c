@@ -16,6 +16,7 @@ struct seal_cipher {
 struct toycrypto {
     struct seal_crypto table;
     struct rng rng;
+    uint64_t multiplications;
 };
 
 static const uint64_t toy_odd[LANES] = {0x9e3779b97f4a7c15u, 0xd6e8feb86659fd93u,
@@ -87,7 +88,9 @@ static void toy_random_bytes(void *context, uint8_t *bytes, size_t length)
 static int toy_dh(void *context, const uint8_t *private_key, const uint8_t *own_public,
                   const uint8_t *other_public, uint8_t *shared)
 {
+    struct toycrypto *toy = context;
     uint64_t all = 0;
+    toy->multiplications++;
     for (unsigned i = 0; i < LANES; i++) {
         uint64_t product = (toy_load(private_key + 8 * i) | 1) * toy_load(other_public + 8 * i);
         all |= product;
@@ -98,6 +101,8 @@ static int toy_dh(void *context, const uint8_t *private_key, const uint8_t *own_
 
 static int toy_public_key(void *context, const uint8_t *private_key, uint8_t *public_key)
 {
+    struct toycrypto *toy = context;
+    toy->multiplications++;
     for (unsigned i = 0; i < LANES; i++)
         toy_store(public_key + 8 * i, (toy_load(private_key + 8 * i) | 1) * toy_odd[i]);
     return 0;
@@ -194,7 +199,7 @@ static int toy_open(struct seal_cipher *cipher, uint64_t nonce, const void *ad, 
 
 const struct seal_crypto *toycrypto_create(uint64_t seed)
 {
-    struct toycrypto *toy = mem_alloc(sizeof(*toy));
+    struct toycrypto *toy = mem_calloc(1, sizeof(*toy));
     if (!toy)
         return NULL;
     rng_seed(&toy->rng, seed);
@@ -212,6 +217,12 @@ const struct seal_crypto *toycrypto_create(uint64_t seed)
         .open = toy_open,
     };
     return &toy->table;
+}
+
+uint64_t toycrypto_multiplications(const struct seal_crypto *crypto)
+{
+    const struct toycrypto *toy = crypto->context;
+    return toy->multiplications;
 }
 
 void toycrypto_destroy(const struct seal_crypto *crypto)

@@ -15,4 +15,9 @@
 const struct seal_crypto *toycrypto_create(uint64_t seed);
 void toycrypto_destroy(const struct seal_crypto *crypto);
 
+enum { TOYCRYPTO_PER_EXCHANGE = 10 }; /* multiplications of both sides in one handshake */
+
+/* How many public keys and shared secrets the table has computed: the costly part of X25519. */
+uint64_t toycrypto_multiplications(const struct seal_crypto *crypto);
+
 #endif

@@ -2,7 +2,7 @@
 /* Fuzzes three meshes with raw datagrams, sealed or relayed garbage from a peer, death notices,
  * writes, losses and time. Memory must stay within the windows and must not leak. */
 #include "base/mem.h"
-#include "link/link.h"
+#include "tests/lib/link_probe.h"
 #include "sim/toycrypto.h"
 
 #include <string.h>

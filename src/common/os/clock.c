@@ -9,9 +9,6 @@
 #include <stdatomic.h>
 #include <time.h>
 
-#define COARSE_AWAY_NS UINT64_C(500000000)
-#define COARSE_STEP_NS UINT64_C(250000000)
-
 int clock_id(void)
 {
     static atomic_int chosen = -1; /* threads that come at once all choose the same */
@@ -23,13 +20,6 @@ int clock_id(void)
 uint64_t clock_now_ns(void)
 {
     return (uint64_t)clock_read_ns((clockid_t)clock_id());
-}
-
-uint64_t clock_coarse_ns(uint64_t at_ns)
-{
-    if (at_ns > UINT64_MAX - COARSE_STEP_NS || at_ns < clock_now_ns() + COARSE_AWAY_NS)
-        return at_ns;
-    return (at_ns + COARSE_STEP_NS - 1) / COARSE_STEP_NS * COARSE_STEP_NS;
 }
 
 uint64_t clock_wall_us(void)

@@ -19,8 +19,4 @@ uint64_t clock_wall_us(void);
 /* "MM/DD HH:MM:SS" of now, local time, as in the daemon's log (DMN-10). */
 void clock_stamp(char *text, size_t size_bytes);
 
-/* Rounds a deadline that is more than 0.5 s away up to a multiple of 0.25 s, so that a daemon with
- * many idle links wakes once for all of them. Leaves UINT64_MAX unchanged. */
-uint64_t clock_coarse_ns(uint64_t at_ns);
-
 #endif

@@ -135,14 +135,13 @@ static uint64_t plan_trim(struct daemon *daemon)
 
 static void set_timer(struct daemon *daemon)
 {
-    uint64_t mesh_ns = clock_coarse_ns(mesh_deadline(daemon->mesh));
     uint64_t node_ns = UINT64_MAX;
     if (daemon->stopping)
         node_ns = daemon->stop_at_ns;
     else if (daemon->rejoin == REJOIN_NONE)
         node_ns = node_deadline(daemon->node);
     const uint64_t trim_ns = plan_trim(daemon);
-    uint64_t at_ns = MIN_OF(mesh_ns, node_ns);
+    uint64_t at_ns = MIN_OF(mesh_deadline(daemon->mesh), node_ns);
     at_ns = MIN_OF(at_ns, trim_ns);
     at_ns = MIN_OF(at_ns, carriers_deadline(daemon));
     at_ns = MIN_OF(at_ns, rejoin_step_deadline(daemon));

@@ -40,37 +40,38 @@ static void openssl_random_bytes(void *context, uint8_t *bytes, size_t length)
     CHECK(length <= INT_MAX && RAND_priv_bytes(bytes, (int)length) == 1);
 }
 
+/* Either half may be NULL. OpenSSL derives a missing public half, which takes as long as an
+ * exchange. EVP_PKEY_new_raw_private_key() would also look up the algorithm each time. */
+static EVP_PKEY *import_key(const uint8_t *private_key, const uint8_t *public_key)
+{
+    EVP_PKEY *key = NULL;
+    OSSL_PARAM halves[3] = {OSSL_PARAM_END}, *half = halves;
+    if (private_key)
+        *half++ = OSSL_PARAM_construct_octet_string(OSSL_PKEY_PARAM_PRIV_KEY, (void *)private_key,
+                                                    SEAL_KEY_BYTES);
+    if (public_key)
+        *half = OSSL_PARAM_construct_octet_string(OSSL_PKEY_PARAM_PUB_KEY, (void *)public_key,
+                                                  SEAL_KEY_BYTES);
+    if (EVP_PKEY_fromdata_init(x25519) != 1 ||
+        EVP_PKEY_fromdata(x25519, &key, EVP_PKEY_KEYPAIR, halves) != 1)
+        return NULL;
+    return key;
+}
+
 static int openssl_public_key(void *context, const uint8_t *private_key, uint8_t *public_key)
 {
     size_t length = SEAL_KEY_BYTES;
-    EVP_PKEY *key = EVP_PKEY_new_raw_private_key(EVP_PKEY_X25519, NULL, private_key,
-                                                 SEAL_KEY_BYTES);
+    EVP_PKEY *key = import_key(private_key, NULL);
     int result = key && EVP_PKEY_get_raw_public_key(key, public_key, &length) == 1 ? 0 : -1;
     EVP_PKEY_free(key);
     return result;
-}
-
-/* Passes both keys. Deriving the public one would take OpenSSL as long as the exchange. */
-static EVP_PKEY *openssl_pair(const uint8_t *private_key, const uint8_t *public_key)
-{
-    EVP_PKEY *pair = NULL;
-    OSSL_PARAM halves[] = {
-        OSSL_PARAM_octet_string(OSSL_PKEY_PARAM_PRIV_KEY, (void *)private_key, SEAL_KEY_BYTES),
-        OSSL_PARAM_octet_string(OSSL_PKEY_PARAM_PUB_KEY, (void *)public_key, SEAL_KEY_BYTES),
-        OSSL_PARAM_END};
-    if (EVP_PKEY_fromdata_init(x25519) != 1 ||
-        EVP_PKEY_fromdata(x25519, &pair, EVP_PKEY_KEYPAIR, halves) != 1)
-        return NULL;
-    return pair;
 }
 
 static int openssl_dh(void *context, const uint8_t *private_key, const uint8_t *own_public,
                       const uint8_t *other_public, uint8_t *shared)
 {
     size_t length = SEAL_KEY_BYTES;
-    EVP_PKEY *own = openssl_pair(private_key, own_public);
-    EVP_PKEY *other = EVP_PKEY_new_raw_public_key(EVP_PKEY_X25519, NULL, other_public,
-                                                  SEAL_KEY_BYTES);
+    EVP_PKEY *own = import_key(private_key, own_public), *other = import_key(NULL, other_public);
     EVP_PKEY_CTX *derive = own ? EVP_PKEY_CTX_new(own, NULL) : NULL;
     /* EVP_PKEY_derive fails when the shared secret is all zeros (RFC 7748 section 6.1). */
     int result = derive && other && EVP_PKEY_derive_init(derive) == 1 &&

@@ -15,7 +15,7 @@ static const struct {
     uint8_t suite;
 } suites[] = {{"AESGCM", 1}, {"ChaChaPoly", 2}, {"Toy", 255}};
 
-uint8_t handshake_suite(const struct seal_crypto *crypto)
+static uint8_t handshake_suite(const struct seal_crypto *crypto)
 {
     for (size_t i = 0; i < ARRAY_LEN(suites); i++) {
         if (strcmp(suites[i].cipher_name, crypto->cipher_name) == 0)
@@ -24,8 +24,9 @@ uint8_t handshake_suite(const struct seal_crypto *crypto)
     return 0;
 }
 
-const struct seal_crypto *handshake_crypto(const struct seal_crypto *crypto, uint8_t suite)
+const struct seal_crypto *hello_crypto(const struct seal_crypto *crypto, const uint8_t *packet)
 {
+    const uint8_t suite = packet[2];
     if (handshake_suite(crypto) == suite)
         return crypto;
     if (crypto->alternative && handshake_suite(crypto->alternative) == suite)
@@ -50,6 +51,16 @@ static void hello_mac(const struct seal_crypto *crypto, const uint8_t *called_pu
     crypto->hmac(crypto->context, key, packet, HELLO_BYTES - HELLO_MAC_BYTES, NULL, 0, mac);
 }
 
+/* The first eight bytes of both packets. */
+static void write_header(struct wr *wr, uint8_t type, const struct noise *noise, uint32_t index)
+{
+    wr_u8(wr, type);
+    wr_u8(wr, PACKET_VERSION);
+    wr_u8(wr, handshake_suite(noise->crypto));
+    wr_u8(wr, 0);
+    wr_u32(wr, index);
+}
+
 static void hello_encode(struct wr *wr, const struct hello *hello)
 {
     wr_u64(wr, hello->from);
@@ -63,17 +74,12 @@ static void hello_encode(struct wr *wr, const struct hello *hello)
         wr_u32(wr, i < hello->epoch_count ? hello->epochs[i] : 0);
 }
 
-int hello_write(struct noise *noise, uint32_t sender_index, const struct hello *hello,
-                uint8_t *packet)
+int hello_write(struct noise *noise, const struct hello *hello, uint8_t *packet)
 {
     uint8_t payload[HELLO_PAYLOAD_BYTES], mac[SEAL_HASH_BYTES];
     struct wr header, body;
     wr_init_fixed(&header, packet, HELLO_HEADER_BYTES);
-    wr_u8(&header, PACKET_HELLO);
-    wr_u8(&header, PACKET_VERSION);
-    wr_u8(&header, handshake_suite(noise->crypto));
-    wr_u8(&header, 0);
-    wr_u32(&header, sender_index);
+    write_header(&header, PACKET_HELLO, noise, hello->index);
     wr_init_fixed(&body, payload, sizeof(payload));
     hello_encode(&body, hello);
     CHECK(!header.bad && !body.bad && body.length == sizeof(payload));
@@ -93,16 +99,11 @@ static bool mac_is_same(const uint8_t *a, const uint8_t *b)
     return difference == 0;
 }
 
-int hello_check(const struct seal_crypto *crypto, const uint8_t *own_public, const uint8_t *packet,
-                size_t length, uint8_t *suite, uint32_t *sender_index)
+int hello_check(const struct seal_crypto *crypto, const uint8_t *own_public, const uint8_t *packet)
 {
     uint8_t mac[SEAL_HASH_BYTES];
-    struct rd rd = rd_init(packet, length);
-    if (length != HELLO_BYTES || rd_u8(&rd) != PACKET_HELLO || rd_u8(&rd) != PACKET_VERSION)
+    if (packet[1] != PACKET_VERSION)
         return -1;
-    *suite = rd_u8(&rd);
-    (void)rd_u8(&rd);
-    *sender_index = rd_u32(&rd);
     hello_mac(crypto, own_public, packet, mac);
     return mac_is_same(mac, packet + HELLO_BYTES - HELLO_MAC_BYTES) ? 0 : -1;
 }
@@ -119,7 +120,9 @@ int hello_read(struct noise *noise, const uint8_t *packet, struct hello *hello)
     if (noise_read_first_payload(noise, packet + HELLO_HEADER_BYTES,
                                  HELLO_BYTES - HELLO_HEADER_BYTES - HELLO_MAC_BYTES, payload) < 0)
         return -1;
-    struct rd rd = rd_init(payload, sizeof(payload));
+    struct rd rd = rd_init(packet + 4, sizeof(hello->index));
+    hello->index = rd_u32(&rd);
+    rd = rd_init(payload, sizeof(payload));
     hello->from = rd_u64(&rd);
     hello->to = rd_u64(&rd);
     hello->instance = rd_u64(&rd);
@@ -140,11 +143,7 @@ int answer_packet_write(struct noise *noise, const uint8_t *psk, uint32_t epoch,
     uint8_t payload[ANSWER_PAYLOAD_BYTES];
     struct wr header, body;
     wr_init_fixed(&header, packet, ANSWER_HEADER_BYTES);
-    wr_u8(&header, PACKET_ANSWER);
-    wr_u8(&header, PACKET_VERSION);
-    wr_u8(&header, handshake_suite(noise->crypto));
-    wr_u8(&header, 0);
-    wr_u32(&header, receiver_index);
+    write_header(&header, PACKET_ANSWER, noise, receiver_index);
     wr_u32(&header, epoch);
     wr_init_fixed(&body, payload, sizeof(payload));
     wr_u64(&body, answer->instance);

@@ -24,6 +24,7 @@ enum {
 
 /* The payload of a HELLO, sealed for the responder. */
 struct hello {
+    uint32_t index; /* the initiator's, for its session; in the header, and so not sealed */
     uint64_t from; /* the responder's id for the initiator */
     uint64_t to;   /* the initiator's id for the responder */
     uint64_t
@@ -44,22 +45,17 @@ struct answer {
     uint32_t index;
 };
 
-/* Maps a packet's suite byte to its primitives (NULL if unsupported), and back. */
-const struct seal_crypto *handshake_crypto(const struct seal_crypto *crypto, uint8_t suite);
-uint8_t handshake_suite(const struct seal_crypto *crypto);
-
 /* noise_init() with this protocol's prologue. |is_caller| is true for the initiator. */
 void handshake_init(struct noise *noise, const struct seal_crypto *crypto, bool is_caller,
                     const uint8_t *static_private, const uint8_t *static_public,
                     const uint8_t *remote_static);
 
 /* Initiator: writes HELLO_BYTES. */
-int hello_write(struct noise *noise, uint32_t sender_index, const struct hello *hello,
-                uint8_t *packet);
-/* Responder, step 1 (cheap): checks length, version and MAC. Returns the suite and the initiator's
- * session index. */
-int hello_check(const struct seal_crypto *crypto, const uint8_t *own_public, const uint8_t *packet,
-                size_t length, uint8_t *suite, uint32_t *sender_index);
+int hello_write(struct noise *noise, const struct hello *hello, uint8_t *packet);
+/* Responder, step 1 (cheap): checks the version and the MAC of HELLO_BYTES. */
+int hello_check(const struct seal_crypto *crypto, const uint8_t *own_public, const uint8_t *packet);
+/* The primitives of the packet's suite; NULL if |crypto| does not offer them. */
+const struct seal_crypto *hello_crypto(const struct seal_crypto *crypto, const uint8_t *packet);
 /* Step 2 (one X25519): puts the initiator's claimed key into noise->remote_static. */
 int hello_read_key(struct noise *noise, const uint8_t *packet);
 /* Step 3 (another X25519): authenticates that key and reads the payload. */

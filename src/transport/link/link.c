@@ -131,6 +131,7 @@ static void live_init(struct live *live, const struct mesh *mesh, uint64_t now_n
     mtu_init(&live->mtu, MTU_BASE, mesh->config.datagram_bytes_max);
     congestion_init(&live->congestion, live->mtu.current);
     pacer_init(&live->pacer, now_ns);
+    heap_node_init(&live->call_turn);
     list_init(&live->notes);
     outlane_init(&live->control, 0, 0, 0, CONTROL_WINDOW_BYTES);
     event_init(&live->counted_event, MESH_CONTROL_ACKED, live->link, NULL);
@@ -233,6 +234,7 @@ static void live_fini(struct link *link)
 {
     struct live *live = link->live;
     link_orphan_events(link);
+    heap_remove(&link->mesh->exchanges.waiting, &live->call_turn);
     while (live->note_count)
         link_note_drop(live);
     link_relay_fini(live);
@@ -440,7 +442,6 @@ bool mesh_address_is_same(const struct mesh_address *a, const struct mesh_addres
 
 uint64_t mesh_key_prefix(const uint8_t *public_key)
 {
-    uint64_t prefix;
-    memcpy(&prefix, public_key, sizeof(prefix));
-    return prefix;
+    struct rd rd = rd_init(public_key, FRAME_NAME_BYTES);
+    return rd_u64(&rd); /* the same on hosts of both byte orders: link/exchanges.h */
 }

@@ -8,6 +8,7 @@
  *
  *   link.c            creation, state table, timers
  *   link_handshake.c  handshakes and sessions
+ *   exchanges.c       when a handshake has its turn
  *   link_receive.c    incoming sealed packets
  *   link_send.c       outgoing packets
  *   link_paths.c      validating and switching the peer's addresses
@@ -25,6 +26,7 @@
 #include "link/contact.h"
 #include "link/credit.h"
 #include "link/events.h"
+#include "link/exchanges.h"
 #include "link/handshake.h"
 #include "link/hellos.h"
 #include "link/inlane.h"
@@ -59,6 +61,7 @@ enum {
 #define LINK_PROBE_INTERVAL_MAX_NS UINT64_C(1250000000)
 #define LINK_SLEPT_NS UINT64_C(1000000000) /* a timer this late means we were suspended */
 #define LINK_FAR_NS UINT64_C(4000000)      /* the least round trip of a long path */
+#define CALL_INTERVAL_NS UINT64_C(100000000) /* before the first repeat of a HELLO */
 #define LINK_RETRY_NS UINT64_C(10000000) /* after a failed allocation */
 
 /* X(state): link.c has the transitions. */
@@ -87,6 +90,8 @@ struct calling {
     uint8_t packet[HELLO_BYTES];
     uint32_t epochs[HANDSHAKE_EPOCHS_MAX]; /* of the psks that |packet| offers */
     uint8_t epoch_count;
+    struct heap_node place; /* in exchanges.open */
+    bool is_paced;          /* it is not urgent, so its repeats are more patient */
     bool send_now;
     bool is_quiet; /* nothing to send: only wait for a late ANSWER */
     bool has_extra; /* send the next HELLO to |extra|, the source of the peer's HELLO */
@@ -179,14 +184,38 @@ struct link_credit {
     bool has_more; /* the peer granted more than the standing quota */
 };
 
+/* The fields of struct live that a dormant link keeps as they are. */
+#define LASTING_FIELDS                                                                             \
+    uint64_t instance, remote_instance; /* the latter is 0 while unknown */                        \
+    uint64_t hello_number;              /* of our last HELLO */                                    \
+    uint64_t hello_seen;                /* of the peer's last one, within |hello_instance| */      \
+    uint64_t hello_instance;                                                                       \
+    bool has_path, has_direct;                                                                     \
+    struct mesh_address path, direct; /* |direct| is the last path by UDP */                       \
+    struct rtt rtt;                                                                                \
+    struct mtu mtu;                                                                                \
+    uint64_t next_flow_id;                                                                         \
+    struct ranges inflows_ended;                                                                   \
+    struct outcredit peer_credit;                                                                  \
+    uint64_t in_started, in_consumed, in_limit; /* MAX_PEER accounting of incoming flows */        \
+    struct link_credit credit;
+
+struct lasting {
+    LASTING_FIELDS
+};
+
 struct live {
     struct link *link;
-    uint64_t instance, remote_instance; /* the latter is 0 while unknown */
-    uint64_t hello_number;              /* of our last HELLO */
-    uint64_t hello_seen;                /* of the peer's last one, within |hello_instance| */
-    uint64_t hello_instance;
+    union { /* by their names, or all at once, as with struct_group() of Linux */
+        struct {
+            LASTING_FIELDS
+        };
+        struct lasting lasting;
+    };
     struct session *current, *previous;
     uint64_t previous_until_ns; /* UINT64_MAX until the peer uses |current| */
+    struct heap_node call_turn; /* in exchanges.waiting */
+    bool is_hurried;            /* mesh_peer_hurry(), until the next session */
     struct calling *calling;
     struct answering *answering;
     uint64_t calling_pause_ns; /* no rekeying before this time */
@@ -195,15 +224,9 @@ struct live {
     struct replay replay;
     struct acks acks;
     struct loss loss;
-    struct rtt rtt;
     struct congestion congestion;
     struct pacer pacer;
-    struct mtu mtu;
 
-    bool has_path;
-    struct mesh_address path;
-    bool has_direct; /* |direct| is the last path by UDP */
-    struct mesh_address direct;
     struct path_check checks[LINK_CHECKS_MAX];
     uint64_t search_ns;    /* when to try another path; UINT64_MAX = this one works */
     unsigned search_count; /* attempts in this search */
@@ -238,18 +261,13 @@ struct live {
     struct map outflows;      /* by id */
     struct map outflow_pairs; /* by (source, destination): the one that takes writes */
     struct map inflows, inflow_pairs;
-    struct ranges inflows_ended;
-    uint64_t next_flow_id;
     struct list active, idle, ending, notices, lazy_notices;
-    struct outcredit peer_credit;
-    uint64_t in_started, in_consumed, in_limit; /* MAX_PEER accounting of incoming flows */
-    uint64_t in_extra;                          /* by how much their windows have widened */
+    uint64_t in_extra;     /* by how much the windows of incoming flows have widened */
     uint64_t blocked_lane; /* tell the peer that its limit holds this flow back; 0 = none */
     bool peer_notice;
     uint64_t held_bytes; /* see mesh_counters */
     uint64_t out_bytes;  /* written and not acknowledged */
 
-    struct link_credit credit;
     struct credit_drain drain;
     struct credit_quota quota;
     bool grant_now;
@@ -284,12 +302,12 @@ struct link {
     struct event_node up_event, down_event, session_event, death_notice_event;
 };
 
-/* A GOODBYE packet that outlives its link. */
-struct goodbye {
+/* A datagram that waits in a list of the mesh, with its source or destination. */
+struct kept_packet {
     struct list node;
-    struct mesh_address to;
+    struct mesh_address address;
     size_t length;
-    uint8_t packet[64];
+    uint8_t bytes[];
 };
 
 /* Earlier psks of the virtual machine, for members that missed the latest changes. */
@@ -310,12 +328,13 @@ struct mesh {
     struct list changed_contacts;
     struct heap timers;
     struct heap_node credit_timer;
-    struct list ready, events, goodbyes, relayed;
+    struct list ready, events;
+    struct list goodbyes, relayed; /* struct kept_packet */
     size_t turn_bytes;    /* pulled since a link last went to the back of |ready| */
     size_t passing_bytes; /* of all links */
     struct credit credit;
-    uint64_t hello_tokens, hello_tokens_ns; /* token bucket that limits key exchanges */
-    uint64_t late_ns, late_at_ns;           /* see mesh_lag_ns() */
+    struct exchanges exchanges;
+    uint64_t late_ns, late_at_ns; /* see mesh_lag_ns() */
     struct hellos hellos;
     struct known_psk psks[PSKS_KNOWN];       /* indexed by epoch modulo PSKS_KNOWN */
 };
@@ -337,6 +356,20 @@ static inline uint64_t mesh_lag_ns(const struct mesh *mesh)
 {
     return mesh->late_ns;
 }
+
+/* How much longer than usual a paced handshake may take. Its steps wait for the processor on both
+ * sides, and the peers may be later than this daemon. */
+static inline uint64_t mesh_patience_ns(const struct mesh *mesh)
+{
+    return MIN_OF(4 * MAX_OF(mesh->late_ns, mesh->exchanges.trip_ns), UINT64_C(2000000000));
+}
+
+/* Appends a copy of a datagram to |packets|. Returns false without memory. */
+bool packets_add(struct list *packets, const struct mesh_address *address, const uint8_t *bytes,
+                 size_t length);
+/* Removes the oldest packet, which the caller frees; NULL if there is none. */
+struct kept_packet *packets_take(struct list *packets);
+void packets_free(struct list *packets);
 
 static inline bool live_is_far(const struct live *live)
 {
@@ -391,7 +424,11 @@ bool mesh_address_is_same(const struct mesh_address *a, const struct mesh_addres
 uint64_t mesh_key_prefix(const uint8_t *public_key);
 
 /* link_handshake.c */
+/* Asks for new keys. The call begins at once if the link is hurried, or has notes or relayed
+ * datagrams to send, which may renew leases. Any other call waits (link/exchanges.h). */
 void link_call(struct link *link, uint64_t now_ns);
+/* Returns false if the call is needless by now, or has to be tried again later. */
+bool link_begin_call(struct link *link, uint64_t now_ns);
 void link_calling_stop(struct link *link);
 void link_answering_stop(struct link *link);
 /* Frees all sessions and handshakes. */
@@ -400,6 +437,9 @@ void link_sessions_fini(struct link *link);
 void link_sessions_drop(struct link *link);
 void mesh_receive_hello(struct mesh *mesh, const struct mesh_address *from, const uint8_t *packet,
                         size_t length, uint64_t now_ns);
+/* Does the key exchange for a HELLO that has passed hello_check(). */
+void mesh_answer_hello(struct mesh *mesh, const struct mesh_address *from, const uint8_t *packet,
+                       uint64_t now_ns);
 void mesh_receive_answer(struct mesh *mesh, const struct mesh_address *from, const uint8_t *packet,
                          size_t length, uint64_t now_ns);
 /* An authentic packet arrived in the session of |answering|, which becomes the current one. */
@@ -512,7 +552,7 @@ size_t link_pull(struct link *link, struct mesh_address *to, uint8_t *bytes, uin
 /* Writes a packet with only |token|, which loss detection does not track; 0 on failure. */
 size_t link_pull_token(struct link *link, enum frame_type type, const uint8_t *token,
                        uint8_t *bytes, uint64_t now_ns);
-/* A sealed GOODBYE; 0 when there is no session. */
+/* Writes a sealed GOODBYE of at most MESH_DEATH_NOTICE_BYTES_MAX; 0 when there is no session. */
 size_t link_goodbye(struct link *link, uint8_t *bytes);
 /* Our own sealed DEATH_NOTICE. The link must have a session. */
 size_t link_death_notice(struct link *link, uint8_t *bytes);
@@ -526,7 +566,6 @@ bool link_dormant_expire(struct link *link, uint64_t now_ns);
 /* Fills a new live state from the dormant state, and frees the latter. */
 void link_dormant_restore(struct link *link);
 void link_dormant_fini(struct link *link);
-uint64_t link_dormant_rtt_ns(const struct link *link);
 /* True if the peer may have dropped the keys, so new data needs a handshake. */
 bool link_is_stale(const struct link *link, uint64_t now_ns);
 

@@ -15,27 +15,16 @@
 #include <string.h>
 
 struct dormant {
-    uint64_t instance, remote_instance;
-    uint64_t hello_number, hello_seen, hello_instance;
+    struct lasting lasting;
     uint64_t next_number, next_heard; /* of packets */
-    bool has_path;
-    struct mesh_address path;
-    bool has_direct;
-    struct mesh_address direct;
-    struct rtt rtt;
-    struct mtu mtu;
     uint64_t control_end, control_limit, control_in_end, control_in_limit;
-    uint64_t next_flow_id;
-    struct ranges inflows_ended;
-    struct outcredit peer_credit;
-    uint64_t in_started, in_consumed, in_limit;
-    struct link_credit credit;
     uint64_t quota_limit, quota_sequence;
 };
 
+/* Rounded up to a quarter of a second, so that a daemon wakes once for many idle links. */
 static uint64_t used_ns(const struct live *live)
 {
-    return MAX_OF(live->received_ns, live->sent_ns);
+    return MAX_OF(live->received_ns, live->sent_ns) | ((UINT64_C(1) << 28) - 1);
 }
 
 /* True if nothing is in flight in either direction and all received data was consumed. */
@@ -65,30 +54,13 @@ uint64_t link_dormant_deadline_ns(struct link *link)
 
 static void dormant_fill(struct dormant *dormant, struct live *live)
 {
-    *dormant = (struct dormant){.instance = live->instance,
-                                .remote_instance = live->remote_instance,
-                                .hello_number = live->hello_number,
-                                .hello_seen = live->hello_seen,
-                                .hello_instance = live->hello_instance,
+    *dormant = (struct dormant){.lasting = live->lasting,
                                 .next_number = loss_next_number(&live->loss),
                                 .next_heard = live->replay.next,
-                                .has_path = live->has_path,
-                                .path = live->path,
-                                .has_direct = live->has_direct,
-                                .direct = live->direct,
-                                .rtt = live->rtt,
-                                .mtu = live->mtu,
                                 .control_end = live->control.end,
                                 .control_limit = live->control.limit,
                                 .control_in_end = live->control_in.delivered,
                                 .control_in_limit = live->control_in.limit,
-                                .next_flow_id = live->next_flow_id,
-                                .inflows_ended = live->inflows_ended,
-                                .peer_credit = live->peer_credit,
-                                .in_started = live->in_started,
-                                .in_consumed = live->in_consumed,
-                                .in_limit = live->in_limit,
-                                .credit = live->credit,
                                 .quota_limit = live->quota.limit,
                                 .quota_sequence = live->quota.sequence};
     ranges_init(&live->inflows_ended); /* ownership has moved */
@@ -98,30 +70,13 @@ void link_dormant_restore(struct link *link)
 {
     struct dormant *dormant = link->dormant;
     struct live *live = link->live;
-    live->instance = dormant->instance;
-    live->remote_instance = dormant->remote_instance;
-    live->hello_number = dormant->hello_number;
-    live->hello_seen = dormant->hello_seen;
-    live->hello_instance = dormant->hello_instance;
+    live->lasting = dormant->lasting;
     loss_resume(&live->loss, dormant->next_number);
     replay_resume(&live->replay, dormant->next_heard);
-    live->has_path = dormant->has_path;
-    live->path = dormant->path;
-    live->has_direct = dormant->has_direct;
-    live->direct = dormant->direct;
-    live->rtt = dormant->rtt;
-    live->mtu = dormant->mtu;
     (link_is_carried(link) ? congestion_init_carried : congestion_init)(&live->congestion,
                                                                         live->mtu.current);
     outlane_resume(&live->control, dormant->control_end, dormant->control_limit);
     inlane_resume(&live->control_in, dormant->control_in_end, dormant->control_in_limit);
-    live->next_flow_id = dormant->next_flow_id;
-    live->inflows_ended = dormant->inflows_ended;
-    live->peer_credit = dormant->peer_credit;
-    live->in_started = dormant->in_started;
-    live->in_consumed = dormant->in_consumed;
-    live->in_limit = dormant->in_limit;
-    live->credit = dormant->credit;
     /* The peer still has the old quota: send a GRANT if it has changed. */
     live->grant_now = live->quota.limit != dormant->quota_limit;
     live->quota.sequence = dormant->quota_sequence + live->grant_now;
@@ -133,14 +88,9 @@ void link_dormant_fini(struct link *link)
 {
     if (!link->dormant)
         return;
-    ranges_fini(&link->dormant->inflows_ended);
+    ranges_fini(&link->dormant->lasting.inflows_ended);
     mem_free(link->dormant);
     link->dormant = NULL;
-}
-
-uint64_t link_dormant_rtt_ns(const struct link *link)
-{
-    return link->dormant && link->dormant->rtt.has_sample ? link->dormant->rtt.smoothed_ns : 0;
 }
 
 static void link_go_dormant(struct link *link, uint64_t now_ns)

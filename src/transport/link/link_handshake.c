@@ -17,11 +17,8 @@ enum {
     CALL_ROUNDS_PREFERRED = 3, /* with a cipher that the peer may lack */
     CALL_ROUNDS_SOON = 16,
     CALL_ROUNDS_SOON_BARE = 120, /* a minute: the tasks of this host wait for the answer */
-    REKEY_SENT_MAX = 10, /* HELLOs for new keys while the old ones work */
-    HELLO_TOKENS_MAX = 2048,
-    HELLO_TOKENS_PER_SECOND = 2000
+    REKEY_SENT_MAX = 10 /* HELLOs for new keys while the old ones work */
 };
-#define CALL_INTERVAL_NS UINT64_C(100000000)
 #define CALL_STAGGER_NS UINT64_C(30000000) /* between the candidate addresses */
 #define CALL_INTERVAL_SOON_NS UINT64_C(500000000)
 #define CALL_INTERVAL_MAX_NS UINT64_C(2000000000)
@@ -50,15 +47,22 @@ static void link_session_destroy(struct link *link, struct session **session)
     *session = NULL;
 }
 
-void link_calling_stop(struct link *link)
+/* Frees the call, but not its index. */
+static void free_calling(struct link *link)
 {
     struct calling *calling = link->live->calling;
-    if (!calling)
-        return;
-    map_remove(&link->mesh->sessions, calling->local_index);
+    heap_remove(&link->mesh->exchanges.open, &calling->place);
     noise_wipe(&calling->noise);
     mem_free(calling);
     link->live->calling = NULL;
+}
+
+void link_calling_stop(struct link *link)
+{
+    if (!link->live->calling)
+        return;
+    map_remove(&link->mesh->sessions, link->live->calling->local_index);
+    free_calling(link);
 }
 
 void link_answering_stop(struct link *link)
@@ -91,6 +95,7 @@ static int calling_prepare(struct link *link, struct calling *calling)
 {
     const struct mesh *mesh = link->mesh;
     struct hello hello = {
+        .index = calling->local_index,
         .from = link->self,
         .to = link->peer,
         .instance = link->live->instance,
@@ -103,40 +108,62 @@ static int calling_prepare(struct link *link, struct calling *calling)
     calling->epoch_count = hello.epoch_count;
     handshake_init(&calling->noise, calling->crypto, true, mesh->config.private_key,
                    mesh->public_key, link->public_key);
-    return hello_write(&calling->noise, calling->local_index, &hello, calling->packet);
+    return hello_write(&calling->noise, &hello, calling->packet);
 }
 
-void link_call(struct link *link, uint64_t now_ns)
+static bool is_urgent(const struct live *live)
+{
+    return live->is_hurried || live->note_count || live->passing_count;
+}
+
+static bool may_call(const struct link *link, uint64_t now_ns)
+{
+    const struct live *live = link->live;
+    const struct mesh_address *candidates[LINK_CANDIDATES_MAX];
+    return !live->calling && (!live->current || now_ns >= live->calling_pause_ns) &&
+           (!live->answering || live->answering->hold_is_over) &&
+           link_candidates(link, candidates) > 0;
+}
+
+bool link_begin_call(struct link *link, uint64_t now_ns)
 {
     struct live *live = link->live;
-    const struct mesh_address *candidates[LINK_CANDIDATES_MAX];
-    if (live->calling && live->calling->is_quiet) {
-        live->calling->is_quiet = false;
-        live->calling->send_now = true;
-        link_wake(link);
-    }
-    if (live->calling || (live->current && now_ns < live->calling_pause_ns) ||
-        (live->answering && !live->answering->hold_is_over) ||
-        link_candidates(link, candidates) == 0)
-        return;
+    if (!may_call(link, now_ns))
+        return false;
+    link_wake(link);
     struct calling *calling = mem_calloc(1, sizeof(*calling));
     uint32_t index = calling ? reserve_session_index(link) : 0;
     if (!index) {
         mem_free(calling);
         live->retry_ns = now_ns + LINK_RETRY_NS;
-        return;
+        return false;
     }
     calling->crypto = live->current ? live->current->crypto : link->mesh->config.crypto;
     calling->local_index = index;
     calling->send_now = true;
     calling->next_ns = UINT64_MAX;
+    heap_node_init(&calling->place);
     live->calling = calling;
-    if (calling_prepare(link, calling) < 0) {
-        link_calling_stop(link);
-        live->retry_ns = now_ns + LINK_RETRY_NS;
-        return;
+    if (calling_prepare(link, calling) == 0)
+        return true;
+    link_calling_stop(link);
+    live->retry_ns = now_ns + LINK_RETRY_NS;
+    return false;
+}
+
+void link_call(struct link *link, uint64_t now_ns)
+{
+    struct live *live = link->live;
+    struct calling *calling = live->calling;
+    if (calling && calling->is_quiet) {
+        calling->is_quiet = false;
+        calling->send_now = true;
+        link_wake(link);
     }
-    link_wake(link);
+    if (calling)
+        calling->is_paced &= !is_urgent(live);
+    else if (is_urgent(live) || (may_call(link, now_ns) && exchanges_add_call(link) < 0))
+        (void)link_begin_call(link, now_ns);
 }
 
 /* An unanswered call adds relays to its candidates, since the direct path may be dead. */
@@ -157,16 +184,15 @@ static void calling_pick_relays(struct link *link, const struct calling *calling
  * its own jitter, so that hosts that start together do not stay in step. */
 static uint64_t calling_interval_ns(const struct link *link, const struct calling *calling)
 {
-    const uint64_t patience_ns = mesh_lag_ns(link->mesh);
     if (calling->candidate != 0)
-        return CALL_STAGGER_NS + patience_ns;
+        return CALL_STAGGER_NS;
     /* Use each interval twice, because losses come in bursts. */
     unsigned backoff = MIN_OF((calling->round - 1) / 2, (unsigned)CALL_BACKOFF_MAX);
     unsigned rounds_soon = link->accepts_bare ? CALL_ROUNDS_SOON_BARE : CALL_ROUNDS_SOON;
     const bool is_soon = calling->round < rounds_soon && !link_may_relax(link);
     uint64_t interval_ns =
         MIN_OF(CALL_INTERVAL_NS << backoff, is_soon ? CALL_INTERVAL_SOON_NS : CALL_INTERVAL_MAX_NS);
-    return interval_ns + interval_ns / 1024 * (link->live->instance & 0xff) + patience_ns;
+    return interval_ns + interval_ns / 1024 * (link->live->instance & 0xff);
 }
 
 /* From the third round on each candidate is asked twice, except in a crowd. */
@@ -276,6 +302,24 @@ static bool may_be_forgotten(const struct link *link)
            (link->accepts_bare && link->live->received_ns < link->live->calling->first_sent_ns);
 }
 
+/* When to repeat the HELLO. The lag is added only now, because an overload often begins with the
+ * calls that it delays. */
+static uint64_t find_repeat_ns(const struct link *link)
+{
+    const struct calling *calling = link->live->calling;
+    if (!calling || calling->send_now || calling->next_ns == UINT64_MAX)
+        return UINT64_MAX;
+    return calling->next_ns + (calling->is_paced ? mesh_patience_ns : mesh_lag_ns)(link->mesh);
+}
+
+/* When the confirmation of our ANSWER is overdue. */
+static uint64_t find_hold_end_ns(const struct link *link)
+{
+    const struct live *live = link->live;
+    return live->answering->created_ns + ANSWER_HOLD_NS +
+           (is_urgent(live) ? 0 : mesh_patience_ns(link->mesh));
+}
+
 void link_expire_handshake(struct link *link, uint64_t now_ns)
 {
     struct live *live = link->live;
@@ -286,7 +330,7 @@ void link_expire_handshake(struct link *link, uint64_t now_ns)
     if (live->calling && !live->current && !link_has_pending(link) &&
         !calling_go_quiet(live->calling, now_ns))
         link_calling_stop(link);
-    if (live->calling && now_ns >= live->calling->next_ns) {
+    if (now_ns >= find_repeat_ns(link)) {
         live->calling->send_now = true;
         live->calling->next_ns = UINT64_MAX;
         if (live->current && live->calling->sent >= REKEY_SENT_MAX && !may_be_forgotten(link)) {
@@ -294,18 +338,16 @@ void link_expire_handshake(struct link *link, uint64_t now_ns)
             live->calling_pause_ns = now_ns + REKEY_PAUSE_NS;
         }
     }
-    if (live->answering && now_ns - live->answering->created_ns >= ANSWER_HOLD_NS)
+    if (live->answering && now_ns >= find_hold_end_ns(link))
         live->answering->hold_is_over = true;
 }
 
 uint64_t link_handshake_deadline_ns(const struct link *link)
 {
     const struct live *live = link->live;
-    uint64_t at_ns = UINT64_MAX;
-    if (live->calling && !live->calling->send_now)
-        at_ns = live->calling->next_ns;
+    uint64_t at_ns = find_repeat_ns(link);
     if (live->answering && !live->answering->hold_is_over && !live->current)
-        at_ns = MIN_OF(at_ns, live->answering->created_ns + ANSWER_HOLD_NS);
+        at_ns = MIN_OF(at_ns, find_hold_end_ns(link));
     return at_ns;
 }
 
@@ -331,6 +373,7 @@ static void link_install(struct link *link, const struct agreement *agreed,
         link_session_destroy(link, &live->current);
         link_renew(link, now_ns);
     }
+    heap_remove(&link->mesh->exchanges.waiting, &live->call_turn);
     counters->handshakes++;
     if (live->current)
         counters->rekeys++;
@@ -339,6 +382,7 @@ static void link_install(struct link *link, const struct agreement *agreed,
     live->previous_until_ns = UINT64_MAX;
     live->current = agreed->session;
     live->new_psk_ns = 0;
+    live->is_hurried = false;
     live->remote_instance = agreed->remote_instance;
     if (live->credit.sequence == 0)
         live->credit.limit = MAX_OF((uint64_t)agreed->credit, (uint64_t)CREDIT_FLOOR);
@@ -419,10 +463,9 @@ void mesh_receive_answer(struct mesh *mesh, const struct mesh_address *from, con
         return;
     }
     uint64_t trip_ns = calling->sent == 1 ? now_ns - calling->first_sent_ns : 0;
+    mesh->exchanges.trip_ns = MAX_OF(trip_ns, mesh->exchanges.trip_ns / 8 * 7);
     uint64_t crossed = answer.instance == calling->crossed_instance ? calling->crossed_number : 0;
-    noise_wipe(&calling->noise);
-    mem_free(calling); /* the session takes over its index */
-    link->live->calling = NULL;
+    free_calling(link); /* the session takes over its index */
     struct agreement agreed = {session, answer.instance, answer.credit, epoch};
     link_install(link, &agreed, from, now_ns);
     if (crossed) { /* the peer abandoned its own call: treat further copies as replays */
@@ -452,7 +495,7 @@ static const uint8_t *link_common_psk(const struct link *link, const struct hell
 }
 
 static int link_answer(struct link *link, struct noise *noise, const struct hello *hello,
-                       uint32_t caller_index, const struct mesh_address *from, uint64_t now_ns)
+                       const struct mesh_address *from, uint64_t now_ns)
 {
     struct live *live = link->live;
     const struct mesh *mesh = link->mesh;
@@ -465,9 +508,9 @@ static int link_answer(struct link *link, struct noise *noise, const struct hell
     struct answer answer = {live->instance, (uint8_t)mesh->config.mode,
                             (uint32_t)MIN_OF(live->quota.limit, (uint64_t)UINT32_MAX), index};
     if (!index ||
-        answer_packet_write(noise, psk, epoch, caller_index, &answer, answering->packet) < 0)
+        answer_packet_write(noise, psk, epoch, hello->index, &answer, answering->packet) < 0)
         goto failed;
-    answering->session = session_create(noise, mesh->config.mode, false, index, caller_index,
+    answering->session = session_create(noise, mesh->config.mode, false, index, hello->index,
                                         now_ns);
     if (!answering->session)
         goto failed;
@@ -482,6 +525,7 @@ static int link_answer(struct link *link, struct noise *noise, const struct hell
     live->answering = answering;
     live->hello_instance = hello->instance;
     live->hello_seen = hello->number;
+    exchanges_note_called(link, now_ns);
     link_wake(link);
     return 0;
 
@@ -537,8 +581,7 @@ static void link_hello_again(struct link *link, uint64_t number, const struct me
 }
 
 static void link_receive_hello(struct link *link, struct noise *noise, const struct hello *hello,
-                               uint32_t caller_index, const struct mesh_address *from,
-                               uint64_t now_ns)
+                               const struct mesh_address *from, uint64_t now_ns)
 {
     struct mesh *mesh = link->mesh;
     struct live *live = link_live(link, now_ns);
@@ -561,22 +604,8 @@ static void link_receive_hello(struct link *link, struct noise *noise, const str
         live->calling->crossed_number = hello->number;
         return;
     }
-    if (link_answer(link, noise, hello, caller_index, from, now_ns) < 0)
+    if (link_answer(link, noise, hello, from, now_ns) < 0)
         mesh->counters.dropped_unknown++;
-}
-
-/* A token bucket limits key exchanges, which are costly. Returns false if it is empty. */
-static bool spend_hello_token(struct mesh *mesh, uint64_t now_ns)
-{
-    uint64_t earned = (now_ns - mesh->hello_tokens_ns) / (1000000000u / HELLO_TOKENS_PER_SECOND);
-    if (earned) {
-        mesh->hello_tokens = MIN_OF(mesh->hello_tokens + earned, (uint64_t)HELLO_TOKENS_MAX);
-        mesh->hello_tokens_ns = now_ns;
-    }
-    if (mesh->hello_tokens == 0)
-        return false;
-    mesh->hello_tokens--;
-    return true;
 }
 
 static bool mesh_knows_key(const struct mesh *mesh, const uint8_t *public_key)
@@ -607,7 +636,7 @@ static bool mesh_hello_again(struct mesh *mesh, const uint8_t *packet,
 }
 
 static void mesh_take_hello(struct mesh *mesh, struct noise *noise, const struct hello *hello,
-                            uint32_t caller_index, const struct mesh_address *from, uint64_t now_ns)
+                            const struct mesh_address *from, uint64_t now_ns)
 {
     struct link *link = map_get(&mesh->links, hello->from);
     if (!link || link->state == LINK_DEAD || hello->to != link->self ||
@@ -615,7 +644,7 @@ static void mesh_take_hello(struct mesh *mesh, struct noise *noise, const struct
         memcmp(link->public_key, noise->remote_static, SEAL_KEY_BYTES) != 0)
         mesh->counters.dropped_unknown++;
     else
-        link_receive_hello(link, noise, hello, caller_index, from, now_ns);
+        link_receive_hello(link, noise, hello, from, now_ns);
 }
 
 static uint32_t mesh_call_index(const struct mesh *mesh, uint64_t peer)
@@ -627,23 +656,24 @@ static uint32_t mesh_call_index(const struct mesh *mesh, uint64_t peer)
 void mesh_receive_hello(struct mesh *mesh, const struct mesh_address *from, const uint8_t *packet,
                         size_t length, uint64_t now_ns)
 {
+    if (length != HELLO_BYTES)
+        mesh->counters.dropped_malformed++;
+    else if (hello_check(mesh->config.crypto, mesh->public_key, packet) < 0)
+        mesh->counters.dropped_unsealed++;
+    else if (!mesh_hello_again(mesh, packet, from) && exchanges_admit_hello(mesh, from, packet))
+        mesh_answer_hello(mesh, from, packet, now_ns);
+}
+
+void mesh_answer_hello(struct mesh *mesh, const struct mesh_address *from, const uint8_t *packet,
+                       uint64_t now_ns)
+{
     struct noise noise;
     struct hello hello;
-    uint8_t suite;
-    uint32_t caller_index;
     struct mesh_counters *counters = &mesh->counters;
-    if (hello_check(mesh->config.crypto, mesh->public_key, packet, length, &suite, &caller_index) <
-        0) {
-        if (length == HELLO_BYTES)
-            counters->dropped_unsealed++;
-        else
-            counters->dropped_malformed++;
+    if (mesh_hello_again(mesh, packet, from)) /* a copy waited in front of this one */
         return;
-    }
-    if (mesh_hello_again(mesh, packet, from))
-        return;
-    const struct seal_crypto *crypto = handshake_crypto(mesh->config.crypto, suite);
-    if (!crypto || !spend_hello_token(mesh, now_ns)) {
+    const struct seal_crypto *crypto = hello_crypto(mesh->config.crypto, packet);
+    if (!crypto) {
         counters->dropped_unknown++;
         return;
     }
@@ -663,7 +693,7 @@ void mesh_receive_hello(struct mesh *mesh, const struct mesh_address *from, cons
         known->peer = hello.from;
         known->instance = hello.instance;
         known->number = hello.number;
-        mesh_take_hello(mesh, &noise, &hello, caller_index, from, now_ns);
+        mesh_take_hello(mesh, &noise, &hello, from, now_ns);
         known->lost_to = mesh_call_index(mesh, hello.from);
     }
     noise_wipe(&noise);

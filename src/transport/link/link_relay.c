@@ -25,15 +25,6 @@ enum {
 #define PASSING_MESH_BYTES_MAX ((size_t)4096 * 1024) /* and over all links */
 #define PASSING_AGE_NS UINT64_C(1000000000)
 
-/* A datagram out of a RELAYED frame, handled after the packet that it came in. */
-struct relayed {
-    struct list node; /* in mesh.relayed */
-    struct mesh_address via;
-    uint8_t name[FRAME_NAME_BYTES];
-    uint32_t length;
-    uint8_t bytes[];
-};
-
 /* ---- addresses that are relays ---- */
 
 /* A relay's address is the discard prefix (RFC 6666) followed by the relay's id. */
@@ -288,21 +279,32 @@ static void relay_forward(struct link *from, const struct frame_relay *relay, ui
     link_pass(to, FRAME_RELAYED, from->public_key, relay->bytes, (size_t)relay->length, now_ns);
 }
 
+/* True if the packet's session belongs to the sender that the relay named. A HELLO has no session
+ * yet. Authentication follows when the packet is opened. */
+static bool is_of_named_sender(const struct mesh *mesh, const struct frame_relay *frame)
+{
+    if (frame->bytes[0] == PACKET_HELLO)
+        return true;
+    struct rd rd = rd_init(frame->bytes, (size_t)frame->length);
+    if (frame->bytes[0] == PACKET_SEALED) /* skip to the receiver's session index */
+        (void)rd_u8(&rd);
+    else
+        (void)rd_u32(&rd);
+    const struct link *link = map_get(&mesh->sessions, rd_u32(&rd));
+    return link && memcmp(link->public_key, frame->name, FRAME_NAME_BYTES) == 0;
+}
+
+/* A datagram out of a RELAYED frame is handled after the packet that it came in. */
 static void relayed_queue(struct link *relay, const struct frame_relay *frame)
 {
     struct mesh *mesh = relay->mesh;
-    struct relayed *relayed = NULL;
-    if (link_may_pass(relay) && looks_like_packet(frame->bytes, frame->length))
-        relayed = mem_alloc(sizeof(*relayed) + (size_t)frame->length);
-    if (!relayed) {
+    const struct mesh_address via = mesh_address_via(relay);
+    if (link_may_pass(relay) && looks_like_packet(frame->bytes, frame->length) &&
+        is_of_named_sender(mesh, frame) &&
+        packets_add(&mesh->relayed, &via, frame->bytes, (size_t)frame->length))
+        mesh->counters.relayed_in++;
+    else
         mesh->counters.relay_dropped++;
-        return;
-    }
-    *relayed = (struct relayed){.via = mesh_address_via(relay), .length = (uint32_t)frame->length};
-    memcpy(relayed->name, frame->name, FRAME_NAME_BYTES);
-    memcpy(relayed->bytes, frame->bytes, relayed->length);
-    list_init(&relayed->node);
-    list_push_back(&mesh->relayed, &relayed->node);
 }
 
 void link_take_relay(struct link *link, enum frame_type type, const struct frame_relay *frame,
@@ -316,33 +318,11 @@ void link_take_relay(struct link *link, enum frame_type type, const struct frame
         relayed_queue(link, frame);
 }
 
-/* True if the packet's session belongs to the sender that the relay named. A HELLO has no session
- * yet. Authentication follows when the packet is opened. */
-static bool relayed_is_of(const struct mesh *mesh, const struct relayed *relayed)
-{
-    if (relayed->bytes[0] == PACKET_HELLO)
-        return true;
-    struct rd rd = rd_init(relayed->bytes, relayed->length);
-    if (relayed->bytes[0] == PACKET_SEALED) /* skip to the receiver's session index */
-        (void)rd_u8(&rd);
-    else
-        (void)rd_u32(&rd);
-    const struct link *link = map_get(&mesh->sessions, rd_u32(&rd));
-    return link && memcmp(link->public_key, relayed->name, FRAME_NAME_BYTES) == 0;
-}
-
 void mesh_receive_relayed(struct mesh *mesh, uint64_t now_ns)
 {
-    struct list *node;
-    while ((node = list_first(&mesh->relayed))) {
-        struct relayed *relayed = LIST_ENTRY(node, struct relayed, node);
-        list_remove(node);
-        if (relayed_is_of(mesh, relayed)) {
-            mesh->counters.relayed_in++;
-            mesh_receive_packet(mesh, &relayed->via, relayed->bytes, relayed->length, now_ns);
-        } else {
-            mesh->counters.relay_dropped++;
-        }
+    struct kept_packet *relayed;
+    while ((relayed = packets_take(&mesh->relayed))) {
+        mesh_receive_packet(mesh, &relayed->address, relayed->bytes, relayed->length, now_ns);
         mem_free(relayed);
     }
 }

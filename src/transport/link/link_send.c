@@ -524,7 +524,7 @@ size_t link_goodbye(struct link *link, uint8_t *bytes)
     struct build build;
     if (!live || !live->current || loss_reserve(&live->loss) < 0)
         return 0;
-    build_init(&build, link, bytes, sizeof(((struct goodbye *)0)->packet));
+    build_init(&build, link, bytes, MESH_DEATH_NOTICE_BYTES_MAX);
     frame_encode_empty(&build.wr, FRAME_GOODBYE);
     return session_seal(live->current, loss_next_number(&live->loss), bytes, build.wr.length);
 }

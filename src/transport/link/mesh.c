@@ -12,13 +12,6 @@
 #define BARE_CALL_NS UINT64_C(1000000000)       /* silence before a peer is called anew */
 #define NEW_PSK_SPREAD_NS UINT64_C(60000000000) /* links rekey for a new psk within this time */
 
-static void wipe(void *bytes, size_t length)
-{
-    volatile uint8_t *at = bytes;
-    while (length--)
-        *at++ = 0;
-}
-
 static bool config_is_valid(const struct mesh_config *config)
 {
     return config->datagram_bytes_max >= MESH_DATAGRAM_BYTES_MIN &&
@@ -32,8 +25,7 @@ struct mesh *mesh_create(const struct mesh_config *config, uint64_t now_ns)
     if (!mesh)
         return NULL;
     mesh->config = *config;
-    mesh->hello_tokens = 2048;
-    mesh->hello_tokens_ns = now_ns;
+    exchanges_init(&mesh->exchanges);
     map_init(&mesh->links);
     map_init(&mesh->keys);
     map_init(&mesh->sessions);
@@ -54,6 +46,36 @@ struct mesh *mesh_create(const struct mesh_config *config, uint64_t now_ns)
         return NULL;
     }
     return mesh;
+}
+
+/* ---- packets that wait ---- */
+
+bool packets_add(struct list *packets, const struct mesh_address *address, const uint8_t *bytes,
+                 size_t length)
+{
+    struct kept_packet *packet = mem_alloc(sizeof(*packet) + length);
+    if (!packet)
+        return false;
+    *packet = (struct kept_packet){.address = *address, .length = length};
+    memcpy(packet->bytes, bytes, length);
+    list_init(&packet->node);
+    list_push_back(packets, &packet->node);
+    return true;
+}
+
+struct kept_packet *packets_take(struct list *packets)
+{
+    struct list *node = list_first(packets);
+    if (!node)
+        return NULL;
+    list_remove(node);
+    return LIST_ENTRY(node, struct kept_packet, node);
+}
+
+void packets_free(struct list *packets)
+{
+    LIST_EACH(node, next, packets)
+        mem_free(LIST_ENTRY(node, struct kept_packet, node));
 }
 
 /* ---- events ---- */
@@ -254,28 +276,23 @@ void mesh_peer_accept_bare(struct mesh *mesh, uint64_t peer, bool accepts)
 static void call_if_forgotten(struct link *link, uint64_t now_ns)
 {
     const struct live *live = link->live;
-    if (link->accepts_bare && live && live->current && now_ns - live->received_ns >= BARE_CALL_NS &&
+    if (link->accepts_bare && live->current && now_ns - live->received_ns >= BARE_CALL_NS &&
         !link_seems_busy(link, now_ns))
         link_call(link, now_ns);
 }
 
+/* Without memory the GOODBYE is lost, as it may be on the way. */
 static void mesh_queue_goodbye(struct mesh *mesh, struct link *link, uint64_t now_ns)
 {
-    struct goodbye *goodbye = link->live ? mem_alloc(sizeof(*goodbye)) : NULL;
-    if (!goodbye)
+    uint8_t packet[MESH_DEATH_NOTICE_BYTES_MAX];
+    const size_t length = link_goodbye(link, packet);
+    if (length == 0)
         return;
-    goodbye->length = link_goodbye(link, goodbye->packet);
-    goodbye->to = link->live->path;
-    if (goodbye->length == 0 || !link_name_carrier(link, &goodbye->to)) {
-        mem_free(goodbye);
-        return;
-    }
-    if (mesh_address_is_via(&goodbye->to)) {
-        link_relay_send(link, &goodbye->to, goodbye->packet, goodbye->length, now_ns);
-        mem_free(goodbye);
-        return;
-    }
-    list_push_back(&mesh->goodbyes, &goodbye->node);
+    struct mesh_address to = link->live->path;
+    if (mesh_address_is_via(&to))
+        link_relay_send(link, &to, packet, length, now_ns);
+    else if (link_name_carrier(link, &to))
+        (void)packets_add(&mesh->goodbyes, &to, packet, length);
 }
 
 void mesh_peer_remove(struct mesh *mesh, uint64_t peer, bool say_goodbye, uint64_t now_ns)
@@ -301,15 +318,15 @@ void mesh_destroy(struct mesh *mesh)
     mesh_drop_events(mesh, NULL);
     for (size_t i = 0; i < mesh->links.count; i++)
         link_destroy(mesh->links.entries[i].value);
-    LIST_EACH(node, next, &mesh->goodbyes)
-        mem_free(LIST_ENTRY(node, struct goodbye, node));
+    packets_free(&mesh->goodbyes);
+    exchanges_fini(&mesh->exchanges);
     map_fini(&mesh->links);
     map_fini(&mesh->keys);
     map_fini(&mesh->sessions);
     map_fini(&mesh->contacts);
     heap_fini(&mesh->timers);
-    wipe(&mesh->config, sizeof(mesh->config));
-    wipe(mesh->psks, sizeof(mesh->psks));
+    noise_wipe_bytes(&mesh->config, sizeof(mesh->config));
+    noise_wipe_bytes(mesh->psks, sizeof(mesh->psks));
     mem_free(mesh);
 }
 
@@ -321,20 +338,6 @@ const uint8_t *mesh_public_key(const struct mesh *mesh)
 const struct mesh_counters *mesh_counters(const struct mesh *mesh)
 {
     return &mesh->counters;
-}
-
-bool mesh_peer_is_up(const struct mesh *mesh, uint64_t peer)
-{
-    const struct link *link = mesh_link(mesh, peer);
-    return link && link->state == LINK_UP;
-}
-
-uint64_t mesh_peer_rtt_ns(const struct mesh *mesh, uint64_t peer)
-{
-    const struct link *link = mesh_link(mesh, peer);
-    if (!link || !link->live)
-        return link ? link_dormant_rtt_ns(link) : 0;
-    return link->live->rtt.has_sample ? link->live->rtt.smoothed_ns : 0;
 }
 
 bool mesh_peer_relay(const struct mesh *mesh, uint64_t peer, uint64_t *relay)
@@ -404,6 +407,13 @@ int mesh_send_counted(struct mesh *mesh, uint64_t peer, const void *bytes, size_
     return send_control(mesh, peer, bytes, length, true, now_ns);
 }
 
+void mesh_peer_hurry(struct mesh *mesh, uint64_t peer)
+{
+    const struct link *link = mesh_link(mesh, peer);
+    if (link && link->live)
+        link->live->is_hurried = true;
+}
+
 int mesh_send_note(struct mesh *mesh, uint64_t peer, const void *bytes, size_t length,
                    uint64_t now_ns)
 {
@@ -412,8 +422,10 @@ int mesh_send_note(struct mesh *mesh, uint64_t peer, const void *bytes, size_t l
         return -1;
     if (link_is_over(link))
         return 0;
+    if (link_note(link, bytes, length, now_ns) < 0)
+        return -1;
     call_if_forgotten(link, now_ns);
-    return link_note(link, bytes, length, now_ns);
+    return 0;
 }
 
 size_t mesh_death_notice(struct mesh *mesh, uint64_t peer, struct mesh_address *to, uint8_t *bytes)
@@ -533,14 +545,12 @@ void mesh_unreachable(struct mesh *mesh, const struct mesh_address *to, uint64_t
 
 static size_t mesh_pull_goodbye(struct mesh *mesh, struct mesh_address *to, uint8_t *bytes)
 {
-    struct list *node = list_first(&mesh->goodbyes);
-    if (!node)
+    struct kept_packet *goodbye = packets_take(&mesh->goodbyes);
+    if (!goodbye)
         return 0;
-    struct goodbye *goodbye = LIST_ENTRY(node, struct goodbye, node);
     size_t length = goodbye->length;
-    *to = goodbye->to;
-    memcpy(bytes, goodbye->packet, length);
-    list_remove(node);
+    *to = goodbye->address;
+    memcpy(bytes, goodbye->bytes, length);
     mem_free(goodbye);
     return length;
 }
@@ -561,9 +571,13 @@ static void mesh_take_turn(struct mesh *mesh, struct link *link, size_t length)
 
 size_t mesh_pull(struct mesh *mesh, struct mesh_address *to, uint8_t *bytes, uint64_t now_ns)
 {
-    struct list *node;
     size_t length = mesh_pull_goodbye(mesh, to, bytes);
-    while (length == 0 && (node = list_first(&mesh->ready))) {
+    while (length == 0) {
+        struct list *node = list_first(&mesh->ready);
+        if (!node && exchanges_step(mesh, now_ns)) /* last, after all that has keys */
+            continue;
+        if (!node)
+            break;
         struct link *link = LIST_ENTRY(node, struct link, ready);
         list_remove(node);
         length = link_pull(link, to, bytes, now_ns);
@@ -588,7 +602,7 @@ size_t mesh_pull(struct mesh *mesh, struct mesh_address *to, uint8_t *bytes, uin
 
 uint64_t mesh_deadline(const struct mesh *mesh)
 {
-    return heap_first(&mesh->timers)->key;
+    return MIN_OF(heap_first(&mesh->timers)->key, mesh->exchanges.due_ns);
 }
 
 /* A smaller lag replaces a larger one only after the retries that the larger has delayed can have
@@ -613,7 +627,9 @@ void mesh_expire(struct mesh *mesh, uint64_t now_ns)
 {
     struct heap_node *first;
     const uint64_t due_ns = mesh_deadline(mesh);
-    mesh_notice_lag(mesh, due_ns < now_ns ? MIN_OF(now_ns - due_ns, LATE_MAX_NS) : 0, now_ns);
+    const uint64_t late_ns = due_ns < now_ns ? now_ns - due_ns : 0;
+    mesh_notice_lag(mesh, MIN_OF(late_ns, LATE_MAX_NS), now_ns);
+    exchanges_expire(&mesh->exchanges, late_ns, now_ns);
     while ((first = heap_first(&mesh->timers)) && first->key <= now_ns) {
         if (first == &mesh->credit_timer) {
             credit_run(&mesh->credit, now_ns);

@@ -148,9 +148,6 @@ void mesh_peer_accept_bare(struct mesh *mesh, uint64_t peer, bool accepts);
 /* Forgets the peer at once, sending a sealed goodbye if |say_goodbye|. Unknown peers are ignored.
  * Events of the peer that are still queued are dropped. */
 void mesh_peer_remove(struct mesh *mesh, uint64_t peer, bool say_goodbye, uint64_t now_ns);
-bool mesh_peer_is_up(const struct mesh *mesh, uint64_t peer);
-/* Round trip estimate, 0 when unknown. */
-uint64_t mesh_peer_rtt_ns(const struct mesh *mesh, uint64_t peer);
 /* True if the peer is reached through a relay, whose id is stored in |relay|. */
 bool mesh_peer_relay(const struct mesh *mesh, uint64_t peer, uint64_t *relay);
 /* Since when the peer owes a reply; 0 = it owes none. */
@@ -166,6 +163,10 @@ int mesh_send_control(struct mesh *mesh, uint64_t peer, const void *bytes, size_
 /* The same for a message that MESH_CONTROL_ACKED reports, so that the caller can pace them. */
 int mesh_send_counted(struct mesh *mesh, uint64_t peer, const void *bytes, size_t length,
                       uint64_t now_ns);
+/* Handshakes are paced, so the first data for a peer may wait long on a busy machine. Call this
+ * after queueing data that must not wait: the link's next handshake then begins at once, as it does
+ * for a note. */
+void mesh_peer_hurry(struct mesh *mesh, uint64_t peer);
 /* Sends a copy of a note of 1 to MESH_NOTE_BYTES_MAX bytes, regardless of the windows. Without a
  * session it starts a handshake, and the newest MESH_NOTES_WAITING notes wait for that. Returns 0,
  * or -1: unknown peer, invalid length, no memory. */

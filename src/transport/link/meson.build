@@ -1,4 +1,4 @@
-link_sources = files('acks.c', 'congestion.c', 'contact.c', 'credit.c', 'frame.c',
+link_sources = files('acks.c', 'congestion.c', 'contact.c', 'credit.c', 'exchanges.c', 'frame.c',
   'handshake.c', 'hellos.c', 'inlane.c', 'link.c', 'link_flows.c', 'link_handshake.c',
   'link_paths.c', 'link_receive.c', 'link_relay.c', 'link_dormant.c',
   'link_send.c', 'loss.c', 'mesh.c', 'mtu.c', 'noise.c', 'outlane.c', 'pacer.c', 'ranges.c',

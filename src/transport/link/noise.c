@@ -8,8 +8,7 @@
 
 enum { SEALED_KEY_BYTES = SEAL_KEY_BYTES + SEAL_TAG_BYTES };
 
-/* The compiler may remove a plain memset of memory that is not read again. */
-static void wipe(void *bytes, size_t length)
+void noise_wipe_bytes(void *bytes, size_t length)
 {
     volatile uint8_t *at = bytes;
     while (length--)
@@ -29,8 +28,8 @@ static void noise_hkdf(const struct noise *noise, const uint8_t *material, size_
     if (third)
         crypto->hmac(crypto->context, temporary, second, SEAL_HASH_BYTES, &count[2], 1, third);
     memcpy(first, one, sizeof(one));
-    wipe(temporary, sizeof(temporary));
-    wipe(one, sizeof(one));
+    noise_wipe_bytes(temporary, sizeof(temporary));
+    noise_wipe_bytes(one, sizeof(one));
 }
 
 static void noise_mix_hash(struct noise *noise, const void *bytes, size_t length)
@@ -51,7 +50,7 @@ static void noise_mix_key_and_hash(struct noise *noise, const uint8_t psk[SEAL_K
     noise_hkdf(noise, psk, SEAL_KEY_BYTES, noise->chaining_key, middle, noise->key);
     noise_mix_hash(noise, middle, sizeof(middle));
     noise->nonce = 0;
-    wipe(middle, sizeof(middle));
+    noise_wipe_bytes(middle, sizeof(middle));
 }
 
 static int noise_mix_dh(struct noise *noise, const struct noise_pair *own, const uint8_t *other)
@@ -61,7 +60,7 @@ static int noise_mix_dh(struct noise *noise, const struct noise_pair *own, const
                                    shared);
     if (result == 0)
         noise_mix_key(noise, shared, sizeof(shared));
-    wipe(shared, sizeof(shared));
+    noise_wipe_bytes(shared, sizeof(shared));
     return result;
 }
 
@@ -200,7 +199,7 @@ int noise_read_second(struct noise *noise, const uint8_t *psk, const uint8_t *me
     }
     if (result == 0)
         *noise = trial;
-    wipe(&trial, sizeof(trial));
+    noise_wipe_bytes(&trial, sizeof(trial));
     return result;
 }
 
@@ -211,8 +210,8 @@ int noise_split(const struct noise *noise, struct seal_cipher **send, struct sea
     noise_hkdf(noise, NULL, 0, first, second, NULL);
     struct seal_cipher *to_responder = crypto->cipher_create(crypto->context, first);
     struct seal_cipher *to_initiator = crypto->cipher_create(crypto->context, second);
-    wipe(first, sizeof(first));
-    wipe(second, sizeof(second));
+    noise_wipe_bytes(first, sizeof(first));
+    noise_wipe_bytes(second, sizeof(second));
     if (!to_responder || !to_initiator) {
         if (to_responder)
             crypto->cipher_destroy(to_responder);
@@ -227,5 +226,5 @@ int noise_split(const struct noise *noise, struct seal_cipher **send, struct sea
 
 void noise_wipe(struct noise *noise)
 {
-    wipe(noise, sizeof(*noise));
+    noise_wipe_bytes(noise, sizeof(*noise));
 }

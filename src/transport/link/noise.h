@@ -67,5 +67,8 @@ int noise_read_second(struct noise *noise, const uint8_t *psk, const uint8_t *me
 int noise_split(const struct noise *noise, struct seal_cipher **send, struct seal_cipher **receive);
 /* Overwrites all secrets. */
 void noise_wipe(struct noise *noise);
+/* Overwrites any secret. The compiler may remove a plain memset of memory that is not read
+ * again. */
+void noise_wipe_bytes(void *bytes, size_t length);
 
 #endif

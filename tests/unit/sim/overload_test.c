@@ -98,7 +98,10 @@ static void overload_ends(void)
     start(HOSTS);
     const uint64_t before = world->net.counters.sent;
     CHECK(command("set datagram-work-us 3000") && command("crash h1") && command("run 25000"));
-    OK(world->promises.suspensions > HOSTS / 2, "without a processor most leases end");
+    size_t stopped = 0; /* the daemons may not have had a turn since */
+    LIST_EACH(pos, following, &world->hosts)
+        stopped += LIST_ENTRY(pos, struct sim_host, link)->watchdog.has_stopped_tasks;
+    OK(stopped > HOSTS / 2, "without a processor most leases end");
     world->settings.datagram_work_ns = (uint64_t)tap_size(100, 150) * SIM_NS_PER_US;
     OK(recovers(80), "with one all hosts go on, and none was removed");
     each_sent_at_most(before, (uint64_t)tap_size(600, 900), "they do not keep each other busy");

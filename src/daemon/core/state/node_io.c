@@ -121,6 +121,9 @@ void node_send(struct node *node, uint64_t peer, const struct message *message)
 
     effect->peer = peer;
     effect->bytes = bytes;
+    /* These begin each step of an election or a join, and the replies find the link ready. */
+    effect->is_urgent = message->type == DM_VOTE || message->type == DM_TAKE_OVER ||
+                        message->type == DM_APPEND || message->type == DM_WELCOME;
 }
 
 void node_answer(struct node *node, struct conn *conn, const struct message *message)

@@ -21,7 +21,8 @@ enum effect_kind {
      * removed this host (core/hosts/suspend.h) */
     EFFECT_PEER_BARE,
     EFFECT_PEER_REMOVE,       /* peer; flag = send a goodbye */
-    /* peer, bytes: one control message. flag = report EVENT_PEER_ACKED for it, as of flow (0, 0) */
+    /* peer, bytes: one control message. flag = report EVENT_PEER_ACKED for it, as of flow (0, 0).
+     * is_urgent = if the link has no keys, its handshake goes before those that tasks cause */
     EFFECT_PEER_SEND,
     EFFECT_PEER_NOTE,         /* peer, bytes: sent once, may be lost */
     EFFECT_PEER_FRAME,        /* peer, frame: over flow (frame.source, frame.destination) */
@@ -182,6 +183,7 @@ struct effect {
     uint32_t psk_epoch;
     bool flag;
     bool may_queue;
+    bool is_urgent;
     const char *text;
     const char *text2;
     const char *text3;

@@ -201,6 +201,8 @@ void perform_peer_send(struct daemon *daemon, struct effect *effect)
             daemon->mesh, effect->peer, effect->bytes.data, effect->bytes.length,
             clock_now_ns()) < 0)
         could_not_send(daemon, effect);
+    else if (effect->is_urgent)
+        mesh_peer_hurry(daemon->mesh, effect->peer);
 }
 
 void perform_peer_note(struct daemon *daemon, struct effect *effect)

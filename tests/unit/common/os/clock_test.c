@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Times that are rounded so that what is due at about the same time wakes a process once. */
+/* The clock that all deadlines use. */
 #include "os/clock.h"
 
 #include "tap.h"
@@ -7,20 +7,6 @@
 #include <time.h>
 
 #define MS UINT64_C(1000000)
-
-static void test_coarse(void)
-{
-    const uint64_t now_ns = clock_now_ns();
-    EQUAL(clock_coarse_ns(now_ns + 100 * MS), now_ns + 100 * MS, "what is due soon is due then");
-    EQUAL(clock_coarse_ns(1), 1, "so is what was due long ago");
-    OK(clock_coarse_ns(UINT64_MAX) == UINT64_MAX, "never stays never");
-    const uint64_t far_ns = now_ns + 3000 * MS, at_ns = clock_coarse_ns(far_ns);
-    OK(at_ns >= far_ns && at_ns < far_ns + 250 * MS, "what is far may come a little later");
-    const uint64_t start_ns = at_ns - 249 * MS; /* all of one step, this machine over */
-    OK(clock_coarse_ns(start_ns) == at_ns && clock_coarse_ns(at_ns - 1) == at_ns &&
-           clock_coarse_ns(at_ns) == at_ns && clock_coarse_ns(at_ns + 1) == at_ns + 250 * MS,
-       "together with what is due at about the same time");
-}
 
 /* A timer of the system and the clock that is read must be the same one. */
 static void test_clock(void)
@@ -38,6 +24,5 @@ static void test_clock(void)
 int main(void)
 {
     TEST(test_clock);
-    TEST(test_coarse);
     return tap_done();
 }

@@ -67,7 +67,10 @@ static void small_answers(void)
     report(&net, "first broadcast", SECOND);
     OK(net.nodes[0].socket_dropped <= 20, "few datagrams are dropped even then");
     net_run(&net, SECOND);
-    for (unsigned round = 2; round < 6; round++) {
+    /* The handshakes were paced, so only now do the peers learn the round trip of a broadcast. */
+    broadcast(&net, 60);
+    net_run(&net, SECOND);
+    for (unsigned round = 3; round < 7; round++) {
         uint64_t start_ns = net.now_ns;
         net.nodes[0].socket_dropped = net.nodes[0].socket_used_max = 0;
         /* The daemon is busy elsewhere for 5 ms, and all answers wait in the buffer. */
@@ -147,6 +150,7 @@ static void repeated_calls(void)
         net_join(&net, 0, i);
     }
     exchanges = 0;
+    net.delay_ns = 16 * EXCHANGE_NS; /* an ANSWER leaves only when its batch is computed */
     for (unsigned i = 1; i < CROWD; i++)
         net_say(&net, i, 0, "hello");
     OK(net_await(&net, &net.nodes[0].controls, CROWD - 1, 10 * SECOND), "all get through");

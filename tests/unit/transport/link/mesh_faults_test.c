@@ -299,6 +299,7 @@ static void unconfirmed_keys(void)
     net_talk(&net, 0, 1, 1);
     drops_answers = true;
     link_call(link, net.now_ns);
+    net_pump_all(&net);
     while (link->live->calling && link->live->calling->sent < 20) {
         mesh_send_note(net.nodes[1].mesh, net_id(0), "!", 1, net.now_ns);
         net_run(&net, 100 * MS);

@@ -3,7 +3,7 @@
 #include "net.h"
 #include "tap.h"
 
-#include "link/link.h"
+#include "link_probe.h"
 
 static struct net net;
 
@@ -30,8 +30,8 @@ static void handshake_and_control(void)
     OK(mesh_deadline(net.nodes[0].mesh) > net.now_ns + 50 * SECOND &&
            mesh_deadline(net.nodes[1].mesh) > net.now_ns + 50 * SECOND,
        "an idle link has no timer but that for its rest");
-    OK(mesh_peer_rtt_ns(net.nodes[0].mesh, 2) >= MS &&
-           mesh_peer_rtt_ns(net.nodes[0].mesh, 2) < 3 * MS,
+    OK(mesh_peer_rtt_ns(net.nodes[0].mesh, 2, net.now_ns) >= MS &&
+           mesh_peer_rtt_ns(net.nodes[0].mesh, 2, net.now_ns) < 3 * MS,
        "the round trip is known");
     net_fini(&net);
     EQUAL(buf_live_count(), 0, "no buffer is left");

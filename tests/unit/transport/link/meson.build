@@ -1,5 +1,5 @@
 # Optimised: most of their time goes into the network that net.h simulates.
-foreach name : ['credit', 'far', 'frame', 'loss', 'mesh', 'mesh_bulk', 'mesh_chaos',
+foreach name : ['credit', 'exchanges', 'far', 'frame', 'loss', 'mesh', 'mesh_bulk', 'mesh_chaos',
                 'mesh_crowd', 'mesh_faults', 'overload',
                 'notes', 'paths', 'ranges', 'recipes', 'relay', 'replay', 'rest', 'toycrypto']
   test_program = executable('link_' + name + '_test', name + '_test.c',

@@ -323,7 +323,7 @@ static inline void net_pump(struct net *net, struct net_node *node)
         net->before_pull(net, node);
     while ((length = mesh_pull(node->mesh, &to, bytes, net->now_ns)))
         net_send(net, node, &to, bytes, length);
-    heap_set(&net->timers, &node->timer, mesh_deadline(node->mesh));
+    heap_set(&net->timers, &node->timer, MAX_OF(mesh_deadline(node->mesh), node->stalled_until_ns));
 }
 
 static inline void net_pump_all(struct net *net)
@@ -343,7 +343,8 @@ static inline void net_read(struct net *net, struct net_node *node)
     if (list_is_empty(&node->socket))
         heap_remove(&net->readers, &node->reader);
     else
-        heap_set(&net->readers, &node->reader, net->now_ns + node->read_ns);
+        heap_set(&net->readers, &node->reader,
+                 MAX_OF(net->now_ns + node->read_ns, node->stalled_until_ns));
     net_pump(net, node);
 }
 
@@ -393,6 +394,10 @@ static inline bool net_step(struct net *net, uint64_t until_ns)
         net_read(net, CONTAINER_OF(heap_first(&net->readers), struct net_node, reader));
     } else {
         struct net_node *node = CONTAINER_OF(heap_first(&net->timers), struct net_node, timer);
+        /* As pvmd does, a late node reads the waiting answers before its timers expire. */
+        const bool is_late = mesh_deadline(node->mesh) + 2 * MS <= net->now_ns;
+        while (is_late && !list_is_empty(&node->socket))
+            net_read(net, node);
         mesh_expire(node->mesh, net->now_ns);
         net_pump(net, node);
     }

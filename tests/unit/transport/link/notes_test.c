@@ -3,7 +3,7 @@
 #include "net.h"
 #include "tap.h"
 
-#include "link/link.h"
+#include "link_probe.h"
 
 static struct net net;
 

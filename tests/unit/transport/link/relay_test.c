@@ -4,7 +4,7 @@
 #include "net.h"
 #include "tap.h"
 
-#include "link/link.h"
+#include "link_probe.h"
 
 enum { NODES_MAX = 8, FRAME_BYTES = 50000, PASSED_BYTES_MAX = 300 * 1024 };
 

@@ -6,7 +6,7 @@
 #include "net.h"
 #include "tap.h"
 
-#include "link/link.h"
+#include "link_probe.h"
 
 #include <malloc.h>
 
@@ -39,13 +39,14 @@ static void quiet(void)
     net_say(&net, 0, 1, "x");
     net_run(&net, SECOND);
     uint64_t sent = net.sent;
-    uint64_t rtt_ns = mesh_peer_rtt_ns(net.nodes[0].mesh, 2);
+    uint64_t rtt_ns = mesh_peer_rtt_ns(net.nodes[0].mesh, 2, net.now_ns);
     net_run(&net, 3600 * SECOND);
     EQUAL(net.sent, sent, "a quiet link stays quiet");
     EQUAL(net.nodes[0].downs, 0, "silence is no fault");
     OK(mesh_peer_is_up(net.nodes[0].mesh, 2), "it is up");
     OK(is_at_rest(0) && is_at_rest(1), "both sides went to rest");
-    EQUAL(mesh_peer_rtt_ns(net.nodes[0].mesh, 2), rtt_ns, "the round trip is remembered");
+    EQUAL(mesh_peer_rtt_ns(net.nodes[0].mesh, 2, net.now_ns), rtt_ns,
+          "the round trip is remembered");
     net.nodes[1].cut = true;
     net_run(&net, 3600 * SECOND);
     EQUAL(net.nodes[0].downs, 0, "nobody asks whether the peer lives");
