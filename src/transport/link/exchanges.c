@@ -13,6 +13,8 @@ enum {
 };
 #define PERIOD_NS UINT64_C(4000000)
 #define BRIEF_NS UINT64_C(20000000) /* a daemon's own work may make it so late */
+/* A caller replaces its HELLO after 5 s, so the answers to a long queue would all be in vain. */
+#define HELLO_AGE_NS UINT64_C(500000000)
 
 void exchanges_init(struct exchanges *exchanges)
 {
@@ -42,7 +44,7 @@ void exchanges_note_called(struct link *link, uint64_t now_ns)
 }
 
 bool exchanges_admit_hello(struct mesh *mesh, const struct mesh_address *from,
-                           const uint8_t *packet)
+                           const uint8_t *packet, uint64_t now_ns)
 {
     struct exchanges *exchanges = &mesh->exchanges;
     if (!exchanges->hello_count && exchanges->answered < PER_PERIOD) {
@@ -50,7 +52,7 @@ bool exchanges_admit_hello(struct mesh *mesh, const struct mesh_address *from,
         return true;
     }
     if (exchanges->hello_count < HELLOS_WAITING_MAX &&
-        packets_add(&exchanges->hellos, from, packet, HELLO_BYTES))
+        packets_add(&exchanges->hellos, from, packet, HELLO_BYTES, now_ns))
         exchanges->hello_count++;
     else
         mesh->counters.dropped_unknown++;
@@ -62,8 +64,12 @@ static void answer_oldest(struct mesh *mesh, uint64_t now_ns)
     struct exchanges *exchanges = &mesh->exchanges;
     struct kept_packet *hello = packets_take(&exchanges->hellos);
     exchanges->hello_count--;
-    exchanges->answered++;
-    mesh_answer_hello(mesh, &hello->address, hello->bytes, now_ns);
+    if (now_ns - hello->since_ns < HELLO_AGE_NS) {
+        exchanges->answered++;
+        mesh_answer_hello(mesh, &hello->address, hello->bytes, now_ns);
+    } else {
+        mesh->counters.dropped_unknown++;
+    }
     mem_free(hello);
 }
 

@@ -46,9 +46,9 @@ int exchanges_add_call(struct link *link);
 /* The peer of |link| has called, so a call that waits is needless. */
 void exchanges_note_called(struct link *link, uint64_t now_ns);
 /* True if the caller may read the HELLO |packet| now. Otherwise a copy waits for
- * mesh_answer_hello(), or is dropped and counted if too many wait. */
+ * mesh_answer_hello(), or is dropped and counted if too many wait or it waits too long. */
 bool exchanges_admit_hello(struct mesh *mesh, const struct mesh_address *from,
-                           const uint8_t *packet);
+                           const uint8_t *packet, uint64_t now_ns);
 /* Begins one call or answers one HELLO. Returns false if none may go on now. */
 bool exchanges_step(struct mesh *mesh, uint64_t now_ns);
 /* The timer has run, |late_ns| after its time: a new period may begin. */

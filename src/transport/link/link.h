@@ -306,6 +306,7 @@ struct link {
 struct kept_packet {
     struct list node;
     struct mesh_address address;
+    uint64_t since_ns;
     size_t length;
     uint8_t bytes[];
 };
@@ -366,7 +367,7 @@ static inline uint64_t mesh_patience_ns(const struct mesh *mesh)
 
 /* Appends a copy of a datagram to |packets|. Returns false without memory. */
 bool packets_add(struct list *packets, const struct mesh_address *address, const uint8_t *bytes,
-                 size_t length);
+                 size_t length, uint64_t now_ns);
 /* Removes the oldest packet, which the caller frees; NULL if there is none. */
 struct kept_packet *packets_take(struct list *packets);
 void packets_free(struct list *packets);

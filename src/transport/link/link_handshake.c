@@ -660,7 +660,8 @@ void mesh_receive_hello(struct mesh *mesh, const struct mesh_address *from, cons
         mesh->counters.dropped_malformed++;
     else if (hello_check(mesh->config.crypto, mesh->public_key, packet) < 0)
         mesh->counters.dropped_unsealed++;
-    else if (!mesh_hello_again(mesh, packet, from) && exchanges_admit_hello(mesh, from, packet))
+    else if (!mesh_hello_again(mesh, packet, from) &&
+             exchanges_admit_hello(mesh, from, packet, now_ns))
         mesh_answer_hello(mesh, from, packet, now_ns);
 }
 

@@ -295,13 +295,13 @@ static bool is_of_named_sender(const struct mesh *mesh, const struct frame_relay
 }
 
 /* A datagram out of a RELAYED frame is handled after the packet that it came in. */
-static void relayed_queue(struct link *relay, const struct frame_relay *frame)
+static void relayed_queue(struct link *relay, const struct frame_relay *frame, uint64_t now_ns)
 {
     struct mesh *mesh = relay->mesh;
     const struct mesh_address via = mesh_address_via(relay);
     if (link_may_pass(relay) && looks_like_packet(frame->bytes, frame->length) &&
         is_of_named_sender(mesh, frame) &&
-        packets_add(&mesh->relayed, &via, frame->bytes, (size_t)frame->length))
+        packets_add(&mesh->relayed, &via, frame->bytes, (size_t)frame->length, now_ns))
         mesh->counters.relayed_in++;
     else
         mesh->counters.relay_dropped++;
@@ -315,7 +315,7 @@ void link_take_relay(struct link *link, enum frame_type type, const struct frame
     else if (type == FRAME_RELAY)
         relay_forward(link, frame, now_ns);
     else
-        relayed_queue(link, frame);
+        relayed_queue(link, frame, now_ns);
 }
 
 void mesh_receive_relayed(struct mesh *mesh, uint64_t now_ns)

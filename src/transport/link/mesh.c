@@ -51,12 +51,12 @@ struct mesh *mesh_create(const struct mesh_config *config, uint64_t now_ns)
 /* ---- packets that wait ---- */
 
 bool packets_add(struct list *packets, const struct mesh_address *address, const uint8_t *bytes,
-                 size_t length)
+                 size_t length, uint64_t now_ns)
 {
     struct kept_packet *packet = mem_alloc(sizeof(*packet) + length);
     if (!packet)
         return false;
-    *packet = (struct kept_packet){.address = *address, .length = length};
+    *packet = (struct kept_packet){.address = *address, .since_ns = now_ns, .length = length};
     memcpy(packet->bytes, bytes, length);
     list_init(&packet->node);
     list_push_back(packets, &packet->node);
@@ -292,7 +292,7 @@ static void mesh_queue_goodbye(struct mesh *mesh, struct link *link, uint64_t no
     if (mesh_address_is_via(&to))
         link_relay_send(link, &to, packet, length, now_ns);
     else if (link_name_carrier(link, &to))
-        (void)packets_add(&mesh->goodbyes, &to, packet, length);
+        (void)packets_add(&mesh->goodbyes, &to, packet, length, now_ns);
 }
 
 void mesh_peer_remove(struct mesh *mesh, uint64_t peer, bool say_goodbye, uint64_t now_ns)

@@ -113,7 +113,7 @@ static void large_answers(uint32_t loss_ppm)
 
 /* ---- all call one at once ---- */
 
-enum { EXCHANGE_NS = 2000000 };
+static uint64_t exchange_ns;
 static unsigned exchanges;
 static struct net *busy;
 static struct seal_crypto counting;
@@ -126,16 +126,17 @@ static int count_exchange(void *context, const uint8_t *private_key, const uint8
 {
     struct net_node *node = &busy->nodes[0];
     exchanges++;
-    node->stalled_until_ns = MAX_OF(node->stalled_until_ns, busy->now_ns) + EXCHANGE_NS;
+    node->stalled_until_ns = MAX_OF(node->stalled_until_ns, busy->now_ns) + exchange_ns;
     return counted(context, private_key, own_public, other_public, shared);
 }
 
 /* The one that is called is slow, so each call comes again many times before it is answered. If
  * each cost a key exchange it would get through late or never: hundreds of hosts that were added at
  * once lost their leases that way. */
-static void repeated_calls(void)
+static void repeated_calls(uint64_t each_ns, unsigned exchanges_max)
 {
     struct net net;
+    exchange_ns = each_ns;
     crowd_start(&net, 4);
     busy = &net;
     mesh_destroy(net.nodes[0].mesh);
@@ -150,13 +151,14 @@ static void repeated_calls(void)
         net_join(&net, 0, i);
     }
     exchanges = 0;
-    net.delay_ns = 16 * EXCHANGE_NS; /* an ANSWER leaves only when its batch is computed */
+    net.delay_ns = 16 * exchange_ns; /* an ANSWER leaves only when its batch is computed */
     for (unsigned i = 1; i < CROWD; i++)
         net_say(&net, i, 0, "hello");
-    OK(net_await(&net, &net.nodes[0].controls, CROWD - 1, 10 * SECOND), "all get through");
+    OK(net_await(&net, &net.nodes[0].controls, CROWD - 1, 5000 * exchange_ns),
+       "all get through");
     printf("# %d calls: %u key exchanges, %.1f s\n", CROWD - 1, exchanges,
            (double)(net.now_ns - SECOND) / 1e9);
-    OK(exchanges <= 4 * CROWD, "a call that is repeated costs one handshake");
+    OK(exchanges <= exchanges_max, "a call that is repeated costs one handshake");
     net_fini(&net);
 }
 
@@ -219,7 +221,9 @@ int main(void)
     large_answers(0);
     large_answers(50000);
     TEST(turns_are_fair);
-    TEST(repeated_calls);
+    repeated_calls(2 * MS, 4 * CROWD);
+    /* The calls outlast their HELLOs, and the ANSWER to a replaced HELLO is wasted. */
+    repeated_calls(15 * MS, 6 * CROWD);
     distant_senders(1, 60);
     distant_senders(4, 300);
     return tap_done();
