@@ -10,7 +10,6 @@
 #include "detect/watch.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 /* Local health recovers one point in HEALTH_BACK thousandths of dead_after. */
 enum { HEALTH_BACK = 300, HEALTH_OF_LATE = 2 };

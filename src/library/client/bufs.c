@@ -4,7 +4,6 @@
 
 #include "base/mem.h"
 #include "client/refuse.h"
-#include "client/state.h"
 #include "client/thread.h"
 
 enum { MIDS_INITIAL = 16 }; /* a power of two, as every capacity after it */

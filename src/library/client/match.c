@@ -8,7 +8,6 @@
 #include "client/pack.h"
 #include "client/request.h"
 #include "client/seq.h"
-#include "client/state.h"
 #include "client/thread.h"
 
 #include <string.h>

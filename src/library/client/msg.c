@@ -4,8 +4,6 @@
 
 #include "base/mem.h"
 
-#include <string.h>
-
 enum { POOL_MESSAGES_MAX = 256 };
 
 static bool is_small(const struct msg *msg)

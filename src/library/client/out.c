@@ -4,7 +4,6 @@
 #include "client/out.h"
 
 #include "base/mem.h"
-#include "client/state.h"
 
 #include <string.h>
 

@@ -6,10 +6,8 @@
  * from there on all its longs are hypers of 8 bytes (ENCODING_WIDE). */
 #include "client/pack.h"
 
-#include "base/mem.h"
 #include "client/bufs.h"
 #include "client/refuse.h"
-#include "client/state.h"
 #include "client/xdr.h"
 #include "wire/trace.h"
 

@@ -13,7 +13,6 @@
 #include "client/refuse.h"
 #include "client/relayed.h"
 #include "client/seq.h"
-#include "client/state.h"
 #include "wire/chain.h"
 
 #include <string.h>

@@ -9,9 +9,6 @@
 #include "client/match.h"
 #include "client/refuse.h"
 #include "client/request.h"
-#include "client/state.h"
-
-#include <string.h>
 
 /* How long to wait for the missing messages of an ended task. A congested network can hold them for
  * many seconds. */
@@ -64,9 +61,7 @@ void peers_clear(struct client *client)
     client->recent = NULL;
     map_fini(&client->pending);
     map_fini(&client->peers);
-    map_init(&client->peers);
     map_fini(&client->lost_hosts);
-    map_init(&client->lost_hosts);
 }
 
 void peer_ended(struct client *client, int tid)

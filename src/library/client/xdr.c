@@ -100,7 +100,6 @@ static inline bool is_wide(size_t count)
 
 static inline bool is_wide(size_t count)
 {
-    (void)count;
     return false;
 }
 

@@ -210,7 +210,6 @@ static void answer_saver(void)
 static int handle_ask(int mid)
 {
     unsigned words[2];
-    (void)mid;
     if (pvm_upkuint(words, 2, 1) == 0)
         question = (uint64_t)words[0] << 32 | words[1];
     answer_saver();
@@ -222,7 +221,6 @@ static int handle_ask(int mid)
 static int handle_signal(int mid)
 {
     int number;
-    (void)mid;
     if (pvm_upkint(&number, 1, 1) == 0)
         kill(getpid(), number);
     return 0;
@@ -247,7 +245,6 @@ static void stop_deferring(void)
 static int handle_done(int mid)
 {
     int is_last = 0;
-    (void)mid;
     if ((pvm_upkint(&is_last, 1, 1) == 0 && is_last) || is_terminated)
         stop_deferring();
     return 0;

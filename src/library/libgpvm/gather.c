@@ -8,7 +8,6 @@
 #include "libgpvm/plain.h"
 
 #include "base/bulk_copy.h"
-#include "base/check.h"
 #include "base/hints.h"
 #include "libgpvm/participants.h"
 #include "libgpvm/refusal.h"

@@ -9,7 +9,6 @@
 
 #include "pvmall.h"
 
-#include <stdint.h>
 #include <string.h>
 
 /* X(type, what it is packed as, size of an item). A double travels as 8 bytes in the order of

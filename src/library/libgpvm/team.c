@@ -15,7 +15,6 @@
 #include "pvmteam.h"
 
 #include <errno.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -45,7 +44,6 @@ static PRINTF_LIKE(2, 3) int explain_error(int status, const char *format, ...)
 
 static int port_ask(void *context, const struct wire_team_call *call)
 {
-    (void)context;
     const int status = pvmi_team_ask(call);
     if (status == 0 && call->kind == TEAM_JOIN)
         team.size = (int)call->roster.count;
@@ -54,32 +52,27 @@ static int port_ask(void *context, const struct wire_team_call *call)
 
 static int port_look(void *context, uint32_t *serial, const struct wire_tm_team_state **news)
 {
-    (void)context;
     return pvmi_team_look(serial, news);
 }
 
 static int port_send(void *context, int tid, int tag, const void *bytes, size_t length)
 {
-    (void)context;
     return pvmi_team_send(tid, tag, bytes, length);
 }
 
 static int port_receive(void *context, int tid, int tag, void *bytes, size_t room)
 {
-    (void)context;
     return pvmi_team_receive(tid, tag, bytes, room);
 }
 
 static int64_t port_balance(void *context)
 {
-    (void)context;
     return pvmi_team_balance(&team.unread_tid, &team.unread_tag);
 }
 
 static void port_warn(void *context, const char *text)
 {
     char line[TEAM_REASON_BYTES];
-    (void)context;
     str_format(line, sizeof(line), "team \"%.*s\": %s", NAME_SHOWN, team.name, text);
     pvmi_group_warn(line);
 }
@@ -97,7 +90,6 @@ static int flush_streams(void)
 /* A replacement resumes behind this version, and never writes the earlier lines again. */
 static int port_flush(void *context, char why[TEAM_REASON_BYTES])
 {
-    (void)context;
     if (flush_streams() != 0 && errno != EPIPE && errno != EBADF)
         return text_put(PvmOutOfRes, why, TEAM_REASON_BYTES, "could not write a file: %s",
                         strerror(errno));
@@ -108,7 +100,6 @@ static int port_flush(void *context, char why[TEAM_REASON_BYTES])
 static int port_load(void *context, uint32_t seat, uint32_t size, struct image *image,
                      uint32_t *version, char why[TEAM_REASON_BYTES])
 {
-    (void)context;
     return checkpoint_load(team.name, seat, size, image, version, why);
 }
 

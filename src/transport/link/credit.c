@@ -198,18 +198,10 @@ void credit_confirmed(struct credit *credit, struct credit_quota *quota, uint64_
     }
 }
 
-static size_t list_count(const struct list *head)
-{
-    size_t count = 0;
-    for (const struct list *node = head->next; node != head; node = node->next)
-        count++;
-    return count;
-}
-
 /* The fair grant for each holding or waiting peer; 0 if it is so small that they take turns. */
 static uint64_t credit_fair(const struct credit *credit)
 {
-    size_t count = list_count(&credit->holding) + list_count(&credit->waiting);
+    size_t count = list_length(&credit->holding) + list_length(&credit->waiting);
     uint64_t fair = count ? credit->pool / count : credit->pool;
     return fair >= CREDIT_GRANT_MIN ? fair : 0;
 }

@@ -10,8 +10,6 @@
 #include "base/mem.h"
 #include "wire/rw.h"
 
-#include <string.h>
-
 #define SESSION_PACKETS_MAX ((uint64_t)1 << 23)
 #define SESSION_BYTES_MAX ((uint64_t)1 << 37)
 

@@ -6,8 +6,6 @@
 #include "shm/area.h"
 #include "base/hints.h"
 
-#include <string.h>
-
 static void heap_destroy(struct shm_heap *heap)
 {
     const struct shm_heap_ops ops = heap->ops;

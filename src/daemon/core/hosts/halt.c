@@ -125,7 +125,6 @@ void halt_timer(struct node *node, struct timer *timer)
 {
     struct halting *halting = &node->halting;
 
-    (void)timer;
     if (node->state != NODE_HALTING) {
         halt_without_master(node);
         return;
@@ -161,7 +160,6 @@ void halt_swept(struct node *node, const struct event *event)
 {
     struct halting *halting = &node->halting;
     const uint64_t election_ns = halting->is_deleted ? node->config.dead_after_ns : 0;
-    (void)event;
     halting->sweep = SWEEP_DONE;
     halting->until_ns = MAX_OF(halting->until_ns, node->now_ns + election_ns + HALT_HOSTS_NS);
 }
@@ -252,8 +250,6 @@ void halt_request(struct node *node, struct conn *conn, const struct message *me
 {
     struct message halt = {.type = DM_HALT};
     uint64_t master = node_master(node);
-    (void)conn;
-    (void)message;
     if (node->state == NODE_HALTING || node->halting.is_asked)
         return;
     if (!master || master == node->config.epoch) {
@@ -318,6 +314,5 @@ void halt_job_ending(struct node *node, const struct event *event)
 
 void halt_job_ended(struct node *node, const struct event *event)
 {
-    (void)event;
     halt_begin(node, HALT_ORDERS, EXIT_STATUS_OK, "its Slurm job has ended");
 }

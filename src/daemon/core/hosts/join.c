@@ -136,7 +136,6 @@ void join_timer(struct node *node, struct timer *timer)
 {
     struct joining *joining = &node->joining;
 
-    (void)timer;
     if (!joining->welcomer && node->rejoin) {
         rejoin_timer(node);
         return;

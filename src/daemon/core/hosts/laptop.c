@@ -140,7 +140,6 @@ static void serve_held(struct node *node)
 
 void laptop_timer(struct node *node, struct timer *timer)
 {
-    (void)timer;
     node_log(node, LOG_LEVEL_WARN,
              "this host did not become the master in time, so the master logs in to the new hosts");
     serve_held(node);

@@ -238,7 +238,6 @@ void leave_run(struct node *node)
 
 void leave_timer(struct node *node, struct timer *timer)
 {
-    (void)timer;
     node->leaving.transfer_target = 0;
 }
 

@@ -12,8 +12,6 @@
 #include "core/replicated/all_applied.h"
 #include "core/replicated/replicate.h"
 
-#include <string.h>
-
 void master_init(struct node *node)
 {
     hostfile_init(&node->hostfile);

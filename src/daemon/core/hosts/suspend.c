@@ -230,7 +230,6 @@ void suspend_host_dead(struct node *node)
 /* Any host that knows of newer voters has had dead_after to reply. */
 void suspend_timer(struct node *node, struct timer *timer)
 {
-    (void)timer;
     if (node->suspension.left_ns && !most_voters_are_dead(node))
         probe_and_wait(node);
     else

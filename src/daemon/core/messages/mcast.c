@@ -8,8 +8,6 @@
 #include "core/messages/route.h"
 #include "core/messages/unknown_host.h"
 
-#include <string.h>
-
 /* Parses the list of a first frame. |*rest| borrows the remaining body. |*resumed| is the index of
  * the next fragment of a resumed stream, else 0. Returns NULL if the list is invalid, or after
  * node_fatal(). */

@@ -458,7 +458,6 @@ static bool is_stuck(const struct node *node, const struct mcast *mcast)
 
 void mcast_timer(struct node *node, struct timer *timer)
 {
-    (void)timer;
     for (size_t i = node->mcasts_out.count; i-- > 0;) {
         struct mcast *mcast = node->mcasts_out.entries[i].value;
         stalls_find(node, mcast);

@@ -4,7 +4,6 @@
 
 #include "base/mem.h"
 #include "core/messages/route.h"
-#include "core/replicated/service.h"
 #include "core/state/state.h"
 
 /* ---- dispatching ---- */

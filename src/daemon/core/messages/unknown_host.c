@@ -48,8 +48,6 @@ static void ask_for_frames(struct node *node);
 static void drop_asked(struct node *node, struct command *command, struct message *answer)
 {
     uint32_t tid = node->unknown_host_logged;
-    (void)command;
-    (void)answer;
     LIST_EACH(pos, following, &node->unknown_host_frames)
     {
         struct held_frame *held = LIST_ENTRY(pos, struct held_frame, link);

@@ -3,7 +3,6 @@
 #include "pvmd/hosts/bundle_make.h"
 
 #include "base/elf.h"
-#include "base/mem.h"
 #include "base/program.h"
 #include "deploy/portable.h"
 #include "system/file.h"

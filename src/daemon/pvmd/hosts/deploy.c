@@ -278,7 +278,6 @@ const char *deploy_ended(struct daemon *daemon, uint64_t ticket, const char *how
 
 static void renew_mark(struct path_errand *errand)
 {
-    (void)errand;
     bundle_cache_renew();
 }
 

@@ -7,7 +7,6 @@
 #include "os/resolve.h"
 #include "os/starter_ssh.h"
 #include "pvmd/common/address.h"
-#include "pvmd/state/daemon.h"
 #include "pvmd/state/supervise.h"
 #include "settings/settings.h"
 #include "wire/status.h"

@@ -177,7 +177,6 @@ HOT int pairs_receive(int most)
 HOT int pairs_poll(bool will_sleep)
 {
     int came = 0, taken;
-    (void)will_sleep;
     do {
         taken = pairs_receive(POLL_EACH_MAX);
         if (taken < 0)

@@ -48,7 +48,6 @@ bool pairs_may_share(int tid)
 
 static void route_wanted(void *context, int tid)
 {
-    (void)context;
     if (!pairs.index || pairs.is_refused)
         return;
     if (mem_grow((void **)&pairs.wants, &pairs.want_capacity, pairs.want_count + 1, sizeof(int)) <

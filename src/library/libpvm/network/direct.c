@@ -353,7 +353,6 @@ static void note_tid(int **tids, size_t *count, size_t *capacity, int tid)
 
 static void want_route(void *context, int tid)
 {
-    (void)context;
     note_tid(&directs.wants, &directs.want_count, &directs.want_capacity, tid);
 }
 
@@ -361,7 +360,6 @@ static void want_route(void *context, int tid)
 static void poll_bypassed_route(void *context, int tid)
 {
     const struct direct *route = direct_find(tid);
-    (void)context;
     if (route && route->state != LIFE_NONE)
         route_set_busy(ROUTES_DIRECT, true);
 }
@@ -369,13 +367,11 @@ static void poll_bypassed_route(void *context, int tid)
 static uint64_t measure_rate(void *context, int tid)
 {
     const struct direct *route = direct_find(tid);
-    (void)context;
     return route && route->has_sent_long ? tcp_bytes_per_s(route->writing.fd) : 0;
 }
 
 static void note_ended(void *context, int tid)
 {
-    (void)context;
     note_tid(&directs.ended, &directs.ended_count, &directs.ended_capacity, tid);
 }
 
@@ -392,7 +388,6 @@ static bool forget_route(void *context, int tid)
 static void note_ending(void *context, int tid)
 {
     struct direct *route = direct_find(tid);
-    (void)context;
     if (!route || route->carrier->has_sockets || route->quiet_at_ns)
         return;
     route->quiet_at_ns = task_now_ns() + QUIET_NS;
@@ -402,7 +397,6 @@ static void note_ending(void *context, int tid)
 /* The fabric can send long fragments from ordinary memory too. */
 static struct buf *get_room(void *context, size_t wanted)
 {
-    (void)context;
     return routes.open & ROUTE_FABRIC ? direct_room(wanted) : pairs_room(wanted);
 }
 

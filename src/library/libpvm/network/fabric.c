@@ -4,7 +4,6 @@
 #include "libpvm/network/fabric.h"
 
 #include "base/check.h"
-#include "base/str.h"
 #include "libpvm/common/clock.h"
 #include "libpvm/common/conn.h"
 #include "libpvm/common/lock.h"
@@ -416,7 +415,6 @@ static int network_resend(struct direct *route, bool all)
 
 static void network_read(struct direct *route)
 {
-    (void)route;
     if (network.fabric)
         network_pump();
 }
@@ -477,14 +475,12 @@ const struct carrier by_network = {.send = network_send,
 
 int network_poll(bool will_sleep)
 {
-    (void)will_sleep;
     return direct_poll(network_pump);
 }
 
 /* Takes the lock, so that a signal handler cannot enter the library meanwhile. */
 bool network_has_input(int tid)
 {
-    (void)tid;
     lock_enter();
     const bool came = has_input();
     lock_leave();

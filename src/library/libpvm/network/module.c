@@ -8,7 +8,6 @@
 #include "system/self.h"
 
 #include <dlfcn.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* Weak, so that a static program links without the loader and without a warning. */

@@ -2,7 +2,6 @@
 /* The table of socket slots, and the TCP system calls. */
 #include "libpvm/network/sockets.h"
 
-#include "base/check.h"
 #include "libpvm/common/row.h"
 #include "libpvm/wait/wait.h"
 #include "system/clock.h"

@@ -44,7 +44,6 @@ static void timer_ready(struct socket *timer)
 {
     const int64_t now_ns = task_now_ns();
     bool runs = false;
-    (void)timer;
     for (size_t i = 0; i < directs.by_tid.count; i++) {
         struct direct *route = directs.by_tid.entries[i].value;
         if (route->progress.since_ns)

@@ -4,7 +4,6 @@
  */
 #include "console/commands/cmds.h"
 
-#include "base/str.h"
 #include "console/common/versions.h"
 #include "system/proctable.h"
 

@@ -6,7 +6,6 @@
 #include "console/commands/cmds.h"
 
 #include "base/mem.h"
-#include "base/str.h"
 
 enum { TASK_FORKED = 2 }; /* in ti_flag: a daemon started it (CST-14) */
 

@@ -2,7 +2,6 @@
 /* Splits command lines by the rules in line.h. It expands neither aliases nor variables. */
 #include "console/common/line.h"
 
-#include "base/check.h"
 #include "base/mem.h"
 
 #include <stdbool.h>

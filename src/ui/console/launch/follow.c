@@ -21,7 +21,6 @@
 #include "settings/settings.h"
 #include "system/clock.h"
 #include "system/signals.h"
-#include "wire/tid.h"
 
 #include <errno.h>
 #include <poll.h>

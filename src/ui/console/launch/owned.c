@@ -55,7 +55,6 @@ void owned_init(struct owned *owned, struct console *console, const struct launc
                             .launch = launch,
                             .count = count,
                             .first_tids = tids,
-                            .parts_streams = inherit_parts_streams(),
                             .first_tid = tids[0]};
     for (int i = 0; i < count; i++) {
         struct owned_task *task = task_of(owned, tids[i]);

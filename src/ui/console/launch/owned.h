@@ -42,7 +42,6 @@ struct owned {
     size_t living, awaited;            /* counts of the tasks that have not ended */
     struct lines lines[OWNED_STREAMS]; /* the caller sets them up */
     bool is_live[OWNED_STREAMS];       /* no regular file: somebody may wait for a prompt */
-    bool parts_streams;
     int first_tid;
     uint64_t input_ticket;
     unsigned input_pieces; /* sent so far */

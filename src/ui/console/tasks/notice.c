@@ -3,7 +3,6 @@
 #include "console/common/console.h"
 
 #include "base/mem.h"
-#include "console/common/versions.h"
 #include "console/tasks/ends.h"
 #include "wire/tid.h"
 #include "console/tasks/events.h"
