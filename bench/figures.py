@@ -55,7 +55,8 @@ JOBS = [beside("empty jobs with `pvm run`", "short_jobs", "ours", "GNU parallel"
                "jobs/s"),
         beside("the same", "short_jobs", "ours", "xargs", "xargs", "jobs/s")]
 CALLS = in_python("empty calls in a Python pool", "rate", "ProcessPool", "calls/s")
-FUTURES = [row("5,000 empty Python calls, sent one by one", "pool_host", "submits", pools.PEERS, "s"),
+FUTURES = [row("5,000 empty Python calls, sent one by one", "pool_host", "submits", pools.PEERS,
+               "s"),
            row("32 arrays of 32 MiB, added in a tree", "pool_host", "tree", pools.PEERS, "s")]
 SOLVERS = [row("a step of conjugate gradients on 8 hosts, with the calls of PVM 3.4 alone",
                "oldcg@8", "us", OPEN_MPI),
