@@ -21,7 +21,11 @@ try:
     if not getattr(sys, "_is_gil_enabled", lambda: True)():
         raise ImportError("pvm needs the GIL: leave out PYTHON_GIL=0 and -X gil=0", name="pvm")
 except ImportError as error:
-    if "pvm3" in str(error) or "undefined symbol" in str(error):  # the latter: PVM 3.4's library
+    if "undefined symbol" in error.msg:
+        raise ImportError("the libpvm3.so.3 found is too old, such as PVM 3.4's: put the new one's "
+                          "folder in LD_LIBRARY_PATH, or install the complete package by pip",
+                          name="pvm") from error
+    if "pvm3" in error.msg:
         raise ImportError("libpvm3.so.3 not found: install PVM, or the complete package by pip",
                           name="pvm") from error
     raise
@@ -58,7 +62,7 @@ else:
                   "Future": "._pool._call", "Actor": ".actors", "ActorOptions": ".actors",
                   "actor": ".actors", "kill": ".actors", "Team": ".teams",
                   "team": ".teams"}.get(name)
-        if module is None:
+        if not module:
             raise AttributeError(f"module 'pvm' has no attribute {name!r}")
         return getattr(import_module(module, __name__), name)
 

@@ -137,6 +137,8 @@ def _explain_refusal(line: str, code: int, reasons: str) -> str:
     reason = (found[1] if found else reasons).strip()
     if code == lib.PvmNoHost:
         return explain_unknown(name)
+    if "blanks" in reason:  # the daemon's advice is for a hostfile or a command line
+        return f"{line}: write a list, as in ['h1', 'h2 lo=name'], with no blank around ="
     if refusal := re.search(r"Permission denied \(.*?\)|Host key verification failed", reason):
         return f'{name}: ssh says "{refusal[0]}"; try: ssh {name} pvmd -t'
     return f"{name}: {reason or f'error {code}'}"

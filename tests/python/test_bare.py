@@ -39,6 +39,7 @@ def test_the_package_travels_once_with_data_actors_and_children(box, caplog):
         copies = shipments(cache)
         with pvm.actor(list, [5], host="node1") as actor:
             assert actor.pop().result() == 5
+        assert "No problem was found" in box.run([box.build.pvm, "why"]).out
     assert shipments(cache) == copies and not any(path.stat().st_mode & 0o77 for path in copies)
     assert caplog.text.count("sending the package") == len(copies)
 

@@ -27,9 +27,23 @@ def test_no_library(box):
     if not shutil.which("patchelf"):
         pytest.skip("patchelf is not installed")
     shutil.copytree(os.path.dirname(pvm.__file__), "pvm")
-    box.run(["patchelf", "--remove-rpath", "pvm/" + os.path.basename(pvm._core.__file__)])
+    box.run(["patchelf", "--replace-needed", "libpvm3.so.3", "libpvm3.so.absent",
+             "pvm/" + os.path.basename(pvm._core.__file__)])
     assert box.run([sys.executable, "-c", "import pvm"]).err.endswith(
         "ImportError: libpvm3.so.3 not found: install PVM, or the complete package by pip\n")
+
+
+def test_library_of_pvm_3(box):
+    os.mkdir("old")
+    box.run(["cc", "-shared", "-xc", os.devnull, "-Wl,-soname,libpvm3.so.3", "-o", "old/lib.so"])
+    error = box.run(["env", "LD_PRELOAD=old/lib.so", sys.executable, "-c", "import pvm"]).err
+    assert "libpvm3.so.3 found is too old" in error.splitlines()[-1]
+
+
+@pytest.mark.parametrize("hosts", ["h1,h2", "h1 h2"])
+def test_several_hosts_in_one_string(box, hosts):
+    with pytest.raises(pvm.errors.BadParam, match=hosts + ": write a list"):
+        pvm.Executor(1, hosts=hosts)
 
 
 @pytest.mark.parametrize("value", [None, "0"])

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Spawns programs and Python processes, and routes their output."""
-import codecs
 import os
 import re
 import sys
 from array import array
 from collections.abc import Sequence
+from encodings.utf_8 import IncrementalDecoder
 
 from .. import _core, errors, lib
 from . import _accounts, _session
@@ -18,6 +18,8 @@ PYTHON = "%d.%d" % sys.version_info[:2]
 
 # Any Python can run this far. It prefers this copy of the package, if the host sees it. Opening
 # the folders that lead to the client's folder and to a script makes NFS look for new names.
+# If the package is missing, the client sends it and tries again. So that start ends with status 0,
+# or `pvm why` would list a failed task. Only a script (pvm._launch) is not tried again.
 _BOOTSTRAP = """import os, sys
 _, module, folder, home, wanted = sys.argv[:5]
 del sys.argv[:5]
@@ -34,14 +36,20 @@ for path in [folder] + [word for word in sys.argv[:1] if word[:1] == "/"]:
 if os.access(folder, os.X_OK):
     os.chdir(folder)
 sys.path[:] = [home] + [entry for entry in sys.path if entry]
-__import__("pvm")
-del sys.path[0]
-__import__(module, fromlist=["main"]).main(*sys.argv)
+try:
+    __import__("pvm")
+    del sys.path[0]
+    main = __import__(module, fromlist=["main"]).main
+except ImportError as error:
+    if module == "pvm._launch" or not str(error).startswith("No module named 'pvm"):
+        raise
+    print(error)
+else:
+    main(*sys.argv)
 """
 
 SCRIPT_VARIABLE = b"PVM_SCRIPT"  # its text, for a host that lacks the file or has another
 CONDA_VARIABLE = b"PVM_BROUGHT_CONDA"  # for a worker in a shipped environment, its folder
-_Decoder = codecs.getincrementaldecoder("utf-8")
 _ABSENT = os.devnull + "/python"
 _OUTPUT_OPTIONS = lib.PvmOutputTid, lib.PvmOutputContext, lib.PvmOutputCode
 _options_lock = Lock()  # the options hold for all threads
@@ -130,7 +138,7 @@ class Output:
     surrogates, as in the names of files."""
 
     def __init__(self) -> None:
-        self._decoders: dict[int, codecs.IncrementalDecoder] = {}
+        self._decoders: dict[int, IncrementalDecoder] = {}
 
     def read(self, mid: int) -> tuple[int, str, bool]:
         """The task, the text, and whether its output ends here."""
@@ -138,7 +146,7 @@ class Output:
             lib.upkint(head := array("i", [0, 0]))
             tid, length = head  # a negative length announces the task, and 0 is the end
             lib.upkbyte(data := bytearray(max(length, 0)))
-        decoder = self._decoders.pop(tid, None) or _Decoder("surrogateescape")
+        decoder = self._decoders.pop(tid, None) or IncrementalDecoder("surrogateescape")
         if length:
             self._decoders[tid] = decoder
         return tid, decoder.decode(data, final=not length), not length

@@ -39,10 +39,11 @@ VARIABLE_BYTES = 96 * 1024 - 48  # encoded, it stays below the 128 KiB that Linu
 TOLD_BYTES = 50 * 10**6  # the user hears of a larger copy, which takes a while
 POLL_S = 0.1
 
-# Any Python can run this far.
+# Any Python can run this far. Another version is no failed task, since a seed may serve instead.
 _FIRST = """import os, sys
 if sys.argv.pop(1) != "%d.%d" % sys.version_info[:2]:
-    sys.exit("this is Python %d.%d" % sys.version_info[:2])
+    print("this is Python %d.%d" % sys.version_info[:2])
+    sys.exit()
 sys.path[:] = [entry for entry in sys.path if entry]
 exec(os.environ["PVM_SHIPMENT"])
 """
