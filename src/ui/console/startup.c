@@ -13,11 +13,14 @@
 #include "console/tasks/record.h"
 #include "console/commands/syntax.h"
 #include "libpvm/private.h"
+#include "run/util/file.h"
+#include "run/util/text.h"
 #include "settings/settings.h"
 #include "tracer/outfile.h"
 
 #include <errno.h>
 #include <poll.h>
+#include <regex.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,6 +31,26 @@
 enum { ENROL_TRIES = 10, ENROL_WAIT_MS = 100 };
 
 /* ---- arguments ---- */
+
+/* A hostfile may begin with #! or be named like a script. So a script must also have a line that no
+ * hostfile may have: a word that is followed by a parenthesis, or by a word without `=`. */
+static bool is_script(const char *path)
+{
+    static const char code[] =
+        "^[ \t]*[[:alnum:]_.]+(\\(|[ \t]+[^=#,;[:space:]][^=[:space:]]*([[:space:]]|$))";
+    const char *ending = strrchr(path, '.');
+    const bool is_named_so = ending && text_is_listed(ending, ".py .sh .R .jl .pl .rb .js .m");
+    regex_t pattern;
+    struct strbuf text = {0};
+    if (!(is_named_so || file_is_program(path)) ||
+        regcomp(&pattern, code, REG_EXTENDED | REG_NEWLINE | REG_NOSUB) != 0)
+        return false;
+    const bool has_code =
+        read_file(path, &text) == 0 && regexec(&pattern, strbuf_text(&text), 0, NULL, 0) == 0;
+    regfree(&pattern);
+    strbuf_fini(&text);
+    return has_code;
+}
 
 /* Checks a |word| that is not a command. Prints an error if it is not a hostfile either. */
 static bool is_hostfile(const char *word)
@@ -49,6 +72,10 @@ static bool is_hostfile(const char *word)
                     word, strchr(word, '/') ? "" : "./", word);
     else if (getenv("SLURM_JOB_ID") && file_is_program(word))
         out_explain("%s is not an executable file; allow it with `chmod +x`", word);
+    else if (S_ISREG(status.st_mode) && is_script(word))
+        out_explain("%s is a script, not a hostfile; write `pvm -np N INTERPRETER %s` for N tasks, "
+                    "or `pvm run INTERPRETER %s ::: INPUTS` for a job for each input",
+                    word, word, word);
     else
         return true;
     return false;
@@ -62,7 +89,7 @@ static bool may_precede_program(char **words)
         out_explain("the hostfile %s cannot go with a program; " LAUNCH_HOSTFILE_REMEDY, word);
     else if (!daemon_option_find(word))
         launch_explain_option(word);
-    else if (word[1] == 'n' && launch_name_is_count(word[2] ? word + 2 : words[1]))
+    else if (launch_looks_like_count(words))
         out_explain("%s gives no number of tasks here; write `-np N` just before the program",
                     word);
     else
@@ -119,29 +146,44 @@ static bool read_arguments(struct startup *startup, int argc, char **argv)
             startup->daemon_argc = i - 1;
             return all_may_precede_program(i - 1, argv + 1) && launch_prepare(&startup->launch);
         }
-        if (argv[i][0] == '-') {
+        const struct command *command = command_find(argv[i]);
+        if (!command && argv[i][0] == '-') {
             if (usage_suggest(argv[i]))
                 return false;
             if (daemon_option_has_value(argv[i]))
                 i++;
             continue;
         }
-        if (!command_find(argv[i])) {
+        if (!command) {
+            /* A word that is no file may be the value of a misplaced option. */
+            const bool blames_option = has_program(argv + i) || access(argv[i], F_OK) != 0;
             startup->hostfile = argv[i];
             if (launch_explain_inputs(argv + i) ||
-                (has_program(argv + i) && !all_may_precede_program(i - 1, argv + 1)) ||
+                (blames_option && !all_may_precede_program(i - 1, argv + 1)) ||
                 !is_hostfile(argv[i]))
                 return false;
             if (has_program(argv + i + 1))
                 return may_precede_program(argv + i); /* refuses the hostfile, with the remedy */
             return ends_with_hostfile(argv[i], argv + i + 1);
         }
+        if (!command_is_helper(command) && command->function != command_complete)
+            (void)launch_explain_inputs(argv + i); /* a warning: the words may be meant */
         startup->daemon_argc = i - 1;
         startup->command_argc = argc - i;
         startup->command_argv = argv + i;
         break;
     }
     return true;
+}
+
+/* A host may be called p or p2, so such an option is not refused. */
+static void warn_of_count(const struct startup *startup)
+{
+    for (int i = 0; i < startup->daemon_argc; i++) {
+        if (launch_looks_like_count(startup->daemon_argv + i))
+            out_explain("without a program, %s gives this host its name; if you mean tasks, type "
+                        "`pvm halt` and then `pvm -np N PROGRAM`", startup->daemon_argv[i]);
+    }
 }
 
 /* Checks the words before a daemon is started for the command. */
@@ -156,16 +198,16 @@ static bool words_are_right(const struct command *command, const struct startup 
 /* A daemon's options need a command that starts a daemon, or that compares them with its own. */
 static bool options_are_used(const struct command *command, const struct startup *startup)
 {
+    const bool needs_daemon = command->need >= COMMAND_DAEMON && command->words != WORDS_RUN;
     for (int i = 0; i < startup->daemon_argc; i++) {
         const char *word = startup->daemon_argv[i];
-        if (str_has_prefix(word, command->words == WORDS_RUN ? "-" : "--") &&
-            !daemon_option_find(word)) {
+        if (str_has_prefix(word, needs_daemon ? "--" : "-") && !daemon_option_find(word)) {
             out_explain("unknown option %s; the options of `%s` go after its name", word,
                         command->name);
             return false;
         }
     }
-    if (startup->daemon_argc == 0 || command->need >= COMMAND_DAEMON || command->words == WORDS_RUN)
+    if (startup->daemon_argc == 0 || needs_daemon || command->words == WORDS_RUN)
         return true;
     out_explain("%s cannot take effect, because `%s` takes no options for a daemon; start one with "
                 "it first, or set the variable of pvm-settings(7)", startup->daemon_argv[0],
@@ -440,6 +482,7 @@ enum startup_result startup_run(struct startup *startup, struct console *console
         return STARTUP_DONE;
     if (!read_arguments(startup, argc, argv))
         return STARTUP_FAILED;
+    warn_of_count(startup);
     return startup->command_argc > 0 ? start_for_command(startup, console)
                                      : start_for_console(startup, console);
 }

@@ -77,7 +77,7 @@ static void find_program(struct plan *plan, struct strbuf *error)
     else if (plan->options->copies_program && plan->named_code.length == 0)
         text_fail(error,
                   "--copy finds no executable file \"%s\" here; begin the command with "
-                  "its path, or send files with --basefile",
+                  "its path, as in ./program, or send files with --basefile",
                   plan->program.text);
     if (use.any || (template->is_shell && !is_here))
         text_cut(&plan->program, 0);

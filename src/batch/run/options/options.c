@@ -327,6 +327,17 @@ static int apply_option(struct parser *parser, const struct option *option, cons
     return 0;
 }
 
+/* The first long name that begins with |start|, or NULL. */
+static const char *complete_name(const char *start)
+{
+    for (size_t i = 0; i < 2 * ARRAY_LEN(table) && *start; i++) {
+        const char *known = i % 2 ? table[i / 2].other_name : table[i / 2].name;
+        if (str_has_prefix(known, start))
+            return known;
+    }
+    return NULL;
+}
+
 /* An abbreviation is refused too: a later option could make it ambiguous. */
 static int refuse_option(struct parser *parser, const char *dashes, const char *name)
 {
@@ -334,13 +345,13 @@ static int refuse_option(struct parser *parser, const char *dashes, const char *
     if (remedy)
         return text_fail(parser->error, "unknown option %s%s, which GNU parallel has; %s",
                          dashes, name, remedy);
+    if (dashes[1] && complete_name(name))
+        return text_fail(parser->error, "unknown option --%s; write names in full, as --%s", name,
+                         complete_name(name));
     struct spelling spelling = {.typed = name};
-    for (size_t i = 0; i < 2 * ARRAY_LEN(table) && dashes[1] && *name; i++) {
-        const char *known = i % 2 ? table[i / 2].other_name : table[i / 2].name;
-        if (str_has_prefix(known, name))
-            return text_fail(parser->error, "unknown option --%s; write names in full, as --%s",
-                             name, known);
-        spelling_offer(&spelling, known);
+    for (size_t i = 0; i < ARRAY_LEN(table) && dashes[1] && *name; i++) {
+        spelling_offer(&spelling, table[i].name);
+        spelling_offer(&spelling, table[i].other_name);
     }
     if (spelling.nearest)
         return text_fail(parser->error, "unknown option --%s; did you mean --%s?", name,
@@ -382,8 +393,15 @@ static int take_short_options(struct parser *parser, const char *letters)
 static int take_option(struct parser *parser)
 {
     const char *word = *parser->next++;
-    return word[1] == '-' ? take_long_option(parser, word + 2)
-                          : take_short_options(parser, word + 1);
+    if (word[1] == '-')
+        return take_long_option(parser, word + 2);
+    if (take_short_options(parser, word + 1) == 0)
+        return 0;
+    if (strlen(word) <= strlen("-ab") || !complete_name(word + 1))
+        return -1;
+    text_cut(parser->error, 0); /* the complaint about a single letter would mislead */
+    return text_fail(parser->error, "unknown option %s; a long option has two dashes: write -%s",
+                     word, word);
 }
 
 /* ---- the command ---- */

@@ -231,12 +231,13 @@ static void find_program(struct workplace *place, const char *name)
         text_fail(&place->problem,
                   "%s is not executable; try `chmod +x`, or write its interpreter before it", name);
     } else if (place->setup.shares_folder) {
-        text_fail(&place->problem, "there is no program %s; check its name", name);
+        text_fail(&place->problem, "there is no program %s; check its name%s", name,
+                  strchr(name, '/') ? "" : "; a function of bash needs `export -f NAME` first");
     } else {
         text_fail(&place->problem, "there is no program %s; %s", name,
                   program_interpreter_folder(name)
                       ? "install it there: PVM does not send an interpreter or a venv"
-                      : "install it there, or send it with --copy");
+                      : "install it there, or send it: write --copy and the program's path");
     }
 }
 

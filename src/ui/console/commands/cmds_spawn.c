@@ -14,6 +14,7 @@
 #include "settings/settings.h"
 #include "tracer/outfile.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -90,7 +91,8 @@ static void explain_failure(const struct spawn_options *options, const char *pro
     if (error == PvmNoFile)
         paths_suggest(program);
     if (error == PvmNoHost && text_is_listed(options->where, "n np"))
-        out_explain("-%s names a host; for four tasks write -4", options->where);
+        out_explain("-%s names a host; for a number of tasks write -%s", options->where,
+                    isdigit((unsigned char)*program) ? program : "COUNT");
 }
 
 /* --copy holds for this command alone. */

@@ -49,19 +49,24 @@ static bool is_digits(const char *text)
     return !text[strspn(text, "0123456789")];
 }
 
-/* Returns the number in -n 2, -np 2, -n2 or -np2, or NULL. A further word must follow, because
- * without a program -n gives the daemon's name. */
+/* Returns the number in -n 2, -np 2, -n2 or -np2, or NULL. Except after -np 2, a further word must
+ * follow, because without a program -n gives the daemon's name. */
 static const char *count_in(char **words)
 {
     if (!str_has_prefix(*words, "-n") || !words[1])
         return NULL;
     const char *attached = *words + strlen(str_has_prefix(*words, "-np") ? "-np" : "-n");
     const char *count = *attached ? attached : words[1];
-    return is_digits(count) && (*attached || words[2]) ? count : NULL;
+    return is_digits(count) && (*attached || words[2] || str_equal(*words, "-np")) ? count : NULL;
 }
 
-bool launch_name_is_count(const char *name)
+bool launch_looks_like_count(char **words)
 {
+    if (!str_has_prefix(*words, "-n"))
+        return false;
+    const char *name = (*words)[2] ? *words + 2 : words[1];
+    if (!name)
+        return false;
     return is_digits(*name == 'p' ? name + 1 : name) || strpbrk(name, "=,+/") || *name == '-';
 }
 
@@ -154,19 +159,24 @@ void launch_explain_option(const char *word)
                     "the program",
                     word);
     else
-        out_explain("%s cannot take effect here; `-np N` starts N tasks, and options for the "
-                    "daemon go first: see `pvm help options`",
+        out_explain("%s cannot take effect here; `-np N` starts N tasks, the options of `run` go "
+                    "after its name, and options for the daemon go first: see `pvm help options`",
                     word);
 }
 
 bool launch_explain_inputs(char **words)
 {
-    while (*words && !str_has_prefix(*words, ":::"))
+    while (*words && !text_is_listed(*words, "::: :::: :::+ ::::+"))
         words++;
     if (*words)
         out_explain("only `pvm run` reads inputs after :::; write `pvm run [-H HOSTFILE] PROGRAM "
                     "::: INPUTS`, with all options after `run`");
     return *words != NULL;
+}
+
+static void explain_late_command(const char *name)
+{
+    out_explain("the options of a command go after its name; begin with `pvm %s`", name);
 }
 
 bool launch_prepare(struct launch *launch)
@@ -183,7 +193,7 @@ bool launch_prepare(struct launch *launch)
     else if (*program == '-')
         launch_explain_option(program);
     else if (!launch->count && command_find(program))
-        out_explain("the options of a command go after its name; begin with `pvm %s`", program);
+        explain_late_command(program);
     else if (has_path && *program != '/' && access(program, F_OK) != 0)
         out_explain("there is no such program: %s; check the path", program);
     else if (has_path && access(program, F_OK) == 0 && !file_is_executable(program))
@@ -257,8 +267,17 @@ static int spawn_tasks(const struct console *console, struct launch *launch, int
     pvm_setopt(PvmOutputTid, console->tid);
     pvm_setopt(PvmOutputContext, 0);
     pvm_setopt(PvmOutputCode, OWNER_TAG);
-    return pvm_spawn(is_relative ? path : launch->program, launch->argv, PvmNoSpawnParent, where,
-                     count, tids);
+    /* A program may have the name of a command, and only the daemons can find that out. */
+    const bool is_command = command_find(launch->program);
+    if (is_command)
+        pvm_setopt(PvmAutoErr, 0);
+    const int started = pvm_spawn(is_relative ? path : launch->program, launch->argv,
+                                  PvmNoSpawnParent, where, count, tids);
+    if (is_command && started == 0 && *tids == PvmNoFile)
+        explain_late_command(launch->program);
+    else if (is_command)
+        reasons_explain();
+    return started;
 }
 
 static void explain_python(const char *program)

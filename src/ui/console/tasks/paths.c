@@ -99,6 +99,10 @@ void paths_suggest(const char *program)
         return;
     }
     char path[SPAWN_WHERE_BYTES_MAX];
-    if (paths_find(program, path))
-        out_explain("spawn searches neither the current folder nor PATH; write %s", path);
+    if (!paths_find(program, path))
+        return;
+    out_explain("spawn searches neither the current folder nor PATH; write %s", path);
+    if (*path == '/' && !is_in_default_directory())
+        out_explain("that task does not start in the current folder, unless you write -:. before "
+                    "the program");
 }
