@@ -48,6 +48,7 @@
 #define DESCRIBE_LIST_roll_seat DESCRIBE_COUNT
 #define DESCRIBE_LIST_tracer DESCRIBE_COUNT
 #define DESCRIBE_LIST_want DESCRIBE_COUNT
+#define DESCRIBE_LIST_tally DESCRIBE_COUNT
 #define DESCRIBE_LIST_unread DESCRIBE_COUNT
 
 #define DESCRIBE_FIELD(kind, name)                                                                 \

@@ -437,6 +437,27 @@ def deadlocks(site):
         assert program.returncode == -signal.SIGTERM
 
 
+@story("alone")
+def under_way(site):
+    """no task is named or ended while a stopped daemon holds the message of a task that ended"""
+    site.start().add("local")
+    holder, = (pid for name, pid in site.daemons().items() if name != site.name)
+    go = site.tmp / "go"
+    alone, *pairs = [start(site, "-np", count, launched(site), "late", mode, go)
+                     for count, mode in ((1, "named"), (2, "named"), (2, "anybody"))]
+    for program in pairs:
+        assert program.stdout.read(4) == b"sent"
+    os.kill(holder, signal.SIGSTOP)
+    go.touch()
+    # It begins to wait later, so the others have been judged by its end.
+    assert b"for ever" in alone.stderr.readline()
+    os.kill(holder, signal.SIGCONT)
+    for program in pairs:
+        said = program.communicate(timeout=STEP_LIMIT_S)[1]
+        assert (program.returncode, said) == (0, b""), said
+    assert alone.wait(STEP_LIMIT_S) == 1
+
+
 @story("nodes")
 def command_lines(site):
     """a count may be attached; a colon and a program that hides one of PATH get a warning"""

@@ -114,6 +114,23 @@ static int after_end(const char *mode)
     return pvm_recv(strcmp(mode, "anybody") == 0 ? -1 : tids[1 - number()], TAG) < 0;
 }
 
+/* Task 1 ends after a message that exceeds the window of a flow. Task 0 receives once |file|
+ * exists. Alone, it waits for itself, and later than the others. */
+static int receive_late(const char *mode, const char *file)
+{
+    static char bytes[16 << 20];
+    int *tids;
+    const int count = pvm_siblings(&tids);
+    pvm_setopt(PvmRoute, PvmDontRoute);
+    if (number() == 1) {
+        printf("sent"); /* an unfinished line shows once pvm knows of the end */
+        return pvm_psend(tids[0], TAG, bytes, sizeof(bytes), PVM_BYTE) < 0 || pvm_exit() < 0;
+    }
+    wait_for_file(file);
+    sleep(count == 1 ? 2 : 0);
+    return pvm_recv(strcmp(mode, "anybody") == 0 ? -1 : tids[count - 1], TAG) < 0;
+}
+
 /* Joins |group| if its number is |who|, says so, and waits for |count| members. */
 static int meet(char *group, const char *who, const char *count)
 {
@@ -146,6 +163,8 @@ int main(int argc, char **argv)
         return after_end(argv[2]);
     if (argc == 3 && strcmp(argv[1], "hang") == 0)
         return before_end(argv[2]);
+    if (argc == 4 && strcmp(argv[1], "late") == 0)
+        return receive_late(argv[2], argv[3]);
     if (argc == 5 && strcmp(argv[1], "meet") == 0)
         return meet(argv[2], argv[3], argv[4]);
     return 2;

@@ -6,6 +6,7 @@
 #include "core/add/addjob.h"
 #include "core/hosts/losses.h"
 #include "core/tasks/child.h"
+#include "core/tasks/life.h"
 #include "core/tasks/notify.h"
 #include "core/tasks/owner.h"
 #include "core/teams/report.h"
@@ -439,6 +440,28 @@ void unread_request(struct node *node, struct conn *conn, const struct message *
     strbuf_fini(&report);
 }
 
+/* Adds its line to those of unread_request(). */
+void tallies_request(struct node *node, struct conn *conn, const struct message *message)
+{
+    const struct wire_tally_list *tallies = &message->tm_tallies.tallies;
+    struct wait_part *part;
+    struct strbuf words = {0}, report = {0};
+    struct wait *wait = find_inquiry(node, conn, message->tm_tallies.question, &part);
+    if (!wait || (part->text && strstr(part->text, "tallies")))
+        return;
+    for (size_t i = 0; i < tallies->count; i++) {
+        const struct wire_tally *at = &tallies->items[i];
+        strbuf_addf(&words, "%st%x:%llu:%llu:%u", words.length ? " " : "", at->tid,
+                    (unsigned long long)at->sent, (unsigned long long)at->got, at->input);
+    }
+    strbuf_addf(&report, "%s", part->text ? part->text : "");
+    report_and_free(&report, "tallies", &words);
+    part->text = report.failed ? NULL : arena_strndup(&wait->arena, report.text, report.length);
+    strbuf_fini(&report);
+    if (!part->text)
+        answer_part(node, wait, part, STATUS_NO_MEM, NULL);
+}
+
 void wants_request(struct node *node, struct conn *conn, const struct message *message)
 {
     const struct wire_tm_wants *wants = &message->tm_wants;
@@ -566,6 +589,7 @@ static const struct topic {
     {"lost", OF_HOST, report_losses, NULL},     {"teams", OF_HOST, report_teams, NULL},
     {"absent", OF_MASTER, report_absent, NULL}, {"added", OF_MASTER, addjobs_report, NULL},
     {"gates", OF_MASTER, report_barriers, NULL}, {"marked ", OF_HOST, NULL, marked_look},
+    {"leaving", OF_HOST, life_report_leaving, NULL},
 };
 
 static const struct topic *topic_find(const char *name)

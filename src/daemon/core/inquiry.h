@@ -12,6 +12,7 @@
  *     versions "host", without the hosts that do not answer within 2 s
  *     settings the variables that are set for it, or by its options (base/settings.def)
  *     ended   its recently ended tasks and their resource usage
+ *     leaving its ended tasks whose messages are still under way
  *     inventory FOLDER, folder FOLDER: list the caller's folder, and compare a host's own folder
  *             with that list (os/inventory.h); without the hosts that take over 5 s
  *     marked VARIABLE=VALUE: its name, if a task or another process of the user's there has that
@@ -36,8 +37,9 @@
 #include "core/state/wait.h"
 
 void inquire_request(struct node *node, struct conn *conn, const struct message *message);
-/* TM_UNREAD, TM_WANTS. */
+/* TM_UNREAD, TM_TALLIES, TM_WANTS. */
 void unread_request(struct node *node, struct conn *conn, const struct message *message);
+void tallies_request(struct node *node, struct conn *conn, const struct message *message);
 void wants_request(struct node *node, struct conn *conn, const struct message *message);
 void inquire_question(struct node *node, uint64_t peer, const struct message *message);
 void report_answer(struct node *node, uint64_t peer, const struct message *message);

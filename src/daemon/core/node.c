@@ -84,7 +84,7 @@ static const task_handler_f task_handlers[MESSAGE_NUMBERS] = {
     [TM_HOSTFILE] = laptop_add_request, [TM_AGENT] = agent_request,
     [TM_BROKER] = broker_request,     [TM_AWAIT_HALT] = await_halt_request,
     [TM_PUTPIECE] = putpiece_request, [TM_MORE] = more_request,
-    [TM_TEAM] = team_request,
+    [TM_TEAM] = team_request,         [TM_TALLIES] = tallies_request,
 };
 
 static void task_message(struct node *node, struct conn *conn, const struct frame *frame)

@@ -359,6 +359,8 @@ uint64_t client_skip_refused(struct client *client, uint64_t arrivals);
  * |kinds|, and has the |room| oldest kinds at most. */
 struct wire_tm_unread client_unread(const struct client *client, struct wire_unread *kinds,
                                     size_t room);
+/* Queues TM_TALLIES, if the daemon takes it. Returns 0 or an error. */
+int client_tell_tallies(struct client *client, uint32_t question);
 /* The native size of |count| items of a public |type|; 0 if either is invalid. */
 size_t client_items_bytes(int count, int type);
 /* Copies up to |count| items of the first match. Returns 1, or 0 if there is none. *length is the

@@ -95,7 +95,7 @@ static bool has_answer(enum message_type type)
            type != TM_SUSPENDED && type != TM_AGENT && type != TM_NOTE &&
            type != TM_ASK && type != TM_WANTS && type != TM_ALL_HERE && type != TM_BROKER &&
            type != TM_ROLL_SETTLED && type != TM_UNREAD && type != TM_ROUNDS_READY &&
-           type != TM_TEAM_STATE;
+           type != TM_TEAM_STATE && type != TM_TALLIES;
 }
 
 static void request_destroy(struct request *request)

@@ -9,6 +9,7 @@
 #include "client/match.h"
 #include "client/refuse.h"
 #include "client/request.h"
+#include "wire/tally.h"
 
 /* How long to wait for the missing messages of an ended task. A congested network can hold them for
  * many seconds. */
@@ -123,6 +124,33 @@ int client_end(struct client *client, int tid, bool again)
     peer->was_told = true;
     return map_get(&client->lost_hosts, (uint32_t)tid & TID_HOST) ? CLIENT_PvmHostFail
                                                                   : CLIENT_PvmNoTask;
+}
+
+static enum wire_input input_of(const struct peer *peer)
+{
+    if (!list_is_empty(&peer->pending))
+        return WIRE_INPUT_PARTIAL;
+    return peer->has_direct_input ? WIRE_INPUT_OPEN : WIRE_INPUT_NONE;
+}
+
+int client_tell_tallies(struct client *client, uint32_t question)
+{
+    if (client->identity.protocol < PROTOCOL_TASK_TALLIES)
+        return 0;
+    struct wire_tally *tallies = mem_calloc(client->peers.count + 1, sizeof(*tallies));
+    size_t count = 0;
+    if (!tallies)
+        return CLIENT_PvmNoMem;
+    for (size_t i = 0; i < client->peers.count; i++) {
+        const uint32_t tid = (uint32_t)client->peers.entries[i].key;
+        const struct peer *peer = client->peers.entries[i].value;
+        if (tid_is_task(tid) && !peer->is_over)
+            tallies[count++] = (struct wire_tally){tid, peer->sent, peer->next - 1, input_of(peer)};
+    }
+    struct message message = {.type = TM_TALLIES, .tm_tallies = {question, {count, tallies}}};
+    const int status = client_request(client, &message);
+    mem_free(tallies);
+    return status;
 }
 
 /* ---- order ---- */

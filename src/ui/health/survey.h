@@ -35,6 +35,13 @@ struct seen_wait {
     size_t walk; /* the number of the search for cycles that has reached this task first */
 };
 
+/* A task's numbers of messages to and from the task |tid|. */
+struct seen_tally {
+    int tid;
+    int input; /* enum wire_input */
+    uint64_t sent, got;
+};
+
 struct seen_task {
     int tid;
     bool is_dismissed; /* the user has seen its end */
@@ -43,6 +50,10 @@ struct seen_task {
     char *failure; /* "exit 3", or NULL unless it has failed */
     double ended_s;
     struct seen_wait wait;
+    /* From that answer, sorted by tid; NULL if its library or daemon tells none. The viewer frees
+     * them with mem_free(). */
+    struct seen_tally *tallies;
+    size_t tally_count;
 };
 
 struct surveyed_run {

@@ -3,7 +3,8 @@
  *
  * A deadlock is a cycle of receives that each name their sender and have no time limit, and of
  * barriers that need all members. The answers come at different times, so they prove one only if
- * all the waits overlap for longer than a message travels. */
+ * all the waits overlap, and each task has got all messages of the task that it waits for. Tasks
+ * count their messages above all routes. Those of 4.0.0 tell no counts, so the overlap must do. */
 #ifndef HEALTH_WAITS_H
 #define HEALTH_WAITS_H
 
@@ -20,6 +21,12 @@ enum {
 void waits_take(const struct map *tasks, struct seen_task *task, const char *report, double now_s);
 /* Sets wait.absentee of all tasks by the report of the pending |barriers|, which may be NULL. */
 void waits_take_barriers(const struct map *tasks, const char *barriers);
+/* True if a message of |sender| had not reached |receiver| when that answered. */
+bool waits_is_under_way(const struct seen_task *sender, const struct seen_task *receiver);
+/* True if one of |tasks| has answered while a message was under way to it: from another of them, in
+ * part from anybody, or on a direct route from a task that |has_ended|. */
+bool waits_any_under_way(const struct map *tasks, bool (*has_ended)(const void *context, int tid),
+                         const void *context);
 /* A task without which the wait of |task| cannot end, or NULL. */
 struct seen_task *waits_awaited(const struct map *tasks, const struct seen_task *task);
 /* Sets wait.is_deadlocked of all tasks, and wait.is_urgent where an answer is too old. */

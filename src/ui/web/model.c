@@ -49,7 +49,7 @@ void thread_start(void *(*function)(void *), void *argument)
 void members_add(struct strbuf *json, const struct facts *facts)
 {
     for (const struct report_line *line = facts->lines; line < facts->lines + facts->count; line++)
-        if (!str_equal(line->name, "output"))
+        if (!str_equal(line->name, "output") && !str_equal(line->name, "tallies"))
             json_insert(json, line->name, line->value, line->length);
 }
 
@@ -209,6 +209,7 @@ static void forget_task(struct task *task)
     mem_free(task->seen.name);
     mem_free(task->seen.host);
     mem_free(task->seen.failure);
+    mem_free(task->seen.tallies);
     mem_free(task->bytes_to);
     mem_free(task);
 }

@@ -2,6 +2,7 @@
 /* Performs the consequences of a task's changes of state. */
 #include "core/tasks/life.h"
 
+#include "base/report.h"
 #include "core/messages/mcast.h"
 #include "core/messages/route.h"
 #include "core/messages/service_msg.h"
@@ -70,6 +71,18 @@ void ended_senders_trim(struct node *node)
             return;
         if (!has_messages_under_way(node, sender))
             ended_sender_destroy(node, sender);
+    }
+}
+
+void life_report_leaving(const struct node *node, struct strbuf *report)
+{
+    for (size_t i = 0; i < node->senders.count; i++) {
+        const struct sender *sender = node->senders.entries[i].value;
+        const struct task *task = task_find(&node->tasks, sender->tid);
+        if (task ? task->state != TASK_CLOSING : !has_messages_under_way(node, sender))
+            continue;
+        report_tid(report, "task", sender->tid);
+        report_end(report);
     }
 }
 

@@ -23,6 +23,8 @@ void life_propose_seat(struct node *node, struct task *task, const struct wire_v
                        command_finish_f finish);
 /* Retires the oldest ended senders beyond one batch, unless their messages are under way. */
 void ended_senders_trim(struct node *node);
+/* A record for each task that has ended while its messages are still under way. */
+void life_report_leaving(const struct node *node, struct strbuf *report);
 void life_fini(struct node *node);
 /* Logs |why|, closes the connection and frees |conn|. This may end and free its task. */
 void conn_close(struct node *node, struct conn *conn, const char *why);

@@ -97,7 +97,9 @@ void want_answer(struct client *client)
         if (wants.questions[i] & WIRE_QUESTION_TAKES_UNREAD)
             tell_unread(client, wants.questions[i]);
         answer.tm_wants.question = wants.questions[i];
-        (void)client_request(client, &answer); /* if this fails, the task appears to be running */
+        /* If either fails, the task appears to be running. */
+        if (client_tell_tallies(client, wants.questions[i]) >= 0)
+            (void)client_request(client, &answer);
     }
     wants.question_count = 0;
     want_flags.is_asked = false;

@@ -364,19 +364,20 @@ static void print_unread(struct facts *facts)
         out_head("; %s wait%s unread", facts_text(facts, "unread_kinds", ""), count > 1 ? "" : "s");
 }
 
-/* Prints the state of |tid|. Returns the one task that it waits for without a time limit, 0 if
+/* Prints the state of |task|. Returns the one task that it waits for without a time limit, 0 if
  * there is no such task, or -1 if the inquiry failed. |age_s| is that of the wait, or -1. */
-static int print_wait(const char *command, int tid, double *age_s)
+static int print_wait(const char *command, struct seen_task *task, double *age_s)
 {
     char text[512];
     char since[DURATION_BYTES];
     char shown[16];
     int from = 0, rows = 0;
     char group[GROUP_BYTES] = "", call[32] = "";
-    str_format(shown, sizeof(shown), "t%x", (unsigned)tid);
-    const char *report = inquire(command, "wait", tid, 0, shown);
+    str_format(shown, sizeof(shown), "t%x", (unsigned)task->tid);
+    const char *report = inquire(command, "wait", task->tid, 0, shown);
     if (!report)
         return -1;
+    waits_take(&(struct map){0}, task, report, 0);
     FACTS_EACH(facts, report) {
         const char *sender = facts_text(&facts, "from", NULL);
         const double seconds = facts_number(&facts, "for", -1);
@@ -409,12 +410,19 @@ enum { CHAIN_MAX = 32 };
 
 /* Each task was asked separately since |began_ms|, so a cycle is a deadlock only if its waits
  * overlap (health/waits.h). */
-static void print_cycle(const double *ages_s, int count, int64_t began_ms)
+static void print_cycle(const struct seen_task *cycle, const double *ages_s, int count,
+                        int64_t began_ms)
 {
     const double needed_s = (double)(clock_monotonic_ms() - began_ms) / 1000 + WAITS_OVERLAP_S;
     bool is_proven = true;
-    for (int i = 0; i < count; i++)
+    for (int i = 0; i < count; i++) {
+        if (waits_is_under_way(&cycle[(i + 1) % count], &cycle[i])) {
+            out_say("A message of t%x is on its way to t%x.\n",
+                    (unsigned)cycle[(i + 1) % count].tid, (unsigned)cycle[i].tid);
+            return;
+        }
         is_proven &= ages_s[i] < 0 || ages_s[i] > needed_s;
+    }
     out_say(is_proven ? "These wait for each other: none of them can continue.\n"
                       : "These waits have just begun, and a message may be on its way.\n");
 }
@@ -423,22 +431,24 @@ static void print_cycle(const double *ages_s, int count, int64_t began_ms)
 static int print_chain(const char *command, int tid)
 {
     const int64_t began_ms = clock_monotonic_ms();
-    int chain[CHAIN_MAX];
+    struct seen_task chain[CHAIN_MAX] = {0};
     double ages_s[CHAIN_MAX] = {0};
     int count = 0;
     while (tid > 0 && count < CHAIN_MAX) {
-        for (int i = 0; i < count; i++) {
-            if (chain[i] == tid) {
-                print_cycle(ages_s + i, count - i, began_ms);
-                return 0;
-            }
+        int i = 0;
+        while (i < count && chain[i].tid != tid)
+            i++;
+        if (i < count) {
+            print_cycle(chain + i, ages_s + i, count - i, began_ms);
+            break;
         }
-        chain[count] = tid;
-        tid = print_wait(command, tid, &ages_s[count++]);
-        if (tid < 0 && count == 1)
-            return 1;
+        chain[count].tid = tid;
+        tid = print_wait(command, &chain[count], &ages_s[count]);
+        count++;
     }
-    return 0;
+    for (int i = 0; i < count; i++)
+        mem_free(chain[i].tallies);
+    return tid < 0 && count == 1 ? 1 : 0;
 }
 
 static int explain_machine(const struct console *console, const char *command)

@@ -2,12 +2,14 @@
 /* Asks each task what it waits for (core/inquiry.h), and judges the answers. */
 #include "console/launch/stuck.h"
 
+#include "base/mem.h"
 #include "base/owner.h"
 #include "console/common/inquire.h"
 #include "console/common/out.h"
 #include "health/waits.h"
 #include "health/words.h"
 #include "system/clock.h"
+#include "wire/tid.h"
 
 enum { NAMED_MAX = 8, WAIT_BYTES = 512, MASTER_ANSWER_S = 1 };
 
@@ -26,11 +28,22 @@ static bool depends_on_tasks(struct facts *facts)
            facts_text(facts, "group", NULL) || facts_text(facts, "mailbox", NULL);
 }
 
-static bool waits_for_stranger(const struct owned *owned, struct facts *facts)
+static bool has_ended(const void *owned, int tid)
 {
-    const int from = tid_parse(facts_text(facts, "from", ""));
-    return from > 0 && from != owned->console->tid && !map_get(&owned->tasks, (uint32_t)from) &&
-           pvm_pstat(from) == PvmOk;
+    const struct owned_task *task = map_get(&((const struct owned *)owned)->tasks, (uint32_t)tid);
+    return task && task->has_ended;
+}
+
+/* A receive from a task that has ended gets that task's last messages, and then fails. */
+static bool waits_for_outsider(const struct owned *owned, struct facts *facts)
+{
+    const int from = facts_tid(facts, "from");
+    const bool is_receive = !facts_text(facts, "call", NULL);
+    if (!tid_is_task(from) || from == owned->console->tid)
+        return false;
+    if (map_get(&owned->tasks, (uint32_t)from))
+        return is_receive && has_ended(owned, from);
+    return is_receive || pvm_pstat(from) == PvmOk;
 }
 
 static bool waits_for_ever(const struct owned *owned, struct facts *facts, double least_s)
@@ -38,7 +51,7 @@ static bool waits_for_ever(const struct owned *owned, struct facts *facts, doubl
     return str_equal(facts_text(facts, "state", ""), "waits") &&
            facts_number(facts, "for", 0) >= least_s && facts_number(facts, "left", -1) < 0 &&
            facts_number(facts, "notices", 0) < 1 && depends_on_tasks(facts) &&
-           !waits_for_stranger(owned, facts);
+           !waits_for_outsider(owned, facts);
 }
 
 static double now_s(void)
@@ -95,7 +108,39 @@ static bool do_all_wait(const struct owned *owned, struct waits *waits)
     }
     if (count > NAMED_MAX)
         strbuf_addf(&waits->list, "\n    and %zu more", count - NAMED_MAX);
-    return count > 0;
+    return count > 0 && !waits_any_under_way(&waits->seen, has_ended, owned);
+}
+
+static void forget_waits(struct waits *waits)
+{
+    strbuf_fini(&waits->list);
+    for (size_t i = 0; i < waits->seen.count; i++)
+        mem_free(((struct seen_task *)waits->seen.entries[i].value)->tallies);
+    map_free_values(&waits->seen);
+    *waits = (struct waits){0};
+}
+
+/* Tasks that have ended tell no counts, but their daemons know what has not arrived. */
+static bool are_last_messages_under_way(const struct owned *owned)
+{
+    bool is_under_way = false;
+    for (size_t i = 0; i < owned->hosts.count && !is_under_way; i++) {
+        const char *report = inquire_quietly("leaving", (int)owned->hosts.entries[i].key);
+        FACTS_EACH(facts, report)
+            is_under_way |= has_ended(owned, facts_tid(&facts, "task"));
+    }
+    return is_under_way;
+}
+
+/* The tasks are asked again after the daemons, since a last message may have arrived in between. */
+static bool are_all_stuck(const struct owned *owned, struct waits *waits)
+{
+    if (!do_all_wait(owned, waits))
+        return false;
+    if (!owned->has_seen_end)
+        return true;
+    forget_waits(waits);
+    return !are_last_messages_under_way(owned) && do_all_wait(owned, waits);
 }
 
 /* ---- when none has failed ---- */
@@ -118,6 +163,16 @@ static bool are_passive(const struct owned *owned)
         const struct owned_task *task = owned->tasks.entries[i].value;
         if (!task->has_ended && !is_passive(task->tid))
             return false;
+    }
+    return true;
+}
+
+/* Without counts, only messages inside one host are sure to have arrived. */
+static bool have_all_arrived(const struct owned *owned, const struct waits *waits)
+{
+    for (size_t i = 0; i < waits->seen.count; i++) {
+        if (!((const struct seen_task *)waits->seen.entries[i].value)->tallies)
+            return owned->hosts.count == 1;
     }
     return true;
 }
@@ -171,7 +226,7 @@ static bool explain_without_failure(struct owned *owned, const struct waits *wai
     const char *state = find_suspicion(owned, waits, text);
     if (!state)
         return false;
-    const bool is_certain = !waits->is_open && are_passive(owned);
+    const bool is_certain = !waits->is_open && have_all_arrived(owned, waits) && are_passive(owned);
     if (is_certain)
         out_explain("%s for ever, so they are ended; %s%s", state,
                     owned->teams.count > 0 ? "all members must make the same calls"
@@ -197,7 +252,7 @@ static bool is_master_there(void)
 bool stuck_explain(struct owned *owned)
 {
     struct waits waits = {0};
-    bool must_end = (owned->teams.count == 0 || is_master_there()) && do_all_wait(owned, &waits);
+    bool must_end = (owned->teams.count == 0 || is_master_there()) && are_all_stuck(owned, &waits);
     if (must_end && !owned->verdict.culprit_status)
         must_end = explain_without_failure(owned, &waits);
     else if (must_end)
@@ -208,7 +263,6 @@ bool stuck_explain(struct owned *owned)
                           "pvm_recover() without the other members"
                         : "call pvm_notify() to survive a loss, or give --kill-on-bad-exit=0",
                     strbuf_text(&waits.list));
-    strbuf_fini(&waits.list);
-    map_free_values(&waits.seen);
+    forget_waits(&waits);
     return must_end;
 }

@@ -289,8 +289,11 @@ void overview_fini(struct overview *overview)
 {
     problems_fini(&overview->problems);
     viewer_close(&overview->viewer);
-    for (size_t i = 0; i < overview->tasks.count; i++)
-        mem_free(((struct overview_task *)overview->tasks.entries[i].value)->report);
+    for (size_t i = 0; i < overview->tasks.count; i++) {
+        struct overview_task *task = overview->tasks.entries[i].value;
+        mem_free(task->report);
+        mem_free(task->seen.tallies);
+    }
     map_free_values(&overview->tasks);
     mem_free(overview->hosts);
     strbuf_fini(&overview->ended);

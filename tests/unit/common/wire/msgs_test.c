@@ -58,6 +58,7 @@ static const char *const some_texts[] = {"", "two words"};
 #define FILL_LIST_sink(v) ((v) = fill_list_sink())
 #define FILL_LIST_want(v) ((v) = fill_list_want())
 #define FILL_LIST_attachment(v) ((v) = fill_list_attachment())
+#define FILL_LIST_tally(v) ((v) = fill_list_tally())
 #define FILL_LIST_unread(v) ((v) = fill_list_unread())
 
 #define FILL_FIELD(kind, name) FILL_##kind(value->name);

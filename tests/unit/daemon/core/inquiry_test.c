@@ -88,10 +88,14 @@ static void waiting(void)
     const uint32_t number = fake_answer(fake, b).tm_ask.question;
     unread.tm_unread = (struct wire_tm_unread){number, 5, {1, &kind}};
     fake_ask(fake, b, &unread);
+    const struct wire_tally tallies[] = {{0x40001, 3, 4, 1}, {0x80002, 0, 7, 0}};
+    struct message counts = {.type = TM_TALLIES, .tm_tallies = {number, {2, tallies}}};
+    fake_ask(fake, b, &counts);
     answer_want(fake, b, number, -1, 0);
     report = fake_answer(fake, a);
     OK(says(&report, "unread 5\nunread_kinds \"4 messages with tag 2 in context 9 and 1 more\""),
        "unread messages are told");
+    OK(says(&report, "tallies \"t40001:3:4:1 t80002:0:7:0\"\n"), "and the counts of messages");
     fake_destroy(fake);
 }
 

@@ -3,6 +3,7 @@
 #ifndef TESTS_HEALTH_TASKS_H
 #define TESTS_HEALTH_TASKS_H
 
+#include "base/mem.h"
 #include "health/waits.h"
 
 enum { TASK_COUNT = 9 };
@@ -15,6 +16,7 @@ static void begin(void)
     map_fini(&tasks);
     map_init(&tasks);
     for (int tid = TASK_COUNT; tid > 0; tid--) {
+        mem_free(task[tid].tallies);
         task[tid] = (struct seen_task){.tid = tid, .name = name, .host = host};
         map_put(&tasks, (uint64_t)tid, &task[tid]);
     }

@@ -82,6 +82,44 @@ static void waits_must_overlap(void)
     SAME_TEXT(deadlocked(101), "12", "which proves it");
 }
 
+static void messages_under_way_break_cycles(void)
+{
+    begin();
+    answer(1, 100, "from \"t2\"\nfor 50\ntallies \"t7:1:0:0 t2:3:4:0\"\n\n");
+    answer(2, 100, "from \"t1\"\nfor 50\ntallies \"t1:5:3:0\"\n\n");
+    SAME_TEXT(deadlocked(100), "", "the fifth message has not come");
+    answer(1, 101, "from \"t2\"\nfor 51\ntallies \"\"\n\n");
+    SAME_TEXT(deadlocked(101), "", "nor any");
+    answer(1, 102, "from \"t2\"\nfor 52\ntallies \"t7:1:0:0 t2:3:5:0\"\n\n");
+    SAME_TEXT(deadlocked(102), "12", "it has come, and the wait goes on");
+    answer(1, 103, AT_BARRIER "for 53\n\n");
+    waits_take_barriers(&tasks, AT_BARRIER "count 3\nmembers 3\nmissing \"t1 t2\"\n\n");
+    SAME_TEXT(deadlocked(103), "", "the release from an earlier barrier has not come");
+}
+
+static bool is_t20(const void *context, int tid)
+{
+    return tid == 0x20;
+}
+
+static void any_message_may_be_under_way(void)
+{
+    static const struct {
+        const char *report, *name;
+        bool is_under_way;
+    } cases[] = {{"tallies \"t2:0:2:1 t20:0:1:0 t21:9:0:1\"\n\n", "all have come", false},
+                 {"for 5\n\n", "an old library tells nothing", false},
+                 {"for 5\n\ntallies \"t2:0:1:0\"\n\n", "one is missing at a thread", true},
+                 {"tallies \"t2:0:2:0 t21:0:0:2\"\n\n", "a part of a stranger's has come", true},
+                 {"tallies \"t2:0:2:0 t20:0:1:1\"\n\n", "an ended task's route is open", true}};
+    begin();
+    answer(2, 100, "tallies \"t1:2:0:0\"\n\n");
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        answer(1, 100, cases[i].report);
+        OK(waits_any_under_way(&tasks, is_t20, NULL) == cases[i].is_under_way, cases[i].name);
+    }
+}
+
 static void barriers_become_late(void)
 {
     struct map groups = {0};
@@ -103,6 +141,8 @@ int main(void)
     TEST(barriers_are_part_of_cycles);
     TEST(other_waits_may_end);
     TEST(waits_must_overlap);
+    TEST(messages_under_way_break_cycles);
+    TEST(any_message_may_be_under_way);
     TEST(barriers_become_late);
     map_fini(&tasks);
     return tap_done();
