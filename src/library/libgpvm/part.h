@@ -35,9 +35,9 @@ struct transfer {
     int count;
     int type;
     unsigned stamp;
-    bool is_hidden; /* for part_send() and part_receive(): an earlier build may not count it */
+    bool is_hidden;  /* for part_send() and part_receive(): an earlier build may not count it */
     bool is_chunked; /* items of |type| stay in the receive buffer for part_read() */
-    size_t bytes;   /* of the items */
+    size_t bytes;    /* of the items */
     struct surroundings *around;
     struct failure *failure;
 };
