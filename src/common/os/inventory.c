@@ -10,7 +10,6 @@
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <inttypes.h>
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -24,13 +23,14 @@ enum {
     LARGE_PARTS = 10, /* a part is named if it takes a tenth of a limit */
     NAMED_MAX = 5,
     NUMBERS_BYTES_MAX = 56, /* of an entry */
+    PATH_BYTES = 4096,
     PIECE_WORDS = 4096,
     IGNORE_BYTES_MAX = 1 << 20
 };
 
 struct walk {
     const char *top;
-    char path[PATH_MAX];
+    char path[PATH_BYTES];
     struct strbuf patterns;   /* list of strings */
     struct strbuf *inventory; /* NULL = only count */
     struct strbuf large_parts, left_out;
@@ -52,7 +52,7 @@ static uint64_t mix_word(uint64_t digest, uint64_t word)
 uint64_t inventory_digest(const char *path, const struct stat *status)
 {
     uint64_t words[PIECE_WORDS + 1], digest = hash_number(HASH_BEGIN, (uint64_t)status->st_size);
-    ssize_t got = S_ISLNK(status->st_mode) ? readlink(path, (char *)words, PATH_MAX) : -1;
+    ssize_t got = S_ISLNK(status->st_mode) ? readlink(path, (char *)words, PATH_BYTES) : -1;
     if (got >= 0)
         return hash_bytes(HASH_BEGIN, words, (size_t)got);
     const int fd = S_ISREG(status->st_mode) ? open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC) : -1;
@@ -73,7 +73,7 @@ uint64_t inventory_digest(const char *path, const struct stat *status)
 static void read_patterns(struct walk *walk)
 {
     struct strbuf text = {0};
-    str_format(walk->path, PATH_MAX, "%s/.pvmignore", walk->top);
+    str_format(walk->path, PATH_BYTES, "%s/.pvmignore", walk->top);
     file_read(walk->path, IGNORE_BYTES_MAX, &text);
     const char *line = strbuf_text(&text);
     strbuf_add(&walk->patterns, ALWAYS_IGNORED, sizeof(ALWAYS_IGNORED));
@@ -92,7 +92,7 @@ static void read_patterns(struct walk *walk)
  * at its end is for folders. |name| begins with a slash, which two stars may stand for. */
 static bool matches_pattern(const char *line, const char *name, bool is_folder)
 {
-    char pattern[PATH_MAX];
+    char pattern[PATH_BYTES];
     str_copy(pattern, sizeof(pattern), str_has_prefix(line, "./") ? line + 1 : line);
     char *slash = strrchr(pattern, '/');
     if (slash && !slash[1]) {
@@ -109,7 +109,7 @@ static bool matches_pattern(const char *line, const char *name, bool is_folder)
 
 static bool has_entry(const char *folder, const char *name)
 {
-    char path[PATH_MAX];
+    char path[PATH_BYTES];
     str_format(path, sizeof(path), "%s/%s", folder, name);
     return access(path, F_OK) == 0;
 }
@@ -149,7 +149,7 @@ static bool lies_in(const char *path, const char *folder)
  * to a folder above itself. */
 static void follow_link(const struct walk *walk, const char *target, struct stat *status)
 {
-    char real[PATH_MAX];
+    char real[PATH_BYTES];
     if (realpath(walk->path, real) && (*target == '/' || !lies_in(real, walk->top)) &&
         !lies_in(walk->path, real))
         stat(real, status);
@@ -178,7 +178,7 @@ static void walk_folder(struct walk *walk);
 static void walk_entry(struct walk *walk)
 {
     const char *name = walk->path + strlen(walk->top) + 1;
-    char target[PATH_MAX] = "";
+    char target[PATH_BYTES] = "";
     struct stat status;
     if (lstat(walk->path, &status) < 0)
         return;
@@ -214,9 +214,9 @@ static void walk_folder(struct walk *walk)
     for (const struct dirent *entry; walk->count < WALKED_MAX && (entry = readdir(folder));) {
         const char *name = entry->d_name;
         const uint64_t count = walk->count, total_bytes = walk->total_bytes;
-        if (str_equal(name, ".") || str_equal(name, "..") || length + strlen(name) + 2 > PATH_MAX)
+        if (str_equal(name, ".") || str_equal(name, "..") || length + strlen(name) + 2 > PATH_BYTES)
             continue;
-        str_format(walk->path + length, PATH_MAX - length, "/%s", name);
+        str_format(walk->path + length, PATH_BYTES - length, "/%s", name);
         walk_entry(walk);
         if (length == strlen(walk->top))
             note_if_large(walk, name, walk->count - count, walk->total_bytes - total_bytes);
@@ -231,7 +231,7 @@ static void add_named_files(struct walk *walk, const struct strbuf *words)
     for (size_t at = 0; at < words->length && walk->count < INVENTORY_ENTRIES_MAX;) {
         const char *word = words->text + at;
         at += strlen(word) + 1;
-        str_format(walk->path, PATH_MAX, "%s/%s", walk->top, word);
+        str_format(walk->path, PATH_BYTES, "%s/%s", walk->top, word);
         if (*word != '/' && stat(walk->path, &status) == 0 && S_ISREG(status.st_mode))
             add_entry(walk, word, "", &status);
     }
@@ -243,7 +243,7 @@ void inventory_make(struct strbuf *inventory, const char *folder, const char *ho
     struct walk walk = {.top = folder};
     read_patterns(&walk);
     const bool is_home = home && realpath(home, walk.path) && lies_in(walk.path, folder);
-    str_copy(walk.path, PATH_MAX, folder);
+    str_copy(walk.path, PATH_BYTES, folder);
     if (is_home)
         strbuf_addf(inventory, "it holds your home");
     else
@@ -310,7 +310,7 @@ static bool is_equal(const struct inventory_entry *entry, const char *path,
 
 void inventory_compare(const struct strbuf *inventory, const char *folder, struct strbuf *text)
 {
-    char path[PATH_MAX];
+    char path[PATH_BYTES];
     struct stat status;
     size_t count = 0;
     for (struct inventory_entry entry = {0}; inventory_next(inventory, &entry);) {
