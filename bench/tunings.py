@@ -33,7 +33,6 @@ SWITCHES: dict[str, dict[str, tuple[str, ...]]] = {
         "bulk_copy": ('#include <string.h>', """#include <string.h>
             #define bulk_copy(...) (OFF ? (void)memcpy(__VA_ARGS__) : bulk_copy(__VA_ARGS__))""")},
     "libpvm/busy_wait.c": {"read_first": ("if (is_far && plan", "if (!OFF && is_far && plan")},
-    "libgpvm/reduce.c": {"chunks": ("is_chunked = bytes", "is_chunked = !OFF && bytes")},
     "libgpvm/planned.c": {
         "in_place": ("if (bytes >= FAR_BYTES_MIN", "if (!OFF && bytes >= FAR_BYTES_MIN",
                      "safe = is_makeshift", "safe = OFF || is_makeshift")}}
@@ -61,7 +60,6 @@ ROWS = (
     Row("claims", "4 KiB, `pvm_psend`", f"ping size={4 << 10}"),
     Row("claims", "64 KiB, `pvm_psend`", f"ping size={64 << 10}"),
     Row("read_first", "transpose by sends, 8 hosts", "oldtranspose@8", "us", 300),
-    Row("chunks", "1 MiB by reduce and bcast, one host", "oldvector@host", "us", 200),
     Row("in_place", "`pvm_allreduce` of 1 MiB, 4 hosts", "vector@4", "us", 500))
 
 

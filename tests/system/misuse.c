@@ -448,7 +448,7 @@ static void keep_bits(void)
 static void run_ahead(void)
 {
     for (int odd = 1; odd < members; odd++) {
-        const int fewer = odd % 2 ? ITEMS_MAX - 1 : 1; /* the first is missed in the last chunk */
+        const int fewer = odd % 2 ? ITEMS_MAX - 1 : 1;
         const int status = reduce((struct shape){PVM_INT, me == odd ? fewer : ITEMS_MAX});
         WANT(me == 0 ? status : PvmNoData, PvmNoData);
         WANT(reduce((struct shape){PVM_INT, ITEMS_MAX}), 0);

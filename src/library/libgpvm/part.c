@@ -184,24 +184,12 @@ static COLD void warn_of_rest(const struct transfer *transfer, int tid)
     pvmi_group_warn(text);
 }
 
-static int unpack_range(const struct transfer *transfer, int tid, void *items, int type, int first,
-                        int end)
-{
-    const int status = pvmi_part_unpack(items, end - first, items_packed_type(type));
-    if (status > 0 && end == transfer->count)
-        warn_of_rest(transfer, tid);
-    return MIN_OF(status, 0);
-}
-
 static int unpack_items(const struct transfer *transfer, int tid, void *items, int type)
 {
-    return unpack_range(transfer, tid, items, type, 0, transfer->count);
-}
-
-int part_read(const struct transfer *transfer, int tid, void *items, int first, int end)
-{
-    return blame_member(transfer, tid,
-                        unpack_range(transfer, tid, items, transfer->type, first, end));
+    const int status = pvmi_part_unpack(items, transfer->count, items_packed_type(type));
+    if (status > 0)
+        warn_of_rest(transfer, tid);
+    return MIN_OF(status, 0);
 }
 
 static COLD int unpack_other_type(const struct transfer *transfer, int tid, void *items,
@@ -243,11 +231,9 @@ NOINLINE int part_receive(const struct transfer *transfer, int tid, void *items)
                             head[1]);
     if (part.stamp != transfer->stamp && judge_stamp(transfer, tid, part.stamp) < 0)
         return PvmMismatch;
-    if (!items)
-        return PvmNoMem;
-    if (is_of_other_type(transfer, head[1]))
+    if (items && is_of_other_type(transfer, head[1]))
         return unpack_other_type(transfer, tid, items, head[1] - 1);
-    return transfer->is_chunked ? PART_UNREAD : unpack_items(transfer, tid, items, transfer->type);
+    return items ? unpack_items(transfer, tid, items, transfer->type) : PvmNoMem;
 }
 
 /* ---- few items ---- */

@@ -20,7 +20,6 @@
 
 enum { FEW = 64, FEW_BYTES = FEW * sizeof(double) };
 enum { REASON_BYTES = 512 };
-enum { PART_UNREAD = 1 };
 
 /* The first error of an operation. */
 struct failure {
@@ -35,9 +34,8 @@ struct transfer {
     int count;
     int type;
     unsigned stamp;
-    bool is_hidden;  /* for part_send() and part_receive(): an earlier build may not count it */
-    bool is_chunked; /* items of |type| stay in the receive buffer for part_read() */
-    size_t bytes;    /* of the items */
+    bool is_hidden; /* for part_send() and part_receive(): an earlier build may not count it */
+    size_t bytes;   /* of the items */
     struct surroundings *around;
     struct failure *failure;
 };
@@ -49,14 +47,11 @@ static inline int part_mark(const struct transfer *transfer)
 
 /* Sends |status|, and the |items| if it is 0. Returns 0 or the error of the send. */
 int part_send(const struct transfer *transfer, int tid, int status, void *items);
-/* Receives from |tid|; |items| may be NULL. Returns 0, PART_UNREAD in a chunked transfer, the
- * sender's status or a local error. */
+/* Receives from |tid|; |items| may be NULL. Returns 0, the sender's status or a local error. */
 int part_receive(const struct transfer *transfer, int tid, void *items);
 /* As those two, with a short cut for few items. part_take() records its error as the failure. */
 int part_give(const struct transfer *transfer, int tid, int status, void *items);
 int part_take(const struct transfer *transfer, int tid, void *items);
-/* Follows PART_UNREAD, and reads the items from |first| up to |end|. Records its error too. */
-int part_read(const struct transfer *transfer, int tid, void *items, int first, int end);
 /* As part_give(), for long items, which a member on this host can read while they are still being
  * copied. pvmi_group_flush() must follow. */
 int part_lend(const struct transfer *transfer, int tid, void *items);

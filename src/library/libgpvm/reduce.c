@@ -167,22 +167,6 @@ static NOINLINE int give_combined(const struct transfer *transfer, int tid, int 
     return part_give(&combined, tid, status, data);
 }
 
-/* Combines the unread part of |tid| into |data|, each chunk while it is in the nearest cache. With
- * whole parts, a sum of 1 MiB in a host takes 1.14 times as long: `bench/tunings.py build`. */
-static int combine_chunks(const struct transfer *transfer, int tid, operator_f function, char *data,
-                          void *chunk)
-{
-    int status = 0, type = transfer->type;
-    const size_t size = items_size(type);
-    for (int first = 0, count; first < transfer->count && status == 0; first += count) {
-        count = MIN_OF(transfer->count - first, (int)(PLAN_CHUNK_BYTES / size));
-        status = part_read(transfer, tid, chunk, first, first + count);
-        if (status == 0)
-            function(&type, data + (size_t)first * size, chunk, &count, &status);
-    }
-    return status;
-}
-
 /* Receives from all children even after an error, so that no message is left for the next call. */
 static int combine_children(const struct transfer *transfer, const struct branch *branch,
                             operator_f function, void *data, void *other)
@@ -190,9 +174,7 @@ static int combine_children(const struct transfer *transfer, const struct branch
     int status = transfer->failure->status, type = transfer->type, count = transfer->count;
     for (int i = 0; i < branch->child_count; i++) {
         int info = part_take(transfer, branch->children[i], other);
-        if (info == PART_UNREAD && status == 0)
-            info = combine_chunks(transfer, branch->children[i], function, data, other);
-        else if (info == 0 && status == 0 && longs_are_narrow(PVM_LONG) && type == PVM_INT64)
+        if (info == 0 && status == 0 && longs_are_narrow(PVM_LONG) && type == PVM_INT64)
             wide_combine(function, type, data, other, (size_t)count);
         else if (info == 0 && status == 0 && function)
             function(&type, data, other, &count, &info);
@@ -258,7 +240,6 @@ static COLD int reduce_narrow_longs(const struct transfer *transfer,
         return reduce_in_tree(transfer, participants, function, data);
     struct transfer wide = *transfer;
     wide.type = PVM_INT64;
-    wide.is_chunked = false;
     wide.bytes = count * sizeof(*items);
     items_convert(items, count, PVM_INT64, data, PVM_LONG);
     const int status = reduce_in_tree(&wide, participants, function, items);
@@ -364,15 +345,12 @@ FLATTEN int pvm_reduce(void (*function)(int *, void *, void *, int *, int *), vo
     struct surroundings around = {0};
     struct failure failure = participants_failure(&participants);
     const unsigned stamp = stamp_of_reduction(classify_function(function));
-    const size_t bytes = (size_t)count * items_size(type);
-    const bool is_chunked = bytes > PLAN_CHUNK_BYTES && wide_operator_number(function);
     const struct transfer transfer = {.group = participants.group.id,
                                       .tag = tag,
                                       .count = count,
                                       .type = type,
                                       .stamp = stamp | stamp_of_root(root),
-                                      .is_chunked = is_chunked,
-                                      .bytes = bytes,
+                                      .bytes = (size_t)count * items_size(type),
                                       .around = &around,
                                       .failure = &failure};
     if (longs_are_narrow(type))
