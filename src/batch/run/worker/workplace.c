@@ -211,8 +211,12 @@ static bool find_spawnable(const char *name, char path[PATH_BYTES])
     char usual[PATH_BYTES];
     const char *given = settings_text(SETTING_PVM_PATH), *home = getenv("HOME");
     const char *arch = settings_text(SETTING_PVM_ARCH);
-    str_format(usual, sizeof(usual), "%s/pvm3/bin/%s", home ? home : "", arch ? arch : "");
-    return spawn_find(name, given ? given : usual, path, PATH_BYTES) == 0;
+    if (given)
+        return spawn_find(name, given, path, PATH_BYTES) == 0;
+    if (!home || !arch)
+        return false;
+    str_format(usual, sizeof(usual), "%s/pvm3/bin/%s", home, arch);
+    return spawn_find(name, usual, path, PATH_BYTES) == 0;
 }
 
 static void find_program(struct workplace *place, const char *name)
