@@ -126,18 +126,34 @@ def signal_all(bed, hosts, *numbers):
             pvmtest.end_pid(pid, number)
 
 
+def await_line(run, text):
+    assert any(text.encode() in line for line in run.stderr), "the run has ended"
+
+
 def reboot(desk, bed):
     """the only host is waited for and taken again after it shuts down, but not after a deletion"""
     run = begin_jobs(desk, bed, ["south"], 20)
     (bed.home("south") / "on").unlink()
     signal_all(bed, ["south"], signal.SIGTERM)
-    said = b""
-    while b"south is back" not in said:
-        said = run.stderr.readline()
-        assert said, "the run has ended"
+    await_line(run, "south is back")
     desk.wait_for(bed.home("south") / "on")
     desk.sh("pvm delete south")
     desk.end(run, "", 255, "no host can run the jobs; fix the problems of the named hosts")
+
+
+def refused_login(desk, bed):
+    """a lost host that refuses the login is left alone, until the user adds it"""
+    run = begin_jobs(desk, bed, ["south"], 20)
+    keys = bed.home("south") / ".ssh/authorized_keys"
+    aside = keys.rename(keys.with_name("aside"))
+    try:
+        signal_all(bed, ["south"], signal.SIGTERM)
+        await_line(run, "when ssh works, type `pvm add south`")
+    finally:
+        aside.rename(keys)
+    (bed.home("south") / "go").touch()
+    desk.sh("pvm add south")
+    desk.end(run, "a\nb\n")
 
 
 def power_failure(desk, bed):
@@ -160,7 +176,7 @@ def main():
           sshbed.Bed(HOSTS, desk, shared=[shared], shares_product=not pvmtest.FULL) as bed):
         pvmtest.give(shared)
         files_and_variables(desk, shared, tap)
-        for story in two_runs, reboot, power_failure:
+        for story in two_runs, reboot, refused_login, power_failure:
             with tap.story(story.__doc__):
                 story(desk, bed)
     return tap.done()

@@ -327,17 +327,21 @@ bool starter_is_drop(const char *line)
            str_has_prefix(line, "Connection reset by ");
 }
 
+bool starter_is_refusal(const char *line)
+{
+    return strstr(line, "Permission denied (") ||
+           strstr(line, "Too many authentication failures") ||
+           strstr(line, "Host key verification failed");
+}
+
 bool starter_says_less(const char *line, const char *earlier)
 {
-    static const char *const causes[] = {
-        "Permission denied (", "Too many authentication failures", "Host key verification failed",
-        "open failed: ",       "Could not resolve hostname",       "connect to host ",
-        "Connection refused",  "not found"};
-    for (size_t i = 0; i < ARRAY_LEN(causes); i++) {
-        if (strstr(earlier, causes[i]))
-            return starter_is_drop(line) || strstr(line, "stdio forwarding failed");
-    }
-    return false;
+    static const char *const causes[] = {"open failed: ", "Could not resolve hostname",
+                                         "connect to host ", "Connection refused", "not found"};
+    bool has_cause = starter_is_refusal(earlier);
+    for (size_t i = 0; i < ARRAY_LEN(causes); i++)
+        has_cause = has_cause || strstr(earlier, causes[i]);
+    return has_cause && (starter_is_drop(line) || strstr(line, "stdio forwarding failed"));
 }
 
 /* A refusal lists the methods with which the login could go on. */

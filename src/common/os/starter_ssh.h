@@ -55,6 +55,9 @@ const char *starter_advice(const char *last_error);
 /* True if ssh says by |line| that the server has ended the connection before the login, as it does
  * beyond MaxStartups. */
 bool starter_is_drop(const char *line);
+/* True if ssh says by |line| that the login was refused. Another attempt would only count against
+ * the account. */
+bool starter_is_refusal(const char *line);
 /* True if |line| only follows from the |earlier| one, in which a jump host has failed. */
 bool starter_says_less(const char *line, const char *earlier);
 /* Appends only the remote shell's command, as a person would type it (so=ms). */

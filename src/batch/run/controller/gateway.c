@@ -460,6 +460,10 @@ static bool take_messages(struct gateway *gateway)
         case TAG_QUESTION: take_question(gateway, message, source); break;
         case TAG_JOIN: take_join(gateway, source); break;
         case TAG_SPAWNED: take_report(gateway); break;
+        case TAG_REFUSED:
+            batch_unpack(&gateway->batch);
+            readd_refused(&gateway->readd, strbuf_text(&gateway->batch));
+            break;
         case TAG_TASK_EXIT: take_exit(gateway, unpack_int()); break;
         case TAG_HOST_NEW: hosts_update(gateway); break;
         case TAG_HOST_GONE: host_gone(gateway, unpack_int()); break;

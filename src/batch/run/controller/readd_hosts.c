@@ -13,7 +13,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
-/* A host that never came may be misspelt, or refuse the login; many tries could get us banned. */
+/* A host that never came may be misspelt, so it gets longer pauses. */
 enum {
     LOST_PAUSE_US = US_PER_S,
     LOST_PAUSE_US_MAX = 20 * US_PER_S,
@@ -114,6 +114,22 @@ void readd_went(struct readd_hosts *readd, int tid)
     }
 }
 
+void readd_refused(struct readd_hosts *readd, const char *spec)
+{
+    const struct host_list *host_list = host_list_of(readd);
+    for (size_t i = 0; i < host_list->count; i++) {
+        struct missing_host *host = &readd->hosts[i];
+        if (host->due_us == NEVER || !str_equal(host_list->hosts[i].spec.text, spec))
+            continue;
+        host->due_us = NEVER;
+        if (host->was_there) /* of the other hosts, the user has heard at the start */
+            channel_say(readd->machine->channel, RECORD_NOTE,
+                        "%s refuses the login, and the run does not try again; when ssh works, "
+                        "type `pvm add %s`",
+                        host_list->hosts[i].name.text, spec);
+    }
+}
+
 static void add_due_hosts(struct readd_hosts *readd, uint64_t now)
 {
     const struct host_list *host_list = host_list_of(readd);
@@ -124,11 +140,8 @@ static void add_due_hosts(struct readd_hosts *readd, uint64_t now)
             continue;
         words_add(&specs, host_list->hosts[i].spec.text);
         host->was_tried = true;
-        /* The controller of a detached run is on a server, which may lack the user's keys. Its
-         * logins may be refused, so they get the long pauses of a host that never came. */
-        const bool is_safe = host->was_there && !readd->machine->options->locator;
         host->pause_us = MIN_OF(host->pause_us + host->pause_us / 2,
-                                is_safe ? LOST_PAUSE_US_MAX : UNSEEN_PAUSE_US_MAX);
+                                host->was_there ? LOST_PAUSE_US_MAX : UNSEEN_PAUSE_US_MAX);
         host->due_us = now + host->pause_us;
     }
     if (specs.length > 0)

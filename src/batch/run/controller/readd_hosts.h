@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Tries again and again to add the hosts of -H and -S that are missing from the virtual machine,
- * unless somebody has deleted them. A child process does this, with growing pauses. It also reports
- * to the controller when this host is cut off from the others. */
+ * unless somebody has deleted them or they refuse the login. A child process does this, with
+ * growing pauses. It also reports to the controller when this host is cut off from the others. */
 #ifndef RUN_CONTROLLER_READD_HOSTS_H
 #define RUN_CONTROLLER_READD_HOSTS_H
 
@@ -23,6 +23,8 @@ void readd_init(struct readd_hosts *readd, struct machine *machine, bool were_th
 void readd_fini(struct readd_hosts *readd);
 void readd_came(struct readd_hosts *readd, const char *name, int tid);
 void readd_went(struct readd_hosts *readd, int tid);
+/* Gives up the host with this string for pvm_addhosts(): more attempts could lock the account. */
+void readd_refused(struct readd_hosts *readd, const char *spec);
 /* Ends a run that had to start a new virtual machine. It tries briefly to add the hosts that are
  * still missing, because that stops their old daemons, and names those that do not answer. */
 void readd_call_last(struct readd_hosts *readd);

@@ -4,6 +4,7 @@
 
 #include "base/report.h"
 #include "libpvm/private.h"
+#include "os/starter_ssh.h"
 #include "run/protocol/live_run.h"
 #include "run/protocol/machine.h"
 
@@ -12,6 +13,8 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
+
+const char *pvmhosterror(int index); /* of libpvm3 */
 
 enum { LISTING_TRIES = 100, LISTING_PAUSE_MS = 20 };
 
@@ -106,9 +109,16 @@ pid_t recruit(const struct options *options, int host, struct spawn_place place,
 
 pid_t recruit_hosts(const struct strbuf *specs, int private_fd)
 {
+    const int gateway = pvm_mytid(), count = (int)words_count(specs);
     const pid_t pid = fork_recruiter(private_fd);
     if (pid != 0)
         return pid;
-    pvm_addhosts(words_array(specs), (int)words_count(specs), NULL);
+    char **array = words_array(specs);
+    pvm_addhosts(array, count, NULL);
+    for (int i = 0; i < count; i++)
+        if (starter_is_refusal(pvmhosterror(i))) {
+            batch_pack(array[i], strlen(array[i]));
+            pvm_send(gateway, TAG_REFUSED);
+        }
     _exit(pvm_exit() < 0);
 }

@@ -25,7 +25,8 @@ struct spawn_place {
  * spawns all copies. The child closes |private_fd|. Returns as fork() does. */
 pid_t recruit(const struct options *options, int host, struct spawn_place place, int present,
               int private_fd);
-/* The same to add hosts, a word list of strings for pvm_addhosts(). It sends no report. */
+/* The same to add hosts, a word list of strings for pvm_addhosts(). For each host that refuses the
+ * login, the child sends TAG_REFUSED with that host's string, packed by batch_pack(). */
 pid_t recruit_hosts(const struct strbuf *specs, int private_fd);
 
 #endif

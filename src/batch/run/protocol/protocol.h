@@ -42,7 +42,8 @@ enum run_tag {
     TAG_HOST_NEW,  /* notice */
     TAG_HOST_GONE, /* notice */
     TAG_QUESTION,  /* viewer to gateway: jobs/run_report.h */
-    TAG_ADOPT      /* new gateway to worker: its controller's term; run/worker/reattach.h */
+    TAG_ADOPT,     /* new gateway to worker: its controller's term; run/worker/reattach.h */
+    TAG_REFUSED    /* recruiter to gateway: run/controller/recruit.h */
 };
 
 enum record_type {

@@ -64,10 +64,6 @@ static const struct {
      "it)"},
 };
 
-/* Words of ssh after which another attempt would only count against the account. */
-static const char *const refusals[] = {"Permission denied (", "Too many authentication failures",
-                                       "Host key verification failed"};
-
 static void login_explain(struct login *login, enum carry_end end, const char *why,
                           const char *advice)
 {
@@ -80,13 +76,11 @@ static void login_explain(struct login *login, enum carry_end end, const char *w
 
 static void take_error(struct login *login, const char *line)
 {
-    enum carry_end end = login->end;
+    const enum carry_end end = starter_is_refusal(line) ? CARRY_REFUSED : login->end;
     if (login->remote && str_has_prefix(line, SPAWN_NOT_STARTED)) {
         str_format(login->why, sizeof(login->why), "%s %s", login->remote->argv[0], line);
         return;
     }
-    for (size_t i = 0; i < ARRAY_LEN(refusals); i++)
-        end = strstr(line, refusals[i]) ? CARRY_REFUSED : end;
     /* The lines after a refusal say less. */
     if ((login->end == CARRY_BROKEN && !starter_says_less(line, login->why)) ||
         strstr(line, "Permission denied ("))
