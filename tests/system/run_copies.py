@@ -74,6 +74,12 @@ LINES = [
         ls made""", "old\na differs\nb is missing\nresults stay\nnew\nmade\n", 0, None),
     ("mkdir -p $THERE .git; RUN true ::: 1", "", 0, "not compared .git, or the files that only"),
     ("mkdir -p $THERE; RUN --copy true ::: 1", "", 0, "still lead to the host's own folder"),
+    ("""mkdir -p $THERE bin; echo new >f; echo old >$THERE/f; show() { cat f; }; export -f show
+        script bin/tool 'echo old'; cp -r bin $THERE; script bin/tool 'echo new'
+        PATH=$PWD/bin:$PATH
+        for line in 'sort {} | uniq' 'cd .; cat {}' show 'tool {} | cat'; do
+            RUN --copy "$line" ::: f; done
+        RUN --copy {} ::: bin/tool""", "new\n" * 5, 0, COPY),
     # Paths that lead out of the copy.
     ("script s 'mkdir -p ~/'${PWD#~/}; RUN ./s ::: 1", "", 1, "outside the copy, so files stay"),
     ("""mkdir -p env/bin; : >env/pyvenv.cfg; ln -s $(command -v python3) env/bin/python

@@ -64,7 +64,8 @@ static void find_program(struct plan *plan, struct strbuf *error)
     const struct template_use use = template_use_of(template, plan->program.text);
     const bool is_here = !use.any && spawn_find(plan->program.text, search ? search : "",
                                                 plan->program_path, PATH_BYTES) == 0;
-    if (!is_here && !template->is_shell && !use.any && plan->options->slurm_nodes)
+    const bool is_missing = !is_here && !template->is_shell && !use.any;
+    if (is_missing && plan->options->slurm_nodes)
         text_fail(error,
                   "there is no executable file \"%.200s\" here, so Slurm is not asked for "
                   "nodes; check its path, or add --shell if only the nodes have it",
@@ -74,7 +75,7 @@ static void find_program(struct plan *plan, struct strbuf *error)
     find_named_code(plan);
     if (copies_first(plan))
         sender_check(plan->program_path, error);
-    else if (plan->options->copies_program && plan->named_code.length == 0)
+    else if (is_missing && plan->options->copies_program && plan->named_code.length == 0)
         text_fail(error,
                   "--copy finds no executable file \"%s\" here; begin the command with "
                   "its path, as in ./program, or send files with --basefile",
