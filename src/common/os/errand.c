@@ -14,12 +14,22 @@
 #include <fcntl.h>
 #include <pthread.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { STACK_BYTES = 512 * 1024, TABLE_DESCRIPTORS = 8192 };
+#ifdef __SANITIZE_THREAD__ /* the sanitizer keeps about 1 MiB of its own in each stack */
+enum { STACK_BYTES = 2048 * 1024 };
+#else
+enum { STACK_BYTES = 512 * 1024 };
+#endif
+enum { TABLE_DESCRIPTORS = 8192 };
 #define STALLED_NS UINT64_C(1000000000)
+
+/* In C's memory model a pipe orders nothing. A thread counts here before it writes to the pipe, and
+ * the loop loads the count after it reads, so the loop sees all that the work has written. */
+static atomic_uint finished_count;
 
 struct errands {
     int pipe[2];
@@ -62,7 +72,9 @@ struct errand_stall errands_stalled(struct errands *errands)
 static void report_finished(struct errand *errand)
 {
     const void *address = errand;
-    (void)!write(errand->report_fd, &address, sizeof(address));
+    const int fd = errand->report_fd;
+    atomic_fetch_add(&finished_count, 1);
+    (void)!write(fd, &address, sizeof(address));
 }
 
 static void *thread_main(void *context)
@@ -166,6 +178,7 @@ static void take_finished(void *context, int events)
     struct errands *errands = context;
     void *finished[ERRAND_THREADS_BUSY];
     const ssize_t got = read(errands->pipe[0], finished, sizeof(finished));
+    (void)atomic_load(&finished_count);
     for (ssize_t i = 0; i < got / (ssize_t)sizeof(*finished); i++) {
         struct errand *errand = finished[i];
         list_remove(&errand->link);
