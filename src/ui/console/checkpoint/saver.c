@@ -109,14 +109,16 @@ static bool find_earlier_team(const struct checkpoint_store *store)
     char topic[2 * STORE_MARK_BYTES];
     str_format(topic, sizeof(topic), "marked " CHECKPOINT_VARIABLE "=%s", store->mark);
     const char *report = *store->mark ? inquire_quietly(topic, 0) : "";
+    bool is_found = false;
     FACTS_EACH(facts, report) {
         out_explain("the last job in %s still runs without its pvm, so no second one is started; "
                     "on host \"%s\", follow it with `pvm status` and `pvm log`, or end it with "
                     "`pvm ps -a` and `pvm kill`",
                     store->folder, facts_text(&facts, "host", ""));
-        return true;
+        is_found = true;
+        break;
     }
-    return false;
+    return is_found;
 }
 
 static void saver_free(struct saver *saver)
