@@ -143,6 +143,19 @@ def signalled(build):
         wait_until(lambda: not machine.tasks("sleep"), "the other tasks end", 60)
 
 
+def signalled_while_asking(build):
+    """one SIGTERM also ends a `pvm` that wants to ask the tasks of silent hosts for their waits"""
+    with machine_of(build, 3) as machine:
+        job = machine.popen([build.pvm, "-np", 3, "sh", "-c",
+                             "echo runs; test $PVM_INDEX = 0 || exec sleep 600"])
+        lines = pvmtest.Lines(job)
+        assert [lines.next() for _ in range(3)] == ["runs"] * 3
+        with without_majority(machine):
+            machine.await_log("no majority")
+            job.terminate()
+            assert job.wait(60) == -signal.SIGTERM
+
+
 def gives_up(build):
     """a host gives up in the end, and the console shows why"""
     with machine_of(build, 3, PVM_MAJORITY_WAIT="1") as machine:
@@ -188,8 +201,8 @@ def main():
         tap.skip("a descendant that its user stopped stays so",
                  "only Linux continues single processes, not the whole group of a task")
     chosen = []
-    for story in (paused, unplugged, family, debugged, far_nodes, left_alone, signalled, gives_up,
-                  busy, crowded):
+    for story in (paused, unplugged, family, debugged, far_nodes, left_alone, signalled,
+                  signalled_while_asking, gives_up, busy, crowded):
         if story.__name__ not in OPTIONS.story if OPTIONS.story else story is crowded:
             continue
         if lacking.get(story):

@@ -249,8 +249,21 @@ static bool is_master_there(void)
     return now_s() - asked_s < MASTER_ANSWER_S;
 }
 
+/* A question to a silent host waits until that host is removed, and without a majority for a day.
+ * No signal is served meanwhile. This topic has a time limit, but the first release lacks it. */
+static bool is_any_host_silent(void)
+{
+    const char *report = inquire_quietly("versions", 0);
+    int answers = 0, hosts = 0;
+    FACTS_EACH(facts, report)
+        answers++;
+    return answers > 0 && pvm_config(&hosts, NULL, NULL) >= 0 && answers < hosts;
+}
+
 bool stuck_explain(struct owned *owned)
 {
+    if (is_any_host_silent())
+        return false;
     struct waits waits = {0};
     bool must_end = (owned->teams.count == 0 || is_master_there()) && are_all_stuck(owned, &waits);
     if (must_end && !owned->verdict.culprit_status)
