@@ -249,20 +249,31 @@ static bool is_master_there(void)
     return now_s() - asked_s < MASTER_ANSWER_S;
 }
 
-/* A question to a silent host waits until that host is removed, and without a majority for a day.
- * No signal is served meanwhile. This topic has a time limit, but the first release lacks it. */
-static bool is_any_host_silent(void)
+/* True if the master or a host of the tasks does not answer. A question to such a host waits until
+ * that host is removed, and without a majority for a day. No signal is served meanwhile. The topic
+ * "versions" has a time limit, but the first release lacks it. */
+static bool is_needed_host_silent(const struct owned *owned)
 {
     const char *report = inquire_quietly("versions", 0);
-    int answers = 0, hosts = 0;
-    FACTS_EACH(facts, report)
-        answers++;
-    return answers > 0 && pvm_config(&hosts, NULL, NULL) >= 0 && answers < hosts;
+    struct pvmhostinfo *hosts;
+    int count, missing = 0;
+    bool has_master = false;
+    if (!*report || pvm_config(&count, NULL, &hosts) < 0)
+        return false;
+    for (int i = 0; i < count; i++)
+        if (map_get(&owned->hosts, (uint64_t)hosts[i].hi_tid))
+            missing++;
+    FACTS_EACH(facts, report) {
+        has_master |= str_equal(facts_text(&facts, "role", ""), "master");
+        if (map_get(&owned->hosts, (uint64_t)facts_tid(&facts, "tid")))
+            missing--;
+    }
+    return missing > 0 || !has_master;
 }
 
 bool stuck_explain(struct owned *owned)
 {
-    if (is_any_host_silent())
+    if (is_needed_host_silent(owned))
         return false;
     struct waits waits = {0};
     bool must_end = (owned->teams.count == 0 || is_master_there()) && are_all_stuck(owned, &waits);

@@ -14,9 +14,9 @@
 
 enum { STUCK_GRACE_S = 5 };
 
-/* Asks the tasks in turn, which blocks for half a second at a task that computes. While a host is
- * silent, it asks no task, and returns false after 2 s. Returns true if the tasks must be ended,
- * after printing the task that failed and the tasks that wait. */
+/* Asks the tasks in turn, which blocks for half a second at a task that computes, and for 2 s while
+ * a host is silent. Returns true if the tasks must be ended, after printing the task that failed
+ * and the tasks that wait. */
 bool stuck_explain(struct owned *owned);
 
 #endif
