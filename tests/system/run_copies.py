@@ -16,7 +16,13 @@ LINES = [
     ("""mkdir out lib; echo 'f=10' >lib/s; ln -s lib/s link
         script sim '. ./link; echo $(($1 * f)) >"$(dirname "$0")/out/$1"'
         RUN ./sim ::: 1 2; sed -i s/10/20/ lib/s; RUN $PWD/sim ::: 2 3; ls out; cat out/*
-        ls ~/north/home/.cache/pvm""", "1\n2\n3\n10\n40\n60\nfolders\n", 0, COPY + " (3 files"),
+        ls ~/north/home/.cache/pvm""", "1\n2\n3\n10\n40\n60\nfolders\nprograms\n", 0,
+     COPY + " (3 files"),
+    # A host that comes after an edit gets the script with which the run began.
+    ("""script s 'echo old >$1; test $1 = 1 || exit 0; sed -i s/old/new/ s; pvm add north south >&2
+          until test -e 2; do sleep .05; done'
+        pvm delete north south >&2; pvm run -j1 ./s ::: 1 2; cat 1 2""", "old\nold\n", 0,
+     "jobs run in a copy of this folder"),
     # Each job finds the folder as it was, whatever the last job of its slot has done.
     ("""mkdir -p d/e; echo a >d/e/f; echo b >g
         RUN 'cat g d/e/f; ls -R | wc -l; eval {}; false' ::: 'echo >>g' 'rm -r d' 'mv d x' \\

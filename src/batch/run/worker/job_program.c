@@ -264,6 +264,20 @@ static bool provide_first(struct request request, bool insists)
     return program_is_copy(answer.path);
 }
 
+/* The copy of the folder has the script as it was when this host came, but the run keeps the
+ * script that it began with. */
+static void provide_script(struct request request, const char *name)
+{
+    struct workplace *place = request.place;
+    struct pvmi_program answer;
+    request.copy = "PVM_COPY=always";
+    request.description = text_reader(&request.program->description);
+    if (provide_file(&request, "", request.program->provisions, &answer) < 0)
+        text_fail(&place->problem, "%s", answer.text);
+    else
+        folder_copy_put_program(&place->copy, answer.path, name, &place->problem);
+}
+
 static void take_first(struct request request, const struct record *record)
 {
     struct workplace *place = request.place;
@@ -280,7 +294,10 @@ static void take_first(struct request request, const struct record *record)
     place->has_program = true;
     if (!is_script_of_copy(place, &described, own)) {
         provide_first(request, is_in_scratch(place, name));
-    } else if (!place->setup.template.is_shell) {
+        return;
+    }
+    provide_script(request, own);
+    if (!place->setup.template.is_shell) {
         str_copy(place->program, PATH_BYTES, is_in_scratch(place, name) ? name : own);
     } else if (!is_in_scratch(place, name)) {
         request.program->provisions->length = place->setup.program.length;
