@@ -85,9 +85,11 @@ generic)
     folder=$(mktemp -d /var/tmp/generic-shim.XXXXXX) # all users and hosts of the tests share it
     trap 'rm -rf "$folder"' EXIT
     chmod 755 "$folder"
-    install -m 644 "$build/tests/generic/shim.so" "$folder"
-    PVM_TEST_LINUX_BUILD=$(realpath "$plain") LD_PRELOAD=$folder/shim.so \
-        tools/check.py "$build" "$@" ;;
+    # The shim is a part of the system, and must not travel as a library of the tests' programs. So
+    # it has the name of one of PVM's libraries, with the _test by which it spares its own calls.
+    shim=$folder/libpvm3.so.shim_test
+    install -m 644 "$build/tests/generic/shim.so" "$shim"
+    PVM_TEST_LINUX_BUILD=$(realpath "$plain") LD_PRELOAD=$shim tools/check.py "$build" "$@" ;;
 musl)
     command -v musl-gcc >/dev/null || { echo "make: musl-gcc is not installed" >&2; exit 1; }
     CC=musl-gcc setup -Ddaemon=disabled -Dconsole=disabled -Dplatform=generic
