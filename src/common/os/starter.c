@@ -336,7 +336,7 @@ static uint64_t next_look_ns(struct starters *starters, uint64_t now_ns)
     }
     LIST_EACH_ENTRY(struct job, each, &starters->pending, link) {
         const uint64_t due_ns = each->due_ns;
-        next_ns = MIN_OF(next_ns, now_ns < due_ns && MIN_OF(due_ns, usual_ns));
+        next_ns = MIN_OF(next_ns, now_ns < due_ns ? MIN_OF(due_ns, usual_ns) : usual_ns);
     }
     return next_ns;
 }
