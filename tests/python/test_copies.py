@@ -171,4 +171,4 @@ if sys.version_info >= (3, 12):
             type Forest = list[Tree]
             with pvm.Executor(1) as ex:
                 print(*ex.submit(lambda: (Row.__value__ == list[Rows], Tree.__value__)).result())
-        """) == "True list[Forest | int]\n"
+        """).replace("__main__.", "") == "True list[Forest | int]\n"  # 3.15 prints the module
