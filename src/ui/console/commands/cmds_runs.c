@@ -12,6 +12,7 @@
 
 #include "base/json.h"
 #include "base/word_list.h"
+#include "console/common/inquire.h"
 #include "console/common/run_text.h"
 #include "jobs/job_ranges.h"
 #include "runs/verbs/survey.h"
@@ -39,10 +40,8 @@ struct runs_call {
 /* False without a daemon, or if the daemon waits for a majority and so would not answer. */
 static bool has_daemon(const struct console *console)
 {
-    char *report;
     return console->tid > 0 &&
-           (pvm_inquire("absent", pvm_tidtohost(console->tid), 0, &report) < 0 ||
-            !strstr(report, "waits 1"));
+           !strstr(inquire_quietly("absent", pvm_tidtohost(console->tid)), "waits 1");
 }
 
 /* ---- detached runs ---- */
