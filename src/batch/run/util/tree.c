@@ -145,14 +145,15 @@ int file_copy(const char *source, const char *path, mode_t mode, uint64_t mtime_
     const int from = open(source, O_RDONLY | O_CLOEXEC);
     if (from < 0)
         return -1;
-    const int to = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
+    const int to = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode & 0777);
     ssize_t got = -1;
     while (to >= 0 && (got = read(from, bytes, sizeof(bytes))) > 0 &&
            write_all(to, bytes, (size_t)got) == 0)
         continue;
-    const bool is_written = got == 0 && file_set_looks(to, mode, mtime_ns) == 0;
+    if (got == 0)
+        (void)file_set_looks(to, mode, mtime_ns); /* FAT and some file servers refuse this */
     close(from);
-    return to >= 0 && close(to) == 0 && is_written ? 0 : -1;
+    return to >= 0 && close(to) == 0 && got == 0 ? 0 : -1;
 }
 
 int file_sync(const char *path)
