@@ -185,7 +185,8 @@ class Version:
         is_gone = self.module or not self.text  # else the text is from before the import
         if is_gone and f"{os.path.realpath(self.path)} (deleted)" in mapped_files():
             return self._refuse_changed("start the client again")
-        digest = sha256(self.text).digest() if self.text else digest_of_file(self.path)
+        digest = (sha256(self.text).digest() if self.text else
+                  _digest_at(self.path, os.stat(self.path).st_ctime_ns))
         return Source(self.path, self.text or b"", self.is_package, digest=digest)
 
     @cached_property
