@@ -255,20 +255,31 @@ static void drop_written(struct outqueue *queue, size_t bytes, struct report *re
     }
 }
 
+/* Finds the *|end| of the items from |first| on whose bodies share one buffer. Returns true if they
+ * use only a small part of it. A body that lies in the memory of its sender wastes none of ours. */
+static bool wastes_buffer(const struct outqueue *queue, size_t first, size_t *end)
+{
+    const struct buf *buf = item_at(queue, first)->body.buf;
+    size_t used = 0;
+    for (*end = first; *end < queue->count && item_at(queue, *end)->body.buf == buf; ++*end)
+        used += item_at(queue, *end)->body.length;
+    return buf && !buf->release && used < buf->capacity / WASTE_FACTOR_MAX;
+}
+
 /* Copies small waiting bodies, so that they do not pin large buffers. Stops if out of memory. */
 static void compact_bodies(struct outqueue *queue)
 {
-    for (; queue->compacted < queue->count; queue->compacted++) {
-        struct slice *body = &item_at(queue, queue->compacted)->body;
-        /* A body that lies in the memory of its sender wastes none of ours. */
-        if (!body->buf || body->buf->release ||
-            body->buf->capacity / WASTE_FACTOR_MAX <= body->length)
+    for (size_t end; queue->compacted < queue->count; queue->compacted = end) {
+        if (!wastes_buffer(queue, queue->compacted, &end))
             continue;
-        struct slice copy = slice_copy(body->data, body->length);
-        if (!copy.buf && body->length)
-            return;
-        slice_drop(body);
-        *body = copy;
+        for (; queue->compacted < end; queue->compacted++) {
+            struct slice *body = &item_at(queue, queue->compacted)->body;
+            struct slice copy = slice_copy(body->data, body->length);
+            if (!copy.buf && body->length)
+                return;
+            slice_drop(body);
+            *body = copy;
+        }
     }
 }
 

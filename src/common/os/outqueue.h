@@ -2,9 +2,9 @@
 /* The ordered queue of frames for one task's socket, used by os/stream.c. It writes many frames per
  * system call and never blocks.
  *
- * A queued frame is a slice of the buffer it was read into. If it must wait and is a small part of
- * that buffer, the queue copies it. So a sleeping task's backlog costs little more than its
- * bytes. */
+ * A queued frame is a slice of the buffer it was read into. If the frames that must wait are a
+ * small part of their buffer, the queue copies them. So a sleeping task's backlog costs little more
+ * than its bytes. */
 #ifndef OS_OUTQUEUE_H
 #define OS_OUTQUEUE_H
 

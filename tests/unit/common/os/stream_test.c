@@ -311,21 +311,32 @@ static void test_slow_reader(void)
     owner_close(&owner);
 }
 
+/* Queues |count| bodies that lie one after the other in a new buffer, which it returns. */
+static struct buf *send_bodies(struct owner *owner, size_t capacity, size_t count, size_t length)
+{
+    struct buf *buf = buf_create(capacity);
+    memset(buf->data, 0, capacity);
+    for (size_t i = 0; i < count; i++) {
+        struct slice body = slice_of(buf, i * length, length);
+        stream_send(owner->stream, NULL, 0, body, (struct stream_mark){0});
+        slice_drop(&body);
+    }
+    return buf;
+}
+
 static void test_waiting_frames_give_back_their_buffers(void)
 {
     struct owner owner;
     owner_open(&owner);
-    struct buf *large = buf_create(STREAM_CHUNK_BYTES);
-    memset(large->data, 0, large->capacity);
-    for (int i = 0; i < 20000; i++) {
-        struct slice body = slice_of(large, (size_t)i, 100);
-        stream_send(owner.stream, NULL, 0, body, (struct stream_mark){0});
-        slice_drop(&body);
-    }
+    buf_drop(send_bodies(&owner, FRAME_MAX, 1, FRAME_MAX)); /* fills the socket */
+    struct buf *sparse = send_bodies(&owner, STREAM_CHUNK_BYTES, 200, 100);
+    struct buf *full = send_bodies(&owner, STREAM_CHUNK_BYTES, 2000, 100);
     stream_turn(owner.stream);
     OK(stream_queued_bytes(owner.stream) > 0, "a reader that does not read");
-    EQUAL(large->references, 1, "what waits was copied; the large buffer is free");
-    buf_drop(large);
+    EQUAL(sparse->references, 1, "what waits was copied; the large buffer is free");
+    EQUAL(full->references, 2001, "but copies of a full buffer would only take more memory");
+    buf_drop(sparse);
+    buf_drop(full);
     owner_close(&owner);
     EQUAL(buf_live_count(), 0, "all is freed with the stream");
 }
