@@ -203,8 +203,9 @@ def power_cuts(tap, site, count, draw):
     trace.touch()
     recording = Recording(root)
     words = "--checkpoint disk/new/saved --checkpoint-every 0.01 -np 2 ./seats 600".split()
-    traced = ["env", "LD_PRELOAD=%s" % recorder(site.machine.build), "DISK_ROOT=%s" % root,
-              "DISK_TRACE=%s" % trace]
+    # A preloaded library of the user's belongs to the build, so each start needs the same one.
+    untraced = ["env", "LD_PRELOAD=%s" % recorder(site.machine.build)]
+    traced = [*untraced, "DISK_ROOT=%s" % root, "DISK_TRACE=%s" % trace]
     saved = root / "new/saved/pvm.checkpoint"
 
     def find_fault(count, is_omitted=lambda step: False):
@@ -215,7 +216,7 @@ def power_cuts(tap, site, count, draw):
             if (key := (frozen(recording.tree(state)), is_told)) not in tried:
                 tried.add(key)
                 recording.restore(state)
-                ended = site.machine.run([site.machine.build.pvm, *words])
+                ended = site.machine.run([*untraced, site.machine.build.pvm, *words])
                 found = re.search(r"resumes from commit (\d+)|has succeeded", ended.err)
                 if ended.status or result_of(2) not in ended.out or (
                         is_told and not (found and int(found[1] or told) >= told)):
