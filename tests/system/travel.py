@@ -253,8 +253,7 @@ def one_build_in_a_run(user):
     folder = user.place("script", "first")
     user.put(None, folder + "/next", "script", "second")
     status, results, said = user.run_in(
-        folder,
-        "pvm run --only-hosts -S : -j1 './prog; cp next/prog new; mv new prog; : {}' ::: 1 2 3 4")
+        folder, "pvm run -S : -j1 './prog; cp next/prog new; mv new prog; : {}' ::: 1 2 3 4")
     assert status == 0 and [build for _, build in results] == ["first"] * 4, (results, said)
 
 
