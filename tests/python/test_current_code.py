@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A worker runs what the client would run at that moment, or the user is told."""
+import importlib.util
 import logging
 import os
 import subprocess
@@ -11,7 +12,7 @@ import pytest
 import pvmtest
 from helpers import HERE, need, only_in_full
 from pvm._base import _logs
-from pvm._serialize import _modules
+from pvm._serialize import _modules, _sources
 
 HEAD = """
     import importlib, logging, os, sys, pvm
@@ -272,6 +273,14 @@ def test_compiled_modules(box, other):
     assert lines[2].startswith("the client's build of alien.fast does not run on node1 (")
     assert lines[2].endswith("use /project/alien/fast.so; keep that up to date")
     assert lines[3:] == ["11", "11"]
+
+
+def test_an_unreadable_compiled_module_does_not_pass_for_a_missing_one(box):
+    path = box.tmp / "closed.so"
+    path.mkdir()  # not even root can read that
+    spec = importlib.util.spec_from_file_location("closed", path)
+    with pytest.raises(IsADirectoryError):
+        _ = _sources.Version("closed", spec, str(path)).source
 
 
 # ---- hosts from one image: a file that is changed in place keeps all inodes ----
