@@ -252,9 +252,24 @@ def one_build_in_a_run(user):
     """a run keeps its build when the program is compiled again"""
     folder = user.place("script", "first")
     user.put(None, folder + "/next", "script", "second")
-    status, results, said = user.run_in(
-        folder, "pvm run -S : -j1 './prog; cp next/prog new; mv new prog; : {}' ::: 1 2 3 4")
-    assert status == 0 and [build for _, build in results] == ["first"] * 4, (results, said)
+    child = user.start_in(
+        folder, "pvm run -S : -j1 './prog; touch $PVM_TMP/ran; until test -e $PVM_TMP/replace; "
+                "do sleep 0.01; done; cp next/prog new; mv new prog; : {}' ::: $(seq 9)")
+    user.wait_for("ran")
+    for host in "", *HOSTS:
+        (user.tmp / host / "replace").touch()
+    status, results, said = user.outcome_of(child)
+    assert status == 0 and [build for _, build in results] == ["first"] * 9, (results, said)
+
+
+def changed_as_a_job_starts(user):
+    """a run warns if the program is replaced between the worker's check and a job's start"""
+    folder = user.place("script", "first")
+    user.put(None, folder + "/next", "script", "second")
+    (user.tmp / folder / "startup").write_text("mv next/prog prog")
+    _, results, said = user.run_in(
+        folder, "BASH_ENV=startup pvm run --only-hosts -S : './prog; : {}' ::: 1")
+    assert results == [("here", "second")] and "may have run the new build" in said, (results, said)
 
 
 def behind_the_first_word(user):
@@ -434,9 +449,9 @@ def main():
             drawn_case(user, tap, seed, list(WAYS)[:None if has_python else -1])
         for story in [] if sys.argv[1:] else (
                 waits_alone, one_warning, same_bytes, spawns_itself, cannot_start,
-                one_build_in_a_run, behind_the_first_word, made_by_the_job, files_of_some_hosts,
-                python_of_a_venv, linked_by_path, empty_hostfile, cache_ages, kept_for_its_task,
-                other_system, passed_on):
+                one_build_in_a_run, changed_as_a_job_starts, behind_the_first_word, made_by_the_job,
+                files_of_some_hosts, python_of_a_venv, linked_by_path, empty_hostfile, cache_ages,
+                kept_for_its_task, other_system, passed_on):
             try:
                 with tap.story(story.__doc__):
                     story(user)

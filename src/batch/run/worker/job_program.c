@@ -396,16 +396,38 @@ void job_program_take(struct job_program *program, struct workplace *place, int 
         take_code(request, record);
 }
 
+/* ---- a change during the run ---- */
+
+static bool has_changed(const struct job_program *program)
+{
+    const struct program_found found = {.files = program->files.text, .stamp = program->stamp};
+    return program->files.length > 0 && program_files_have_changed(&found);
+}
+
+/* A job opens the file by its name, some time after our check. */
+static void warn_of_change(const struct request *request)
+{
+    char text[2 * PATH_BYTES];
+    str_format(text, sizeof(text),
+               "%s has changed; later jobs keep the run's build, but a job that was just "
+               "starting may have run the new build",
+               request->place->setup.program.text);
+    warn_once(request, text);
+}
+
 bool job_program_check(struct job_program *program, struct workplace *place, int gateway,
                        struct strbuf *batch)
 {
-    const struct program_found found = {.files = program->files.text, .stamp = program->stamp};
-    if (program->files.length == 0 || !program_files_have_changed(&found))
+    const struct request request = {program, place, gateway, .batch = batch};
+    if (!has_changed(program))
         return false;
-    if (provide_first((struct request){program, place, gateway, .batch = batch}, true))
-        record_put_note(batch,
-                        "%s has changed; the jobs continue with a copy of the build that the run "
-                        "has",
-                        place->setup.program.text);
+    if (provide_first(request, true))
+        warn_of_change(&request);
     return true;
+}
+
+void job_program_review(struct job_program *program, struct workplace *place, struct strbuf *batch)
+{
+    if (has_changed(program))
+        warn_of_change(&(struct request){program, place, .batch = batch});
 }

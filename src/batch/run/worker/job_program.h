@@ -35,5 +35,7 @@ void job_program_take(struct job_program *program, struct workplace *place, int 
 /* Call it before each job. Returns true if it has called the daemon. */
 bool job_program_check(struct job_program *program, struct workplace *place, int gateway,
                        struct strbuf *batch);
+/* Call it after a job, since no further check may come. It only warns, and does not wait. */
+void job_program_review(struct job_program *program, struct workplace *place, struct strbuf *batch);
 
 #endif

@@ -423,6 +423,7 @@ static void advance_jobs(struct worker *worker)
             slot_advance(slot, worker->backlog_count > 0))
             worker->busy_count--;
     }
+    const bool has_ended = worker->busy_count < busy_count;
     if (memory_due_us(worker) <= now)
         check_memory(worker);
     grants_settle(&worker->place.grants, worker->has_rung, &worker->outbox.batch,
@@ -434,6 +435,8 @@ static void advance_jobs(struct worker *worker)
         worker->send_us = 0;
     worker->has_rung = false;
     start_backlog(worker);
+    if (has_ended)
+        job_program_review(&worker->program, &worker->place, &worker->outbox.batch);
 }
 
 static void wait_for_events(struct worker *worker, int message_fd)
