@@ -183,7 +183,7 @@ class Client(Loop):
 
     def _compare_batches(self, stored: Batch, batch: Batch) -> None:
         if stored.items_digest != batch.items_digest:
-            difference = f"has {len(stored.items):,} other items"
+            difference = f"was started with other items ({len(stored.items):,} of them)"
         elif stored.function_digest != batch.function_digest:
             difference = f"was started with another function {stored.name}()"
         elif changed := _changed(stored.helpers, batch.helpers):
