@@ -258,7 +258,7 @@ def ssh_hosts(desk):
         desk.sh("""cd; echo south,east >hosts; pvm hosts; echo a-z A-Z >rule; mkdir in
             for n in 0 1 2 3; do yes ab$n | head -c ${n}000000 >"in/$n x.txt"; done
             echo 'tr `cat rule` <"$1" >"$2"' >shout; chmod +x shout""")
-        desk.sh("cd; pvm run ./shout ::: rule ::: r; cat r", "A-Z A-Z\n")
+        desk.sh("cd; PVM_COPY=0 pvm run ./shout ::: rule ::: r; cat r", "A-Z A-Z\n")
         desk.sh("cd; pvm run --no-local ./absent ::: 1", "", 255,
                 "south gets no jobs: there is no program ./absent; install it there, or send it")
         desk.sh("cd ~/in; PVM_COPY=0 pvm run --no-local echo ::: 1", "", 255,
