@@ -120,7 +120,10 @@ def left_alone(build):
     with machine_of(build, 3) as machine, contextlib.ExitStack() as stack:
         machine.console("spawn -h0 /bin/sleep 600")
         stack.enter_context(without_majority(machine))
+        question = [build.pvm, "log", "h0-1"]
+        assert machine.run(question).status, "a question from before the loss gets no answer"
         machine.await_log("no majority")
+        assert machine.run(question).status, "nor does a later question"
         for command, shown in (("conf", "3 hosts"), ("status", "waits"), ("log", "no majority")):
             outcome = machine.run([build.pvm, command])
             assert shown in outcome.out and "reaches no majority" in outcome.err, outcome

@@ -17,7 +17,7 @@
 /* A blocked task replies at once. One that has not replied after this time is running. */
 #define ASK_NS (NS_PER_S / 2)
 
-#define VERSIONS_NS (2 * NS_PER_S)
+#define SILENCE_NS (2 * NS_PER_S) /* for "versions", and for all topics without a majority */
 #define FOLDER_NS (5 * NS_PER_S)
 
 enum { MISSING_SHOWN = 16 }; /* missing members listed for one barrier */
@@ -189,7 +189,7 @@ static void report_mixed(const struct node *node, struct strbuf *report)
 static void versions_look(struct node *node, struct wait *wait, struct wait_part *part,
                           const struct question *question)
 {
-    if (timer_set(node, &wait->timer, node->now_ns + VERSIONS_NS) < 0)
+    if (timer_set(node, &wait->timer, node->now_ns + SILENCE_NS) < 0)
         answer_part(node, wait, part, STATUS_NO_MEM, NULL);
     else
         host_look(node, wait, part, question);
@@ -646,6 +646,8 @@ static int ask_host(struct node *node, struct wait *wait, const struct topic *to
         topic->look(node, wait, part, question);
         return 0;
     }
+    if (node->suspension.is_on && timer_set(node, &wait->timer, node->now_ns + SILENCE_NS) < 0)
+        return -1;
     struct message message = {
         .type = DM_INQUIRE,
         .dm_inquire = {.wait = wait->number,

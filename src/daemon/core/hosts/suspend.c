@@ -3,9 +3,10 @@
 #include "core/hosts/suspend.h"
 
 #include "core/hosts/halt.h"
+#include "core/state/wait.h"
 #include "core/tasks/enrol.h"
 
-enum { PROBES_FIRST = 8, PROBES_MAX = 64 /* in each period of dead_after */ };
+enum { LAST_ANSWER_S = 2, PROBES_FIRST = 8, PROBES_MAX = 64 /* in each period of dead_after */ };
 
 void suspension_init(struct suspension *suspension)
 {
@@ -96,6 +97,16 @@ static void probe_and_wait(struct node *node)
     timer_require(node, &suspension->timer, node->now_ns + wait_ns);
 }
 
+/* Without a majority no silent host is removed, so an open question to it would wait for a day. */
+static void limit_inquiries(struct node *node)
+{
+    LIST_EACH_ENTRY(struct wait, wait, &node->waits.all, link) {
+        for (size_t i = 0; wait->kind == WAIT_INQUIRY && i < wait->part_count; i++)
+            if (!wait->parts[i].is_done && wait->parts[i].host != node->config.epoch)
+                timer_require(node, &wait->timer, node->now_ns + LAST_ANSWER_S * NS_PER_S);
+    }
+}
+
 void suspend_begin(struct node *node)
 {
     struct suspension *suspension = &node->suspension;
@@ -116,6 +127,7 @@ void suspend_begin(struct node *node)
              "no majority of the voting hosts can be reached: the tasks here pause until a "
              "majority can be reached");
     tell_tasks(node);
+    limit_inquiries(node);
     accept_bare_links(node, true);
     probe_and_wait(node);
 }
