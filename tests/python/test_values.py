@@ -120,6 +120,11 @@ def test_kept_results_are_references(box):
         "(3, True, True) (3, True, True) [50000, 1]"]
 
 
+def await_start(*names):
+    """A call that is let go before it starts is short, so its worker gets a backlog."""
+    wait_until(lambda: all(map(os.path.exists, names)), "the held calls run")
+
+
 def test_a_value_is_used_before_the_next_is_made(vm):
     def order():
         names = work.text_of("order").split()
@@ -133,6 +138,7 @@ def test_a_value_is_used_before_the_next_is_made(vm):
         zs = [ex.submit(work.noted_block, f"z{i}", xs.pop(0), ys.pop(0)) for i in range(3)]
         ends = [ex.submit(work.note, f"end{i}", zs.pop(0)) for i in range(3)]
         ex._loop.wait_until(lambda: True)
+        await_start("a", "b")
         vm.write("go", "")
         assert [end.result(60) for end in ends] == [1] * 3
         assert order() == "x0 y0 z0 end0 x1 y1 z1 end1 x2 y2 z2 end2"
@@ -143,6 +149,7 @@ def test_a_value_is_used_before_the_next_is_made(vm):
         ex.submit(work.note, "end0", xs[0])
         ex.submit(work.note, "later", 0)
         ex._loop.wait_until(lambda: True)
+        await_start("c")
         vm.write("go on", "")
     assert order() == "x0 x1 end0 later"
 
@@ -152,13 +159,14 @@ def test_a_host_gets_a_branch_of_a_tree_but_only_one_link_of_a_chain(vm):
         """The slow host makes the first leaf, and is then held. The other one does the rest."""
         slow, fast = (ex.options(host=host) for host in ("h0", "h0-1"))
         fast.submit(work.hold, f"{name} held", f"{name} fast")
-        leaves = [slow.submit(work.block, "first", until=f"{name} go")]
+        leaves = [slow.submit(work.block, f"{name} first", until=f"{name} go")]
         holder = slow.submit(lambda _: work.hold(f"{name} slow", f"{name} end"), leaves[0])
         leaves += [ex.submit(work.noted_block, number) for number in range(1, 8)]
         ex.submit(work.note, "other", 0)
         total = ex.submit(len, join(ex, leaves))
         del leaves
         ex._loop.wait_until(lambda: True)
+        await_start(f"{name} first", f"{name} held")
         vm.write(f"{name} go", "")
         wait_until(lambda: os.path.exists(f"{name} slow"), "the first leaf is made")
         vm.write(f"{name} fast", "")
