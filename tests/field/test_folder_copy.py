@@ -154,6 +154,8 @@ def test_a_copy_holds_the_users_bytes_of_a_program(vm, folder, run_path):
     assert done.out == "7 a\n7\n" + vm.sh("cksum sim").out
     if folder == ".":
         assert vm.sh(f"{RUN} './rebuild {{}}; ./sim; echo $?' ::: 1 2").out == "1\n2\n"
+        vm.write(".pvmignore", "libk.so\n")
+        assert vm.sh(f"{RUN} './rebuild {{}}; ./sim; echo $?' ::: 3 4").out == "3\n4\n"
 
 
 PARTS = ["a", "b", "ab", "a b", "x.h5", "#c", "!d", "e "]

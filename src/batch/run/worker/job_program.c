@@ -128,13 +128,18 @@ static bool is_script_of_copy(struct workplace *place, const struct program *des
            access(scratch_path(&place->scratch, SCRATCH_LOCK, lock), X_OK) == 0;
 }
 
-/* Returns the user's path of a library, if the copy of the folder has that file; else NULL. */
-static const char *library_in_copy(const struct workplace *place,
-                                   const struct program_file *library)
+/* Returns the user's path of a library, if that lies in the run's folder; else NULL. */
+static const char *library_in_folder(const struct workplace *place,
+                                     const struct program_file *library)
 {
-    const char *folder = place->folders.text, *path = strstr(library->source, folder);
-    const char *name = path ? path + strlen(folder) : "";
-    return *name == '/' && folder_copy_has_file(&place->copy, name) ? path : NULL;
+    const char *path = strstr(library->source, place->folders.text);
+    return path && path[strlen(place->folders.text)] == '/' ? path : NULL;
+}
+
+static bool is_library_in_copy(const struct workplace *place, const struct program_file *library)
+{
+    const char *path = library_in_folder(place, library);
+    return path && folder_copy_has_file(&place->copy, path + strlen(place->folders.text));
 }
 
 /* Writes and returns the path of file |index| as it came, for the cache's program |path|. */
@@ -145,28 +150,31 @@ static const char *original_of(const char *path, size_t index, char original[PAT
     return original;
 }
 
-/* Lets the user's own bytes of a program find its libraries: those of the copy there, since a job
- * may build them anew, and the others by links into the cache. */
+/* Lets the user's own bytes of a program find its libraries. Their places in the copy come first,
+ * also where the copy lacks the file, since a job may build it. Then come links into the cache. */
 static void lead_to_libraries(struct workplace *place, const struct program *described,
                               const char *path, struct strbuf *folders)
 {
-    char link[PATH_BYTES], original[PATH_BYTES];
+    char link[PATH_BYTES] = "", name[PATH_BYTES];
     struct map named = {0};
     for (size_t i = 1; i < described->count; i++) {
-        const char *found = library_in_copy(place, &described->files[i]);
-        if (!found) {
-            str_format(original, sizeof(original), "lib/%s",
-                       program_last_name(described->files[i].name));
-            found = scratch_path(&place->scratch, original, link);
-            make_parents(link);
-            unlink(link);
-            (void)!symlink(original_of(path, i, original), link);
-        }
-        str_format(original, sizeof(original), "%.*s", (int)(program_last_name(found) - found - 1),
-                   found);
-        if (set_add(&named, path_key(original)))
-            text_addf(folders, "%s%s", folders->length > 0 ? ":" : "", original);
+        const struct program_file *library = &described->files[i];
+        const char *found = library_in_folder(place, library);
+        if (found)
+            str_format(name, sizeof(name), "%.*s", (int)(program_last_name(found) - found - 1),
+                       found);
+        if (found && set_add(&named, path_key(name)))
+            text_addf(folders, "%s%s", folders->length > 0 ? ":" : "", name);
+        if (is_library_in_copy(place, library))
+            continue;
+        str_format(name, sizeof(name), "lib/%s", program_last_name(library->name));
+        make_parents(scratch_path(&place->scratch, name, link));
+        unlink(link);
+        (void)!symlink(original_of(path, i, name), link);
     }
+    if (*link)
+        text_addf(folders, "%s%s", folders->length > 0 ? ":" : "",
+                  scratch_path(&place->scratch, "lib", link));
     map_fini(&named);
 }
 
@@ -182,7 +190,7 @@ static bool put_program(struct job_program *program, struct workplace *place,
     if (!place->copy.scratch || described->count == 1)
         return folder_copy_put_program(&place->copy, path, name, &place->problem);
     for (size_t i = 1; i < described->count && !may_build; i++)
-        if (place->has_folder || !library_in_copy(place, &described->files[i]))
+        if (place->has_folder || !is_library_in_copy(place, &described->files[i]))
             return false;
     if (!folder_copy_put_program(&place->copy, original_of(path, 0, original), name,
                                  &place->problem))
