@@ -58,6 +58,32 @@ def test_an_open_file_is_left_alone(vm, mode):
     assert "removed db-wal on north, but it stays" in done.err
 
 
+LATE_WRITER = """
+    #define _GNU_SOURCE
+    #include <dlfcn.h>
+    #include <stdio.h>
+    #include <stdlib.h>
+    int CALL(long a, long b, long c, long d, long e)
+    {
+        if (remove("../trigger") == 0 && system("echo late >>log") != 0)
+            abort();
+        return ((int (*)())dlsym(RTLD_NEXT, __func__))(a, b, c, d, e);
+    }
+"""
+
+
+@pytest.mark.parametrize("call, place", [("fsync", "log"), ("linkat", "changed/log")])
+def test_a_line_written_during_the_return_is_not_put_away_in_silence(vm, call, place):
+    vm.write("../late.c", LATE_WRITER)
+    vm.sh(f"cc -shared -fPIC -DCALL={call} -o ../late.so ../late.c")
+    vm.sh("echo old >log; pvm add north")
+    done = vm.sh(f": >../trigger; LD_PRELOAD=~/late.so {RUN} --no-env 'echo {{}} >>log' ::: new")
+    other, = re.findall(r"job 1 wrote log on north.* (?:stored as|is now) (\S+)", done.err)
+    ours, theirs = ("log", other) if place == "log" else (other, "log")
+    assert ours.endswith(place) and vm.read(ours) == "old\nlate\n"
+    assert vm.read(theirs) == "old\nnew\n"
+
+
 def test_no_old_file_moves_if_the_new_ones_do_not_fit(vm):
     vm.sh("echo old | tee a >b; pvm add north")
     done = vm.sh(f"trap '' XFSZ; ulimit -f 40; {RUN} 'echo new >a; rm b; seq {{}} >z' ::: 10000",

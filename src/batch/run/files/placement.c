@@ -79,7 +79,8 @@ static bool remove_torn(struct unpacking *unpacking, const char *path)
            lstat(path, &status) == 0 && file_ctime_ns(&status) / NS_PER_US < unpacking->began_us &&
            !keyset_has(&stored, inode_key(&status)) &&
            file_receiver_is_torn(&unpacking->receiver, path) &&
-           move_ours(unpacking, &(struct replacement){.kind = REPLACED_CHANGED, .path = path}) == 0;
+           move_ours(unpacking, &(struct replacement){.kind = REPLACED_CHANGED, path, &status}) ==
+               0;
 }
 
 /* Gives the first TOLD_MAX warnings that |count| counts. Each begins with the job and its file. */
@@ -154,15 +155,16 @@ static int replace_ours(struct unpacking *unpacking, enum replaced_kind kind)
 {
     static uint64_t beside_count, unseen_count;
     const struct file_receiver *receiver = &unpacking->receiver;
-    struct replacement replacement = {.kind = kind, receiver->path.text, receiver->draft.text};
+    struct replacement replacement = {
+        .kind = kind, receiver->path.text, &unpacking->ours, receiver->draft.text};
     if (move_ours(unpacking, &replacement) < 0)
         return errno == EBUSY ? store_beside(unpacking, SIDELINE_OPEN) : -1;
     if (kind == REPLACED_GROWN)
         return 0;
     words_add(&unpacking->to->syncs->paths, replacement.kept);
-    if (!str_has_prefix(replacement.kept, IGNORE_REPLACED))
+    if (replacement.is_touched || !str_has_prefix(replacement.kept, IGNORE_REPLACED))
         warn_of_file(unpacking, &beside_count, "; %s is now %s",
-                     kind == REPLACED_BESIDE
+                     replacement.is_touched || kind == REPLACED_BESIDE
                          ? "what you, an earlier attempt or another job had written under that name"
                          : "the old file",
                      replacement.kept);
@@ -451,6 +453,7 @@ static int store_contested(struct unpacking *unpacking, bool is_taken)
         if (status == 0 && is_taken)
             status = move_ours(unpacking, &(struct replacement){.kind = kind_of_ours(unpacking),
                                                                 copy.path.text,
+                                                                &unpacking->ours,
                                                                 copy.draft.text});
         else if (status == 0)
             status = file_receiver_offer(&copy, copy.path.text);
@@ -526,9 +529,9 @@ void placement_remove(struct unpacking *unpacking)
 {
     static uint64_t count;
     const struct file_note *note = &unpacking->receiver.note;
-    struct replacement removal = {.kind = REPLACED_REMOVED, .path = note->name.text};
-    const char *cause = NULL;
     struct stat ours;
+    struct replacement removal = {.kind = REPLACED_REMOVED, note->name.text, &ours};
+    const char *cause = NULL;
     if (!result_is_success(&unpacking->job->result) || *removal.path == '/' ||
         lstat(removal.path, &ours) < 0)
         return;
@@ -603,7 +606,7 @@ bool placement_find(struct unpacking *unpacking, char path[PATH_BYTES])
     unpacking->is_diverted = unpacking->to->is_superseded ||
                              (diverted->length > 0 && str_has_prefix(name, diverted->text));
     if (unpacking->to->is_superseded) {
-        struct replacement attempt = {unpacking->to->detached_us, REPLACED_ATTEMPT, .path = name};
+        struct replacement attempt = {REPLACED_ATTEMPT, name, .run_us = unpacking->to->detached_us};
         const bool is_kept = !S_ISDIR(note->mode) &&
                              (note->role == FILE_NEW || note->role == FILE_NAMED) &&
                              !note->is_in_place && replaced_choose_name(&attempt) == 0;

@@ -56,6 +56,14 @@ static bool is_open(const char *path, const struct stat *status)
     return false;
 }
 
+/* A copy on another disk is another file, and tells nothing. */
+static bool has_changed(const struct stat *seen, const char *path)
+{
+    struct stat status;
+    return lstat(path, &status) == 0 && status.st_dev == seen->st_dev &&
+           file_stamp(&status) != file_stamp(seen);
+}
+
 /* Writes and returns the beginning of the new names of |kind|, and makes the folders for them. The
  * run's folder is held as long as this process lives, so that no other run removes it. */
 static const char *prepare_place(uint64_t run_us, enum replaced_kind kind, char prefix[PATH_BYTES])
@@ -125,7 +133,7 @@ int replaced_move(struct replacement *replacement)
         return -1;
     if (S_ISDIR(status.st_mode) && !replacement->draft)
         return rmdir(replacement->path);
-    if (is_open(replacement->path, &status)) {
+    if (is_open(replacement->path, &status) || has_changed(replacement->seen, replacement->path)) {
         errno = EBUSY;
         return -1;
     }
@@ -133,7 +141,12 @@ int replaced_move(struct replacement *replacement)
         keep_file(replacement, replacement->kind, &status) < 0 &&
         (!replacement->draft || keep_file(replacement, REPLACED_BESIDE, &status) < 0))
         return -1;
-    return replacement->draft ? rename(replacement->draft, replacement->path) : 0;
+    if (replacement->draft && rename(replacement->draft, replacement->path) < 0)
+        return -1;
+    replacement->is_touched = *replacement->kept && S_ISREG(status.st_mode) &&
+                              (open_file_is_written(replacement->kept) ||
+                               has_changed(replacement->seen, replacement->kept));
+    return 0;
 }
 
 int replaced_keep_copy(const char *path)

@@ -29,15 +29,17 @@ enum replaced_kind {
 };
 
 struct replacement {
-    uint64_t run_us; /* the start of the run since 1970; 0 = this process is the run */
     enum replaced_kind kind;
     const char *path;
-    const char *draft;     /* gets the name, and must be on the disk already; NULL = none does */
-    char kept[PATH_BYTES]; /* is set to the new name of the old file */
+    const struct stat *seen; /* the old file, as the caller has judged it */
+    const char *draft;       /* gets the name, and must be on the disk already; NULL = none does */
+    uint64_t run_us;         /* the start of the run since 1970; 0 = this process is the run */
+    char kept[PATH_BYTES];   /* is set to the new name of the old file */
+    bool is_touched;         /* is set if a writer has opened that file in the last moment */
 };
 
 /* A folder is only removed, if it is empty. Returns 0, or -1 with errno and the old file in its
- * place. EBUSY means that a process of this computer has the file open. */
+ * place. EBUSY means that a process of this computer has the file open, or has just written it. */
 int replaced_move(struct replacement *replacement);
 /* Only sets |kept| to a free name, and makes its folders. 0, or -1 with errno. */
 int replaced_choose_name(struct replacement *replacement);
