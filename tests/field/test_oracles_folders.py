@@ -63,6 +63,8 @@ FULL_HERE = REFUSED.but(setting=dict(way_out=None, hazard="full here"), said=COP
                         events=ran("k1", "north"))
 FETCHED = PLAIN.but(setting=dict(hazard="full here", way="detached"), said=PLAIN.said + NO_ROOM,
                     events=PLAIN.events + [Event("refused", "255", HERE)])
+NO_LOG = REFUSED.but(setting=dict(way_out=None, hazard="full here", way="detached"),
+                     said="cannot write run.log: No space left on device")
 TIGHT = PLAIN.but(setting=dict(hazard="tight host"),
                   said=PLAIN.said + "north: ..., so it runs only 2 jobs at a time\n")
 CLEANED = PLAIN.but(setting=dict(hazard="cleaner"),
@@ -86,7 +88,7 @@ OWN_FAILS = PLAIN.but(
     BEFORE, status=1, out=["k2 v2"], owns={"north": (["thesis"], {})},
     said=OWN_FOLDER + "job 1 failed on north (exit status 1): ./job.sh k1\n")
 
-RIGHT = {"a plain run": PLAIN, "a refusal": REFUSED, "a full host": FULL_HOST,
+RIGHT = {"a plain run": PLAIN, "a refusal": REFUSED, "a full host": FULL_HOST, "no log": NO_LOG,
          "a full disk here": FULL_HERE, "a later fetch": FETCHED, "little room": TIGHT,
          "a cleaner": CLEANED, "a cancel": CANCELLED, "open files": OPEN, "a venv": VENV,
          "a failure in a stale folder": OWN_FAILS}

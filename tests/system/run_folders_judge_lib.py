@@ -11,7 +11,7 @@ exception for one host excuses only the jobs of that host."""
 import collections
 import re
 
-from run_folders_lib import COMMON, FOLDER, REPLACED, TABLE, TMPFS_HOST, differences, key_of
+from run_folders_lib import COMMON, FOLDER, LOG, REPLACED, TABLE, TMPFS_HOST, differences, key_of
 
 BESIDE = r"\.(?:job|failed|earlier)\d+(?:-\d+)?"
 KEPT = re.escape(REPLACED) + r"/(?:[^/]+/(?:changed|removed)/)?"
@@ -343,14 +343,17 @@ def judge_failed_jobs(trial):
 
 
 def judge_refusal(trial):
+    if trial.got.out or trial.places or trial.got.tree != trial.before:
+        raise Wrong("an unexpected failure, or a run that is refused has done something")
+    if trial.case.hazard == "full here":
+        trial.expect(f"cannot write {LOG}: No space", "a failure with another message")
+        return {"failed: no room for the log of a detached run"}
     refusals = {host: find_refusal(trial.case, host) for host in trial.case.hosts}
     if not all(refusals.values()):
         raise Wrong("an unexpected failure")
     for host, (_, message) in refusals.items():
         trial.expect(f"{host} gets no jobs: {message}", "a failure with another message")
     trial.expect("no host can run the jobs", "a failure with another message")
-    if trial.places or trial.got.out or trial.got.tree != trial.before:
-        raise Wrong("a run that is refused has done something")
     return {"failed: " + cause for cause, _ in refusals.values()}
 
 
