@@ -238,6 +238,32 @@ def test_team(tmp_path, change, is_right):
     assert accepts(load("system/team_losses").Run.check, run) == is_right
 
 
+MEMBERS = "seat 0 index 0 pid 7 version 3\nseat 1 index 1 pid 8 version 3\n"
+WRONG_ENDS = dict(lost_line={"out": MEMBERS}, repeated_line={"out": MEMBERS + "{0}\n{0}\n"},
+                  longer_value={"out": MEMBERS + "{0}0\n"}, crash={"status": CRASH},
+                  unexpected_error={"status": 1}, from_the_beginning={"err": "no checkpoint yet"},
+                  older_checkpoint={"err": "resumes from commit 2 in saved"})
+
+
+def end_of_a_restart(change):
+    result = load("system/seats_lib").result_of(2)
+    return pvmtest.Outcome(change.get("status", 0),
+                           change.get("out", MEMBERS + "{0}\n").format(result),
+                           change.get("err", "resumes from commit 3 in saved"))
+
+
+@planted(**WRONG_ENDS, stale_member={"out": MEMBERS.replace("3", "2", 1) + "{0}\n"},
+         one_member_twice={"out": MEMBERS.replace("1", "0") + "{0}\n"})
+def test_restart_from_a_checkpoint(change, is_right):
+    judge_restart = load("system/checkpoints").judge_restart
+    assert accepts(judge_restart, end_of_a_restart(change), 3, 2) == is_right
+
+
+@planted(**WRONG_ENDS)
+def test_checkpoint_after_a_power_cut(change, is_right):
+    assert load("system/checkpoints").has_gone_on(end_of_a_restart(change), 3) == is_right
+
+
 @planted(lost_line={"text": "0 0\n2 7\n"}, repeated_line={"text": "0 0\n1 1\n1 1\n2 7\n"},
          stale={"text": "0 0\n1 1\n2 1\n"})
 def test_farm(tmp_path, change, is_right):

@@ -22,11 +22,24 @@ WRAPPED = "sh", "-c", "./seats; s=$?; echo wrapper has $s; exit $s"
 SAMPLE = pathlib.Path(__file__).resolve().parent / "stored/f62fb806/pvm.checkpoint"
 
 
+def has_result(ended, size):
+    return ended.status == 0 and re.findall("result .*", ended.out) == [result_of(size)]
+
+
+def judge_restart(ended, version, size):
+    assert has_result(ended, size) and "resumes from commit %d in" % version in ended.err, ended
+    assert sorted(re.findall(r"seat (\d+) .* version (\d+)", ended.out)) == [
+        (str(seat), str(version)) for seat in range(size)], ended
+
+
+def has_gone_on(ended, told):
+    """After a power cut. |told| is the version that pvm had called stored before it, or 0."""
+    found = re.search(r"resumes from commit (\d+)|has succeeded", ended.err)
+    return has_result(ended, 2) and (int(found[1] or told) if found else 0) >= told
+
+
 def expect_restart(site, words, version, size):
-    ended = site.pvm(*words)
-    assert "resumes from commit %d in" % version in ended.err, ended
-    assert ended.out.count(" version %d\n" % version) == size, ended
-    assert result_of(size) in ended.out, ended
+    judge_restart(site.pvm(*words), version, size)
 
 
 def signals(tap, site):
@@ -46,7 +59,7 @@ def signals(tap, site):
         expect_restart(site, JOB, 3, 2)
         ended = site.pvm(*JOB)
         assert "has succeeded, so this job starts from the beginning" in ended.err, ended
-        assert result_of(2) in ended.out and not saved.exists(), ended
+        assert has_result(ended, 2) and not saved.exists(), ended
     with tap.story("a warning stores a version, also through a recovery; wrappers and the job go "
                    "on, and the finished job leaves no checkpoint"):
         job = site.start(*JOB[:-1], *WRAPPED, GATE="wait")
@@ -57,7 +70,7 @@ def signals(tap, site):
         pvmtest.wait_until(saved.exists, "it is stored")
         site.open_gate()
         ended = job.end()
-        assert ended.status == 0 and "commit 3 is stored" in ended.err, ended
+        assert has_result(ended, 2) and "commit 3 is stored" in ended.err, ended
         assert "signal 10" not in ended.err and ended.out.count("wrapper has 0") == 2, ended
         assert "the same command resumes" not in ended.err and not saved.exists(), ended
     for command in JOB[-1:], WRAPPED:
@@ -79,7 +92,8 @@ def signals(tap, site):
         for pid in job.pids.values():
             pvmtest.end_pid(pid, signal.SIGTERM)
         ended = job.end()
-        assert ended.status and "ended by signal 15" in ended.err and saved.exists(), ended
+        assert ended.status == 128 + signal.SIGTERM and saved.exists(), ended
+        assert "ended by signal 15" in ended.err, ended
     saved.unlink()
     with tap.story("a disk that takes nothing is named, and the job goes on"):
         job = site.start(*JOB, GATE="wait")
@@ -91,7 +105,7 @@ def signals(tap, site):
             errors += (line := job.process.stderr.readline())
             assert line, errors
         site.open_gate()
-        assert result_of(2) in job.end().out
+        assert has_result(ended := job.end(), 2), ended
 
 
 def refusals(tap, site, saved):
@@ -217,9 +231,7 @@ def power_cuts(tap, site, count, draw):
                 tried.add(key)
                 recording.restore(state)
                 ended = site.machine.run([*untraced, site.machine.build.pvm, *words])
-                found = re.search(r"resumes from commit (\d+)|has succeeded", ended.err)
-                if ended.status or result_of(2) not in ended.out or (
-                        is_told and not (found and int(found[1] or told) >= told)):
+                if not has_gone_on(ended, told if is_told else 0):
                     return "after step %d: %s" % (point, ended)
             if len(tried) == count:
                 break
@@ -321,4 +333,5 @@ def main():
     return tap.done()
 
 
-sys.exit(main())
+if __name__ == "__main__":
+    sys.exit(main())
