@@ -5,6 +5,7 @@
 #include "base/str.h"
 #include "console/common/inquire.h"
 #include "console/common/out.h"
+#include "publish/host_table.h"
 #include "settings/settings.h"
 
 #include "pvm3.h"
@@ -69,11 +70,8 @@ static const char *variable_for_nodes(void)
 
 static bool has_nodes(void)
 {
-    struct pvmhostinfo *hosts;
-    int count = 0;
-    pvm_config(&count, NULL, &hosts);
-    for (int i = 0; i < count; i++)
-        if (strstr(hosts[i].hi_arch, "MPP"))
+    HOST_TABLE_EACH(host)
+        if (strstr(host->hi_arch, "MPP"))
             return true;
     return false;
 }

@@ -3,6 +3,7 @@
 #include "console/edit/complete.h"
 
 #include "console/commands/cmds.h"
+#include "publish/host_table.h"
 #include "publish/viewer.h"
 #include "console/commands/daemon_options.h"
 #include "console/common/usage.h"
@@ -32,20 +33,16 @@ static void offer_commands(struct candidates *candidates)
 
 static void offer_aliases(const struct console *console, struct candidates *candidates)
 {
-    LIST_EACH(node, next, &console->aliases.list)
-        candidates_offer(candidates, LIST_ENTRY(node, struct alias, link)->name);
+    LIST_EACH_ENTRY(struct alias, alias, &console->aliases.list, link)
+        candidates_offer(candidates, alias->name);
 }
 
 static void offer_hosts(struct candidates *candidates, bool with_archs)
 {
-    struct pvmhostinfo *hosts;
-    int count;
-    if (pvm_config(&count, NULL, &hosts) < 0)
-        return;
-    for (int i = 0; i < count; i++) {
-        candidates_offer(candidates, hosts[i].hi_name);
+    HOST_TABLE_EACH(host) {
+        candidates_offer(candidates, host->hi_name);
         if (with_archs)
-            candidates_offer(candidates, hosts[i].hi_arch);
+            candidates_offer(candidates, host->hi_arch);
     }
 }
 

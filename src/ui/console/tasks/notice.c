@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "console/tasks/ends.h"
+#include "publish/host_table.h"
 #include "wire/tid.h"
 #include "console/tasks/events.h"
 
@@ -54,14 +55,9 @@ static void host_learn(struct console *console, const struct pvmhostinfo *info)
 
 void notice_hosts_known(struct console *console)
 {
-    struct pvmhostinfo *hosts;
-    int count;
-    if (pvm_config(&count, NULL, &hosts) < 0)
-        return;
-    for (int i = 0; i < count; i++) {
-        if (!host_find(console, hosts[i].hi_tid))
-            host_learn(console, &hosts[i]);
-    }
+    HOST_TABLE_EACH(host)
+        if (!host_find(console, host->hi_tid))
+            host_learn(console, host);
 }
 
 void notice_host_deleted(struct console *console, const char *name)
@@ -103,19 +99,15 @@ void notice_fini(struct console *console)
 /* Announces new hosts (CON-4). It finds them in the host table and ignores the message's list. */
 static void hosts_added(struct console *console)
 {
-    struct pvmhostinfo *hosts;
-    int count;
     int news = 0;
     struct strbuf rows = {0};
-    if (pvm_config(&count, NULL, &hosts) < 0)
-        return;
-    for (int i = 0; i < count; i++) {
-        if (host_find(console, hosts[i].hi_tid))
+    HOST_TABLE_EACH(host) {
+        if (host_find(console, host->hi_tid))
             continue;
         news++;
-        strbuf_addf(&rows, "%24s %8x %8s%8d\n", hosts[i].hi_name, (unsigned)hosts[i].hi_tid,
-                    hosts[i].hi_arch, hosts[i].hi_speed);
-        host_learn(console, &hosts[i]);
+        strbuf_addf(&rows, "%24s %8x %8s%8d\n", host->hi_name, (unsigned)host->hi_tid,
+                    host->hi_arch, host->hi_speed);
+        host_learn(console, host);
     }
     if (news > 0) {
         console_announce(console, "", 0); /* takes the typed line off the screen */
