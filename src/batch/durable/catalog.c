@@ -96,6 +96,14 @@ static enum catalog_effect apply_stamp(struct catalog *catalog, struct journal_r
     return CATALOG_APPLIED;
 }
 
+/* Appends |word| with a NUL. */
+static enum catalog_effect add_word(struct strbuf *list, struct rd word)
+{
+    strbuf_add(list, (const char *)word.at, rd_left(&word));
+    strbuf_add(list, "", 1);
+    return list->failed ? CATALOG_NO_MEMORY : CATALOG_APPLIED;
+}
+
 static enum catalog_effect apply_holder(struct catalog *catalog, struct rd name)
 {
     struct strbuf *holders = &catalog->holders;
@@ -103,16 +111,7 @@ static enum catalog_effect apply_holder(struct catalog *catalog, struct rd name)
         if (strlen(holders->text + at) == rd_left(&name) &&
             memcmp(holders->text + at, name.at, rd_left(&name)) == 0)
             return CATALOG_IGNORED;
-    strbuf_add(holders, (const char *)name.at, rd_left(&name));
-    strbuf_add(holders, "", 1);
-    return holders->failed ? CATALOG_NO_MEMORY : CATALOG_APPLIED;
-}
-
-static enum catalog_effect apply_limits(struct catalog *catalog, struct rd text)
-{
-    strbuf_add(&catalog->limits, (const char *)text.at, rd_left(&text));
-    strbuf_add(&catalog->limits, "", 1);
-    return catalog->limits.failed ? CATALOG_NO_MEMORY : CATALOG_APPLIED;
+    return add_word(holders, name);
 }
 
 static enum catalog_effect apply_after(struct catalog *catalog, struct journal_record record)
@@ -299,7 +298,7 @@ enum catalog_effect catalog_apply(struct catalog *catalog, const struct journal_
     case JOURNAL_HOLDER:
         return apply_holder(catalog, record->body);
     case JOURNAL_LIMITS:
-        return apply_limits(catalog, record->body);
+        return add_word(&catalog->limits, record->body);
     case JOURNAL_AFTER:
         return apply_after(catalog, *record);
     case JOURNAL_JOBS:

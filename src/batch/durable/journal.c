@@ -85,7 +85,7 @@ bool journal_is_torn(struct rd in, uint64_t offset)
     const size_t end = length > JOURNAL_BODY_BYTES_MAX ? 1 : length + JOURNAL_FRAME_BYTES;
     for (size_t at = 0, part; at < end && at < size; at += part) {
         part = SECTOR_BYTES - (offset + at) % SECTOR_BYTES;
-        part = part < size - at ? part : size - at;
+        part = MIN_OF(part, size - at);
         /* Any record may begin with a few zeros. */
         if ((at > 0 || part >= LENGTH_AND_TYPE_BYTES) && memcmp(bytes + at, zeros, part) == 0)
             return true;
@@ -97,6 +97,11 @@ void journal_put_text(struct wr *out, const void *bytes, size_t length)
 {
     wr_u32(out, (uint32_t)length);
     wr_bytes(out, bytes, length);
+}
+
+void journal_put_string(struct wr *out, const char *text)
+{
+    journal_put_text(out, text, strlen(text));
 }
 
 struct rd journal_read_text(struct rd *in)
@@ -118,7 +123,7 @@ void journal_put_term(struct wr *out, uint64_t id, uint64_t count, const char *h
 {
     struct wr body = {0};
     wr_u64(&body, count);
-    journal_put_text(&body, host, strlen(host));
+    journal_put_string(&body, host);
     wr_u64(&body, begin_us);
     journal_put_written(out, JOURNAL_TERM, id, &body);
 }

@@ -87,6 +87,7 @@ bool journal_is_torn(struct rd in, uint64_t offset);
 
 /* A text is its length (4) and its bytes. */
 void journal_put_text(struct wr *out, const void *bytes, size_t length);
+void journal_put_string(struct wr *out, const char *text);
 struct rd journal_read_text(struct rd *in);
 /* Reads a text into a string, cut to fit. */
 void journal_read_string(struct rd *in, char *text, size_t size_bytes);

@@ -25,13 +25,10 @@ void leader_wrote(struct leader *leader, uint64_t length, bool is_disk_full)
 
 int leader_appended(struct leader *leader, int32_t tid, uint64_t length)
 {
-    uint64_t *awaited = map_get(&leader->appenders, (uint64_t)tid);
+    uint64_t *awaited = map_make(&leader->appenders, (uint64_t)tid, sizeof(*awaited));
+
     if (!awaited)
-        awaited = mem_alloc(sizeof(*awaited));
-    if (!awaited || map_put(&leader->appenders, (uint64_t)tid, awaited) < 0) {
-        mem_free(awaited);
         return -1;
-    }
     *awaited = length;
     return 0;
 }

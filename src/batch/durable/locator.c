@@ -8,16 +8,20 @@
 
 void locator_put(struct wr *out, const struct locator *locator)
 {
-    const char *const texts[] = {locator->name,   locator->command,    locator->machine,
-                                 locator->origin, locator->holders[0], locator->holders[1]};
-    const uint64_t numbers[] = {locator->term,   locator->total,   locator->done,
-                                locator->failed, locator->results, locator->fetched};
     struct wr body = {0};
-    for (size_t i = 0; i < ARRAY_LEN(texts); i++)
-        journal_put_text(&body, texts[i], strlen(texts[i]));
+    journal_put_string(&body, locator->name);
+    journal_put_string(&body, locator->command);
+    journal_put_string(&body, locator->machine);
+    journal_put_string(&body, locator->origin);
+    journal_put_string(&body, locator->holders[0]);
+    journal_put_string(&body, locator->holders[1]);
     journal_put_text(&body, locator->hosts.text, locator->hosts.length);
-    for (size_t i = 0; i < ARRAY_LEN(numbers); i++)
-        wr_u64(&body, numbers[i]);
+    wr_u64(&body, locator->term);
+    wr_u64(&body, locator->total);
+    wr_u64(&body, locator->done);
+    wr_u64(&body, locator->failed);
+    wr_u64(&body, locator->results);
+    wr_u64(&body, locator->fetched);
     wr_u8(&body, locator->is_paused);
     wr_u8(&body, locator->is_stopped);
     wr_u8(&body, (uint8_t)locator->end);
@@ -35,8 +39,6 @@ static uint8_t end_by_counts(const struct locator *locator)
 
 bool locator_read(struct rd in, struct locator *locator)
 {
-    uint64_t *const numbers[] = {&locator->term,   &locator->total,   &locator->done,
-                                 &locator->failed, &locator->results, &locator->fetched};
     struct journal_record record;
     *locator = (struct locator){0};
     if (journal_read_header(&in) != JOURNAL_VERSION ||
@@ -52,8 +54,12 @@ bool locator_read(struct rd in, struct locator *locator)
     journal_read_string(body, locator->holders[1], sizeof(locator->holders[1]));
     const struct rd hosts = journal_read_text(body);
     strbuf_add(&locator->hosts, (const char *)hosts.at, rd_left(&hosts));
-    for (size_t i = 0; i < ARRAY_LEN(numbers); i++)
-        *numbers[i] = rd_u64(body);
+    locator->term = rd_u64(body);
+    locator->total = rd_u64(body);
+    locator->done = rd_u64(body);
+    locator->failed = rd_u64(body);
+    locator->results = rd_u64(body);
+    locator->fetched = rd_u64(body);
     locator->is_paused = rd_u8(body);
     locator->is_stopped = rd_u8(body);
     const uint8_t end = rd_left(body) > 0 ? rd_u8(body) : end_by_counts(locator);

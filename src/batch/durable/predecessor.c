@@ -13,7 +13,7 @@ void predecessor_put(struct wr *out, const struct predecessor *predecessor)
     struct wr body = {0};
     wr_u8(&body, (uint8_t)predecessor->state);
     wr_u8(&body, predecessor->takes_any);
-    journal_put_text(&body, predecessor->name, strlen(predecessor->name));
+    journal_put_string(&body, predecessor->name);
     journal_put_written(out, JOURNAL_AFTER, predecessor->id, &body);
 }
 

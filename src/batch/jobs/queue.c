@@ -308,11 +308,10 @@ size_t pvmjobs_running(const struct pvmjobs *queue, struct pvmjobs_start *jobs, 
     size_t count = 0;
     for (size_t i = 0; i < queue->workers.count; i++) {
         const struct worker *worker = queue->workers.entries[i].value;
-        const struct list *list = &worker->running;
-        for (struct list *at = list->next; at != list && count < capacity; at = at->next) {
-            const struct job *job = LIST_ENTRY(at, struct job, link);
-            jobs[count++] = (struct pvmjobs_start){job->status.job.id, worker->id, job->start_us};
-        }
+        LIST_EACH_ENTRY(struct job, job, &worker->running, link)
+            if (count < capacity)
+                jobs[count++] = (struct pvmjobs_start){job->status.job.id, worker->id,
+                                                       job->start_us};
     }
     return count;
 }

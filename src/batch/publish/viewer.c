@@ -53,14 +53,14 @@ static char *mailbox_of(const struct viewer *viewer)
 
 static struct watched *add_watched(struct viewer *viewer)
 {
-    struct seen_run **runs = mem_realloc(viewer->runs,
-                                         (viewer->count + 1) * sizeof(struct seen_run *));
-    struct watched *run = runs ? mem_calloc(1, sizeof(*run)) : NULL;
-    viewer->runs = runs ? runs : viewer->runs;
+    struct watched *run = MEM_GROW(&viewer->runs, &viewer->capacity, viewer->count + 1) == 0
+                              ? mem_calloc(1, sizeof(*run))
+                              : NULL;
+
     if (!run)
         return NULL;
     run->seen = (struct seen_run){.name = run->name, .contact = CONTACT_GONE, .report = no_report};
-    runs[viewer->count++] = &run->seen;
+    viewer->runs[viewer->count++] = &run->seen;
     return run;
 }
 
@@ -81,7 +81,7 @@ static int take_entry(struct viewer *viewer, int index, const struct run_entry *
         run->index = index;
         run->seen.entry = *entry;
         run->seen.tid = entry->tid;
-        const char *host = arena_format(&run->entry_texts, "%s", host_table_name(entry->tid));
+        const char *host = arena_strdup(&run->entry_texts, host_table_name(entry->tid));
         run->seen.host = host ? host : "";
         run->seen.contact = is_foreign ? CONTACT_FOREIGN : CONTACT_ANSWERS;
         run->question = 0;

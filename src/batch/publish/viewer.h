@@ -35,7 +35,7 @@ struct seen_run {
 struct viewer {
     const char *mailbox;    /* NULL = RUNS_MAILBOX */
     struct seen_run **runs; /* in the order in which they were found */
-    size_t count;
+    size_t count, capacity;
     int context;
     uint32_t last_number;
 };
