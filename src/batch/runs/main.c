@@ -144,8 +144,8 @@ static int start_run(char **argv, struct options *options, struct strbuf *error)
         output_close(&output);
         if (waits)
             after_warn_of_program(&plan);
-        const struct rd records = rd_init(predecessors.bytes, predecessors.length);
-        if (launch_run(argv, &plan, &feed, records, &started, &input_error, error) == 0 &&
+        if (launch_run(argv, &plan, &feed, written_reader(&predecessors), &started, &input_error,
+                       error) == 0 &&
             predecessors.length > 0)
             after_update_new(&started); /* a predecessor may have ended during the launch */
     } else if (is_ready && !options->is_dry) {

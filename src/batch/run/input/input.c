@@ -15,6 +15,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -157,15 +158,11 @@ static void shuffle_sources(struct input *input)
 /* True if the two names differ at most in case, and in two neighbouring bytes. */
 static bool is_alike(const char *name, const char *known)
 {
-    size_t length = strlen(name), known_length = strlen(known);
-    for (; *name && tolower((unsigned char)*name) == tolower((unsigned char)*known); known++) {
+    for (; *name && strncasecmp(name, known, 1) == 0; known++)
         name++;
-        length--;
-        known_length--;
-    }
+    size_t length = strlen(name), known_length = strlen(known);
     while (length > 0 && known_length > 0 &&
-           tolower((unsigned char)name[length - 1]) ==
-               tolower((unsigned char)known[known_length - 1])) {
+           strncasecmp(name + length - 1, known + known_length - 1, 1) == 0) {
         length--;
         known_length--;
     }

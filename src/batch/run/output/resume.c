@@ -95,12 +95,13 @@ static void index_line(struct resume *resume, const struct joblog_line *line)
     uint64_t key = joblog_index_key(line->command);
     if (options_have_blocks(resume->options) && !strstr(line->command, BLOCK_MARK))
         key = hash_number(key, line->sent_bytes);
+    const struct joblog_entry entry = joblog_entry_of(key, line->number, line->output_bytes,
+                                                      line->has_failed);
     if (line->lacks_end) {
-        resume->last = joblog_entry_of(key, line->number, line->output_bytes, line->has_failed);
+        resume->last = entry;
         return;
     }
-    joblog_index_add(&resume->index,
-                     joblog_entry_of(key, line->number, line->output_bytes, line->has_failed));
+    joblog_index_add(&resume->index, entry);
     if (line->has_failed && resume->options->retries_failed)
         keep_failure(resume, line, key);
 }
@@ -139,12 +140,8 @@ static void take_line(void *context, const struct joblog_line *line)
 
 static void set_log_number(struct resume *resume, uint64_t number, uint64_t log_number)
 {
-    if (number == log_number)
-        return;
-    uint64_t *kept = allocate(1, sizeof(*kept));
-    *kept = log_number;
-    mem_free(map_get(&resume->log_numbers, number));
-    need_memory(map_put(&resume->log_numbers, number, kept) == 0);
+    if (number != log_number)
+        *(uint64_t *)entry_make(&resume->log_numbers, number, sizeof(log_number)) = log_number;
 }
 
 int resume_log(struct resume *resume, const struct job *job, const char *command)
@@ -238,6 +235,7 @@ static uint64_t key_of(const struct resume *resume, struct binding binding,
                        const struct block *block, uint32_t slot)
 {
     struct strbuf command = {0};
+
     binding.slot = slot;
     template_command(&resume->options->template, &binding, &command);
     add_mark(resume->options, &binding, block, &command);
@@ -405,7 +403,7 @@ static bool has_returned(const struct resume *resume, const char *pattern,
 static void note_missing(struct resume *resume, const char *name)
 {
     if (resume->missing_count++ == 0)
-        str_format(resume->missing_one, sizeof(resume->missing_one), "%s", name);
+        str_copy(resume->missing_one, sizeof(resume->missing_one), name);
 }
 
 /* The user may have taken the files away, so their job does not run again. */

@@ -2,11 +2,15 @@
 /* Reads small files, and names usual places. */
 #include "run/util/file.h"
 
+#include "settings/settings.h"
 #include "system/file.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 enum { READ_BYTES_MAX = 4 << 20 };
 
@@ -46,6 +50,29 @@ static const char *remedy_for_write(int failure)
     if (failure == EFBIG)
         return "see `ulimit -f`";
     return failure == EIO ? "check that disk" : "check the path and its permissions";
+}
+
+int temporary_file(void)
+{
+    char path[PATH_BYTES];
+
+    str_format(path, sizeof(path), "%s/pvm-run.XXXXXX", temporary_folder());
+    const int fd = mkstemp(path);
+    if (fd >= 0) {
+        unlink(path);
+        fcntl(fd, F_SETFD, FD_CLOEXEC);
+    }
+    return fd;
+}
+
+bool machines_folder(char path[PATH_BYTES])
+{
+    struct stat status;
+    const char *tmp = settings_text(SETTING_PVM_TMP);
+
+    str_format(path, PATH_BYTES, "%s/pvm-%lu", tmp ? tmp : "/tmp", (unsigned long)geteuid());
+    return lstat(path, &status) == 0 && S_ISDIR(status.st_mode) && status.st_uid == geteuid() &&
+           !(status.st_mode & (S_IRWXG | S_IRWXO));
 }
 
 int fail_to_write(struct strbuf *error, const char *what)

@@ -14,6 +14,10 @@ int make_parents(const char *path);
 /* Writes the path of |name| among the user's settings for GNU parallel, and returns it. */
 const char *parallel_file(const char *name, char path[PATH_BYTES]);
 const char *temporary_folder(void);
+/* Opens a new file without a name there. */
+int temporary_file(void);
+/* Writes the folder of this user's machines (os/dir.h). False unless it is the user's alone. */
+bool machines_folder(char path[PATH_BYTES]);
 /* Sets |error| from errno, with a remedy. Returns -1. */
 int fail_to_write(struct strbuf *error, const char *what);
 

@@ -28,15 +28,11 @@ static off_t seek(const struct keyset *set, uint64_t key, bool *is_there)
 
 void keyset_add(struct keyset *set, uint64_t key)
 {
-    char path[PATH_BYTES];
     bool is_there = false;
     if (!set->fd) {
-        str_format(path, sizeof(path), "%s/pvm-run.XXXXXX", temporary_folder());
-        const int fd = mkstemp(path);
+        const int fd = temporary_file();
         if (fd < 0)
             return;
-        unlink(path);
-        fcntl(fd, F_SETFD, FD_CLOEXEC);
         set->fd = fd;
     }
     const off_t offset = seek(set, key, &is_there);

@@ -21,14 +21,8 @@ static void chunk_push(struct chunk_list *list, uint32_t chunk)
 
 static int chunk_write(struct spool_file *file, struct spool *spool, const char *bytes)
 {
-    char path[PATH_BYTES];
-    if (file->chunk_count == 0) {
-        str_format(path, sizeof(path), "%s/pvm-run.XXXXXX", temporary_folder());
-        if ((file->fd = mkstemp(path)) < 0)
-            return -1;
-        fcntl(file->fd, F_SETFD, FD_CLOEXEC);
-        unlink(path);
-    }
+    if (file->chunk_count == 0 && (file->fd = temporary_file()) < 0)
+        return -1;
     const uint32_t chunk = file->unused.count ? file->unused.items[--file->unused.count]
                                               : file->chunk_count++;
     chunk_push(&spool->chunks, chunk);

@@ -58,6 +58,17 @@ struct rd text_reader(const struct strbuf *text)
     return rd_init(strbuf_text(text), text->length);
 }
 
+struct rd written_reader(const struct wr *out)
+{
+    need_memory(!out->bad);
+    return rd_init(out->bytes, out->length);
+}
+
+void string_of_rest(char *string, size_t size_bytes, struct rd rd)
+{
+    str_format(string, size_bytes, "%.*s", (int)rd_left(&rd), (const char *)rd.at);
+}
+
 void text_addf(struct strbuf *text, const char *format, ...)
 {
     va_list args;

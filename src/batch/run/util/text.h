@@ -32,6 +32,10 @@ void text_add_rest(struct strbuf *text, struct rd rd);
 void text_addf(struct strbuf *text, const char *format, ...) PRINTF_LIKE(2, 3);
 /* The reader is valid until |text| changes. */
 struct rd text_reader(const struct strbuf *text);
+/* The same for all that was written to |out|, which must have had the memory. */
+struct rd written_reader(const struct wr *out);
+/* Writes the bytes that |rd| has left as a string, cut to fit. */
+void string_of_rest(char *string, size_t size_bytes, struct rd rd);
 /* Keeps the first |length| bytes. */
 void text_cut(struct strbuf *text, size_t length);
 /* Removes the first |length| bytes. */

@@ -7,7 +7,6 @@
 #include "os/cache.h"
 #include "run/files/folder_copy.h"
 #include "run/util/tree.h"
-#include "runs/journal/registry.h"
 #include "settings/places.h"
 #include "system/file.h"
 #include "system/self.h"
@@ -157,27 +156,17 @@ static void visit_temporary(struct sweep *sweep, const char *path, const char *n
         take_scratch(sweep, path);
 }
 
-static void sweep_place(struct sweep *sweep, const struct place *place)
+/* False if the place has no folder |name|. */
+static bool sweep_folder(struct sweep *sweep, const struct place *place, const char *name,
+                         sweep_visit_f visit)
 {
     char path[PLACE_PATH_BYTES];
-    if (place_has(place, "programs", path)) {
-        sweep_each(sweep, path, visit_program);
-        sweep_prune(sweep, path);
-    }
-    if (place_has(place, FOLDER_CACHE, path)) {
-        sweep_each(sweep, path, visit_folder);
-        sweep_prune(sweep, path);
-    }
-    if (place_has(place, "python", path)) {
-        sweep_each(sweep, path, visit_python);
-        sweep_prune(sweep, path);
-    }
-    if (!place_has(place, "", path))
-        return;
-    sweep_each(sweep, path, visit_daemon);
+
+    if (!place_has(place, name, path))
+        return false;
+    sweep_each(sweep, path, visit);
     sweep_prune(sweep, path);
-    if (place->is_temporary)
-        sweep_prune(sweep, parent_of(place->path, path));
+    return true;
 }
 
 static void sweep_launcher(struct sweep *sweep)
@@ -228,11 +217,16 @@ void leftovers_sweep(struct sweep *sweep)
 {
     char path[PATH_BYTES];
     struct place place;
-    for (size_t next = 0; places_next(PLACE_COPIES, &next, &place);)
-        sweep_place(sweep, &place);
+    for (size_t next = 0; places_next(PLACE_COPIES, &next, &place);) {
+        sweep_folder(sweep, &place, "programs", visit_program);
+        sweep_folder(sweep, &place, FOLDER_CACHE, visit_folder);
+        sweep_folder(sweep, &place, "python", visit_python);
+        if (sweep_folder(sweep, &place, "", visit_daemon) && place.is_temporary)
+            sweep_prune(sweep, parent_of(place.path, path));
+    }
     sweep_launcher(sweep);
     sweep_each(sweep, temporary_folder(), visit_temporary);
-    if (registry_machines_folder(path)) {
+    if (machines_folder(path)) {
         sweep_each(sweep, path, visit_machine);
         sweep_prune(sweep, path);
     }

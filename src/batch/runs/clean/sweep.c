@@ -18,18 +18,13 @@ static void add_size(void *bytes, const char *path, const char *below, const str
     *(uint64_t *)bytes += (uint64_t)status->st_blocks * BLOCK_BYTES;
 }
 
-static uint64_t size_of(const char *path)
-{
-    uint64_t bytes = 0;
-    tree_walk(path, add_size, &bytes, NULL);
-    return bytes;
-}
-
 void sweep_take(struct sweep *sweep, const char *kind, const char *path, const char *reason,
                 int lock_fd)
 {
-    const uint64_t bytes = size_of(path);
+    uint64_t bytes = 0;
     const char *state = SWEEP_REMOVED;
+
+    tree_walk(path, add_size, &bytes, NULL);
     if (reason || sweep->is_dry) {
         state = reason ? SWEEP_KEPT : SWEEP_UNUSED;
         if (lock_fd >= 0)
@@ -43,8 +38,7 @@ void sweep_take(struct sweep *sweep, const char *kind, const char *path, const c
     words_add(&sweep->report, reason ? reason : "");
 }
 
-void sweep_each(struct sweep *sweep, const char *folder,
-                void (*visit)(struct sweep *sweep, const char *path, const char *name))
+void sweep_each(struct sweep *sweep, const char *folder, sweep_visit_f visit)
 {
     char path[PATH_BYTES];
     struct stat status;

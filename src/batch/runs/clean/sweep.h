@@ -34,9 +34,9 @@ struct sweep {
  * |lock_fd| other than -1 keeps users away until the name has gone, and is closed. */
 void sweep_take(struct sweep *sweep, const char *kind, const char *path, const char *reason,
                 int lock_fd);
+typedef void (*sweep_visit_f)(struct sweep *sweep, const char *path, const char *name);
 /* Calls |visit| for each entry of |folder| that is the user's and no link, in order. */
-void sweep_each(struct sweep *sweep, const char *folder,
-                void (*visit)(struct sweep *sweep, const char *path, const char *name));
+void sweep_each(struct sweep *sweep, const char *folder, sweep_visit_f visit);
 /* True if |path| has changed within a day, so that something may still be writing there. */
 bool sweep_is_fresh(const char *path);
 /* Removes |folder| if it is empty. */

@@ -55,10 +55,14 @@ void known_runs_add_live(struct map *runs)
     strbuf_fini(&names);
 }
 
-void known_runs_put(struct strbuf *batch, const struct map *runs)
+void known_runs_put(struct strbuf *batch, int type, uint64_t number, const struct map *runs)
 {
+    struct strbuf body = {0};
+
     for (size_t i = 0; i < runs->count; i++)
-        found_put(batch, runs->entries[i].value);
+        found_put(&body, runs->entries[i].value);
+    request_put(batch, type, number, body.text, body.length);
+    strbuf_fini(&body);
 }
 
 void known_runs_read(struct rd batch, struct map *runs)

@@ -13,8 +13,9 @@
 void known_runs_add_stored(struct map *runs);
 /* Adds those of the virtual machine of which this process is a task. */
 void known_runs_add_live(struct map *runs);
-/* A table travels as one ANSWER_FOUND for each run. Reading adds to |runs|. */
-void known_runs_put(struct strbuf *batch, const struct map *runs);
+/* A table travels in a record of any |type|, as one ANSWER_FOUND for each run. Reading adds to
+ * |runs|. */
+void known_runs_put(struct strbuf *batch, int type, uint64_t number, const struct map *runs);
 void known_runs_read(struct rd batch, struct map *runs);
 void known_runs_fini(struct map *runs);
 /* False if a live or later run has the same name. */

@@ -68,9 +68,8 @@ static const char *text_of(struct rd bytes, struct arena *arena)
 
 struct binding outcome_binding(const struct catalog *catalog, uint64_t number, uint32_t slot)
 {
-    const struct rd values = catalog_values(catalog, number);
     struct binding binding = {.number = number, .slot = slot};
-    text_add_rest(&binding.values, values);
+    text_add_rest(&binding.values, catalog_values(catalog, number));
     return binding;
 }
 

@@ -4,7 +4,6 @@
 
 #include "run/util/tree.h"
 #include "settings/places.h"
-#include "settings/settings.h"
 #include "system/disk.h"
 #include "system/file.h"
 #include "system/self.h"
@@ -268,20 +267,11 @@ bool registry_has_rebooted(const struct locator *locator, const char *host)
 
 /* ---- virtual machines ---- */
 
-bool registry_machines_folder(char path[PATH_BYTES])
-{
-    struct stat status;
-    const char *tmp = settings_text(SETTING_PVM_TMP);
-    str_format(path, PATH_BYTES, "%s/pvm-%lu", tmp ? tmp : "/tmp", (unsigned long)geteuid());
-    return lstat(path, &status) == 0 && S_ISDIR(status.st_mode) && status.st_uid == geteuid() &&
-           !(status.st_mode & (S_IRWXG | S_IRWXO));
-}
-
 void registry_list_machines(struct strbuf *machines)
 {
     char folder[PATH_BYTES], path[PATH_BYTES];
     struct strbuf names = {0};
-    if (registry_machines_folder(folder))
+    if (machines_folder(folder))
         file_each(folder, list_name, &names);
     WORDS_EACH(name, &names) {
         str_format(path, sizeof(path), "%s/%s/here/sock", folder, name);

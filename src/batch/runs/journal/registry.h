@@ -47,8 +47,6 @@ bool registry_has_rebooted(const struct locator *locator, const char *host);
 
 /* ---- virtual machines ---- */
 
-/* Writes the folder of this user's machines (os/dir.h). False unless it is the user's alone. */
-bool registry_machines_folder(char path[PATH_BYTES]);
 /* Appends the PVM_VMID of each machine on this computer to the word list. */
 void registry_list_machines(struct strbuf *machines);
 

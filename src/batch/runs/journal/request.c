@@ -16,6 +16,14 @@ bool request_is(const struct record *record, enum request_type type)
     return (int)record->type == (int)type;
 }
 
+struct record request_read(struct rd batch)
+{
+    struct record record = {0};
+
+    record_next(&batch, &record);
+    return record;
+}
+
 void found_put(struct strbuf *batch, const struct found *found)
 {
     struct wr body = {0};
@@ -24,7 +32,7 @@ void found_put(struct strbuf *batch, const struct found *found)
     wr_u8(&body, found->is_settled);
     wr_u8(&body, found->is_bridged);
     wr_u8(&body, found->needs_origin);
-    journal_put_text(&body, found->source, strlen(found->source));
+    journal_put_string(&body, found->source);
     journal_put_text(&body, found->path.text, found->path.length);
     journal_put_text(&body, found->remark.text, found->remark.length);
     journal_put_text(&body, found->sources.text, found->sources.length);
@@ -41,7 +49,6 @@ void found_put(struct strbuf *batch, const struct found *found)
 
 void found_read(const struct record *record, struct found *found)
 {
-    struct strbuf *const texts[] = {&found->path, &found->remark, &found->sources};
     const uint64_t finding = record->number;
     struct rd body = record->body;
     found_fini(found);
@@ -51,17 +58,15 @@ void found_read(const struct record *record, struct found *found)
     found->is_bridged = rd_u8(&body);
     found->needs_origin = rd_u8(&body);
     journal_read_string(&body, found->source, sizeof(found->source));
-    for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
-        const struct rd text = journal_read_text(&body);
-        text_add_rest(texts[i], text);
-    }
+    text_add_rest(&found->path, journal_read_text(&body));
+    text_add_rest(&found->remark, journal_read_text(&body));
+    text_add_rest(&found->sources, journal_read_text(&body));
     if (locator_read(journal_read_text(&body), &found->locator) &&
         request_is(record, ANSWER_FOUND) && finding <= FOUND_LIVE)
         found->finding = (enum finding)finding;
     const uint8_t daemon = rd_u8(&body);
-    const struct rd table = journal_read_text(&body);
     found->daemon = daemon <= DAEMON_WAITS ? (enum daemon_state)daemon : DAEMON_UNKNOWN;
-    text_add_rest(&found->table, table);
+    text_add_rest(&found->table, journal_read_text(&body));
     found->has_rebooted = rd_u8(&body);
 }
 

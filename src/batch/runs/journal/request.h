@@ -67,6 +67,8 @@ struct reading {
 
 void request_put(struct strbuf *batch, enum request_type type, uint64_t number, const void *body,
                  size_t length);
+/* The one record of a request or an answer. Its type is 0 if there is none. */
+struct record request_read(struct rd batch);
 bool request_is(const struct record *record, enum request_type type);
 
 void found_put(struct strbuf *batch, const struct found *found);

@@ -30,6 +30,7 @@ static void put_text(struct wr *out, const struct strbuf *text)
 static void read_text(struct rd *in, struct strbuf *text)
 {
     const struct rd found = journal_read_text(in);
+
     text_cut(text, 0);
     if (rd_left(&found) > 0)
         text_add_rest(text, found);
@@ -48,7 +49,7 @@ void spec_put(struct wr *body, char *const *argv, const struct plan *plan)
         put_text(body, texts[i]);
     for (size_t i = 0; i < ARRAY_LEN(flags); i++)
         wr_u8(body, *flags[i]);
-    journal_put_text(body, plan->program_path, strlen(plan->program_path));
+    journal_put_string(body, plan->program_path);
     wr_u64(body, plan->computer);
     wr_u64(body, plan->folder);
     wr_u32(body, plan->umask);
@@ -56,7 +57,7 @@ void spec_put(struct wr *body, char *const *argv, const struct plan *plan)
     put_text(body, &words);
     put_text(body, &plan->named_code);
     wr_u8(body, plan->is_nested);
-    journal_put_text(body, plan->folder_mark, strlen(plan->folder_mark));
+    journal_put_string(body, plan->folder_mark);
     wr_u8(body, true); /* this release packs the folder */
     strbuf_fini(&words);
 }
@@ -142,8 +143,7 @@ bool spec_makes_files(const struct options *options, const struct catalog *catal
 void spec_list_common_files(const struct plan *plan, struct strbuf *files)
 {
     plan_list_program(plan, files);
-    WORDS_EACH(basefile, &plan->basefiles)
-        words_add(files, basefile);
+    text_append(files, &plan->basefiles);
 }
 
 static bool is_stream(const char *path)
@@ -186,8 +186,7 @@ void spec_put_hosts(struct strbuf *hosts, const struct host_list *host_list)
         put_text(&out, &host_list->hosts[i].login);
         put_text(&out, &host_list->hosts[i].spec);
     }
-    need_memory(!out.bad);
-    text_add(hosts, out.bytes, out.length);
+    text_add_rest(hosts, written_reader(&out));
     wr_fini(&out);
 }
 
@@ -197,19 +196,16 @@ void spec_read_hosts(const struct strbuf *hosts, bool wants_all, struct options 
     for (struct rd in = text_reader(hosts); rd_left(&in) > 0;) {
         const uint8_t kind = rd_u8(&in);
         struct listed_host host = {MIN_OF(kind, LISTED_NAMED), .processors = rd_u32(&in)};
-        struct strbuf *const texts[] = {&host.name, &host.login, &host.spec};
-        char name[LOCATOR_HOST_BYTES];
-        struct rd ahead = in;
-        journal_read_string(&ahead, name, sizeof(name));
-        const bool is_wanted = host.kind == LISTED_NAMED ? !words_have(&options->hosts, name)
-                                                         : wants_all;
-        for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
-            const struct rd text = journal_read_text(&in);
-            if (is_wanted)
-                text_add_rest(texts[i], text);
-        }
-        if (!is_wanted)
+        const struct rd name = journal_read_text(&in), login = journal_read_text(&in);
+        const struct rd spec = journal_read_text(&in);
+        char word[LOCATOR_HOST_BYTES];
+
+        string_of_rest(word, sizeof(word), name);
+        if (host.kind == LISTED_NAMED ? words_have(&options->hosts, word) : !wants_all)
             continue;
+        text_add_rest(&host.name, name);
+        text_add_rest(&host.login, login);
+        text_add_rest(&host.spec, spec);
         need_memory(MEM_GROW(&host_list->hosts, &host_list->capacity, host_list->count + 1) == 0);
         host.is_of_file = host.spec.length == 0; /* nothing can bring it */
         host_list->hosts[host_list->count++] = host;

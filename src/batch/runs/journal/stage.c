@@ -20,9 +20,10 @@ enum { KIND_MASK = 0170000, KIND_FOLDER = 0040000, KIND_FILE = 0100000, KIND_LIN
 
 static void hand_over(struct packing *packing)
 {
-    need_memory(!packing->records.bad);
-    if (packing->records.length > 0 && packing->error->length == 0)
-        packing->take(packing->context, rd_init(packing->records.bytes, packing->records.length));
+    const struct rd records = written_reader(&packing->records);
+
+    if (rd_left(&records) > 0 && packing->error->length == 0)
+        packing->take(packing->context, records);
     wr_fini(&packing->records);
     packing->records = (struct wr){0};
 }
@@ -50,7 +51,7 @@ static void put_piece(struct packing *packing, const char *path, const struct st
     name_of(packing, path, name);
     wr_u32(&body, kind_of(status->st_mode) | (status->st_mode & PERMISSIONS));
     wr_u64(&body, file_mtime_ns(status));
-    journal_put_text(&body, name, strlen(name));
+    journal_put_string(&body, name);
     journal_put_text(&body, bytes.at, rd_left(&bytes));
     journal_put_written(&packing->records, JOURNAL_FILE, offset, &body);
     if (packing->records.length >= PACK_BYTES)
@@ -110,7 +111,7 @@ static void put_stamp(struct packing *packing, const char *name, uint32_t stamp,
 {
     struct wr body = {0};
     wr_u8(&body, is_common);
-    journal_put_text(&body, name, strlen(name));
+    journal_put_string(&body, name);
     journal_put_written(&packing->records, JOURNAL_STAMP, stamp, &body);
 }
 
@@ -242,8 +243,7 @@ static int write_piece(const char *path, uint32_t mode, uint64_t mtime_ns, uint6
     const int fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, S_IRUSR | S_IWUSR);
     if (fd < 0)
         return -1;
-    const bool is_written = lseek(fd, (off_t)offset, SEEK_SET) >= 0 &&
-                            write_all(fd, bytes.at, rd_left(&bytes)) == 0 &&
+    const bool is_written = store_write_at(fd, offset, bytes.at, rd_left(&bytes)) == 0 &&
                             file_set_looks(fd, (mode_t)mode | S_IRUSR, mtime_ns) == 0;
     return close(fd) == 0 && is_written ? 0 : -1;
 }
@@ -259,7 +259,7 @@ static void unpack_piece(struct journal_record record, const char *root, struct 
     if (!rd_ok(&record.body) || *name != '/' || !path_stays_below_root("/", name + 1))
         return;
     str_format(path, sizeof(path), "%s%s", root, name);
-    str_format(target, sizeof(target), "%.*s", (int)rd_left(&bytes), (const char *)bytes.at);
+    string_of_rest(target, sizeof(target), bytes);
     if (offset == 0)
         unlink(path);
     int status = offset == 0 ? make_parents(path) : 0;

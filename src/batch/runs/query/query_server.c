@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "libpvm/private.h"
 #include "os/signals.h"
+#include "publish/host_table.h"
 #include "publish/viewer.h"
 #include "run/protocol/leader_lock.h"
 #include "run/protocol/machine.h"
@@ -96,16 +97,14 @@ static bool try_machine(struct query_server *server, const char *machine)
 static void tell_live_runs(struct channel *channel, void *machine)
 {
     struct map runs = {0};
-    struct strbuf batch = {0};
+
     signal_handle(SIGALRM, SIG_DFL);
     alarm(LOOK_S * (unsigned)settings_number_or(SETTING_PVM_PATIENCE, 1));
     choose_machine(machine);
     if (query_server_join_quietly(true))
         known_runs_add_live(&runs);
     pvm_exit();
-    known_runs_put(&batch, &runs);
-    record_put(&channel->out, RECORD_BATCH, 0, batch.text, batch.length);
-    strbuf_fini(&batch);
+    known_runs_put(&channel->out, RECORD_BATCH, 0, &runs);
     known_runs_fini(&runs);
 }
 
@@ -188,15 +187,6 @@ static enum daemon_state join_own_daemon(const struct query_server *server)
     }
     strbuf_fini(&machines);
     return state;
-}
-
-static void list_hosts(struct strbuf *names)
-{
-    struct pvmhostinfo *hosts;
-    int count = 0;
-    pvm_config(&count, NULL, &hosts);
-    for (int i = 0; i < count; i++)
-        words_add(names, hosts[i].hi_name);
 }
 
 /* Hosts that were deleted stay away. */
@@ -336,7 +326,8 @@ static void look_here(struct query_server *server, struct found *found)
     const bool was_suspended = suspension_count != before;
     found->daemon = join_own_daemon(server);
     if (found->daemon == DAEMON_WAITS)
-        list_hosts(&found->table);
+        HOST_TABLE_EACH(host)
+            words_add(&found->table, host->hi_name);
     pvm_exit();
     if (was_suspended && found->daemon == DAEMON_PRESENT)
         find_locator(server);
@@ -386,11 +377,8 @@ static void halt_if_waiting(const struct query_server *server)
 static void answer_list(struct strbuf *answer)
 {
     struct map runs = {0};
-    struct strbuf batch = {0};
     query_server_list(&runs);
-    known_runs_put(&batch, &runs);
-    request_put(answer, ANSWER_DONE, 0, batch.text, batch.length);
-    strbuf_fini(&batch);
+    known_runs_put(answer, ANSWER_DONE, 0, &runs);
     known_runs_fini(&runs);
 }
 
@@ -426,33 +414,39 @@ static void answer_report(const struct query_server *server, struct strbuf *answ
 
 static void answer_request(struct query_server *server, struct rd bytes, struct strbuf *answer)
 {
-    struct rd rest = bytes;
-    struct record request = {0};
-    record_next(&rest, &request);
-    if (request_is(&request, REQUEST_FIND)) {
-        const bool wants_stored = request.number == FIND_STORED;
-        answer_find(server, bytes, wants_stored, answer);
-    } else if (request_is(&request, REQUEST_ERASE)) {
+    const struct record request = request_read(bytes);
+
+    switch ((int)request.type) {
+    case REQUEST_FIND:
+        answer_find(server, bytes, request.number == FIND_STORED, answer);
+        return;
+    case REQUEST_REPORT:
+        answer_report(server, answer);
+        return;
+    case REQUEST_LIST:
+        answer_list(answer);
+        return;
+    case REQUEST_CLEAN:
+        answer_clean(&request, answer);
+        return;
+    case REQUEST_ERASE:
         erase_run(server);
-        request_put(answer, ANSWER_DONE, 0, NULL, 0);
-    } else if (request_is(&request, REQUEST_HALT)) {
+        break;
+    case REQUEST_HALT:
         halt_if_waiting(server);
-        request_put(answer, ANSWER_DONE, 0, NULL, 0);
-    } else if (request_is(&request, REQUEST_RETURN)) {
+        break;
+    case REQUEST_RETURN:
         if (server->is_live)
             add_lost_holders(server);
-        request_put(answer, ANSWER_DONE, 0, NULL, 0);
-    } else if (request_is(&request, REQUEST_REPORT)) {
-        answer_report(server, answer);
-    } else if (request_is(&request, REQUEST_LIST)) {
-        answer_list(answer);
-    } else if (request_is(&request, REQUEST_CLEAN)) {
-        answer_clean(&request, answer);
-    } else if (server->store.fd >= 0 && request_is(&request, REQUEST_READ)) {
-        reading_answer(&request, &server->store, server->store.length, answer);
-    } else if (!server->is_live || !ask_controller(server, bytes, answer)) {
-        request_put(answer, ANSWER_GONE, 0, NULL, 0);
+        break;
+    default:
+        if (server->store.fd >= 0 && request_is(&request, REQUEST_READ))
+            reading_answer(&request, &server->store, server->store.length, answer);
+        else if (!server->is_live || !ask_controller(server, bytes, answer))
+            request_put(answer, ANSWER_GONE, 0, NULL, 0);
+        return;
     }
+    request_put(answer, ANSWER_DONE, 0, NULL, 0);
 }
 
 void query_server_main(struct channel *channel, void *context)

@@ -11,6 +11,7 @@
 
 #include "libpvm/private.h"
 #include "os/signals.h"
+#include "publish/host_table.h"
 #include "run/protocol/machine.h"
 #include "runs/journal/registry.h"
 #include "runs/journal/spec.h"
@@ -69,13 +70,10 @@ static void send_query_tasks(const struct locator *locator, bool wants_local,
 {
     struct locator own = {0};
     struct strbuf names = {0};
-    struct pvmhostinfo *hosts;
-    int count = 0;
     live_run_own_host(own.origin);
-    pvm_config(&count, NULL, &hosts);
-    for (int i = 0; i < count; i++)
-        if (locator_burden(&own, hosts[i].hi_name) < (wants_local ? 2 : 1))
-            words_add(&names, hosts[i].hi_name);
+    HOST_TABLE_EACH(host)
+        if (locator_burden(&own, host->hi_name) < (wants_local ? 2 : 1))
+            words_add(&names, host->hi_name);
     WORDS_EACH(name, &names) {
         int tid = live_run_spawn(locator, ROLE_QUERY_TASK, name, locator->machine);
         if (tid > 0 && pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &tid) == 0)

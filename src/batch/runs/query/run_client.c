@@ -110,8 +110,7 @@ static void add_endpoint(struct run_client *client, struct child_channel *child,
     need_memory(MEM_GROW(&client->endpoints, &client->capacity, client->count + 1) == 0);
     struct query_endpoint *endpoint = &client->endpoints[client->count++];
     *endpoint = (struct query_endpoint){.child = child, .number = number};
-    str_format(endpoint->host, sizeof(endpoint->host), "%.*s", (int)rd_left(&host),
-               (const char *)host.at);
+    string_of_rest(endpoint->host, sizeof(endpoint->host), host);
 }
 
 static bool open_near(struct run_client *client, struct strbuf *error)
@@ -390,29 +389,24 @@ int run_client_order(struct run_client *client, enum journal_type type, uint64_t
 {
     struct wr record = {0};
     journal_put(&record, type, number, text, strlen(text));
-    need_memory(!record.bad);
-    const int status = run_client_append(client, rd_init(record.bytes, record.length), error);
+    const int status = run_client_append(client, written_reader(&record), error);
     wr_fini(&record);
     return status;
 }
 
-static void ask_all(struct run_client *client, enum request_type type, struct strbuf *error)
+void run_client_tell_all(struct run_client *client, enum request_type type, struct strbuf *error)
 {
     struct record answer;
+
     for (size_t i = client->count; i-- > 0;)
         run_client_request(client, i, type, 0, &answer, error);
-}
-
-void run_client_erase(struct run_client *client, struct strbuf *error)
-{
-    ask_all(client, REQUEST_ERASE, error);
 }
 
 /* A standby also has its journal for a moment after the end of the run. */
 int run_client_outwait(struct run_client *client, bool halts, struct strbuf *error)
 {
     if (halts && client->found.finding == FOUND_BUSY)
-        ask_all(client, REQUEST_HALT, error);
+        run_client_tell_all(client, REQUEST_HALT, error);
     for (int tries = 0; client->found.finding == FOUND_BUSY && tries < END_TRIES; tries++) {
         poll(NULL, 0, END_PAUSE_MS);
         run_client_probe(client, error);

@@ -81,8 +81,8 @@ int run_client_order(struct run_client *client, enum journal_type type, uint64_t
 /* Gives a writer that is out of reach some seconds to end. With |halts| the run's daemons are
  * halted first, if they wait for a majority. */
 int run_client_outwait(struct run_client *client, bool halts, struct strbuf *error);
-/* Removes the run's folder on all hosts that were reached. */
-void run_client_erase(struct run_client *client, struct strbuf *error);
+/* Sends a request without a body to all hosts that were reached, and last to this computer. */
+void run_client_tell_all(struct run_client *client, enum request_type type, struct strbuf *error);
 /* The host with the journal that is read. */
 const char *run_client_host(const struct run_client *client);
 /* A holder of the locator whose journal was not seen, and so may be newer; or NULL. */

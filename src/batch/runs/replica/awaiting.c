@@ -17,9 +17,7 @@ static void note_state(struct primary *primary, struct predecessor predecessor)
         locator_fini(&seen);
     }
     predecessor_put(&record, &predecessor);
-    need_memory(!record.bad);
-    store_add(&primary->store, rd_init(record.bytes, record.length));
-    wr_fini(&record);
+    primary_add(primary, &record);
 }
 
 static void look_at_predecessors(struct awaiting *awaiting, struct primary *primary)

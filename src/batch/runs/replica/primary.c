@@ -50,10 +50,9 @@ static uint64_t length_of(const struct primary *primary)
 
 /* ---- the journal ---- */
 
-static void add_records(struct primary *primary, struct wr *records)
+void primary_add(struct primary *primary, struct wr *records)
 {
-    need_memory(!records->bad);
-    store_add(&primary->store, rd_init(records->bytes, records->length));
+    store_add(&primary->store, written_reader(records));
     wr_fini(records);
     primary->due_us = 0;
 }
@@ -62,7 +61,7 @@ void primary_put(struct primary *primary, enum journal_type type, uint64_t numbe
 {
     struct wr record = {0};
     journal_put(&record, type, number, text, strlen(text));
-    add_records(primary, &record);
+    primary_add(primary, &record);
 }
 
 struct binding primary_take_job(struct primary *primary, uint64_t number)
@@ -92,7 +91,7 @@ void primary_put_output(struct primary *primary, struct job *job, uint32_t strea
     const struct journal_output output = {job->worker, job->position, (uint8_t)stream, bytes};
     struct wr record = {0};
     journal_put_output(&record, job->binding.number, &output);
-    add_records(primary, &record);
+    primary_add(primary, &record);
     job->position += rd_left(&bytes);
 }
 
@@ -121,7 +120,7 @@ void primary_put_result(struct primary *primary, const struct job *job)
     if (job->position > 0)
         memcpy(result.printed_bytes, entry->printed_bytes, sizeof(result.printed_bytes));
     journal_put_result(&record, job->binding.number, &result);
-    add_records(primary, &record);
+    primary_add(primary, &record);
 }
 
 bool primary_read_result(const struct primary *primary, uint64_t number, struct strbuf *piece,
@@ -363,10 +362,9 @@ void primary_release_cancel(struct primary *primary)
 static void take_request(struct primary *primary, int source)
 {
     struct strbuf batch = {0}, answer = {0};
-    struct record request = {0};
+
     batch_unpack(&batch);
-    struct rd rest = text_reader(&batch);
-    record_next(&rest, &request);
+    const struct record request = request_read(text_reader(&batch));
     if (request_is(&request, REQUEST_READ) && source == primary->leader.standby.tid) {
         text_append(&primary->standby_request, &batch);
     } else if (request_is(&request, REQUEST_READ)) {
@@ -562,7 +560,7 @@ void primary_begin(struct primary *primary)
     file_remove_tree(registry_path(&primary->locator, primary->host, ".files", primary->root));
     leader_begin(&primary->leader, store->length);
     journal_put_term(&term, rand_u64() | 1, primary->locator.term, primary->host, clock_wall_us());
-    add_records(primary, &term);
+    primary_add(primary, &term);
     primary_put(primary, JOURNAL_HOLDER, 0, primary->host);
     if (primary->begins_paused)
         primary_put(primary, JOURNAL_PAUSE, 0, "");

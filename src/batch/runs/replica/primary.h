@@ -64,6 +64,8 @@ void primary_dismiss_workers(struct primary *primary);
 
 /* ---- the journal ---- */
 
+/* Frees |records|. */
+void primary_add(struct primary *primary, struct wr *records);
 void primary_put(struct primary *primary, enum journal_type type, uint64_t number,
                  const char *text);
 /* Marks the open job |number| as queued, and returns its inputs; the caller frees them. */

@@ -40,10 +40,8 @@ static void save_locator(struct primary *primary)
 static int take_answer(struct store *store, struct strbuf *error)
 {
     struct strbuf batch = {0};
-    struct record answer = {0};
     batch_unpack(&batch);
-    struct rd rest = text_reader(&batch);
-    record_next(&rest, &answer);
+    struct record answer = request_read(text_reader(&batch));
     if (request_is(&answer, ANSWER_CUT)) {
         const uint64_t common_bytes = answer.number;
         if (store_cut(store, common_bytes) < 0)

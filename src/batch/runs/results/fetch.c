@@ -153,7 +153,9 @@ static void commit_files(struct renderer *renderer, struct cursor *cursor)
 {
     if (renderer->error->length > 0 || committer_flush(&renderer->output.committer) < 0 || !cursor)
         return;
-    manifest_append(cursor->manifest, &renderer->manifest);
+    if (renderer->manifest.length > 0) /* a failure only leaves these files unchecked */
+        manifest_append_words(cursor->manifest, renderer->manifest.text, renderer->manifest.length);
+    text_cut(&renderer->manifest, 0);
     if (cursor->has_moved)
         cursor_write(cursor);
 }

@@ -27,13 +27,6 @@ int manifest_append_words(const char *path, const char *words, size_t length)
     return status;
 }
 
-void manifest_append(const char *path, struct strbuf *entries)
-{
-    if (entries->length > 0)
-        manifest_append_words(path, entries->text, entries->length);
-    text_cut(entries, 0);
-}
-
 void manifest_read_words(const char *path, struct strbuf *words)
 {
     file_read(path, SIZE_MAX, words);

@@ -17,8 +17,6 @@ void manifest_read_words(const char *path, struct strbuf *words);
 
 /* Appends an entry to the word list. */
 void manifest_add(struct strbuf *entries, uint64_t result_number, const struct returned_file *file);
-/* Moves |entries| to the end of the file. A failure only leaves them unchecked. */
-void manifest_append(const char *path, struct strbuf *entries);
 /* Appends the files that the working directory lacks to the word list |missing|, or to |dropped| if
  * the journal has dropped their output. Once the run is over no job writes, so a file that has
  * become shorter counts as missing too. */

@@ -96,8 +96,7 @@ static void commit_in_order(struct renderer *renderer, struct assembly *assembly
 static void copy_result(struct assembly *assembly, const struct journal_result *result)
 {
     struct job *job = assembly->job;
-    str_format(assembly->host, sizeof(assembly->host), "%.*s", (int)rd_left(&result->host),
-               (const char *)result->host.at);
+    string_of_rest(assembly->host, sizeof(assembly->host), result->host);
     job->host = assembly->host;
     job->sent_bytes = result->sent_bytes;
     job->binding.slot = result->slot;
@@ -109,12 +108,11 @@ static void copy_result(struct assembly *assembly, const struct journal_result *
 }
 
 /* True if the result has to do without its output. Counts those whose output was wanted. */
-static bool is_dropped(struct renderer *renderer, const struct journal_record *record)
+static bool is_dropped(struct renderer *renderer, uint64_t job, struct journal_result result)
 {
-    const struct assembly *assembly = map_get(&renderer->attempts, record->number);
+    const struct assembly *assembly = map_get(&renderer->attempts, job);
     const uint64_t result_number = renderer->catalog->result_count;
-    struct journal_result result;
-    journal_read_result(record->body, &result);
+
     if (result_number > renderer->dropped_count || result_number <= renderer->stored_count ||
         result.output_bytes == 0 || (assembly && assembly->job->position == result.output_bytes))
         return false;
@@ -178,11 +176,11 @@ static void take_result(struct renderer *renderer, const struct journal_record *
         assembly_free(renderer, map_remove(&renderer->attempts, record->number));
         return;
     }
-    const bool lacks_output = is_dropped(renderer, record);
+    journal_read_result(record->body, &result);
+    const bool lacks_output = is_dropped(renderer, record->number, result);
     if (lacks_output && renderer->kind != RENDER_FILES)
         return;
     const bool is_stored = lacks_output || result_number <= renderer->stored_count;
-    journal_read_result(record->body, &result);
     if (result.output_bytes == 0 || !map_get(&renderer->attempts, record->number))
         assembly_begin(renderer, record->number, 0);
     struct assembly *assembly = map_remove(&renderer->attempts, record->number);
@@ -274,16 +272,19 @@ static void tell_lacking(struct renderer *renderer)
         text_fail(renderer->error, "%s", text);
 }
 
+static void drop_assemblies(struct renderer *renderer, struct map *assemblies)
+{
+    for (size_t i = 0; i < assemblies->count; i++)
+        assembly_free(renderer, assemblies->entries[i].value);
+    map_fini(assemblies);
+}
+
 void render_close(struct renderer *renderer)
 {
-    struct map *const maps[] = {&renderer->attempts, &renderer->held};
     if (renderer->lacking_count > 0)
         tell_lacking(renderer);
-    for (size_t i = 0; i < ARRAY_LEN(maps); i++) {
-        for (size_t k = 0; k < maps[i]->count; k++)
-            assembly_free(renderer, maps[i]->entries[k].value);
-        map_fini(maps[i]);
-    }
+    drop_assemblies(renderer, &renderer->attempts);
+    drop_assemblies(renderer, &renderer->held);
     output_close(&renderer->output);
     spec_fini(&renderer->spec);
     strbuf_fini(&renderer->manifest);

@@ -80,8 +80,7 @@ static bool has_left(const struct catalog *catalog, const struct locator *locato
                      const struct journal_result *result)
 {
     char host[LOCATOR_HOST_BYTES];
-    str_format(host, sizeof(host), "%.*s", (int)rd_left(&result->host),
-               (const char *)result->host.at);
+    string_of_rest(host, sizeof(host), result->host);
     if (options->returns.length == 0)
         return !options->workdir && locator_burden(locator, host) > 0;
     struct binding job = outcome_binding(catalog, number, result->slot);

@@ -177,12 +177,9 @@ void after_warn_of_program(const struct plan *plan)
 
 static int append_records(struct session *session, struct wr *records)
 {
-    need_memory(!records->bad);
-    const int status = records->length > 0
-                           ? run_client_append(&session->client,
-                                               rd_init(records->bytes, records->length),
-                                               session->error)
-                           : 0;
+    const struct rd all = written_reader(records);
+    const int status = records->length > 0 ? session_append(session, all) : 0;
+
     wr_fini(records);
     return status;
 }

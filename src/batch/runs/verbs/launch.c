@@ -13,6 +13,7 @@
 #include "base/json.h"
 #include "os/clock.h"
 #include "os/signals.h"
+#include "publish/host_table.h"
 #include "run/controller/run_status.h"
 #include "run/protocol/leader_lock.h"
 #include "run/protocol/machine.h"
@@ -56,15 +57,11 @@ static void note_hosts(struct locator *locator, const struct options *options)
 {
     struct host_choice choice = machine_choose_hosts(options, locator->origin, NULL);
     struct options all = {0};
-    struct pvmhostinfo *hosts;
-    int count = 0;
     spec_put_hosts(&locator->hosts, &options->host_list);
     spec_read_hosts(&locator->hosts, true, &all);
-    pvm_config(&count, NULL, &hosts);
-    for (int i = 0; i < count; i++)
-        if (locator_burden(locator, hosts[i].hi_name) == 0 &&
-            host_choice_uses(&choice, hosts[i].hi_name))
-            host_list_add_list(&all.host_list, hosts[i].hi_name);
+    HOST_TABLE_EACH(host)
+        if (locator_burden(locator, host->hi_name) == 0 && host_choice_uses(&choice, host->hi_name))
+            host_list_add_list(&all.host_list, host->hi_name);
     text_cut(&locator->hosts, 0);
     spec_put_hosts(&locator->hosts, &all.host_list);
     options_fini(&all);
@@ -136,14 +133,13 @@ static bool has_other_computers(const struct host_list *host_list)
 static void warn_of_logout(const struct locator *locator, struct channel *channel)
 {
     struct strbuf warning = {0};
-    struct pvmhostinfo *hosts;
-    int count = 0;
-    pvm_config(&count, NULL, &hosts);
-    while (count > 0 && locator_burden(locator, hosts[count - 1].hi_name) > 0)
-        count--;
+    bool has_others = false;
+
+    HOST_TABLE_EACH(host)
+        has_others |= locator_burden(locator, host->hi_name) == 0;
     if (!machine_ask("host", true, "logout", &warning))
         record_put(&channel->out, RECORD_SETTLED, 0, NULL, 0);
-    else if (count > 0)
+    else if (has_others)
         record_put(&channel->out, RECORD_BATCH, 0, warning.text + 1, warning.length - 2);
     else
         channel_say(channel, RECORD_NOTE, "%.*s", (int)warning.length - 2, warning.text + 1);
@@ -189,8 +185,7 @@ static int start_controller(struct launch *launch, struct run_client *client, st
     while (child_channel_next(&child, &record, error)) {
         client->outlives_logout |= record.type == RECORD_SETTLED;
         if (record.type == RECORD_BATCH)
-            str_format(client->logout_warning, sizeof(client->logout_warning), "%.*s",
-                       (int)rd_left(&record.body), (const char *)record.body.at);
+            string_of_rest(client->logout_warning, sizeof(client->logout_warning), record.body);
     }
     if (signal_to_end())
         text_fail(error, "interrupted");
@@ -284,7 +279,7 @@ static void discard_new_run(struct run_client *client)
         poll(NULL, 0, PAUSE_MS);
     run_client_outwait(client, false, &ignored);
     if (found->finding == FOUND_STORED && found->locator.results == 0)
-        run_client_erase(client, &ignored);
+        run_client_tell_all(client, REQUEST_ERASE, &ignored);
     strbuf_fini(&ignored);
 }
 
@@ -296,10 +291,10 @@ int launch_settle(struct run_client *client, const struct options *options, stru
     struct journal_record record;
     struct strbuf told = {0}; /* a new controller repeats some notes */
     for (bool is_last = false; !is_last && run_client_refresh(client, error) == 0;) {
-        enum replay_step step;
         is_last = client->found.is_settled || !run_client_is_live(client) ||
                   client->found.remark.length > 0;
-        while ((step = replay_next(&replay, &record, error)) < REPLAY_CAUGHT_UP) {
+        for (enum replay_step step;
+             (step = replay_next(&replay, &record, error)) < REPLAY_CAUGHT_UP;) {
             const char *note = strbuf_text(&catalog->note);
             if (step != REPLAY_RECORD || record.type != JOURNAL_NOTE ||
                 catalog->term_number < earlier_terms || replay_notes_wait(&replay) ||

@@ -14,12 +14,6 @@
 
 enum { LOCK_PAUSE_MS = 50 };
 
-static int append_records(void *context, struct rd records)
-{
-    struct session *session = context;
-    return run_client_append(&session->client, records, session->error);
-}
-
 /* After a hand-over the packer of the earlier controller may still be at work. */
 int packer_main(const char *name, uint64_t id, void (*wait)(const char *name))
 {
@@ -32,7 +26,7 @@ int packer_main(const char *name, uint64_t id, void (*wait)(const char *name))
     session_open(&session, name, id, RESTART_JOBS, &error);
     session.client.is_local = true;
     if (session_read(&session) == 0 && !stage_has_folder(&session.replay.catalog)) {
-        struct packing packing = {session.spec.plan.folders.text, append_records, &session, &error,
+        struct packing packing = {session.spec.plan.folders.text, session_append, &session, &error,
                                   .catalog = &session.replay.catalog};
         after_bring_files(&session, wait);
         /* Jobs that wait for other runs start only now. */

@@ -49,6 +49,13 @@ int session_fit(const struct session *session, struct job_range *range, struct s
     return 0;
 }
 
+int session_append(void *context, struct rd records)
+{
+    struct session *session = context;
+
+    return run_client_append(&session->client, records, session->error);
+}
+
 struct resend session_resend(struct session *session)
 {
     return (struct resend){&session->client, &session->replay.catalog, &session->spec.plan,

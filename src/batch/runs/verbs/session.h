@@ -34,6 +34,8 @@ int session_read(struct session *session);
 int session_read_into(struct session *session, struct strbuf *error);
 /* Cuts |range| to the jobs that the run has. -1 with |error| if it has none of them. */
 int session_fit(const struct session *session, struct job_range *range, struct strbuf *error);
+/* As run_client_append(). |context| is the session, as for the |take| of a packing. */
+int session_append(void *context, struct rd records);
 struct resend session_resend(struct session *session);
 
 #endif

@@ -47,8 +47,7 @@ static int append_order(struct session *session, const struct order *order)
             journal_put(&records, order->type, job, "", 0);
         need_memory(!records.bad);
         if (records.length >= APPEND_BYTES || (job == last && records.length > 0)) {
-            status = run_client_append(&session->client, rd_init(records.bytes, records.length),
-                                       session->error);
+            status = session_append(session, written_reader(&records));
             records.length = 0;
         }
     }
@@ -265,7 +264,7 @@ static int append_jobs(void *context, struct rd records)
     session->has_renewed = true;
     if (launch_again(&session->client, false, false, session->error) < 0)
         return -1;
-    return run_client_append(&session->client, records, session->error);
+    return session_append(session, records);
 }
 
 /* The new inputs are read by the run's options. */

@@ -69,8 +69,7 @@ static const char *escape_text(const char *raw, bool has_lines, struct arena *ar
 {
     struct strbuf safe = {0};
     run_text_escape(&safe, raw, has_lines);
-    const char *text = need_text(safe.failed ? NULL
-                                             : arena_format(arena, "%s", strbuf_text(&safe)));
+    const char *text = need_text(safe.failed ? NULL : arena_strdup(arena, strbuf_text(&safe)));
     strbuf_fini(&safe);
     return text;
 }

@@ -151,19 +151,17 @@ static void print_report(const char *host, struct rd body)
  * comes last. */
 static void clean_hosts(struct survey *survey, bool is_dry)
 {
-    struct strbuf runs = {0}, request = {0};
+    struct strbuf request = {0};
     struct rd body;
     for (size_t i = 0; i < survey->runs.count; i++)
         note_absent_holders(survey, survey->runs.entries[i].value);
-    known_runs_put(&runs, &survey->runs);
-    request_put(&request, REQUEST_CLEAN, is_dry ? CLEAN_DRY : 0, runs.text, runs.length);
+    known_runs_put(&request, REQUEST_CLEAN, is_dry ? CLEAN_DRY : 0, &survey->runs);
     for (size_t i = 1; i <= survey->client.count; i++) {
         const size_t endpoint = i % survey->client.count;
         const char *host = survey->client.endpoints[endpoint].host;
         if (words_have(&survey->reached, host) && ask_endpoint(survey, endpoint, &request, &body))
             print_report(host, body);
     }
-    strbuf_fini(&runs);
     strbuf_fini(&request);
 }
 

@@ -265,7 +265,7 @@ static void verb_remove(struct session *session)
         return;
     check_copies(session);
     if (session->error->length == 0)
-        run_client_erase(client, session->error);
+        run_client_tell_all(client, REQUEST_ERASE, session->error);
     catalog_fini(&session->replay.catalog); /* so that session_close() saves no locator again */
 }
 

@@ -6,28 +6,25 @@
 #include "base/str.h"
 #include "base/vmname.h"
 #include "console/common/out.h"
+#include "run/util/file.h"
 #include "settings/settings.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
-enum { PATH_BYTES = 4096, TEXT_BYTES_MAX = 256 * 1024 };
+enum { TEXT_BYTES_MAX = 256 * 1024 };
 
 /* False unless the user's directory is private: another user could have written the file. */
 static bool locate(const char *name, char path[PATH_BYTES])
 {
-    struct stat status;
-    const char *tmp = settings_text(SETTING_PVM_TMP);
-    char machine[VM_NAME_BYTES];
-    vm_name(machine, settings_text(SETTING_PVM_VMID), getenv);
-    const size_t length = str_format(path, PATH_BYTES, "%s/pvm-%lu", tmp ? tmp : "/tmp",
-                                     (unsigned long)geteuid());
-    if (lstat(path, &status) < 0 || status.st_uid != geteuid() || (status.st_mode & 077))
+    char folder[PATH_BYTES], machine[VM_NAME_BYTES];
+
+    if (!machines_folder(folder))
         return false;
-    str_format(path + length, PATH_BYTES - length, "/%s/%s", machine, name);
+    vm_name(machine, settings_text(SETTING_PVM_VMID), getenv);
+    str_format(path, PATH_BYTES, "%s/%s/%s", folder, machine, name);
     return true;
 }
 
