@@ -12,11 +12,6 @@
 
 enum { SAMPLES = 8 };
 
-static long long microseconds(const struct timeval *time)
-{
-    return (long long)time->tv_sec * 1000000 + time->tv_usec;
-}
-
 static long long now_us(void)
 {
     return clock_read_ns(CLOCK_REALTIME) / NS_PER_US;
@@ -35,7 +30,7 @@ static long long clock_delta_us(int host)
         const long long took_us = now_us() - begin_us;
         if (took_us < quickest_us) {
             quickest_us = took_us;
-            best_us = microseconds(&delta);
+            best_us = (long long)delta.tv_sec * US_PER_S + delta.tv_usec;
         }
     }
     return llabs(best_us) * 2 <= quickest_us ? 0 : best_us;

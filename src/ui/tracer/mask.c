@@ -4,6 +4,8 @@
 
 #include "base/check.h"
 #include "base/str.h"
+#include <string.h>
+#include <time.h>
 
 static const int usual[] = {
     TEV_BARRIER,  TEV_BCAST, TEV_JOINGROUP, TEV_LVGROUP, TEV_MYTID,      TEV_PARENT,
@@ -41,4 +43,47 @@ const struct trc_field *event_numbers(const struct trc_event *event, const char 
         if (str_equal(event->fields[i].name, name) && event->fields[i].ints)
             return &event->fields[i];
     return NULL;
+}
+
+bool mask_change(Pvmtmask mask, const char *name, bool is_on)
+{
+    const char *bare = str_has_prefix(name, "pvm_") ? name + strlen("pvm_") : name;
+    bool is_found = false;
+
+    for (int event = 0; event <= TEV_MAX; event++) {
+        if (!str_equal(name, "*") && !str_equal(bare, pvmtevinfo[event].name))
+            continue;
+        is_found = true;
+        if (is_on)
+            TEV_MASK_SET(mask, event);
+        else
+            TEV_MASK_UNSET(mask, event);
+    }
+    return is_found;
+}
+
+const char *trace_option_name(int option)
+{
+    static const char *const names[] = {
+        [PvmTraceFull] = "full", [PvmTraceTime] = "time", [PvmTraceCount] = "count"};
+
+    return names[option];
+}
+
+int trace_option_parse(const char *word)
+{
+    for (int option = PvmTraceFull; option <= PvmTraceCount; option++)
+        if (str_equal(word, trace_option_name(option)))
+            return option;
+    return 0;
+}
+
+struct trc_writer *file_writer_create(const char *origin)
+{
+    const time_t now = time(NULL);
+    char date[32] = "";
+    struct tm local;
+
+    strftime(date, sizeof(date), "%a %b %d %H:%M:%S %Y", localtime_r(&now, &local));
+    return trc_writer_create(TRC_FILE, date, origin);
 }

@@ -45,8 +45,6 @@ static void on_signal(int number)
 
 /* ---- the mask ---- */
 
-extern struct Pvmtevinfo pvmtevinfo[];
-
 static void mask_show(void)
 {
     enum { COLUMNS = 4 };
@@ -54,24 +52,6 @@ static void mask_show(void)
         printf("%s%c %-14s%s", event % COLUMNS ? "" : " ",
                TEV_MASK_CHECK(tracer.mask, event) ? '*' : ' ', pvmtevinfo[event].name,
                event % COLUMNS == COLUMNS - 1 || event == TEV_MAX ? "\n" : "  ");
-}
-
-/* "*" or a name, with or without pvm_. False: there is no such event. */
-static bool mask_change(const char *name, bool on)
-{
-    bool found = false;
-    if (str_has_prefix(name, "pvm_"))
-        name += strlen("pvm_");
-    for (int event = 0; event <= TEV_MAX; event++) {
-        if (!str_equal(name, "*") && !str_equal(name, pvmtevinfo[event].name))
-            continue;
-        found = true;
-        if (on)
-            TEV_MASK_SET(tracer.mask, event);
-        else
-            TEV_MASK_UNSET(tracer.mask, event);
-    }
-    return found;
 }
 
 /* ---- registration ---- */
@@ -168,19 +148,13 @@ static const char help[] =
     "help                               this\n"
     "quit                               ends the trace file, and the tracer\n";
 
-static const struct {
-    const char *name;
-    int options;
-} options[] = {{"full", PvmTraceFull}, {"time", PvmTraceTime}, {"count", PvmTraceCount}};
-
 static bool options_set(const char *name)
 {
-    for (size_t i = 0; i < ARRAY_LEN(options); i++)
-        if (str_equal(options[i].name, name)) {
-            tracer.options = options[i].options;
-            return true;
-        }
-    return false;
+    const int option = trace_option_parse(name);
+
+    if (option)
+        tracer.options = option;
+    return option != 0;
 }
 
 /* The next word of *|line|, which then begins behind it; NULL at the end. */
@@ -197,7 +171,7 @@ static void command_mask(char *line)
             on = *word == '+';
         else if (str_equal(word, "xpvm") || str_equal(word, "default"))
             mask_for_xpvm(tracer.mask);
-        else if (!mask_change(word, on))
+        else if (!mask_change(tracer.mask, word, on))
             printf("no event is called \"%s\"\n", word);
         is_changed = true;
     }
@@ -206,17 +180,24 @@ static void command_mask(char *line)
     mask_show();
 }
 
-static void command_buffer(const char *word)
+static bool buffer_set(const char *word)
 {
     int64_t bytes;
-    if (word && (str_to_i64(word, &bytes) < 0 || bytes < 0 || bytes > INT32_MAX)) {
+
+    if (str_to_i64(word, &bytes) < 0 || bytes < 0 || bytes > INT32_MAX)
+        return false;
+    tracer.buffer = (int)bytes;
+    return true;
+}
+
+static void command_buffer(const char *word)
+{
+    if (word && !buffer_set(word)) {
         printf("\"%s\" is not a number of bytes\n", word);
         return;
     }
-    if (word) {
-        tracer.buffer = (int)bytes;
+    if (word)
         adjust_all();
-    }
     printf("tasks gather %d bytes\n", tracer.buffer);
 }
 
@@ -228,7 +209,7 @@ static void command_options(const char *word)
     }
     if (word)
         adjust_all();
-    printf("tasks tell: %s\n", options[tracer.options - PvmTraceFull].name);
+    printf("tasks tell: %s\n", trace_option_name(tracer.options));
 }
 
 static void command(char *line)
@@ -273,12 +254,10 @@ static void read_commands(void)
     length += (size_t)got;
     line[length] = '\0';
     for (char *end; (end = strchr(line, '\n')) != NULL;) {
-        const size_t used = (size_t)(end - line) + 1;
-        char words[sizeof(line)];
-        str_format(words, sizeof(words), "%.*s", (int)used, line);
-        memmove(line, line + used, length - used + 1);
-        length -= used;
-        command(words);
+        *end++ = '\0';
+        command(line);
+        length -= (size_t)(end - line);
+        memmove(line, end, length + 1);
         prompt();
     }
     if (length == sizeof(line) - 1) {
@@ -315,7 +294,6 @@ static const char usage[] =
 
 static int parse(int argc, char **argv, const char **trace, const char **output)
 {
-    int64_t bytes = 0;
     while (optind < argc) {
         /* getopt() sees options only: glibc's would move the other words and return to them. */
         const char *word = argv[optind];
@@ -334,12 +312,10 @@ static int parse(int argc, char **argv, const char **trace, const char **output)
             *output = optarg;
             break;
         case 'B':
-            if (str_to_i64(optarg, &bytes) < 0 || bytes < 0 || bytes > INT32_MAX) {
-                fprintf(stderr, "tracer: \"%s\" is not a number of bytes\n", optarg);
-                return -1;
-            }
-            tracer.buffer = (int)bytes;
-            break;
+            if (buffer_set(optarg))
+                break;
+            fprintf(stderr, "tracer: \"%s\" is not a number of bytes\n", optarg);
+            return -1;
         case 'e':
             tracer.sink.is_shown = true;
             break;

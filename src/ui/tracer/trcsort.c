@@ -73,13 +73,6 @@ static int fail(const char *path, const char *why)
     return EXIT_FAILURE;
 }
 
-static void read_all(FILE *file, struct strbuf *text)
-{
-    char piece[65536];
-    for (size_t got; (got = fread(piece, 1, sizeof(piece), file)) > 0;)
-        strbuf_add(text, piece, got);
-}
-
 static void put(const char *text)
 {
     if (sorted.to)
@@ -142,7 +135,10 @@ static int sort_text(const char *path, const struct strbuf *text)
 static int sort(const char *path, FILE *file)
 {
     struct strbuf text = {0};
-    read_all(file, &text);
+    char piece[65536];
+
+    for (size_t got; (got = fread(piece, 1, sizeof(piece), file)) > 0;)
+        strbuf_add(&text, piece, got);
     const int status = text.failed    ? fail(path, "no memory")
                        : ferror(file) ? fail(path, strerror(errno))
                                       : sort_text(path, &text);

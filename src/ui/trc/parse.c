@@ -59,16 +59,12 @@ static void need(struct cursor *cursor, const char *word)
         cursor->bad = true;
 }
 
-/* Advances past the next |word|. Fails if there is none. */
-static void skip_past(struct cursor *cursor, const char *word)
+/* Advances past the next ";;". Fails if there is none. */
+static void skip_to_next(struct cursor *cursor)
 {
-    const size_t length = strlen(word);
-    while ((size_t)(cursor->end - cursor->at) >= length) {
-        if (memcmp(cursor->at, word, length) == 0) {
-            cursor->at += length;
+    for (; cursor->end - cursor->at >= 2; cursor->at++) {
+        if (*cursor->at == ';' && take(cursor, ";;"))
             return;
-        }
-        cursor->at++;
     }
     cursor->bad = true;
 }
@@ -314,7 +310,7 @@ static int skip_record(struct cursor *cursor, int first_bad)
 {
     const int line = line_of(cursor);
     cursor->bad = false;
-    skip_past(cursor, ";;");
+    skip_to_next(cursor);
     return first_bad ? first_bad : line;
 }
 
@@ -326,7 +322,7 @@ int trc_read_file(struct trc_reader *reader, const char *text, size_t length)
     skip_space(&cursor);
     while (!cursor.bad && cursor.at < cursor.end) {
         if (take(&cursor, "/*"))
-            skip_past(&cursor, ";;");
+            skip_to_next(&cursor);
         else if (take(&cursor, "#"))
             parse_description(&cursor, &known);
         else if (parse_record(reader, &cursor, &known) < 0)

@@ -12,9 +12,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Names by number; part of the library's binary interface, though no header declares it. */
-extern struct Pvmtevinfo pvmtevinfo[];
-
 enum { EVENTS = TEV_MAX + 1, COLUMNS = 4 };
 
 const char *event_name(int index)
@@ -73,25 +70,17 @@ static void mask_print(void)
 
 /* ---- arguments ---- */
 
-static const struct {
-    const char *name;
-    int value;
-} details[] = {{"full", PvmTraceFull}, {"time", PvmTraceTime}, {"count", PvmTraceCount}};
-
 static int detail_set(const char *word)
 {
-    const int now = pvm_getopt(PvmTraceOptions);
-    for (size_t i = 0; i < ARRAY_LEN(details); i++) {
-        if (!word && details[i].value == now)
-            out_text("opt", "\nTrace Options set to \"%s\"\n\n", details[i].name);
-        if (word && str_equal(details[i].name, word)) {
-            pvm_setopt(PvmTraceOptions, details[i].value);
-            return 0;
-        }
-    }
-    if (word)
+    const int now = pvm_getopt(PvmTraceOptions), wanted = word ? trace_option_parse(word) : 0;
+
+    if (wanted)
+        pvm_setopt(PvmTraceOptions, wanted);
+    else if (word)
         out_say("\nError:  Unknown Trace Option \"%s\"\n\n", word);
-    return word != NULL;
+    else if (now >= PvmTraceFull && now <= PvmTraceCount)
+        out_text("opt", "\nTrace Options set to \"%s\"\n\n", trace_option_name(now));
+    return word && !wanted;
 }
 
 static int buffer_set(const char *word)
@@ -105,19 +94,10 @@ static int buffer_set(const char *word)
 /* "send" or "pvm_send"; "*" = all. */
 static int event_set(const char *word, bool is_on)
 {
-    const char *name = str_has_prefix(word, "pvm_") ? word + 4 : word;
-    bool found = false;
     Pvmtmask mask;
+
     pvm_gettmask(PvmTaskChild, mask);
-    for (int i = 0; i < EVENTS; i++) {
-        if (!str_equal(word, "*") && !str_equal(pvmtevinfo[i].name, name))
-            continue;
-        if (is_on)
-            TEV_MASK_SET(mask, i);
-        else
-            TEV_MASK_UNSET(mask, i);
-        found = true;
-    }
+    const bool found = mask_change(mask, word, is_on);
     pvm_settmask(PvmTaskChild, mask);
     if (!found)
         out_say("no such event \"%s\"\n", word);

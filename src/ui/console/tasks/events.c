@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "console/common/out.h"
 #include "tracer/hosts.h"
+#include "tracer/mask.h"
 #include "tracer/outfile.h"
 
 #include "pvm3.h"
@@ -13,7 +14,6 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <string.h>
-#include <time.h>
 
 struct events {
     struct job *job;
@@ -122,16 +122,12 @@ void events_output(struct events *events, int tid, int op, const char *bytes)
 
 static int file_open(struct events *events, const char *path)
 {
-    const time_t now = time(NULL);
-    char date[32] = "";
-    struct tm local;
     events->file = outfile_open("pvm", path, OUTFILE_LIVE);
     if (!events->file) {
         out_say("%s: %s\n", path, strerror(errno));
         return -1;
     }
-    strftime(date, sizeof(date), "%a %b %d %H:%M:%S %Y", localtime_r(&now, &local));
-    events->writer = trc_writer_create(TRC_FILE, date, "Console (PVM " PVM_VER ")");
+    events->writer = file_writer_create("Console (PVM " PVM_VER ")");
     return 0;
 }
 
