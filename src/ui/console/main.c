@@ -3,6 +3,7 @@
  * The program pvm: its arguments, how it becomes a task, the loop over lines, how it ends (CON-1
  * to CON-3). Arguments that are no command go to the daemon that is started; see startup.h.
  */
+#include "console/commands/cmds.h"
 #include "console/common/console.h"
 #include "console/edit/edit.h"
 #include "console/tasks/ends.h"
@@ -78,39 +79,16 @@ static void run_rc_file(struct console *console)
 /* Handles a wait that ended without a line. Returns true if the loop should continue. */
 static bool handle_interruption(struct console *console, enum wait_result result)
 {
-    static char quit[] = "quit";
-    char *words[] = {quit, NULL};
-    switch (result) {
-    case WAIT_READABLE:
-        return true;
-    case WAIT_INTERRUPTED:
+    if (result == WAIT_INTERRUPTED) {
         ends_print_running(console);
-        return true;
-    case WAIT_LATE:
-    case WAIT_IDLE:
+    } else if (result == WAIT_IDLE) {
         printf("quit\n");
-        console_run_words(console, 1, words);
-        return false;
-    case WAIT_LOST:
+        command_quit(console, 0, NULL);
+    } else if (result == WAIT_LOST) {
         printf("\n");
         note_lost_daemon(console);
-        return false;
-    case WAIT_TERMINATED:
-        return false;
     }
-    return false;
-}
-
-static void run_edited_lines(struct console *console, struct editor *editor)
-{
-    while (!console->leaving) {
-        const char *line = NULL;
-        const enum wait_result result = editor_line(editor, &line);
-        if (result == WAIT_READABLE)
-            (void)console_run_line(console, line);
-        else if (!handle_interruption(console, result))
-            break;
-    }
+    return result == WAIT_INTERRUPTED;
 }
 
 static enum wait_result read_plain_line(struct console *console, struct reader *reader, char **line)
@@ -136,44 +114,37 @@ static enum wait_result read_plain_line(struct console *console, struct reader *
     }
 }
 
-static void run_plain_lines(struct console *console, struct reader *reader)
+/* As editor_line(), without an editor. */
+static enum wait_result prompt_plainly(struct console *console, struct reader *reader,
+                                       const char **line)
 {
-    while (!console->leaving) {
-        char *line = NULL;
-        printf("%s", prompt);
-        fflush(stdout);
-        (void)console_drain(console); /* the next command or wait detects a lost daemon */
-        const enum wait_result result = read_plain_line(console, reader, &line);
-        if (result != WAIT_READABLE) {
-            if (result == WAIT_INTERRUPTED)
-                printf("\n");
-            if (!handle_interruption(console, result))
-                break;
-            continue;
-        }
-        if (!console->terminal)
-            printf("%s\n", line);
-        (void)console_run_line(console, line);
-    }
+    printf("%s", prompt);
+    fflush(stdout);
+    (void)console_drain(console); /* the next command or wait detects a lost daemon */
+    const enum wait_result result = read_plain_line(console, reader, (char **)line);
+    if (result == WAIT_INTERRUPTED)
+        printf("\n");
+    if (result == WAIT_READABLE && !console->terminal)
+        printf("%s\n", *line);
+    return result;
 }
 
 static void run_lines(struct console *console)
 {
+    static struct reader reader;
     struct editor *editor = editor_create(console, prompt);
-    if (editor) {
-        run_edited_lines(console, editor);
-        editor_destroy(editor); /* restores the terminal */
-        return;
+    const char *line = NULL;
+
+    reader_init(&reader, STDIN_FILENO);
+    while (!console->leaving) {
+        const enum wait_result result = editor ? editor_line(editor, &line)
+                                               : prompt_plainly(console, &reader, &line);
+        if (result == WAIT_READABLE)
+            (void)console_run_line(console, line);
+        else if (!handle_interruption(console, result))
+            break;
     }
-    struct reader *reader = mem_alloc(sizeof(*reader));
-    if (!reader) {
-        fprintf(stderr, "pvm: no memory\n");
-        console->exit_status = EXIT_FAILURE;
-        return;
-    }
-    reader_init(reader, STDIN_FILENO);
-    run_plain_lines(console, reader);
-    mem_free(reader);
+    editor_destroy(editor); /* restores the terminal */
 }
 
 /* ---- the two ways to run ---- */

@@ -118,39 +118,21 @@ int console_run_words(struct console *console, int argc, char **argv)
     return out_end(status == 0 && verdict == SYNTAX_FAULTY ? 1 : status);
 }
 
-static int split_line(const char *line, struct word_list *words)
-{
-    char unmatched = '\0';
-    switch (line_split(line, words, &unmatched)) {
-    case LINE_OK:
-        return 0;
-    case LINE_UNMATCHED:
-        out_say("unmatched %c\ncommand too long\n", unmatched);
-        out_explain("the line ends inside a quotation; close it, or write \\%c", unmatched);
-        break;
-    case LINE_NO_MEMORY:
-        out_say("no memory\n");
-        break;
-    }
-    return 1;
-}
-
 int console_run_line(struct console *console, const char *line)
 {
-    static const char *const wrong[] = {
-        [ALIAS_LOOP] = "alias loop",
-        [ALIAS_NO_MEMORY] = "no memory",
-    };
     struct word_list words;
-    int status = split_line(line, &words);
-    if (status || words.count == 0)
-        return status;
-    const enum alias_result result = alias_expand(&console->aliases, &words);
-    if (result == ALIAS_OK) {
-        status = console_run_words(console, words.count, words.words);
+    char unmatched;
+    int status = 1;
+
+    const enum line_result split = line_split(line, &words, &unmatched);
+    const enum alias_result expansion = alias_expand(&console->aliases, &words);
+    if (split == LINE_UNMATCHED) {
+        out_say("unmatched %c\ncommand too long\n", unmatched);
+        out_explain("the line ends inside a quotation; close it, or write \\%c", unmatched);
+    } else if (split != LINE_OK || expansion != ALIAS_OK) {
+        out_say(expansion == ALIAS_LOOP ? "alias loop\n" : "no memory\n");
     } else {
-        out_say("%s\n", wrong[result]);
-        status = 1;
+        status = words.count > 0 ? console_run_words(console, words.count, words.words) : 0;
     }
     word_list_fini(&words);
     return status;
@@ -180,8 +162,7 @@ int command_alias(struct console *console, int argc, char **argv)
     if (argc <= 2) {
         bool found = argc == 1;
         out_list("aliases");
-        LIST_EACH(node, next, &console->aliases.list) {
-            const struct alias *alias = LIST_ENTRY(node, struct alias, link);
+        LIST_EACH_ENTRY(struct alias, alias, &console->aliases.list, link) {
             if (argc == 1 || str_equal(alias->name, argv[1])) {
                 print_alias(alias);
                 found = true;

@@ -57,8 +57,7 @@ void help_print(const struct command *command)
 /* Prints the page of the program that carries out the command. False if that is missing. */
 static bool print_helper_page(const struct console *console, char *name)
 {
-    static char option[] = "--help";
-    char *words[] = {name, option, NULL};
+    char *words[] = {name, "--help", NULL};
     struct strbuf page = {0};
     (void)fflush(stdout);
     const bool has_page = helper_run(console, 2, words, &page) == 0 && !page.failed;

@@ -68,15 +68,15 @@ static int local_count(const char *text)
     const size_t length = strcspn(text, " \t");
     char number[16];
     int64_t count;
-    if ((!str_has_prefix(text, "local") && !str_has_prefix(text, "slurm")) ||
-        (text[5] != ':' && length != 5))
+
+    if (strcspn(text, ": \t") != 5 ||
+        (!str_has_prefix(text, "local") && !str_has_prefix(text, "slurm")))
         return 0;
     if (length == 5)
         return 1;
-    if (length - 6 >= sizeof(number))
-        return -1;
-    str_format(number, sizeof(number), "%.*s", (int)(length - 6), text + 6);
-    if (str_to_i64(number, &count) || count < 1 || count > HOSTS_PER_ADD_MAX)
+    str_format(number, sizeof(number), "%.*s", (int)length - 6, text + 6);
+    if (length - 6 >= sizeof(number) || str_to_i64(number, &count) || count < 1 ||
+        count > HOSTS_PER_ADD_MAX)
         return -1;
     return (int)count;
 }

@@ -47,9 +47,8 @@ static void show_absent_hosts(const char *paths, const char *report, struct widt
     FACTS_EACH(facts, paths) {
         const char *name = facts_text(&facts, "host", "-");
         path_describe(&facts, path);
-        if (out_is_json())
-            out_facts(&facts);
-        else if (!reach_lists(report, name))
+        out_facts(&facts);
+        if (!reach_lists(report, name))
             out_head("%24s %8s %7s %6s %4s %6s %7s %8s  %-*s%-*s%s\n", name, "-", "-", "-", "-",
                      "-", "-", "-", widths.up, "-", widths.version, widths.version ? "-" : "",
                      path);
@@ -76,9 +75,8 @@ static void show_hosts(const char *report, const char *paths, int own_host)
             reach_path_of(paths, facts_text(&facts, "host", ""), path);
         else if (paths)
             str_copy(path, sizeof(path), "-");
-        if (out_is_json())
-            out_facts(&facts);
-        else if (rows++ < STATUS_HOSTS_MAX)
+        out_facts(&facts);
+        if (rows++ < STATUS_HOSTS_MAX)
             out_head("%24s %8s %7s %6.2f %4.0f %6.0f %7.0f %7.0fK  %-*s%-*s%s\n",
                      facts_text(&facts, "host", "-"), bare_tid(&facts, "tid"),
                      facts_text(&facts, "role", "-"), facts_number(&facts, "load", 0),
@@ -108,46 +106,38 @@ static void show_slurm_jobs(const char *report)
 }
 
 /* Detached runs and Python's jobs both count as "holds_jobs", and only the runs are listed. */
-static void describe_jobs(char *text, size_t size_bytes)
+static void describe_jobs(struct strbuf *text)
 {
-    const char *report = inquire_quietly("absent", pvm_tidtohost(pvm_mytid()));
-    FACTS_EACH(facts, report) {
+    FACTS_EACH(facts, inquire_quietly("absent", pvm_tidtohost(pvm_mytid()))) {
         const char *runs = facts_text(&facts, "runs", "");
-        str_format(text, size_bytes,
-                   *runs ? ", detached runs (%s)" : ", Python jobs until pvm.forget()%s", runs);
+        strbuf_addf(text, *runs ? ", detached runs (%s)" : ", Python jobs until pvm.forget()%s",
+                    runs);
     }
 }
 
-/* Returns false unless the first host of |report| says that the machine is temporary. */
-static bool describe_holders(const char *report, char *text, size_t size_bytes)
+/* Prints them in |format|, if the first host of |report| says that the machine is temporary. */
+static void print_holders(const char *report, void (*print)(const char *format, ...),
+                          const char *format)
 {
     struct facts facts = {0};
-    const bool is_temporary = facts_next(&facts, &report) &&
-                              facts_number(&facts, "holders", -1) >= 0;
-    if (is_temporary) {
-        const double tasks = facts_number(&facts, "holders", 0);
-        const double away = facts_number(&facts, "holders_away", 0);
-        size_t used = str_format(text, size_bytes, "this console");
-        if (tasks > 1)
-            used += str_format(text + used, size_bytes - used, ", %.0f other task%s", tasks - 1,
-                               tasks > 2 ? "s" : "");
-        if (away > 0)
-            used += str_format(text + used, size_bytes - used, ", %.0f unreachable host%s", away,
-                               away > 1 ? "s" : "");
-        if (*facts_text(&facts, "holds_output", ""))
-            str_format(text + used, size_bytes - used, ", a team's output until `pvm halt`");
-        else if (facts_number(&facts, "holds_jobs", 0) > 0)
-            describe_jobs(text + used, size_bytes - used);
-    }
-    facts_fini(&facts);
-    return is_temporary;
-}
+    struct strbuf text = {0};
 
-static void show_holders(const char *report)
-{
-    char holders[HOLDERS_TEXT_BYTES];
-    if (describe_holders(report, holders, sizeof(holders)))
-        out_head("Temporary: halts when its holders have gone: %s\n", holders);
+    facts_next(&facts, &report);
+    const double tasks = facts_number(&facts, "holders", -1);
+    const double away = facts_number(&facts, "holders_away", 0);
+    strbuf_addf(&text, "this console");
+    if (tasks > 1)
+        strbuf_addf(&text, ", %.0f other task%s", tasks - 1, tasks > 2 ? "s" : "");
+    if (away > 0)
+        strbuf_addf(&text, ", %.0f unreachable host%s", away, away > 1 ? "s" : "");
+    if (*facts_text(&facts, "holds_output", ""))
+        strbuf_addf(&text, ", a team's output until `pvm halt`");
+    else if (tasks >= 0 && facts_number(&facts, "holds_jobs", 0) > 0)
+        describe_jobs(&text);
+    if (tasks >= 0)
+        print(format, HOLDERS_TEXT_BYTES - 1, strbuf_text(&text));
+    strbuf_fini(&text);
+    facts_fini(&facts);
 }
 
 /* Every host has the same list. */
@@ -170,8 +160,7 @@ static void show_teams(int own_host)
         struct strbuf text = {0};
         team_describe(&facts, &text);
         out_head("Team: %s\n", strbuf_text(&text));
-        if (out_is_json())
-            out_facts(&facts);
+        out_facts(&facts);
         strbuf_fini(&text);
     }
     out_list_end();
@@ -179,11 +168,8 @@ static void show_teams(int own_host)
 
 void temporary_explain(const struct console *console)
 {
-    char holders[HOLDERS_TEXT_BYTES];
-    const char *report = inquire_quietly("host", pvm_tidtohost(console->tid));
-    if (describe_holders(report, holders, sizeof(holders)))
-        out_explain("this virtual machine is temporary, and halts when its holders have gone: %s",
-                    holders);
+    print_holders(inquire_quietly("host", pvm_tidtohost(console->tid)), out_explain,
+                  "this virtual machine is temporary, and halts when its holders have gone: %.*s");
 }
 
 static int compare_names(const void *a, const void *b)
@@ -238,13 +224,11 @@ static void show_failures(const char *report)
         const char *how = failure_words(&facts);
         if (!how || (++rows > STATUS_FAILURES_MAX && !out_is_json()))
             continue;
-        if (out_is_json())
-            out_facts(&facts);
-        else
-            out_head("%s%s \"%s\" on %s: %s, %s ago\n", rows == 1 ? "Failed: " : "        ",
-                     facts_text(&facts, "task", "-"), facts_text(&facts, "name", ""),
-                     facts_text(&facts, "host", "-"), how,
-                     duration_text(facts_number(&facts, "ago", 0), ago));
+        out_facts(&facts);
+        out_head("%s%s \"%s\" on %s: %s, %s ago\n", rows == 1 ? "Failed: " : "        ",
+                 facts_text(&facts, "task", "-"), facts_text(&facts, "name", ""),
+                 facts_text(&facts, "host", "-"), how,
+                 duration_text(facts_number(&facts, "ago", 0), ago));
     }
     out_list_end();
 }
@@ -262,7 +246,7 @@ int command_status(struct console *console, int argc, char **argv)
     if (!report)
         return 1;
     show_slurm_jobs(report);
-    show_holders(report);
+    print_holders(report, out_head, "Temporary: halts when its holders have gone: %.*s\n");
     show_rescued_output(report);
     reach_explain_pairs(report);
     const int status = overview_take(&overview, console, report, STATUS_ASKS_S);
@@ -291,14 +275,12 @@ int ended_print(int where)
     out_list("ended");
     FACTS_EACH(facts, report) {
         lacks_memory |= facts_number(&facts, "memory_kib", 0) < 1;
-        if (out_is_json())
-            out_facts(&facts);
-        else
-            out_head("%24s %8s %10s %12s %9.2f %9.2f %9.0f %s\n", facts_text(&facts, "host", "-"),
-                     bare_tid(&facts, "task"), facts_text(&facts, "how", "-"),
-                     duration_text(facts_number(&facts, "ago", 0), ago),
-                     facts_number(&facts, "user", 0), facts_number(&facts, "system", 0),
-                     facts_number(&facts, "memory_kib", 0), facts_text(&facts, "name", "-"));
+        out_facts(&facts);
+        out_head("%24s %8s %10s %12s %9.2f %9.2f %9.0f %s\n", facts_text(&facts, "host", "-"),
+                 bare_tid(&facts, "task"), facts_text(&facts, "how", "-"),
+                 duration_text(facts_number(&facts, "ago", 0), ago),
+                 facts_number(&facts, "user", 0), facts_number(&facts, "system", 0),
+                 facts_number(&facts, "memory_kib", 0), facts_text(&facts, "name", "-"));
     }
     out_list_end();
     if (lacks_memory && !out_is_json())
@@ -343,8 +325,7 @@ static int print_missing(const char *command, const char *group, const char *cal
         const double count = facts_number(&facts, "count", 0);
         const double came = facts_number(&facts, "came", 0);
         const double members = facts_number(&facts, "members", 0);
-        if (out_is_json())
-            out_facts(&facts);
+        out_facts(&facts);
         out_head("    %.0f of %.0f have arrived%s%s", came, count, *missing ? ", not yet " : "",
                  missing);
         if (count > members)
@@ -386,10 +367,7 @@ static int print_wait(const char *command, struct seen_task *task, double *age_s
         from = ++rows == 1 && sender && left < 0 ? tid_parse(sender) : 0;
         str_copy(group, sizeof(group), facts_text(&facts, "group", ""));
         str_copy(call, sizeof(call), facts_text(&facts, "call", ""));
-        if (out_is_json()) {
-            out_facts(&facts);
-            continue;
-        }
+        out_facts(&facts);
         state_describe(&facts, text, sizeof(text));
         out_head("%s \"%s\" on %s ", facts_text(&facts, "task", shown),
                  facts_text(&facts, "name", ""), facts_text(&facts, "host", "-"));
@@ -524,8 +502,7 @@ static int print_last_log(uint64_t lines)
 
 int command_log(struct console *console, int argc, char **argv)
 {
-    static char here[] = ".";
-    char *standard[] = {here, NULL};
+    char *standard[] = {".", NULL};
     int64_t lines = LOG_LINES;
     int status = 0;
     char **names = argv + 1;
@@ -561,10 +538,7 @@ int command_nodes(struct console *console, int argc, char **argv)
         return 1;
     out_list("nodes");
     FACTS_EACH(facts, report) {
-        if (out_is_json()) {
-            out_facts(&facts);
-            continue;
-        }
+        out_facts(&facts);
         if (rows++ == 0)
             out_head("%24s %5s %5s  %-16s %s\n", "HOST", "NODE", "STATE", "NAME", "TASKS");
         out_head("%24s %5.0f %5s  %-16s %s\n", facts_text(&facts, "host", "-"),

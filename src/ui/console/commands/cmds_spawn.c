@@ -283,8 +283,7 @@ int command_jobs(struct console *console, int argc, char **argv)
         task_head_print(false);
     }
     out_list(is_long ? "tasks" : "jobs");
-    LIST_EACH(node, next, &console->jobs.list) {
-        const struct job *job = LIST_ENTRY(node, struct job, link);
+    LIST_EACH_ENTRY(struct job, job, &console->jobs.list, link) {
         if (is_long)
             print_job_long(console, job, hosts, host_count);
         else

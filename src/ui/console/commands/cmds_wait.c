@@ -48,14 +48,12 @@ static int select_all(struct console *console)
 
 static int select_named(struct console *console, char *const *words)
 {
-    int count = 0;
-    while (words[count])
-        count++;
-    console->awaited = mem_calloc((size_t)count, sizeof(*console->awaited));
-    for (int i = 0; console->awaited && i < count; i++) {
-        const int tid = tid_read(words[i]);
+    console->awaited = mem_calloc(str_list_length((const char *const *)words),
+                                  sizeof(*console->awaited));
+    for (; console->awaited && *words; words++) {
+        const int tid = tid_read(*words);
         if (tid == console->tid)
-            out_say("wait: %s is this console\n", words[i]);
+            out_say("wait: %s is this console\n", *words);
         if (tid < 0 || tid == console->tid)
             return -1;
         console->awaited[console->awaited_count++] = tid;

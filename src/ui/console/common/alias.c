@@ -21,17 +21,15 @@ static void alias_destroy(struct alias *alias)
 
 void alias_set_fini(struct alias_set *set)
 {
-    LIST_EACH(node, next, &set->list)
-        alias_destroy(LIST_ENTRY(node, struct alias, link));
+    LIST_EACH_ENTRY(struct alias, alias, &set->list, link)
+        alias_destroy(alias);
 }
 
 struct alias *alias_find(const struct alias_set *set, const char *name)
 {
-    LIST_EACH(node, next, &set->list) {
-        struct alias *alias = LIST_ENTRY(node, struct alias, link);
+    LIST_EACH_ENTRY(struct alias, alias, &set->list, link)
         if (strcmp(alias->name, name) == 0)
             return alias;
-    }
     return NULL;
 }
 
@@ -78,18 +76,10 @@ static enum alias_result first_replace(struct word_list *words, const struct ali
     return ALIAS_OK;
 }
 
-static int set_count(const struct alias_set *set)
-{
-    int count = 0;
-    LIST_EACH(node, next, &set->list)
-        count++;
-    return count;
-}
-
 enum alias_result alias_expand(const struct alias_set *set, struct word_list *words)
 {
     /* More replacements than there are aliases means that one was met twice. */
-    int left = set_count(set);
+    size_t left = list_length(&set->list);
     while (words->count > 0) {
         const struct alias *alias = alias_find(set, words->words[0]);
         if (!alias)

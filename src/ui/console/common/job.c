@@ -30,11 +30,9 @@ struct job *job_create(struct job_set *set, int number, struct job_sink sink)
 
 struct job *job_find(const struct job_set *set, int number)
 {
-    LIST_EACH(node, next, &set->list) {
-        struct job *job = LIST_ENTRY(node, struct job, link);
+    LIST_EACH_ENTRY(struct job, job, &set->list, link)
         if (job->number == number)
             return job;
-    }
     return NULL;
 }
 
@@ -60,8 +58,7 @@ static struct job_task *task_get(struct job *job, int tid)
         if (job->tasks[i].tid == tid)
             return &job->tasks[i];
     }
-    if (mem_grow((void **)&job->tasks, &job->task_capacity, job->task_count + 1,
-                 sizeof(*job->tasks)) < 0)
+    if (MEM_GROW(&job->tasks, &job->task_capacity, job->task_count + 1) < 0)
         return NULL;
     job->tasks[job->task_count] = (struct job_task){.tid = tid};
     return &job->tasks[job->task_count++];
@@ -180,8 +177,7 @@ void job_trace_task(struct job *job, int tid, bool began)
 
 void job_set_forget(struct job_set *set, bool (*gone)(int tid, int host_tid), int host_tid)
 {
-    LIST_EACH(node, next, &set->list) {
-        struct job *job = LIST_ENTRY(node, struct job, link);
+    LIST_EACH_ENTRY(struct job, job, &set->list, link) {
         for (size_t i = 0; i < job->task_count; i++) {
             if (!gone(job->tasks[i].tid, host_tid))
                 continue;
@@ -194,8 +190,7 @@ void job_set_forget(struct job_set *set, bool (*gone)(int tid, int host_tid), in
 
 void job_set_fini(struct job_set *set)
 {
-    LIST_EACH(node, next, &set->list) {
-        struct job *job = LIST_ENTRY(node, struct job, link);
+    LIST_EACH_ENTRY(struct job, job, &set->list, link) {
         for (size_t i = 0; i < job->task_count; i++) {
             if (job->tasks[i].partial.length > 0)
                 (void)partial_flush(job, &job->tasks[i]);

@@ -89,7 +89,7 @@ static void print_explanation(bool is_in_json, const char *format, va_list args)
     strbuf_addf_args(&text, format, args);
     fflush(stdout);
     fprintf(stderr, "pvm: %s\n", text.failed ? "no memory" : strbuf_text(&text));
-    str_format(out.explained, sizeof(out.explained), "%s", strbuf_text(&text));
+    str_copy(out.explained, sizeof(out.explained), strbuf_text(&text));
     if (is_in_json) {
         add_sentence(strbuf_text(&text));
         out_error(strbuf_text(&text));
@@ -184,6 +184,8 @@ void out_tid(const char *name, const char *format, int value)
 
 void out_facts(const struct facts *facts)
 {
+    if (!out.is_json)
+        return;
     json_addf(&out.object, "{");
     for (const struct report_line *line = facts->lines; line < facts->lines + facts->count; line++)
         json_insert(&out.object, line->name, line->value, line->length);

@@ -73,8 +73,7 @@ void ends_print_running(const struct console *console)
 {
     char tids[TASKS_NAMED_MAX * sizeof(" t3fffffff")];
     size_t count = 0, used = 0;
-    LIST_EACH(node, next, &console->jobs.list) {
-        const struct job *job = LIST_ENTRY(node, struct job, link);
+    LIST_EACH_ENTRY(struct job, job, &console->jobs.list, link) {
         for (size_t i = 0; i < job->task_count; i++) {
             if (!job->tasks[i].ended && ++count <= TASKS_NAMED_MAX)
                 used += str_format(tids + used, sizeof(tids) - used, " t%x",
