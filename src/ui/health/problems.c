@@ -71,84 +71,69 @@ static bool is_replaced(const struct survey *survey, const struct seen_host *hos
     return false;
 }
 
-static struct problem *add_for_host(struct problems *problems, enum problem_kind kind,
-                                    const struct seen_host *host)
+static bool host_has(const struct survey *survey, const struct seen_host *host,
+                     enum problem_kind kind)
 {
-    struct problem *problem = add_problem(problems, kind, hash_word(HASH_BEGIN, host->name));
-    if (problem)
-        problem->host = host->name;
-    return problem;
+    switch (kind) {
+    case PROBLEM_LOST_HOST:
+        return host->state == HOST_LOST && !host->is_dismissed && !is_replaced(survey, host);
+    case PROBLEM_SILENT_HOST:
+        return host->state == HOST_SILENT;
+    case PROBLEM_QUEUE:
+        return host->state <= HOST_SILENT && host->queued_bytes > QUEUED_BYTES_MAX;
+    default:
+        return host->state == HOST_WELL && host->stalled_path && host->stalled_s >= STALLED_S_MAX;
+    }
 }
 
-static void find_lost_hosts(const struct survey *survey, struct problems *problems)
+static void describe_host(const struct survey *survey, const struct seen_host *host,
+                          struct problem *problem)
 {
+    struct strbuf *title = &problem->title, *text = &problem->text;
     char ago[DURATION_BYTES];
-    for (size_t i = 0; i < survey->host_count; i++) {
-        const struct seen_host *host = &survey->hosts[i];
-        if (host->state != HOST_LOST || host->is_dismissed || is_replaced(survey, host))
-            continue;
-        struct problem *problem = add_for_host(problems, PROBLEM_LOST_HOST, host);
-        if (!problem)
-            return;
-        strbuf_addf(&problem->title, "host %s is lost", host->name);
-        strbuf_addf(&problem->text, "It was removed %s ago",
-                    duration_text(survey->now_s - host->heard_s, ago));
+
+    duration_text(survey->now_s - host->heard_s, ago);
+    switch (problem->kind) {
+    case PROBLEM_LOST_HOST:
+        strbuf_addf(title, "host %s is lost", host->name);
+        strbuf_addf(text, "It was removed %s ago", ago);
         if (host->lost_tasks)
-            strbuf_addf(&problem->text, ", with %d task%s", host->lost_tasks,
+            strbuf_addf(text, ", with %d task%s", host->lost_tasks,
                         plural((size_t)host->lost_tasks));
-        strbuf_addf(&problem->text, ".");
-    }
-}
-
-static void find_silent_hosts(const struct survey *survey, struct problems *problems)
-{
-    char ago[DURATION_BYTES];
-    for (size_t i = 0; i < survey->host_count; i++) {
-        const struct seen_host *host = &survey->hosts[i];
-        struct problem *problem = host->state == HOST_SILENT
-                                      ? add_for_host(problems, PROBLEM_SILENT_HOST, host)
-                                      : NULL;
-        if (!problem)
-            continue;
-        strbuf_addf(&problem->title, "host %s is silent", host->name);
+        strbuf_addf(text, ".");
+        break;
+    case PROBLEM_SILENT_HOST:
+        strbuf_addf(title, "host %s is silent", host->name);
         if (host->heard_s > 0)
-            strbuf_addf(&problem->text, "Its last answer came %s ago.",
-                        duration_text(survey->now_s - host->heard_s, ago));
+            strbuf_addf(text, "Its last answer came %s ago.", ago);
         else
-            strbuf_addf(&problem->text, "It does not answer, so its tasks are unknown.");
-    }
-}
-
-static void find_long_queues(const struct survey *survey, struct problems *problems)
-{
-    for (size_t i = 0; i < survey->host_count; i++) {
-        const struct seen_host *host = &survey->hosts[i];
-        if (host->state > HOST_SILENT || host->queued_bytes <= QUEUED_BYTES_MAX)
-            continue;
-        struct problem *problem = add_for_host(problems, PROBLEM_QUEUE, host);
-        if (!problem)
-            return;
-        strbuf_addf(&problem->title, "%.0f MB are queued on %s", host->queued_bytes / 1e6,
-                    host->name);
-        strbuf_addf(&problem->text, "Messages are sent faster than they are received.");
-    }
-}
-
-static void find_stalled_paths(const struct survey *survey, struct problems *problems)
-{
-    char since[DURATION_BYTES];
-    for (size_t i = 0; i < survey->host_count; i++) {
-        const struct seen_host *host = &survey->hosts[i];
-        if (host->state != HOST_WELL || !host->stalled_path || host->stalled_s < STALLED_S_MAX)
-            continue;
-        struct problem *problem = add_for_host(problems, PROBLEM_FILE_SYSTEM, host);
-        if (!problem)
-            return;
-        strbuf_addf(&problem->title, "host %s waits for a file system", host->name);
-        strbuf_addf(&problem->text,
+            strbuf_addf(text, "It does not answer, so its tasks are unknown.");
+        break;
+    case PROBLEM_QUEUE:
+        strbuf_addf(title, "%.0f MB are queued on %s", host->queued_bytes / 1e6, host->name);
+        strbuf_addf(text, "Messages are sent faster than they are received.");
+        break;
+    default:
+        strbuf_addf(title, "host %s waits for a file system", host->name);
+        strbuf_addf(text,
                     "It has waited %s for %s. Work that needs this path continues when its server "
                     "or disk answers.",
-                    duration_text(host->stalled_s, since), host->stalled_path);
+                    duration_text(host->stalled_s, ago), host->stalled_path);
+    }
+}
+
+static void find_hosts_with(enum problem_kind kind, const struct survey *survey,
+                            struct problems *problems)
+{
+    for (size_t i = 0; i < survey->host_count; i++) {
+        const struct seen_host *host = &survey->hosts[i];
+        if (!host_has(survey, host, kind))
+            continue;
+        struct problem *problem = add_problem(problems, kind, hash_word(HASH_BEGIN, host->name));
+        if (!problem)
+            return;
+        problem->host = host->name;
+        describe_host(survey, host, problem);
     }
 }
 
@@ -428,7 +413,7 @@ static void find_failed_jobs(const struct survey *survey, struct problems *probl
             continue;
         problems->failed_jobs += failed;
         strbuf_addf(&problem->title, "%llu job%s failed", (unsigned long long)failed,
-                    failed == 1 ? "" : "s");
+                    plural(failed));
         describe_causes(run, &problem->text);
     }
 }
@@ -438,15 +423,15 @@ static void find_failed_jobs(const struct survey *survey, struct problems *probl
 int problems_find(const struct survey *survey, struct problems *problems)
 {
     *problems = (struct problems){0};
-    find_lost_hosts(survey, problems);
-    find_silent_hosts(survey, problems);
+    find_hosts_with(PROBLEM_LOST_HOST, survey, problems);
+    find_hosts_with(PROBLEM_SILENT_HOST, survey, problems);
     find_lost_runs(survey, problems);
     find_deadlocks(survey, problems);
     find_failed_jobs(survey, problems);
     find_failed_tasks(survey, problems);
     find_late_barriers(survey, problems);
-    find_long_queues(survey, problems);
-    find_stalled_paths(survey, problems);
+    find_hosts_with(PROBLEM_QUEUE, survey, problems);
+    find_hosts_with(PROBLEM_FILE_SYSTEM, survey, problems);
     for (size_t i = 0; i < problems->count; i++)
         problems->has_failed |= problems->items[i].title.failed || problems->items[i].text.failed;
     return problems->has_failed ? -1 : 0;
