@@ -16,7 +16,9 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-enum { TUNNEL_PORT = 8100, ANSWER_S = 10, FILE_PATH_BYTES = 1100 };
+#define TUNNEL_PORT "8100"
+
+enum { ANSWER_S = 10, FILE_PATH_BYTES = 1100 };
 
 int address_claim(struct address *address)
 {
@@ -82,12 +84,11 @@ static void print_tunnel(const struct address *address, bool is_here)
     const struct passwd *account = getpwuid(geteuid());
     const char *user = account ? account->pw_name : "USER", *login = get_variable("SSH_CONNECTION");
     const char *jump = get_variable("SLURM_JOB_ID") ? get_variable("SLURM_SUBMIT_HOST") : NULL;
-    char server[64], port[8], local[8];
+    char server[64], port[8];
     const bool is_known = is_here && !jump && login &&
                           sscanf(login, "%*s %*s %63s %7[0-9]", server, port) == 2;
-    str_format(local, sizeof(local), "%d", TUNNEL_PORT);
     printf("On your own computer:   ssh -N -L");
-    print_word(local, ":", address->socket);
+    print_word(TUNNEL_PORT, ":", address->socket);
     if (jump && !str_equal(jump, address->computer)) {
         printf(" -J");
         print_word(user, "@", jump);
@@ -95,7 +96,7 @@ static void print_tunnel(const struct address *address, bool is_here)
     if (is_known && !str_equal(port, "22"))
         printf(" -p %s", port);
     print_word(user, "@", is_known ? server : address->computer);
-    printf("\nthen open               http://localhost:%s/#k=%s\n", local, address->token);
+    printf("\nthen open               http://localhost:%s/#k=%s\n", TUNNEL_PORT, address->token);
 }
 
 static char *file_path(const struct address *address, char path[FILE_PATH_BYTES])

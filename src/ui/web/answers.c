@@ -23,8 +23,8 @@ static void add_host(const struct host *host, bool wants_log, struct strbuf *jso
     if (host->is_dismissed)
         json_addf(json, "dismissed:1");
     json_addf(json, "name:%s path:%s log:%s id:%d cpus:%d at:%.3f interval:%.3f state:%s}",
-              host->name, host->path, wants_log ? strbuf_text(&host->log) : NULL, host->tid,
-              host->cpus, host->heard_s, host->interval_s, host->end ? host->end : living_state);
+              host->name, host->path, wants_log ? host->log : NULL, host->tid, host->cpus,
+              host->heard_s, host->interval_s, host->end ? host->end : living_state);
 }
 
 static void add_task(const char *name, const struct task *task, struct strbuf *json)
@@ -113,7 +113,7 @@ static void find_logged_output(int tid, struct strbuf *output)
     const size_t length = str_format(label, sizeof(label), " [t%x] ", (unsigned)tid);
     model.log_s = now_s();
     LIST_EACH_ENTRY(struct host, host, &model.hosts, link) {
-        for (const char *at = strbuf_text(&host->log); (at = strstr(at, label));) {
+        for (const char *at = host->log; (at = strstr(at, label));) {
             const size_t line = strcspn(at += length, "\n");
             strbuf_addf(output, "%.*s\n", (int)line, at);
             at += line;

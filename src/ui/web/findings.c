@@ -15,17 +15,14 @@ static void find_problems(struct problems *problems)
 {
     struct survey survey = {.now_s = model.is_over ? model.over_s : now_s(),
                             .tasks = &model.tasks,
-                            .barriers = strbuf_text(&model.barriers)};
-    struct seen_host *hosts = NULL;
-    size_t capacity = 0;
+                            .barriers = model.barriers};
+    struct seen_host *hosts = need(mem_calloc(list_length(&model.hosts), sizeof(*hosts)));
     LIST_EACH_ENTRY(struct host, host, &model.hosts, link) {
-        if (MEM_GROW(&hosts, &capacity, survey.host_count + 1) < 0)
-            need(NULL);
         hosts[survey.host_count++] = (struct seen_host){.name = host->name,
                                                         .state = host_state(host),
                                                         .heard_s = host->heard_s,
                                                         .queued_bytes = host->queued_bytes,
-                                                        .stalled_path = host->stalled_path.text,
+                                                        .stalled_path = host->stalled_path,
                                                         .stalled_s = host->stalled_s,
                                                         .lost_tasks = host->lost_tasks,
                                                         .is_dismissed = host->is_dismissed};
@@ -50,7 +47,7 @@ static void add_cycle(const struct problem *problem, struct strbuf *json)
 static void add_teams(struct strbuf *json)
 {
     json_addf(json, "teams:[");
-    FACTS_EACH(facts, model.is_over ? "" : strbuf_text(&model.teams)) {
+    FACTS_EACH(facts, model.is_over ? "" : model.teams) {
         struct strbuf text = {0};
         team_describe(&facts, &text);
         json_addf(json, "{state:%s text:%s}", facts_text(&facts, "state", ""), strbuf_text(&text));

@@ -8,6 +8,7 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "health/words.h"
+#include "publish/host_table.h"
 #include "web/model.h"
 #include "wire/tid.h"
 #include "pvm3.h"
@@ -34,12 +35,6 @@ struct poller {
 };
 
 static int all_changes; /* the sum over all pollers */
-
-static void replace_text(char **text, const char *value)
-{
-    mem_free(*text);
-    *text = value ? need(mem_strdup(value)) : NULL;
-}
 
 /* Releases the lock meanwhile. Returns "" after a failure. */
 static const char *ask_host(struct host *host, const char *topic, int limit)
@@ -138,8 +133,7 @@ static void take_change(struct poller *poller, struct facts *facts)
         strbuf_fini(&host->facts);
         members_add(&host->facts, facts);
         host->queued_bytes = facts_number(facts, "queued_bytes", 0);
-        strbuf_fini(&host->stalled_path);
-        strbuf_addf(&host->stalled_path, "%s", facts_text(facts, "stalled_path", ""));
+        replace_text(&host->stalled_path, facts_text(facts, "stalled_path", ""));
         host->stalled_s = facts_number(facts, "stalled_for", 0);
         poller->ended = facts_number(facts, "ended", 0);
     } else {
@@ -217,10 +211,8 @@ static void poll_once(struct poller *poller)
         ask_records(poller, "ended", fresh + ENDED_MARGIN, take_ended);
     poller->ended_fetched = poller->ended;
     const char *log = now_s() < model.log_s + WATCHED_S ? ask_host(host, "log", LOG_LINES) : "";
-    if (*log) {
-        strbuf_fini(&host->log);
-        strbuf_add(&host->log, log, strlen(log));
-    }
+    if (*log)
+        replace_text(&host->log, log);
 }
 
 static void *poll_host(void *argument)
@@ -254,7 +246,8 @@ static struct host *find_host(int tid)
 static struct host *create_host(const char *name)
 {
     struct host *host = need(mem_calloc(1, sizeof(*host)));
-    host->name = need(mem_strdup(name));
+    replace_text(&host->name, name);
+    replace_text(&host->log, "");
     host->heard_s = now_s();
     list_init(&host->tasks);
     return host;
@@ -289,12 +282,9 @@ static void add_host(const struct pvmhostinfo *info)
 
 void hosts_discover(void)
 {
-    struct pvmhostinfo *infos;
-    int count = 0;
-    pvm_config(&count, NULL, &infos);
-    for (int i = 0; i < count; i++)
-        if (!find_host(infos[i].hi_tid))
-            add_host(&infos[i]);
+    HOST_TABLE_EACH(info)
+        if (!find_host(info->hi_tid))
+            add_host(info);
 }
 
 /* A notice gives no reason, but every daemon logs one (core/hosts/member.c). */
@@ -325,8 +315,8 @@ static void forget_old_hosts(void)
         list_remove(&host->link);
         strbuf_fini(&host->facts);
         strbuf_fini(&host->use);
-        strbuf_fini(&host->log);
-        strbuf_fini(&host->stalled_path);
+        mem_free(host->log);
+        mem_free(host->stalled_path);
         mem_free(host->path);
         mem_free(host->name);
         mem_free(host);

@@ -198,6 +198,7 @@ static const char *examine_daemon(int tid)
 {
     char *report = "";
     struct facts facts = {0};
+
     if (pvm_inquire("absent", pvm_tidtohost(tid), 0, &report) == 0 && strstr(report, "waits 1"))
         return "this host waits for most of the others; see `pvm status`";
     if (pvm_inquire("host", tid, 0, &report) < 0)
@@ -277,7 +278,7 @@ static int listen_unix(void)
     char error[2048];
     const char *tmp = settings_text(SETTING_PVM_TMP);
     if (!model.tid) {
-        str_format(own_folder, sizeof(own_folder), "%s/pvm-web.XXXXXX", tmp && *tmp ? tmp : "/tmp");
+        str_format(own_folder, sizeof(own_folder), "%s/pvm-web.XXXXXX", tmp ? tmp : "/tmp");
         if (!mkdtemp(own_folder)) {
             fprintf(stderr, "pvm web: %s: %s; set PVM_TMP to another folder\n", own_folder,
                     strerror(errno));

@@ -46,6 +46,12 @@ void thread_start(void *(*function)(void *), void *argument)
     pthread_detach(thread);
 }
 
+void replace_text(char **text, const char *value)
+{
+    mem_free(*text);
+    *text = value ? need(mem_strdup(value)) : NULL;
+}
+
 void members_add(struct strbuf *json, const struct facts *facts)
 {
     for (const struct report_line *line = facts->lines; line < facts->lines + facts->count; line++)
@@ -252,8 +258,7 @@ void task_place(struct task *task, struct host *host)
         model.ended_count--;
     task->end = NULL;
     task->has_exit_status = task->seen.is_dismissed = false;
-    mem_free(task->seen.failure);
-    task->seen.failure = NULL;
+    replace_text(&task->seen.failure, NULL);
     task->host = host;
     list_remove(&task->link);
     list_push_back(&host->tasks, &task->link);

@@ -44,13 +44,13 @@ struct host {
     struct strbuf facts; /* JSON members */
     struct strbuf use;   /* likewise: load, memory and GPUs */
     char *path;          /* from our host; NULL until it is known */
-    struct strbuf log;
+    char *log;
     struct list tasks;   /* those that live */
     int cpus;
     int lost_tasks;
     bool is_dismissed;
     double queued_bytes;
-    struct strbuf stalled_path;
+    char *stalled_path;
     double stalled_s;
     double asked_s;      /* of the unanswered inquiry, or 0 */
     double heard_s;      /* of the last answer, or of its end */
@@ -98,8 +98,8 @@ struct model {
     struct list changed, ended, printers; /* oldest first */
     size_t ended_count;
     size_t output_bytes;
-    struct strbuf teams;                  /* the report of our host */
-    struct strbuf barriers;               /* the master's report, while one is late */
+    char *teams;                          /* the report of our host */
+    char *barriers;                       /* the master's report, while one is late */
     struct journal counts, lines, events; /* elements of JSON lists */
     struct journal timeline;              /* entries of run.json */
     struct strbuf labels;                 /* its entries that name hosts and tasks */
@@ -111,6 +111,8 @@ double now_s(void);
 /* Returns |memory| unless it is NULL. */
 void *need(void *memory);
 void thread_start(void *(*function)(void *), void *argument);
+/* Frees *|text|, and sets it to a copy of |value|, which may be NULL. */
+void replace_text(char **text, const char *value);
 /* Appends all fields but "output" as JSON members. */
 void members_add(struct strbuf *json, const struct facts *facts);
 /* The same as a JSON object. */

@@ -31,7 +31,7 @@ struct kept_run {
     bool has_journal;      /* it is a detached `pvm run` */
     bool is_stored;        /* |json| is from its files */
     struct strbuf history; /* JSON: what only its journal tells; empty until that is read */
-    struct strbuf trouble; /* with that */
+    char *trouble;         /* with that */
     /* A copy of what the rules read, since the viewer changes its report without the lock. */
     struct surveyed_run surveyed;
     struct run_report report;
@@ -63,7 +63,7 @@ static void forget_run(struct kept_run *kept)
     strbuf_fini(&kept->json);
     strbuf_fini(&kept->controllers);
     strbuf_fini(&kept->history);
-    strbuf_fini(&kept->trouble);
+    mem_free(kept->trouble);
     journal_fini(&kept->jobs);
     arena_fini(&kept->arena);
     mem_free(kept);
@@ -94,9 +94,9 @@ static void copy_for_rules(struct kept_run *kept, const struct seen_run *run)
     for (size_t i = 0; i < count; i++) {
         const struct run_job *job = &report->failures.items[i];
         failures[i].count = job->count;
-        failures[i].host = need(arena_format(&kept->arena, "%s", job->host));
-        failures[i].status = need(arena_format(&kept->arena, "%s", job->status));
-        failures[i].last_lines = need(arena_format(&kept->arena, "%s", job->last_lines));
+        failures[i].host = need(arena_strdup(&kept->arena, job->host));
+        failures[i].status = need(arena_strdup(&kept->arena, job->status));
+        failures[i].last_lines = need(arena_strdup(&kept->arena, job->last_lines));
     }
     kept->report = (struct run_report){.id = kept->id,
                                        .phase = report->phase,
@@ -106,7 +106,7 @@ static void copy_for_rules(struct kept_run *kept, const struct seen_run *run)
                                        .total = report->total,
                                        .failures = {failures, count}};
     kept->surveyed = run_surveyed(run);
-    kept->surveyed.name = need(arena_format(&kept->arena, "%s", run->name));
+    kept->surveyed.name = need(arena_strdup(&kept->arena, run->name));
     kept->surveyed.report = &kept->report;
 }
 
@@ -219,8 +219,7 @@ void runs_take_history(const struct stored_run *run, const struct stored_history
     while (rd_left(&rest) > 0 && stored_job_read(&rest, &job))
         add_job(kept, &job);
     kept->last_job = 0; /* the journal may lag behind the reports; the page joins the two */
-    strbuf_fini(&kept->trouble);
-    strbuf_addf(&kept->trouble, "%s", run->trouble);
+    replace_text(&kept->trouble, run->trouble);
     strbuf_fini(&kept->history);
     json_addf(&kept->history, "{at:%.3f delivery:%s arrived:%c can_fetch:%c notes:%s}", now_s(),
               history->delivery, (int)history->has_arrived, (int)history->can_fetch, run->notes);
@@ -234,8 +233,7 @@ void runs_note_trouble(uint64_t id, const char *text)
     struct kept_run *kept = find_run(id);
     if (!kept)
         return;
-    strbuf_fini(&kept->trouble);
-    strbuf_addf(&kept->trouble, "%s", text);
+    replace_text(&kept->trouble, text);
     kept->serial = ++model.serial;
 }
 
@@ -359,7 +357,7 @@ static void add_state(const struct kept_run *kept, struct strbuf *json)
     if (kept->history.length > 0)
         json_insert(json, "journal", kept->history.text, kept->history.length);
     json_addf(json, "stored:%c trouble:%s shift:%.3f controllers:[", (int)kept->is_stored,
-              strbuf_text(&kept->trouble), (double)kept->shift_us / 1e6);
+              kept->trouble ? kept->trouble : "", (double)kept->shift_us / 1e6);
     json_insert(json, NULL, kept->controllers.text, kept->controllers.length);
     json_addf(json, "]");
 }
@@ -379,14 +377,11 @@ void runs_add(uint64_t serial, struct strbuf *json)
 
 struct surveyed_run *runs_survey(size_t *count)
 {
-    struct surveyed_run *all = NULL;
-    size_t capacity = 0;
+    struct surveyed_run *all = need(mem_calloc(list_length(&runs), sizeof(*all)));
+
     *count = 0;
-    LIST_EACH_ENTRY(struct kept_run, kept, &runs, link) {
-        if (MEM_GROW(&all, &capacity, *count + 1) < 0)
-            need(NULL);
+    LIST_EACH_ENTRY(struct kept_run, kept, &runs, link)
         all[(*count)++] = kept->surveyed;
-    }
     return all;
 }
 

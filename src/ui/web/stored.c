@@ -10,7 +10,6 @@
 #include "web/model.h"
 #include "web/runs.h"
 
-#include <inttypes.h>
 #include <math.h>
 #include <string.h>
 
@@ -42,7 +41,7 @@ static struct known_run *find_or_add_run(uint64_t id, const char *name)
     struct known_run *run = need(map_make(&known, id, sizeof(*run)));
     if (!run->id) {
         *run = (struct known_run){.id = id, .due_s = INFINITY};
-        str_format(run->name, sizeof(run->name), "%s", name);
+        str_copy(run->name, sizeof(run->name), name);
     }
     return run;
 }
@@ -50,11 +49,10 @@ static struct known_run *find_or_add_run(uint64_t id, const char *name)
 static uint64_t digest_of(const struct stored_run *run)
 {
     const struct run_report *report = &run->report;
-    char facts[96];
-    const size_t length = str_format(facts, sizeof(facts), "%d %d %" PRIu64 " %" PRIu64 " %" PRIu64,
-                                     (int)report->phase, (int)run->is_fetched, report->done,
-                                     report->failed, report->total);
-    return hash_bytes(HASH_BEGIN, facts, length) | 1;
+    const uint64_t facts[] = {report->phase, run->is_fetched, report->done, report->failed,
+                              report->total};
+
+    return hash_bytes(HASH_BEGIN, facts, sizeof(facts)) | 1;
 }
 
 /* Releases the lock meanwhile. */

@@ -116,17 +116,8 @@ static void list_barriers(void)
     struct map groups = {0};
     if (waits_find_late_groups(&model.tasks, now_s(), &groups) < 0)
         need(NULL);
-    const char *report = groups.count ? ask_daemon("gates", 0) : "";
-    strbuf_fini(&model.barriers);
-    strbuf_add(&model.barriers, report, strlen(report));
+    replace_text(&model.barriers, groups.count ? ask_daemon("gates", 0) : "");
     map_fini(&groups);
-}
-
-static void list_teams(void)
-{
-    const char *report = ask_daemon("teams", pvm_tidtohost(pvm_mytid()));
-    strbuf_fini(&model.teams);
-    strbuf_add(&model.teams, report, strlen(report));
 }
 
 static void *ask_master(void *unused)
@@ -134,7 +125,7 @@ static void *ask_master(void *unused)
     model_lock();
     while (!model.is_over) {
         if (model_is_watched()) {
-            list_teams();
+            replace_text(&model.teams, ask_daemon("teams", pvm_tidtohost(pvm_mytid())));
             list_barriers();
         } else {
             model_await_watcher();
