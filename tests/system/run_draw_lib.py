@@ -46,6 +46,7 @@ STATEMENTS = ["show @", "show @ @", "show @ | tr a-z A-Z", "v=@; show \"$v\"", "
               "[ -n @ ] && show set", "cat <(show @)", "show $((1 + 2)) @", "show a#b @"]
 ASIDES = ["# it's a comment", "# \"", ": 'a \" b'", "cat <<'END'\nit's\nEND", ": \"it's\"",
           ": ${#SETTING}", ": \\'", "cat <<END\n\"$SETTING\nEND", ": $((1 << 2))"]
+SHELL_WORDS = ["a  b", "$SETTING", "list*", "|", ";", "'x'", "a\\b", "~", ""]  # code for a shell
 NO_EFFECT = [["--gnu"], ["--no-notice"], ["--will-cite"], ["--group"], ["--timeout", "600"],
              ["--tmpdir", "."], ["--env", "SETTING"], ["--delay", "0.001"], ["--timeout", "1h"],
              ["--term-seq", "TERM,200,KILL,25"], ["--progress"], ["--bar"], ["--eta"]]
@@ -223,8 +224,8 @@ class Drawer(random.Random):
         first = self.choice([[self.choice(tools)]] * 10 + [["twice"], ["SETTING=x", "setting"]])
         is_quoted = len(first) == 1 and self.chance(0.1)
         literals = ["-v", "--key=1", "{x}", "a.b"]
-        if is_quoted or self.chance(0.05):  # these are code for the shell of GNU parallel
-            literals += ["a  b", "$SETTING", "list*", "|", ";", "'x'", "a\\b", "~", ""]
+        if is_quoted or self.chance(0.05):
+            literals += SHELL_WORDS
         words = [self.choice(literals) if self.chance(0.3) else
                  self.choice(["%s", "%s", "%s", "pre-%s", "k=%s", "%s.o"]) % self.string()
                  for _ in range(self.randint(0, 3))]

@@ -19,7 +19,7 @@ import shutil
 import subprocess
 import sys
 
-from run_draw_lib import TOOLS, VARIABLES, draw
+from run_draw_lib import SHELL_WORDS, TOOLS, VARIABLES, Piece, draw, same
 from run_lib import Desk, oracle, pvmtest
 import sshbed
 
@@ -31,7 +31,28 @@ REFUSED, FAILED_MAX = 255, 101  # statuses
 DRY = "--dry-run", "--dryrun"
 TAGS = "--tag", "--tagstring", "--tag-string"
 
-# Entries of pvm-parallel(7), and the messages with which `pvm run` then refuses a line or warns.
+
+def with_quoted_words(line):
+    return line.but(pieces=[same(shlex.quote(piece.ours))[0] if piece.ours in SHELL_WORDS else piece
+                            for piece in line.pieces])
+
+
+def with_usual_string(line):
+    option = next(option for option in line.options if option[0].startswith("-I"))
+    mark = "".join(option)[2:]
+    return line.but(options=[[word.replace(mark, "{}") for word in other]
+                             for other in line.options if other != option],
+                    pieces=[Piece(*(text.replace(mark, "{}") for text in piece))
+                            for piece in line.pieces])
+
+
+def without_blank_lines(line):
+    return line.but(sources=[source if source.mark in (":::", ":::+") else
+                             source._replace(values=[value for value in source.values if value])
+                             for source in line.sources])
+
+
+# Entries of pvm-parallel(7), and the messages with which `pvm run` then refuses a line.
 REFUSALS = {
     "refuses an option or a replacement string that it lacks": (
         "unknown option .* which GNU parallel has|only GNU parallel replaces|"
@@ -39,11 +60,12 @@ REFUSALS = {
     "Here it counts the copies of one program": "-n starts copies|the copies of -n run together",
     "an input that could be code stops the run": ".* is refused, because it stands",
 }
+# Entries with a warning. Each says what a line means here, and so gives another line, with which
+# GNU parallel must do the same.
 WARNINGS = {
-    "Here the words are arguments": "the program gets .* as an argument",
-    "Here both strings are replaced": "columns such as .* are replaced as well",
-    "Here a blank line is a job only": ".*blank lines are skipped",
-    "Here quotes enclose a column": ".*quotes enclose a column",
+    "Here the words are arguments": ("the program gets .* as an argument", with_quoted_words),
+    "Here both strings are replaced": ("columns such as .* are replaced as", with_usual_string),
+    "Here a blank line is a job only": (".*blank lines are skipped", without_blank_lines),
 }
 # The entry on lines that only GNU parallel refuses, and the pairs of options that it means.
 PAIRS_ENTRY = "They are refused. Here they work."
@@ -114,18 +136,34 @@ def rows_of(name, text, has_commands):
 def files_in(folder, line):
     files = {str(path.relative_to(folder)): SHELL_MESSAGE.sub("", text_of(path.read_bytes()))
              for path in folder.rglob("*") if path.is_file() and not path.name.endswith(".failed")}
+    for name, text in line.words(False)[1].items():  # a warning's line has other lists
+        if files.get(name) == text:
+            files[name] = "as given"
     for name in files.keys() & {"log", "out.csv", "out.tsv", "out.json"}:
         with contextlib.suppress(ValueError, csv.Error):
             files[name] = rows_of(name, files[name], has_one_text(line))
     return files
 
 
+def has_said(pattern, err):
+    return any(re.match(pattern, text) for text in MESSAGE.findall(err))
+
+
+def as_warned(line, err):
+    """The line that means for GNU parallel what the warnings say, and the last entry or None."""
+    found = None
+    for entry, (pattern, reword) in WARNINGS.items():
+        if has_said(pattern, err):
+            line, found = reword(line), entry
+    return line, found
+
+
 def excuse(line, theirs, ours, err):
     """The entry of the manual that lets these Results differ, or None."""
     if ours.status not in (*range(FAILED_MAX + 1), REFUSED, theirs.status):
         return None
-    for entry, pattern in (REFUSALS if ours.status == REFUSED else WARNINGS).items():
-        if any(re.match(pattern, text) for text in MESSAGE.findall(err)):
+    for entry, pattern in REFUSALS.items():
+        if ours.status == REFUSED and has_said(pattern, err):
             return entry
     if theirs.status == REFUSED != ours.status:
         has_pair = any(line.has(*one) and line.has(*other) for one, other in PAIRS)
@@ -224,13 +262,16 @@ class Judge:
         theirs, (ours, err) = self.recorded(line), self.ours(line)
         if theirs == self.briefly(ours):
             return "agree"
-        if entry := excuse(line, theirs, self.briefly(ours), err):
+        meant, warning = as_warned(line, err)
+        theirs = self.recorded(meant) if warning else theirs
+        if entry := (warning if theirs == self.briefly(ours) else
+                     excuse(meant, theirs, self.briefly(ours), err)):
             return "pvm-parallel(7): " + entry
         if not self.recording.version():
             self.last_wrong = line, theirs, self.briefly(ours), err
             return "WRONG"
-        theirs = self.theirs(line)
-        if theirs == ours or (theirs != self.theirs(line) and 0 <= ours.status <= FAILED_MAX):
+        theirs = self.theirs(meant)
+        if theirs == ours or (theirs != self.theirs(meant) and 0 <= ours.status <= FAILED_MAX):
             return "GNU parallel varies"
         self.last_wrong = line, theirs, ours, err
         return "WRONG"
