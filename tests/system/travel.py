@@ -37,15 +37,14 @@ WAYS = {
                 "pvm runs d follow >/dev/null; s=$?; pvm runs d fetch; "
                 "pvm runs d remove --force >/dev/null 2>&1; exit $s",
     "python": "test COPY && export PVM_COPY=always; PYTHON -c 'import pvm, time\n"
-              "for task in pvm.spawn(\"./prog\", count=3):\n"
-              "    while task.alive: time.sleep(0.01)'"}
+              "for task in pvm.hosts() and pvm.spawn(\"./prog\", count=3):\n"
+              "    while not (ended := task.ended): time.sleep(0.01)\n"
+              "    if ended.how == \"host lost\": raise SystemExit(task.host + \" was lost\")'"}
 KINDS = ["static", "library", "script"]
 STATES = ["absent", "same", "stale", "other user"]
 FAULTS = [None, None, None, "power cut", "read-only cache", "compiled again", "host killed"]
 # These faults may end a command, with these words.
 ERRORS = {"compiled again": "it has changed meanwhile", "host killed": 'south"? was lost'}
-# These programs do not ask how their tasks end, so they miss one that dies with its host.
-UNWATCHED = "pvm_spawn", "python"
 
 
 class User(Desk):
@@ -150,7 +149,7 @@ def run_with_fault(user, fault, folder, line, compile_again):
     return outcome
 
 
-def judge(outcome, flag, states, fault, new, way=None):
+def judge(outcome, flag, states, fault, new):
     status, results, said = outcome
     for host, build in results:
         if build == "old":
@@ -159,8 +158,6 @@ def judge(outcome, flag, states, fault, new, way=None):
             assert build == new or (host, fault) == ("here", "compiled again"), outcome
     if status and fault in ERRORS:
         assert status in (1, 255) and len(results) <= 3 and re.search(ERRORS[fault], said), outcome
-    elif fault == "host killed" and way in UNWATCHED and len(results) == 2:
-        assert status == 0 and "south" not in dict(results), outcome
     else:
         assert status == 0 and len(results) == 3, outcome
     if fault not in ERRORS:
@@ -187,7 +184,7 @@ def drawn_case(user, tap, seed, ways):
         outcome = run_with_fault(user, fault, folder, line,
                                  lambda: user.put(None, folder, kind, "newer"))
         assert all(path.read_bytes() == content for path, content in own.items()), "overwritten"
-        judge(outcome, flag, states, fault, new, way)
+        judge(outcome, flag, states, fault, new)
 
 
 # ---- stories ----
