@@ -1,6 +1,7 @@
 # Each test_NAME.py is the test field/NAME, by pytest.
 field_tags = {
   'oracles_programs': ['all'],
+  'oracles_tasks': ['all'],
   'packages': ['all'],
   'recipes': ['all'],
 }

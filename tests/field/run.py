@@ -39,8 +39,9 @@ def main():
             env=dict(os.environ, PVM_TEST_BUILD=str(build.folder),
                      PYTEST_DISABLE_PLUGIN_AUTOLOAD="1"),
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace")
-        for case in ElementTree.parse(report).iter("testcase") if report.exists() else []:
-            tell(tap, case)
+        if report.exists():  # an interrupted case has no name
+            for case in ElementTree.parse(report).iterfind(".//testcase[@name]"):
+                tell(tap, case)
     if done.returncode:
         tap.ok(False, f"pytest ends with {done.returncode}", done.stdout)
     return tap.done()

@@ -109,6 +109,8 @@ WARNING = "pvm run: the program gets > as an argument\n"
          ordinary_line_that_gnu_refuses={"status": 0, "theirs": 255, "out": ""},
          unexpected_error={"status": 255, "said": "pvm run: no host can run the jobs\n"},
          error_after_a_warning={"status": 255, "said": WARNING},
+         failure_after_a_warning={"status": 1, "said": WARNING},
+         lost_line_after_a_warning={"out": "", "said": WARNING},
          lost_line_with_results={"out": "", "options": [["--results", "out"], ["-N0"]]},
          failure_with_tags={"status": 1, "options": [["-u"], ["--tag"]]})
 def test_drawn_line(change, is_right):
@@ -118,6 +120,34 @@ def test_drawn_line(change, is_right):
     ours = theirs._replace(**{key: change[key] for key in change.keys() & theirs._fields})
     stub = Stub(recorded=lambda _: theirs, theirs=lambda _: theirs, briefly=lambda result: result,
                 ours=lambda _: (ours, change.get("said", "")), recording=Stub(version=lambda: "1"))
+    assert (generated.Judge.verdict(stub, line) != "WRONG") == is_right
+
+
+@pytest.mark.parametrize("words, said, meant", [
+    ("show | :::: a", "the program gets | as an argument", "show '|' :::: a"),
+    ("-IXX show XX {1} :::: a", "columns such as {1} are replaced as well", "show {} {1} :::: a"),
+    ("show :::: a,,b", "blank lines are skipped", "show :::: a,b")],
+    ids=["word", "string", "blank"])
+@planted(lost_file={"files": {}}, failure={"status": 1}, other_output={"out": "show"},
+         silence={"said": ""})
+def test_line_with_a_warning(words, said, meant, change, is_right):
+    """The stand-in for GNU parallel prints its line."""
+    generated, drawing = load("system/run_generated"), load("system/run_draw_lib")
+    *words, mark, values = words.split()
+    line = drawing.Line(False).but(
+        options=[[word] for word in words if word[0] == "-"],
+        pieces=drawing.same(*(word for word in words if word[0] != "-")),
+        sources=[drawing.Source(mark, values.split(","))])
+
+    def theirs(line):
+        text = " ".join([*line.words(False)[0][:-1], ",".join(line.sources[0].values)])
+        return generated.Result(0, text, [], {"a": "1"})
+
+    ours = generated.Result(change.get("status", 0), change.get("out", meant), [],
+                            change.get("files", {"a": "1"}))
+    stub = Stub(recorded=theirs, theirs=theirs, briefly=lambda result: result,
+                ours=lambda _: (ours, "pvm run: " + change.get("said", said)),
+                recording=Stub(version=lambda: "1"))
     assert (generated.Judge.verdict(stub, line) != "WRONG") == is_right
 
 
@@ -177,6 +207,39 @@ def test_state_after_a_power_cut(monkeypatch, change, is_right):
     assert (not cuts.Trial.judge(trial, 1, None)) == is_right
 
 
+@planted(lost_line={"appended": lambda lines: lines[1:]},
+         repeated_line={"appended": lambda lines: lines + lines[:1]},
+         cut_result={"folders/1/1/stdout": lambda lines: [lines[0][:512], *lines[1:]]},
+         stale={"detached/1/1/stdout": lambda lines: lines[1:2] + lines[1:]},
+         lost_row={"table.csv": lambda lines: lines[:-1]},
+         repeated_row={"table.csv": lambda lines: lines + lines[-1:]},
+         lost_row_of_log={"table.log": lambda lines: lines[:-1]},
+         repeated_row_of_log={"detached.log": lambda lines: lines + lines[-1:]},
+         failed_job={"folders.log": lambda lines: [*lines[:-1], lines[-1].replace("0\n", "9\n")]},
+         repeated_value={"printed": lambda lines: lines + lines[-1:]})
+def test_guest_after_power_cuts(change, is_right):
+    cuts = load("guests/power_cuts")
+    tables = {"csv": ["Seq,Stdout\n", *(f'{n},"{cuts.result(n)}"\n' for n in cuts.NUMBERS)],
+              "log": ["Seq\n", *(n + "\t0" * 7 + "\n" for n in cuts.NUMBERS)]}
+
+    def read(name, *_):
+        right = tables.get(name[-3:]) or list(map(cuts.result, cuts.NUMBERS))
+        return "".join(change.get(name, list)(right))
+
+    assert accepts(cuts.Series.check, Stub(read=read), read("printed")) == is_right
+
+
+ROW = {"seq": 1, "out": "a", "start": 1.7e9, "seconds": 0.5}
+
+
+@planted(lost_row={"rows": []}, lost_field={"rows": [{"seq": 1, "out": "a", "start": 1.7e9}]},
+         stale={"rows": [{**ROW, "out": "b"}]}, other_type={"rows": [{**ROW, "seconds": "1"}]},
+         other_unit={"rows": [{**ROW, "start": 1.7e12}]})
+def test_stored_output(change, is_right):
+    rows = change.get("rows", [{**ROW, "start": 1.8e9, "seconds": 2, "more": 1}])
+    assert (not list(load("system/stored_outputs").differences([ROW], rows))) == is_right
+
+
 @planted(given_twice={"begin": "2 a two 0 0 1"}, absent_gpu={"begin": "2 a two 0 2 1"},
          two_for_one={"begin": "2 a two 0 0,1 2"}, idle={"mark": "two 1"})
 def test_sharing(change, is_right):
@@ -195,6 +258,7 @@ LOST = 'host "south" was lost'
 @planted(stale={"results": [*RESULTS[:2], ("south", "old")]}, lost_line={"results": RESULTS[:2]},
          repeated_line={"results": RESULTS * 2, "fault": "host killed"}, crash={"status": CRASH},
          crash_after_a_loss={"status": CRASH, "fault": "host killed", "said": LOST},
+         loss_in_silence={"results": RESULTS[:2], "fault": "host killed"},
          loss_with_status_0={"results": RESULTS[:2], "fault": "host killed", "said": LOST},
          unexpected_error={"status": 1, "fault": "compiled again", "said": "out of memory"},
          needless_warning={"said": "it differs"})
@@ -264,6 +328,19 @@ def test_checkpoint_after_a_power_cut(change, is_right):
     assert load("system/checkpoints").has_gone_on(end_of_a_restart(change), 3) == is_right
 
 
+FACTS = {"status": 0, "exact": True, "Umask:": "0027"}
+
+
+@planted(lost_task={"ours": [FACTS]}, stale={"ours": [FACTS, {**FACTS, "Umask:": "0022"}]},
+         further_variable={"ours": [FACTS, {**FACTS, "variable:STALE": "1"}]},
+         crash_of_both={"both": {"status": CRASH}}, lost_input_of_both={"both": {"exact": False}})
+def test_launch(change, is_right):
+    theirs = [{**FACTS, **change.get("both", {})}] * 2
+    ours = change.get("ours", [{**facts, "variable:PVM_COUNT": "2"} for facts in theirs])
+    assert accepts(load("system/launch_lib").expect_same, ours, theirs,
+                   "variable:PVM.*") == is_right
+
+
 @planted(lost_line={"text": "0 0\n2 7\n"}, repeated_line={"text": "0 0\n1 1\n1 1\n2 7\n"},
          stale={"text": "0 0\n1 1\n2 1\n"})
 def test_farm(tmp_path, change, is_right):
@@ -280,32 +357,3 @@ def test_failing_call(change, is_right):
     stage = Stub(board=failing.Board(), forker=Stub(stdin=Stub(write=id)), logs=Stub(follow=list),
                  members=lambda: [role], await_members=lambda: change.get("statuses", [0, 0]))
     assert (failing.Stage.play(stage, "near", failing.FAIL) in failing.GOOD) == is_right
-
-
-# Programs that check their own messages. Below them, one pvm_send of each process goes wrong.
-SABOTEUR = r"""
-    #define _GNU_SOURCE
-    #include <dlfcn.h>
-    int pvm_send(int tid, int tag)
-    {
-        static int count;
-        int (*send)(int, int) = dlsym(RTLD_NEXT, "pvm_send");
-        for (int times = tag == TAG && ++count == 3 ? TIMES : 1; times > 0; times--)
-            send(tid, tag);
-        return 0;
-    }
-"""
-
-
-@pytest.mark.full
-@pytest.mark.faults
-@pytest.mark.parametrize("times", [0, 2], ids=["lost", "repeated"])
-@pytest.mark.parametrize("program, tag, complaint", [
-    ("soak $PWD/status stop 4", 1, "a message lost, doubled or out of order"),
-    ("injection $PWD/status stop 3 1", 4, "message . of t.* after")], ids=["soak", "injection"])
-def test_self_checking_program(vm, program, tag, complaint, times):
-    vm.write("saboteur.c", SABOTEUR)
-    vm.sh(f"cc -shared -fPIC -DTAG={tag} -DTIMES={times} saboteur.c -o saboteur.so -ldl")
-    vm.env["LD_PRELOAD"] = str(vm.folder / "saboteur.so")
-    vm.start().begin(f"{vm.build.helpers}/{program}")
-    pvmtest.wait_until(lambda: vm.sh(f"cat status* | grep '{complaint}'", None).out, complaint)

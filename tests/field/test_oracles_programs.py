@@ -1,7 +1,10 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """As test_oracles.py, for the judges of tests/conformance, tests/random and tests/python."""
 import concurrent.futures
+import contextlib
 import json
+import os
+import random
 import sys
 from types import SimpleNamespace as Stub
 
@@ -71,6 +74,20 @@ def test_collectives(monkeypatch, change, is_right):
     assert accepts(collectives.play, vm, program, Stub(beside=[], limit=1)) == is_right
 
 
+@planted(lost_line={"out": "b\n"}, repeated_line={"out": "t40003 a\nb\nb\n"},
+         other_task={"out": "t40003 a\nt40004\n"}, crash={"status": CRASH},
+         unexpected_error={"err": ERROR})
+def test_program_of_debian(tmp_path, change, is_right):
+    debian = load("debian/stage")
+    (tmp_path / "recorded").write_text("$ hello\nt0 a\nb\n")
+    outcome = debian.machine.Outcome(change.get("out", "t40003 a\nb\n"), change.get("err", ""),
+                                     change.get("status", 0))
+    stage = debian.Stage(Stub(tmp=tmp_path, call=lambda *_: outcome), 1)
+    stage.tell("hello")
+    with contextlib.nullcontext() if is_right else pytest.raises(debian.Wrong):
+        stage.check_transcript(tmp_path / "recorded", False)
+
+
 # ---- Python ----
 
 @pytest.fixture
@@ -108,6 +125,36 @@ def test_session(generator, monkeypatch, change, is_right):
     monkeypatch.setattr(sessions, "there", change.get("there", 2), raising=False)
     session = Stub(chance=lambda _: False, run=id, draw=Stub(choice=min), note=lambda value: value)
     assert accepts(sessions.Session.call, session) == is_right
+
+
+@planted(lost_line={"lines": "line\n"}, repeated_line={"lines": "line\n" * 3},
+         seeded_again={"seed": [0.1, 0.1]}, taken_twice={"queue": [0, 1]},
+         needless_process={"processes": {7, 8}})
+def test_effects_of_a_session(generator, tmp_path, monkeypatch, change, is_right):
+    monkeypatch.setattr(sys, "argv", [None] * 4 + [tmp_path])
+    (tmp_path / "file.7.lines").write_text(change.get("lines", "line\n" * 2))
+    right = {"file": [None, None], "seed": [0.1, 0.8], "queue": [0, 0], "registry": [None, None]}
+    session = Stub(processes=change.get("processes", {7}), processes_max=1,
+                   marks={(name, 7): change.get(name, marks) for name, marks in right.items()})
+    assert accepts(generator("sessions").Session.check_effects, session) == is_right
+
+
+@pytest.mark.parametrize("kind", ["file", "seed", "queue", "registry"])
+@planted(twice_in_a_process={"times": 2})
+def test_effect_shows_a_second_time(generator, tmp_path, monkeypatch, kind, change, is_right):
+    sessions, marks = generator("sessions"), {}
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(sys, "argv", [None] * 4 + [tmp_path])
+
+    def play():
+        seen = []
+        for _ in range(change.get("times", 1)):
+            exec(sessions.EFFECTS[kind], dict(NAME=kind, os=os, random=random, marks=marks))
+            seen += [marks[kind](), marks[kind]()]
+        sessions.Session.check_effects(
+            Stub(processes=[], processes_max=1, marks={(kind, os.getpid()): seen}))
+
+    assert accepts(play) == is_right
 
 
 @planted(readers_disagree={"log": [("a", "b", 7), ("a", "c", 8)], "serial": None},

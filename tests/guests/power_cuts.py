@@ -145,7 +145,7 @@ class Series:
             each_once(found.splitlines(True), results, name)
         for name in ("table", "folders", "appended", "detached"):
             rows = [line.split("\t") for line in self.read(name + ".log").splitlines()[1:]]
-            each_once({(row[0], *row[6:8]) for row in rows},
+            each_once([(row[0], *row[6:8]) for row in rows],
                       [(number, "0", "0") for number in NUMBERS], name + ".log")
 
 

@@ -16,7 +16,7 @@
 #include <string.h>
 #include <sys/time.h>
 
-enum { TAG_PLAN = 1, TAG_LARGE, TAG_SMALL, TAG_VERDICT, SMALL_BYTES = 24 };
+enum { TAG_PLAN = 1, TAG_LARGE, TAG_SMALL, TAG_END, TAG_VERDICT, SMALL_BYTES = 24 };
 
 struct plan {
     int large_count, large_bytes, small_count;
@@ -59,6 +59,8 @@ static void stream(int to, const struct plan *plan, uint64_t *words)
         if (pvm_send(to, is_large(plan, n) ? TAG_LARGE : TAG_SMALL) < 0)
             exit(1);
     }
+    pvm_initsend(PvmDataRaw);
+    pvm_send(to, TAG_END);
 }
 
 /* Receives and checks one message; words about what is wrong, or NULL. */
@@ -95,7 +97,7 @@ static int receiver(void)
     uint64_t *words = malloc((size_t)plan.large_bytes + SMALL_BYTES);
     for (long n = 0; !wrong && n < (long)plan.large_count + plan.small_count; n++)
         wrong = words ? check_one(&plan, n, words) : "no memory";
-    if (!wrong && pvm_nrecv(-1, -1) != 0)
+    if (!wrong && (pvm_recv(pvm_parent(), TAG_END) < 0 || pvm_nrecv(-1, -1) != 0))
         wrong = "one message too many";
     pvm_initsend(PvmDataDefault);
     pvm_pkstr(wrong ? (char *)wrong : "ok");

@@ -42,6 +42,10 @@ def start_pair(machine, relay):
     pvmtest.wait_until(lambda: pvmrelay.FAR in machine.host_names(), "the far host is in", 60, 0.2)
 
 
+def is_whole(outcome):
+    return outcome.status == 0 and bool(re.fullmatch(r"ok [\d.]+\n", outcome.out))
+
+
 def stream(machine, relay, counts, limit_s):
     """Runs the program; returns its outcome."""
     large, size, small = counts
@@ -60,14 +64,14 @@ def main():
             return tap.done()
         with tap.story("a first stream without faults"):
             outcome = stream(machine, relay, (16, LARGE_BYTES, 1000), LIMIT_S)
-            assert outcome.out.startswith("ok"), outcome
+            assert is_whole(outcome), outcome
         relay.tell("drop %d" % LOST_PER_MILLE)
         relay.tell("reorder %d %d" % (HELD_PER_MILLE, DEPTH))
         with tap.story("%d MB and %d small messages, 5 %% lost: once, in order" % (
                 LARGE_COUNT, SMALL_COUNT)), pvmtest.Peaks(machine.daemons().values()) as peaks:
             outcome = stream(machine, relay, (LARGE_COUNT, LARGE_BYTES, SMALL_COUNT), LIMIT_S)
             print("# %s" % outcome.out.strip())
-            assert outcome.out.startswith("ok"), "%s%s" % (outcome, machine.master_end())
+            assert is_whole(outcome), "%s%s" % (outcome, machine.master_end())
             figure("lossy_s", float(outcome.out.split()[1]))
         print("# relay: %s" % relay.counts())
         tap.ok(relay.counts()["dropped"] > LARGE_COUNT, "the network was as bad as it should be")

@@ -13,6 +13,10 @@ RUNS = size(4, 100)
 ROWS = 60, 200  # a row lies in the ring, or is lent
 
 
+def is_right(outcome):
+    return (outcome.status, outcome.out) == (0, "0 wrong\n")
+
+
 def check_runs(build, hosts=1):
     with Machine(build, is_calm=True) as machine:
         machine.start()
@@ -20,7 +24,7 @@ def check_runs(build, hosts=1):
             machine.add("local")
         outcomes = [machine.run([build.helpers / "gauss", str(ROWS[run % len(ROWS)])])
                     for run in range(RUNS)]
-    wrong = [outcome for outcome in outcomes if (outcome.status, outcome.out) != (0, "0 wrong\n")]
+    wrong = [outcome for outcome in outcomes if not is_right(outcome)]
     assert not wrong, f"{len(wrong)} runs are wrong; the first {wrong[0]}"
 
 

@@ -22,7 +22,7 @@ LIMIT_S = 100 + MEMBERS * BARRIERS / 500
 def play(machine, build, what, *arguments):
     began = time.monotonic()
     outcome = machine.run([build.helpers / what, *arguments], limit_s=LIMIT_S)
-    if outcome.status != 0 or "all is well" not in outcome.out:
+    if outcome.status != 0 or outcome.out.count("all is well") != 1:
         raise Failure(outcome)
     print("# %s: %.1f s" % (" ".join(map(str, [what, *arguments])), time.monotonic() - began))
 
@@ -47,7 +47,7 @@ def main():
                 for seed in range(size(1, 2, 6)):
                     outcome = machine.run([build.helpers / "overlap", 5, seed, size(120, 600)],
                                           limit_s=LIMIT_S)
-                    assert outcome.out.count("is well") == 5, outcome
+                    assert outcome.status == 0 and outcome.out.count("is well") == 5, outcome
             if hosts == 1:
                 with tap.story("a large group reduces, and loses no part"):
                     play(machine, build, "large_group", "large_group")

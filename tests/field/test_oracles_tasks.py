@@ -1,0 +1,144 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The programs of tests/system that check their own messages complain, if a call below them loses,
+repeats or spoils one. The scripts that run them refuse a complaint and a crash."""
+import io
+import itertools
+import re
+from types import SimpleNamespace as Stub
+
+import pytest
+
+import pvmtest
+from planting import CRASH, TESTS, accepts, load, planted
+
+LIMIT_S = 180  # chaos.c waits a minute for an echo
+# It passes on eight words, which is enough for each call. The first two calls go well.
+SABOTEUR = """
+    #define _GNU_SOURCE
+    #include <dlfcn.h>
+    #define REAL ((int (*)(long, long, long, long, long, long, long, long)) \\
+                  dlsym(RTLD_NEXT, "{call}"))(a, b, c, d, e, f, g, h)
+    int {call}(long a, long b, long c, long d, long e, long f, long g, long h)
+    {{
+        static int count;
+        {body}
+    }}
+"""
+
+
+def sent(times, call, tag):
+    return call, f"if ((int)b == {tag} && ++count == 3) return {times}; return REAL;"
+
+
+def lost(call, tag):
+    return sent("0", call, tag)
+
+
+def repeated(call, tag):
+    return sent("REAL, REAL", call, tag)
+
+
+def spoilt(call, data, at=0):
+    """|data| is the letter of the argument, and |at| a byte of it."""
+    return call, (f"int status = REAL; if (status >= 0 && {data} && ++count >= 3) "
+                  f"((char *){data})[{at}] += 16; return status;")
+
+
+SOAK, INJECTION = "soak $PWD/status stop 4", "injection $PWD/status stop 3 1"
+ACROSS, CHAOS, BACKLOG = "across h0-1 2 800 9", "chaos status", "backlog h0-1 enrolled 9"
+DRAWN, OVERLAP, GROUPS = "collectives drawn 3 1 30", "overlap 5 0 120", "groups right 3 150"
+PLANTED = {
+    "soak lost": (SOAK, lost("pvm_send", 1), "a message lost, doubled or out of order"),
+    "soak repeated": (SOAK, repeated("pvm_send", 1), "a message lost, doubled or out of order"),
+    "injection lost": (INJECTION, lost("pvm_send", 4), "message . of t.* after"),
+    "injection repeated": (INJECTION, repeated("pvm_send", 4), "message . of t.* after"),
+    "across lost": (ACROSS, lost("pvm_send", 3), "message 2: 24 bytes, number 3"),
+    "across last lost": ("across h0-1 0 0 3", lost("pvm_send", 3), "message 2: 0 bytes"),
+    "across repeated": (ACROSS, repeated("pvm_send", 3), "message 3: 24 bytes, number 2"),
+    "across last repeated": ("across h0-1 0 0 3", repeated("pvm_send", 3), "one message too many"),
+    "across spoilt": (ACROSS, spoilt("pvm_upkbyte", "a", 23), "changed at word 2"),
+    "chaos lost": (CHAOS, lost("pvm_send", 2), "round 2: stuck"),
+    "chaos repeated": (CHAOS, repeated("pvm_send", 2), "echo 2 of"),
+    "chaos spoilt": (CHAOS, spoilt("pvm_upkbyte", "a"), "changed byte 0"),
+    "gauss repeated": ("gauss 60", repeated("pvm_bcast", 1), r"^[1-9]\d* wrong"),
+    "gauss spoilt": ("gauss 60", spoilt("pvm_upkdouble", "a", 8 * 60 + 5), r"^[1-9]\d* wrong"),
+    "backlog lost": (BACKLOG, lost("pvm_psend", 2), "^wrong"),
+    "backlog repeated": (BACKLOG, repeated("pvm_psend", 2), "^wrong"),
+    "rounds": ("rounds $PWD 9 h0 h0-1", repeated("pvm_psend", 2), 'rounds": ended with exit 1'),
+    "lent": ("lent sizes h0-1", spoilt("pvm_upkbyte", "a"), r"^first messages \("),
+    "wordsize": ("wordsize wordsize 5; echo status $?", spoilt("pvm_upkdouble", "a"), "^status 4"),
+    "short_tasks": ("short_tasks short_tasks 99 1 -", spoilt("pvm_upkint", "a"), "^failed.*result"),
+    "releases": ("releases talk releases", spoilt("pvm_upkbyte", "a"), "failed: .*memcmp"),
+    "wrong_numbers": ("wrong_numbers 1 9", ("pvm_psend", "return (int)b == 4242 ? -14 : REAL;"),
+                      "^expected: "),
+    "roll": ("roll", spoilt("pvm_reduce", "b"), "^failed: line .* has 23, not 7"),
+    **{f"{line.split()[0]} {call}": (line, spoilt("pvm_" + call, data), "failed: ")
+       for line in (DRAWN, OVERLAP, GROUPS)
+       for call, data in [("reduce", "b"), ("allreduce", "b"), ("gather", "a"), ("scatter", "a")]
+       if (line, call) != (GROUPS, "allreduce")}}
+
+
+@pytest.mark.faults
+@pytest.mark.parametrize("name", PLANTED)
+def test_program_complains(vm, name):
+    line, (call, body), complaint = PLANTED[name]
+    vm.write("saboteur.c", SABOTEUR.format(call=call, body=body))
+    vm.sh("cc -shared -fPIC saboteur.c -o saboteur.so -ldl; touch $PVM_TMP/awake")
+    vm.env["LD_PRELOAD"] = str(vm.folder / "saboteur.so")
+    vm.start().add("local")
+    vm.begin(f"exec >out 2>&1; {vm.build.helpers}/{line}")
+
+    def said():
+        return vm.sh("cat out status*", None).out + vm.log()
+
+    pvmtest.wait_until(lambda: re.search(complaint, said(), re.M), complaint, LIMIT_S, 0.3)
+
+
+def ends(right):
+    """Wrong ends of a program that prints the line |right|."""
+    return planted(crash_at_the_end={"status": CRASH}, unexpected_error={"status": 1},
+                   lost_line={"out": ""}, repeated_line={"out": right * 2},
+                   complaint={"out": "failed: 1 wrong\n"})
+
+
+def end_of(change, right):
+    return pvmtest.Outcome(change.get("status", 0), change.get("out", right), "")
+
+
+def machine_with(outcome):
+    return Stub(run=lambda *_, **__: outcome, build=Stub(helpers=TESTS))
+
+
+@ends("ok 0.25\n")
+def test_across(change, is_right):
+    assert load("system/across").is_whole(end_of(change, "ok 0.25\n")) == is_right
+
+
+@ends("0 wrong\n")
+def test_gauss(change, is_right):
+    assert load("system/gauss").is_right(end_of(change, "0 wrong\n")) == is_right
+
+
+@ends("member 0 is well\n")
+def test_collectives(change, is_right):
+    machine = machine_with(end_of(change, "member 0 is well\n"))
+    assert accepts(load("system/collectives").play, machine, 1) == is_right
+
+
+@ends("all is well\n")
+def test_groups(change, is_right):
+    machine = machine_with(end_of(change, "all is well\n"))
+    assert accepts(load("system/groups").play, machine, machine.build, "groups") == is_right
+
+
+@planted(crash={"status": CRASH}, early_end={"status": 0}, stuck={"later": (5, 4, 8, 0)},
+         lost_host={"later": (7, 3, 8, 0)}, lost_worker={"later": (7, 4, 7, 0)})
+def test_chaos(monkeypatch, change, is_right):
+    def at_once(condition, _):
+        assert condition()
+
+    monkeypatch.setattr(pvmtest, "wait_until", at_once)
+    states = itertools.chain([(5, 4, 8, 0)], itertools.repeat(change.get("later", (7, 4, 8, 0))))
+    job = Stub(status=lambda: next(states),
+               process=Stub(poll=lambda: change.get("status"), stdout=io.BytesIO()))
+    assert accepts(load("system/chaos").Job.expect_steady, job, 4) == is_right
