@@ -198,6 +198,14 @@ CASES = [
             array[1:3, 1:3] = 7
             return array
     """, "value[:]"),
+    Case("pyarrow", "pyarrow", """
+        import pyarrow as pa, pyarrow.parquet as parquet
+        def work():
+            table = pa.table({"kind": list("abab"), "x": [1.5, None, 3, 4]})
+            parquet.write_table(table, file := pa.BufferOutputStream(), compression="zstd")
+            table = parquet.read_table(pa.BufferReader(file.getvalue()))
+            return table.group_by("kind").aggregate([("x", "sum")]).sort_by("kind")
+    """, "value.to_pydict()"),
     Case("polars", "polars", """
         import polars as pl
         def work():
