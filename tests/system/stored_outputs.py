@@ -28,7 +28,8 @@ LINES = [
     "pvm runs s --json >runs-one.jsonl",
     "touch go; echo >.go; wait"]
 # Only the type of these is compared, and that a time since 1970 has kept its unit.
-VARYING = {"start", "Starttime", "ts", "seconds", "JobRuntime", "silent", "elapsed", "rate", "left",
+CLOCKS = "start", "started", "Starttime", "ts"
+VARYING = {*CLOCKS, "seconds", "JobRuntime", "silent", "elapsed", "rate", "left",
            "id", "run", "key", "tid", "parent", "pid", "tasks", "text", "arch", "dsig",
            "Host Architecture", "Message Number of Bytes",
            *(f"Task {whose} Usage {unit}" for whose in ("User", "System")
@@ -36,7 +37,6 @@ VARYING = {"start", "Starttime", "ts", "seconds", "JobRuntime", "silent", "elaps
 VARYING_OF_HOST = {"up", "ended", "requests", "queued_bytes", "version", "level", "cpus",
                    "slots", "memory_bytes", "program", "socket", "seal"}
 OPTIONAL_OF_HOST = {"gpus", "load", "ram_bytes", "ram_used_bytes"}  # see pvm_inquire(3)
-CLOCKS = "start", "Starttime", "ts"
 
 
 def is_like(old, new, name):

@@ -1,0 +1,130 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The files that the release 4.1.0 has left in SAMPLE serve this one; see docs/formats.md.
+
+With PVM_TEST_RELEASE=PREFIX that installation writes them anew. A stored run knows its folder by
+the path. So Ada works on a host, in whose /tmp each test can have the same paths."""
+import json
+import os
+import pathlib
+import re
+import shlex
+import shutil
+import subprocess
+
+import pytest
+
+import fakessh
+from computers import write
+from planting import load
+
+SAMPLE = pathlib.Path(__file__).with_name("stored") / "a97ca6ee.tar.gz"
+RELEASE = os.environ.get("PVM_TEST_RELEASE")
+VARIABLES = ("HOME=/tmp/ada PVM_TMP=$PVM_TMP PVM_RSH=/tmp/ssh PVMHOSTFILE=/tmp/addresses "
+             "PATH=/tmp/pvm/bin:/usr/bin:/bin")
+ON_LAPTOP = "mkdir -p /tmp/laptop $PVM_TMP/laptop; HOME=/tmp/laptop PVM_TMP=$PVM_TMP/laptop "
+SOUTH = fakessh.in_namespaces("mu", "hostname south; mount -t tmpfs none /tmp/ada")
+# Each name leads to south.
+SSH = f"""#!/bin/sh
+shift $(($# - 1)); unset PVMSOCK; export HOME=/tmp/south PVM_TMP=$PVM_TMP/south
+mkdir -p $HOME $PVM_TMP; cd; exec {shlex.join(SOUTH)} sh -c "$1"
+"""
+JOB = """#!/bin/sh
+until [ $1 != c ] || [ -e /tmp/go ]; do sleep 0.1; done
+echo $1 >>/tmp/starts; echo $1 $(cat data) | tee $1.out
+"""
+# The log and its mark are put back as they were in the middle of the run, as by a power cut.
+CUT = """
+run() { pvm run -j1 --log l --resume '[ {} = 1 ] || [ -e then ] || { until [ $(wc -l <l) = 2 ]
+        do sleep 0.1; done; mkdir then; cp l l.pending then; }; echo {}' ::: 1 2 >>out; }
+rm -rf l out then; run; cp then/* .; printf '1\\n\\0%s\\n' NOTE >out; run
+"""
+ORDERS = ["wait", "jobs", "retry", "wait", "add c", "wait", "follow", "fetch", "drop", "t wait",
+          "add hold", "pause", "set -j 2", "resume", "cancel", "remove --force"]
+
+
+class Ada:
+    def __init__(self, vm, hosts):
+        self.host = hosts.make("north")
+        self.tmp = self.host.tmp
+        write(self.tmp / "ssh", SSH)
+        write(self.tmp / "addresses", fakessh.host_lines(["north", "south", "alias"], "&"))
+        (self.tmp / "pvm").symlink_to(RELEASE or vm.build.stage)
+
+    def sh(self, folder, line, status=0):
+        """The sample gets none of the test's variables."""
+        env = f"env {'-i' * bool(RELEASE)} {VARIABLES}"
+        return self.host.sh(f"mkdir -p /tmp/ada/{folder}; cd /tmp/ada/{folder}; "
+                            f"{env} sh -ec {shlex.quote(line)}", status)
+
+    def answers(self):
+        """The output of each of the ORDERS with --json."""
+        shutil.rmtree(self.tmp / "ada", ignore_errors=True)
+        self.sh("json", "pvm </dev/null; for name in s t; do pvm run --detach --name $name -j1 "
+                "'echo {}; case {} in b) false;; hold) sleep 999; esac' ::: a b; done")
+        found = {}
+        for number, order in enumerate(ORDERS):
+            out = self.sh("json", f"pvm runs --json s {order}", None).out
+            lines = re.sub(r'\.[0-9a-f]{16}/|"text": ?\[".*"\],', "", out).splitlines()  # id, words
+            found[f"{number} {order}"] = list(map(json.loads, lines))
+        self.sh("json", "pvm runs t remove --force; pvm halt")
+        return found
+
+
+@pytest.fixture
+def ada(vm, hosts):
+    ada = Ada(vm, hosts)
+    if RELEASE:
+        record(vm, ada)
+        pytest.exit("the sample is written", 0)
+    subprocess.run(["tar", "xf", SAMPLE, "-C", ada.tmp], check=True)
+    return ada
+
+
+def record(vm, ada):
+    write(ada.tmp / "answers.json", json.dumps(ada.answers(), indent=1))
+    ada.sh("cut", CUT.replace("NOTE", "old"))
+    boot = write(ada.tmp / "boot", "00000000-0000-4000-8000-000000000001\n")
+    ada.host.as_root(f"mount --bind /tmp/{boot.name} /proc/sys/kernel/random/boot_id")
+    write(ada.tmp / "ada/work/job", JOB)
+    ada.sh("work", """
+        echo sent >data; echo mine >a.out; echo a.out >.pvmignore
+        pvm run --detach --name s -S south --no-local -j1 -k ./job ::: a b c
+        until pvm runs s | grep 2/3; do sleep 0.1; done; pvm runs s fetch
+        """ + ON_LAPTOP + "pvm runs -S alias")
+    vm.end_all()
+    subprocess.run(["tar", "czf", SAMPLE, "-C", ada.tmp, "--format=posix", "--numeric-owner",
+                    "--owner=0", "--group=0", "--exclude=.cache", "--exclude=*.files",
+                    "ada", "south", "laptop", "answers.json"], check=True)
+
+
+def test_an_interrupted_run_goes_on_after_a_reboot(ada):
+    """By HOST.boot, and with the folder from its journal. warnings.KEY has the messages."""
+    work = ada.tmp / "ada/work"
+    os.utime(work / ".pvm-replaced/a.out.earlier1", (0, 0))
+    (ada.tmp / "go").touch()
+    assert "job 1 wrote a.out on south without being sent" in ada.sh("work", "pvm runs s wait").err
+    assert ada.sh("work", "pvm runs s fetch").out == "a sent\nb sent\nc sent\n"
+    assert (ada.tmp / "starts").read_text() == "c\n"
+    assert ada.sh("work", "cat c.out .pvm-replaced/a.out.*").out == "c sent\nmine\n"
+
+
+def test_returned_files_are_known(ada):
+    """By files.KEY."""
+    done = ada.sh("work", "rm b.out; touch /tmp/go; pvm runs s wait")
+    assert "1 of the results that had arrived, such as b.out, are gone" in done.err
+
+
+def test_another_computer_logs_in_as_before(ada):
+    """By `logins`: the card does not know this name."""
+    out = ada.sh("", ON_LAPTOP + "pvm runs s").out
+    assert "2 of 3 done" in out and "the results are kept in alias:" in out
+
+
+def test_removed_output_stays(ada):
+    assert "is moved to l.removed" in ada.sh("cut", CUT.replace("NOTE", "new")).err
+    assert (ada.tmp / "ada/cut/l.removed").read_text() == "\0old\n\0new\n"
+
+
+def test_json_of_runs_keeps_its_fields(ada):
+    stored = json.loads((ada.tmp / "answers.json").read_text())
+    assert not list(load("system/stored_outputs").differences(stored, ada.answers()))
