@@ -17,7 +17,7 @@ console_sources = files(
   'launch/recoveries.c',
   'launch/stuck.c', 'launch/verdict.c',
   'edit/candidates.c', 'edit/complete.c',
-  'main.c', 'startup.c')
+  'main.c', 'startup.c', '../tracer/sink.c')
 
 # The part that pvmweb uses too.
 console_lib = static_library('console', 'common/out.c', 'tasks/paths.c',

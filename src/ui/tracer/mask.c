@@ -4,8 +4,8 @@
 
 #include "base/check.h"
 #include "base/str.h"
+
 #include <string.h>
-#include <time.h>
 
 static const int usual[] = {
     TEV_BARRIER,  TEV_BCAST, TEV_JOINGROUP, TEV_LVGROUP, TEV_MYTID,      TEV_PARENT,
@@ -76,14 +76,4 @@ int trace_option_parse(const char *word)
         if (str_equal(word, trace_option_name(option)))
             return option;
     return 0;
-}
-
-struct trc_writer *file_writer_create(const char *origin)
-{
-    const time_t now = time(NULL);
-    char date[32] = "";
-    struct tm local;
-
-    strftime(date, sizeof(date), "%a %b %d %H:%M:%S %Y", localtime_r(&now, &local));
-    return trc_writer_create(TRC_FILE, date, origin);
 }

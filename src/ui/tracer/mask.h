@@ -26,7 +26,4 @@ bool mask_change(Pvmtmask mask, const char *name, bool is_on);
 int trace_option_parse(const char *word);
 const char *trace_option_name(int option);
 
-/* A writer of a trace file that begins now. NULL without memory. */
-struct trc_writer *file_writer_create(const char *origin);
-
 #endif

@@ -5,10 +5,10 @@
 #include "base/str.h"
 
 #include "pvm3.h"
-#include "tracer/mask.h"
 
 #include <errno.h>
 #include <stdlib.h>
+#include <time.h>
 
 /* Writes the event to the trace file, and a task's output to the output file as well. */
 static void on_event(void *argument, const struct trc_event *event)
@@ -36,13 +36,23 @@ void sink_write(struct sink *sink)
         outfile_fail(sink->trace, ENOMEM);
 }
 
+struct trc_writer *sink_make_writer(const char *origin)
+{
+    const time_t now = time(NULL);
+    char date[32] = "";
+    struct tm local;
+
+    strftime(date, sizeof(date), "%a %b %d %H:%M:%S %Y", localtime_r(&now, &local));
+    return trc_writer_create(TRC_FILE, date, origin);
+}
+
 int sink_open(struct sink *sink, const char *trace_path, const char *output_path)
 {
     if (!(sink->trace = outfile_open("tracer", trace_path, OUTFILE_NEW)))
         return -1;
     if (output_path && !(sink->output = outfile_open("tracer", output_path, OUTFILE_NEW)))
         return -1;
-    sink->writer = file_writer_create("Tracer (PVM " PVM_VER ")");
+    sink->writer = sink_make_writer("Tracer (PVM " PVM_VER ")");
     sink->reader = trc_reader_create(on_event, sink);
     if (sink->writer && sink->reader)
         return 0;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The tracer's two files: the trace, and the output of tasks. Both are written as messages arrive,
- * so that a reader can follow them. Errors are printed on stderr. */
+/* A trace file, and for the tracer a file with the output of tasks. Both are written as messages
+ * arrive, so that a reader can follow them. Errors are printed on stderr. The console fills in a
+ * sink by itself. */
 #ifndef TRACER_SINK_H
 #define TRACER_SINK_H
 
@@ -19,6 +20,8 @@ struct sink {
     bool has_begun;
 };
 
+/* A writer of a trace file that begins now. NULL without memory. */
+struct trc_writer *sink_make_writer(const char *origin);
 /* Creates |trace_path| and, unless NULL, |output_path|; neither may exist. Returns 0 or -1. Call
  * sink_close() in both cases. */
 int sink_open(struct sink *sink, const char *trace_path, const char *output_path);

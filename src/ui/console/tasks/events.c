@@ -5,8 +5,7 @@
 #include "base/mem.h"
 #include "console/common/out.h"
 #include "tracer/hosts.h"
-#include "tracer/mask.h"
-#include "tracer/outfile.h"
+#include "tracer/sink.h"
 
 #include "pvm3.h"
 #include "pvmtrc.h"
@@ -17,12 +16,9 @@
 
 struct events {
     struct job *job;
-    struct trc_reader *reader;
     struct job_sink screen;
     long long first_us; /* time of the first event; 0 = none yet */
-    struct trc_writer *writer; /* of |file|; both NULL for the terminal */
-    struct outfile *file;
-    bool has_begun;
+    struct sink sink;   /* for the terminal it has only a reader */
 };
 
 /* ---- lines ---- */
@@ -84,8 +80,8 @@ static void on_event(void *argument, const struct trc_event *event)
         job_trace_task(events->job, event->tid, true);
     if (str_equal(event->name, "endtask"))
         job_trace_task(events->job, event->tid, false);
-    if (events->writer)
-        trc_write(events->writer, event);
+    if (events->sink.writer)
+        trc_write(events->sink.writer, event);
     else
         show(events, event);
 }
@@ -93,15 +89,13 @@ static void on_event(void *argument, const struct trc_event *event)
 /* Writes at once, because a reader may be following the file. */
 static void write_out(struct events *events)
 {
-    size_t length = 0;
-    const char *text = events->writer ? trc_writer_take(events->writer, &length) : NULL;
-    if (text && length > 0)
-        outfile_write(events->file, text, length);
+    if (events->sink.writer)
+        sink_write(&events->sink);
 }
 
 void events_message(struct events *events, int source, const void *body, size_t length)
 {
-    (void)trc_read_message(events->reader, source, body, length); /* keep the valid part */
+    (void)trc_read_message(events->sink.reader, source, body, length); /* keep the valid part */
     write_out(events);
 }
 
@@ -113,7 +107,7 @@ void events_output(struct events *events, int tid, int op, const char *bytes)
     if (op > 0)
         strbuf_add(&body, bytes, (size_t)op);
     if (!body.failed)
-        (void)trc_read_output(events->reader, body.text, body.length);
+        (void)trc_read_output(events->sink.reader, body.text, body.length);
     strbuf_fini(&body);
     write_out(events);
 }
@@ -122,12 +116,12 @@ void events_output(struct events *events, int tid, int op, const char *bytes)
 
 static int file_open(struct events *events, const char *path)
 {
-    events->file = outfile_open("pvm", path, OUTFILE_LIVE);
-    if (!events->file) {
+    events->sink.trace = outfile_open("pvm", path, OUTFILE_LIVE);
+    if (!events->sink.trace) {
         out_say("%s: %s\n", path, strerror(errno));
         return -1;
     }
-    events->writer = file_writer_create("Console (PVM " PVM_VER ")");
+    events->sink.writer = sink_make_writer("Console (PVM " PVM_VER ")");
     return 0;
 }
 
@@ -136,10 +130,10 @@ struct events *events_open(struct job *job, const char *path, struct job_sink sc
     struct events *events = mem_calloc(1, sizeof(*events));
     if (events) {
         *events = (struct events){.job = job, .screen = screen};
-        events->reader = trc_reader_create(on_event, events);
+        events->sink.reader = trc_reader_create(on_event, events);
     }
     const int status = events && path ? file_open(events, path) : 0;
-    if (events && events->reader && status == 0 && (events->writer || !path))
+    if (events && events->sink.reader && status == 0 && (events->sink.writer || !path))
         return events;
     if (status == 0)
         out_say("spawn: no memory\n");
@@ -149,28 +143,20 @@ struct events *events_open(struct job *job, const char *path, struct job_sink sc
 
 void events_prepare(struct events *events)
 {
-    hosts_record(events->reader, NULL, 0);
+    hosts_record(events->sink.reader, NULL, 0);
 }
 
 void events_begin(struct events *events)
 {
-    events->has_begun = true;
-    if (events->file)
-        outfile_begin(events->file);
+    if (events->sink.trace)
+        sink_begin(&events->sink);
     write_out(events);
 }
 
 int events_close(struct events *events)
 {
-    if (!events)
-        return 0;
-    if (events->writer && events->has_begun) {
-        trc_write_end(events->writer);
-        write_out(events);
-    }
-    trc_writer_destroy(events->writer);
-    trc_reader_destroy(events->reader);
-    const int status = outfile_close(events->file);
+    const int status = events ? sink_close(&events->sink) : 0;
+
     mem_free(events);
     return status;
 }

@@ -10,13 +10,12 @@
 #include "console/tasks/paths.h"
 #include "tracer/hosts.h"
 #include "tracer/mask.h"
-#include "tracer/outfile.h"
+#include "tracer/sink.h"
 
 #include "pvmtev.h"
 #include "pvmtrc.h"
 #include "wire/rw.h"
 
-#include <errno.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -35,9 +34,7 @@ enum {
 };
 
 struct recording {
-    struct outfile *file;
-    struct trc_reader *reader;
-    struct trc_writer *writer;
+    struct sink sink;
     int root;        /* the program */
     int status;      /* of its process, as of waitpid(), or JOB_END_UNKNOWN */
     struct map tasks; /* a flag for each, including those that have ended */
@@ -87,7 +84,7 @@ static void on_event(void *argument, const struct trc_event *event)
     if (str_equal(event->name, "endtask") && event->tid == recording->root && status)
         recording->status = (int)status->ints[0];
     if (!str_equal(event->name, "output"))
-        trc_write(recording->writer, event);
+        trc_write(recording->sink.writer, event);
 }
 
 /* ---- messages ---- */
@@ -104,16 +101,6 @@ static void print(const char *body, size_t length)
     fflush(stdout);
 }
 
-static void write_out(struct recording *recording)
-{
-    size_t length;
-    const char *text = trc_writer_take(recording->writer, &length);
-    if (text)
-        outfile_write(recording->file, text, length);
-    else
-        outfile_fail(recording->file, ENOMEM);
-}
-
 static void handle(struct recording *recording, int mid)
 {
     int length, tag, source;
@@ -122,13 +109,14 @@ static void handle(struct recording *recording, int mid)
     if (!body || pvm_upkbyte(body, length, 1) < 0)
         recording->failed = true;
     else if (tag == TAG_TRACE)
-        recording->failed |= trc_read_message(recording->reader, source, body, (size_t)length) < 0;
+        recording->failed |= trc_read_message(recording->sink.reader, source, body,
+                                              (size_t)length) < 0;
     else if (tag == TAG_OUTPUT)
         print(body, (size_t)length);
     else if (tag == TAG_ENDED)
         recording->living--;
     mem_free(body);
-    write_out(recording);
+    sink_write(&recording->sink);
 }
 
 static void signal_all(const struct recording *recording, int number)
@@ -194,24 +182,24 @@ static int start(struct recording *recording, char **argv)
 
 static int record(struct recording *recording, struct console *console, char **argv)
 {
-    recording->reader = trc_reader_create(on_event, recording);
-    recording->writer = trc_writer_create(TRC_TIMELINE, "", "");
-    if (!recording->reader || !recording->writer) {
+    recording->sink.reader = trc_reader_create(on_event, recording);
+    recording->sink.writer = trc_writer_create(TRC_TIMELINE, "", "");
+    if (!recording->sink.reader || !recording->sink.writer) {
         fprintf(stderr, "pvm trace: no memory\n");
         return 1;
     }
     options_set(console);
-    hosts_record(recording->reader, NULL, 0);
+    hosts_record(recording->sink.reader, NULL, 0);
     signals_catch(on_signal);
     if (start(recording, argv) < 0) {
         signals_catch(NULL);
         return 1;
     }
-    outfile_begin(recording->file);
+    outfile_begin(recording->sink.trace);
     follow(recording);
     signals_catch(NULL);
-    trc_write_end(recording->writer);
-    write_out(recording);
+    trc_write_end(recording->sink.writer); /* not by sink_close(), so that it precedes the report */
+    sink_write(&recording->sink);
     ends_print(console, recording->root, recording->status);
     return recording->status == JOB_END_UNKNOWN ? 1 : job_exit_status(recording->status);
 }
@@ -232,16 +220,14 @@ int record_run(struct console *console, int argc, char **argv)
         fprintf(stderr, "pvm trace: which program? Write `trace --out FILE PROGRAM`\n");
         return 1;
     }
-    recording.file = outfile_open("pvm trace", path, OUTFILE_WHOLE);
-    if (!recording.file)
+    recording.sink.trace = outfile_open("pvm trace", path, OUTFILE_WHOLE);
+    if (!recording.sink.trace)
         return 1;
     int status = record(&recording, console, program);
-    if (outfile_close(recording.file) < 0 && status == 0)
+    if (sink_close(&recording.sink) < 0 && status == 0)
         status = 1;
     if (recording.failed)
         fprintf(stderr, "pvm trace: %s: some events are missing\n", path);
-    trc_reader_destroy(recording.reader);
-    trc_writer_destroy(recording.writer);
     map_fini(&recording.tasks);
     return status;
 }
