@@ -321,7 +321,7 @@ HANDLER_NUMBERS(DEFINE_HANDLER)
 
 static void forget_handler(int id)
 {
-    for (size_t i = 0; i < COUNT_OF(handlers); i++)
+    for (size_t i = 0; i < ARRAY_LEN(handlers); i++)
         if (handlers[i].id == id)
             Py_CLEAR(handlers[i].function);
 }
@@ -330,7 +330,7 @@ static int add_handler(int source, int tag, int context, PyObject *function)
 {
 #define HANDLER_NAME(n) handle_##n,
     static int (*const entries[])(int) = {HANDLER_NUMBERS(HANDLER_NAME)};
-    for (size_t i = 0; i < COUNT_OF(handlers); i++) {
+    for (size_t i = 0; i < ARRAY_LEN(handlers); i++) {
         if (handlers[i].function)
             continue;
         const int id = pvm_addmhf(source, tag, context, entries[i]);
@@ -372,7 +372,7 @@ static operator_f *operator_of(int index, PyObject *function, int item_bytes)
     static operator_f *const built_in[] = {PvmMax, PvmMin, PvmSum, PvmProduct};
     reduction.function = function;
     reduction.item_bytes = item_bytes;
-    return (size_t)index < COUNT_OF(built_in) && !function ? built_in[index] : apply_operator;
+    return (size_t)index < ARRAY_LEN(built_in) && !function ? built_in[index] : apply_operator;
 }
 
 /* ---- the table ---- */
@@ -409,7 +409,7 @@ int calls_init(PyObject *module)
     };
     PyObject *calls = PyDict_New();
     int status = PyModule_AddObjectRef(module, "calls", calls);
-    for (size_t i = 0; status == 0 && i < COUNT_OF(methods); i++) {
+    for (size_t i = 0; status == 0 && i < ARRAY_LEN(methods); i++) {
         PyObject *function = PyCFunction_NewEx(&methods[i], NULL, NULL);
         status = function ? PyDict_SetItemString(calls, methods[i].ml_name, function) : -1;
         Py_XDECREF(function);

@@ -16,6 +16,7 @@
 #endif
 #include <Python.h>
 
+#include "base/check.h"
 #include "libgpvm/team.h"
 #include "libpvm/private.h"
 
@@ -39,7 +40,6 @@ enum {
     IN_BAND_BYTES = 512 /* a longer buffer is a part of its own, beside the pickle */
 };
 
-#define COUNT_OF(array) (sizeof(array) / sizeof((array)[0]))
 #define METHOD(function) ((PyCFunction)(void (*)(void))(function))
 #define SLOT(function) ((void *)(uintptr_t)(function))
 
@@ -76,6 +76,8 @@ int to_int(PyObject *number, int *value);
 /* Appends |item|, which may be NULL, and takes its reference. Clears *|list| on failure. */
 void append(PyObject **list, PyObject *item);
 int add_type(PyObject *module, PyType_Spec *spec);
+/* The last step of a destructor. The object is not known to the garbage collector. */
+void free_object(void *object);
 
 /* ---- parts.c ---- */
 

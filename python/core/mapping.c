@@ -66,10 +66,8 @@ static PyObject *mapping_new(PyTypeObject *type, PyObject *args, PyObject *named
 static void mapping_free(PyObject *object)
 {
     const struct mapping *self = (struct mapping *)object;
-    PyObject *type = (PyObject *)Py_TYPE(object);
     munmap(self->bytes, (size_t)self->length);
-    PyObject_Free(object);
-    Py_DECREF(type);
+    free_object(object);
 }
 
 static int mapping_buffer(PyObject *object, Py_buffer *view, int flags)

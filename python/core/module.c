@@ -72,6 +72,14 @@ int add_type(PyObject *module, PyType_Spec *spec)
     return status;
 }
 
+void free_object(void *object)
+{
+    PyTypeObject *type = Py_TYPE((PyObject *)object);
+
+    PyObject_Free(object);
+    Py_DECREF(type);
+}
+
 static PyObject *core_register(PyObject *module, PyObject *args, PyObject *given)
 {
     PyObject *value;

@@ -30,10 +30,8 @@ static PyObject *queue_new(PyTypeObject *type, PyObject *args, PyObject *named)
 
 static void queue_free(PyObject *self)
 {
-    PyObject *type = (PyObject *)Py_TYPE(self);
     pvmjobs_destroy(JOBS(self), NULL);
-    PyObject_Free(self);
-    Py_DECREF(type);
+    free_object(self);
 }
 
 static PyObject *check_added(int status)

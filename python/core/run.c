@@ -99,12 +99,10 @@ static PyObject *run_new(PyTypeObject *type, PyObject *args, PyObject *named)
 
 static void run_free(struct run *run)
 {
-    PyObject *type = (PyObject *)Py_TYPE((PyObject *)run);
     pvmjobs_run_close(run->run);
     Py_XDECREF(run->answer);
     Py_DECREF(run->queue);
-    PyObject_Free(run);
-    Py_DECREF(type);
+    free_object(run);
 }
 
 static PyObject *run_announce(struct run *run, PyObject *number)
@@ -201,10 +199,8 @@ static PyObject *drain_close(struct drain *self, PyObject *unused)
 /* An interrupt can drop a new drain before anything has promised to close it. */
 static void drain_free(struct drain *self)
 {
-    PyObject *type = (PyObject *)Py_TYPE((PyObject *)self);
     WITHOUT_GIL_IF(true, pvmjobs_drain_close(self->drain));
-    PyObject_Free(self);
-    Py_DECREF(type);
+    free_object(self);
 }
 
 static int drain_init(PyObject *module)
