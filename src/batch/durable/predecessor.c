@@ -4,8 +4,6 @@
 
 #include "base/mem.h"
 
-#include <string.h>
-
 enum { NAMED_MAX = 4 };
 
 void predecessor_put(struct wr *out, const struct predecessor *predecessor)

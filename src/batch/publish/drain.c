@@ -110,9 +110,7 @@ static int order(struct pvmjobs_drain *drain, struct viewer *viewer, struct seen
 static int look_at(struct pvmjobs_drain *drain, struct viewer *viewer)
 {
     int awaited = 0, status = viewer_look(viewer, false, ANSWER_US);
-    for (size_t i = viewer->count; i-- > 0;)
-        if (viewer->runs[i]->contact == CONTACT_GONE)
-            viewer_forget(viewer, viewer->runs[i]);
+    viewer_forget_gone(viewer);
     /* The list may grow while an order waits for its answer. */
     for (size_t i = 0; i < viewer->count && status >= 0; i++) {
         for (int k = 0; k < drain->count && status >= 0; k++) {

@@ -11,7 +11,6 @@
 
 #include <inttypes.h>
 #include <pvm3.h>
-#include <string.h>
 #include <sys/time.h>
 
 enum { TAG_REPORT = 1, LIST_AGAIN_US = 250000, NAME_BYTES = 320 };
@@ -368,6 +367,13 @@ void viewer_forget(struct viewer *viewer, struct seen_run *run)
     arena_fini(&watched->entry_texts);
     arena_fini(&watched->report_texts);
     mem_free(watched);
+}
+
+void viewer_forget_gone(struct viewer *viewer)
+{
+    for (size_t i = viewer->count; i-- > 0;)
+        if (viewer->runs[i]->contact == CONTACT_GONE)
+            viewer_forget(viewer, viewer->runs[i]);
 }
 
 void viewer_close(struct viewer *viewer)

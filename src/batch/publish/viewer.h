@@ -60,6 +60,7 @@ int viewer_set(struct viewer *viewer, struct seen_run *run, const char *words, u
 struct seen_run *viewer_find(const struct viewer *viewer, const char *name);
 /* Frees |run|. */
 void viewer_forget(struct viewer *viewer, struct seen_run *run);
+void viewer_forget_gone(struct viewer *viewer);
 void viewer_close(struct viewer *viewer);
 
 #endif

@@ -11,7 +11,6 @@
 #include "console/common/reader.h"
 #include "console/startup.h"
 
-#include "base/mem.h"
 #include "base/owner.h"
 #include "base/str.h"
 #include "system/signals.h"

@@ -7,8 +7,6 @@
 #include "web/model.h"
 #include "pvm3.h"
 
-#include <string.h>
-
 enum {
     THREADS = 4, /* a task that sleeps outside PVM blocks one for half a second */
     QUESTIONS_PER_TICK = 5

@@ -11,7 +11,6 @@
 #include "run/worker/workplace.h"
 #include "system/rand.h"
 
-#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

@@ -29,7 +29,7 @@ void source_fail(const struct source *source, const char *problem)
     text_fail(source->reader->error, "%s: %s", position(source, where), problem);
 }
 
-void source_warn(const struct source *source, const char *problem)
+static void source_warn(const struct source *source, const char *problem)
 {
     char where[PATH_BYTES];
     display_say(source->reader->display, "%s: %s", position(source, where), problem);

@@ -54,8 +54,7 @@ void source_read(struct source *source);
 const char *source_row(struct source *source, bool may_block);
 /* Appends the columns of |row| to the word list |values|. */
 void source_split(struct source *source, const char *row, struct strbuf *values);
-/* Sets the reader's error, or warns, and says where the source stands. */
+/* Sets the reader's error, and says where the source stands. */
 void source_fail(const struct source *source, const char *problem);
-void source_warn(const struct source *source, const char *problem);
 
 #endif

@@ -4,8 +4,6 @@
 
 #include "run/util/system.h"
 
-#include <fcntl.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 enum { BUCKET_KEYS = 64 };

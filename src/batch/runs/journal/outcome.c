@@ -34,8 +34,6 @@ struct outcome outcome_of(const struct catalog *catalog, const struct options *o
     struct locator counts = {0};
     locator_update(&counts, catalog);
     struct outcome outcome = {.phase = outcome_phase(&counts),
-                              .total = counts.total,
-                              .done = counts.done,
                               .failed = counts.failed,
                               .is_halted = is_halted(catalog, &options->halt),
                               .exit_status = EXIT_TROUBLE};

@@ -10,9 +10,9 @@
 
 struct outcome {
     enum run_phase phase;
-    uint64_t total, done, failed; /* jobs; those that failed are done too */
-    bool is_halted;               /* by --halt-on-error */
-    int exit_status;              /* EXIT_TROUBLE while jobs are left, unless it is halted */
+    uint64_t failed; /* jobs */
+    bool is_halted;  /* by --halt-on-error */
+    int exit_status; /* EXIT_TROUBLE while jobs are left, unless it is halted */
 };
 
 struct outcome outcome_of(const struct catalog *catalog, const struct options *options);

@@ -20,7 +20,6 @@
 
 #include <poll.h>
 #include <pvm3.h>
-#include <signal.h>
 #include <stdio.h>
 #include <unistd.h>
 

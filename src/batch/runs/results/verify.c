@@ -23,8 +23,8 @@ static void check_folder(const struct options *options, const struct catalog *ca
     strbuf_fini(&binding.values);
 }
 
-int verify_results(struct run_client *client, const struct options *options, uint64_t count,
-                   struct map *missing, struct strbuf *error)
+void verify_results(struct run_client *client, const struct options *options, uint64_t count,
+                    struct map *missing, struct strbuf *error)
 {
     struct replay replay = {.client = client, .brief_until = NEVER};
     struct journal_record record;
@@ -32,7 +32,7 @@ int verify_results(struct run_client *client, const struct options *options, uin
     struct map folders = {0};
     struct stat table;
     uint64_t table_bytes = 0;
-    enum replay_step step = REPLAY_CAUGHT_UP;
+    enum replay_step step;
     const bool is_table = results_table_is_named(options);
     while (options->results && count > 0 &&
            (step = replay_next(&replay, &record, error)) < REPLAY_CAUGHT_UP) {
@@ -51,7 +51,6 @@ int verify_results(struct run_client *client, const struct options *options, uin
         set_add(missing, *(uint64_t *)folders.entries[i].value);
     map_free_values(&folders);
     replay_fini(&replay, error->length > 0);
-    return step == REPLAY_FAILED ? -1 : 0;
 }
 
 /* A name that all jobs share may match nothing new. */

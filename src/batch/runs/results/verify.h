@@ -8,9 +8,9 @@
 #include "runs/query/replay.h"
 
 /* Looks at the first |count| results, except those that a later one replaces. Flags the jobs whose
- * files are not there in |missing|; for a table that is too short, job 0. 0, or -1 with |error|. */
-int verify_results(struct run_client *client, const struct options *options, uint64_t count,
-                   struct map *missing, struct strbuf *error);
+ * files are not there in |missing|; for a table that is too short, job 0. */
+void verify_results(struct run_client *client, const struct options *options, uint64_t count,
+                    struct map *missing, struct strbuf *error);
 
 /* Jobs that have succeeded, but have put no file into the journal. */
 struct left {

@@ -31,7 +31,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 enum { JOBS_BYTES = 1 << 20, PAUSE_MS = 20, NAME_STEM_BYTES = 40 };
 
@@ -175,7 +174,7 @@ static void launch_main(struct channel *channel, void *context)
     strbuf_fini(&error);
 }
 
-static int start_controller(struct launch *launch, struct run_client *client, struct strbuf *error)
+static void start_controller(struct launch *launch, struct run_client *client, struct strbuf *error)
 {
     struct child_channel child;
     struct record record;
@@ -190,7 +189,6 @@ static int start_controller(struct launch *launch, struct run_client *client, st
     if (signal_to_end())
         text_fail(error, "interrupted");
     child_channel_close(&child, signal_to_end());
-    return text_status(error);
 }
 
 /* ---- telling the user ---- */
@@ -283,7 +281,7 @@ static void discard_new_run(struct run_client *client)
     strbuf_fini(&ignored);
 }
 
-int launch_settle(struct run_client *client, const struct options *options, struct strbuf *error)
+void launch_settle(struct run_client *client, const struct options *options, struct strbuf *error)
 {
     struct replay replay = {.client = client, .brief_until = NEVER};
     const struct catalog *catalog = &replay.catalog;
@@ -323,7 +321,6 @@ int launch_settle(struct run_client *client, const struct options *options, stru
         warn_of_place(client);
     }
     replay_fini(&replay, error->length > 0);
-    return text_status(error);
 }
 
 /* ---- a new run ---- */

@@ -24,6 +24,6 @@ uint64_t launch_pack_jobs(const struct plan *plan, struct feed *feed, struct pac
 /* Waits until the run has its place and workers, prints its messages meanwhile, and says where it
  * is. Fails if it stops before that. |options| are NULL unless the run is new; a new run that fails
  * so is removed. */
-int launch_settle(struct run_client *client, const struct options *options, struct strbuf *error);
+void launch_settle(struct run_client *client, const struct options *options, struct strbuf *error);
 
 #endif

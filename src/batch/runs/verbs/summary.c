@@ -171,8 +171,8 @@ static void put_journal(const struct replay *replay, const struct spec *spec, co
     arena_fini(&arena);
 }
 
-int summary_put(struct run_client *client, bool wants_history, struct strbuf *out,
-                struct strbuf *error)
+void summary_put(struct run_client *client, bool wants_history, struct strbuf *out,
+                 struct strbuf *error)
 {
     struct replay replay = {.client = client, .brief_until = NEVER, .catalog.keeps_results = true};
     struct strbuf notes = {0}, told = {0};
@@ -193,5 +193,4 @@ int summary_put(struct run_client *client, bool wants_history, struct strbuf *ou
     strbuf_fini(&notes);
     strbuf_fini(&told);
     replay_fini(&replay, error->length > 0);
-    return text_status(error);
 }

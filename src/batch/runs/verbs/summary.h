@@ -8,10 +8,9 @@
 /* Writes a report for each locator on this computer to standard output. With |asks_machines| it
  * also asks each virtual machine here for its runs. */
 void summary_list(bool asks_machines);
-/* Appends a report to |out|, from the journal that |client| has found, and perhaps its history. 0
- * or -1. */
-int summary_put(struct run_client *client, bool wants_history, struct strbuf *out,
-                struct strbuf *error);
+/* Appends a report to |out|, from the journal that |client| has found, and perhaps its history. */
+void summary_put(struct run_client *client, bool wants_history, struct strbuf *out,
+                 struct strbuf *error);
 /* Only the lines about the failures of a |catalog| that keeps its results, to standard error. */
 void summary_tell_failures(const struct catalog *catalog, const struct options *options);
 

@@ -16,11 +16,9 @@
 #include "runs/verbs/steer.h"
 #include "runs/verbs/summary.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 enum { END_PAUSE_MS = 100 };

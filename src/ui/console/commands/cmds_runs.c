@@ -319,9 +319,7 @@ static int show_all(struct console *console, struct viewer *viewer, bool has_hos
     const int status = can_ask ? viewer_look(viewer, false, LOOK_US) : 0;
     if (status < 0)
         return explain_failure(status);
-    for (size_t i = viewer->count; i-- > 0;)
-        if (viewer->runs[i]->contact == CONTACT_GONE)
-            viewer_forget(viewer, viewer->runs[i]);
+    viewer_forget_gone(viewer);
     const bool has_failed = call_helper(&(struct runs_call){.console = console}, &reports) != 0;
     const bool is_empty = viewer->count == 0 && reports.length == 0 && !has_failed;
     if (is_empty && !can_ask && console->tid > 0 && !has_hosts)

@@ -11,7 +11,6 @@
 
 #include <limits.h>
 #include <stdio.h>
-#include <unistd.h>
 
 /* Its daemons do not report a version. */
 static const char first_release[] = "0.1.0";
