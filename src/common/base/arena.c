@@ -4,7 +4,6 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "base/str.h"
 
 #include <stdarg.h>
 #include <stdio.h>

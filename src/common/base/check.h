@@ -13,10 +13,7 @@
 typedef void (*check_handler_f)(const char *condition, const char *file, int line);
 void check_set_handler(check_handler_f handler);
 
-#if defined(__GNUC__)
-__attribute__((noreturn))
-#endif
-void check_failed(const char *condition, const char *file, int line);
+__attribute__((noreturn)) void check_failed(const char *condition, const char *file, int line);
 
 #define ARRAY_LEN(a) (sizeof(a) / sizeof((a)[0]))
 
@@ -26,10 +23,6 @@ void check_failed(const char *condition, const char *file, int line);
 #define MIN_OF(a, b) ((a) < (b) ? (a) : (b))
 #define MAX_OF(a, b) ((a) > (b) ? (a) : (b))
 
-#if defined(__GNUC__)
 #define PRINTF_LIKE(fmt, args) __attribute__((format(printf, fmt, args)))
-#else
-#define PRINTF_LIKE(fmt, args)
-#endif
 
 #endif

@@ -5,7 +5,6 @@
 #include "base/json.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 void facts_init(struct facts *facts)
 {

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Compiler hints and bit operations for hot paths, with plain C fallbacks. */
+/* Compiler hints and bit operations for hot paths. */
 #ifndef BASE_HINTS_H
 #define BASE_HINTS_H
 
 #include <stdint.h>
 
-#if defined(__GNUC__)
 #define LIKELY(condition) __builtin_expect(!!(condition), 1)
 #define UNLIKELY(condition) __builtin_expect(!!(condition), 0)
 #define PREFETCH_READ(address) __builtin_prefetch((address), 0, 3)
@@ -16,16 +15,6 @@
 /* Packs a function beside its like. A task among hundreds misses the TLB for each page of code. */
 #define HOT __attribute__((hot))
 #define NOINLINE __attribute__((noinline))
-#else
-#define LIKELY(condition) (condition)
-#define UNLIKELY(condition) (condition)
-#define PREFETCH_READ(address) ((void)(address))
-#define PREFETCH_LATER(address) ((void)(address))
-#define FLATTEN
-#define COLD
-#define HOT
-#define NOINLINE
-#endif
 
 /* Starts to load |length| bytes that will soon be copied. */
 static inline void prefetch_range(const uint8_t *bytes, uint64_t length)
@@ -37,27 +26,13 @@ static inline void prefetch_range(const uint8_t *bytes, uint64_t length)
 /* The lowest set bit of |word|, which is not 0. */
 static inline int lowest_bit(uint64_t word)
 {
-#if defined(__GNUC__)
     return __builtin_ctzll(word);
-#else
-    int bit = 0;
-    while (!(word >> bit & 1))
-        bit++;
-    return bit;
-#endif
 }
 
 /* The number of significant bits in |word|; 0 for 0. */
 static inline int bit_width(uint64_t word)
 {
-#if defined(__GNUC__)
     return word ? 64 - __builtin_clzll(word) : 0;
-#else
-    int width = 0;
-    for (; word; word >>= 1)
-        width++;
-    return width;
-#endif
 }
 
 #endif

@@ -48,6 +48,13 @@ static inline void list_remove(struct list *node)
     list_init(node);
 }
 
+/* Moves |node| from the list that has it to the end of |head|. */
+static inline void list_move_back(struct list *head, struct list *node)
+{
+    list_remove(node);
+    list_push_back(head, node);
+}
+
 static inline struct list *list_first(const struct list *head)
 {
     return list_is_empty(head) ? NULL : head->next;
@@ -87,9 +94,13 @@ static inline void *list_entry_after(const struct list *head, const struct list 
     return node->next == head ? NULL : (char *)node->next - offset;
 }
 
+/* The first |type| that is linked into |head| by its |member|, or NULL. */
+#define LIST_FIRST_ENTRY(type, head, member)                                                       \
+    ((type *)list_entry_after(head, head, offsetof(type, member)))
+
 /* As LIST_EACH, but declares |entry|, a pointer to each |type| that is linked by its |member|. */
 #define LIST_EACH_ENTRY(type, entry, head, member)                                                 \
-    for (type *entry = list_entry_after(head, head, offsetof(type, member)), *entry##_after;       \
+    for (type *entry = LIST_FIRST_ENTRY(type, head, member), *entry##_after;                       \
          entry &&                                                                                  \
          (entry##_after = list_entry_after(head, &entry->member, offsetof(type, member)), 1);      \
          entry = entry##_after)

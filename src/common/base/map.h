@@ -38,10 +38,23 @@ int map_put(struct map *map, uint64_t key, void *value);
 int map_put2(struct map *map, uint64_t key, uint64_t key2, void *value);
 /* Returns the value, after inserting |size_bytes| zeros if it is absent. NULL without memory. */
 void *map_make(struct map *map, uint64_t key, size_t size_bytes);
-/* Removes and returns the value, or NULL. The last entry takes the place of the removed one: in a
- * walk over entries by index go backwards if you remove. */
+/* Removes and returns the value, or NULL. The last entry takes the place of the removed one: walk
+ * backwards if you remove. */
 void *map_remove(struct map *map, uint64_t key);
 void *map_remove2(struct map *map, uint64_t key, uint64_t key2);
+
+/* Declares |entry|, a pointer to |type|, for each value of |map|. The outer loop runs once, and only
+ * declares the index. A removal makes it miss a value. */
+#define MAP_EACH(type, entry, map)                                                                 \
+    for (size_t entry##_at = 0, entry##_once = 1; entry##_once; entry##_once = 0)                  \
+        for (type * entry;                                                                         \
+             entry##_at < (map)->count && (entry = (map)->entries[entry##_at].value, 1);           \
+             entry##_at++)
+
+/* The same from the last value to the first; the current one may be removed. */
+#define MAP_EACH_BACKWARDS(type, entry, map)                                                       \
+    for (size_t entry##_at = (map)->count, entry##_once = 1; entry##_once; entry##_once = 0)       \
+        for (type * entry; entry##_at > 0 && (entry = (map)->entries[--entry##_at].value, 1);)
 
 /* For a map whose values are flags, which must not be 0. An absent key has none. */
 static inline unsigned map_get_flags(const struct map *map, uint64_t key)

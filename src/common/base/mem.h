@@ -24,6 +24,8 @@ int mem_grow(void **items, size_t *capacity, size_t need, size_t size_bytes);
 /* As mem_grow(), for one more element of a queue that lies in [*|first|, *|end|) of the array. It
  * moves the queue to the front only if that frees half of the array, to keep the cost constant. */
 int mem_grow_queue(void **items, size_t *capacity, size_t *first, size_t *end, size_t size_bytes);
+#define MEM_GROW_QUEUE(items, capacity, first, end)                                                \
+    mem_grow_queue((void **)(items), capacity, first, end, sizeof(**(items)))
 char *mem_strdup(const char *text);
 char *mem_strndup(const char *text, size_t length);
 void *mem_dup(const void *bytes, size_t size_bytes);

@@ -4,7 +4,6 @@
 
 #include "base/elf.h"
 #include "base/hash.h"
-#include "base/time_units.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

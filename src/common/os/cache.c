@@ -5,6 +5,8 @@
 #include "base/copies.h"
 #include "base/mem.h"
 #include "base/time_units.h"
+#include "os/fds.h"
+#include "system/file.h"
 #include "system/rand.h"
 #include "system/walk.h"
 
@@ -23,21 +25,13 @@ void cache_mark(const char *folder)
 {
     char path[ENTRY_PATH_BYTES];
     str_format(path, sizeof(path), "%s/" COPY_MARK, folder);
-    const int fd = open(path, O_RDONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
-    if (fd >= 0)
-        close(fd);
-}
-
-static bool has_file(const char *folder, const char *name)
-{
-    char path[ENTRY_PATH_BYTES];
-    str_format(path, sizeof(path), "%s/%s", folder, name);
-    return access(path, F_OK) == 0;
+    int fd = open(path, O_RDONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+    fd_close(&fd);
 }
 
 bool cache_is_marked(const char *folder)
 {
-    return has_file(folder, COPY_MARK) || has_file(folder, COPY_PYTHON_USED);
+    return file_exists_in(folder, COPY_MARK) || file_exists_in(folder, COPY_PYTHON_USED);
 }
 
 int cache_hold(const char *entry, bool waits)
@@ -73,8 +67,7 @@ bool cache_remove_locked(const char *path, int lock_fd)
     str_format(draft, sizeof(draft), "%.*s/" CACHE_DRAFT_PREFIX "%" PRIx64,
                (int)(strrchr(path, '/') - path), path, rand_u64());
     const bool is_renamed = lock_fd >= 0 && rename(path, draft) == 0;
-    if (lock_fd >= 0)
-        close(lock_fd);
+    fd_close(&lock_fd);
     file_remove_tree(is_renamed ? draft : path);
     if (is_renamed)
         cache_mark(draft);
@@ -134,10 +127,10 @@ static int64_t used_s_of(const char *entry)
 
 static int newest_first(const void *one, const void *other)
 {
-    const int64_t a = ((const struct aged *)one)->used_s, b = ((const struct aged *)other)->used_s;
-    if (a == b)
+    const struct aged *a = one, *b = other;
+    if (a->used_s == b->used_s)
         return 0;
-    return a < b ? 1 : -1;
+    return a->used_s < b->used_s ? 1 : -1;
 }
 
 static void note_other(void *context, const char *entry, const char *name,

@@ -21,6 +21,7 @@
 #include "os/child_find.h"
 #include "os/child_input.h"
 #include "os/child_request.h"
+#include "os/fds.h"
 #include "os/limits.h"
 #include "os/linger.h"
 #include "os/program_files.h"
@@ -190,8 +191,8 @@ void children_destroy(struct children *children)
         starting->child->children = NULL;
         list_remove(&starting->link);
     }
-    while (children->by_ticket.count > 0)
-        child_free(children->by_ticket.entries[children->by_ticket.count - 1].value);
+    MAP_EACH_BACKWARDS(struct child, child, &children->by_ticket)
+        child_free(child);
     map_fini(&children->by_ticket);
     map_fini(&children->by_pid);
     loop_timer_close(children->kick);
@@ -616,8 +617,7 @@ static enum child_result starting_finish(struct starting *starting, uint32_t *pi
         kill(child->pid, SIGKILL);
     list_remove(&starting->link);
     plan_fini(&starting->plan);
-    if (starting->input_copy >= 0)
-        close(starting->input_copy);
+    fd_close(&starting->input_copy);
     arena_fini(&starting->arena);
     mem_free(starting);
     if (result != CHILD_STARTED || !child->children) {
@@ -717,8 +717,7 @@ static bool is_echo(const struct children *children, unsigned number)
  * SIGKILL ends that wait. */
 static void signal_lingering(struct children *children, pid_t pid, int number)
 {
-    for (size_t i = 0; i < children->by_ticket.count; i++) {
-        struct child *child = children->by_ticket.entries[i].value;
+    MAP_EACH(struct child, child, &children->by_ticket) {
         if (child->pid != pid || !child->awaits_output)
             continue;
         /* If a process has that pid again, the group is not the child's. */

@@ -5,15 +5,14 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/mem.h"
+#include "base/str.h"
 #include "os/child_find.h"
 
 #include <string.h>
 
 char **child_request_argv(const struct child_request *request, const char *path)
 {
-    size_t count = 0;
-    while (request->argv && request->argv[count])
-        count++;
+    const size_t count = str_list_length(request->argv);
     const char **argv = mem_calloc(count + 3, sizeof(*argv));
     if (!argv)
         return NULL;
@@ -35,9 +34,7 @@ static bool keep_text(struct arena *arena, const char **text)
 
 static bool keep_list(struct arena *arena, const char *const **list)
 {
-    size_t count = 0;
-    while (*list && (*list)[count])
-        count++;
+    const size_t count = str_list_length(*list);
     const char **copy = arena_calloc(arena, count + 1, sizeof(*copy));
     for (size_t i = 0; copy && i < count; i++) {
         copy[i] = (*list)[i];
@@ -66,9 +63,7 @@ uint64_t child_request_lane(const struct child_request *request)
 {
     const char *const paths[] = {request->file, request->directory, child_script(request)};
     uint64_t lane = HASH_BEGIN;
-    for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
-        const char *path = paths[i] ? paths[i] : "";
-        lane = hash_word(lane, path);
-    }
+    for (size_t i = 0; i < ARRAY_LEN(paths); i++)
+        lane = hash_word(lane, paths[i] ? paths[i] : "");
     return lane;
 }

@@ -142,10 +142,8 @@ static enum lock_result lock_try(struct host_dir *dir, const char *lock_path, lo
         return errno == ENOENT ? LOCK_RETRY : LOCK_FAILED;
     if (flock(fd, LOCK_EX | LOCK_NB) < 0) {
         *owner = lock_owner(fd);
-        int saved = errno;
-        close(fd);
-        errno = saved;
-        return saved == EWOULDBLOCK ? LOCK_HELD : LOCK_FAILED;
+        fd_close(&fd);
+        return errno == EWOULDBLOCK ? LOCK_HELD : LOCK_FAILED;
     }
     /* The former holder may have unlinked the file first. A lock on that file excludes nobody. */
     if (!is_the_lock(dir, fd)) {

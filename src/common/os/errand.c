@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "os/clock.h"
+#include "os/fds.h"
 #include "os/limits.h"
 #include "system/descriptors.h"
 #include "system/scheduling.h"
@@ -56,8 +57,7 @@ struct errands {
 
 static bool may_begin(const struct errands *errands, const struct errand *errand)
 {
-    for (const struct list *at = errands->running.next; at != &errands->running; at = at->next) {
-        const struct errand *other = LIST_ENTRY(at, struct errand, link);
+    LIST_EACH_ENTRY(const struct errand, other, &errands->running, link) {
         if (other->lane == errand->lane || other->holds_others)
             return false;
     }
@@ -183,8 +183,7 @@ static bool begin_errand(struct errands *errands, struct errand *errand)
     else
         return false;
     errand->began_ns = clock_now_ns();
-    list_remove(&errand->link);
-    list_push_back(&errands->running, &errand->link);
+    list_move_back(&errands->running, &errand->link);
     errands->running_count++;
     return true;
 }
@@ -270,7 +269,6 @@ void errands_destroy(struct errands *errands)
         left = errands;
     if (left == errands)
         return;
-    close(errands->pipe[0]);
-    close(errands->pipe[1]);
+    fds_close(errands->pipe, 2);
     mem_free(errands);
 }

@@ -24,13 +24,6 @@ void fd_prepare(int fd)
     fcntl(fd, F_SETFL, O_NONBLOCK);
 }
 
-void fd_close(int *fd)
-{
-    if (*fd >= 0)
-        close(*fd);
-    *fd = -1;
-}
-
 bool fd_may_retry(int error)
 {
     return error == EAGAIN || error == EWOULDBLOCK || error == EINTR;

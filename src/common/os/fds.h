@@ -5,6 +5,8 @@
 #ifndef OS_FDS_H
 #define OS_FDS_H
 
+#include "system/descriptors.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -23,8 +25,6 @@ struct fds {
 
 /* Sets O_NONBLOCK and FD_CLOEXEC. */
 void fd_prepare(int fd);
-/* Closes *|fd| unless it is -1, and sets it to -1. */
-void fd_close(int *fd);
 /* True if a read or write on a non-blocking descriptor that failed with |error| may be repeated. */
 bool fd_may_retry(int error);
 /* Writes all |bytes|. Returns 0, or -1 with errno. Only with |must_end| does it wait for a

@@ -87,16 +87,9 @@ static bool matches_line(const char *line, const char *name, const char *last_na
     return matches_parts(*pattern == '/' ? pattern + 1 : pattern, name);
 }
 
-static bool has_entry(const char *folder, const char *name)
-{
-    char path[PATH_BYTES];
-    str_format(path, sizeof(path), "%s/%s", folder, name);
-    return access(path, F_OK) == 0;
-}
-
 bool ignore_is_environment(const char *path)
 {
-    return has_entry(path, "pyvenv.cfg") || has_entry(path, "conda-meta");
+    return file_exists_in(path, "pyvenv.cfg") || file_exists_in(path, "conda-meta");
 }
 
 bool ignore_is_version_control(const char *last_name)

@@ -226,12 +226,10 @@ void logfile_fini(struct logfile *logfile)
 
 int logfile_tail(const char *path, uint64_t lines, size_t bytes_max, struct strbuf *text)
 {
-    const int fd = open(path, O_RDONLY | O_CLOEXEC);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return -1;
     const int result = read_tail(fd, lines, bytes_max, text);
-    const int failure = errno;
-    close(fd);
-    errno = failure;
+    fd_close(&fd);
     return result;
 }

@@ -105,10 +105,9 @@ static bool has_descriptors(void)
     int fds[4];
     if (pipe(fds) < 0)
         return false;
-    const int count = pipe(fds + 2) == 0 ? 4 : 2, error = errno;
+    const int count = pipe(fds + 2) == 0 ? 4 : 2;
     for (int i = 0; i < count; i++)
-        close(fds[i]);
-    errno = error;
+        fd_close(&fds[i]);
     return count == 4;
 }
 

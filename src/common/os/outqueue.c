@@ -31,11 +31,6 @@ struct outqueue_postponed {
     struct outqueue_item item;
 };
 
-void outqueue_init(struct outqueue *queue)
-{
-    *queue = (struct outqueue){0};
-}
-
 static struct outqueue_item *item_at(const struct outqueue *queue, size_t index)
 {
     return &queue->items[(queue->first + index) & (queue->capacity - 1)];

@@ -32,7 +32,6 @@ struct outqueue {
 enum outqueue_result { OUTQUEUE_OK, OUTQUEUE_BLOCKED, OUTQUEUE_BROKEN };
 typedef void (*outqueue_taken_f)(void *context, uint64_t bytes, struct stream_mark mark);
 
-void outqueue_init(struct outqueue *queue);
 void outqueue_fini(struct outqueue *queue);
 /* Takes references to |body| and |fds| (may be NULL). Returns 0, or -1 if out of memory. */
 int outqueue_add(struct outqueue *queue, const uint8_t *header, size_t header_bytes,

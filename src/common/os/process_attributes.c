@@ -93,13 +93,10 @@ static bool is_kept(const struct process_attributes *attributes, const char *var
 
 char **attributes_environment(const struct process_attributes *attributes, const char *const *given)
 {
-    size_t count = 0;
-    while (environ[count])
-        count++;
-    char **own = mem_calloc(count + 1, sizeof(*own));
+    char **own = mem_calloc(str_list_length((const char *const *)environ) + 1, sizeof(*own));
     if (!own)
         return NULL;
-    count = 0;
+    size_t count = 0;
     for (char **next = environ; *next; next++) {
         if (is_kept(attributes, *next))
             own[count++] = *next;

@@ -326,7 +326,7 @@ static int add_file(struct program *program, struct arena *arena, const char *na
                     const char *root, const char *source, char *loader)
 {
     struct program_file file = {
-        .name = arena_format(arena, "%s", name),
+        .name = arena_strdup(arena, name),
         .source = arena_format(arena, "%s%s", str_has_prefix(source, root) ? "" : root, source)};
     if (program->count == PROGRAM_FILES_MAX)
         return E2BIG;

@@ -237,8 +237,7 @@ static void job_repeat(struct job *job)
     job->notices_done = job->notices.length;
     job_close_input(job);
     job_release_slot(job);
-    list_remove(&job->link);
-    list_push_back(&job->starters->pending, &job->link);
+    list_move_back(&job->starters->pending, &job->link);
     schedule_turn(job->starters);
 }
 
@@ -292,8 +291,7 @@ static void job_begin(struct job *job)
         job_free(job);
         return;
     }
-    list_remove(&job->link);
-    list_push_back(&starters->running, &job->link);
+    list_move_back(&starters->running, &job->link);
     job->is_counted = !job->done;
     job->began_ns = clock_now_ns();
     job->tries++;
@@ -334,10 +332,8 @@ static uint64_t next_look_ns(struct starters *starters, uint64_t now_ns)
         if (job->input >= 0 || job_has_notices(job))
             next_ns = usual_ns;
     }
-    LIST_EACH_ENTRY(struct job, each, &starters->pending, link) {
-        const uint64_t due_ns = each->due_ns;
-        next_ns = MIN_OF(next_ns, now_ns < due_ns ? MIN_OF(due_ns, usual_ns) : usual_ns);
-    }
+    LIST_EACH_ENTRY(const struct job, job, &starters->pending, link)
+        next_ns = MIN_OF(next_ns, now_ns < job->due_ns ? MIN_OF(job->due_ns, usual_ns) : usual_ns);
     return next_ns;
 }
 

@@ -49,7 +49,7 @@ static void question_close(struct manual *manual)
 
 static void question_end(struct manual *manual, const char *words)
 {
-    struct manual_job *job = LIST_ENTRY(list_first(&manual->jobs), struct manual_job, link);
+    struct manual_job *job = LIST_FIRST_ENTRY(struct manual_job, &manual->jobs, link);
     uint64_t ticket = job->ticket;
     char line[ANSWER_BYTES_MAX];
     str_copy(line, sizeof(line), words ? words : manual->answer);
@@ -86,9 +86,9 @@ static void stdin_ready(void *context, int events)
 static void ask(void *context)
 {
     struct manual *manual = context;
-    if (manual->watch || list_is_empty(&manual->jobs))
+    const struct manual_job *job = LIST_FIRST_ENTRY(struct manual_job, &manual->jobs, link);
+    if (manual->watch || !job)
         return;
-    const struct manual_job *job = LIST_ENTRY(list_first(&manual->jobs), struct manual_job, link);
     fprintf(stderr,
             "*** Manual startup ***\nLogin to \"%s\" and type:\n%s\nType response: ", job->host,
             job->command);
@@ -117,8 +117,8 @@ void manual_destroy(struct manual *manual)
 {
     if (!manual)
         return;
-    LIST_EACH_ENTRY(struct manual_job, manual_job, &manual->jobs, link)
-        job_free(manual_job);
+    LIST_EACH_ENTRY(struct manual_job, job, &manual->jobs, link)
+        job_free(job);
     loop_watch_close(manual->watch);
     loop_timer_close(manual->kick);
     mem_free(manual);

@@ -68,7 +68,6 @@ struct stream *stream_create(struct loop *loop, int fd, const struct stream_hand
     }
     stream->fd = fd;
     stream->handler = *handler;
-    outqueue_init(&stream->out);
     return stream;
 }
 

@@ -32,16 +32,14 @@ static int bind_first_free(const struct udp_socket *own, const struct udp_config
 static int open_family(struct udp *udp, int family, const struct udp_config *config)
 {
     const int is_second = udp->socket_count > 0;
-    const struct udp_socket own = {.fd = socket(family, SOCK_DGRAM, 0), .family = family};
+    struct udp_socket own = {.fd = socket(family, SOCK_DGRAM, 0), .family = family};
     if (own.fd < 0)
         return -1;
     fd_prepare(own.fd);
     if ((family == AF_INET6 &&
          setsockopt(own.fd, IPPROTO_IPV6, IPV6_V6ONLY, &is_second, sizeof(is_second)) < 0) ||
         bind_first_free(&own, config) < 0) {
-        const int saved = errno;
-        close(own.fd);
-        errno = saved;
+        fd_close(&own.fd);
         return -1;
     }
     descriptors_widen_socket(own.fd, SO_RCVBUF, UDP_BUFFER_BYTES_WANTED);

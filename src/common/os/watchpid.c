@@ -96,9 +96,8 @@ static void child_signal(void *context, int number)
     list_init(&unchecked);
     list_splice_back(&unchecked, &watcher->by_signal);
     while (!list_is_empty(&unchecked)) {
-        struct pid_watch *watch = LIST_ENTRY(list_first(&unchecked), struct pid_watch, link);
-        list_remove(&watch->link);
-        list_push_back(&watcher->by_signal, &watch->link);
+        struct pid_watch *watch = LIST_FIRST_ENTRY(struct pid_watch, &unchecked, link);
+        list_move_back(&watcher->by_signal, &watch->link);
         try_reap(watch);
     }
 }

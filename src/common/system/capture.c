@@ -53,10 +53,8 @@ static void take(struct pollfd *from, struct strbuf *into, size_t bytes_max)
     const ssize_t length = read(from->fd, bytes, sizeof(bytes));
     if (length > 0 && (!bytes_max || into->length < bytes_max))
         strbuf_add(into, bytes, (size_t)length);
-    if (length == 0 || (length < 0 && errno != EINTR)) {
-        close(from->fd);
-        from->fd = -1;
-    }
+    if (length == 0 || (length < 0 && errno != EINTR))
+        fd_close(&from->fd);
 }
 
 /* After the program's end only what waits in the pipes is read. */
@@ -76,14 +74,6 @@ static void collect(struct capture *capture, pid_t pid, struct pollfd pipes[2])
         continue;
 }
 
-static void close_both(int one, int other)
-{
-    if (one >= 0)
-        close(one);
-    if (other >= 0)
-        close(other);
-}
-
 int capture_run(struct capture *capture)
 {
     int out[2] = {-1, -1};
@@ -94,11 +84,13 @@ int capture_run(struct capture *capture)
     const int fds[2] = {out[1], err[1]};
     const int error = has_pipes ? start(capture->argv, capture->is_detached, fds, &pid) : errno;
     struct pollfd pipes[2] = {{.fd = out[0], .events = POLLIN}, {.fd = err[0], .events = POLLIN}};
-    close_both(out[1], err[1]);
+    fd_close(&out[1]);
+    fd_close(&err[1]);
     capture->wait_status = -1;
     if (!error)
         collect(capture, pid, pipes);
-    close_both(pipes[0].fd, pipes[1].fd);
+    fd_close(&pipes[0].fd);
+    fd_close(&pipes[1].fd);
     return error;
 }
 

@@ -3,12 +3,24 @@
 #ifndef SYSTEM_DESCRIPTORS_H
 #define SYSTEM_DESCRIPTORS_H
 
+#include <errno.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/socket.h>
 #include <sys/types.h>
+#include <unistd.h>
+
+/* Closes *|fd| unless it is negative, and sets it to -1. Keeps errno. */
+static inline void fd_close(int *fd)
+{
+    const int error = errno;
+    if (*fd >= 0)
+        close(*fd);
+    *fd = -1;
+    errno = error;
+}
 
 /* Closes all from |first| to |last|, which may be INT32_MAX. Async-signal-safe. */
 void descriptors_close(int first, int last);

@@ -77,6 +77,13 @@ int file_make_parents(const char *path, mode_t mode)
     return 0;
 }
 
+bool file_exists_in(const char *folder, const char *name)
+{
+    char path[PATH_MAX];
+    str_format(path, sizeof(path), "%s/%s", folder, name);
+    return access(path, F_OK) == 0;
+}
+
 bool file_is_executable(const char *path)
 {
     struct stat status;

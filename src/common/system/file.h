@@ -28,6 +28,8 @@ int file_replace(const char *path, const void *bytes, size_t length, unsigned fl
 bool path_lies_in(const char *path, const char *folder);
 /* Makes the missing folders that lead to |path|. Returns 0, or -1 with errno. */
 int file_make_parents(const char *path, mode_t mode);
+/* True if |name| in |folder| leads to a file of any kind. */
+bool file_exists_in(const char *folder, const char *name);
 /* True if |path| leads to a regular file that this user may execute. */
 bool file_is_executable(const char *path);
 

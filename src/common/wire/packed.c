@@ -16,13 +16,17 @@ void pack_int(struct wr *wr, int32_t value)
     wr_u32(wr, (uint32_t)value);
 }
 
-void pack_text(struct wr *wr, const char *text)
+void pack_bytes(struct wr *wr, const void *bytes, size_t length)
 {
     static const uint8_t zeros[UNIT];
-    const size_t length = strlen(text) + 1;
     wr_u32(wr, (uint32_t)length);
-    wr_bytes(wr, text, length);
+    wr_bytes(wr, bytes, length);
     wr_bytes(wr, zeros, padding(length));
+}
+
+void pack_text(struct wr *wr, const char *text)
+{
+    pack_bytes(wr, text, strlen(text) + 1);
 }
 
 void pack_texts(struct wr *wr, const struct wire_texts *texts)

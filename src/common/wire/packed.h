@@ -11,6 +11,8 @@
 #include "wire/rw.h"
 
 void pack_int(struct wr *wr, int32_t value);
+/* Their number, the bytes, and zeros up to a multiple of four. */
+void pack_bytes(struct wr *wr, const void *bytes, size_t length);
 void pack_text(struct wr *wr, const char *text);
 /* The count, then the texts. */
 void pack_texts(struct wr *wr, const struct wire_texts *texts);

@@ -2,7 +2,6 @@
 /* Reads the processor topology from sysfs and binds the calling thread. */
 #include "system/affinity.h"
 
-#include "base/str.h"
 #include "system/linux/text_file.h"
 
 #include <sched.h>

@@ -3,7 +3,6 @@
 #include "system/caches.h"
 
 #include "base/check.h"
-#include "base/str.h"
 #include "system/linux/text_file.h"
 
 #include <stdlib.h>

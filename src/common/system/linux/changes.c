@@ -47,8 +47,8 @@ static void take_event(struct changes *changes, const struct inotify_event *even
 {
     const struct watched *watched = map_get(&changes->folders, (uint64_t)event->wd);
     if (event->mask & IN_Q_OVERFLOW)
-        for (size_t i = 0; i < changes->folders.count; i++)
-            ((struct watched *)changes->folders.entries[i].value)->paths->failed = 1;
+        MAP_EACH(struct watched, folder, &changes->folders)
+            folder->paths->failed = 1;
     else if (event->mask & IN_IGNORED)
         mem_free(map_remove(&changes->folders, (uint64_t)event->wd));
     else if (watched && watched->paths->length > LIST_BYTES_MAX)

@@ -6,7 +6,6 @@
 #include <netinet/in.h>
 #include <netinet/udp.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include <linux/errqueue.h> /* old ones need time.h before them */

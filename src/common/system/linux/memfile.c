@@ -2,6 +2,8 @@
 /* Uses memfd_create(2), its seals, and madvise(2). */
 #include "system/memfile.h"
 
+#include "system/descriptors.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdbool.h>
@@ -76,9 +78,7 @@ int memfile_create(const char *name, uint64_t size_bytes)
         return -1;
     if (ftruncate(fd, (off_t)size_bytes) == 0 && fcntl(fd, F_ADD_SEALS, SEALS) == 0)
         return fd;
-    const int error = errno;
-    close(fd);
-    errno = error;
+    fd_close(&fd);
     return -1;
 }
 

@@ -4,6 +4,7 @@
 #include "system/memfile.h"
 
 #include "base/str.h"
+#include "system/descriptors.h"
 #include "system/rand.h"
 
 #include <errno.h>
@@ -69,9 +70,7 @@ int memfile_create(const char *name, uint64_t size_bytes)
     shm_unlink(path);
     if (ftruncate(fd, (off_t)size_bytes) == 0)
         return fd;
-    const int error = errno;
-    close(fd);
-    errno = error;
+    fd_close(&fd);
     return -1;
 }
 
