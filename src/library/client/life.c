@@ -12,6 +12,7 @@
 #include "client/request.h"
 #include "client/seq.h"
 #include "client/view.h"
+#include "wire/signature.h"
 
 #include <string.h>
 
@@ -29,17 +30,9 @@ const char *client_error_text(int code)
     }
 }
 
-/* CST-15: three bits of log2(size) and two of byte order for short, int and long; format and
- * byte order for float and double. */
 uint32_t client_signature_native(void)
 {
-    const uint16_t probe = 1;
-    uint8_t first;
-    memcpy(&first, &probe, 1);
-    const uint32_t order = first ? 0 : 3;
-    const uint32_t long_log2 = sizeof(long) == 8 ? 3 : 2;
-    return (1u | order << 3) | (2u | order << 3) << 5 | (long_log2 | order << 3) << 10 |
-           (1u | order << 4) << 15 | (2u | order << 4) << 21;
+    return signature_native();
 }
 
 void client_set_routes(struct client *client, const struct client_routes *routes)

@@ -260,8 +260,7 @@ static int tag_among(const struct client *client, const struct list *messages,
 /* Drops the parts of |tid| that are forgone and have come. If |is_last|, no others will. */
 static void drop_forgone(struct client *client, int tid, bool is_last)
 {
-    for (size_t i = client->parts.channels.count; i > 0; i--) {
-        struct channel *channel = client->parts.channels.entries[i - 1].value;
+    MAP_EACH_BACKWARDS(struct channel, channel, &client->parts.channels) {
         struct msg *msg = NULL;
         if (channel->id.tid != tid || (!channel->forgone && !channel->hidden))
             continue;
@@ -323,8 +322,7 @@ void parts_break(struct client *client)
 bool parts_retire(struct client *client, int tid)
 {
     drop_forgone(client, tid, true);
-    for (size_t i = 0; i < client->parts.channels.count; i++) {
-        const struct channel *channel = client->parts.channels.entries[i].value;
+    MAP_EACH(const struct channel, channel, &client->parts.channels) {
         if (channel->id.tid == tid)
             return true;
     }
@@ -333,8 +331,7 @@ bool parts_retire(struct client *client, int tid)
 
 void parts_clear(struct client *client)
 {
-    for (size_t i = 0; i < client->parts.channels.count; i++) {
-        struct channel *channel = client->parts.channels.entries[i].value;
+    MAP_EACH(struct channel, channel, &client->parts.channels) {
         LIST_EACH(node, following, &channel->aside)
             bufs_release(client, LIST_ENTRY(node, struct msg, link));
     }

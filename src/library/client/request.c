@@ -188,8 +188,7 @@ void requests_task_ended(struct client *client, int tid)
 {
     if (client->identity.manager == tid) /* TM_SERVICES follows only when the log has the end */
         client->identity.manager = 0;
-    for (size_t i = 0; i < client->requests.count; i++) {
-        struct request *request = client->requests.entries[i].value;
+    MAP_EACH(struct request, request, &client->requests) {
         if (request->manager != tid || request->is_answered)
             continue;
         request->manager = 0;
@@ -223,26 +222,21 @@ int client_request(struct client *client, struct message *message)
 {
     if (!has_answer(message->type))
         return request_queue(client, message);
-    struct request *request = mem_calloc(1, sizeof(*request));
-    if (!request)
-        return CLIENT_PvmNoMem;
-    request->type = message->type;
     int wait = client->last_wait;
     do
         wait = wait == INT32_MAX ? 1 : wait + 1;
     while (map_get(&client->requests, (uint64_t)wait));
+    struct request *request = map_make(&client->requests, (uint64_t)wait, sizeof(*request));
+    if (!request)
+        return CLIENT_PvmNoMem;
+    request->type = message->type;
     /* Every such message begins with its wait number. */
     message->tm_done.wait = (uint32_t)wait;
     if (client->config.wants_reasons)
         message->tm_done.wait |= WIRE_WAIT_WANTS_REASONS;
-    int status = map_put(&client->requests, (uint64_t)wait, request) < 0 ? CLIENT_PvmNoMem : 0;
-    if (status == 0) {
-        status = send_request(client, request, wait, message);
-        if (status < 0)
-            map_remove(&client->requests, (uint64_t)wait);
-    }
+    const int status = send_request(client, request, wait, message);
     if (status < 0) {
-        request_destroy(request);
+        client_forget(client, wait);
         return status;
     }
     client->last_wait = wait;
@@ -369,8 +363,8 @@ void client_forget(struct client *client, int wait)
 
 void requests_clear(struct client *client)
 {
-    for (size_t i = 0; i < client->requests.count; i++)
-        request_destroy(client->requests.entries[i].value);
+    MAP_EACH(struct request, request, &client->requests)
+        request_destroy(request);
     map_fini(&client->requests);
 }
 

@@ -53,8 +53,7 @@ static void list_destroy(struct list *head)
 
 void peers_clear(struct client *client)
 {
-    for (size_t i = 0; i < client->peers.count; i++) {
-        struct peer *peer = client->peers.entries[i].value;
+    MAP_EACH(struct peer, peer, &client->peers) {
         list_destroy(&peer->pending);
         list_destroy(&peer->notices);
         list_remove(&peer->lacking);

@@ -50,8 +50,8 @@ static void source_destroy(struct source *source)
 
 void output_reset(void)
 {
-    for (size_t i = 0; i < output.sources.count; i++)
-        source_destroy(output.sources.entries[i].value);
+    MAP_EACH(struct source, source, &output.sources)
+        source_destroy(source);
     map_fini(&output.sources);
 }
 
@@ -121,8 +121,7 @@ static void output_bytes(struct client *client, struct source *source, int lengt
 
 void output_host_lost(int host)
 {
-    for (size_t i = output.sources.count; i > 0; i--) {
-        struct source *source = output.sources.entries[i - 1].value;
+    MAP_EACH_BACKWARDS(struct source, source, &output.sources) {
         if ((source->tid & (int)TID_HOST) != host)
             continue;
         if (source->line.length)

@@ -80,11 +80,6 @@ static uint64_t key_start(const uint8_t *key)
     return start;
 }
 
-static struct host *host_at(const struct carry *carry, size_t index)
-{
-    return carry->hosts.entries[index].value;
-}
-
 static struct host *host_find(const struct carry *carry, const uint8_t *key)
 {
     struct host *host = map_get(&carry->hosts, key_start(key));
@@ -261,8 +256,7 @@ static void begin_logins(struct carry *carry, uint64_t now_ns)
     for (;;) {
         struct host *first = NULL;
         size_t running = 0;
-        for (size_t i = 0; i < carry->hosts.count; i++) {
-            struct host *host = host_at(carry, i);
+        MAP_EACH(struct host, host, &carry->hosts) {
             if (host->shell && host->next && !host->is_channel)
                 running++;
             if (!host->next && wants_login(carry, host) && host->login_ns <= now_ns &&
@@ -288,8 +282,8 @@ static void watch_network(struct carry *carry, uint64_t now_ns)
 {
     const struct carry_handler *handler = &carry->config.handler;
     bool is_wanted = false;
-    for (size_t i = 0; i < carry->hosts.count; i++)
-        is_wanted |= wants_login(carry, host_at(carry, i));
+    MAP_EACH(const struct host, host, &carry->hosts)
+        is_wanted |= wants_login(carry, host);
     if (!is_wanted)
         carry->watch_ns = 0;
     if (!is_wanted || now_ns < carry->watch_ns)
@@ -299,9 +293,8 @@ static void watch_network(struct carry *carry, uint64_t now_ns)
                         (addresses != carry->addresses || now_ns - carry->watch_ns >= SLEPT_NS);
     carry->addresses = addresses;
     carry->watch_ns = now_ns + WATCH_NS;
-    for (size_t i = 0; is_new && i < carry->hosts.count; i++) {
-        struct host *host = host_at(carry, i);
-        if (!wants_login(carry, host))
+    MAP_EACH(struct host, host, &carry->hosts) {
+        if (!is_new || !wants_login(carry, host))
             continue;
         if (!host->is_channel)
             stream_close(carry, &host->next, false);
@@ -392,8 +385,8 @@ static void host_run(struct carry *carry, struct host *host, uint64_t now_ns)
 
 static void set_stage(struct carry *carry, enum carry_stage stage, uint64_t now_ns)
 {
-    for (size_t i = 0; i < carry->hosts.count; i++)
-        host_at(carry, i)->link_ns = now_ns;
+    MAP_EACH(struct host, host, &carry->hosts)
+        host->link_ns = now_ns;
     carry->stage = stage;
     carry->deadline_ns = 0;
 }
@@ -404,13 +397,12 @@ static void run_round(struct carry *carry, uint64_t now_ns)
 {
     carry->deadline_ns = UINT64_MAX;
     watch_network(carry, now_ns);
-    for (size_t i = carry->hosts.count; i-- > 0;)
-        host_run(carry, host_at(carry, i), now_ns);
+    MAP_EACH_BACKWARDS(struct host, host, &carry->hosts)
+        host_run(carry, host, now_ns);
     begin_logins(carry, now_ns);
     if (carry->watch_ns)
         is_due(carry, carry->watch_ns, now_ns);
-    for (size_t i = 0; i < carry->hosts.count; i++) {
-        const struct host *host = host_at(carry, i);
+    MAP_EACH(const struct host, host, &carry->hosts) {
         if (!host->next && wants_login(carry, host))
             is_due(carry, host->login_ns, now_ns);
     }
@@ -442,8 +434,6 @@ struct carry *carry_create(const struct carry_config *config)
     if (!carry)
         return NULL;
     *carry = (struct carry){.config = *config, .deadline_ns = UINT64_MAX};
-    map_init(&carry->hosts);
-    map_init(&carry->streams);
     return carry;
 }
 
@@ -451,8 +441,8 @@ void carry_destroy(struct carry *carry, uint64_t now_ns)
 {
     if (!carry)
         return;
-    while (carry->hosts.count)
-        host_destroy(carry, host_at(carry, carry->hosts.count - 1), now_ns);
+    MAP_EACH_BACKWARDS(struct host, host, &carry->hosts)
+        host_destroy(carry, host, now_ns);
     map_fini(&carry->hosts);
     map_fini(&carry->streams);
     mem_free(carry);
@@ -462,8 +452,7 @@ int carry_add(struct carry *carry, const uint8_t *key, const char *name, void *h
               uint64_t now_ns)
 {
     /* An earlier daemon of that name has left its place to this one. */
-    for (size_t i = carry->hosts.count; i-- > 0;) {
-        struct host *old = host_at(carry, i);
+    MAP_EACH_BACKWARDS(struct host, old, &carry->hosts) {
         if (old->shell && old->reach == MESH_REACH_NONE && str_equal(old->name, name))
             host_destroy(carry, old, now_ns);
     }
@@ -500,8 +489,7 @@ void carry_replied(struct carry *carry, uint32_t number, uint64_t now_ns)
 
 void carry_retry(struct carry *carry, const char *name, uint64_t now_ns)
 {
-    for (size_t i = 0; i < carry->hosts.count; i++) {
-        struct host *host = host_at(carry, i);
+    MAP_EACH(struct host, host, &carry->hosts) {
         if (!host->shell || !str_equal(host->name, name))
             continue;
         host->is_refused = false;
@@ -512,8 +500,7 @@ void carry_retry(struct carry *carry, const char *name, uint64_t now_ns)
 
 bool carry_has_host(const struct carry *carry, const char *name)
 {
-    for (size_t i = 0; i < carry->hosts.count; i++) {
-        const struct host *host = host_at(carry, i);
+    MAP_EACH(const struct host, host, &carry->hosts) {
         if (host->shell && (host->carrier || host->reach == MESH_REACH_NONE) && !host->astray &&
             str_equal(host->name, name))
             return true;
@@ -524,7 +511,7 @@ bool carry_has_host(const struct carry *carry, const char *name)
 bool carry_next_loss(const struct carry *carry, size_t *position, struct carry_loss *loss)
 {
     while (*position < carry->hosts.count) {
-        const struct host *host = host_at(carry, (*position)++);
+        const struct host *host = carry->hosts.entries[(*position)++].value;
         if (host->shell && host->has_link && host->reach == MESH_REACH_NONE &&
             (host->is_used || host->is_refused)) {
             *loss = (struct carry_loss){host->name, host->reach_ns, host->why};

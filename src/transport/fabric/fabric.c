@@ -42,9 +42,7 @@ static int recv_bufs_create(struct fabric *fabric)
 
 static void recv_bufs_free(struct list *landings)
 {
-    LIST_EACH(pos, following, landings)
-    {
-        struct recv_buf *recv_buf = LIST_ENTRY(pos, struct recv_buf, operation.link);
+    LIST_EACH_ENTRY(struct recv_buf, recv_buf, landings, operation.link) {
         buf_drop(recv_buf->buf);
         mem_free(recv_buf);
     }
@@ -77,10 +75,10 @@ void fabric_destroy(struct fabric *fabric)
         fabric_close(fabric->peers.entries[fabric->peers.count - 1].value);
     /* After this the endpoint no longer touches the memory freed below. */
     fabric->config.endpoint->ops->close(fabric->config.endpoint);
-    LIST_EACH(pos, following, &fabric->sendings)
-    out_complete(LIST_ENTRY(pos, struct sending, operation.link), true);
-    LIST_EACH(pos, following, &fabric->left)
-    in_drop(LIST_ENTRY(pos, struct incoming, link));
+    LIST_EACH_ENTRY(struct sending, sending, &fabric->sendings, operation.link)
+        out_complete(sending, true);
+    LIST_EACH_ENTRY(struct incoming, incoming, &fabric->left, link)
+        in_drop(incoming);
     slice_drop(&fabric->piece);
     recv_bufs_free(&fabric->posted);
     recv_bufs_free(&fabric->landed);
@@ -162,8 +160,7 @@ static void event_take(struct fabric *fabric, const struct endpoint_event *event
             break;
         }
         recv_buf->length = event->length;
-        list_remove(&operation->link);
-        list_push_back(&fabric->landed, &operation->link);
+        list_move_back(&fabric->landed, &operation->link);
         break;
     }
     }
@@ -178,11 +175,11 @@ static void retry(struct fabric *fabric)
     struct list again;
     list_init(&again);
     list_splice_back(&again, &fabric->unposted);
-    LIST_EACH(pos, following, &again)
-    recv_buf_post(fabric, LIST_ENTRY(pos, struct recv_buf, operation.link));
-    for (size_t i = 0; i < fabric->peers.count; i++) {
-        in_push(fabric->peers.entries[i].value);
-        out_push(fabric->peers.entries[i].value);
+    LIST_EACH_ENTRY(struct recv_buf, buf, &again, operation.link)
+        recv_buf_post(fabric, buf);
+    MAP_EACH(struct fabric_peer, peer, &fabric->peers) {
+        in_push(peer);
+        out_push(peer);
     }
 }
 
@@ -239,8 +236,7 @@ bool fabric_is_moving(const struct fabric *fabric)
 
 static enum fabric_kind next_lost(struct fabric *fabric, struct fabric_event *news)
 {
-    for (size_t i = 0; i < fabric->peers.count; i++) {
-        struct fabric_peer *peer = fabric->peers.entries[i].value;
+    MAP_EACH(struct fabric_peer, peer, &fabric->peers) {
         if (!peer->is_lost || peer->was_told_lost)
             continue;
         peer->was_told_lost = true;
@@ -253,7 +249,7 @@ static enum fabric_kind next_lost(struct fabric *fabric, struct fabric_event *ne
 
 static enum fabric_kind next_long(struct fabric *fabric, struct fabric_event *news)
 {
-    fabric->given = LIST_ENTRY(list_first(&fabric->ready), struct incoming, ready);
+    fabric->given = LIST_FIRST_ENTRY(struct incoming, &fabric->ready, ready);
     *news = (struct fabric_event){.peer = fabric->given->peer, .desc = fabric->given->desc};
     return FABRIC_MESSAGE;
 }
@@ -261,8 +257,7 @@ static enum fabric_kind next_long(struct fabric *fabric, struct fabric_event *ne
 /* A message that the shell has not consumed is parsed again. */
 static enum fabric_kind next_landed(struct fabric *fabric, struct fabric_event *news)
 {
-    struct recv_buf *recv_buf = LIST_ENTRY(list_first(&fabric->landed), struct recv_buf,
-                                           operation.link);
+    struct recv_buf *recv_buf = LIST_FIRST_ENTRY(struct recv_buf, &fabric->landed, operation.link);
     const enum fabric_kind kind = in_read(fabric, recv_buf, news);
     if (kind == FABRIC_NOTHING) {
         recv_buf_post(fabric, recv_buf);

@@ -75,9 +75,7 @@ static bool post_fragment(struct fabric *fabric, struct incoming *incoming)
 void in_push(struct fabric_peer *peer)
 {
     const uint64_t before = peer->placed;
-    LIST_EACH(pos, following, &peer->incoming)
-    {
-        struct incoming *incoming = LIST_ENTRY(pos, struct incoming, link);
+    LIST_EACH_ENTRY(struct incoming, incoming, &peer->incoming, link) {
         while (incoming->posted < incoming->desc.piece_count && !peer->is_lost &&
                post_fragment(peer->fabric, incoming))
             continue;
@@ -117,16 +115,15 @@ static void leave(struct fabric *fabric, struct incoming *incoming)
         in_drop(incoming);
         return;
     }
-    list_remove(&incoming->link);
-    list_push_back(&fabric->left, &incoming->link);
+    list_move_back(&fabric->left, &incoming->link);
     for (size_t i = 0; i < incoming->posted; i++)
         endpoint->ops->cancel(endpoint, &incoming->ins[i].operation.op);
 }
 
 void in_close(struct fabric_peer *peer)
 {
-    LIST_EACH(pos, following, &peer->incoming)
-    leave(peer->fabric, LIST_ENTRY(pos, struct incoming, link));
+    LIST_EACH_ENTRY(struct incoming, incoming, &peer->incoming, link)
+        leave(peer->fabric, incoming);
     map_fini(&peer->early);
 }
 

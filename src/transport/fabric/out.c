@@ -278,7 +278,7 @@ int out_acked(struct fabric_peer *peer, uint64_t taken, uint64_t places)
     if (taken > peer->begun || places > peer->fragments + waiting)
         return -1;
     for (; peer->taken < taken; peer->taken++)
-        unacked_drop(peer, LIST_ENTRY(list_first(&peer->unacked), struct unacked, link));
+        unacked_drop(peer, LIST_FIRST_ENTRY(struct unacked, &peer->unacked, link));
     if (places > peer->places) {
         peer->places = places;
         out_push(peer);
@@ -289,14 +289,12 @@ int out_acked(struct fabric_peer *peer, uint64_t taken, uint64_t places)
 void out_close(struct fabric_peer *peer)
 {
     fetched(peer, false);
-    LIST_EACH(pos, following, &peer->fabric->sendings)
-    {
-        struct sending *sending = LIST_ENTRY(pos, struct sending, operation.link);
+    LIST_EACH_ENTRY(struct sending, sending, &peer->fabric->sendings, operation.link) {
         if (sending->peer == peer)
             sending->peer = NULL;
     }
-    LIST_EACH(pos, following, &peer->unacked)
-    unacked_drop(peer, LIST_ENTRY(pos, struct unacked, link));
+    LIST_EACH_ENTRY(struct unacked, unacked, &peer->unacked, link)
+        unacked_drop(peer, unacked);
     peer->next = NULL;
 }
 

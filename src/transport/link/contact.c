@@ -137,8 +137,7 @@ struct mesh_contact *mesh_contact_add(struct mesh *mesh, const uint8_t *key, voi
     *contact = (struct mesh_contact){.mesh = mesh, .owner = owner};
     list_init(&contact->changed);
     memcpy(contact->key, key, SEAL_KEY_BYTES);
-    for (size_t i = 0; i < mesh->links.count; i++) {
-        struct link *link = mesh->links.entries[i].value;
+    MAP_EACH(struct link, link, &mesh->links) {
         if (memcmp(link->public_key, key, SEAL_KEY_BYTES) == 0)
             link_find_contact(link);
     }
@@ -149,8 +148,7 @@ void mesh_contact_remove(struct mesh_contact *contact, uint64_t now_ns)
 {
     struct mesh *mesh = contact->mesh;
     mesh_contact_set_carrier(contact, 0, now_ns);
-    for (size_t i = 0; i < mesh->links.count; i++) {
-        struct link *link = mesh->links.entries[i].value;
+    MAP_EACH(struct link, link, &mesh->links) {
         if (link->contact == contact)
             link->contact = NULL;
     }
@@ -166,8 +164,7 @@ void mesh_contact_set_carrier(struct mesh_contact *contact, uint32_t number, uin
     contact->carrier = number;
     if (!number && contact->reach == MESH_REACH_CARRIER)
         contact_set_reach(contact, MESH_REACH_NONE);
-    for (size_t i = 0; i < mesh->links.count; i++) {
-        struct link *link = mesh->links.entries[i].value;
+    MAP_EACH(struct link, link, &mesh->links) {
         if (link->contact != contact || !link->live || link_is_over(link))
             continue;
         link_carrier_changed(link, now_ns);

@@ -108,8 +108,7 @@ static void quota_tell(struct credit *credit, struct credit_quota *quota)
         return;
     quota->limit = limit;
     quota->sequence++;
-    list_remove(&quota->changed);
-    list_push_back(&credit->changed, &quota->changed);
+    list_move_back(&credit->changed, &quota->changed);
 }
 
 void credit_quota_refresh(struct credit *credit, struct credit_quota *quota)
@@ -141,8 +140,7 @@ static void quota_reduce(struct credit *credit, struct credit_quota *quota, uint
 {
     if (quota->granted <= keep)
         return;
-    list_remove(&quota->returns);
-    list_push_back(&credit->returns, &quota->returns);
+    list_move_back(&credit->returns, &quota->returns);
     quota->returning += quota->granted - keep;
     quota->granted = keep;
     quota_tell(credit, quota);
@@ -160,8 +158,7 @@ static void quota_give(struct credit *credit, struct credit_quota *quota, uint64
     credit->available -= (int64_t)amount;
     quota->granted += amount;
     if (!quota->is_holding) {
-        list_remove(&quota->node);
-        list_push_back(&credit->holding, &quota->node);
+        list_move_back(&credit->holding, &quota->node);
         quota->is_holding = true;
         quota->used_ns = now_ns;
     }
@@ -214,9 +211,7 @@ static uint64_t idle_at_ns(const struct credit_quota *quota)
 
 static void credit_take_back(struct credit *credit, uint64_t fair, uint64_t now_ns)
 {
-    LIST_EACH(node, next, &credit->holding)
-    {
-        struct credit_quota *quota = LIST_ENTRY(node, struct credit_quota, node);
+    LIST_EACH_ENTRY(struct credit_quota, quota, &credit->holding, node) {
         if (now_ns >= idle_at_ns(quota)) {
             quota->wanted = 0;
             quota_reduce(credit, quota, 0, now_ns);
@@ -236,9 +231,8 @@ static void credit_take_back(struct credit *credit, uint64_t fair, uint64_t now_
 static void credit_hand_out(struct credit *credit, uint64_t fair, uint64_t now_ns)
 {
     uint64_t most = MAX_OF(fair, (uint64_t)CREDIT_GRANT_MIN);
-    struct list *node;
-    while ((node = list_first(&credit->waiting)) && credit->available > 0) {
-        struct credit_quota *quota = LIST_ENTRY(node, struct credit_quota, node);
+    while (!list_is_empty(&credit->waiting) && credit->available > 0) {
+        struct credit_quota *quota = LIST_FIRST_ENTRY(struct credit_quota, &credit->waiting, node);
         uint64_t amount = MIN_OF(MAX_OF(quota->wanted, (uint64_t)CREDIT_GRANT_MIN), most);
         amount = MIN_OF(amount, credit->pool);
         if ((int64_t)amount > credit->available)
@@ -246,9 +240,7 @@ static void credit_hand_out(struct credit *credit, uint64_t fair, uint64_t now_n
         quota_give(credit, quota, amount, now_ns);
     }
     /* No peer waits: give the remainder to holders that requested more. */
-    LIST_EACH(holder, next, &credit->holding)
-    {
-        struct credit_quota *quota = LIST_ENTRY(holder, struct credit_quota, node);
+    LIST_EACH_ENTRY(struct credit_quota, quota, &credit->holding, node) {
         if (credit->available < CREDIT_GRANT_MIN)
             return;
         if (quota->wanted >= quota->granted + CREDIT_GRANT_MIN)
@@ -260,9 +252,7 @@ static void credit_hand_out(struct credit *credit, uint64_t fair, uint64_t now_n
 /* Frees revoked credit that was never acknowledged: by now the packets have arrived or are lost. */
 static void credit_expire_returns(struct credit *credit, uint64_t now_ns)
 {
-    LIST_EACH(node, next, &credit->returns)
-    {
-        struct credit_quota *quota = LIST_ENTRY(node, struct credit_quota, returns);
+    LIST_EACH_ENTRY(struct credit_quota, quota, &credit->returns, returns) {
         if (now_ns - quota->returning_ns < RETURN_NS_MAX)
             return;
         quota_returned(credit, quota);

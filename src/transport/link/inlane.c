@@ -34,10 +34,8 @@ void inframe_destroy(struct inframe *frame)
 
 void inlane_discard(struct inlane *lane)
 {
-    LIST_EACH(node, next, &lane->frames)
-    {
-        struct inframe *frame = LIST_ENTRY(node, struct inframe, node);
-        list_remove(node);
+    LIST_EACH_ENTRY(struct inframe, frame, &lane->frames, node) {
+        list_remove(&frame->node);
         inframe_destroy(frame);
     }
     lane->hint = NULL;

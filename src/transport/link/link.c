@@ -136,10 +136,6 @@ static void live_init(struct live *live, const struct mesh *mesh, uint64_t now_n
     outlane_init(&live->control, 0, 0, 0, CONTROL_WINDOW_BYTES);
     event_init(&live->counted_event, MESH_CONTROL_ACKED, live->link, NULL);
     inlane_init(&live->control_in, 0, 0, 0, CONTROL_WINDOW_BYTES);
-    map_init(&live->outflows);
-    map_init(&live->outflow_pairs);
-    map_init(&live->inflows);
-    map_init(&live->inflow_pairs);
     ranges_init(&live->inflows_ended);
     list_init(&live->active);
     list_init(&live->idle);
@@ -180,7 +176,7 @@ struct live *link_live(struct link *link, uint64_t now_ns)
 
 void link_note_drop(struct live *live)
 {
-    struct note *note = LIST_ENTRY(list_first(&live->notes), struct note, node);
+    struct note *note = LIST_FIRST_ENTRY(struct note, &live->notes, node);
     list_remove(&note->node);
     live->note_count--;
     mem_free(note);
@@ -221,9 +217,7 @@ void link_out(struct link *link, uint64_t more_bytes, uint64_t less_bytes)
 
 static void link_orphan_events(struct link *link)
 {
-    LIST_EACH(node, next, &link->mesh->events)
-    {
-        struct event_node *event = LIST_ENTRY(node, struct event_node, node);
+    LIST_EACH_ENTRY(struct event_node, event, &link->mesh->events, node) {
         if (event->link == link)
             event->is_orphan = true;
     }

@@ -455,7 +455,6 @@ uint64_t link_handshake_deadline_ns(const struct link *link);
 /* Where a HELLO may go, best first; at most LINK_CANDIDATES_MAX. */
 size_t link_candidates(const struct link *link, const struct mesh_address **candidates);
 void link_set_path(struct link *link, const struct mesh_address *path, uint64_t now_ns);
-void link_check_path(struct link *link, const struct mesh_address *address);
 bool link_is_checking(const struct live *live);
 /* The peer sent a challenge's token back. */
 void link_path_proved(struct link *link, const uint8_t *token, uint64_t now_ns);
@@ -597,6 +596,5 @@ void link_packet_free(struct sent_packet *packet);
 void link_items_release(const struct sent_item *items, uint32_t count);
 /* An event of |flow| was taken or dropped: frees the flow if nothing else keeps it. */
 void outflow_event_done(struct outflow *flow);
-void outflow_wake(struct outflow *flow);
 
 #endif

@@ -12,8 +12,6 @@
 
 #include "base/mem.h"
 
-#include <string.h>
-
 struct dormant {
     struct lasting lasting;
     uint64_t next_number, next_heard; /* of packets */
@@ -110,12 +108,8 @@ static void link_go_dormant(struct link *link, uint64_t now_ns)
 static void link_tidy(struct link *link, uint64_t now_ns)
 {
     struct live *live = link->live;
-    struct list *node;
     live->is_tidy = true;
-    while ((node = list_first(&live->lazy_notices))) {
-        list_remove(node);
-        list_push_back(&live->notices, node);
-    }
+    list_splice_back(&live->notices, &live->lazy_notices);
     link_flows_retire(link, (unsigned)live->outflows.count, now_ns);
 }
 

@@ -81,7 +81,7 @@ static struct outflow *outflow_create(struct link *link, uint32_t source, uint32
     return flow;
 }
 
-void outflow_wake(struct outflow *flow)
+static void outflow_wake(struct outflow *flow)
 {
     if (list_is_empty(&flow->active) && !list_is_empty(&flow->lane.pending))
         list_push_back(&flow->link->live->active, &flow->active);
@@ -93,8 +93,7 @@ static void outflow_mark_if_idle(struct outflow *flow, uint64_t now_ns)
     if (flow->lane.unacked_bytes || flow->is_ended)
         return;
     flow->idle_since_ns = now_ns;
-    list_remove(&flow->idle);
-    list_push_back(&flow->link->live->idle, &flow->idle);
+    list_move_back(&flow->link->live->idle, &flow->idle);
 }
 
 int link_flows_write(struct link *link, uint32_t source, uint32_t destination, const void *head,
@@ -144,20 +143,17 @@ void link_flow_was_reset(struct link *link, uint64_t lane)
 void link_flows_retire(struct link *link, unsigned most, uint64_t now_ns)
 {
     unsigned left = most;
-    LIST_EACH(node, next, &link->live->idle)
-    {
-        struct outflow *flow = LIST_ENTRY(node, struct outflow, idle);
+    LIST_EACH_ENTRY(struct outflow, flow, &link->live->idle, idle) {
         if (left == 0 || now_ns - flow->idle_since_ns < LINK_FLOW_IDLE_NS)
             return;
         /* Wait until the peer has consumed everything. Otherwise a new flow between the same two
          * tasks would start with more credit than is free. */
         if (flow->lane.limit != flow->lane.end + flow->window_bytes) {
-            list_remove(node);
-            list_push_back(&link->live->idle, node);
+            list_move_back(&link->live->idle, &flow->idle);
             left--;
             continue;
         }
-        list_remove(node);
+        list_remove(&flow->idle);
         outflow_leave_pair(flow);
         flow->is_ended = true;
         list_push_back(&link->live->ending, &flow->ending);
@@ -341,8 +337,7 @@ static void inflow_notice(struct link *link, struct inflow *flow)
     struct live *live = link->live;
     uint64_t behind = flow->lane.consumed + flow->lane.window_bytes - flow->lane.limit;
     if (behind >= flow->lane.window_bytes / 4) {
-        list_remove(&flow->notice);
-        list_push_back(&live->notices, &flow->notice);
+        list_move_back(&live->notices, &flow->notice);
         link_wake(link);
     } else if (flow->lane.consumed == flow->lane.highest && list_is_empty(&flow->notice)) {
         list_push_back(&live->lazy_notices, &flow->notice);
@@ -403,8 +398,7 @@ void link_flows_reset(struct link *link, uint32_t source, uint32_t destination)
     inlane_discard(&flow->lane);
     link_peer_consumed(link, flow->lane.highest - flow->lane.consumed);
     flow->lane.consumed = flow->lane.delivered = flow->lane.highest;
-    list_remove(&flow->notice);
-    list_push_back(&live->notices, &flow->notice);
+    list_move_back(&live->notices, &flow->notice);
     link_wake(link);
 }
 
@@ -506,8 +500,7 @@ static void notice_lost(struct link *link, uint64_t lane)
     struct inflow *flow = map_get(&link->live->inflows, lane);
     if (!flow)
         return;
-    list_remove(&flow->notice);
-    list_push_back(&link->live->notices, &flow->notice);
+    list_move_back(&link->live->notices, &flow->notice);
 }
 
 void link_items_lost(struct link *link, const struct sent_item *items, uint32_t count)

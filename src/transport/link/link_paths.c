@@ -161,7 +161,7 @@ bool link_is_checking(const struct live *live)
     return false;
 }
 
-void link_check_path(struct link *link, const struct mesh_address *address)
+static void link_check_path(struct link *link, const struct mesh_address *address)
 {
     struct live *live = link->live;
     const struct seal_crypto *crypto = link->mesh->config.crypto;

@@ -184,10 +184,8 @@ static void link_take_ack(struct link *link, const struct frame_ack *ack, uint64
     const bool is_answer = !list_is_empty(&acked);
     if (is_answer)
         mesh_notice_answer(link->mesh, live->rtt.latest_ns - live->rtt.min_ns, now_ns);
-    LIST_EACH(node, next, &acked)
-    {
-        struct sent_packet *packet = LIST_ENTRY(node, struct sent_packet, node);
-        list_remove(node);
+    LIST_EACH_ENTRY(struct sent_packet, packet, &acked, node) {
+        list_remove(&packet->node);
         link_arrived(link, packet, now_ns);
         link_packet_acked(link, packet, now_ns);
         link_packet_free(packet);

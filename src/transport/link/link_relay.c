@@ -101,8 +101,7 @@ bool link_next_relay(struct link *link, struct mesh_address *via)
         link->live->has_tried_all = true;
         return false;
     }
-    for (size_t i = 0; i < mesh->links.count; i++) {
-        const struct link *other = mesh->links.entries[i].value;
+    MAP_EACH(const struct link, other, &mesh->links) {
         if (other == link || !link_is_relay(other) ||
             memcmp(other->public_key, link->public_key, SEAL_KEY_BYTES) == 0)
             continue;
@@ -140,8 +139,7 @@ static void passing_drop(struct live *live, struct passing *passing)
 
 static struct passing *passing_first(const struct live *live)
 {
-    struct list *node = list_first(&live->passings);
-    return node ? LIST_ENTRY(node, struct passing, node) : NULL;
+    return LIST_FIRST_ENTRY(struct passing, &live->passings, node);
 }
 
 static bool live_takes_passing(const struct live *live, size_t length)
@@ -181,8 +179,7 @@ bool link_relay_is_full(struct link *link)
     struct link *relay = link_relay(link);
     if (!relay || !relay->live || relay->live->passing_count < PASSINGS_MAX / 4)
         return false;
-    list_remove(&link->live->relay_wait);
-    list_push_back(&relay->live->relay_waiters, &link->live->relay_wait);
+    list_move_back(&relay->live->relay_waiters, &link->live->relay_wait);
     return true;
 }
 

@@ -236,8 +236,7 @@ static void fill_flows(struct link *link, struct build *build)
         build->asks = true;
         flow->deficit -= (int64_t)filled;
         if (flow->deficit <= 0) {
-            list_remove(&flow->active);
-            list_push_back(&live->active, &flow->active);
+            list_move_back(&live->active, &flow->active);
         }
     }
 }

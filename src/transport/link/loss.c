@@ -118,8 +118,7 @@ void loss_acknowledge(struct loss *loss, const struct frame_ack *ack, struct rtt
                 loss_left_flight(loss, packet);
                 any_in_flight = true;
             }
-            list_remove(&packet->node);
-            list_push_back(acked, &packet->node);
+            list_move_back(acked, &packet->node);
             if (number == ack->largest && !packet->is_lost) {
                 uint64_t delay_us = MIN_OF(ack->delay_us, (uint64_t)1000000);
                 rtt_sample(rtt, now_ns - packet->sent_ns, delay_us * 1000);

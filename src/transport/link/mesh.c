@@ -74,8 +74,8 @@ struct kept_packet *packets_take(struct list *packets)
 
 void packets_free(struct list *packets)
 {
-    LIST_EACH(node, next, packets)
-        mem_free(LIST_ENTRY(node, struct kept_packet, node));
+    LIST_EACH_ENTRY(struct kept_packet, packet, packets, node)
+        mem_free(packet);
 }
 
 /* ---- events ---- */
@@ -105,9 +105,7 @@ static void event_done(struct event_node *event)
 /* Drops the events of |link|, or all events if it is NULL. */
 static void mesh_drop_events(struct mesh *mesh, const struct link *link)
 {
-    LIST_EACH(node, next, &mesh->events)
-    {
-        struct event_node *event = LIST_ENTRY(node, struct event_node, node);
+    LIST_EACH_ENTRY(struct event_node, event, &mesh->events, node) {
         if (!link || event->link == link)
             event_done(event);
     }
@@ -177,8 +175,7 @@ static void mesh_count_peers(struct mesh *mesh)
 {
     if (!credit_set_peers(&mesh->credit, mesh->links.count))
         return;
-    for (size_t i = 0; i < mesh->links.count; i++) {
-        struct link *link = mesh->links.entries[i].value;
+    MAP_EACH(struct link, link, &mesh->links) {
         if (link->live)
             credit_quota_refresh(&mesh->credit, &link->live->quota);
     }
@@ -191,8 +188,7 @@ static void mesh_forget_key(struct mesh *mesh, const struct link *gone)
     if (map_get(&mesh->keys, prefix) != gone)
         return;
     map_remove(&mesh->keys, prefix);
-    for (size_t i = 0; i < mesh->links.count; i++) {
-        struct link *link = mesh->links.entries[i].value;
+    MAP_EACH(struct link, link, &mesh->links) {
         if (link != gone && mesh_key_prefix(link->public_key) == prefix) {
             /* reuses the freed entry, so it cannot fail */
             (void)map_put(&mesh->keys, prefix, link);
@@ -316,8 +312,8 @@ void mesh_destroy(struct mesh *mesh)
     if (!mesh)
         return;
     mesh_drop_events(mesh, NULL);
-    for (size_t i = 0; i < mesh->links.count; i++)
-        link_destroy(mesh->links.entries[i].value);
+    MAP_EACH(struct link, link, &mesh->links)
+        link_destroy(link);
     packets_free(&mesh->goodbyes);
     exchanges_fini(&mesh->exchanges);
     map_fini(&mesh->links);
@@ -467,9 +463,7 @@ void mesh_flow_reset(struct mesh *mesh, uint64_t peer, uint32_t source, uint32_t
     struct link *link = mesh_link(mesh, peer);
     if (!link)
         return;
-    LIST_EACH(node, next, &mesh->events)
-    {
-        struct event_node *event = LIST_ENTRY(node, struct event_node, node);
+    LIST_EACH_ENTRY(struct event_node, event, &mesh->events, node) {
         if (event->link == link && event->kind == MESH_FLOW_FRAME && event->source == source &&
             event->destination == destination)
             event_done(event);
@@ -532,8 +526,7 @@ void mesh_unreachable(struct mesh *mesh, const struct mesh_address *to, uint64_t
 {
     if (mesh_is_crowd(mesh)) /* each host with a note for a lost voter would search for it */
         return;
-    for (size_t i = 0; i < mesh->links.count; i++) {
-        struct link *link = mesh->links.entries[i].value;
+    MAP_EACH(struct link, link, &mesh->links) {
         struct live *live = link->live;
         if (!live || !live->current || !live->has_path || live->ping_now ||
             live->loss.in_flight_count || !mesh_address_is_same(&live->path, to))

@@ -45,9 +45,7 @@ static void outframe_detach(struct outframe *frame)
 
 void outlane_discard(struct outlane *lane)
 {
-    LIST_EACH(node, next, &lane->frames)
-    {
-        struct outframe *frame = LIST_ENTRY(node, struct outframe, all);
+    LIST_EACH_ENTRY(struct outframe, frame, &lane->frames, all) {
         outframe_detach(frame);
         outframe_free_if_unused(frame);
     }
@@ -84,7 +82,7 @@ bool outlane_may_send(const struct outlane *lane, const struct outcredit *credit
         *blocked_by_peer = false;
     if (list_is_empty(&lane->pending))
         return false;
-    const struct outframe *frame = LIST_ENTRY(list_first(&lane->pending), struct outframe, pending);
+    const struct outframe *frame = LIST_FIRST_ENTRY(struct outframe, &lane->pending, pending);
     if (frame->started)
         return true;
     if (frame->start + frame->length > lane->limit)
@@ -165,7 +163,7 @@ size_t outlane_fill(struct outlane *lane, struct outcredit *credit, struct wr *w
     size_t filled = 0;
     while (filled < budget && items->count < items->capacity &&
            outlane_may_send(lane, credit, NULL)) {
-        struct outframe *frame = LIST_ENTRY(list_first(&lane->pending), struct outframe, pending);
+        struct outframe *frame = LIST_FIRST_ENTRY(struct outframe, &lane->pending, pending);
         size_t part = outframe_fill(frame, wr, items);
         if (part == 0)
             break;

@@ -107,10 +107,9 @@ static enum endpoint_result send_copy(struct ofi *ofi, uint64_t address, uint64_
 /* Frees the copy of the finished |op|, if it has one, and returns |op|. */
 static struct endpoint_op *finish_op(struct ofi *ofi, struct endpoint_op *op)
 {
-    LIST_EACH(pos, following, &ofi->copies) {
-        struct copy *copy = LIST_ENTRY(pos, struct copy, link);
+    LIST_EACH_ENTRY(struct copy, copy, &ofi->copies, link) {
         if (copy->op == op) {
-            list_remove(pos);
+            list_remove(&copy->link);
             free(copy);
             break;
         }
@@ -206,8 +205,8 @@ static void ofi_close(struct endpoint *endpoint)
     CLOSE(ofi->fabric);
     if (ofi->info)
         fi_freeinfo(ofi->info);
-    LIST_EACH(pos, following, &ofi->copies)
-        free(LIST_ENTRY(pos, struct copy, link));
+    LIST_EACH_ENTRY(struct copy, copy, &ofi->copies, link)
+        free(copy);
     free(ofi);
 }
 

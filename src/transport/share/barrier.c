@@ -2,6 +2,7 @@
 /* Creates and maps the memory and the doorbell of a shared-memory barrier. */
 #include "share/barrier.h"
 
+#include "system/descriptors.h"
 #include "system/memfile.h"
 
 #include <errno.h>
@@ -12,14 +13,6 @@
 static uint64_t page_bytes(void)
 {
     return (uint64_t)sysconf(_SC_PAGESIZE);
-}
-
-static void fd_close(int fd)
-{
-    const int error = errno;
-    if (fd >= 0)
-        close(fd);
-    errno = error;
 }
 
 static int barrier_map(struct share_barrier *barrier, int fd)
@@ -42,8 +35,8 @@ int share_barrier_create(struct share_barrier *barrier, int fds[SHARE_BARRIER_FD
     if (barrier->doorbell >= 0 && memfile_allocate(fds[0], 0, page_bytes()) == 0 &&
         barrier_map(barrier, fds[0]) == 0)
         return 0;
-    fd_close(fds[0]);
-    fd_close(fds[1]);
+    fd_close(&fds[0]);
+    fd_close(&fds[1]);
     share_barrier_close(barrier);
     return -1;
 }
@@ -54,14 +47,15 @@ int share_barrier_open(struct share_barrier *barrier, const int fds[SHARE_BARRIE
 {
     uint64_t size_bytes = 0;
     *barrier = (struct share_barrier){.doorbell = fds[1], .other_end = -1};
-    int status = memfile_check(fds[0], &size_bytes);
+    int memory_fd = fds[0];
+    int status = memfile_check(memory_fd, &size_bytes);
     if (status == 0 && size_bytes != page_bytes()) {
         errno = EPROTO;
         status = -1;
     }
     if (status == 0)
-        status = barrier_map(barrier, fds[0]);
-    fd_close(fds[0]);
+        status = barrier_map(barrier, memory_fd);
+    fd_close(&memory_fd);
     if (status < 0)
         share_barrier_close(barrier);
     return status;
@@ -71,7 +65,7 @@ void share_barrier_close(struct share_barrier *barrier)
 {
     if (barrier->memory)
         munmap(barrier->memory, (size_t)page_bytes());
-    fd_close(barrier->doorbell);
-    fd_close(barrier->other_end);
+    fd_close(&barrier->doorbell);
+    fd_close(&barrier->other_end);
     *barrier = (struct share_barrier){.doorbell = -1, .other_end = -1};
 }

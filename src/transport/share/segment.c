@@ -5,14 +5,13 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "settings/settings.h"
+#include "system/descriptors.h"
 #include "system/machine.h"
 #include "system/memfile.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
-#include <time.h>
 #include <unistd.h>
 
 enum {
@@ -39,13 +38,6 @@ static _Atomic uint64_t peers_bytes; /* mapped */
 static uint64_t page_bytes(void)
 {
     return (uint64_t)sysconf(_SC_PAGESIZE);
-}
-
-static void fd_close(int *fd)
-{
-    if (*fd >= 0)
-        close(*fd);
-    *fd = -1;
 }
 
 /* ---- limits ---- */

@@ -168,8 +168,7 @@ static enum shm_result pieces_room(struct shm_pair *pair, size_t count, struct s
         pair->in_pieces = NULL;
         pair->in_pieces_capacity = 0;
     }
-    if (mem_grow((void **)&pair->in_pieces, &pair->in_pieces_capacity, count,
-                 sizeof(*pair->in_pieces)) != 0)
+    if (MEM_GROW(&pair->in_pieces, &pair->in_pieces_capacity, count) != 0)
         return SHM_NO_MEMORY;
     *pieces = pair->in_pieces;
     return SHM_OK;

@@ -160,8 +160,7 @@ static int area_resize(struct area *area, int size_index)
 static struct area *area_new(struct shm_heap *heap)
 {
     if (heap->area_count == heap->area_max ||
-        mem_grow((void **)&heap->areas, &heap->area_capacity, heap->area_count + 1,
-                 sizeof(*heap->areas)) != 0)
+        MEM_GROW(&heap->areas, &heap->area_capacity, heap->area_count + 1) != 0)
         return NULL;
     struct area *area = mem_calloc(1, sizeof(*area));
     if (!area)
@@ -364,9 +363,8 @@ const struct buf *shm_heap_peek(const struct shm_heap *heap, size_t wanted, size
 {
     static const enum area_state order[] = {AREA_WARM, AREA_EMPTY};
     for (size_t i = 0; i < ARRAY_LEN(order); i++)
-        LIST_EACH(node, following, &heap->lists[size_index_of(wanted)][order[i]])
-            for (const struct block *block = LIST_ENTRY(node, struct area, node)->warm; block;
-                 block = block->next)
+        LIST_EACH_ENTRY(struct area, area, &heap->lists[size_index_of(wanted)][order[i]], node)
+            for (const struct block *block = area->warm; block; block = block->next)
                 if (skipped-- == 0)
                     return &block->buf;
     return NULL;

@@ -180,8 +180,7 @@ static bool loan_reserve(struct shm_pair *pair)
 {
     return pair->loan_free != LOAN_NONE ||
            (pair->loan_count < LOAN_NONE &&
-            mem_grow((void **)&pair->loans, &pair->loan_capacity, (size_t)pair->loan_count + 1,
-                     sizeof(*pair->loans)) == 0);
+            MEM_GROW(&pair->loans, &pair->loan_capacity, (size_t)pair->loan_count + 1) == 0);
 }
 
 /* Moves the body's references into the entry that loan_reserve() made. */

@@ -44,3 +44,9 @@ int api_answer(int wait, enum message_type type, struct message *answer)
         return status;
     return answer->type == type ? 0 : PvmBadMsg;
 }
+
+int api_success(int wait, enum message_type type, struct message *answer)
+{
+    const int status = api_answer(wait, type, answer);
+    return status < 0 ? status : MIN_OF(answer->tm_done.status, 0);
+}

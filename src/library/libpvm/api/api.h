@@ -43,6 +43,8 @@ static inline int api_request(struct message *request)
 
 /* As task_answer(), but returns PvmBadMsg if the answer is not of |type|. */
 int api_answer(int wait, enum message_type type, struct message *answer);
+/* The same for an answer that begins like TM_DONE; it also returns the error in its status. */
+int api_success(int wait, enum message_type type, struct message *answer);
 
 /* Empties and returns the thread's arena for one kind of result (CONV-11). */
 struct arena *api_memory(enum lock_result result);

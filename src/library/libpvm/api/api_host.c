@@ -6,7 +6,6 @@
 #include "pvm3.h"
 #include "system/file.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -75,11 +74,9 @@ static int add_hosts(char **names, int count, int *results)
     host_errors_forget();
     send_agent_socket();
     struct message answer;
-    status = api_answer(client_addhosts(task_client(), names, count), TM_ADDED, &answer);
+    status = api_success(client_addhosts(task_client(), names, count), TM_ADDED, &answer);
     if (status < 0)
         return status;
-    if (answer.tm_added.status < 0)
-        return answer.tm_added.status;
     host_errors_keep(&answer.tm_added.hosts);
     int added = 0;
     for (size_t i = 0; i < answer.tm_added.hosts.count && i < (size_t)count; i++) {
@@ -135,11 +132,9 @@ static int delete_hosts(char **names, int count, int *results)
     if (status < 0)
         return status;
     struct message answer;
-    status = api_answer(client_delhosts(task_client(), names, count), TM_DELETED, &answer);
+    status = api_success(client_delhosts(task_client(), names, count), TM_DELETED, &answer);
     if (status < 0)
         return status;
-    if (answer.tm_deleted.status < 0)
-        return answer.tm_deleted.status;
     int deleted = 0;
     for (size_t i = 0; i < answer.tm_deleted.results.count && i < (size_t)count; i++) {
         const int one = answer.tm_deleted.results.items[i];

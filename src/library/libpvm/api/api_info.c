@@ -19,8 +19,7 @@ static int request_hosts(struct message *answer)
     if (status < 0)
         return status;
     struct message request = {.type = TM_CONFIG};
-    status = api_answer(api_request(&request), TM_HOSTS, answer);
-    return status < 0 ? status : answer->tm_hosts.status;
+    return api_success(api_request(&request), TM_HOSTS, answer);
 }
 
 static int signatures_count(const struct wire_host_list *hosts)
@@ -103,11 +102,9 @@ static int list_tasks(int where, int *ntask, struct pvmtaskinfo **infos)
     if (status < 0)
         return status;
     struct message request = {.type = TM_TASKS, .tm_tasks = {.where = (uint32_t)where}}, answer;
-    status = api_answer(api_request(&request), TM_TASKLIST, &answer);
+    status = api_success(api_request(&request), TM_TASKLIST, &answer);
     if (status < 0)
         return status;
-    if (answer.tm_tasklist.status < 0)
-        return answer.tm_tasklist.status;
     if (infos && !(*infos = tasks_keep(&answer.tm_tasklist.tasks)))
         return PvmNoMem;
     if (ntask)
@@ -209,11 +206,9 @@ static int tickle_daemon(int narg, int *args, int *nresp, int *resp)
     struct message request = {.type = TM_TICKLE,
                               .tm_tickle = {.args = {.count = (size_t)narg, .items = args}}};
     struct message answer;
-    status = api_answer(api_request(&request), TM_TICKLED, &answer);
+    status = api_success(api_request(&request), TM_TICKLED, &answer);
     if (status < 0)
         return status;
-    if (answer.tm_tickled.status < 0)
-        return answer.tm_tickled.status;
     const size_t count = MIN_OF(answer.tm_tickled.results.count, TICKLE_INTS_MAX);
     if (nresp)
         *nresp = (int)count;

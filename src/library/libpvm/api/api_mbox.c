@@ -10,7 +10,6 @@
 #include "libpvm/common/data.h"
 
 #include <signal.h>
-#include <string.h>
 
 int pvmreset(int mytid, int kill_tasks, char *class_name, int index);
 
@@ -24,13 +23,6 @@ static int mbox_leave(const char *call, int status, int quiet)
         (status == PvmNotFound && (quiet & QUIET_NOT_FOUND)))
         return result_quiet(status);
     return result(call, status);
-}
-
-/* The answer of a read; .tm_info.status >= 0. 0 or an error. */
-static int info_of(int wait, struct message *answer)
-{
-    const int status = api_answer(wait, TM_INFO, answer);
-    return status < 0 ? status : MIN_OF(answer->tm_info.status, 0);
 }
 
 static int begin_change(void)
@@ -64,7 +56,7 @@ static int receive_entry(char *name, int index, int flags)
         return wait;
     client_freebuf(task_client(), client_setrbuf(task_client(), 0));
     struct message answer;
-    status = info_of(wait, &answer);
+    status = api_success(wait, TM_INFO, &answer);
     return status < 0 ? status : client_take_info(task_client(), &answer.tm_info);
 }
 
@@ -109,7 +101,7 @@ static int look_up_number(char *name, int index, int *data)
     if (status < 0)
         return status;
     struct message answer;
-    status = info_of(client_lookup(task_client(), name, index), &answer);
+    status = api_success(client_lookup(task_client(), name, index), TM_INFO, &answer);
     if (status == 0)
         status = client_info_value(task_client(), &answer.tm_info, data);
     return status < 0 ? status : answer.tm_info.status;
@@ -131,10 +123,9 @@ int pvm_delete(char *name, int index)
 
 static int request_list(const char *pattern, struct message *answer)
 {
-    int status = task_enrol();
-    if (status == 0)
-        status = api_answer(client_listinfo(task_client(), pattern), TM_INFOLIST, answer);
-    return status < 0 ? status : answer->tm_infolist.status;
+    const int status = task_enrol();
+    return status < 0 ? status
+                      : api_success(client_listinfo(task_client(), pattern), TM_INFOLIST, answer);
 }
 
 static int class_keep(struct list_memory *memory, const struct wire_mbox_class *class,
@@ -285,11 +276,10 @@ static int list_tasks(struct wire_task_list *tasks)
 {
     struct message request = {.type = TM_TASKS};
     struct message answer;
-    const int status = api_answer(api_request(&request), TM_TASKLIST, &answer);
-    if (status < 0)
-        return status;
-    *tasks = answer.tm_tasklist.tasks;
-    return answer.tm_tasklist.status;
+    const int status = api_success(api_request(&request), TM_TASKLIST, &answer);
+    if (status == 0)
+        *tasks = answer.tm_tasklist.tasks;
+    return status;
 }
 
 /* The tasks that a reset has signalled. The first |ended| of them are known to be gone. */

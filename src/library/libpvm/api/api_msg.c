@@ -19,8 +19,6 @@
 #include "libpvm/common/data.h"
 #include "settings/settings.h"
 
-#include <stdlib.h>
-
 /* Ends a send, which does not poll unless there are handlers. Returns |status|. */
 static int poll_for_handlers(int status)
 {

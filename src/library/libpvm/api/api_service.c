@@ -4,8 +4,6 @@
 
 #include "pvm3.h"
 
-#include <string.h>
-
 /* As core/replicated/service.h numbers them. */
 enum { HOSTER, TASKER, MANAGER, TRACER };
 

@@ -34,7 +34,7 @@ static int drop(const char *name, int index)
 static int count_entries(const char *prefix, struct map *owners)
 {
     struct message answer;
-    int count = api_answer(client_listinfo(task_client(), prefix), TM_INFOLIST, &answer);
+    int count = api_success(client_listinfo(task_client(), prefix), TM_INFOLIST, &answer);
     if (count < 0)
         return count;
     for (size_t i = 0; i < answer.tm_infolist.classes.count; i++) {
@@ -45,7 +45,7 @@ static int count_entries(const char *prefix, struct map *owners)
             count++;
         }
     }
-    return answer.tm_infolist.status < 0 ? answer.tm_infolist.status : count;
+    return count;
 }
 
 static const char *own_class(void)

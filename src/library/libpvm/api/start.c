@@ -25,10 +25,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#ifndef PATH_MAX
-#define PATH_MAX 4096
-#endif
-
 enum {
     LINE_BYTES = 1024,
     ERRORS_BYTES = 4096,
@@ -109,13 +105,6 @@ struct launch {
     bool is_late;
 };
 
-static void close_end(int *end)
-{
-    if (*end >= 0)
-        close(*end);
-    *end = -1;
-}
-
 /* Runs in the grandchild: writes its pid to the pipe, redirects its streams and executes the
  * daemon. */
 static void become_daemon(char **argv, const struct launch *launch)
@@ -150,8 +139,8 @@ static int launch_begin(struct launch *launch, char **argv)
             become_daemon(argv, launch);
         _exit(0);
     }
-    close_end(&launch->output[1]);
-    close_end(&launch->errors[1]);
+    fd_close(&launch->output[1]);
+    fd_close(&launch->errors[1]);
     if (child < 0)
         return failure;
     while (waitpid(child, NULL, 0) < 0 && errno == EINTR)
@@ -172,7 +161,7 @@ static void read_more(int *end, char *text, size_t size_bytes)
     if (got > 0)
         str_format(text + length, size_bytes - length, "%.*s", (int)got, bytes);
     else if (got == 0 || errno != EINTR)
-        close_end(end);
+        fd_close(end);
 }
 
 /* Reads until the first line of output is whole, or cannot come. */
@@ -218,8 +207,8 @@ static int try_program(char **argv)
     const int failure = launch_begin(&launch, argv);
     if (!failure)
         launch_listen(&launch);
-    close_end(&launch.output[0]);
-    close_end(&launch.errors[0]);
+    fd_close(&launch.output[0]);
+    fd_close(&launch.errors[0]);
     if (failure)
         return explain(PvmCantStart, "%s cannot be started: %s; see `ulimit -a`", argv[0],
                        strerror(failure));

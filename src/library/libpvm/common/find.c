@@ -2,7 +2,6 @@
 /* Computes the paths of the daemon's socket. */
 #include "libpvm/common/find.h"
 
-#include "base/check.h"
 #include "base/environment.h"
 #include "base/str.h"
 #include "base/vmname.h"
@@ -61,12 +60,10 @@ static bool is_of_submitter(const char *variable)
 void find_forget_submitter(void)
 {
     char name[64];
-    size_t count = 0;
     if (!vm_is_of_other_job(settings_text(SETTING_PVMSOCK), getenv))
         return;
-    while (environ[count])
-        count++;
-    for (size_t i = count; i-- > 0;) { /* unsetenv() moves the later ones */
+    /* Backwards, because unsetenv() moves the later ones. */
+    for (size_t i = str_list_length((const char *const *)environ); i-- > 0;) {
         if (!environ[i] || !is_of_submitter(environ[i]))
             continue;
         str_format(name, sizeof(name), "%.*s", (int)strcspn(environ[i], "="), environ[i]);

@@ -20,7 +20,6 @@
 #include <pthread.h>
 #include <stdatomic.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 enum {
@@ -391,7 +390,8 @@ static void lock_fork_parent(void)
     lock_leave();
 }
 
-void lock_forked(void)
+/* Resets the lock and forgets the client in the child. fork() first waits for the lock. */
+static void lock_forked(void)
 {
     const unsigned depth = lock.is_fork_held ? 0 : lock_inside.depth;
     main_thread.entries = this_thread ? this_thread->entries : 0;

@@ -149,9 +149,6 @@ void lock_set_client(struct client *client);
 
 /* ---- fork ---- */
 
-/* Resets the lock and forgets the client in the child. fork() first waits for the lock. */
-void lock_forked(void);
-
 #pragma GCC visibility pop
 
 #endif

@@ -13,7 +13,6 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/socket.h>
@@ -291,10 +290,9 @@ static bool is_served(const char *path)
     char lock_path[PATH_MAX];
     const char *slash = strrchr(path, '/');
     str_format(lock_path, sizeof(lock_path), "%.*slock", slash ? (int)(slash - path) + 1 : 0, path);
-    const int fd = open(lock_path, O_RDONLY | O_CLOEXEC);
+    int fd = open(lock_path, O_RDONLY | O_CLOEXEC);
     const bool is_held = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) < 0 && errno == EWOULDBLOCK;
-    if (fd >= 0)
-        close(fd);
+    fd_close(&fd);
     return is_held;
 }
 
@@ -311,7 +309,7 @@ static bool should_retry(const char *path)
 
 int unix_connect(const char *path)
 {
-    const int fd = socket(AF_UNIX, SOCK_STREAM, 0);
+    int fd = socket(AF_UNIX, SOCK_STREAM, 0);
     if (fd < 0)
         return -1;
     int status;
@@ -323,9 +321,7 @@ int unix_connect(const char *path)
         descriptors_widen_socket(fd, SO_RCVBUF, SOCKET_BYTES_MIN);
         return fd;
     }
-    const int error = errno;
-    close(fd);
-    errno = error;
+    fd_close(&fd);
     return -1;
 }
 

@@ -91,8 +91,7 @@ static void request_wake(struct pair *pair)
 /* Returns true if a request is left for lack of memory. */
 static bool serve_due(struct xport *xport)
 {
-    LIST_EACH(pos, following, &pairs.due) {
-        struct pair *pair = LIST_ENTRY(pos, struct pair, due_link);
+    LIST_EACH_ENTRY(struct pair, pair, &pairs.due, due_link) {
         if (pair->is_bad) {
             if (!task_conn.is_leaving)
                 note("t%x wrote invalid data to shared memory: sending through the daemon",
@@ -105,7 +104,7 @@ static bool serve_due(struct xport *xport)
         if (pair->must_wake)
             request_wake(pair);
         if (!pair->must_attach && !pair->must_wake)
-            list_remove(pos);
+            list_remove(&pair->due_link);
     }
     return !list_is_empty(&pairs.due);
 }

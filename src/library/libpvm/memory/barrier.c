@@ -48,8 +48,6 @@ struct barrier {
     struct tokens *tokens; /* since TM_ROUNDS */
 };
 
-#define BARRIER_OF(pos) LIST_ENTRY(pos, struct barrier, link)
-
 static struct list barriers = {&barriers, &barriers};
 static struct barrier *held; /* the barrier at which a call waits; only that call may free it */
 static uint64_t last_serial;
@@ -65,9 +63,9 @@ void barrier_arm(void)
 
 static struct barrier *find_barrier(const char *group)
 {
-    LIST_EACH(pos, following, &barriers) {
-        if (strcmp(BARRIER_OF(pos)->group, group) == 0)
-            return BARRIER_OF(pos);
+    LIST_EACH_ENTRY(struct barrier, barrier, &barriers, link) {
+        if (strcmp(barrier->group, group) == 0)
+            return barrier;
     }
     return NULL;
 }
@@ -97,16 +95,15 @@ uint64_t barrier_serial(const char *group)
 static bool has_room(void)
 {
     size_t count = 0;
-    LIST_EACH(pos, following, &barriers)
-        if (!shm_barrier_is_closed(BARRIER_OF(pos)->shared.memory))
+    LIST_EACH_ENTRY(struct barrier, barrier, &barriers, link)
+        if (!shm_barrier_is_closed(barrier->shared.memory))
             count++;
     return count == 0 || quota_allows(QUOTA_BARRIERS, count);
 }
 
 static void destroy_closed(void)
 {
-    LIST_EACH(pos, following, &barriers) {
-        struct barrier *barrier = BARRIER_OF(pos);
+    LIST_EACH_ENTRY(struct barrier, barrier, &barriers, link) {
         if (barrier != held && shm_barrier_is_closed(barrier->shared.memory))
             destroy_barrier(barrier);
     }
@@ -262,10 +259,10 @@ static int end_wait(struct barrier *barrier, int status)
 /* Reports the local arrivals to the daemon, which waits for the other hosts. */
 static NOINLINE int report_all_here(const struct barrier *barrier)
 {
-    struct message message = {.type = TM_ALL_HERE};
-    message.tm_all_here = (struct wire_tm_all_here){.name = barrier->group,
-                                                    .generation = barrier->participant.generation,
-                                                    .grace_ms = task_grace_ms()};
+    struct message message = {.type = TM_ALL_HERE,
+                              .tm_all_here = {.name = barrier->group,
+                                              .generation = barrier->participant.generation,
+                                              .grace_ms = task_grace_ms()}};
     const int status = client_request(routes.client, &message);
     return status < 0 ? status : task_calls.flush();
 }
@@ -329,9 +326,9 @@ bool barrier_has_tokens(const char *group)
 
 void barriers_take_token(void)
 {
-    LIST_EACH(pos, following, &barriers) {
-        if (BARRIER_OF(pos)->tokens)
-            tokens_take(BARRIER_OF(pos)->tokens);
+    LIST_EACH_ENTRY(struct barrier, barrier, &barriers, link) {
+        if (barrier->tokens)
+            tokens_take(barrier->tokens);
     }
 }
 
@@ -441,10 +438,9 @@ void barrier_drop(const char *group)
 
 void barriers_leave(void)
 {
-    LIST_EACH(pos, following, &barriers) {
-        struct barrier *barrier = BARRIER_OF(pos);
+    LIST_EACH_ENTRY(struct barrier, barrier, &barriers, link) {
         if (barrier == held)
-            list_remove(pos); /* the interrupted wait still reads it */
+            list_remove(&barrier->link); /* the interrupted wait still reads it */
         else
             destroy_barrier(barrier);
     }
@@ -454,8 +450,8 @@ void barriers_leave(void)
 
 void barriers_forked(void)
 {
-    LIST_EACH(pos, following, &barriers)
-        close(BARRIER_OF(pos)->shared.doorbell);
+    LIST_EACH_ENTRY(struct barrier, barrier, &barriers, link)
+        close(barrier->shared.doorbell);
     list_init(&barriers);
     held = NULL;
     barrier_waiter = NULL;

@@ -9,6 +9,7 @@
 #include "libpvm/memory/fd_broker.h"
 #include "libpvm/wait/budget.h"
 #include "libpvm/wait/wait.h"
+#include "system/descriptors.h"
 #include "system/machine.h"
 
 #include <errno.h>
@@ -155,9 +156,7 @@ void pair_close(struct pair *pair)
 void pair_abandon(struct pair *pair)
 {
     pair_remove(pair);
-    if (pair->peer.doorbell >= 0)
-        close(pair->peer.doorbell);
-    pair->peer.doorbell = -1;
+    fd_close(&pair->peer.doorbell);
     pair->retired = pairs.abandoned;
     pairs.abandoned = pair;
 }
@@ -242,11 +241,8 @@ void pairs_close(void)
 void pairs_forked(void)
 {
     broker_clear();
-    for (size_t i = 0; i < pairs.by_tid.count; i++) {
-        const struct pair *pair = pairs.by_tid.entries[i].value;
-        if (pair->peer.doorbell >= 0)
-            close(pair->peer.doorbell);
-    }
+    MAP_EACH(struct pair, pair, &pairs.by_tid)
+        fd_close(&pair->peer.doorbell);
     if (pairs.own.heap)
         share_own_forget(&pairs.own);
     pairs = (struct pairs){.own = {.fds = {-1, -1, -1}, .doorbell = -1}};

@@ -353,8 +353,8 @@ static void return_loans(struct pair *pair)
 
 void pairs_mark_sleeping(void)
 {
-    LIST_EACH(pos, following, &pairs.unsettled)
-        return_loans(LIST_ENTRY(pos, struct pair, unsettled_link));
+    LIST_EACH_ENTRY(struct pair, pair, &pairs.unsettled, unsettled_link)
+        return_loans(pair);
     shm_ready_sleep(&pairs.ready);
 }
 
@@ -395,8 +395,7 @@ int64_t pairs_arm(void)
 void pairs_idle(void)
 {
     pairs.owes = false;
-    for (size_t i = 0; i < pairs.by_tid.count; i++) {
-        struct pair *pair = pairs.by_tid.entries[i].value;
+    MAP_EACH(struct pair, pair, &pairs.by_tid) {
         if (!pair->owes)
             continue;
         /* Wake the peer once, so that it does not hold gigabytes of returned loans in its sleep. */

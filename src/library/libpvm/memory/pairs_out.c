@@ -19,8 +19,7 @@ enum {
 
 static void collect_all(void)
 {
-    for (size_t i = 0; i < pairs.by_tid.count; i++) {
-        struct pair *pair = pairs.by_tid.entries[i].value;
+    MAP_EACH(struct pair, pair, &pairs.by_tid) {
         if (pair->is_joined && !pair->is_bad)
             shm_pair_collect(pair->shm);
     }

@@ -12,7 +12,6 @@
 #include "system/machine.h"
 
 #include <sched.h>
-#include <stdlib.h>
 
 enum {
     /* Bounds of the measured cost of a wake-up. They limit the time spent on one wait, and do not
