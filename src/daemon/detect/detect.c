@@ -33,7 +33,6 @@ struct detect *detect_create(const struct detect_config *config, uint64_t now_ns
     detect->now_ns = now_ns;
     detect->health_ns = now_ns;
     rng_seed(&detect->rng, config->seed);
-    map_init(&detect->members);
     list_init(&detect->watched);
     list_init(&detect->asked);
     list_init(&detect->inquiries);
@@ -43,9 +42,9 @@ struct detect *detect_create(const struct detect_config *config, uint64_t now_ns
     return detect;
 }
 
-static void member_free(struct detect *detect, struct member *member)
+static void member_free(struct member *member)
 {
-    watch_forget(detect, member);
+    watch_forget(member);
     mem_free(member);
 }
 
@@ -53,8 +52,8 @@ void detect_destroy(struct detect *detect)
 {
     if (!detect)
         return;
-    for (size_t i = 0; i < detect->members.count; i++)
-        member_free(detect, detect->members.entries[i].value);
+    MAP_EACH(struct member, member, &detect->members)
+        member_free(member);
     map_fini(&detect->members);
     mem_free(detect->ring);
     mem_free(detect->voters);
@@ -166,8 +165,7 @@ void member_heard(struct detect *detect, struct member *member)
 void member_news(struct detect *detect, struct member *member, unsigned bit)
 {
     member->news |= (uint8_t)bit;
-    list_remove(&member->news_node);
-    list_push_back(&detect->newsworthy, &member->news_node);
+    list_move_back(&detect->newsworthy, &member->news_node);
 }
 
 static struct member *member_create(struct detect *detect, uint64_t id)
@@ -204,7 +202,7 @@ static int members_gather(struct detect *detect, const uint64_t *ids, size_t cou
             return -1;
         if (map_put(map, ids[i], member)) {
             if (!known)
-                member_free(detect, member);
+                member_free(member);
             return -1;
         }
     }
@@ -213,26 +211,23 @@ static int members_gather(struct detect *detect, const uint64_t *ids, size_t cou
 
 static void members_undo(struct detect *detect, struct map *map)
 {
-    for (size_t i = 0; i < map->count; i++) {
-        if (!member_find(detect, map->entries[i].key))
-            member_free(detect, map->entries[i].value);
+    MAP_EACH(struct member, member, map) {
+        if (!member_find(detect, member->id))
+            member_free(member);
     }
     map_fini(map);
 }
 
 static void members_replace(struct detect *detect, struct map *map, struct member **ring)
 {
-    for (size_t i = 0; i < detect->target_count; i++)
-        detect->targets[i]->is_target = false;
     detect->target_count = 0;
-    for (size_t i = 0; i < detect->members.count; i++) {
-        uint64_t id = detect->members.entries[i].key;
-        if (map_get(map, id))
+    MAP_EACH(struct member, member, &detect->members) {
+        if (map_get(map, member->id))
             continue;
-        struct member *member = detect->members.entries[i].value;
         if (member->is_dead)
-            detect->gone[detect->gone_next++ % GONE_KEPT] = (struct gone){id, detect->now_ns};
-        member_free(detect, member);
+            detect->gone[detect->gone_next++ % GONE_KEPT] = (struct gone){member->id,
+                                                                          detect->now_ns};
+        member_free(member);
     }
     map_fini(&detect->members);
     mem_free(detect->ring);
@@ -255,9 +250,8 @@ static void members_changed(struct detect *detect)
 int detect_set_members(struct detect *detect, const uint64_t *ids, size_t count, uint64_t now_ns)
 {
     advance_time(detect, now_ns);
-    struct map map;
-    map_init(&map);
-    struct member **ring = mem_calloc(count ? count : 1, sizeof(struct member *));
+    struct map map = {0};
+    struct member **ring = mem_calloc(count, sizeof(struct member *));
     if (!ring || members_gather(detect, ids, count, &map)) {
         members_undo(detect, &map);
         mem_free(ring);

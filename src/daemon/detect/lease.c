@@ -90,8 +90,7 @@ static bool is_same(const struct voters *voters, const struct detect_voter *list
 static void members_weigh(struct detect *detect)
 {
     const struct voters *now = voters_now(detect);
-    for (size_t i = 0; i < detect->members.count; i++) {
-        struct member *member = detect->members.entries[i].value;
+    MAP_EACH(struct member, member, &detect->members) {
         member->weight = member->old_weight = 0;
         for (size_t j = 0; now && j < now->count; j++) {
             if (now->list[j].id == member->id) {
@@ -111,8 +110,7 @@ int voters_set(struct detect *detect, const struct detect_voter *list, size_t co
         return 0;
     }
     size_t first = voters_outdated(detect), kept = detect->voters_count - first;
-    if (mem_grow((void **)&detect->voters, &detect->voters_capacity, kept + 1,
-                 sizeof(*detect->voters)))
+    if (MEM_GROW(&detect->voters, &detect->voters_capacity, kept + 1))
         return -1;
     if (first)
         memmove(detect->voters, detect->voters + first, kept * sizeof(*detect->voters));
@@ -190,10 +188,8 @@ void lease_expire(struct detect *detect)
  * soon as the network heals. */
 static void silence_forgive(struct detect *detect, uint64_t gap_ns)
 {
-    for (size_t i = 0; i < detect->members.count; i++) {
-        struct member *member = detect->members.entries[i].value;
+    MAP_EACH(struct member, member, &detect->members)
         member->heard_ns += MIN_OF(gap_ns, member_silence(detect, member));
-    }
     verdict_drop_all(detect);
 }
 

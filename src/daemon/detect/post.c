@@ -5,8 +5,7 @@
 
 static void add_note(struct detect *detect, const struct outgoing_note *note)
 {
-    if (mem_grow((void **)&detect->notes, &detect->note_capacity, detect->note_count + 1,
-                 sizeof(*note)) == 0)
+    if (MEM_GROW(&detect->notes, &detect->note_capacity, detect->note_count + 1) == 0)
         detect->notes[detect->note_count++] = *note;
     else
         mem_free(note->renewal);
@@ -111,8 +110,7 @@ bool detect_next(struct detect *detect, struct detect_news *news)
         return true;
     }
     while (!list_is_empty(&detect->newsworthy)) {
-        struct member *member =
-            LIST_ENTRY(list_first(&detect->newsworthy), struct member, news_node);
+        struct member *member = LIST_FIRST_ENTRY(struct member, &detect->newsworthy, news_node);
         if (next_of_member(member, news))
             return true;
         list_remove(&member->news_node);

@@ -39,8 +39,7 @@ struct member {
     uint64_t voters_index; /* the newest configuration that it is known to have */
     uint64_t granted_ns;   /* the last departure from here that it confirmed; 0 = none */
     uint64_t unresponsive_until_ns; /* rounds avoid it until then */
-    uint64_t refused_ns; /* when it last answered a renewal without confirming it */
-    bool is_target;
+    uint64_t refused_ns;            /* when it last answered a renewal without confirming it */
     bool is_suspected;
     bool is_dead;
     bool is_marked_for_removal;     /* the verdict was given; only while this member leads */

@@ -32,9 +32,8 @@ struct inquiry {
 
 /* ---- opening and closing ---- */
 
-void verdict_drop(struct detect *detect, struct member *member)
+void verdict_drop(struct member *member)
 {
-    (void)detect;
     struct inquiry *inquiry = member->inquiry;
     if (!inquiry)
         return;
@@ -46,8 +45,8 @@ void verdict_drop(struct detect *detect, struct member *member)
 
 void verdict_drop_all(struct detect *detect)
 {
-    LIST_EACH(pos, following, &detect->inquiries)
-        verdict_drop(detect, LIST_ENTRY(pos, struct inquiry, node)->about);
+    LIST_EACH_ENTRY(struct inquiry, inquiry, &detect->inquiries, node)
+        verdict_drop(inquiry->about);
 }
 
 static void inquiry_plan(struct detect *detect, struct inquiry *inquiry, uint64_t at_ns)
@@ -71,14 +70,9 @@ void verdict_open(struct detect *detect, struct member *member)
     inquiry_plan(detect, inquiry, detect->now_ns);
 }
 
-void verdict_heard(struct detect *detect, struct member *member)
-{
-    verdict_drop(detect, member);
-}
-
 void verdict_mark_for_removal(struct detect *detect, struct member *member)
 {
-    verdict_drop(detect, member);
+    verdict_drop(member);
     member->is_marked_for_removal = true;
     member->reminded_ns = detect->now_ns;
     member_news(detect, member, NEWS_REMOVE);
@@ -103,8 +97,8 @@ static int answers_prepare(struct detect *detect, struct inquiry *inquiry)
     for (size_t i = voters_needed_from(detect, inquiry->about->voters_index);
          i < detect->voters_count; i++) {
         const struct voters *voters = &detect->voters[i];
-        if (mem_grow((void **)&inquiry->answers, &inquiry->answer_capacity,
-                     inquiry->answer_count + voters->count, sizeof(*inquiry->answers)))
+        if (MEM_GROW(&inquiry->answers, &inquiry->answer_capacity,
+                     inquiry->answer_count + voters->count))
             return -1;
         for (size_t j = 0; j < voters->count; j++) {
             if (!answer_find(inquiry, voters->list[j].id))
@@ -201,7 +195,7 @@ static void inquiry_conclude(struct detect *detect, struct inquiry *inquiry)
     uint64_t newest_ns = newest_sign(inquiry);
     inquiry->is_open = false;
     if (inquiry->asked_ns - MIN_OF(newest_ns, inquiry->asked_ns) < duration(detect, TIME_FRESH)) {
-        verdict_drop(detect, inquiry->about);
+        verdict_drop(inquiry->about);
         return;
     }
     inquiry->final_ns = newest_ns + duration(detect, TIME_REMOVE);
@@ -250,8 +244,7 @@ static void inquiry_run(struct detect *detect, struct inquiry *inquiry)
 
 static void reminders_run(struct detect *detect)
 {
-    for (size_t i = 0; i < detect->members.count; i++) {
-        struct member *member = detect->members.entries[i].value;
+    MAP_EACH(struct member, member, &detect->members) {
         if (!member->is_marked_for_removal)
             continue;
         if (detect->now_ns >= member->reminded_ns + duration(detect, TIME_REMIND)) {
@@ -272,8 +265,7 @@ void verdict_run(struct detect *detect)
         return;
     if (lease_is_stale(detect))
         verdict_drop_all(detect);
-    LIST_EACH(pos, following, &detect->inquiries) {
-        struct inquiry *inquiry = LIST_ENTRY(pos, struct inquiry, node);
+    LIST_EACH_ENTRY(struct inquiry, inquiry, &detect->inquiries, node) {
         if (inquiry->next_ns <= detect->now_ns)
             inquiry_run(detect, inquiry);
         else
@@ -292,10 +284,8 @@ void verdict_postpone(struct detect *detect)
     if (detect->inquiry_ns == UINT64_MAX)
         return;
     uint64_t at_ns = detect->now_ns + duration(detect, TIME_ASK);
-    LIST_EACH(pos, following, &detect->inquiries) {
-        struct inquiry *inquiry = LIST_ENTRY(pos, struct inquiry, node);
+    LIST_EACH_ENTRY(struct inquiry, inquiry, &detect->inquiries, node)
         inquiry->next_ns = MAX_OF(inquiry->next_ns, at_ns);
-    }
     detect->inquiry_ns = MAX_OF(detect->inquiry_ns, at_ns);
 }
 

@@ -15,12 +15,10 @@
 
 /* Opens an inquiry, unless one is open or we heard from |member| recently. */
 void verdict_open(struct detect *detect, struct member *member);
-/* Ends the inquiry after a sign of life. */
-void verdict_heard(struct detect *detect, struct member *member);
 /* Reports DETECT_REMOVE until |member| is removed. */
 void verdict_mark_for_removal(struct detect *detect, struct member *member);
 /* Frees the inquiry, if any. */
-void verdict_drop(struct detect *detect, struct member *member);
+void verdict_drop(struct member *member);
 void verdict_drop_all(struct detect *detect);
 void verdict_run(struct detect *detect);
 uint64_t verdict_deadline(const struct detect *detect);

@@ -29,14 +29,9 @@ size_t detect_watchers(const struct detect *detect, uint64_t *ids)
 void watch_ring(struct detect *detect)
 {
     size_t count = detect->members.count;
-    for (size_t i = 0; i < detect->target_count; i++)
-        detect->targets[i]->is_target = false;
     detect->target_count = 0;
-    for (size_t i = 1; detect->me && i <= DETECT_WATCHERS_MAX && i < count; i++) {
-        struct member *target = detect->ring[(detect->ring_place + i) % count];
-        target->is_target = true;
-        detect->targets[detect->target_count++] = target;
-    }
+    for (size_t i = 1; detect->me && i <= DETECT_WATCHERS_MAX && i < count; i++)
+        detect->targets[detect->target_count++] = detect->ring[(detect->ring_place + i) % count];
     detect->probe_ns = detect->target_count
                            ? detect->now_ns + rng_below(&detect->rng, duration(detect, TIME_PROBE))
                            : UINT64_MAX;
@@ -50,10 +45,10 @@ static void unlist_member(struct member *member)
     member->is_watched = member->is_asked = false;
 }
 
-void watch_forget(struct detect *detect, struct member *member)
+void watch_forget(struct member *member)
 {
     unlist_member(member);
-    verdict_drop(detect, member);
+    verdict_drop(member);
     list_remove(&member->news_node);
 }
 
@@ -88,7 +83,7 @@ void watch_heard(struct detect *detect, struct member *member)
         else
             member_news(detect, member, NEWS_REFUTED);
     }
-    verdict_heard(detect, member);
+    verdict_drop(member);
     unlist_member(member);
     if (list_is_empty(&detect->asked))
         detect->asked_ns = UINT64_MAX;
@@ -195,8 +190,8 @@ static void suspect_member(struct detect *detect, struct member *member)
     size_t suspects = 1;
     member->is_suspected = true;
     member_news(detect, member, NEWS_SUSPECTED);
-    LIST_EACH(pos, following, &detect->asked) {
-        if (LIST_ENTRY(pos, struct member, watch_node)->is_suspected)
+    LIST_EACH_ENTRY(struct member, each, &detect->asked, watch_node) {
+        if (each->is_suspected)
             suspects++;
     }
     if (suspects == MANY)
@@ -208,8 +203,7 @@ static void asked_run(struct detect *detect)
 {
     uint64_t soon_ns = detect->now_ns + duration(detect, TIME_TOGETHER), next_ns = UINT64_MAX;
     detect->asked_ns = UINT64_MAX;
-    LIST_EACH(pos, following, &detect->asked) {
-        struct member *member = LIST_ENTRY(pos, struct member, watch_node);
+    LIST_EACH_ENTRY(struct member, member, &detect->asked, watch_node) {
         if (member->probe_ns <= soon_ns) {
             if (!member->is_suspected && member->tries >= TRIES_SUSPECT &&
                 member_silence(detect, member) >= suspect_after_ns(detect))
@@ -229,7 +223,7 @@ static void watched_run(struct detect *detect)
 {
     uint64_t enough_ns = duration(detect, TIME_FRESH) - duration(detect, TIME_TOGETHER);
     while (!list_is_empty(&detect->watched)) {
-        struct member *member = LIST_ENTRY(list_first(&detect->watched), struct member, watch_node);
+        struct member *member = LIST_FIRST_ENTRY(struct member, &detect->watched, watch_node);
         if (!is_expected(detect, member))
             unlist_member(member);
         else if (member_silence(detect, member) >= enough_ns)
@@ -298,8 +292,7 @@ static void death_notices_run(struct detect *detect)
     if (detect->now_ns + pace(detect, TIME_TOGETHER) < detect->death_notice_ns)
         return;
     bool any = false;
-    for (size_t i = 0; i < detect->members.count; i++) {
-        struct member *member = detect->members.entries[i].value;
+    MAP_EACH(struct member, member, &detect->members) {
         if (!member->is_dead)
             continue;
         any = true;
@@ -311,8 +304,7 @@ static void death_notices_run(struct detect *detect)
 
 void watch_leader_changed(struct detect *detect)
 {
-    for (size_t i = 0; i < detect->members.count; i++) {
-        struct member *member = detect->members.entries[i].value;
+    MAP_EACH(struct member, member, &detect->members) {
         member->is_marked_for_removal = false;
         if (member->is_dead) {
             if (is_leading(detect))
@@ -334,10 +326,8 @@ void watch_leader_changed(struct detect *detect)
 void watch_postpone(struct detect *detect)
 {
     uint64_t at_ns = detect->now_ns + duration(detect, TIME_PROBE_REPLY);
-    LIST_EACH(pos, following, &detect->asked) {
-        struct member *member = LIST_ENTRY(pos, struct member, watch_node);
+    LIST_EACH_ENTRY(struct member, member, &detect->asked, watch_node)
         member->probe_ns = MAX_OF(member->probe_ns, at_ns);
-    }
     if (!list_is_empty(&detect->asked))
         detect->asked_ns = MAX_OF(detect->asked_ns, at_ns);
 }
@@ -362,8 +352,7 @@ uint64_t watch_deadline(const struct detect *detect)
     if (detect->is_over)
         return detect->death_notice_ns;
     if (!list_is_empty(&detect->watched)) {
-        const struct member *first =
-            LIST_ENTRY(list_first(&detect->watched), struct member, watch_node);
+        const struct member *first = LIST_FIRST_ENTRY(struct member, &detect->watched, watch_node);
         at_ns = MIN_OF(at_ns, first->heard_ns + detect->lost_ns + duration(detect, TIME_FRESH));
     }
     if (detect->target_count) {

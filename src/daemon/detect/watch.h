@@ -26,7 +26,7 @@ void watch_heard(struct detect *detect, struct member *member);
 /* Reports suspects and deaths to the new leader, and updates the watched members. */
 void watch_leader_changed(struct detect *detect);
 /* Unlinks |member| before it is freed. */
-void watch_forget(struct detect *detect, struct member *member);
+void watch_forget(struct member *member);
 /* Handles a death notice. */
 void watch_dead(struct detect *detect, struct member *member);
 /* Allows more time for answers after this daemon did not run. */

@@ -7,9 +7,9 @@
 
 static void answer(struct log *log, uint64_t to, bool matched, uint64_t index)
 {
-    struct message message = {.type = DM_APPENDED};
-    message.dm_appended = (struct wire_dm_appended){
-        .term = log->term, .index = index, .matched = matched};
+    struct message message = {
+        .type = DM_APPENDED,
+        .dm_appended = {.term = log->term, .index = index, .matched = matched}};
     log_send(log, to, &message); /* log_pull() fills in |applied| */
     if (matched)
         parent_note(log, to, index);
@@ -116,7 +116,7 @@ int accept_append(struct log *log, uint64_t from, const struct wire_dm_append *a
     if (admit(log, from, append->from_parent, append->term, append->leader) < 0)
         return -1;
     if (!fits(log, append->previous_index, append->previous_term)) {
-        answer(log, from, false, log->commit_index);
+        accept_refuse(log, from);
         return 0;
     }
     uint64_t last = take_entries(log, append);

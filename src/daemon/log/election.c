@@ -4,8 +4,6 @@
 
 #include "base/ids.h"
 
-#include <string.h>
-
 enum { RANK_STEPS = 8 }; /* slots in election_spread_ns, after a death notice */
 enum { DOUBLINGS_MAX = 4 };
 
@@ -58,7 +56,7 @@ static bool is_dead(const struct log *log, uint64_t id)
     return false;
 }
 
-void election_hurry(struct log *log, uint64_t within_ns)
+static void election_hurry(struct log *log, uint64_t within_ns)
 {
     log->election_at_ns = log->now_ns + rng_below(&log->rng, within_ns);
 }
@@ -176,15 +174,15 @@ static uint64_t has_granted(const void *context, uint64_t id)
 static void ask_for_vote(struct log *log, uint64_t id)
 {
     bool pre = log->role == LOG_PRE_CANDIDATE;
-    struct message message = {.type = DM_VOTE};
-    message.dm_vote = (struct wire_dm_vote){
-        .term = log->term + pre,
-        .pre = pre,
-        .last_index = log_last_index(log),
-        .last_term = entry_term(log, log_last_index(log)),
-        .transfer = log->is_transfer,
-        .dead = log->dead_leader,
-    };
+    struct message message = {.type = DM_VOTE,
+                              .dm_vote = {
+                                  .term = log->term + pre,
+                                  .pre = pre,
+                                  .last_index = log_last_index(log),
+                                  .last_term = entry_term(log, log_last_index(log)),
+                                  .transfer = log->is_transfer,
+                                  .dead = log->dead_leader,
+                              }};
     log_send(log, id, &message);
 }
 
@@ -312,11 +310,11 @@ static uint64_t kept_leader(const struct log *log)
 
 static void answer_vote(struct log *log, uint64_t to, const struct wire_dm_vote *vote, bool granted)
 {
-    struct message message = {.type = DM_VOTED};
-    message.dm_voted = (struct wire_dm_voted){.term = granted ? vote->term : log->term,
-                                              .pre = vote->pre,
-                                              .granted = granted,
-                                              .leader = granted ? 0 : kept_leader(log)};
+    struct message message = {.type = DM_VOTED,
+                              .dm_voted = {.term = granted ? vote->term : log->term,
+                                           .pre = vote->pre,
+                                           .granted = granted,
+                                           .leader = granted ? 0 : kept_leader(log)}};
     log_send(log, to, &message);
 }
 

@@ -46,10 +46,9 @@ static int parse_entry(struct entry *entry)
     struct rd rd = rd_init(entry->command, entry->length);
     uint16_t type = rd_u16(&rd);
     struct message message;
-    struct arena arena;
+    struct arena arena = {0};
     if (!rd_ok(&rd) || (type != CMD_VOTERS && type != CMD_NOOP))
         return 0;
-    arena_init(&arena);
     int failed = message_decode(entry->command, entry->length, &arena, &message);
     if (failed == 0 && type == CMD_VOTERS)
         failed = read_entry_voters(entry, &message.cmd_voters);
@@ -62,7 +61,7 @@ static int parse_entry(struct entry *entry)
 int entries_append(struct log *log, uint64_t term, const void *command, size_t length)
 {
     struct entry entry = {.term = term, .length = length};
-    if (mem_grow((void **)&log->entries, &log->capacity, log->count + 1, sizeof(entry)) < 0)
+    if (MEM_GROW(&log->entries, &log->capacity, log->count + 1) < 0)
         return -1;
     entry.command = mem_dup(command, length);
     if (!entry.command || parse_entry(&entry) < 0) {
@@ -76,8 +75,7 @@ int entries_append(struct log *log, uint64_t term, const void *command, size_t l
 
 int entries_append_message(struct log *log, uint64_t term, const struct message *message)
 {
-    struct wr wr;
-    wr_init(&wr);
+    struct wr wr = {0};
     message_encode(&wr, message);
     int failed = wr.bad ? -1 : entries_append(log, term, wr.bytes, wr.length);
     wr_fini(&wr);

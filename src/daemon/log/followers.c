@@ -9,28 +9,16 @@ struct follower *follower_find(const struct log *log, uint64_t id)
     return map_get(&log->followers, id);
 }
 
-static struct follower *create(struct log *log, uint64_t id)
-{
-    struct follower *follower = mem_calloc(1, sizeof(*follower));
-    if (!follower)
-        return NULL;
-    follower->id = id;
-    if (map_put(&log->followers, id, follower) < 0) {
-        mem_free(follower);
-        return NULL;
-    }
-    list_push_back(&log->ready, &follower->link);
-    return follower;
-}
-
 /* The search for a new follower's position starts at the end of the log (section 3.5). */
 struct follower *follower_want(struct log *log, uint64_t id, uint8_t why)
 {
     struct follower *follower = follower_find(log, id);
     if (!follower) {
-        follower = create(log, id);
+        follower = map_make(&log->followers, id, sizeof(*follower));
         if (!follower)
             return NULL;
+        follower->id = id;
+        list_push_back(&log->ready, &follower->link);
         follower->next_index = 1 +
                                (why == FOLLOWS_AS_VOTER ? log_last_index(log) : log->applied_index);
         follower->ask = true;
@@ -59,8 +47,8 @@ void follower_release(struct log *log, struct follower *follower, uint8_t why)
 
 void followers_release_all(struct log *log, uint8_t why)
 {
-    for (size_t i = log->followers.count; i-- > 0;)
-        follower_release(log, log->followers.entries[i].value, why);
+    MAP_EACH_BACKWARDS(struct follower, follower, &log->followers)
+        follower_release(log, follower, why);
 }
 
 void followers_fini(struct log *log)
@@ -73,8 +61,7 @@ void followers_fini(struct log *log)
 void follower_wake(struct log *log, struct follower *follower)
 {
     follower->waits = false;
-    list_remove(&follower->link);
-    list_push_back(&log->ready, &follower->link);
+    list_move_back(&log->ready, &follower->link);
 }
 
 void followers_wake(struct log *log)
@@ -87,8 +74,7 @@ void followers_wake(struct log *log)
  * that stand in for each other would wait for each other. */
 static uint64_t least_applied(const struct list *list, uint64_t least)
 {
-    LIST_EACH(pos, following, list) {
-        const struct follower *follower = LIST_ENTRY(pos, struct follower, link);
+    LIST_EACH_ENTRY(const struct follower, follower, list, link) {
         if (!follower->is_paused && follower->why != FOLLOWS_FOR_ANOTHER)
             least = MIN_OF(least, follower->applied_index);
     }

@@ -34,8 +34,8 @@ void lead_advance(struct log *log)
 
 static int append_noop(struct log *log)
 {
-    struct message noop = {.type = CMD_NOOP};
-    noop.cmd_noop = (struct wire_cmd_noop){.term = log->term, .leader = log->config.self};
+    struct message noop = {.type = CMD_NOOP,
+                           .cmd_noop = {.term = log->term, .leader = log->config.self}};
     return entries_append_message(log, log->term, &noop);
 }
 
@@ -52,11 +52,6 @@ static void begin_follower(const struct log *log, struct follower *follower)
     follower->load = LOAD_NONE;
 }
 
-static bool voted_here(const struct log *log, uint64_t id)
-{
-    return ids_contain(log->granted, log->granted_count, id);
-}
-
 static int begin_followers(struct log *log)
 {
     uint64_t ids[LOG_UNION_MAX];
@@ -68,7 +63,7 @@ static int begin_followers(struct log *log)
         if (!follower)
             return -1;
         begin_follower(log, follower);
-        if (voted_here(log, ids[i]))
+        if (ids_contain(log->granted, log->granted_count, ids[i]))
             follower->heard_ns = log->campaign_ns; /* it voted after that */
         follower_wake(log, follower);
     }

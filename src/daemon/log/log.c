@@ -17,7 +17,6 @@ struct log *log_create(const struct log_config *config)
         return NULL;
     log->config = *config;
     rng_seed(&log->rng, config->seed);
-    map_init(&log->followers);
     list_init(&log->ready);
     list_init(&log->waiting);
     list_init(&log->lagging);
@@ -161,7 +160,7 @@ static struct outgoing *place_for(struct log *log, uint64_t to, enum message_typ
             return &log->out[i];
     }
     if (log->out_count - log->out_first >= OUTGOING_MAX ||
-        mem_grow((void **)&log->out, &log->out_capacity, log->out_count + 1, sizeof(*log->out)) < 0)
+        MEM_GROW(&log->out, &log->out_capacity, log->out_count + 1) < 0)
         return NULL;
     return &log->out[log->out_count++];
 }

@@ -23,8 +23,7 @@ int log_set_children(struct log *log, const uint64_t *ids, size_t count)
             return -1;
         follower->why &= (uint8_t)~FOLLOWS_AS_CANDIDATE;
     }
-    for (size_t i = log->followers.count; i-- > 0;) {
-        struct follower *follower = log->followers.entries[i].value;
+    MAP_EACH_BACKWARDS(struct follower, follower, &log->followers) {
         if (!ids_contain(ids, count, follower->id))
             follower_release(log, follower, FOLLOWS_IN_TREE);
     }

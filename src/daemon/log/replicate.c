@@ -32,8 +32,7 @@ static bool is_due(const struct log *log, const struct follower *follower)
 
 static void move_to(struct log *log, struct follower *follower, struct list *list)
 {
-    list_remove(&follower->link);
-    list_push_back(list, &follower->link);
+    list_move_back(list, &follower->link);
     follower->at_ns = log->now_ns;
 }
 
@@ -114,8 +113,7 @@ static int make_next(const struct log *log, struct follower *follower, struct ar
 
 static void ask_again(struct log *log, struct list *list)
 {
-    LIST_EACH(pos, following, list) {
-        struct follower *follower = LIST_ENTRY(pos, struct follower, link);
+    LIST_EACH_ENTRY(struct follower, follower, list, link) {
         if (log->now_ns - follower->at_ns < log->config.resend_ns)
             return;
         const bool is_loading = follower->load != LOAD_NONE && follower->has_answered;
@@ -153,7 +151,7 @@ bool replicate_pull(struct log *log, struct arena *arena, uint64_t *to, struct m
     ask_again(log, &log->waiting);
     ask_again(log, &log->lagging);
     while (!list_is_empty(&log->ready)) {
-        struct follower *follower = LIST_ENTRY(list_first(&log->ready), struct follower, link);
+        struct follower *follower = LIST_FIRST_ENTRY(struct follower, &log->ready, link);
         *to = follower->id;
         if (!is_due(log, follower))
             settle(log, follower);
@@ -165,15 +163,14 @@ bool replicate_pull(struct log *log, struct arena *arena, uint64_t *to, struct m
 
 static uint64_t list_deadline(const struct log *log, const struct list *list)
 {
-    if (list_is_empty(list))
-        return UINT64_MAX;
-    return LIST_ENTRY(list->next, struct follower, link)->at_ns + log->config.resend_ns;
+    const struct follower *first = LIST_FIRST_ENTRY(struct follower, list, link);
+    return first ? first->at_ns + log->config.resend_ns : UINT64_MAX;
 }
 
 uint64_t replicate_deadline(const struct log *log)
 {
-    LIST_EACH(pos, following, &log->ready) {
-        if (is_due(log, LIST_ENTRY(pos, struct follower, link)))
+    LIST_EACH_ENTRY(struct follower, follower, &log->ready, link) {
+        if (is_due(log, follower))
             return 0;
     }
     return MIN_OF(list_deadline(log, &log->waiting), list_deadline(log, &log->lagging));

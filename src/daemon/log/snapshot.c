@@ -14,7 +14,6 @@ struct image *image_create(uint64_t index)
         return NULL;
     image->references = 1;
     image->index = index;
-    wr_init(&image->state);
     return image;
 }
 
@@ -57,8 +56,7 @@ static uint64_t tail_begin(const struct log *log)
 /* The lowest index, |index| at most, from which a follower can go on with entries. */
 static uint64_t least_needed(const struct log *log, uint64_t index)
 {
-    for (size_t i = 0; i < log->followers.count; i++) {
-        const struct follower *follower = log->followers.entries[i].value;
+    MAP_EACH(const struct follower, follower, &log->followers) {
         const uint64_t has = MAX_OF(follower->sending.index, follower->match_index);
         if (!follower->is_paused && has && has >= log->base_index)
             index = MIN_OF(index, has);

@@ -183,7 +183,6 @@ const struct log_voters *entries_voters(const struct log *log, uint64_t index, u
 
 typedef uint64_t (*voter_value_f)(const void *context, uint64_t id);
 bool voters_contain(const struct log_voters *voters, uint64_t id);
-bool voters_are_joint(const struct log_voters *voters);
 /* Lists the union of both sets and returns its size. */
 size_t voters_all(const struct log_voters *voters, uint64_t ids[LOG_UNION_MAX]);
 /* The highest value that a quorum reaches; 0 without voters. */
@@ -216,8 +215,6 @@ void election_learn(struct log *log, uint64_t term, uint64_t leader);
 void election_step_down(struct log *log, uint64_t term);
 /* Returns false if |term| is too far ahead. The caller then drops the message. */
 bool election_reaches(struct log *log, uint64_t term);
-/* Schedules a campaign at a random time within |within_ns|. */
-void election_hurry(struct log *log, uint64_t within_ns);
 /* Adapts the role after this member gained or lost its vote. */
 void election_role_changed(struct log *log);
 int election_receive_vote(struct log *log, uint64_t from, const struct wire_dm_vote *vote);

@@ -9,7 +9,7 @@
 
 /* ---- sets ---- */
 
-bool voters_are_joint(const struct log_voters *voters)
+static bool voters_are_joint(const struct log_voters *voters)
 {
     return voters->old_count > 0;
 }
@@ -150,8 +150,7 @@ int voters_append(struct log *log, const struct log_voters *voters)
 /* Releases former voters. log_change_voters() or lead_begin() has created the new ones. */
 static void sync_followers(struct log *log)
 {
-    for (size_t i = log->followers.count; i-- > 0;) {
-        struct follower *follower = log->followers.entries[i].value;
+    MAP_EACH_BACKWARDS(struct follower, follower, &log->followers) {
         if (!voters_contain(&log->voters, follower->id))
             follower_release(log, follower, FOLLOWS_AS_VOTER);
     }
