@@ -18,7 +18,9 @@ from points import Points
 TABLE = "tools/rooms.txt"
 NOT_CODE = re.compile(r'"(?:\\.|[^"\\\n])*"|\'(?:\\.|[^\'\\\n])*\'|/\*.*?\*/', re.S)
 FUNCTION = re.compile(r"^(?![\w ]*\b(?:static|typedef)\b)"
-                      r"\w[\w ]*?[ *]+([a-z]\w*)\((?!\*)", re.M)
+                      r"(?:\w[\w ]*?[ *]+(?=\w+\((?!\*))"
+                      r"|(?:\w+_handler|performer) (?=\w+;))"
+                      r"([a-z]\w*)", re.M)
 PACKAGE = "python/pvm"
 MODULES_MAX = 20
 

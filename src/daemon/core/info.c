@@ -31,9 +31,9 @@ void config_request(struct node *node, struct conn *conn, const struct message *
     size_t count = 0;
     if (!hosts)
         answer.tm_hosts.status = STATUS_NO_MEM;
-    HOSTS_EACH(pos, following, &node->hosts) {
+    HOSTS_EACH(host, &node->hosts) {
         if (hosts)
-            hosts[count++] = HOST_OF(pos)->info;
+            hosts[count++] = host->info;
     }
     answer.tm_hosts.hosts = (struct wire_host_list){.count = count, .items = hosts};
     node_answer(node, conn, &answer);
@@ -89,9 +89,9 @@ static int list_tasks(const struct node *node, uint32_t where, struct arena *are
     size_t count = 0;
     if (!items)
         return -1;
-    TASKS_EACH(pos, following, &node->tasks) {
-        if (!(where & TID_LOCAL) || TASK_OF(pos)->tid == where)
-            items[count++] = describe_task(node, TASK_OF(pos));
+    TASKS_EACH(task, &node->tasks) {
+        if (!(where & TID_LOCAL) || task->tid == where)
+            items[count++] = describe_task(node, task);
     }
     *list = (struct wire_task_list){.count = count, .items = items};
     return 0;
@@ -113,7 +113,7 @@ static int keep_own_tasks(struct node *node, struct wait *wait, struct wait_part
         return -1;
     for (size_t i = 0; i < list.count; i++) {
         struct wire_task *task = (struct wire_task *)&list.items[i];
-        task->name = arena_format(&wait->arena, "%s", task->name);
+        task->name = arena_strdup(&wait->arena, task->name);
         if (!task->name)
             return -1;
     }
@@ -147,9 +147,9 @@ void tasks_request(struct node *node, struct conn *conn, const struct message *m
     }
     struct wait *wait = wait_create(node, WAIT_TASKS, asker);
     int failed = !wait;
-    HOSTS_EACH(pos, following, &node->hosts) {
-        if (!failed && (!where || HOST_OF(pos)->info.number == tid_host_number(where)))
-            failed = ask_for_tasks(node, wait, HOST_OF(pos), where);
+    HOSTS_EACH(host, &node->hosts) {
+        if (!failed && (!where || host->info.number == tid_host_number(where)))
+            failed = ask_for_tasks(node, wait, host, where);
     }
     if (!failed) {
         wait_start(node, wait);

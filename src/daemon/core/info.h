@@ -10,27 +10,27 @@
 
 #include "core/state/wait.h"
 
-void config_request(struct node *node, struct conn *conn, const struct message *message);
-void reach_request(struct node *node, struct conn *conn, const struct message *message);
-void tasks_request(struct node *node, struct conn *conn, const struct message *message);
-void pstat_request(struct node *node, struct conn *conn, const struct message *message);
-void mstat_request(struct node *node, struct conn *conn, const struct message *message);
-void hostsync_request(struct node *node, struct conn *conn, const struct message *message);
-void signal_request(struct node *node, struct conn *conn, const struct message *message);
+task_handler config_request;
+task_handler reach_request;
+task_handler tasks_request;
+task_handler pstat_request;
+task_handler mstat_request;
+task_handler hostsync_request;
+task_handler signal_request;
 
-void tasks_question(struct node *node, uint64_t peer, const struct message *message);
-void tasks_answer(struct node *node, uint64_t peer, const struct message *message);
-void pstat_question(struct node *node, uint64_t peer, const struct message *message);
-void mstat_question(struct node *node, uint64_t peer, const struct message *message);
-void status_answer(struct node *node, uint64_t peer, const struct message *message);
-void clock_question(struct node *node, uint64_t peer, const struct message *message);
-void clock_answer(struct node *node, uint64_t peer, const struct message *message);
-void signal_message(struct node *node, uint64_t peer, const struct message *message);
+peer_handler tasks_question;
+peer_handler tasks_answer;
+peer_handler pstat_question;
+peer_handler mstat_question;
+peer_handler status_answer;
+peer_handler clock_question;
+peer_handler clock_answer;
+peer_handler signal_message;
 
 /* For wait_rules in core/node.c. */
 void status_part_lost(struct node *node, struct wait *wait, struct wait_part *part);
-void status_finish(struct node *node, struct wait *wait);
-void tasklist_finish(struct node *node, struct wait *wait);
-void clock_finish(struct node *node, struct wait *wait);
+finish_handler status_finish;
+finish_handler tasklist_finish;
+finish_handler clock_finish;
 
 #endif

@@ -664,8 +664,7 @@ static void start_inquiry(struct node *node, struct asker asker, const struct qu
     const int32_t status = check_question(node, topic, question->tid);
     struct wait *wait = status < 0 ? NULL : wait_create(node, WAIT_INQUIRY, asker);
     int failed = !wait;
-    HOSTS_EACH(pos, following, &node->hosts) {
-        const struct host *host = HOST_OF(pos);
+    HOSTS_EACH(host, &node->hosts) {
         if (!failed && is_addressed(node, topic, question->tid, host))
             failed = ask_host(node, wait, topic, host, question);
     }

@@ -36,18 +36,18 @@
 
 #include "core/state/wait.h"
 
-void inquire_request(struct node *node, struct conn *conn, const struct message *message);
+task_handler inquire_request;
 /* TM_UNREAD, TM_TALLIES, TM_WANTS. */
-void unread_request(struct node *node, struct conn *conn, const struct message *message);
-void tallies_request(struct node *node, struct conn *conn, const struct message *message);
-void wants_request(struct node *node, struct conn *conn, const struct message *message);
-void inquire_question(struct node *node, uint64_t peer, const struct message *message);
-void report_answer(struct node *node, uint64_t peer, const struct message *message);
+task_handler unread_request;
+task_handler tallies_request;
+task_handler wants_request;
+peer_handler inquire_question;
+peer_handler report_answer;
 /* EVENT_LOOKED. */
-void inquiry_looked(struct node *node, const struct event *event);
+event_handler inquiry_looked;
 
 /* For wait_rules in core/node.c. */
 void inquiry_part_lost(struct node *node, struct wait *wait, struct wait_part *part);
-void inquiry_finish(struct node *node, struct wait *wait);
+finish_handler inquiry_finish;
 
 #endif

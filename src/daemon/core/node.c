@@ -465,9 +465,9 @@ static int copy_services(struct node *node, const struct node_config *config)
     const char **services = arena_calloc(&node->keep, config->service_count, sizeof(*services));
     const char *socket = config->task_socket ? config->task_socket : "";
     node->config.services = services;
-    node->config.task_socket = arena_format(&node->keep, "%s", socket);
+    node->config.task_socket = arena_strdup(&node->keep, socket);
     for (size_t i = 0; services && i < config->service_count; i++) {
-        services[i] = arena_format(&node->keep, "%s", config->services[i]);
+        services[i] = arena_strdup(&node->keep, config->services[i]);
         if (!services[i])
             return -1;
     }
@@ -480,10 +480,10 @@ static int copy_config(struct node *node, const struct node_config *config)
     struct wire_address_list own;
     struct wire_address_list master;
     node->config = *config;
-    node->config.name = arena_format(keep, "%s", config->name);
-    node->config.arch = arena_format(keep, "%s", config->arch);
-    node->config.hostfile_name =
-        arena_format(keep, "%s", config->hostfile_name ? config->hostfile_name : "");
+    node->config.name = arena_strdup(keep, config->name);
+    node->config.arch = arena_strdup(keep, config->arch);
+    node->config.hostfile_name = arena_strdup(keep,
+                                              config->hostfile_name ? config->hostfile_name : "");
     const char *text = config->hostfile_text ? config->hostfile_text : "";
     node->config.hostfile_text = arena_strdup(keep, text);
     if (!node->config.name || !node->config.arch || !node->config.hostfile_name ||
@@ -497,7 +497,7 @@ static int copy_config(struct node *node, const struct node_config *config)
     if (copy_services(node, config) < 0)
         return -1;
     if (config->mpp.fabric) {
-        node->config.mpp.fabric = arena_format(keep, "%s", config->mpp.fabric);
+        node->config.mpp.fabric = arena_strdup(keep, config->mpp.fabric);
         if (!node->config.mpp.fabric)
             return -1;
     }
@@ -591,15 +591,13 @@ struct node *node_create(const struct node_config *config)
 
 static void destroy_conns_and_children(struct node *node)
 {
-    for (size_t i = node->conns.count; i-- > 0;) {
-        struct conn *conn = node->conns.entries[i].value;
-
+    MAP_EACH_BACKWARDS(struct conn, conn, &node->conns) {
         share_forget(node, conn);
         conn_destroy(node, conn);
     }
     map_fini(&node->conns);
-    for (size_t i = node->children.count; i-- > 0;)
-        child_destroy(node, node->children.entries[i].value);
+    MAP_EACH_BACKWARDS(struct child, child, &node->children)
+        child_destroy(node, child);
     map_fini(&node->children);
     ended_fini(&node->ended);
     rescues_fini(node);
@@ -632,8 +630,8 @@ void node_destroy(struct node *node)
     unknown_host_fini(node);
     join_fini(node);
     flows_fini(node);
-    for (size_t i = node->peers.count; i-- > 0;)
-        peer_destroy(node, node->peers.entries[i].value);
+    MAP_EACH_BACKWARDS(struct peer, peer, &node->peers)
+        peer_destroy(node, peer);
     map_fini(&node->peers);
     map_free_values(&node->losses);
     sender_destroy(node->own);

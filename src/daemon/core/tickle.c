@@ -32,8 +32,8 @@ static void result(struct results *results, uint64_t value)
 
 static void log_hosts(const struct node *node)
 {
-    HOSTS_EACH(pos, following, &node->hosts) {
-        const struct wire_host *info = &HOST_OF(pos)->info;
+    HOSTS_EACH(host, &node->hosts) {
+        const struct wire_host *info = &host->info;
         node_log(node, LOG_LEVEL_INFO, "host %u \"%s\" %s speed %d dsig 0x%x%s%s", info->number,
                  info->name, info->arch, info->speed, info->signature,
                  log_is_voter(node->log, info->epoch) ? ", votes" : "",
@@ -43,11 +43,9 @@ static void log_hosts(const struct node *node)
 
 static void log_tasks(const struct node *node)
 {
-    TASKS_EACH(pos, following, &node->tasks) {
-        const struct task *task = TASK_OF(pos);
+    TASKS_EACH(task, &node->tasks)
         node_log(node, LOG_LEVEL_INFO, "task t%x \"%s\" pid %u parent t%x %s", task->tid,
                  task->name, task->pid, (uint32_t)task->parent, task_state_name(task->state));
-    }
 }
 
 static void log_waits(const struct node *node)
@@ -126,8 +124,7 @@ static void log_counters(const struct node *node)
 
 static void log_sharing(const struct node *node)
 {
-    for (size_t i = 0; i < node->conns.count; i++) {
-        const struct conn *conn = node->conns.entries[i].value;
+    MAP_EACH(const struct conn, conn, &node->conns) {
         if (conn->task)
             node_log(node, LOG_LEVEL_INFO, "task t%x: place %u in inboxes, shares with %zu tasks%s",
                      conn->task->tid, conn->share_index, conn->sharing.count,

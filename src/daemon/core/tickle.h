@@ -6,6 +6,6 @@
 
 #include "core/state/state.h"
 
-void tickle_request(struct node *node, struct conn *conn, const struct message *message);
+task_handler tickle_request;
 
 #endif

@@ -57,7 +57,7 @@ static void perform_lease(struct daemon *daemon, struct effect *effect)
     remotes_send_lease(daemon->remotes);
 }
 
-static const perform_f performers[EFFECT_KINDS] = {
+static performer *const performers[EFFECT_KINDS] = {
     [EFFECT_PEER_ADD] = perform_peer_add,
     [EFFECT_PEER_PSK] = perform_peer_psk,
     [EFFECT_PEER_BARE] = perform_peer_bare,
@@ -305,14 +305,10 @@ int daemon_run(const struct daemon_parts *parts, struct daemon_end *end)
         .status = 1,
         .end = {.halter_fd = -1},
     };
-    effects_init(&daemon.effects);
     list_init(&daemon.posted);
     list_init(&daemon.looks);
     list_init(&daemon.batches);
     list_init(&daemon.ready_conns);
-    map_init(&daemon.peers);
-    map_init(&daemon.conns);
-    map_init(&daemon.barriers);
     /* Makes room for one effect now, or a core without memory could not even ask to stop. */
     const bool can_stop = effects_add(&daemon.effects, EFFECT_STOP) != NULL;
     effects_reset(&daemon.effects);

@@ -14,7 +14,6 @@
 #include "carry/record.h"
 #include "crypto/crypto.h"
 #include "os/clock.h"
-#include "os/fds.h"
 #include "os/limits.h"
 #include "os/presence.h"
 #include "os/session.h"

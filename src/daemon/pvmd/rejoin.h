@@ -10,6 +10,6 @@
 bool rejoin_step(struct daemon *daemon);
 /* The latest time for the next rejoin_step(). */
 uint64_t rejoin_step_deadline(const struct daemon *daemon);
-void perform_rejoin(struct daemon *daemon, struct effect *effect);
+performer perform_rejoin;
 
 #endif

@@ -176,8 +176,8 @@ static void add_item_begin(struct node *node, struct add_item *item)
 /* True if a host with one of these addresses exists or is being added. */
 static bool is_duplicate(const struct node *node, struct wire_address_list addresses)
 {
-    HOSTS_EACH(pos, following, &node->hosts) {
-        const struct wire_host *info = &HOST_OF(pos)->info;
+    HOSTS_EACH(host, &node->hosts) {
+        const struct wire_host *info = &host->info;
         const struct peer *peer = peer_find(node, info->epoch);
         if (!(peer && peer->is_indirect) && addresses_overlap(addresses, info->addresses))
             return true;

@@ -474,8 +474,7 @@ static void answer_calls(struct node *node, struct local_arrivals *arrivals,
             roll_told(&node->groups.rolls, group, call->name.seat);
         if (call->generation) {
             is_of_shm_barrier = call->is_passed = true;
-            list_remove(&call->link);
-            list_push_back(&arrivals->passed, &call->link);
+            list_move_back(&arrivals->passed, &call->link);
         } else {
             answer_call(node, call, group, call->status);
             call_destroy(call);

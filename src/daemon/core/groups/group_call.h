@@ -20,14 +20,11 @@
 #ifndef CORE_GROUPS_GROUP_CALL_H
 #define CORE_GROUPS_GROUP_CALL_H
 
+#include "core/state/handlers.h"
 #include "core/tables/pending_barrier.h"
 #include "core/groups/view_barrier.h"
 #include "core/groups/view_end.h"
 #include "core/state/timer.h"
-
-struct node;
-struct conn;
-struct event;
 
 #define GROUP_BATCH_NS UINT64_C(50000000) /* longest wait for the other local members */
 
@@ -47,15 +44,15 @@ void group_calls_init(struct group_calls *calls);
 void group_calls_fini(struct node *node);
 
 /* TM_BARRIER. */
-void barrier_request(struct node *node, struct conn *conn, const struct message *message);
+task_handler barrier_request;
 /* TM_VIEW. */
-void view_request(struct node *node, struct conn *conn, const struct message *message);
+task_handler view_request;
 /* TM_ALL_HERE: makes a call for each participant of the shared-memory barrier. */
-void all_here_request(struct node *node, struct conn *conn, const struct message *message);
+task_handler all_here_request;
 /* EVENT_SHM_BARRIER_CLOSED. */
-void group_calls_take_back(struct node *node, const struct event *event);
+event_handler group_calls_take_back;
 /* DM_BARRIER. */
-void barrier_message(struct node *node, uint64_t peer, const struct message *message);
+peer_handler barrier_message;
 
 /* The group on which the local task |tid| waits, or NULL. Sets |*kind|. */
 const struct group *group_call_of(const struct node *node, uint32_t tid,
@@ -79,6 +76,6 @@ bool group_calls_run(struct node *node);
 void pending_barriers_run(struct node *node);
 /* Drops all pending barriers when this daemon stops being the master. */
 void pending_barriers_master_ended(struct node *node);
-void group_calls_timer(struct node *node, struct timer *timer);
+timer_handler group_calls_timer;
 
 #endif

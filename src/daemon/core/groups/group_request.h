@@ -10,17 +10,17 @@
 #include "core/state/wait.h"
 
 /* TM_JOINGROUP, TM_JOIN_VIEWING, TM_LVGROUP, TM_GROUP. */
-void joingroup_request(struct node *node, struct conn *conn, const struct message *message);
-void join_viewing_request(struct node *node, struct conn *conn, const struct message *message);
-void lvgroup_request(struct node *node, struct conn *conn, const struct message *message);
-void group_request(struct node *node, struct conn *conn, const struct message *message);
+task_handler joingroup_request;
+task_handler join_viewing_request;
+task_handler lvgroup_request;
+task_handler group_request;
 /* TM_GIVER_LEAVES, TM_ROLL, TM_ROLL_SETTLED: core/tables/roll.h. */
-void giver_leaves_request(struct node *node, struct conn *conn, const struct message *message);
-void roll_request(struct node *node, struct conn *conn, const struct message *message);
-void roll_settled_request(struct node *node, struct conn *conn, const struct message *message);
+task_handler giver_leaves_request;
+task_handler roll_request;
+task_handler roll_settled_request;
 /* DM_GROUPS, DM_GROUPLIST. */
-void groups_question(struct node *node, uint64_t peer, const struct message *message);
-void groups_answer(struct node *node, uint64_t peer, const struct message *message);
+peer_handler groups_question;
+peer_handler groups_answer;
 
 /* Fills |info|, which points into |group| and |arena|. Returns 0, or -1 without memory. */
 int group_describe(const struct node *node, const struct group *group, struct arena *arena,
@@ -30,6 +30,6 @@ int group_describe(const struct node *node, const struct group *group, struct ar
 int group_apply(struct node *node, struct command_origin *origin, const struct message *command);
 
 /* For wait_rules in core/node.c. */
-void groups_finish(struct node *node, struct wait *wait);
+finish_handler groups_finish;
 
 #endif

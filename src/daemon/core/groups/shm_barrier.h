@@ -16,11 +16,8 @@
 #ifndef CORE_GROUPS_SHM_BARRIER_H
 #define CORE_GROUPS_SHM_BARRIER_H
 
+#include "core/state/handlers.h"
 #include "core/tables/group.h"
-
-struct node;
-struct conn;
-struct event;
 
 struct shm_barrier_record {
     struct list link;    /* in node->shm_barriers */
@@ -47,7 +44,7 @@ void shm_barrier_offer(struct node *node, const struct group *group, shm_barrier
 void shm_barrier_invite(struct node *node, const struct group *group,
                         const struct shm_barrier_record *shm_barrier);
 /* TM_ROUNDS_READY. */
-void rounds_ready_request(struct node *node, struct conn *conn, const struct message *message);
+task_handler rounds_ready_request;
 
 /* The barriers of the members since a handover. */
 struct shm_barrier_outcome {

@@ -284,7 +284,7 @@ void view_barriers_review(struct node *node)
 void view_barriers_again(struct node *node)
 {
     const struct map *by_group = &barriers_of(node)->by_group;
-    for (size_t i = 0; i < by_group->count; i++)
-        ((struct view_barrier *)by_group->entries[i].value)->is_reported = false;
+    MAP_EACH(struct view_barrier, barrier, by_group)
+        barrier->is_reported = false;
     view_barriers_review(node);
 }

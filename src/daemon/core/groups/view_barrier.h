@@ -14,6 +14,7 @@
 #ifndef CORE_GROUPS_VIEW_BARRIER_H
 #define CORE_GROUPS_VIEW_BARRIER_H
 
+#include "core/state/handlers.h"
 #include "core/tables/group.h"
 #include "core/state/timer.h"
 
@@ -43,7 +44,7 @@ void view_barriers_review(struct node *node);
 /* Call when the master changes or the link to it returns. */
 void view_barriers_again(struct node *node);
 /* DM_ROUND. */
-void round_message(struct node *node, uint64_t peer, const struct message *message);
-void view_barriers_timer(struct node *node, struct timer *timer);
+peer_handler round_message;
+timer_handler view_barriers_timer;
 
 #endif

@@ -11,9 +11,8 @@
 #ifndef CORE_GROUPS_VIEW_END_H
 #define CORE_GROUPS_VIEW_END_H
 
+#include "core/state/handlers.h"
 #include "core/tables/group.h"
-
-struct node;
 
 /* A part of struct group_calls, initially zero. */
 struct view_ends {
@@ -22,7 +21,7 @@ struct view_ends {
 };
 
 /* DM_STOPPED. */
-void stopped_message(struct node *node, uint64_t peer, const struct message *message);
+peer_handler stopped_message;
 /* Proposes to close and to end views. Returns false if it must be called again in the next step. */
 bool view_ends_run(struct node *node);
 /* Call when this daemon stops being the master. */

@@ -58,8 +58,8 @@ static int sync_members(struct node *node)
     uint64_t *members = arena_calloc(&node->scratch, node->hosts.count, sizeof(*members));
     if (!members)
         return -1;
-    HOSTS_EACH(pos, following, &node->hosts)
-        members[count++] = HOST_OF(pos)->info.epoch;
+    HOSTS_EACH(host, &node->hosts)
+        members[count++] = host->info.epoch;
     return detect_set_members(node->detect, members, count, node->now_ns);
 }
 

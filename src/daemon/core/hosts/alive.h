@@ -6,13 +6,11 @@
 #ifndef CORE_HOSTS_ALIVE_H
 #define CORE_HOSTS_ALIVE_H
 
+#include "core/state/handlers.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-
-struct node;
-struct event;
-struct message;
 
 enum { DEATH_NOTICES_MAX = 12 };
 
@@ -48,7 +46,7 @@ void alive_dead(struct node *node, uint64_t epoch, const char *why);
 uint64_t alive_deadline(const struct node *node);
 
 /* EVENT_PEER_NOTE, EVENT_PEER_DEATH_NOTICE. */
-void alive_note(struct node *node, const struct event *event);
-void alive_death_notice(struct node *node, const struct event *event);
+event_handler alive_note;
+event_handler alive_death_notice;
 
 #endif

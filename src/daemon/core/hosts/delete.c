@@ -14,9 +14,9 @@ void delhosts_request(struct node *node, struct conn *conn, const struct message
 {
     const struct wire_tm_delhosts *request = &message->tm_delhosts;
     struct command_ask ask = {.conn = conn, .wait = request->wait, .lane = COMMAND_LONG};
-    struct message passed = {.type = DM_DELHOSTS};
-    passed.dm_delhosts =
-        (struct wire_dm_delhosts){.requester = conn->task->tid, .hosts = request->hosts};
+    struct message passed = {
+        .type = DM_DELHOSTS,
+        .dm_delhosts = {.requester = conn->task->tid, .hosts = request->hosts}};
     if (request->hosts.count < 1 || request->hosts.count > HOST_NUMBER_MAX)
         refuse(node, conn, request->wait, STATUS_BAD_PARAM);
     else if (command_ask(node, &ask, &passed) < 0)

@@ -8,7 +8,7 @@
 #include "core/state/state.h"
 
 /* TM_DELHOSTS. */
-void delhosts_request(struct node *node, struct conn *conn, const struct message *message);
+task_handler delhosts_request;
 /* DM_DELHOSTS, at the master. */
 void delhosts_work(struct node *node, const struct command_id *id, const struct message *request);
 

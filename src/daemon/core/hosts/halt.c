@@ -19,16 +19,13 @@ void node_stop(struct node *node, int32_t status)
 
 static void signal_children(struct node *node, int32_t number)
 {
-    for (size_t i = 0; i < node->children.count; i++) {
-        const struct child *child = node->children.entries[i].value;
+    MAP_EACH(const struct child, child, &node->children)
         node_signal(node, child->pid, number);
-    }
 }
 
 static void signal_tasks(struct node *node)
 {
-    TASKS_EACH(pos, following, &node->tasks) {
-        const struct task *task = TASK_OF(pos);
+    TASKS_EACH(task, &node->tasks) {
         if (!task->child || task->child->pid != task->pid)
             node_signal(node, task->pid, SIGNAL_TERM);
     }
@@ -62,8 +59,7 @@ static bool is_awaited(const struct peer *peer)
 
 static void order_all(struct node *node)
 {
-    for (size_t i = 0; i < node->peers.count; i++) {
-        const struct peer *peer = node->peers.entries[i].value;
+    MAP_EACH(const struct peer, peer, &node->peers) {
         if (is_awaited(peer))
             halt_send_order(node, peer->epoch);
     }
@@ -71,8 +67,8 @@ static void order_all(struct node *node)
 
 static bool none_is_awaited(const struct node *node)
 {
-    for (size_t i = 0; i < node->peers.count; i++) {
-        if (is_awaited(node->peers.entries[i].value))
+    MAP_EACH(const struct peer, peer, &node->peers) {
+        if (is_awaited(peer))
             return false;
     }
     return true;
@@ -147,8 +143,7 @@ static bool tasks_are_done(const struct node *node)
 /* The sweep cannot find a child that is still starting, or that runs on another machine. */
 static bool sweep_would_miss(const struct node *node)
 {
-    for (size_t i = 0; i < node->children.count; i++) {
-        const struct child *child = node->children.entries[i].value;
+    MAP_EACH(const struct child, child, &node->children) {
         if (!child->is_running || child->is_far)
             return true;
     }
@@ -237,8 +232,7 @@ static void announce_order(struct node *node, uint64_t orderer)
     if (node->state != NODE_RUNNING || !log_is_voter(node->log, node->config.epoch) ||
         !level_has(node->level, RULE_HALT_ANNOUNCED))
         return;
-    for (size_t i = 0; i < node->peers.count; i++) {
-        const struct peer *peer = node->peers.entries[i].value;
+    MAP_EACH(const struct peer, peer, &node->peers) {
         if (peer->epoch != orderer && peer->was_up && !peer->is_down && !peer->is_silent &&
             host_by_epoch(&node->hosts, peer->epoch))
             node_send(node, peer->epoch, &halt);

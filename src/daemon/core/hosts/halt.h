@@ -15,14 +15,10 @@
 #ifndef CORE_HOSTS_HALT_H
 #define CORE_HOSTS_HALT_H
 
+#include "core/state/handlers.h"
+
 #include <stdbool.h>
 #include <stdint.h>
-
-struct node;
-struct conn;
-struct event;
-struct message;
-struct timer;
 
 enum halt_kind {
     HALT_ORDERED, /* on another host's order, or after removal */
@@ -57,16 +53,16 @@ void halt_send_leave(struct node *node, uint64_t peer);
 bool halt_is_for_all(const struct node *node);
 /* Stops the node once tasks and peers are done. Call at the end of every step. */
 void halt_check(struct node *node);
-void halt_timer(struct node *node, struct timer *timer);
+timer_handler halt_timer;
 /* Emits EFFECT_STOP without waiting for anything. */
 void node_stop(struct node *node, int32_t status);
 
 /* TM_HALT, DM_HALT, EVENT_STOP, EVENT_JOB_ENDING, EVENT_JOB_ENDED, EVENT_SWEPT. */
-void halt_request(struct node *node, struct conn *conn, const struct message *message);
-void halt_message(struct node *node, uint64_t peer, const struct message *message);
-void halt_signal(struct node *node, const struct event *event);
-void halt_job_ending(struct node *node, const struct event *event);
-void halt_job_ended(struct node *node, const struct event *event);
-void halt_swept(struct node *node, const struct event *event);
+task_handler halt_request;
+peer_handler halt_message;
+event_handler halt_signal;
+event_handler halt_job_ending;
+event_handler halt_job_ended;
+event_handler halt_swept;
 
 #endif

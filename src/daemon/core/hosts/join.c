@@ -167,9 +167,8 @@ void join_peer_down(struct node *node, uint64_t peer)
 
 static void refuse_welcome(struct node *node, uint64_t peer, int32_t status, const char *why)
 {
-    struct message ready = {.type = DM_READY};
-    ready.dm_ready = (struct wire_dm_ready){
-        .version = node->level, .status = status, .error = why};
+    struct message ready = {.type = DM_READY,
+                            .dm_ready = {.version = node->level, .status = status, .error = why}};
     node_log(node, LOG_LEVEL_ERROR, "cannot join: %s", why);
     node_send(node, peer, &ready);
     node_stop(node, EXIT_STATUS_FAILED);
@@ -237,7 +236,7 @@ bool join_hold(struct node *node, uint64_t peer, struct slice bytes)
 
 static struct held_message *take_held(struct joining *joining)
 {
-    struct held_message *held = LIST_ENTRY(list_first(&joining->held), struct held_message, link);
+    struct held_message *held = LIST_FIRST_ENTRY(struct held_message, &joining->held, link);
     list_remove(&held->link);
     joining->held_bytes -= held->bytes.length;
     return held;

@@ -15,14 +15,11 @@
 
 #include "base/buf.h"
 #include "base/list.h"
+#include "core/state/handlers.h"
 #include "wire/msgs.h"
 
 #include <stdbool.h>
 #include <stdint.h>
-
-struct node;
-struct message;
-struct timer;
 
 /* A part of struct node. */
 struct joining {
@@ -40,9 +37,9 @@ void join_begin_founder(struct node *node);
 /* Makes the link to |master| come up from this side. */
 void join_call(struct node *node, uint64_t master);
 /* DM_WELCOME. */
-void join_welcome(struct node *node, uint64_t peer, const struct message *message);
+peer_handler join_welcome;
 /* DM_MEMBERS. */
-void join_members(struct node *node, uint64_t peer, const struct message *message);
+peer_handler join_members;
 /* Stores a message from a peer that learned of our join before we did. Returns false if this daemon
  * is not joining or does not expect |peer|. */
 bool join_hold(struct node *node, uint64_t peer, struct slice bytes);
@@ -54,6 +51,6 @@ void join_done(struct node *node, const struct wire_host *info);
 /* Handles a lost link during the join. */
 void join_peer_down(struct node *node, uint64_t peer);
 /* Repeats the call, DM_READY or DM_REJOIN, or gives up. */
-void join_timer(struct node *node, struct timer *timer);
+timer_handler join_timer;
 
 #endif

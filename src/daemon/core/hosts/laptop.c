@@ -17,8 +17,6 @@ struct held_add {
     struct slice request;
 };
 
-#define HELD_OF(pos) LIST_ENTRY(pos, struct held_add, link)
-
 static void held_destroy(struct laptop *laptop, struct held_add *held)
 {
     list_remove(&held->link);
@@ -35,8 +33,8 @@ void laptop_init(struct node *node)
 
 void laptop_fini(struct node *node)
 {
-    LIST_EACH(pos, following, &node->laptop.held)
-        held_destroy(&node->laptop, HELD_OF(pos));
+    LIST_EACH_ENTRY(struct held_add, add, &node->laptop.held, link)
+        held_destroy(&node->laptop, add);
     timer_stop(node, &node->laptop.timer);
 }
 
@@ -126,8 +124,7 @@ static void serve_held(struct node *node)
     struct laptop *laptop = &node->laptop;
     laptop->claimed_term = 0;
     timer_stop(node, &laptop->timer);
-    LIST_EACH(pos, following, &laptop->held) {
-        struct held_add *held = HELD_OF(pos);
+    LIST_EACH_ENTRY(struct held_add, held, &laptop->held, link) {
         struct conn *conn = conn_find(node, held->conn);
         struct message message;
         if (message_decode(held->request.data, held->request.length, &node->scratch, &message) < 0)

@@ -15,14 +15,11 @@
 #define CORE_HOSTS_LAPTOP_H
 
 #include "base/list.h"
+#include "core/state/handlers.h"
 #include "core/state/timer.h"
 
 #include <stddef.h>
 #include <stdint.h>
-
-struct node;
-struct conn;
-struct message;
 
 /* A part of struct node. */
 struct laptop {
@@ -48,14 +45,14 @@ void laptop_claim(struct node *node);
 /* Has laptop_run() repeat both messages, because the link to the master may have lost them. */
 void laptop_tell_again(struct node *node);
 /* TM_ADDHOSTS and TM_HOSTFILE: serves the request, or holds it back. */
-void laptop_add_request(struct node *node, struct conn *conn, const struct message *message);
-void laptop_timer(struct node *node, struct timer *timer);
+task_handler laptop_add_request;
+timer_handler laptop_timer;
 
 /* ---- at the master ---- */
 
 /* DM_MOBILE, DM_CLAIM. */
-void mobile_message(struct node *node, uint64_t peer, const struct message *message);
-void claim_message(struct node *node, uint64_t peer, const struct message *message);
+peer_handler mobile_message;
+peer_handler claim_message;
 /* The host that waits for this master's place, or 0. */
 uint64_t laptop_claimant(const struct node *node);
 /* Transfers leadership to that host as soon as it can. The master calls it in every step. */

@@ -10,8 +10,6 @@
 
 #include <string.h>
 
-#define LEAVE_OF(pos) LIST_ENTRY(pos, struct leave, link)
-
 static void leave_destroy(struct leave *leave)
 {
     list_remove(&leave->link);
@@ -49,8 +47,8 @@ static bool has_host(const struct leave *leave, uint64_t epoch)
 
 bool leave_includes(const struct node *node, uint64_t epoch)
 {
-    LIST_EACH(pos, following, &node->leaving.all) {
-        if (has_host(LEAVE_OF(pos), epoch))
+    LIST_EACH_ENTRY(struct leave, leave, &node->leaving.all, link) {
+        if (has_host(leave, epoch))
             return true;
     }
     return false;
@@ -58,8 +56,8 @@ bool leave_includes(const struct node *node, uint64_t epoch)
 
 bool leave_deletes(const struct node *node, uint64_t epoch)
 {
-    LIST_EACH(pos, following, &node->leaving.all) {
-        if (LEAVE_OF(pos)->reason == REMOVAL_DELETED && has_host(LEAVE_OF(pos), epoch))
+    LIST_EACH_ENTRY(struct leave, leave, &node->leaving.all, link) {
+        if (leave->reason == REMOVAL_DELETED && has_host(leave, epoch))
             return true;
     }
     return false;
@@ -86,8 +84,8 @@ static bool has_voter(const struct node *node, const struct leave *leave)
 
 static bool any_host_stays(const struct node *node)
 {
-    HOSTS_EACH(pos, following, &node->hosts) {
-        if (!leave_includes(node, HOST_OF(pos)->info.epoch))
+    HOSTS_EACH(host, &node->hosts) {
+        if (!leave_includes(node, host->info.epoch))
             return true;
     }
     return false;
@@ -229,10 +227,10 @@ void leave_run(struct node *node)
         transfer_leadership(node);
         return;
     }
-    LIST_EACH(pos, following, &node->leaving.all) {
+    LIST_EACH_ENTRY(struct leave, leave, &node->leaving.all, link) {
         if (is_leaving)
-            refuse_own(node, LEAVE_OF(pos));
-        advance(node, LEAVE_OF(pos));
+            refuse_own(node, leave);
+        advance(node, leave);
     }
 }
 
@@ -256,8 +254,8 @@ void leave_init(struct node *node)
 
 void leave_fini(struct node *node)
 {
-    LIST_EACH(pos, following, &node->leaving.all)
-        leave_destroy(LEAVE_OF(pos));
+    LIST_EACH_ENTRY(struct leave, leave, &node->leaving.all, link)
+        leave_destroy(leave);
     timer_stop(node, &node->leaving.timer);
     node->leaving.transfer_target = 0;
 }
@@ -266,9 +264,8 @@ void leave_fini(struct node *node)
 
 static void send_goodbye(struct node *node, uint64_t master)
 {
-    struct message goodbye = {.type = DM_GOODBYE};
-    goodbye.dm_goodbye =
-        (struct wire_dm_goodbye){.reason = node->halting.status, .text = "leaving"};
+    struct message goodbye = {.type = DM_GOODBYE,
+                              .dm_goodbye = {.reason = node->halting.status, .text = "leaving"}};
     node->halting.told = master;
     node_send(node, master, &goodbye);
 }

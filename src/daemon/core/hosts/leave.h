@@ -14,8 +14,7 @@
 #define CORE_HOSTS_LEAVE_H
 
 #include "core/replicated/command.h"
-
-struct message;
+#include "core/state/handlers.h"
 
 /* One removal in progress at the master. */
 struct leave {
@@ -45,7 +44,7 @@ bool leave_transfer(struct node *node, uint64_t to);
 /* Advances all removals. The master calls it in every step. */
 void leave_run(struct node *node);
 /* Both forget the last leadership transfer, so that another can start. */
-void leave_timer(struct node *node, struct timer *timer);
+timer_handler leave_timer;
 void leave_master_began(struct node *node);
 void leave_init(struct node *node);
 /* Drops all removals, when this daemon stops being the master or ends. */

@@ -43,8 +43,7 @@ void losses_note(struct map *losses, const char *name, uint64_t now_ns)
 
 void losses_report(const struct map *losses, uint64_t now_ns, struct strbuf *report)
 {
-    for (size_t i = 0; i < losses->count; i++) {
-        const struct loss *loss = losses->entries[i].value;
+    MAP_EACH(const struct loss, loss, losses) {
         report_text(report, "host", loss->name);
         report_us(report, "ago", (now_ns - loss->at_ns) / 1000);
         report_end(report);

@@ -129,8 +129,7 @@ static bool remove_marked_for(struct node *node, int32_t reason)
     size_t count = 0;
     if (!numbers)
         return false;
-    for (size_t i = 0; i < node->peers.count; i++) {
-        const struct peer *peer = node->peers.entries[i].value;
+    MAP_EACH(const struct peer, peer, &node->peers) {
         const struct host *host = host_by_epoch(&node->hosts, peer->epoch);
         if (peer->is_marked_for_removal && host && peer->removal_term != node->master_term &&
             reason_of(node, peer->epoch) == reason)

@@ -59,8 +59,7 @@ static void sync_peer(struct node *node, const struct wire_host *info)
 
 void member_drop_welcomers(struct node *node)
 {
-    for (size_t i = node->peers.count; i-- > 0;) {
-        struct peer *peer = node->peers.entries[i].value;
+    MAP_EACH_BACKWARDS(struct peer, peer, &node->peers) {
         if (peer->role == PEER_WELCOMER && !host_by_epoch(&node->hosts, peer->epoch) &&
             timer_set(node, &peer->timer, node->now_ns + PARTING_NS) < 0)
             peer_remove(node, peer->epoch, true);
@@ -71,8 +70,7 @@ void member_sync_lost(struct node *node)
 {
     const struct lost *lost = &node->lost;
     bool is_voter = log_is_voter(node->log, node->config.epoch);
-    for (size_t i = node->peers.count; i-- > 0;) {
-        const struct peer *peer = node->peers.entries[i].value;
+    MAP_EACH_BACKWARDS(const struct peer, peer, &node->peers) {
         if (peer->role == PEER_LOST && (!is_voter || !lost_find(lost, peer->epoch)))
             peer_remove(node, peer->epoch, false);
     }
@@ -98,8 +96,8 @@ static const char *removal_words(int32_t reason)
 static void forget_host_counts(struct node *node, uint32_t number)
 {
     sender_forget_host(node->own, number);
-    TASKS_EACH(pos, following, &node->tasks)
-        sender_forget_host(TASK_OF(pos)->sender, number);
+    TASKS_EACH(task, &node->tasks)
+        sender_forget_host(task->sender, number);
 }
 
 /* Voters order a deleted host to halt and wait briefly for its goodbye. A host that may not know of
@@ -169,15 +167,15 @@ static void host_added(struct node *node, const struct wire_host *info)
  * may have to be told to them. */
 static void table_changed(struct node *node, const struct hosts_change *change)
 {
-    LIST_EACH(pos, following, &change->added)
-        sync_peer(node, &HOST_ADDED(pos)->info);
-    LIST_EACH(pos, following, &change->removed)
-        host_gone(node, HOST_OF(pos), change->reason);
-    LIST_EACH(pos, following, &change->added)
-        host_added(node, &HOST_ADDED(pos)->info);
+    LIST_EACH_ENTRY(struct host, host, &change->added, added)
+        sync_peer(node, &host->info);
+    LIST_EACH_ENTRY(struct host, host, &change->removed, link)
+        host_gone(node, host, change->reason);
+    LIST_EACH_ENTRY(struct host, host, &change->added, added)
+        host_added(node, &host->info);
     if (change->has_new_psk) {
-        HOSTS_EACH(pos, following, &node->hosts)
-            sync_peer(node, &HOST_OF(pos)->info);
+        HOSTS_EACH(host, &node->hosts)
+            sync_peer(node, &host->info);
     }
     unknown_host_release(node);
     if (change->added_count)

@@ -25,10 +25,10 @@ void member_run_log(struct node *node);
 void member_sync_lost(struct node *node);
 
 /* Events and messages. */
-void member_peer_up(struct node *node, const struct event *event);
-void member_peer_down(struct node *node, const struct event *event);
-void member_log_message(struct node *node, uint64_t peer, const struct message *message);
-void member_goodbye(struct node *node, uint64_t peer, const struct message *message);
-void member_peer_timer(struct node *node, struct timer *timer);
+event_handler member_peer_up;
+event_handler member_peer_down;
+peer_handler member_log_message;
+peer_handler member_goodbye;
+timer_handler member_peer_timer;
 
 #endif

@@ -45,17 +45,18 @@ static struct rejoin_host *rejoin_find(const struct node *node, uint64_t epoch)
 static void send_rejoin(struct node *node, uint64_t to)
 {
     const struct node_config *config = &node->config;
-    struct message message = {.type = DM_REJOIN};
-    message.dm_rejoin = (struct wire_dm_rejoin){
-        .version = node->level,
-        .old_epoch = node->rejoin->old_epoch,
-        .epoch = config->epoch,
-        .name = config->name,
-        .arch = config->arch,
-        .speed = config->speed,
-        .signature = config->signature,
-        .addresses = {.count = config->address_count, .items = config->addresses},
-    };
+    struct message message = {
+        .type = DM_REJOIN,
+        .dm_rejoin = {
+            .version = node->level,
+            .old_epoch = node->rejoin->old_epoch,
+            .epoch = config->epoch,
+            .name = config->name,
+            .arch = config->arch,
+            .speed = config->speed,
+            .signature = config->signature,
+            .addresses = {.count = config->address_count, .items = config->addresses},
+        }};
     negotiate_tell(node, to);
     node_send(node, to, &message);
 }
@@ -199,8 +200,8 @@ int rejoin_remember_hosts(struct node *node, const struct node *old)
     rejoin->hosts = arena_calloc(&node->keep, rejoin->capacity, sizeof(*rejoin->hosts));
     if (!rejoin->hosts)
         return -1;
-    HOSTS_EACH(pos, following, &old->hosts) {
-        const struct wire_host *info = &HOST_OF(pos)->info;
+    HOSTS_EACH(each, &old->hosts) {
+        const struct wire_host *info = &each->info;
         if (info->epoch == old->config.epoch)
             continue;
         struct rejoin_host *host = &rejoin->hosts[rejoin->count++];
@@ -216,8 +217,8 @@ int rejoin_remember_hosts(struct node *node, const struct node *old)
 
 static void answer_rejoin(struct node *node, uint64_t peer, int32_t status, const char *error)
 {
-    struct message message = {.type = DM_REJOINED};
-    message.dm_rejoined = (struct wire_dm_rejoined){.status = status, .error = error};
+    struct message message = {.type = DM_REJOINED,
+                              .dm_rejoined = {.status = status, .error = error}};
     node_send(node, peer, &message);
 }
 
@@ -232,10 +233,10 @@ static void name_master(struct node *node, uint64_t peer, const struct host *mas
     } else if (node->now_ns - asker->referred_ns >= REFERRAL_NS) {
         laptop_claim(node);
     }
-    struct message message = {.type = DM_REJOINED};
-    message.dm_rejoined = (struct wire_dm_rejoined){.master = master->info.epoch,
-                                                    .public_key = master->info.public_key,
-                                                    .addresses = master->info.addresses};
+    struct message message = {.type = DM_REJOINED,
+                              .dm_rejoined = {.master = master->info.epoch,
+                                              .public_key = master->info.public_key,
+                                              .addresses = master->info.addresses}};
     node_send(node, peer, &message);
 }
 

@@ -47,9 +47,9 @@ void rejoin_peer_down(struct node *node, uint64_t peer);
 /* The epoch by which the peers know this daemon now. */
 uint64_t rejoin_known_as(const struct node *node);
 /* DM_REJOINED. */
-void rejoined_message(struct node *node, uint64_t peer, const struct message *message);
+peer_handler rejoined_message;
 
 /* DM_REJOIN, at a host that stayed. */
-void rejoin_message(struct node *node, uint64_t peer, const struct message *message);
+peer_handler rejoin_message;
 
 #endif

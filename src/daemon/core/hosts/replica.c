@@ -45,8 +45,8 @@ static int apply_level(struct node *node, const struct wire_cmd_level *command)
 /* Drops the requests, mailbox entries and group members of removed hosts, and keeps their keys. */
 static void forget_removed(struct node *node, const struct hosts_change *change)
 {
-    LIST_EACH(pos, following, &change->removed) {
-        const struct wire_host *info = &HOST_OF(pos)->info;
+    LIST_EACH_ENTRY(struct host, host, &change->removed, link) {
+        const struct wire_host *info = &host->info;
         commands_host_removed(node, info->epoch);
         mboxes_host_gone(&node->mboxes, info->number, info->epoch);
         teams_host_gone(&node->teams, info);
@@ -58,8 +58,8 @@ static void forget_removed(struct node *node, const struct hosts_change *change)
             (change->reason == REMOVAL_DELETED && level_has(node->level, RULE_DELETED_KEYS)))
             lost_note(&node->lost, info->epoch, &info->public_key, change->reason);
     }
-    LIST_EACH(pos, following, &change->added)
-        lost_forget_key(&node->lost, &HOST_ADDED(pos)->info.public_key);
+    LIST_EACH_ENTRY(struct host, host, &change->added, added)
+        lost_forget_key(&node->lost, &host->info.public_key);
 }
 
 static void tasks_ended(struct node *node, const struct wire_cmd_tasks_ended *ended)
@@ -165,7 +165,7 @@ static int restore_hostfile(struct node *node, const struct wire_cmd_state *stat
 {
     if (node->hostfile_name)
         return 0; /* it never changes */
-    node->hostfile_name = arena_format(&node->keep, "%s", state->hostfile_name);
+    node->hostfile_name = arena_strdup(&node->keep, state->hostfile_name);
     node->hostfile_text = slice_copy(state->hostfile_text.data, state->hostfile_text.length);
     if (!node->hostfile_name || (state->hostfile_text.length && !node->hostfile_text.buf))
         return -1;

@@ -29,8 +29,7 @@ static void accept_bare_link(struct node *node, uint64_t peer, bool accept)
 
 static void accept_bare_links(struct node *node, bool accept)
 {
-    for (size_t i = 0; i < node->peers.count; i++) {
-        const struct peer *peer = node->peers.entries[i].value;
+    MAP_EACH(const struct peer, peer, &node->peers) {
         if (!accept || log_is_voter(node->log, peer->epoch))
             accept_bare_link(node, peer->epoch, accept);
     }
@@ -40,8 +39,8 @@ static void accept_bare_links(struct node *node, bool accept)
 
 static void tell_tasks(struct node *node)
 {
-    TASKS_EACH(pos, following, &node->tasks)
-        enrol_tell_suspension(node, TASK_OF(pos));
+    TASKS_EACH(task, &node->tasks)
+        enrol_tell_suspension(node, task);
 }
 
 static uint64_t is_not_dead(const void *context, uint64_t epoch)
@@ -74,8 +73,8 @@ static void probe_hosts(struct node *node)
     struct suspension *suspension = &node->suspension;
     const size_t end = suspension->probed + probes_count(node);
     size_t at = 0;
-    HOSTS_EACH(pos, following, &node->hosts) {
-        const uint64_t epoch = HOST_OF(pos)->info.epoch;
+    HOSTS_EACH(host, &node->hosts) {
+        const uint64_t epoch = host->info.epoch;
         const bool is_due = at >= suspension->probed && at < end;
         at++;
         if (!is_due || !peer_find(node, epoch))
@@ -193,8 +192,8 @@ void return_apply(struct node *node, const struct message *command)
 
 static bool is_last_host(const struct node *node)
 {
-    HOSTS_EACH(pos, following, &node->hosts) {
-        const uint64_t epoch = HOST_OF(pos)->info.epoch;
+    HOSTS_EACH(host, &node->hosts) {
+        const uint64_t epoch = host->info.epoch;
         if (epoch != node->config.epoch && is_not_dead(node, epoch))
             return false;
     }
@@ -204,13 +203,12 @@ static bool is_last_host(const struct node *node)
 /* Hosts that do not vote get few death notices, and would keep waiting for dead voters. */
 static void tell_dead_voters(struct node *node)
 {
-    for (size_t i = 0; i < node->peers.count; i++) {
-        const struct peer *peer = node->peers.entries[i].value;
+    MAP_EACH(const struct peer, peer, &node->peers) {
         const struct message dead = {.type = DM_DEAD, .dm_dead = {.about = peer->epoch}};
         if (!peer->is_dead || !log_is_voter(node->log, peer->epoch))
             continue;
-        HOSTS_EACH(pos, following, &node->hosts)
-            alive_send_note(node, HOST_OF(pos)->info.epoch, &dead);
+        HOSTS_EACH(host, &node->hosts)
+            alive_send_note(node, host->info.epoch, &dead);
     }
 }
 

@@ -31,10 +31,8 @@
 #define CORE_HOSTS_SUSPEND_H
 
 #include "core/replicated/command.h"
+#include "core/state/handlers.h"
 #include "core/state/timer.h"
-
-struct node;
-struct message;
 
 /* A part of struct node. */
 struct suspension {
@@ -54,14 +52,14 @@ void suspension_init(struct suspension *suspension);
 void suspend_begin(struct node *node);
 /* Proposes CMD_RETURN once a majority confirms this host. Call in every step. */
 void suspend_run(struct node *node);
-void suspend_timer(struct node *node, struct timer *timer);
+timer_handler suspend_timer;
 /* Checks whether a majority is still possible. Call when a host is certainly dead. */
 void suspend_host_dead(struct node *node);
 /* Records that this host was removed as failed. */
 void suspend_removed(struct node *node);
 
 /* DM_REMOVED. */
-void removed_message(struct node *node, uint64_t peer, const struct message *message);
+peer_handler removed_message;
 /* Replies to a removed host that still acts as a member. */
 void suspend_tell_removed(struct node *node, uint64_t peer);
 /* CMD_RETURN, at the master and where it is applied. */

@@ -240,8 +240,7 @@ void conns_queue_shrank(struct node *node)
     if (!node->has_waiting_conns || node->queued_bytes > node->config.queue_bytes_max / 4 * 3)
         return;
     node->has_waiting_conns = false;
-    for (size_t i = 0; i < node->conns.count; i++) {
-        struct conn *conn = node->conns.entries[i].value;
+    MAP_EACH(struct conn, conn, &node->conns) {
         conn->waits_for_queue = false;
         conn_update_pause(node, conn);
         pause_pair(node, conn, false);

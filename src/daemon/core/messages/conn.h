@@ -11,10 +11,10 @@
 
 #include "base/list.h"
 #include "base/map.h"
+#include "core/state/handlers.h"
 #include "core/tables/event.h"
 #include "core/tables/backlog.h"
 
-struct node;
 struct task;
 
 /* The flow credit of one frame, counted by reference among its receivers. */
@@ -119,7 +119,7 @@ void conn_update_pause(struct node *node, struct conn *conn);
 void conn_destroy(struct node *node, struct conn *conn);
 
 /* Events. */
-void conn_opened(struct node *node, const struct event *event);
-void conn_taken(struct node *node, const struct event *event);
+event_handler conn_opened;
+event_handler conn_taken;
 
 #endif

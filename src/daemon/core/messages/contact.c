@@ -117,8 +117,7 @@ void forgot_request(struct node *node, struct conn *conn, const struct message *
 
 void contacts_host_gone(struct node *node, uint32_t number)
 {
-    TASKS_EACH(pos, following, &node->tasks) {
-        struct task *task = TASK_OF(pos);
+    TASKS_EACH(task, &node->tasks) {
         task->recent_contact = 0;
         for (size_t i = task->contacts.count; i-- > 0;) {
             const uint32_t tid = (uint32_t)task->contacts.entries[i].key;
@@ -151,8 +150,8 @@ static void release_void(struct node *node, struct task *task, uint32_t number)
 
 void contacts_host_added(struct node *node, uint32_t number)
 {
-    TASKS_EACH(pos, following, &node->tasks) {
-        if (has_contacts(TASK_OF(pos)))
-            release_void(node, TASK_OF(pos), number);
+    TASKS_EACH(task, &node->tasks) {
+        if (has_contacts(task))
+            release_void(node, task, number);
     }
 }

@@ -34,6 +34,6 @@ void contacts_host_added(struct node *node, uint32_t number);
 void contact_is_void(struct node *node, uint32_t task_tid, uint32_t tid);
 
 /* TM_FORGOT. */
-void forgot_request(struct node *node, struct conn *conn, const struct message *message);
+task_handler forgot_request;
 
 #endif

@@ -5,12 +5,9 @@
 #define CORE_MESSAGES_CONTEXT_H
 
 #include "base/map.h"
+#include "core/state/handlers.h"
 
 #include <stdint.h>
-
-struct conn;
-struct message;
-struct node;
 
 /* A part of struct node, initially zero. */
 struct contexts {
@@ -25,6 +22,6 @@ int32_t context_free(struct contexts *contexts, uint32_t context, uint32_t tid);
 void contexts_task_ended(struct contexts *contexts, uint32_t tid);
 
 /* TM_CONTEXT. */
-void context_request(struct node *node, struct conn *conn, const struct message *message);
+task_handler context_request;
 
 #endif

@@ -87,7 +87,7 @@ void flows_forget_peer(struct node *node, uint64_t peer);
 void flows_fini(struct node *node);
 
 /* Events. */
-void flow_acked(struct node *node, const struct event *event);
-void flow_reset(struct node *node, const struct event *event);
+event_handler flow_acked;
+event_handler flow_reset;
 
 #endif

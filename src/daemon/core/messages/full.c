@@ -26,13 +26,10 @@ static uint64_t bytes_for(const struct task *task)
 static struct laggard find_worst(const struct node *node)
 {
     struct laggard worst = {.bytes = node->unknown_host_bytes};
-    TASKS_EACH(pos, following, &node->tasks) {
-        consider(&worst, TASK_OF(pos)->tid, bytes_for(TASK_OF(pos)));
-    }
-    for (size_t i = 0; i < node->flows.count; i++) {
-        const struct flow *flow = node->flows.entries[i].value;
+    TASKS_EACH(task, &node->tasks)
+        consider(&worst, task->tid, bytes_for(task));
+    MAP_EACH(const struct flow, flow, &node->flows)
         consider(&worst, flow->destination, flow->unacked[FLOW_READ] + flow->unacked[FLOW_SMALL]);
-    }
     return worst;
 }
 

@@ -128,8 +128,7 @@ static void handle_fragment(struct node *node, struct mcast *mcast, const struct
 
 static struct mcast *find_own(const struct sender *sender, uint64_t number)
 {
-    LIST_EACH(pos, following, &sender->mcasts) {
-        struct mcast *mcast = LIST_ENTRY(pos, struct mcast, link);
+    LIST_EACH_ENTRY(struct mcast, mcast, &sender->mcasts, link) {
         if (mcast->number == number)
             return mcast;
     }
@@ -198,8 +197,7 @@ bool mcast_from_task(struct node *node, struct task *task, const struct frame *f
 
 void mcasts_abort(struct node *node, struct sender *sender)
 {
-    LIST_EACH(pos, following, &sender->mcasts) {
-        struct mcast *mcast = LIST_ENTRY(pos, struct mcast, link);
+    LIST_EACH_ENTRY(struct mcast, mcast, &sender->mcasts, link) {
         struct frame frame = {.kind = FRAME_ABORT, .source = sender->tid};
         handle_fragment(node, mcast, &frame, (struct slice){0}, NULL);
         sender->open_count--;
@@ -210,8 +208,7 @@ void mcasts_abort(struct node *node, struct sender *sender)
 
 void mcasts_drop(struct sender *sender)
 {
-    LIST_EACH(pos, following, &sender->mcasts) {
-        struct mcast *mcast = LIST_ENTRY(pos, struct mcast, link);
+    LIST_EACH_ENTRY(struct mcast, mcast, &sender->mcasts, link) {
         list_remove(&mcast->link);
         if (!mcast->is_tree) /* trees: mcasts_fini() */
             mcast_destroy(NULL, mcast);
@@ -311,10 +308,10 @@ void mcast_from_peer(struct node *node, uint64_t peer, const struct frame *frame
 
 void mcasts_fini(struct node *node)
 {
-    for (size_t i = node->mcasts_in.count; i-- > 0;)
-        mcast_destroy(node, node->mcasts_in.entries[i].value);
+    MAP_EACH_BACKWARDS(struct mcast, mcast, &node->mcasts_in)
+        mcast_destroy(node, mcast);
     map_fini(&node->mcasts_in);
-    for (size_t i = node->mcasts_out.count; i-- > 0;)
-        mcast_destroy(node, node->mcasts_out.entries[i].value);
+    MAP_EACH_BACKWARDS(struct mcast, mcast, &node->mcasts_out)
+        mcast_destroy(node, mcast);
     map_fini(&node->mcasts_out);
 }

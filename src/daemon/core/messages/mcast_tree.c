@@ -33,8 +33,7 @@ static int find_hosts(struct node *node, struct mcast *mcast)
             continue;
         status = map_put(&seen, host->info.epoch, mcast);
         if (status == 0)
-            status = mem_grow((void **)&mcast->hosts, &capacity, mcast->host_count + 1,
-                              sizeof(*mcast->hosts));
+            status = MEM_GROW(&mcast->hosts, &capacity, mcast->host_count + 1);
         if (status == 0) {
             mcast->hosts[mcast->host_count] = (struct mcast_host){
                 .number = host->info.number, .epoch = host->info.epoch,
@@ -256,8 +255,8 @@ void mcast_keep(struct node *node, struct mcast *mcast, const struct frame *fram
         credit_drop(node, credit);
         return;
     }
-    if (mem_grow_queue((void **)&mcast->kept, &mcast->kept_capacity, &mcast->kept_first,
-                       &mcast->kept_count, sizeof(*mcast->kept)) < 0) {
+    if (MEM_GROW_QUEUE(&mcast->kept, &mcast->kept_capacity, &mcast->kept_first,
+                       &mcast->kept_count) < 0) {
         credit_drop(node, credit);
         node_fatal(node, "no memory for a multicast");
         return;
@@ -461,13 +460,11 @@ static bool is_stuck(const struct node *node, const struct mcast *mcast)
 
 void mcast_timer(struct node *node, struct timer *timer)
 {
-    for (size_t i = node->mcasts_out.count; i-- > 0;) {
-        struct mcast *mcast = node->mcasts_out.entries[i].value;
+    MAP_EACH_BACKWARDS(struct mcast, mcast, &node->mcasts_out) {
         stalls_find(node, mcast);
         mcast_settle(node, mcast);
     }
-    for (size_t i = node->mcasts_in.count; i-- > 0;) {
-        struct mcast *mcast = node->mcasts_in.entries[i].value;
+    MAP_EACH_BACKWARDS(struct mcast, mcast, &node->mcasts_in) {
         if (!mcast->is_tree)
             continue;
         if (is_stuck(node, mcast))
@@ -544,10 +541,9 @@ static void incoming_forget_peer(struct node *node, struct mcast *mcast, uint64_
 
 void mcasts_forget_peer(struct node *node, uint64_t peer)
 {
-    for (size_t i = node->mcasts_in.count; i-- > 0;)
-        incoming_forget_peer(node, node->mcasts_in.entries[i].value, peer);
-    for (size_t i = node->mcasts_out.count; i-- > 0;) {
-        struct mcast *mcast = node->mcasts_out.entries[i].value;
+    MAP_EACH_BACKWARDS(struct mcast, mcast, &node->mcasts_in)
+        incoming_forget_peer(node, mcast, peer);
+    MAP_EACH_BACKWARDS(struct mcast, mcast, &node->mcasts_out) {
         struct mcast_host *host = awaited_find(mcast, peer);
         if (host) {
             take_over(node, mcast, (size_t)(host - mcast->hosts));

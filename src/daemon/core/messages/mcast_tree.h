@@ -47,8 +47,8 @@ void mcast_refuse(struct node *node, uint64_t peer, const struct frame *frame);
 void mcast_destroy(struct node *node, struct mcast *mcast);
 
 /* DM_MCAST */
-void mcast_message(struct node *node, uint64_t peer, const struct message *message);
-void mcast_timer(struct node *node, struct timer *timer);
+peer_handler mcast_message;
+timer_handler mcast_timer;
 /* Drops the unfinished multicasts of the tasks of |peer|, and reroutes those that it forwarded. */
 void mcasts_forget_peer(struct node *node, uint64_t peer);
 

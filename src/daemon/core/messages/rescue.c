@@ -88,8 +88,7 @@ static void begin_logging(struct node *node, struct rescue *rescue)
 bool rescue_host_gone(struct node *node, uint32_t number)
 {
     bool is_any = false;
-    for (size_t i = 0; i < node->rescues.count; i++) {
-        struct rescue *rescue = node->rescues.entries[i].value;
+    MAP_EACH(struct rescue, rescue, &node->rescues) {
         if (!rescue->is_logged && tid_host_number(rescue->owner) == number) {
             begin_logging(node, rescue);
             is_any = true;

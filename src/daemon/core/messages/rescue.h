@@ -26,7 +26,7 @@ bool rescue_host_gone(struct node *node, uint32_t number);
 void rescue_output(struct node *node, uint64_t ticket, const uint8_t *bytes, size_t length);
 void rescue_exited(struct node *node, uint64_t ticket, const char *how);
 /* OWNER_TAG_DONE. */
-void rescue_done(struct node *node, struct service_msg *service_msg);
+service_handler rescue_done;
 void rescues_fini(struct node *node);
 
 #endif

@@ -123,13 +123,11 @@ void route_from_peer(struct node *node, const struct event *event)
         node_fatal(node, "no memory for a frame");
         return;
     }
-    bool is_ours = node_is_own_tid(node, frame->destination);
-    if (!is_ours || !may_send_for(node, event->peer, frame)) {
-        node->counters.peer_malformed++;
-        credit_drop(node, credit);
-    } else if (frame->destination & TID_DAEMON) {
+    const bool is_valid = node_is_own_tid(node, frame->destination) &&
+                          may_send_for(node, event->peer, frame);
+    if (is_valid && (frame->destination & TID_DAEMON)) {
         mcast_from_peer(node, event->peer, frame, credit);
-    } else if (frame->kind == FRAME_DATA || frame->kind == FRAME_ABORT) {
+    } else if (is_valid && (frame->kind == FRAME_DATA || frame->kind == FRAME_ABORT)) {
         route_deliver(node, frame, credit);
     } else {
         node->counters.peer_malformed++;
@@ -154,8 +152,8 @@ void route_host_gone(struct node *node, uint32_t number)
 {
     struct frame frame = {.kind = FRAME_ABORT, .source = tid_of_host(number)};
     contacts_host_gone(node, number);
-    TASKS_EACH(pos, following, &node->tasks) {
-        frame.destination = TASK_OF(pos)->tid;
+    TASKS_EACH(task, &node->tasks) {
+        frame.destination = task->tid;
         route_deliver(node, &frame, NULL);
     }
 }
@@ -168,8 +166,7 @@ static size_t send_own_frame(struct node *node, struct frame *frame,
 {
     const size_t room = FRAME_BODY_BYTES_MAX - (head ? MESSAGE_HEAD_BYTES : 0);
     const size_t length = MIN_OF(left, room);
-    struct wr wr;
-    wr_init(&wr);
+    struct wr wr = {0};
     if (head)
         message_head_write(&wr, head);
     wr_bytes(&wr, bytes, length);
@@ -233,8 +230,7 @@ void route_notice(struct node *node, uint32_t tid, uint32_t source, uint64_t aft
         contact_note(node, task, source);
     if (!host_by_tid(&node->hosts, source))
         contact_is_void(node, tid, source);
-    struct wr wr;
-    wr_init(&wr);
+    struct wr wr = {0};
     wr_u32(&wr, source);
     wr_u64(&wr, after);
     message_head_write(&wr, &head);

@@ -40,8 +40,6 @@ struct open_service_msg {
     struct wr bytes; /* message head and body */
 };
 
-#define OPEN_SERVICE_MSG_OF(pos) LIST_ENTRY(pos, struct open_service_msg, link)
-
 static void open_destroy(struct open_service_msg *open)
 {
     list_remove(&open->link);
@@ -51,15 +49,13 @@ static void open_destroy(struct open_service_msg *open)
 
 void service_msgs_drop(struct task *task)
 {
-    LIST_EACH(pos, following, &task->service_msgs)
-        open_destroy(OPEN_SERVICE_MSG_OF(pos));
+    LIST_EACH_ENTRY(struct open_service_msg, msg, &task->service_msgs, link)
+        open_destroy(msg);
 }
 
 static struct open_service_msg *open_begin(struct task *task, const struct frame *frame)
 {
-    size_t count = 0;
-    LIST_EACH(pos, following, &task->service_msgs)
-        count++;
+    const size_t count = list_length(&task->service_msgs);
     struct open_service_msg *open = count < SERVICE_MSGS_OPEN_MAX ? mem_calloc(1, sizeof(*open))
                                                                   : NULL;
     if (!open)
@@ -72,8 +68,7 @@ static struct open_service_msg *open_begin(struct task *task, const struct frame
 
 static struct open_service_msg *open_find(const struct task *task, const struct frame *frame)
 {
-    LIST_EACH(pos, following, &task->service_msgs) {
-        struct open_service_msg *open = OPEN_SERVICE_MSG_OF(pos);
+    LIST_EACH_ENTRY(struct open_service_msg, open, &task->service_msgs, link) {
         if (open->destination == frame->destination && open->sequence == frame->sequence)
             return open;
     }
@@ -97,12 +92,11 @@ static void deliver_message(struct node *node, uint32_t source, const struct ope
     if (number == 0 || number == node->config.number) {
         dispatch_message(node, &service_msg);
     } else if (host) {
-        struct message message = {.type = DM_SERVICE_MSG};
-        message.dm_service_msg = (struct wire_dm_service_msg){
-            .source = source,
-            .tag = head.tag,
-            .wait_id = head.wait_id,
-            .body = {rd.at, rd_left(&rd)}};
+        struct message message = {.type = DM_SERVICE_MSG,
+                                  .dm_service_msg = {.source = source,
+                                                     .tag = head.tag,
+                                                     .wait_id = head.wait_id,
+                                                     .body = {rd.at, rd_left(&rd)}}};
         node_send(node, host->info.epoch, &message);
     }
 }

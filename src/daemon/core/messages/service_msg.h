@@ -8,11 +8,11 @@
 
 #include "base/list.h"
 #include "core/replicated/service.h"
+#include "core/state/handlers.h"
 #include "wire/frame.h"
 #include "wire/packed.h"
 #include "wire/reserved.h"
 
-struct node;
 struct task;
 
 enum {
@@ -61,7 +61,7 @@ void service_msg_frame(struct node *node, struct task *task, const struct frame 
 /* Frees the unfinished messages of |task|. */
 void service_msgs_drop(struct task *task);
 /* DM_SERVICE_MSG. */
-void service_msg_message(struct node *node, uint64_t peer, const struct message *message);
+peer_handler service_msg_message;
 
 /* Sends |body| to the task |tid|, wherever it is, and frees it; context 0. */
 void service_msg_send(struct node *node, uint32_t tid, enum service_msg_tag tag, uint32_t wait_id,

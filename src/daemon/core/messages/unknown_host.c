@@ -48,9 +48,7 @@ static void ask_for_frames(struct node *node);
 static void drop_asked(struct node *node, struct command *command, struct message *answer)
 {
     uint32_t tid = node->unknown_host_logged;
-    LIST_EACH(pos, following, &node->unknown_host_frames)
-    {
-        struct held_frame *held = LIST_ENTRY(pos, struct held_frame, link);
+    LIST_EACH_ENTRY(struct held_frame, held, &node->unknown_host_frames, link) {
         if (!held->is_asked)
             break;
         if (!unknown_host_may_join(node, held->frame.destination))
@@ -80,10 +78,8 @@ static void ask_for_frames(struct node *node)
         unknown_host_ask(node, &ask, 0) < 0)
         return;
     node->unknown_host_is_asked = true;
-    LIST_EACH(pos, following, &node->unknown_host_frames)
-    {
-        LIST_ENTRY(pos, struct held_frame, link)->is_asked = true;
-    }
+    LIST_EACH_ENTRY(struct held_frame, held, &node->unknown_host_frames, link)
+        held->is_asked = true;
 }
 
 bool unknown_host_hold(struct node *node, const struct frame *frame)
@@ -105,9 +101,7 @@ bool unknown_host_hold(struct node *node, const struct frame *frame)
 
 void unknown_host_release(struct node *node)
 {
-    LIST_EACH(pos, following, &node->unknown_host_frames)
-    {
-        struct held_frame *held = LIST_ENTRY(pos, struct held_frame, link);
+    LIST_EACH_ENTRY(struct held_frame, held, &node->unknown_host_frames, link) {
         if (unknown_host_may_join(node, held->frame.destination))
             continue;
         held_unlink(node, held);
@@ -119,9 +113,7 @@ void unknown_host_release(struct node *node)
 
 void unknown_host_fini(struct node *node)
 {
-    LIST_EACH(pos, following, &node->unknown_host_frames)
-    {
-        struct held_frame *held = LIST_ENTRY(pos, struct held_frame, link);
+    LIST_EACH_ENTRY(struct held_frame, held, &node->unknown_host_frames, link) {
         held_unlink(node, held);
         held_destroy(held);
     }

@@ -25,11 +25,11 @@ void all_applied_answer(struct node *node, struct command *command, struct messa
 /* Replies to the queries that are satisfied. The master calls it in every step. */
 void all_applied_run(struct node *node);
 /* DM_ALL_APPLIED. */
-void all_applied_message(struct node *node, uint64_t peer, const struct message *message);
+peer_handler all_applied_message;
 /* Repeats all queries. Call when the master changes or the link to it returns. */
 void all_applied_resend(struct node *node);
 /* DM_ASK_ALL_APPLIED. */
-void all_applied_question(struct node *node, uint64_t peer, const struct message *message);
+peer_handler all_applied_question;
 /* Record the last removal: a new master assumes the last applied entry, then notes its own. */
 void all_applied_master_began(struct node *node);
 void all_applied_note_removal(struct node *node, uint64_t index);
@@ -37,6 +37,6 @@ void all_applied_init(struct node *node);
 void all_applied_fini(struct node *node);
 
 /* For wait_rules in core/node.c. */
-void all_applied_finish(struct node *node, struct wait *wait);
+finish_handler all_applied_finish;
 
 #endif

@@ -120,8 +120,7 @@ static void open_command(struct commands *commands, struct command *command)
     enum command_lane lane = command->id.lane;
     command->id.number = ++commands->last_number[lane];
     commands->open_bytes[lane] += command->body.length;
-    list_remove(&command->link);
-    list_push_back(&commands->open, &command->link);
+    list_move_back(&commands->open, &command->link);
 }
 
 static void open_queued(struct commands *commands, enum command_lane lane)

@@ -16,11 +16,9 @@
 #define CORE_REPLICATED_COMMAND_H
 
 #include "base/buf.h"
+#include "core/state/handlers.h"
 #include "core/tables/applied.h"
 #include "core/state/timer.h"
-
-struct node;
-struct conn;
 
 /* Limit for the requests kept by one daemon; beyond it tasks get PvmNoMem. */
 #define COMMANDS_BYTES_MAX (UINT64_C(64) << 20)
@@ -95,12 +93,12 @@ void commands_resend(struct node *node);
  * without an answer. */
 void commands_forget_conn(struct node *node, const struct conn *conn);
 /* DM_PROPOSE_AGAIN: the master had no room. */
-void propose_again_message(struct node *node, uint64_t peer, const struct message *message);
+peer_handler propose_again_message;
 
 /* ---- at the master ---- */
 
 /* DM_PROPOSE. */
-void propose_message(struct node *node, uint64_t peer, const struct message *message);
+peer_handler propose_message;
 /* Appends a command of the master itself. Returns its index, or 0 without memory or leadership. */
 uint64_t command_propose(struct node *node, const struct message *command);
 /* Appends the CMD_REQUEST for |id|. |command| is NULL for a refusal. |answer| is a TM_ message with

@@ -146,8 +146,8 @@ static void make_guest(struct node *node, struct task *task)
 
 static void make_all_guests(struct node *node)
 {
-    TASKS_EACH(pos, following, &node->tasks)
-        make_guest(node, TASK_OF(pos));
+    TASKS_EACH(task, &node->tasks)
+        make_guest(node, task);
 }
 
 void holders_task_enrolled(struct node *node, struct task *task)
@@ -197,8 +197,7 @@ static void note_user(struct node *node, uint32_t tid)
 static void dismiss_former_guests(struct node *node)
 {
     node->holders.has_former_guests = false;
-    TASKS_EACH(pos, following, &node->tasks) {
-        struct task *task = TASK_OF(pos);
+    TASKS_EACH(task, &node->tasks) {
         if (task->hold != TASK_STOPS_AS_GUEST)
             continue;
         const struct mbox_entry *entry = entry_of(node, HOLDERS_GUESTS, task->tid);
@@ -234,8 +233,8 @@ void holders_host_silent(struct node *node, const struct host *host)
 static bool has_returned(const struct node *node, const struct mbox_entry *away)
 {
     const struct slice *key = &away->body->pieces.items[0];
-    HOSTS_EACH(pos, following, &node->hosts) {
-        const struct wire_host *info = &HOST_OF(pos)->info;
+    HOSTS_EACH(host, &node->hosts) {
+        const struct wire_host *info = &host->info;
         if (key->length == WIRE_KEY_BYTES &&
             memcmp(key->data, info->public_key.bytes, WIRE_KEY_BYTES) == 0) {
             const struct peer *peer = peer_find(node, info->epoch);
@@ -384,8 +383,7 @@ static void closing_applied(struct node *node, struct command *command, struct m
 static void answer_waiters(struct node *node)
 {
     node->holders.has_waiters = false;
-    TASKS_EACH(pos, following, &node->tasks) {
-        struct task *task = TASK_OF(pos);
+    TASKS_EACH(task, &node->tasks) {
         if (task->awaits_halt)
             node_answer_done(node, task->conn, task->halt_wait,
                              level_has(node->level, RULE_GUESTS));
@@ -452,8 +450,8 @@ void holders_list_runs(const struct node *node, struct strbuf *names)
 static void report_output(const struct node *node, struct strbuf *report)
 {
     struct strbuf names = {0};
-    HOSTS_EACH(pos, following, &node->hosts) {
-        const struct wire_host *info = &HOST_OF(pos)->info;
+    HOSTS_EACH(host, &node->hosts) {
+        const struct wire_host *info = &host->info;
         if (entry_of(node, HOLDERS_OUTPUT, tid_of_daemon(info->number)))
             strbuf_addf(&names, "%s%s", names.length ? " " : "", info->name);
     }

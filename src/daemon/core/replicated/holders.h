@@ -23,12 +23,10 @@
 #ifndef CORE_REPLICATED_HOLDERS_H
 #define CORE_REPLICATED_HOLDERS_H
 
+#include "core/state/handlers.h"
 #include "core/state/timer.h"
 #include "wire/msgs.h"
 
-struct node;
-struct conn;
-struct event;
 struct task;
 struct host;
 struct strbuf;
@@ -56,9 +54,9 @@ void holders_found(struct node *node);
 /* Returns why the virtual machine must halt now, or NULL; also answers TM_AWAIT_HALT. Call in every
  * step, after applying commands. */
 const char *holders_run(struct node *node);
-void holders_timer(struct node *node, struct timer *timer);
+timer_handler holders_timer;
 /* EVENT_DISOWNED. */
-void holders_disowned(struct node *node, const struct event *event);
+event_handler holders_disowned;
 
 /* Makes a guest of a task that has enrolled, if a user started it. */
 void holders_task_enrolled(struct node *node, struct task *task);
@@ -76,7 +74,7 @@ void holders_restored(struct node *node);
 
 /* TM_AWAIT_HALT: answered as soon as it is clear that the machine stays, with 1 if all daemons
  * enter their guests, else 0. */
-void await_halt_request(struct node *node, struct conn *conn, const struct message *message);
+task_handler await_halt_request;
 /* Appends the names of the detached runs, with blanks between them. */
 void holders_list_runs(const struct node *node, struct strbuf *names);
 /* Adds the holders of a temporary machine to the report of this host (core/inquiry.h). */

@@ -11,12 +11,12 @@
 #include "core/state/state.h"
 
 /* TM_PUTINFO, TM_PUTPIECE, TM_RECVINFO, TM_DELINFO, TM_LISTINFO, TM_RESETINFO. */
-void putinfo_request(struct node *node, struct conn *conn, const struct message *message);
-void putpiece_request(struct node *node, struct conn *conn, const struct message *message);
-void recvinfo_request(struct node *node, struct conn *conn, const struct message *message);
-void delinfo_request(struct node *node, struct conn *conn, const struct message *message);
-void listinfo_request(struct node *node, struct conn *conn, const struct message *message);
-void resetinfo_request(struct node *node, struct conn *conn, const struct message *message);
+task_handler putinfo_request;
+task_handler putpiece_request;
+task_handler recvinfo_request;
+task_handler delinfo_request;
+task_handler listinfo_request;
+task_handler resetinfo_request;
 
 /* Applies a mailbox command and ignores any other. Returns 0, or -1 without memory. */
 int mbox_apply(struct node *node, struct command_origin *origin, const struct message *command);

@@ -84,8 +84,7 @@ static struct version version_of(const struct node *node, const struct peer *pee
 /* A daemon that is not known to speak |level|, or NULL. */
 static const struct peer *find_obstacle(const struct node *node, uint32_t level)
 {
-    for (size_t i = 0; i < node->peers.count; i++) {
-        const struct peer *peer = node->peers.entries[i].value;
+    MAP_EACH(const struct peer, peer, &node->peers) {
         const struct version version = version_of(node, peer);
         if (reads_log(peer) && !version_speaks(&version, level))
             return peer;
@@ -171,8 +170,7 @@ void negotiate_raise(struct node *node)
     node->negotiation.is_due = false;
     uint32_t level = own->newest;
     bool is_mixed = !level_has(level, RULE_NEGOTIATION);
-    for (size_t i = 0; i < node->peers.count; i++) {
-        const struct peer *peer = node->peers.entries[i].value;
+    MAP_EACH(const struct peer, peer, &node->peers) {
         const struct version version = version_of(node, peer);
         if (!reads_log(peer))
             continue;

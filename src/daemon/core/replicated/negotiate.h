@@ -14,9 +14,9 @@
 #define CORE_REPLICATED_NEGOTIATE_H
 
 #include "base/log.h"
+#include "core/state/handlers.h"
 #include "wire/level.h"
 
-struct node;
 struct asker;
 
 /* A part of struct node. */
@@ -49,7 +49,7 @@ bool negotiate_state_fits(const struct node *node, uint32_t level);
 void negotiate_tell(struct node *node, uint64_t peer);
 /* In every step: tells the master, if it needs to know. */
 void negotiate_tell_master(struct node *node);
-void version_message(struct node *node, uint64_t peer, const struct message *message);
+peer_handler version_message;
 /* Tells |asker| that |feature| has to wait for the update of the older hosts. */
 void negotiate_explain(struct node *node, const struct asker *asker, const char *feature);
 

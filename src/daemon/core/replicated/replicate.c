@@ -14,8 +14,8 @@ static struct tree make_tree(struct node *node)
     struct tree_member *members = arena_calloc(&node->scratch, node->hosts.count + 1,
                                                sizeof(*members));
     struct tree tree = {.members = members};
-    HOSTS_EACH(pos, following, &node->hosts) {
-        uint64_t epoch = HOST_OF(pos)->info.epoch;
+    HOSTS_EACH(host, &node->hosts) {
+        uint64_t epoch = host->info.epoch;
         if (members)
             members[tree.count++] = (struct tree_member){epoch, voters_have(now, epoch)};
     }

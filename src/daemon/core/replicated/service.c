@@ -202,9 +202,9 @@ void services_tell(struct node *node, struct conn *conn)
 
 static void tell_tasks(struct node *node)
 {
-    TASKS_EACH(pos, following, &node->tasks) {
-        if (TASK_OF(pos)->conn)
-            services_tell(node, TASK_OF(pos)->conn);
+    TASKS_EACH(task, &node->tasks) {
+        if (task->conn)
+            services_tell(node, task->conn);
     }
 }
 

@@ -15,11 +15,9 @@
 #ifndef CORE_REPLICATED_SERVICE_H
 #define CORE_REPLICATED_SERVICE_H
 
+#include "core/state/handlers.h"
 #include "wire/msgs.h"
 
-struct node;
-struct conn;
-struct task;
 struct command_origin;
 
 enum service { SERVICE_HOSTER, SERVICE_TASKER, SERVICE_MANAGER, SERVICE_TRACER, SERVICE_COUNT };
@@ -39,7 +37,7 @@ bool service_tracer(const struct node *node, struct arena *arena, struct wire_tr
 uint32_t service_flags(const struct node *node, uint32_t tid);
 
 /* TM_REGISTER. */
-void register_request(struct node *node, struct conn *conn, const struct message *message);
+task_handler register_request;
 /* Proposes |tid| as the new |service|, for SM_HANDOFF. */
 void service_hand_over(struct node *node, enum service service, uint32_t tid);
 /* Applies |command| when it is CMD_SERVICE. 0, -1 without memory. */

@@ -18,7 +18,7 @@ static inline bool download_is_possible(uint32_t wait)
 void download_begin(struct node *node, struct conn *conn, uint32_t wait, struct slice head,
                     const struct slices *rest);
 /* TM_MORE. */
-void more_request(struct node *node, struct conn *conn, const struct message *message);
+task_handler more_request;
 void downloads_fini(struct conn *conn);
 
 #endif

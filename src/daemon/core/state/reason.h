@@ -23,6 +23,6 @@ void reason_tell_wait(struct node *node, uint32_t number, const char *format, ..
  * ignore. */
 void reason_tell_adders(struct node *node, uint64_t epoch, const char *text);
 /* DM_REASON. */
-void reason_message(struct node *node, uint64_t peer, const struct message *message);
+peer_handler reason_message;
 
 #endif

@@ -94,8 +94,8 @@ int sources_note(struct sources *sources, uint64_t id, uint64_t host, enum copy_
 
 void sources_host_gone(struct sources *sources, uint64_t host)
 {
-    for (size_t i = 0; i < sources->programs.count; i++)
-        remove_member(sources->programs.entries[i].value, host);
+    MAP_EACH(struct spread, spread, &sources->programs)
+        remove_member(spread, host);
 }
 
 static bool choose_in(struct spread *spread, struct source_choice *choice)

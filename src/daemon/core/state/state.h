@@ -14,6 +14,7 @@
 #include "base/time_units.h"
 #include "core/hosts/alive.h"
 #include "core/hosts/halt.h"
+#include "core/state/handlers.h"
 #include "core/tables/host.h"
 #include "core/hostfile/hostfile.h"
 #include "core/hosts/join.h"
@@ -226,8 +227,7 @@ static inline bool node_is_own_tid(const struct node *node, uint32_t tid)
     return tid_host_number(tid) == node->config.number;
 }
 
-/* Handlers of messages from tasks and from daemons. The tables are in core/node.c. */
-typedef void (*task_handler_f)(struct node *node, struct conn *conn, const struct message *message);
-typedef void (*peer_handler_f)(struct node *node, uint64_t peer, const struct message *message);
+typedef task_handler *task_handler_f;
+typedef peer_handler *peer_handler_f;
 
 #endif

@@ -52,8 +52,8 @@ void task_table_init(struct task_table *table, uint32_t host_number, uint32_t ta
 
 void task_table_fini(struct task_table *table)
 {
-    TASKS_EACH(pos, following, table)
-        task_destroy(table, TASK_OF(pos));
+    TASKS_EACH(task, table)
+        task_destroy(table, task);
     map_fini(&table->by_tid);
     map_fini(&table->by_cookie);
 }

@@ -121,7 +121,6 @@ enum task_state task_advance(struct task *task, enum task_event event);
 uint32_t task_flags(const struct task *task);
 const char *task_state_name(enum task_state state);
 
-#define TASKS_EACH(pos, following, table) LIST_EACH(pos, following, &(table)->tasks)
-#define TASK_OF(pos) LIST_ENTRY(pos, struct task, link)
+#define TASKS_EACH(each, table) LIST_EACH_ENTRY(struct task, each, &(table)->tasks, link)
 
 #endif

@@ -128,7 +128,7 @@ void waits_host_gone(struct node *node, uint64_t host);
 /* Drop the waits of a requester that has ended. A WAIT_START continues. */
 void waits_forget_conn(struct node *node, const struct conn *conn);
 void waits_forget_peer(struct node *node, uint64_t peer);
-void wait_timer(struct node *node, struct timer *timer);
+timer_handler wait_timer;
 
 /* Sends |message| to the requester. */
 void asker_answer(struct node *node, const struct asker *asker, const struct message *message);

@@ -303,7 +303,7 @@ void join_args_write(struct strbuf *text, const struct host_start *start)
 
 static int refuse(char *error, uint32_t error_bytes, const char *what)
 {
-    str_format(error, error_bytes, "%s", what);
+    str_copy(error, error_bytes, what);
     return -1;
 }
 

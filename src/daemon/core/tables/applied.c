@@ -75,18 +75,15 @@ bool applied_knows(const struct applied *applied, const struct command_id *id)
     return lane && (id->number < lane->floor || known_find(lane, id->number));
 }
 
-static struct applied_asker *asker_add(struct applied *applied, uint64_t id)
+/* Finds the asker, or adds it. NULL without memory. */
+static struct applied_asker *asker_get(struct applied *applied, uint64_t id)
 {
-    struct applied_asker *asker = mem_calloc(1, sizeof(*asker));
-    if (!asker)
-        return NULL;
+    struct applied_asker *asker = map_make(&applied->by_asker, id, sizeof(*asker));
+    if (!asker || asker->asker)
+        return asker;
     asker->asker = id;
     for (size_t i = 0; i < COMMAND_LANES; i++)
         asker->lanes[i].floor = 1;
-    if (map_put(&applied->by_asker, id, asker) < 0) {
-        mem_free(asker);
-        return NULL;
-    }
     list_push_back(&applied->askers, &asker->link);
     return asker;
 }
@@ -96,7 +93,7 @@ static struct applied_asker *asker_add(struct applied *applied, uint64_t id)
 int applied_note(struct applied *applied, const struct command_id *id)
 {
     CHECK(!applied_knows(applied, id));
-    if (!lane_of(applied, id) && !asker_add(applied, id->asker))
+    if (!asker_get(applied, id->asker))
         return -1;
     struct applied_lane *lane = lane_of(applied, id);
     if (id->floor > lane->floor) {
@@ -129,7 +126,7 @@ struct wire_bytes applied_answer(const struct applied *applied, const struct com
     struct applied_lane *lane = lane_of(applied, id);
     const struct applied_request *known = lane ? known_find(lane, id->number) : NULL;
     return known && known->answer ? (struct wire_bytes){known->answer, known->length}
-                                  : (struct wire_bytes){NULL, 0};
+                                  : (struct wire_bytes){0};
 }
 
 void applied_forget(struct applied *applied, uint64_t id)
@@ -179,9 +176,7 @@ int applied_save(const struct applied *applied, struct arena *arena,
 /* Answers are never empty: so no bytes mean that none is kept. */
 static int restore_lane(struct applied *applied, const struct wire_applied *record)
 {
-    struct applied_asker *asker = map_get(&applied->by_asker, record->asker);
-    if (!asker)
-        asker = asker_add(applied, record->asker);
+    struct applied_asker *asker = asker_get(applied, record->asker);
     if (!asker)
         return -1;
     asker->lanes[record->lane].floor = record->floor;

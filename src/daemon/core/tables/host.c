@@ -21,7 +21,7 @@ static void host_destroy(struct host *host)
 
 void host_table_fini(struct host_table *table)
 {
-    LIST_EACH_ENTRY(struct host, host, &table->hosts, link)
+    HOSTS_EACH(host, table)
         host_destroy(host);
     map_fini(&table->by_number);
     map_fini(&table->by_epoch);
@@ -66,9 +66,9 @@ struct host *host_by_name(const struct host_table *table, const char *name)
         struct host *host = map_get(&table->by_name, name_map_key(name));
         return host && str_equal(host->info.name, name) ? host : NULL;
     }
-    HOSTS_EACH(pos, following, table) {
-        if (str_equal(HOST_OF(pos)->info.name, name))
-            return HOST_OF(pos);
+    HOSTS_EACH(each, table) {
+        if (str_equal(each->info.name, name))
+            return each;
     }
     return NULL;
 }
@@ -238,15 +238,11 @@ static void apply_remove(struct host_table *table, const struct wire_cmd_hosts_r
 int hosts_apply(struct host_table *table, const struct message *command,
                 struct hosts_change *change)
 {
-    switch ((int)command->type) {
-    case CMD_HOSTS_ADD:
+    if (command->type == CMD_HOSTS_ADD)
         return apply_add(table, &command->cmd_hosts_add, change);
-    case CMD_HOSTS_REMOVE:
+    if (command->type == CMD_HOSTS_REMOVE)
         apply_remove(table, &command->cmd_hosts_remove, change);
-        return 0;
-    default:
-        return 0;
-    }
+    return 0;
 }
 
 static bool state_has(const struct wire_cmd_state *state, uint64_t epoch)
@@ -262,9 +258,9 @@ int hosts_restore(struct host_table *table, const struct wire_cmd_state *state,
                   struct hosts_change *change)
 {
     change->reason = REMOVAL_FAILED;
-    HOSTS_EACH(pos, following, table) {
-        if (!state_has(state, HOST_OF(pos)->info.epoch))
-            host_remove(table, HOST_OF(pos), change);
+    HOSTS_EACH(host, table) {
+        if (!state_has(state, host->info.epoch))
+            host_remove(table, host, change);
     }
     for (size_t i = 0; i < state->hosts.count; i++) {
         if (host_add(table, &state->hosts.items[i], change) < 0)
@@ -285,8 +281,8 @@ int hosts_save(const struct host_table *table, struct arena *arena, struct wire_
     size_t count = 0;
     if (!items)
         return -1;
-    HOSTS_EACH(pos, following, table)
-        items[count++] = HOST_OF(pos)->info;
+    HOSTS_EACH(host, table)
+        items[count++] = host->info;
     state->hosts = (struct wire_host_list){.count = count, .items = items};
     state->last_number = table->last_number;
     memcpy(state->psk.bytes, table->psk, sizeof(table->psk));

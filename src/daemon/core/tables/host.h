@@ -57,9 +57,8 @@ struct host *host_by_epoch(const struct host_table *table, uint64_t epoch);
 /* Exact name (HF-8). */
 struct host *host_by_name(const struct host_table *table, const char *name);
 
-#define HOSTS_EACH(pos, following, table) LIST_EACH(pos, following, &(table)->hosts)
+#define HOSTS_EACH(each, table) LIST_EACH_ENTRY(struct host, each, &(table)->hosts, link)
 #define HOST_OF(pos) LIST_ENTRY(pos, struct host, link)
-#define HOST_ADDED(pos) LIST_ENTRY(pos, struct host, added)
 
 /* The first free number above |after|, wrapping at 4095; 0 when there is none. */
 uint32_t hosts_free_number(const struct host_table *table, uint32_t after);

@@ -91,7 +91,7 @@ static uint64_t item_bytes(const char *name)
     return MBOX_ITEM_BYTES + strlen(name);
 }
 
-static struct mbox_class *class_find(const struct mboxes *mboxes, const char *name)
+struct mbox_class *mboxes_class(const struct mboxes *mboxes, const char *name)
 {
     struct name_link *link = name_map_get(&mboxes->by_name, name);
     return link ? CONTAINER_OF(link, struct mbox_class, by_name) : NULL;
@@ -123,11 +123,6 @@ static void class_destroy_if_empty(struct mboxes *mboxes, struct mbox_class *cla
     mem_free(class->entries);
     mem_free(class->name);
     mem_free(class);
-}
-
-const struct mbox_class *mboxes_class(const struct mboxes *mboxes, const char *name)
-{
-    return class_find(mboxes, name);
 }
 
 /* Where the first entry with |index| or more is. */
@@ -206,7 +201,7 @@ static int32_t read_status(const struct mbox_entry *entry, uint32_t tid, uint32_
 
 /* ---- waiters and taken records ---- */
 
-void mbox_waiter_destroy(struct mboxes *mboxes, struct mbox_waiter *waiter)
+static void mbox_waiter_destroy(struct mboxes *mboxes, struct mbox_waiter *waiter)
 {
     mboxes->table_bytes -= item_bytes(waiter->name);
     list_remove(&waiter->link);
@@ -220,10 +215,8 @@ struct mbox_waiter *mbox_waiter_create(struct mboxes *mboxes, const struct mbox_
     struct mbox_waiter *waiter = mem_calloc(1, sizeof(*waiter));
     if (!waiter)
         return NULL;
-    waiter->asker = *asker;
-    waiter->index = index;
-    waiter->flags = flags;
-    waiter->name = mem_strdup(name);
+    *waiter = (struct mbox_waiter){
+        .asker = *asker, .name = mem_strdup(name), .index = index, .flags = flags};
     if (!waiter->name) {
         mem_free(waiter);
         return NULL;
@@ -377,7 +370,7 @@ static int32_t put_status(const struct mboxes *mboxes, const struct wire_cmd_mbo
     if (!*put->name || strlen(put->name) > WIRE_MBOX_NAME_BYTES_MAX || put->index < -1 ||
         !is_next || (put->left && (!put->message.length || !put->tid)))
         return STATUS_BAD_PARAM;
-    const struct mbox_class *class = class_find(mboxes, put->name);
+    const struct mbox_class *class = mboxes_class(mboxes, put->name);
     const int32_t place = put_place(class, put->tid, put->index, put->flags);
     if (place >= 0 && !has_room(mboxes, class, entry_find(class, place, false), put))
         return STATUS_NO_MEM;
@@ -419,7 +412,7 @@ static int serve_waiters(struct mboxes *mboxes, struct mbox_class *class, int32_
 static struct mbox_class *store(struct mboxes *mboxes, const char *name,
                                 const struct mbox_entry *entry)
 {
-    struct mbox_class *class = class_find(mboxes, name);
+    struct mbox_class *class = mboxes_class(mboxes, name);
     if (!class)
         class = mbox_class_create(mboxes, name);
     struct mbox_entry *replaced = entry_find(class, entry->index, false);
@@ -488,7 +481,7 @@ enum mbox_read mboxes_recv(struct mboxes *mboxes, const struct mbox_asker *asker
                            int32_t index, uint32_t flags, const struct mbox_body **body,
                            int32_t *status)
 {
-    struct mbox_class *class = class_find(mboxes, name);
+    struct mbox_class *class = mboxes_class(mboxes, name);
     *status = STATUS_BAD_PARAM;
     if (!*name || strlen(name) > WIRE_MBOX_NAME_BYTES_MAX || index < 0)
         return MBOX_FAILED;
@@ -507,7 +500,7 @@ enum mbox_read mboxes_recv(struct mboxes *mboxes, const struct mbox_asker *asker
 
 int32_t mboxes_delete(struct mboxes *mboxes, uint32_t tid, const char *name, int32_t index)
 {
-    struct mbox_class *class = class_find(mboxes, name);
+    struct mbox_class *class = mboxes_class(mboxes, name);
     if (!*name || index < 0)
         return STATUS_BAD_PARAM;
     struct mbox_entry *entry = entry_find(class, index, false);

@@ -146,7 +146,7 @@ void mboxes_host_gone(struct mboxes *mboxes, uint32_t number, uint64_t epoch);
 void mboxes_confirm(struct mboxes *mboxes, uint64_t epoch, uint64_t number);
 
 /* NULL: there is none. Valid until the next change. */
-const struct mbox_class *mboxes_class(const struct mboxes *mboxes, const char *name);
+struct mbox_class *mboxes_class(const struct mboxes *mboxes, const char *name);
 
 /* The taken record of that request, or NULL; and whether the request is waiting. */
 const struct mbox_taken *mboxes_taken(const struct mboxes *mboxes, uint64_t epoch,
@@ -167,7 +167,6 @@ int mbox_entry_insert(struct mboxes *mboxes, struct mbox_class *class,
                       const struct mbox_entry *entry);
 struct mbox_waiter *mbox_waiter_create(struct mboxes *mboxes, const struct mbox_asker *asker,
                                        const char *name, int32_t index, uint32_t flags);
-void mbox_waiter_destroy(struct mboxes *mboxes, struct mbox_waiter *waiter);
 /* Takes a reference of its own to |body|. */
 struct mbox_taken *mbox_taken_create(struct mboxes *mboxes, uint64_t epoch, uint64_t number,
                                      int32_t status, struct mbox_body *body);

@@ -302,8 +302,8 @@ int mboxes_restore(struct mboxes *mboxes, const struct wire_cmd_state *state,
         failed = restore_classes(mboxes, &state->mboxes, &bodies);
     if (failed == 0)
         failed = restore_askers(mboxes, state, &bodies);
-    for (size_t i = 0; i < bodies.count; i++)
-        mbox_body_drop(mboxes, bodies.entries[i].value);
+    MAP_EACH(struct mbox_body, body, &bodies)
+        mbox_body_drop(mboxes, body);
     map_fini(&bodies);
     return failed;
 }

@@ -54,9 +54,9 @@ size_t place_choose(const struct host_table *table, uint32_t flags, const char *
 {
     size_t count = 0;
     bool complement = flags & SPAWN_COMPLEMENT;
-    HOSTS_EACH(pos, following, table) {
-        if (is_meant(HOST_OF(pos), flags, where, own) != complement)
-            numbers[count++] = HOST_OF(pos)->info.number;
+    HOSTS_EACH(host, table) {
+        if (is_meant(host, flags, where, own) != complement)
+            numbers[count++] = host->info.number;
     }
     return count;
 }

@@ -6,8 +6,6 @@
 #include "core/tables/group.h"
 #include "wire/exits.h"
 
-#include <string.h>
-
 struct note {
     uint32_t tid;
     enum wire_seat_state state;
@@ -72,10 +70,9 @@ int roll_gave(struct rolls *rolls, const struct group *group, size_t instance,
         note->has_asked = gifts->count == 0 || gifts->items[0].root != WIRE_GIFT_EXITS;
     if (!note || gifts->count == 0)
         return 0;
-    note->gifts = mem_calloc(gifts->count, sizeof(*note->gifts));
+    note->gifts = mem_dup(gifts->items, gifts->count * sizeof(*note->gifts));
     if (!note->gifts)
         return -1;
-    memcpy(note->gifts, gifts->items, gifts->count * sizeof(*note->gifts));
     note->gift_count = gifts->count;
     return 0;
 }
@@ -116,8 +113,7 @@ void roll_drop(struct rolls *rolls, const struct group *group)
 
 void rolls_retire(struct rolls *rolls, bool (*is_meant)(void *context, uint32_t tid), void *context)
 {
-    for (size_t i = 0; i < rolls->notes.count; i++) {
-        struct note *note = rolls->notes.entries[i].value;
+    MAP_EACH(struct note, note, &rolls->notes) {
         if (note->state == WIRE_SEAT_TAKEN || !is_meant(context, note->tid))
             continue;
         note->is_retired = true;
@@ -150,9 +146,9 @@ int rolls_restored(struct rolls *rolls, const struct groups *groups)
         if (!group || entry.key2 >= group->seat_count)
             note_remove(rolls, entry.key, entry.key2);
     }
-    LIST_EACH_ENTRY(struct group, each, &groups->all, link) {
-        for (size_t i = 0; i < each->seat_count; i++) {
-            if (restore_seat(rolls, each, i) < 0)
+    LIST_EACH_ENTRY(struct group, group, &groups->all, link) {
+        for (size_t i = 0; i < group->seat_count; i++) {
+            if (restore_seat(rolls, group, i) < 0)
                 return -1;
         }
     }

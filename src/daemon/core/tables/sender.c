@@ -28,8 +28,8 @@ void sender_destroy(struct sender *sender)
         return;
     CHECK(list_is_empty(&sender->mcasts));
     list_remove(&sender->link);
-    LIST_EACH_ENTRY(struct open_message, open_message, &sender->open, link)
-        mem_free(open_message);
+    LIST_EACH_ENTRY(struct open_message, open, &sender->open, link)
+        mem_free(open);
     map_free_values(&sender->last);
     mem_free(sender);
 }
@@ -124,10 +124,9 @@ void sender_forget_host(struct sender *sender, uint32_t number)
 
 bool sender_take_open(struct sender *sender, struct open_message *message)
 {
-    struct list *first = list_first(&sender->open);
-    if (!first)
+    struct open_message *open = LIST_FIRST_ENTRY(struct open_message, &sender->open, link);
+    if (!open)
         return false;
-    struct open_message *open = LIST_ENTRY(first, struct open_message, link);
     *message = *open;
     forget_open(sender, open);
     return true;

@@ -75,8 +75,8 @@ struct voters_wish voters_choose(const struct host_table *table, const struct lo
             wish.ids[wish.count++] = now->ids[i];
     }
     seat_claimant(&wish, now->tie, leader, judge);
-    HOSTS_EACH(pos, following, table) {
-        uint64_t epoch = HOST_OF(pos)->info.epoch;
+    HOSTS_EACH(host, table) {
+        uint64_t epoch = host->info.epoch;
         if (wish.count == LOG_VOTERS_MAX || behind == LOG_VOTERS_MAX)
             break;
         if (ids_contain(wish.ids, wish.count, epoch) || !judge->stays(judge->context, epoch))

@@ -13,6 +13,7 @@
 #include "core/tasks/owner.h"
 #include "core/tasks/start.h"
 #include "core/tasks/terminal.h"
+#include "wire/packed.h"
 
 #include <string.h>
 
@@ -52,8 +53,9 @@ static void leave_proxy(struct node *node, const struct child *child)
 /* Kills the children that use the proxy |child|, which has ended. */
 static void kill_proxied(struct node *node, const struct child *child)
 {
-    for (size_t i = 0; child->proxied && i < node->children.count; i++) {
-        const struct child *other = node->children.entries[i].value;
+    if (!child->proxied)
+        return;
+    MAP_EACH(const struct child, other, &node->children) {
         if (other->proxy == child->ticket)
             node_signal(node, other->pid, SIGNAL_KILL);
     }
@@ -204,14 +206,6 @@ void output_send(struct node *node, const struct wire_sink *sink, struct wr *bod
         node_fatal(node, "no memory for output of a task");
 }
 
-void output_pack(struct wr *body, const uint8_t *bytes, size_t length)
-{
-    static const uint8_t padding[4];
-
-    wr_bytes(body, bytes, length);
-    wr_bytes(body, padding, (4 - length % 4) % 4);
-}
-
 static bool has_sink(const struct wire_sink *sink)
 {
     return sink->tid > 0 && tid_is_task((uint32_t)sink->tid);
@@ -256,8 +250,7 @@ static void send_piece(struct node *node, const struct child *child, const uint8
     struct wr body = {0};
 
     wr_u32(&body, child->tid);
-    wr_u32(&body, (uint32_t)length);
-    output_pack(&body, bytes, length);
+    pack_bytes(&body, bytes, length);
     output_send(node, &child->sink, &body);
 }
 
@@ -428,8 +421,7 @@ void child_drained(struct node *node, const struct event *event)
 bool children_note_acked(struct node *node, const struct flow *flow, uint64_t bytes)
 {
     bool is_awaited = false;
-    for (size_t i = 0; i < node->children.count; i++) {
-        struct child *child = node->children.entries[i].value;
+    MAP_EACH(struct child, child, &node->children) {
         if (child->flush.flow != flow)
             continue;
         if (child->flush.unacked_bytes <= bytes) {
@@ -449,8 +441,7 @@ bool children_note_acked(struct node *node, const struct flow *flow, uint64_t by
 void children_update_pause(struct node *node, uint32_t sink)
 {
     const bool is_slow = sink_is_slow(node, sink);
-    for (size_t i = 0; i < node->children.count; i++) {
-        struct child *child = node->children.entries[i].value;
+    MAP_EACH(struct child, child, &node->children) {
         if (sink_of(child) == sink)
             set_paused(node, child, is_slow && child->tail.length > 0);
     }

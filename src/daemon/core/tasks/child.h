@@ -87,8 +87,6 @@ bool children_note_acked(struct node *node, const struct flow *flow, uint64_t by
 int32_t child_early_end(int32_t wait_status);
 /* Sends |body| to |sink| and frees it. Without memory the daemon stops. */
 void output_send(struct node *node, const struct wire_sink *sink, struct wr *body);
-/* Writes |bytes| as the library packs them: padded to a multiple of four (API-45). */
-void output_pack(struct wr *body, const uint8_t *bytes, size_t length);
 /* Sends (tid, |operation|, parent) to |sink|. */
 void output_tell(struct node *node, const struct wire_sink *sink, uint32_t tid, int32_t operation,
                  int32_t parent);
@@ -101,11 +99,11 @@ void output_tell_exit(struct node *node, const struct wire_sink *sink, const str
 void child_send_signal(struct node *node, struct child *child, int32_t signal);
 
 /* Events. */
-void child_started(struct node *node, const struct event *event);
-void child_output(struct node *node, const struct event *event);
-void child_drained(struct node *node, const struct event *event);
-void child_exited(struct node *node, const struct event *event);
+event_handler child_started;
+event_handler child_output;
+event_handler child_drained;
+event_handler child_exited;
 /* DM_OUTPUT. */
-void output_for_log(struct node *node, uint64_t peer, const struct message *message);
+peer_handler output_for_log;
 
 #endif

@@ -40,8 +40,7 @@ static void hold_tid(struct search *search, uint32_t tid)
 
 static void hold_mcasts(struct search *search, const struct map *mcasts)
 {
-    for (size_t i = 0; i < mcasts->count; i++) {
-        const struct mcast *mcast = mcasts->entries[i].value;
+    MAP_EACH(const struct mcast, mcast, mcasts) {
         hold_tid(search, mcast->source);
         for (size_t entry = 0; entry < mcast->count; entry++)
             hold_tid(search, mcast->entries[entry].tid);
@@ -51,8 +50,7 @@ static void hold_mcasts(struct search *search, const struct map *mcasts)
 /* The flow of a multicast does not name its receivers, so all of the source's contacts count. */
 static void hold_flows(const struct node *node, struct search *search)
 {
-    for (size_t i = 0; i < node->flows.count; i++) {
-        const struct flow *flow = node->flows.entries[i].value;
+    MAP_EACH(const struct flow, flow, &node->flows) {
         const struct sender *sender = map_get(&node->senders, flow->source);
         hold_tid(search, flow->source);
         hold_tid(search, flow->destination);
@@ -68,22 +66,20 @@ static void hold_frames(const struct node *node, struct search *search)
     hold_flows(node, search);
     hold_mcasts(search, &node->mcasts_in);
     hold_mcasts(search, &node->mcasts_out);
-    LIST_EACH_ENTRY(struct held_frame, held_frame, &node->unknown_host_frames, link)
-        hold_tid(search, held_frame->frame.source);
+    LIST_EACH_ENTRY(struct held_frame, held, &node->unknown_host_frames, link)
+        hold_tid(search, held->frame.source);
 }
 
 /* ---- references ---- */
 
 static void hold_references(const struct node *node, struct search *search)
 {
-    TASKS_EACH(pos, following, &node->tasks) {
-        const struct task *task = TASK_OF(pos);
+    TASKS_EACH(task, &node->tasks) {
         hold_tid(search, (uint32_t)task->parent);
         for (size_t i = 0; i < ARRAY_LEN(task->sinks); i++)
             hold_tid(search, (uint32_t)task->sinks[i].tid);
     }
-    for (size_t i = 0; i < node->children.count; i++) {
-        const struct child *child = node->children.entries[i].value;
+    MAP_EACH(const struct child, child, &node->children) {
         hold_tid(search, child->tid);
         hold_tid(search, (uint32_t)child->sink.tid);
         hold_tid(search, child->owned.owner);
@@ -125,12 +121,12 @@ static void drop_quiet(struct node *node, struct search *search, bool is_urgent)
 {
     drop_history(node, is_quiet, search);
     sender_forget_gone(node->own, is_quiet, search);
-    for (size_t i = 0; i < node->senders.count; i++)
-        sender_forget_gone(node->senders.entries[i].value, is_quiet, search);
-    TASKS_EACH(pos, following, &node->tasks) {
-        drop_watchers(search, &TASK_OF(pos)->watchers);
-        search->status |= contacts_release(node, TASK_OF(pos), search->number, &search->quiet,
-                                           is_urgent, &search->held);
+    MAP_EACH(struct sender, sender, &node->senders)
+        sender_forget_gone(sender, is_quiet, search);
+    TASKS_EACH(task, &node->tasks) {
+        drop_watchers(search, &task->watchers);
+        search->status |= contacts_release(node, task, search->number, &search->quiet, is_urgent,
+                                           &search->held);
     }
 }
 

@@ -32,9 +32,8 @@ static struct effect *ask_shell(struct node *node, enum effect_kind kind, uint64
 
 static struct copy *find_attempt(const struct node *node, uint64_t ticket)
 {
-    for (size_t i = 0; ticket && i < node->copies.count; i++) {
-        struct copy *copy = node->copies.entries[i].value;
-        if (copy->ticket == ticket)
+    MAP_EACH(struct copy, copy, &node->copies) {
+        if (ticket && copy->ticket == ticket)
             return copy;
     }
     return NULL;
@@ -241,8 +240,7 @@ void copies_host_gone(struct node *node, uint64_t host)
     const char *cause = "the host that had it was lost; spawn again";
     sources_host_gone(&node->sources, host);
     name_sources(node);
-    for (size_t i = node->copies.count; i-- > 0;) {
-        struct copy *copy = node->copies.entries[i].value;
+    MAP_EACH_BACKWARDS(struct copy, copy, &node->copies) {
         if (copy->origin == host && (!copy->source || copy->source == host))
             finish_copy(node, copy, cause);
         else if (copy->source == host)
@@ -252,8 +250,8 @@ void copies_host_gone(struct node *node, uint64_t host)
 
 void copies_fini(struct node *node)
 {
-    while (node->copies.count > 0)
-        destroy_copy(node, node->copies.entries[0].value);
+    MAP_EACH_BACKWARDS(struct copy, copy, &node->copies)
+        destroy_copy(node, copy);
     map_fini(&node->copies);
     sources_fini(&node->sources);
 }

@@ -23,12 +23,12 @@ void copies_host_gone(struct node *node, uint64_t host);
 void copies_fini(struct node *node);
 
 /* DM_COPY_STATE, DM_COPY_SOURCE, DM_COPY_READ, DM_COPY_PIECE. */
-void copy_state_message(struct node *node, uint64_t peer, const struct message *message);
-void copy_source_message(struct node *node, uint64_t peer, const struct message *message);
-void copy_read_message(struct node *node, uint64_t peer, const struct message *message);
-void copy_piece_message(struct node *node, uint64_t peer, const struct message *message);
+peer_handler copy_state_message;
+peer_handler copy_source_message;
+peer_handler copy_read_message;
+peer_handler copy_piece_message;
 /* EVENT_PROGRAM_READ, EVENT_PROGRAM_STORED. */
-void copy_read(struct node *node, const struct event *event);
-void copy_stored(struct node *node, const struct event *event);
+event_handler copy_read;
+event_handler copy_stored;
 
 #endif

@@ -44,8 +44,7 @@ static uint32_t starter_of(const struct child *child)
 uint64_t ended_first_start_ns(const struct node *node, uint32_t starter)
 {
     uint64_t first_ns = UINT64_MAX;
-    for (size_t i = 0; i < node->children.count; i++) {
-        const struct child *child = node->children.entries[i].value;
+    MAP_EACH(const struct child, child, &node->children) {
         if (starter_of(child) == starter)
             first_ns = MIN_OF(first_ns, child->created_ns);
     }
@@ -94,7 +93,6 @@ void ended_note(struct node *node, const struct child *child, const struct event
     list->total++;
     if (!ended)
         return;
-    list_init(&ended->link);
     ended->tid = child->tid;
     ended->parent = child->parent;
     ended->starter = starter_of(child);

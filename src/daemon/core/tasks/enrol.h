@@ -7,9 +7,9 @@
 
 #include "core/state/state.h"
 
-void enrol_request(struct node *node, struct conn *conn, const struct message *message);
-void exit_request(struct node *node, struct conn *conn, const struct message *message);
-void setsinks_request(struct node *node, struct conn *conn, const struct message *message);
+task_handler enrol_request;
+task_handler exit_request;
+task_handler setsinks_request;
 /* Answers the TM_ENROL that came before |child| was reported as started, if there is one. */
 void enrol_resume(struct node *node, const struct child *child);
 /* Tells |task| whether this host is suspended: TM_SUSPENDED. */

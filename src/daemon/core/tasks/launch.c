@@ -22,9 +22,7 @@ void launch_resolved(struct node *node, struct wait *wait)
     wait->launched_count--;
     if (list_is_empty(&wait->aside))
         return;
-    struct list *next = list_first(&wait->aside);
-    list_remove(next);
-    list_push_back(&node->launches.queue, next);
+    list_move_back(&node->launches.queue, list_first(&wait->aside));
 }
 
 static void launch_child(struct node *node, struct wait *wait, const struct child *child)
@@ -55,7 +53,7 @@ void launch_run(struct node *node)
 {
     struct launches *launches = &node->launches;
     while (!list_is_empty(&launches->queue) && may_launch(node)) {
-        struct child *child = LIST_ENTRY(list_first(&launches->queue), struct child, launch_link);
+        struct child *child = LIST_FIRST_ENTRY(struct child, &launches->queue, launch_link);
         list_remove(&child->launch_link);
         struct wait *wait = map_get(&node->waits.by_number, child->wait);
         if (!child->is_on_node && wait->launched_count >= LAUNCH_WINDOW) {

@@ -10,9 +10,9 @@
 #define CORE_TASKS_LAUNCH_H
 
 #include "base/list.h"
+#include "core/state/handlers.h"
 #include "core/state/timer.h"
 
-struct node;
 struct child;
 struct wait;
 
@@ -34,6 +34,6 @@ void launch_queue(struct node *node, struct child *child);
 void launch_resolved(struct node *node, struct wait *wait);
 /* Starts the next children. Call at the end of every step. */
 void launch_run(struct node *node);
-void launch_timer(struct node *node, struct timer *timer);
+timer_handler launch_timer;
 
 #endif

@@ -76,8 +76,7 @@ void ended_senders_trim(struct node *node)
 
 void life_report_leaving(const struct node *node, struct strbuf *report)
 {
-    for (size_t i = 0; i < node->senders.count; i++) {
-        const struct sender *sender = node->senders.entries[i].value;
+    MAP_EACH(const struct sender, sender, &node->senders) {
         const struct task *task = task_find(&node->tasks, sender->tid);
         if (task ? task->state != TASK_CLOSING : !has_messages_under_way(node, sender))
             continue;
@@ -254,8 +253,7 @@ void life_linger_timer(struct node *node, struct timer *timer)
 
 void life_fini(struct node *node)
 {
-    TASKS_EACH(pos, following, &node->tasks) {
-        struct task *task = TASK_OF(pos);
+    TASKS_EACH(task, &node->tasks) {
         drop_pending(node, task);
         share_drop_waiting(task);
         notify_drop_remote(task);

@@ -31,8 +31,8 @@ void conn_close(struct node *node, struct conn *conn, const char *why);
 /* The same where nothing went wrong: only a detailed log has |why|. */
 void conn_dismiss(struct node *node, struct conn *conn, const char *why);
 /* EVENT_CONN_CLOSED. */
-void conn_closed(struct node *node, const struct event *event);
+event_handler conn_closed;
 /* TIMER_LINGER: closes the idle connection of a task whose process has ended. */
-void life_linger_timer(struct node *node, struct timer *timer);
+timer_handler life_linger_timer;
 
 #endif

@@ -14,8 +14,8 @@
 
 /* SM_EXEC: start these tasks here. SM_HANDOFF: another task is the manager from now on. For
  * SM_ADD see core/add/addhosts.h. */
-void manager_exec(struct node *node, struct service_msg *service_msg);
-void manager_handoff(struct node *node, struct service_msg *service_msg);
+service_handler manager_exec;
+service_handler manager_handoff;
 /* Sends a DM_SPAWNED or TM_ADDED to the manager as SM_EXECACK or SM_ADDACK. */
 void manager_answer(struct node *node, const struct asker *asker, const struct message *message);
 

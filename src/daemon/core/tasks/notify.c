@@ -367,8 +367,8 @@ void notify_own_exit(struct node *node, const struct task *task)
 
 void notify_forget_peer(struct node *node, uint64_t peer)
 {
-    TASKS_EACH(pos, following, &node->tasks) {
-        struct map *watchers = &TASK_OF(pos)->watchers;
+    TASKS_EACH(task, &node->tasks) {
+        struct map *watchers = &task->watchers;
         for (size_t i = watchers->count; i-- > 0;) {
             if (watchers->entries[i].key == peer)
                 map_remove2(watchers, peer, watchers->entries[i].key2);

@@ -51,8 +51,8 @@ void notify_drop_remote(struct task *task);
 void notify_fini(struct node *node);
 
 /* TM_NOTIFY, DM_WATCH, DM_ENDED. */
-void notify_request(struct node *node, struct conn *conn, const struct message *message);
-void notify_watch(struct node *node, uint64_t peer, const struct message *message);
-void notify_ended(struct node *node, uint64_t peer, const struct message *message);
+task_handler notify_request;
+peer_handler notify_watch;
+peer_handler notify_ended;
 
 #endif

@@ -26,9 +26,10 @@ static uint64_t hash_mark(const struct wire_texts *environment)
 bool owner_has_marked_child(const struct node *node, const char *variable)
 {
     const uint64_t mark = hash_mark(&(struct wire_texts){1, &variable});
-    for (size_t i = 0; mark && i < node->children.count; i++)
-        if (((const struct child *)node->children.entries[i].value)->owned.checkpoint == mark)
+    MAP_EACH(const struct child, child, &node->children) {
+        if (mark && child->owned.checkpoint == mark)
             return true;
+    }
     return false;
 }
 
@@ -93,9 +94,9 @@ void owner_tell_output(struct node *node, const struct child *child, const struc
 {
     for (size_t done = 0; done < event->bytes.length;) {
         const size_t length = MIN_OF(event->bytes.length - done, OWNER_PIECE_BYTES);
-        struct wr body = begin_notice(child->tid, (int32_t)length);
-
-        output_pack(&body, event->bytes.data + done, length);
+        struct wr body = {0};
+        wr_u32(&body, child->tid);
+        pack_bytes(&body, event->bytes.data + done, length);
         pack_int(&body, event->is_errors ? 2 : 1);
         send_notice(node, child->owned.owner, &body);
         done += length;
@@ -127,8 +128,7 @@ void owner_tell_replacing(struct node *node, const struct wire_sink_list *sinks,
 
 void owner_tell_halt(struct node *node)
 {
-    for (size_t i = 0; i < node->children.count; i++) {
-        const struct child *child = node->children.entries[i].value;
+    MAP_EACH(const struct child, child, &node->children) {
         if (child->owned.owner && child->is_running)
             owner_tell(node, child, OWNER_HALTS);
     }
@@ -216,8 +216,7 @@ void owner_signal(struct node *node, struct service_msg *service_msg)
     /* A halt has signalled the tasks along with their owner. */
     if (number < 1 || number > SIGNAL_NUMBER_MAX || node->state != NODE_RUNNING)
         return;
-    for (size_t i = 0; i < node->children.count; i++) {
-        struct child *child = node->children.entries[i].value;
+    MAP_EACH(struct child, child, &node->children) {
         if (child->owned.owner == service_msg->source)
             child_send_signal(node, child, -number);
     }
@@ -225,8 +224,7 @@ void owner_signal(struct node *node, struct service_msg *service_msg)
 
 void owner_gone(struct node *node, uint32_t tid)
 {
-    for (size_t i = 0; i < node->children.count; i++) {
-        const struct child *child = node->children.entries[i].value;
+    MAP_EACH(const struct child, child, &node->children) {
         if (child->owned.owner == tid && child->owned.has_input)
             send_input(node, child, NULL, 0);
     }
@@ -237,8 +235,8 @@ bool owner_host_gone(struct node *node, uint32_t number)
     uint32_t last = 0;
     if (!rescue_host_gone(node, number))
         return false;
-    for (size_t i = 0; i < node->children.count; i++) {
-        const uint32_t owner = ((struct child *)node->children.entries[i].value)->owned.owner;
+    MAP_EACH(const struct child, child, &node->children) {
+        const uint32_t owner = child->owned.owner;
         if (owner && owner != last && tid_host_number(owner) == number) {
             owner_gone(node, owner);
             children_update_pause(node, owner);

@@ -42,16 +42,16 @@ bool owner_team_is_whole(struct node *node, const struct child *child, const str
                          uint32_t seat);
 bool owner_host_gone(struct node *node, uint32_t number);
 /* EVENT_CHILD_FED. */
-void owner_tell_fed(struct node *node, const struct event *event);
+event_handler owner_tell_fed;
 
 /* OWNER_TAG_INPUT, OWNER_TAG_SIGNAL. */
-void owner_input(struct node *node, struct service_msg *service_msg);
-void owner_signal(struct node *node, struct service_msg *service_msg);
+service_handler owner_input;
+service_handler owner_signal;
 /* |tid| has joined the group |name|. If it meets a task of another owner there, both owners are
  * told. */
 void owner_joined(struct node *node, const char *name, uint32_t tid);
 /* OWNER_TAG_MEET. */
-void owner_meet(struct node *node, struct service_msg *service_msg);
+service_handler owner_meet;
 /* Ends the input that the local task |tid| was giving. */
 void owner_gone(struct node *node, uint32_t tid);
 

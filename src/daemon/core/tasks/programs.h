@@ -34,8 +34,8 @@ void programs_fetched(struct node *node, uint64_t id, uint64_t origin, const cha
 struct program_query *programs_query(struct node *node, struct wire_bytes description);
 
 /* TM_PROGRAM. */
-void program_request(struct node *node, struct conn *conn, const struct message *message);
+task_handler program_request;
 /* EVENT_PROGRAM_FOUND. */
-void programs_found(struct node *node, const struct event *event);
+event_handler programs_found;
 
 #endif

@@ -110,8 +110,8 @@ static int ask_hosts(struct node *node, struct wait *wait, const struct message 
 {
     if (!level_allows(node->level, question))
         return 0;
-    HOSTS_EACH(pos, following, &node->hosts) {
-        const uint64_t epoch = HOST_OF(pos)->info.epoch;
+    HOSTS_EACH(host, &node->hosts) {
+        const uint64_t epoch = host->info.epoch;
         if (epoch == node->config.epoch)
             continue;
         if (!wait_expect(wait, epoch, 0, 0))

@@ -15,11 +15,8 @@
 #define CORE_TASKS_RETIRE_H
 
 #include "base/map.h"
+#include "core/state/handlers.h"
 #include "core/state/timer.h"
-
-struct message;
-struct node;
-struct wait;
 
 struct retiring {
     struct map tids;      /* with the flags of retire.c */
@@ -41,9 +38,9 @@ bool retire_has(const struct node *node, uint32_t tid);
 void retire_hurry(struct node *node);
 
 /* TIMER_RETIRE, WAIT_RETIRE, DM_RETIRE and DM_RETIRED. */
-void retire_timer(struct node *node, struct timer *timer);
-void retire_finish(struct node *node, struct wait *wait);
-void retire_question(struct node *node, uint64_t peer, const struct message *message);
-void retire_answer(struct node *node, uint64_t peer, const struct message *message);
+timer_handler retire_timer;
+finish_handler retire_finish;
+peer_handler retire_question;
+peer_handler retire_answer;
 
 #endif

@@ -137,13 +137,12 @@ static void queue_offer(struct node *node, struct conn *conn, struct task *task,
 /* Takes the oldest offer whose task still exists; NULL if there is none. */
 static struct conn *take_waiting(struct node *node, struct task *task, struct share_offer *offer)
 {
-    struct list *first;
-    while ((first = list_first(&task->attaches))) {
-        struct waiting_attach *waiting = LIST_ENTRY(first, struct waiting_attach, link);
+    struct waiting_attach *waiting;
+    while ((waiting = LIST_FIRST_ENTRY(struct waiting_attach, &task->attaches, link))) {
         struct conn *conn = conn_find(node, waiting->conn);
         const bool is_there = conn && conn->task && conn->task->tid == waiting->tid;
         *offer = waiting->offer;
-        list_remove(first);
+        list_remove(&waiting->link);
         mem_free(waiting);
         if (is_there)
             return conn;

@@ -32,10 +32,10 @@ void share_forget(struct node *node, struct conn *conn);
 void share_drop_waiting(struct task *task);
 
 /* TM_ATTACH, TM_WAKE, TM_BROKER. */
-void attach_request(struct node *node, struct conn *conn, const struct message *message);
-void wake_request(struct node *node, struct conn *conn, const struct message *message);
-void broker_request(struct node *node, struct conn *conn, const struct message *message);
+task_handler attach_request;
+task_handler wake_request;
+task_handler broker_request;
 /* EVENT_SHARE_ATTACHED. */
-void share_attached(struct node *node, const struct event *event);
+event_handler share_attached;
 
 #endif

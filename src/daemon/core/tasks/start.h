@@ -8,7 +8,7 @@
 #include "core/state/wait.h"
 
 /* DM_SPAWN. */
-void start_request(struct node *node, uint64_t peer, const struct message *message);
+peer_handler start_request;
 /* Copies |spawn| and starts its tasks once this host has a lease. The result goes to |asker|; our
  * own epoch as its peer means a local wait. |found| may be NULL. */
 void start_part(struct node *node, struct asker asker, const struct wire_dm_spawn *spawn,
@@ -41,6 +41,6 @@ void start_process(struct node *node, const struct child *child,
 void start_resolved(struct node *node, uint32_t wait, uint32_t part, int32_t result);
 
 /* For wait_rules in core/node.c. */
-void start_finish(struct node *node, struct wait *wait);
+finish_handler start_finish;
 
 #endif

@@ -7,8 +7,7 @@
 
 void task_view_each(const struct node *node, task_visit_f visit, void *context)
 {
-    TASKS_EACH(pos, following, &node->tasks) {
-        const struct task *task = TASK_OF(pos);
+    TASKS_EACH(task, &node->tasks) {
         const bool is_far = task->conn ? task->conn->is_far : task->child && task->child->is_far;
         visit(context, &(struct task_view){.tid = task->tid,
                                            .parent = task->parent,

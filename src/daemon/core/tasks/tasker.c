@@ -84,8 +84,9 @@ void tasker_task_exited(struct node *node, struct service_msg *service_msg)
 {
     const uint32_t tid = rd_u32(&service_msg->body);
     const int32_t status = unpack_int(&service_msg->body);
-    for (size_t i = 0; rd_ok(&service_msg->body) && i < node->children.count; i++) {
-        struct child *child = node->children.entries[i].value;
+    if (!rd_ok(&service_msg->body))
+        return;
+    MAP_EACH(struct child, child, &node->children) {
         if (child->tid == tid && child->tasker == service_msg->source) {
             ended(node, child, status);
             return;

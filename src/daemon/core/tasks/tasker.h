@@ -9,14 +9,11 @@
 #ifndef CORE_TASKS_TASKER_H
 #define CORE_TASKS_TASKER_H
 
+#include "core/state/handlers.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-
-struct node;
-struct child;
-struct event;
-struct service_msg;
 
 enum { TASKER_COOKIES_MAX = 256 };
 
@@ -30,9 +27,9 @@ struct taskers {
 /* The tid of the connected tasker, or 0. */
 uint32_t tasker_connected(const struct node *node);
 /* EVENT_CHILD_FOUND. */
-void tasker_found(struct node *node, const struct event *event);
+event_handler tasker_found;
 /* SM_TASKX. */
-void tasker_task_exited(struct node *node, struct service_msg *service_msg);
+service_handler tasker_task_exited;
 /* Call when any task ends. If |tid| was a tasker, releases its children. */
 void tasker_gone(struct node *node, uint32_t tid);
 /* True if the task with |cookie| was abandoned. */

@@ -16,6 +16,6 @@ void terminal_tell(struct node *node, uint32_t tid, const char *format, ...) PRI
 /* Tells the spawner of |child|, which has ended, if its program could not start. */
 void terminal_tell_end(struct node *node, const struct child *child, int32_t wait_status);
 /* DM_NOTE. */
-void note_message(struct node *node, uint64_t peer, const struct message *message);
+peer_handler note_message;
 
 #endif

@@ -147,8 +147,8 @@ static uint32_t emptiest_host(const struct teams *teams, const struct team *team
         if (seat->tid || seat->spawner)
             members[(seat->tid ? tid_host_number(seat->tid) : seat->host) & HOST_NUMBER_MAX]++;
     }
-    HOSTS_EACH(pos, following, teams->hosts) {
-        const uint32_t number = HOST_OF(pos)->info.number;
+    HOSTS_EACH(host, teams->hosts) {
+        const uint32_t number = host->info.number;
         const bool is_better = !best || members[number] < members[best] ||
                                (members[number] == members[best] && number < best);
         if (is_better && !is_unfit(team, number))

@@ -4,7 +4,6 @@
 
 #include "base/mem.h"
 #include "os/clock.h"
-#include "os/fds.h"
 #include "pvmd/carry/incoming.h"
 #include "pvmd/carry/login.h"
 #include "settings/settings.h"
@@ -106,8 +105,9 @@ uint64_t carriers_deadline(const struct daemon *daemon)
 /* Reading one carrier may close it or another. */
 void carriers_read(struct daemon *daemon)
 {
-    for (size_t i = 0; daemon->carriers && i < daemon->carriers->open.count; i++) {
-        const struct carrier *carrier = daemon->carriers->open.entries[i].value;
+    if (!daemon->carriers)
+        return;
+    MAP_EACH(const struct carrier, carrier, &daemon->carriers->open) {
         if (carrier->records)
             record_stream_read(carrier->records);
     }

@@ -23,6 +23,6 @@ void carriers_read(struct daemon *daemon);
  * other link. */
 void carriers_add(struct daemon *daemon, uint32_t number, const uint8_t *bytes, size_t length);
 void carriers_flush(struct daemon *daemon);
-void perform_host_wanted(struct daemon *daemon, struct effect *effect);
+performer perform_host_wanted;
 
 #endif

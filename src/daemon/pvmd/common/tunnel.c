@@ -224,24 +224,26 @@ void tunnel_limit_unacked(int remote, uint64_t dead_after_ns)
     tcp_limit_unacked(remote, (int)(dead_after_ns / NS_PER_MS));
 }
 
-struct direct_secret tunnel_secret(const struct direct_secret *common, uint32_t index)
+static struct direct_secret derive_secret(const struct direct_secret *common, const char *label,
+                                          uint64_t id_offset)
 {
     struct direct_secret secret = *common;
-    char label[32];
-    str_format(label, sizeof(label), "pvm node %u", index);
     common->crypto->hmac(common->crypto->context, common->key, label, strlen(label), NULL, 0,
                          secret.key);
-    secret.id = common->id + index;
+    secret.id += id_offset;
     return secret;
+}
+
+struct direct_secret tunnel_secret(const struct direct_secret *common, uint32_t index)
+{
+    char label[32];
+    str_format(label, sizeof(label), "pvm node %u", index);
+    return derive_secret(common, label, index);
 }
 
 struct direct_secret tunnel_secret_of_node(const struct direct_secret *common, const char *name)
 {
-    struct direct_secret secret = *common;
     char label[256];
     str_format(label, sizeof(label), "pvm agent %s", name);
-    common->crypto->hmac(common->crypto->context, common->key, label, strlen(label), NULL, 0,
-                         secret.key);
-    secret.id = common->id + hash_text(HASH_BEGIN, name) * TOKEN_CALLS_MAX;
-    return secret;
+    return derive_secret(common, label, hash_text(HASH_BEGIN, name) * TOKEN_CALLS_MAX);
 }

@@ -7,7 +7,6 @@
 #include "os/limits.h"
 #include "pvmd/conns/share_out.h"
 #include "share/barrier.h"
-#include "share/segment.h"
 
 #include <errno.h>
 #include <string.h>
@@ -112,7 +111,7 @@ struct fds *barrier_fds(const struct conn *receiver, uint64_t ticket)
 
 void barriers_destroy(struct daemon *daemon)
 {
-    for (size_t i = 0; i < daemon->barriers.count; i++)
-        barrier_destroy(daemon->barriers.entries[i].value);
+    MAP_EACH(struct barrier_here, barrier, &daemon->barriers)
+        barrier_destroy(barrier);
     map_fini(&daemon->barriers);
 }

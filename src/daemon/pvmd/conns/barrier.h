@@ -6,9 +6,9 @@
 
 #include "pvmd/conns/conn.h"
 
-void perform_shm_barrier_make(struct daemon *daemon, struct effect *effect);
-void perform_shm_barrier_open(struct daemon *daemon, struct effect *effect);
-void perform_shm_barrier_close(struct daemon *daemon, struct effect *effect);
+performer perform_shm_barrier_make;
+performer perform_shm_barrier_open;
+performer perform_shm_barrier_close;
 /* Returns the descriptors of barrier |ticket|, which still owns them, or NULL. */
 struct fds *barrier_fds(const struct conn *receiver, uint64_t ticket);
 void barriers_destroy(struct daemon *daemon);

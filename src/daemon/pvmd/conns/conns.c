@@ -95,8 +95,7 @@ static bool is_same_process(const struct conn *conn)
 
 bool conns_have_pid(const struct daemon *daemon, uint32_t pid)
 {
-    for (size_t i = 0; i < daemon->conns.count; i++) {
-        const struct conn *conn = daemon->conns.entries[i].value;
+    MAP_EACH(const struct conn, conn, &daemon->conns) {
         if (conn->pid == pid && is_same_process(conn))
             return true;
     }
@@ -370,7 +369,7 @@ bool conns_turn(struct daemon *daemon)
             list_splice_back(&daemon->ready_conns, &now);
             break;
         }
-        struct conn *conn = LIST_ENTRY(list_first(&now), struct conn, ready);
+        struct conn *conn = LIST_FIRST_ENTRY(struct conn, &now, ready);
         list_remove(&conn->ready);
         bool more = !conn->dead && conn_turn(conn);
         if (conn->dead || stream_is_finished(conn->stream))
@@ -384,8 +383,7 @@ bool conns_turn(struct daemon *daemon)
 void conns_close(struct daemon *daemon)
 {
     stop_listening(daemon);
-    for (size_t i = 0; i < daemon->conns.count; i++) {
-        struct conn *conn = daemon->conns.entries[i].value;
+    MAP_EACH(struct conn, conn, &daemon->conns) {
         /* pvm_halt() returns when its connection ends, which must be at our exit. */
         if (conn->asked_halt)
             daemon->end.halter_fd = stream_keep_open(conn->stream);

@@ -20,8 +20,8 @@ bool conns_are_flushed(const struct daemon *daemon);
 /* Closes all connections at once, but keeps accepting new ones. */
 void conns_drop(struct daemon *daemon);
 void conns_destroy(struct daemon *daemon);
-void perform_conn_send(struct daemon *daemon, struct effect *effect);
-void perform_conn_pause(struct daemon *daemon, struct effect *effect);
-void perform_conn_close(struct daemon *daemon, struct effect *effect);
+performer perform_conn_send;
+performer perform_conn_pause;
+performer perform_conn_close;
 
 #endif

@@ -312,8 +312,7 @@ void share_look(struct daemon *daemon, uint64_t ticket)
 
 static void retry_stalled(struct daemon *daemon)
 {
-    for (size_t i = 0; i < daemon->conns.count; i++) {
-        struct conn *conn = daemon->conns.entries[i].value;
+    MAP_EACH(struct conn, conn, &daemon->conns) {
         if (!conn->share || !conn->share->is_stalled)
             continue;
         conn->share->is_stalled = false;

@@ -41,10 +41,10 @@ void share_look(struct daemon *daemon, uint64_t ticket);
 uint64_t shares_deadline(const struct daemon *daemon);
 void shares_destroy(struct daemon *daemon);
 
-void perform_share_attach(struct daemon *daemon, struct effect *effect);
-void perform_share_pause(struct daemon *daemon, struct effect *effect);
-void perform_share_announce(struct daemon *daemon, struct effect *effect);
-void perform_share_wake(struct daemon *daemon, struct effect *effect);
-void perform_share_end(struct daemon *daemon, struct effect *effect);
+performer perform_share_attach;
+performer perform_share_pause;
+performer perform_share_announce;
+performer perform_share_wake;
+performer perform_share_end;
 
 #endif

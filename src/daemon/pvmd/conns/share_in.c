@@ -6,8 +6,6 @@
 #include "pvmd/conns/share_out.h"
 #include "pvmd/conns/share_state.h"
 
-#include <string.h>
-
 #define RETRY_NS UINT64_C(10000000)
 
 /* ---- one frame ---- */

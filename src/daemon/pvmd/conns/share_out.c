@@ -61,7 +61,8 @@ void share_wake(const struct share *share)
     doorbell_ring(doorbell);
 }
 
-void share_ring(const struct share *share)
+/* Notifies the task that we published something. Rings its doorbell only if it sleeps. */
+static void share_ring(const struct share *share)
 {
     if (shm_doorbell_ring(share->peer.inbox, share->peer.header, SHM_INDEX_DAEMON))
         share_wake(share);

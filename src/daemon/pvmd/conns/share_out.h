@@ -12,8 +12,6 @@
 bool share_write(struct conn *conn, const struct effect *effect);
 /* Lets the task know that a frame of this |time| will come by its socket (libpvm/order.h). */
 void share_announce(struct conn *conn, uint64_t time);
-/* Notifies the task that we published something. Rings its doorbell only if it sleeps. */
-void share_ring(const struct share *share);
 /* Rings the doorbell in any case. */
 void share_wake(const struct share *share);
 /* Stops using the pair and logs |why|, which is NULL for an orderly close. */

@@ -149,8 +149,7 @@ static void serve_queue(void *context)
     const bool renews = clock_now_ns() >= deploys->queue_due_ns;
     if (renews)
         deploys->queue_due_ns = clock_now_ns() + QUEUE_PERIOD_NS;
-    for (size_t i = 0; i < deploys->by_ticket.count; i++) {
-        struct deploy *deploy = deploys->by_ticket.entries[i].value;
+    MAP_EACH(struct deploy, deploy, &deploys->by_ticket) {
         if (!deploy->dialog.bundle || deploy->is_sending)
             continue;
         if (deploys->sending_count < COPIES_AT_ONCE_MAX && start_copy(daemon, deploy) == 0) {
@@ -184,7 +183,7 @@ static bool keep_strings(struct deploy *deploy)
                              &deploy->target.port, &deploy->target.via, &deploy->target.arguments};
     for (size_t i = 0; i < ARRAY_LEN(fields); i++) {
         const char *text = *fields[i];
-        if (text && !(*fields[i] = arena_strndup(&deploy->strings, text, strlen(text))))
+        if (text && !(*fields[i] = arena_strdup(&deploy->strings, text)))
             return false;
     }
     return true;
@@ -246,11 +245,11 @@ bool deploy_progress(void *context, uint64_t ticket, const char *line)
  * core's time limit then ends that start. */
 static void list_ended(struct daemon *daemon)
 {
-    const struct map *waiting = &daemon->deploys->by_ticket;
     daemon->deploys->is_listing = false;
-    for (size_t i = 0; i < waiting->count; i++)
-        if (start_search(daemon, waiting->entries[i].value) < 0)
+    MAP_EACH(const struct deploy, deploy, &daemon->deploys->by_ticket) {
+        if (start_search(daemon, deploy) < 0)
             log_line(daemon->log, LOG_LEVEL_ERROR, NO_MEMORY);
+    }
 }
 
 const char *deploy_ended(struct daemon *daemon, uint64_t ticket, const char *how,

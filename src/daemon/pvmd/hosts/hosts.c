@@ -11,7 +11,6 @@
 #include "base/str.h"
 #include "core/tables/occupant.h"
 #include "crypto/crypto.h"
-#include "deploy/dialog.h"
 #include "os/starter_ssh.h"
 #include "pvmd/hosts/bundle_cache.h"
 #include "pvmd/hosts/deploy.h"
@@ -251,8 +250,7 @@ static void make_token(struct daemon *daemon, const struct effect *effect)
     struct event event = {.kind = EVENT_HOST_TOKEN, .ticket = effect->ticket};
     const struct host_start *start = &effect->start;
     char path[DIR_PATH_BYTES_MAX], error[TOKEN_ERROR_BYTES] = "no memory for a token";
-    struct strbuf options;
-    strbuf_init(&options);
+    struct strbuf options = {0};
     write_token_options(daemon, start, &options);
     token_path(daemon->dir, effect->ticket, start->spec->name, path);
     event.text = path;
@@ -309,8 +307,7 @@ static char **remote_argv(const struct daemon *daemon, const struct starter_targ
     const struct slurm_node *node = node_for_srun(daemon, target);
     if (!node)
         return starter_ssh_argv(target, settings_text(SETTING_PVM_RSH));
-    struct strbuf command;
-    strbuf_init(&command);
+    struct strbuf command = {0};
     starter_remote_command(&command, target);
     char **argv = command.failed ? NULL : scheduler_host_argv(daemon, node, command.text);
     strbuf_fini(&command);

@@ -7,8 +7,8 @@
 
 int hosts_start(struct daemon *daemon);
 void hosts_destroy(struct daemon *daemon);
-void perform_host_start(struct daemon *daemon, struct effect *effect);
-void perform_host_cancel(struct daemon *daemon, struct effect *effect);
-void perform_agent(struct daemon *daemon, struct effect *effect);
+performer perform_host_start;
+performer perform_host_cancel;
+performer perform_agent;
 
 #endif

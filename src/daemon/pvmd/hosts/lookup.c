@@ -11,7 +11,6 @@
 #include "settings/settings.h"
 #include "wire/status.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 

@@ -12,6 +12,6 @@
 /* Returns 0, or -1 if out of memory. */
 int lookups_start(struct daemon *daemon);
 void lookups_destroy(struct daemon *daemon);
-void perform_resolve(struct daemon *daemon, struct effect *effect);
+performer perform_resolve;
 
 #endif

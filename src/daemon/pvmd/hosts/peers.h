@@ -16,14 +16,14 @@ bool peers_are_flushed(const struct daemon *daemon);
 void peers_close(struct daemon *daemon);
 /* Drops all links without notifying the peers. */
 void peers_drop(struct daemon *daemon);
-void perform_peer_add(struct daemon *daemon, struct effect *effect);
-void perform_peer_psk(struct daemon *daemon, struct effect *effect);
-void perform_peer_bare(struct daemon *daemon, struct effect *effect);
-void perform_peer_remove(struct daemon *daemon, struct effect *effect);
-void perform_peer_send(struct daemon *daemon, struct effect *effect);
-void perform_peer_note(struct daemon *daemon, struct effect *effect);
-void perform_peer_frame(struct daemon *daemon, struct effect *effect);
-void perform_peer_consume(struct daemon *daemon, struct effect *effect);
-void perform_peer_reset(struct daemon *daemon, struct effect *effect);
+performer perform_peer_add;
+performer perform_peer_psk;
+performer perform_peer_bare;
+performer perform_peer_remove;
+performer perform_peer_send;
+performer perform_peer_note;
+performer perform_peer_frame;
+performer perform_peer_consume;
+performer perform_peer_reset;
 
 #endif

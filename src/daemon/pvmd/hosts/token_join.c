@@ -53,10 +53,9 @@ static void nobody_answered(struct attempt *attempt, const char *what)
 
 static void got_message(struct attempt *attempt, const struct slice *bytes)
 {
-    struct arena arena;
+    struct arena arena = {0};
     struct message message;
     char words[CONFIG_ERROR_BYTES];
-    arena_init(&arena);
     if (message_decode(bytes->data, bytes->length, &arena, &message) == 0 &&
         message.type == DM_REJOINED) {
         const struct wire_dm_rejoined *answer = &message.dm_rejoined;
@@ -139,13 +138,12 @@ static void got_unreachable(void *context, const struct net_address *to)
 
 static void socket_turned(void *context)
 {
-    (void)context; /* turn() does the work before each sleep */
+    /* turn() does the work before each sleep */
 }
 
 static int send_message(struct attempt *attempt, const struct message *message)
 {
-    struct wr wr;
-    wr_init(&wr);
+    struct wr wr = {0};
     message_encode(&wr, message);
     int result = wr.bad ? -1
                         : mesh_send_control(attempt->mesh, attempt->config->join.master_epoch,

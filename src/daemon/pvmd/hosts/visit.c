@@ -60,8 +60,7 @@ static bool read_all(struct visit *visit, uint8_t *bytes, size_t length, uint64_
 static void send_request(struct visit *visit, const struct message *request)
 {
     uint8_t header[FRAME_HEADER_BYTES];
-    struct wr body;
-    wr_init(&body);
+    struct wr body = {0};
     message_encode(&body, request);
     frame_header_encode(&(struct frame){.kind = FRAME_CONTROL, .body.length = body.length}, header);
     visit->is_closed |= fd_write_all(visit->fd, header, sizeof(header), NULL) < 0 ||

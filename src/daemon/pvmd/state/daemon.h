@@ -62,7 +62,8 @@ struct daemon_end {
 };
 
 struct daemon;
-typedef void (*perform_f)(struct daemon *daemon, struct effect *effect);
+/* Performs one kind of effect. "performer perform_look;" declares the function perform_look(). */
+typedef void performer(struct daemon *daemon, struct effect *effect);
 
 struct daemon {
     const struct config *config;
@@ -97,7 +98,7 @@ struct daemon {
     uint64_t epoch;
     uint64_t steps; /* of the core whose effects are performed */
     struct effects effects;
-    const perform_f *performers; /* by the kind of effect */
+    performer *const *performers; /* by the kind of effect */
     struct list posted;          /* events that arose while effects were performed: struct posted */
     uint64_t flushed_ns;         /* when datagrams last went out */
     bool stepping;

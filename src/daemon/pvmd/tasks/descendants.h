@@ -12,6 +12,6 @@ size_t descendants_signal(const struct daemon *daemon, int number);
 void descendants_fini(struct daemon *daemon);
 
 /* EFFECT_SWEEP, at most once. */
-void perform_sweep(struct daemon *daemon, struct effect *effect);
+performer perform_sweep;
 
 #endif

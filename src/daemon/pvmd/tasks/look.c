@@ -39,9 +39,11 @@ static void report_result(struct daemon *daemon, uint64_t ticket, int32_t status
     daemon_event(daemon, &event);
 }
 
-static void report_lines(struct daemon *daemon, uint64_t ticket, const struct strbuf *text)
+/* Frees |text|. */
+static void report_lines(struct daemon *daemon, uint64_t ticket, struct strbuf *text)
 {
     report_result(daemon, ticket, text->failed ? STATUS_NO_MEM : STATUS_OK, strbuf_text(text));
+    strbuf_fini(text);
 }
 
 static void submit_errand(struct daemon *daemon, struct path_errand *errand, const char *path)
@@ -164,7 +166,6 @@ static void look_at_tasks(struct daemon *daemon, const struct effect *effect)
     else
         samples_report(daemon, effect->count, &text);
     report_lines(daemon, effect->ticket, &text);
-    strbuf_fini(&text);
 }
 
 static void look_at_paths(struct daemon *daemon, const struct effect *effect)
@@ -172,7 +173,6 @@ static void look_at_paths(struct daemon *daemon, const struct effect *effect)
     struct strbuf text = {0};
     paths_report(daemon, &text);
     report_lines(daemon, effect->ticket, &text);
-    strbuf_fini(&text);
 }
 
 /* ---- settings ---- */
@@ -223,7 +223,6 @@ static void look_at_settings(struct daemon *daemon, const struct effect *effect)
     }
     report_end(&text);
     report_lines(daemon, effect->ticket, &text);
-    strbuf_fini(&text);
 }
 
 /* ---- the log ---- */

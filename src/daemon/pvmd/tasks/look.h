@@ -9,7 +9,7 @@
 
 enum { LOOK_LIMIT_S = 20, LOOK_BYTES_MAX = 256 * 1024 };
 
-void perform_look(struct daemon *daemon, struct effect *effect);
+performer perform_look;
 /* Kills running debuggers without reporting a result. */
 void looks_end(struct daemon *daemon);
 

@@ -2,12 +2,11 @@
 /* Checks, reads, writes and removes the entries of the cache of programs. */
 #include "pvmd/tasks/program_cache.h"
 
-#include "base/copies.h"
 #include "base/hash.h"
 #include "base/mem.h"
 #include "crypto/crypto.h"
-#include "deploy/bundle.h"
 #include "os/cache.h"
+#include "os/fds.h"
 #include "os/program_files.h"
 #include "pvmd/state/program_holds.h"
 #include "system/file.h"
@@ -17,7 +16,6 @@
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -182,7 +180,7 @@ const char *program_cache_link_pvm(const char *folder, const char *libraries,
     static const char *const names[] = {"libpvm3.so.3", "libgpvm3.so.3", "libfpvm3.so.3", "pvm3"};
     char from[PLACE_PATH_BYTES], to[PLACE_PATH_BYTES];
     str_format(path, PLACE_PATH_BYTES, "%s/pvm.%" PRIx64, folder, hash_text(HASH_BEGIN, libraries));
-    if (access(path_in(path, "pvm3", from), F_OK) == 0)
+    if (file_exists_in(path, "pvm3"))
         return path;
     mkdir(path, 0700);
     for (size_t i = 0; i < ARRAY_LEN(names); i++)
@@ -225,15 +223,14 @@ static bool read_span(const struct program *program, const char *folder, struct 
 {
     char path[PLACE_PATH_BYTES];
     const struct program_file *file = &program->files[span.index];
-    const int fd = open(folder ? sent_path(program, span.index, folder, path) : file->source,
-                        O_RDONLY | O_CLOEXEC);
+    int fd = open(folder ? sent_path(program, span.index, folder, path) : file->source,
+                  O_RDONLY | O_CLOEXEC);
     const ssize_t got = fd < 0 ? -1 : pread(fd, bytes, span.length, span.offset);
     const bool is_read = got == (ssize_t)span.length && (folder || is_unchanged(fd, file));
     if (!is_read)
         strbuf_addf(cause, "%s: %s; start it again", file->source,
                     got < 0 ? strerror(errno) : "it has changed meanwhile");
-    if (fd >= 0)
-        close(fd);
+    fd_close(&fd);
     return is_read;
 }
 

@@ -80,7 +80,7 @@ static void answer_with(struct program_answer *answer, const char *path, const c
         strbuf_addf(&answer->files, "%s\n", files->files[i].source);
         stamp += files->files[i].stamp;
     }
-    answer->found = (struct program_found){arena_format(&answer->arena, "%s", path), libraries,
+    answer->found = (struct program_found){arena_strdup(&answer->arena, path), libraries,
                                            strbuf_text(&answer->files), stamp};
     if (!answer->found.path || !libraries || answer->files.failed)
         answer->status = STATUS_NO_MEM;
@@ -93,7 +93,7 @@ static void answer_with_copy(const struct program_question *question, const stru
     const char *pvm = *program->kind && question->own_libraries
                           ? program_cache_link_pvm(folder, question->own_libraries, path)
                           : "";
-    const char *libraries = arena_format(&answer->arena, "%s", pvm);
+    const char *libraries = arena_strdup(&answer->arena, pvm);
     if (program->count > 1)
         libraries = arena_format(&answer->arena, "%s/lib%s%s", folder, *pvm ? ":" : "", pvm);
     answer_with(answer, program_cache_path(program, folder, path), libraries, NULL);

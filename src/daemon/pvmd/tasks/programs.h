@@ -5,8 +5,8 @@
 
 #include "pvmd/state/daemon.h"
 
-void perform_child_find(struct daemon *daemon, struct effect *effect);
+performer perform_child_find;
 /* All of EFFECT_PROGRAM_*. */
-void perform_program(struct daemon *daemon, struct effect *effect);
+performer perform_program;
 
 #endif

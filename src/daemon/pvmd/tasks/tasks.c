@@ -33,7 +33,6 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 /* ---- events ---- */
@@ -319,7 +318,7 @@ static char **adapt_environment(struct daemon *daemon, const struct child_start 
         proxy_path(daemon->dir, child->proxy, path);
     const char *const proxy[] = {child->proxy ? arena_format(arena, "PVMSOCK=%s", path) : NULL,
                                  NULL};
-    const char *const search[] = {libraries ? arena_format(arena, "%s", libraries) : NULL, NULL};
+    const char *const search[] = {libraries ? arena_strdup(arena, libraries) : NULL, NULL};
     const char *const slots[] = {*daemon->size.slots ? daemon->size.slots : NULL, NULL};
     const char *const gpus[] = {*daemon->size.gpus ? daemon->size.gpus : NULL, NULL};
     const char *const *const lists[] = {child->environment, proxy, search, slots, gpus};
@@ -416,7 +415,7 @@ static int extend_assignment(struct arena *arena, struct child_start *child)
         return 0;
     const char *word = prepend_libraries(arena, child, old + strlen(LOADER_PATH));
     if (bundle_cache_library_path((const char *const[]){word, NULL}, &text))
-        word = arena_format(arena, "%s", text.text);
+        word = arena_strdup(arena, text.text);
     strbuf_fini(&text);
     child->argv = replace_word(arena, child->argv, old, word);
     return child->argv ? 0 : -1;

@@ -9,11 +9,11 @@ int tasks_start(struct daemon *daemon);
 /* Forgets all processes and keeps the settings. Returns 0, or -1 if out of memory. */
 int tasks_restart(struct daemon *daemon);
 void tasks_destroy(struct daemon *daemon);
-void perform_child_start(struct daemon *daemon, struct effect *effect);
-void perform_child_signal(struct daemon *daemon, struct effect *effect);
-void perform_child_pause(struct daemon *daemon, struct effect *effect);
-void perform_child_drain(struct daemon *daemon, struct effect *effect);
-void perform_child_input(struct daemon *daemon, struct effect *effect);
-void perform_configure(struct daemon *daemon, struct effect *effect);
+performer perform_child_start;
+performer perform_child_signal;
+performer perform_child_pause;
+performer perform_child_drain;
+performer perform_child_input;
+performer perform_configure;
 
 #endif

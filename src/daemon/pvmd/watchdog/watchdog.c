@@ -7,7 +7,6 @@
 #include "os/fds.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
@@ -101,7 +100,7 @@ static int pid_add(struct watchdog *watchdog, pid_t pid)
         return 0;
     if (slot == WATCHDOG_PIDS_MAX)
         return -1;
-    if (map_put(&watchdog->slots, (uint64_t)pid, (void *)((uintptr_t)slot + 1)) < 0)
+    if (map_put_flags(&watchdog->slots, (uint64_t)pid, slot + 1) < 0)
         return -1;
     atomic_store(&shared->pids[slot], (int32_t)pid);
     atomic_store(&shared->pid_count, slot + 1);
@@ -112,17 +111,17 @@ static int pid_add(struct watchdog *watchdog, pid_t pid)
 static void pid_remove(struct watchdog *watchdog, pid_t pid)
 {
     struct watchdog_shared *shared = watchdog->shared;
-    uintptr_t found = (uintptr_t)map_get(&watchdog->slots, (uint64_t)pid);
+    const uint32_t found = map_get_flags(&watchdog->slots, (uint64_t)pid);
     if (!found)
         return;
-    uint32_t hole = (uint32_t)found - 1, last = atomic_load(&shared->pid_count) - 1;
+    uint32_t hole = found - 1, last = atomic_load(&shared->pid_count) - 1;
     map_remove(&watchdog->slots, (uint64_t)pid);
     int32_t moved = atomic_load(&shared->pids[last]);
     atomic_store(&shared->pids[hole], moved);
     atomic_store(&shared->pid_count, last);
     if (hole != last) {
         /* |moved| is in the map already, so this needs no memory. */
-        int result = map_put(&watchdog->slots, (uint64_t)moved, (void *)((uintptr_t)hole + 1));
+        int result = map_put_flags(&watchdog->slots, (uint64_t)moved, hole + 1);
         CHECK(result == 0);
     }
 }
