@@ -84,7 +84,7 @@ class Trial:
                 self.written.add(key)
         self.versions = collections.defaultdict(list)  # name: the names that stand for it
         for name in got.tree:
-            for origin in {name, origin_of(name)}:
+            for origin in {name, re.sub("^" + KEPT, "", name), origin_of(name)}:
                 self.versions[origin].append(name)
 
     def events(self, what):
