@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "os/ignore.h"
 #include "system/clock.h"
+#include "system/folder_mark.h"
 #include "system/walk.h"
 
 #include <fcntl.h>
@@ -34,8 +35,11 @@ struct listing {
     struct strbuf patterns; /* of os/ignore.h */
     struct strbuf entries;  /* an inventory whose first two strings are empty */
     struct strbuf large_parts, left_out;
+    struct strbuf remedy;        /* the options that send the large parts */
+    bool keeps_links, has_links; /* to the outside */
     uint64_t left_out_count;
     struct size size, before_part; /* a part is an entry of the top folder */
+    struct size rest;              /* without the large parts */
 };
 
 /* ---- digests ---- */
@@ -76,14 +80,34 @@ static const char *name_of(const struct listing *listing, const char *path)
     return *path ? path + 1 : path;
 }
 
-/* A link stays one if it means the same in a copy, dangles, or leads to a folder above itself. */
+/* A link is as any other if it means the same in a copy, dangles, or leads to a folder above
+ * itself. */
+static bool leads_outside(const struct listing *listing, const char *path, char real[PATH_BYTES])
+{
+    char first = '\0';
+    return readlink(path, &first, 1) > 0 && realpath(path, real) && !path_lies_in(path, real) &&
+           (first == '/' || !path_lies_in(real, listing->source->folder));
+}
+
+/* An absolute link into the folder must not lead a job out of its copy. */
+static bool is_marked(const struct listing *listing, const char *path, char real[PATH_BYTES])
+{
+    return listing->source->marks_links && leads_outside(listing, path, real) &&
+           !path_lies_in(real, listing->source->folder);
+}
+
 static bool is_followed(void *context, const char *path, const char *below,
                         const struct stat *status)
 {
     const struct listing *listing = context;
-    char real[PATH_BYTES], first = '\0';
-    return readlink(path, &first, 1) > 0 && realpath(path, real) && !path_lies_in(path, real) &&
-           (first == '/' || !path_lies_in(real, listing->source->folder));
+    char real[PATH_BYTES];
+    return leads_outside(listing, path, real) &&
+           !(listing->keeps_links && is_marked(listing, path, real));
+}
+
+uint64_t inode_key(const struct stat *status)
+{
+    return hash_number(hash_number(HASH_BEGIN, status->st_dev), status->st_ino);
 }
 
 /* No job misses Python's caches, or PVM's own files, so these are not named. */
@@ -95,6 +119,8 @@ static bool is_listed(void *context, const char *path, const char *below, const 
     const bool is_folder = S_ISDIR(status->st_mode);
     const bool is_readable = S_ISLNK(status->st_mode) ||
                              ((is_folder || S_ISREG(status->st_mode)) && !access(path, R_OK));
+    if (*name && source->apart && map_get_flags(source->apart, inode_key(status)))
+        return false;
     if (!*name || (is_readable && !ignore_matches(&listing->patterns, path, name, is_folder) &&
                    !(source->lacks && source->lacks(source->context, path, name, status))))
         return true;
@@ -114,21 +140,35 @@ static void note_if_large(void *context, const char *path, const char *below,
     if (!*name || strchr(name, '/'))
         return;
     listing->before_part = listing->size;
-    if (count > INVENTORY_ENTRIES_MAX / LARGE_PARTS)
-        strbuf_addf(&listing->large_parts, ", %s has %s%" PRIu64 " files", name,
-                    listing->walk.is_over ? "over " : "", count);
-    else if (bytes > BYTES_MAX / LARGE_PARTS)
-        strbuf_addf(&listing->large_parts, ", %s has %" PRIu64 " MiB", name, bytes >> 20);
+    const bool has_many = count > INVENTORY_ENTRIES_MAX / LARGE_PARTS;
+    if (!has_many && bytes <= BYTES_MAX / LARGE_PARTS) {
+        listing->rest = (struct size){listing->rest.count + count, listing->rest.bytes + bytes};
+        return;
+    }
+    strbuf_addf(&listing->large_parts, ", %s has %s%" PRIu64 " %s", name,
+                has_many && listing->walk.is_over ? "over " : "", has_many ? count : bytes >> 20,
+                has_many ? "files" : "MiB");
+    if (listing->source->part_option)
+        strbuf_addf(&listing->remedy, strchr(name, '\'') ? " %s \"%s\"" : " %s '%s'",
+                    listing->source->part_option, name);
 }
 
 static void add_entry(void *context, const char *path, const char *below, const struct stat *status)
 {
     struct listing *listing = context;
     const char *name = name_of(listing, path);
-    char target[PATH_BYTES] = "";
+    char target[PATH_BYTES] = "", real[PATH_BYTES], mark[FOLDER_MARK_BYTES];
     enum inventory_kind kind = S_ISDIR(status->st_mode) ? INVENTORY_FOLDER : INVENTORY_FILE;
     if (!*name)
         return;
+    if (is_marked(listing, path, real)) {
+        folder_mark(real, mark);
+        strbuf_addf(&listing->entries, "%c 0 0 0 0 %s%c%s%s%c", INVENTORY_OUTSIDE, name, 0, mark,
+                    real, 0);
+        listing->has_links = true;
+        if (listing->keeps_links)
+            return;
+    }
     if (S_ISLNK(status->st_mode) && readlink(path, target, sizeof(target) - 1) > 0)
         kind = INVENTORY_LINK;
     if (kind == INVENTORY_FILE)
@@ -154,6 +194,7 @@ static void end_listing(struct listing *listing)
     strbuf_fini(&listing->patterns);
     strbuf_fini(&listing->entries);
     strbuf_fini(&listing->large_parts);
+    strbuf_fini(&listing->remedy);
     strbuf_fini(&listing->left_out);
 }
 
@@ -178,7 +219,7 @@ bool inventory_is_current(const struct inventory_entry *entry, const char *path,
 {
     if ((entry->kind == INVENTORY_LINK ? lstat : stat)(path, status) < 0)
         return false;
-    return entry->kind == INVENTORY_FOLDER ||
+    return entry->kind == INVENTORY_FOLDER || entry->kind == INVENTORY_OUTSIDE ||
            (entry->size_bytes == (uint64_t)status->st_size &&
             entry->mtime_ns == (uint64_t)timespec_ns(status->st_mtim));
 }
@@ -192,13 +233,29 @@ static void add_digests(struct strbuf *inventory, const char *folder)
     for (struct inventory_entry entry = {0}; inventory_next(inventory, &entry);) {
         total_bytes += entry.kind == INVENTORY_FILE ? entry.size_bytes : 0;
         str_format(path, sizeof(path), "%s/%s", folder, entry.name);
-        if (total_bytes > BYTES_MAX || !inventory_is_current(&entry, path, &status))
+        if (total_bytes > BYTES_MAX || entry.kind == INVENTORY_OUTSIDE ||
+            !inventory_is_current(&entry, path, &status))
             continue;
         str_format(digits, sizeof(digits), "%016" PRIx64, inventory_digest(path, &status));
         if (inventory_is_current(&entry, path, &status))
             memcpy(inventory->text + (entry.name - inventory->text) - sizeof(digits), digits,
                    DIGEST_DIGITS);
     }
+}
+
+static bool is_too_large(struct size size)
+{
+    return size.count > INVENTORY_ENTRIES_MAX || size.bytes > BYTES_MAX;
+}
+
+static void explain_size(const struct listing *listing, struct strbuf *text)
+{
+    strbuf_addf(text,
+                "it is above the limit of %d MiB and %d files (list parts in .pvmignore%.400s)",
+                INVENTORY_MIB_MAX, INVENTORY_ENTRIES_MAX, strbuf_text(&listing->large_parts));
+    if (listing->remedy.length > 0 && !is_too_large(listing->rest))
+        strbuf_addf(text, "; to send all of it, write `pvm run --copy-folder%s ...`",
+                    listing->remedy.text);
 }
 
 void inventory_make(struct strbuf *inventory, const struct inventory_source *source)
@@ -210,10 +267,14 @@ void inventory_make(struct strbuf *inventory, const struct inventory_source *sou
         strbuf_addf(inventory, "it holds your home");
     else
         walk_tree(&listing.walk, source->folder);
-    if (listing.size.count > INVENTORY_ENTRIES_MAX || listing.size.bytes > BYTES_MAX)
-        strbuf_addf(inventory,
-                    "it is above the limit of %d MiB and %d files (list parts in .pvmignore%.400s)",
-                    INVENTORY_MIB_MAX, INVENTORY_ENTRIES_MAX, strbuf_text(&listing.large_parts));
+    if (is_too_large(listing.size) && listing.has_links) {
+        end_listing(&listing);
+        begin_listing(&listing, source);
+        listing.keeps_links = true;
+        walk_tree(&listing.walk, source->folder);
+    }
+    if (is_too_large(listing.size))
+        explain_size(&listing, inventory);
     else if (listing.entries.length > source->text_bytes_max)
         strbuf_addf(inventory, "it has too many files (list parts in .pvmignore)");
     if (inventory->length > 0)
@@ -294,6 +355,47 @@ bool inventory_find(const struct strbuf *inventory, const struct map *index, con
     const unsigned flags = map_get_flags(index, hash_text(HASH_BEGIN, name));
     *entry = (struct inventory_entry){.end = flags - 1};
     return flags && inventory_next(inventory, entry);
+}
+
+bool inventory_is_outside(const struct strbuf *inventory, const struct map *index, const char *name)
+{
+    char part[PATH_BYTES], *slash;
+    struct inventory_entry entry;
+    str_copy(part, sizeof(part), name);
+    while (!inventory_find(inventory, index, part, &entry) && (slash = strrchr(part, '/')))
+        *slash = '\0';
+    return entry.kind == INVENTORY_OUTSIDE;
+}
+
+void inventory_choose_links(struct strbuf *inventory, struct strbuf *problem)
+{
+    char mark[FOLDER_MARK_BYTES], theirs[FOLDER_MARK_BYTES];
+    struct strbuf chosen = {0};
+    const char *kept = NULL;
+    size_t start = strlen(strbuf_text(inventory)) + strlen(inventory_left_out(inventory)) + 2;
+    strbuf_add(&chosen, inventory->text, MIN_OF(start, inventory->length));
+    for (struct inventory_entry entry = {0}; inventory_next(inventory, &entry); start = entry.end) {
+        const char *real = entry.target + strcspn(entry.target, "/");
+        struct inventory_entry next = entry;
+        if (kept && path_lies_in(entry.name, kept))
+            continue;
+        if (entry.kind == INVENTORY_OUTSIDE) {
+            str_format(theirs, sizeof(theirs), "%.*s", (int)(real - entry.target), entry.target);
+            folder_mark(real, mark);
+            if (*mark && !folder_marks_differ(mark, theirs))
+                kept = entry.name;
+            else if (inventory_next(inventory, &next) && str_equal(next.name, entry.name))
+                continue;
+            else if (problem->length == 0)
+                strbuf_addf(problem,
+                            "it does not see %s, to which the link %s leads, and with that the "
+                            "folder is too large for a copy; mount it there, or leave the host out",
+                            real, entry.name);
+        }
+        strbuf_add(&chosen, inventory->text + start, entry.end - start);
+    }
+    strbuf_fini(inventory);
+    *inventory = chosen;
 }
 
 static bool is_equal(const struct inventory_entry *entry, const char *path,

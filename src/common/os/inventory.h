@@ -4,7 +4,9 @@
  * another host makes a copy of the folder, or compares its own (pvm-run(1), "Hosts and files").
  *
  * It leaves out the entries of os/ignore.h, and those that cannot be read. A link that is absolute
- * or leads out of the folder counts as its target.
+ * or leads out of the folder counts as its target. With |marks_links| an INVENTORY_OUTSIDE of the
+ * same name comes first, by which a host that sees that target keeps the link. In a folder that
+ * would be too large, only this entry is listed.
  *
  * An inventory is a list of strings, each with its NUL; pvm-journal(5) has the format. The first
  * says why the inventory is not whole, or is empty. The second names what is left out.
@@ -18,13 +20,19 @@
 
 enum { INVENTORY_MIB_MAX = 200, INVENTORY_ENTRIES_MAX = 20000 };
 
-enum inventory_kind { INVENTORY_FILE = 'f', INVENTORY_FOLDER = 'd', INVENTORY_LINK = 'l' };
+enum inventory_kind {
+    INVENTORY_FILE = 'f',
+    INVENTORY_FOLDER = 'd',
+    INVENTORY_LINK = 'l',
+    INVENTORY_OUTSIDE = 'o'
+};
 
 struct inventory_entry {
     enum inventory_kind kind;
-    const char *name;   /* below the folder */
-    const char *target; /* of a link */
-    uint64_t digest;    /* 0 = only the size is known */
+    const char *name; /* below the folder */
+    const char
+        *target;     /* of a link; for one to the outside the folder_mark(), then the real path */
+    uint64_t digest; /* 0 = only the size is known */
     uint64_t permissions, size_bytes, mtime_ns;
     size_t end; /* its end in the inventory */
 };
@@ -36,7 +44,13 @@ struct inventory_source {
     size_t text_bytes_max;      /* of the inventory */
     walk_test_f lacks;          /* may be NULL; true leaves out a further entry, such as "a/b" */
     void *context;
+    const struct map *apart; /* may be NULL; the inode_key() of entries that travel otherwise */
+    const char *part_option; /* may be NULL; sends a large part, as in "--basefile" */
+    bool marks_links;
 };
+
+/* Equal for all names of one file. */
+uint64_t inode_key(const struct stat *status);
 
 /* Lists the folder into the empty |inventory|. If the folder is too large, or is or holds the home,
  * only those of the words are listed that name a file in the folder. */
@@ -56,6 +70,12 @@ int inventory_index(const struct strbuf *inventory, struct map *index);
 /* Sets |entry| to the one of that |name|, or returns false. */
 bool inventory_find(const struct strbuf *inventory, const struct map *index, const char *name,
                     struct inventory_entry *entry);
+/* True if |name| is, or lies behind, a link to the outside whose content is not listed. */
+bool inventory_is_outside(const struct strbuf *inventory, const struct map *index,
+                          const char *name);
+/* Keeps either a link to the outside or its content, as this host needs it. Sets |problem| if
+ * the host does not see a target that is not listed. */
+void inventory_choose_links(struct strbuf *inventory, struct strbuf *problem);
 /* Continues the sentence |text| with the entries that differ in |folder| or are missing, and with
  * why the inventory is not whole. Appends nothing if it is whole and all entries are equal. */
 void inventory_compare(const struct strbuf *inventory, const char *folder, struct strbuf *text);

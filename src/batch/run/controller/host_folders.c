@@ -50,7 +50,7 @@ static void describe_copy(const struct strbuf *inventory, bool has_own, struct s
     size_t count = 0;
     uint64_t total_bytes = 0;
     for (struct inventory_entry entry = {0}; inventory_next(inventory, &entry);) {
-        if (entry.kind == INVENTORY_FOLDER)
+        if (entry.kind == INVENTORY_FOLDER || entry.kind == INVENTORY_OUTSIDE)
             continue;
         count++;
         total_bytes += entry.size_bytes;
@@ -69,7 +69,7 @@ static void describe_copy(const struct strbuf *inventory, bool has_own, struct s
 /* Returns why |site| gets no inventory, or NULL. */
 static const char *find_obstacle(const struct plan *plan, const struct site *site)
 {
-    if (!(site->abilities & ABLE_FOLDER))
+    if (!(site->abilities & (plan->options->copies_folder ? ABLE_COPY_FOLDER : ABLE_FOLDER)))
         return "that host has an older release of PVM";
     return plan->is_of_older_release ? "an older release of PVM has started the run" : NULL;
 }
@@ -77,10 +77,8 @@ static const char *find_obstacle(const struct plan *plan, const struct site *sit
 bool host_folders_decide(struct host_folders *folders, struct site *site)
 {
     const struct plan *plan = folders->snapshot.plan;
-    const struct options *options = plan->options;
     const bool has_own = site->hello.folder != 0;
-    const bool wants_copy = !options->workdir && options->returns.length == 0 &&
-                            (!has_own || options->copies_program) && plan_may_copy(plan);
+    const bool wants_copy = plan_wants_copy(plan, has_own);
     const char *obstacle = find_obstacle(plan, site);
     strbuf_fini(&site->remark);
     if (!plan_concerns_folder(plan, site))
@@ -95,6 +93,8 @@ bool host_folders_decide(struct host_folders *folders, struct site *site)
     site->has_copy = wants_copy && !*reason;
     if (site->has_copy) {
         describe_copy(site->inventory, has_own, &site->remark);
+    } else if (plan->options->copies_folder) {
+        text_addf(&site->remark, "this folder cannot be sent, because %s", reason);
     } else if (plan_uses_scratch(plan, site)) {
         site->inventory = NULL;
         text_addf(&site->remark,
@@ -136,8 +136,8 @@ static void describe_own(const struct host_folders *folders, const struct strbuf
         return;
     text_addf(text, "; PVM has not compared %s%sthe files that only the host has", left_out,
               *left_out ? ", or " : "");
-    if (!is_returned && !options->workdir)
-        text_addf(text, "; to run the jobs in a copy of your folder, give --copy");
+    if (!options->workdir)
+        text_addf(text, "; to run the jobs in a copy of your folder, give --copy-folder");
 }
 
 static void send_wanted(const struct host_folders *folders, struct sender *sender,
@@ -239,7 +239,7 @@ void host_folders_fini(struct host_folders *folders)
 void host_folders_show(const struct plan *plan, struct display *display)
 {
     struct host_folders folders = {{plan, .run_us = NEVER}, .display = display};
-    struct site site = {.abilities = ABLE_FOLDER};
+    struct site site = {.abilities = ABLE_FOLDER | ABLE_COPY_FOLDER};
     host_folders_decide(&folders, &site);
     if (site.remark.length > 0)
         display_say(display, "on a host that lacks this folder: %s", site.remark.text);

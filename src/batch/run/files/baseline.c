@@ -232,6 +232,24 @@ void baseline_compare(struct baseline *baseline, struct strbuf *error)
     compare_part(&comparison, "");
 }
 
+static void forget_all(struct baseline *baseline, const struct strbuf *names)
+{
+    WORDS_EACH(name, names)
+        if (find_known(baseline, name))
+            forget_known(baseline, find_known(baseline, name));
+}
+
+void baseline_accept(struct baseline *baseline)
+{
+    char path[PATH_BYTES];
+    struct stat status;
+    forget_all(baseline, &baseline->removed);
+    forget_all(baseline, &baseline->written);
+    WORDS_EACH(name, &baseline->written)
+        if (lstat(path_of(baseline, name, path), &status) == 0)
+            baseline_note(baseline, name, &status, digest_of(path, &status));
+}
+
 void baseline_fini(struct baseline *baseline)
 {
     forget_changes(baseline);

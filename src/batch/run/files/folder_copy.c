@@ -13,6 +13,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/statvfs.h>
@@ -110,6 +111,24 @@ void folder_copy_take(struct folder_copy *copy, struct scratch *scratch, struct 
         scratch_age_decoy(scratch, entry.mtime_ns);
         if (!is_cached(copy, &entry))
             words_add(&copy->wanted, folder_copy_key(&entry, key));
+    }
+}
+
+/* Another run may be sending a cached file, so that appears only as a whole. */
+void folder_copy_fill(struct folder_copy *copy)
+{
+    char key[FOLDER_KEY_BYTES], path[PATH_BYTES], draft[PATH_BYTES];
+    const char *wanted = words_next(&copy->wanted, NULL);
+    str_format(draft, sizeof(draft), "%s/.%ld", copy->scratch->cache, (long)getpid());
+    for (struct inventory_entry entry = {0}; wanted && inventory_next(&copy->inventory, &entry);) {
+        if (!str_equal(folder_copy_key(&entry, key), wanted))
+            continue;
+        wanted = words_next(&copy->wanted, wanted);
+        if ((file_copy(entry.name, draft, S_IRUSR, clock_wall_us() * NS_PER_US) < 0 ||
+             rename(draft, cached_path(copy, &entry, path)) < 0) &&
+            errno != ENOENT)
+            fail_to_write(copy->scratch->problem, copy->scratch->cache);
+        unlink(draft);
     }
 }
 
@@ -228,6 +247,8 @@ static void place_entry(struct folder_copy *copy, struct baseline *baseline,
         outcome = mkdir(path, (mode_t)entry->permissions | S_IRWXU);
     else if (entry->kind == INVENTORY_LINK)
         outcome = symlink(entry->target, path);
+    else if (entry->kind == INVENTORY_OUTSIDE)
+        outcome = symlink(entry->target + strcspn(entry->target, "/"), path);
     else
         outcome = place_file(copy, entry, name, path);
     if (outcome == 0 && lstat(path, &status) == 0)
@@ -275,6 +296,50 @@ static void restore_parts(struct folder_copy *copy, struct baseline *baseline,
     }
 }
 
+/* ---- a tree that is in use ---- */
+
+/* Removes the tree's unchanged file or empty folder, if it differs from |entry| or that |is_gone|.
+ * Returns true after a removal, and for an entry that is new to the tree. */
+static bool make_way(struct folder_copy *copy, struct baseline *baseline,
+                     const struct inventory_entry *entry, bool is_gone)
+{
+    char path[PATH_BYTES];
+    const char *name = path + baseline->top.length;
+    struct stat status;
+    str_format(path, sizeof(path), "%s%s/%s", baseline->top.text, copy->scratch->folder,
+               entry->name);
+    const struct known *known = map_get(&baseline->known, path_key(name));
+    if (lstat(path, &status) < 0)
+        return !known && !is_gone;
+    const bool is_current = entry->kind == INVENTORY_FOLDER
+                                ? S_ISDIR(status.st_mode)
+                                : entry->kind == INVENTORY_FILE && known &&
+                                      known->digest == entry->digest &&
+                                      known->mtime_ns == entry->mtime_ns &&
+                                      (status.st_mode & 0777) == entry->permissions;
+    if ((is_current && !is_gone) || !baseline_is_unchanged(known, path, &status) ||
+        remove(path) < 0)
+        return false;
+    baseline_remove(baseline, name);
+    return true;
+}
+
+/* It repeats the removals, because a folder can go only after its content. */
+void folder_copy_update(struct folder_copy *copy, struct baseline *baseline,
+                        const struct strbuf *old)
+{
+    struct inventory_entry present;
+    for (bool has_removed = true; has_removed;) {
+        has_removed = false;
+        for (struct inventory_entry entry = {0}; inventory_next(old, &entry);)
+            if (!folder_copy_find(copy, entry.name, &present))
+                has_removed |= make_way(copy, baseline, &entry, true);
+    }
+    for (struct inventory_entry entry = {0}; inventory_next(&copy->inventory, &entry);)
+        if (make_way(copy, baseline, &entry, false))
+            place_entry(copy, baseline, &entry);
+}
+
 /* ---- the files that were sent with a job ---- */
 
 struct renewal {
@@ -282,7 +347,8 @@ struct renewal {
     struct slot_tree *tree;
 };
 
-/* A folder that the tree has only leads to other entries, and the run keeps its programs. */
+/* A folder that the tree has only leads to other entries, and the run keeps its programs. Behind a
+ * link to the outside are the user's own files. */
 static void renew_entry(void *context, const char *source, const char *name,
                         const struct stat *status)
 {
@@ -293,6 +359,10 @@ static void renew_entry(void *context, const char *source, const char *name,
     char path[PATH_BYTES], common[PATH_BYTES];
     str_format(path, sizeof(path), "%s%s", scratch_tree(scratch, 0, common), name);
     if (S_ISDIR(status->st_mode) ? known && known->is_folder : file_is_executable(path))
+        return;
+    if (path_lies_in(name, scratch->folder) &&
+        inventory_is_outside(&renewal->copy->inventory, &renewal->copy->entries,
+                             name + strlen(scratch->folder) + 1))
         return;
     baseline_remove(baseline, name);
     words_add(&renewal->tree->renewed, name);

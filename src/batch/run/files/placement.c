@@ -9,6 +9,7 @@
 #include "base/program.h"
 #include "os/clock.h"
 #include "os/ignore.h"
+#include "os/inventory.h"
 #include "run/files/replaced.h"
 #include "run/util/keyset.h"
 #include "run/util/tree.h"
@@ -50,11 +51,6 @@ static struct keyset sources;
  * came back, and the job_key() of each that its job has got. */
 static struct keyset stored;
 
-static uint64_t inode_key(const struct stat *status)
-{
-    return hash_number(hash_number(HASH_BEGIN, status->st_dev), status->st_ino);
-}
-
 static uint64_t job_key(const struct unpacking *unpacking, const char *name)
 {
     return hash_number(path_key(name), unpacking->job->binding.number);
@@ -69,6 +65,23 @@ static int move_ours(struct unpacking *unpacking, struct replacement *replacemen
     strbuf_fini(&unpacking->unsynced);
     replacement->run_us = unpacking->to->detached_us;
     return replaced_move(replacement);
+}
+
+static uint64_t state_key(const struct unpacking *unpacking, const struct stat *status)
+{
+    return hash_number(job_key(unpacking, unpacking->receiver.note.name.text), file_stamp(status));
+}
+
+/* Replaces |path| if it is an earlier state of the draft from the same copy. The tasks have
+ * overwritten that themselves, and each checkpoint would keep one more. */
+static bool replace_own_state(struct unpacking *unpacking, const char *path)
+{
+    struct stat status;
+    return unpacking->to->is_of_tasks && result_is_success(&unpacking->job->result) &&
+           lstat(path, &status) == 0 && keyset_has(&stored, state_key(unpacking, &status)) &&
+           move_ours(unpacking,
+                     &(struct replacement){
+                         .kind = REPLACED_OWN, path, &status, unpacking->receiver.draft.text}) == 0;
 }
 
 /* Makes way for the draft, if |path| is its torn copy from an earlier run. */
@@ -88,7 +101,7 @@ PRINTF_LIKE(3, 4)
 static void warn_of_file(const struct unpacking *unpacking, uint64_t *count, const char *format,
                          ...)
 {
-    char text[2 * PATH_BYTES];
+    char text[2 * PATH_BYTES], author[32] = "a task";
     const struct file_note *note = &unpacking->receiver.note;
     va_list args;
     if (++*count > TOLD_MAX)
@@ -96,9 +109,11 @@ static void warn_of_file(const struct unpacking *unpacking, uint64_t *count, con
     va_start(args, format);
     str_format_args(text, sizeof(text), format, args);
     va_end(args);
-    display_say(unpacking->to->display, "job %" PRIu64 " %s %s on %s%s",
-                unpacking->job->binding.number, note->role == FILE_REMOVED ? "removed" : "wrote",
-                note->name.text, unpacking->job->host, text);
+    if (!unpacking->to->is_of_tasks)
+        str_format(author, sizeof(author), "job %" PRIu64, unpacking->job->binding.number);
+    display_say(unpacking->to->display, "%s %s %s on %s%s", author,
+                note->role == FILE_REMOVED ? "removed" : "wrote", note->name.text,
+                unpacking->job->host, text);
     if (*count == TOLD_MAX)
         display_say(unpacking->to->display,
                     "further files are treated in this way without a warning");
@@ -125,6 +140,8 @@ static int store_beside(struct unpacking *unpacking, enum sideline sideline)
                   unpacking->job->binding.number);
         if (turn > 1)
             text_addf(other, "-%u", turn);
+        if (replace_own_state(unpacking, other->text))
+            return 0;
         status = offer_as(unpacking, other->text);
     }
     if (status >= 0) {
@@ -159,7 +176,7 @@ static int replace_ours(struct unpacking *unpacking, enum replaced_kind kind)
         .kind = kind, receiver->path.text, &unpacking->ours, receiver->draft.text};
     if (move_ours(unpacking, &replacement) < 0)
         return errno == EBUSY ? store_beside(unpacking, SIDELINE_OPEN) : -1;
-    if (kind == REPLACED_GROWN)
+    if (kind == REPLACED_OWN)
         return 0;
     words_add(&unpacking->to->syncs->paths, replacement.kept);
     if (replacement.is_touched || !str_has_prefix(replacement.kept, IGNORE_REPLACED))
@@ -354,7 +371,7 @@ static int store_named(struct unpacking *unpacking, bool is_taken)
         return store_under_free_name(unpacking);
     if (is_later_state)
         return replace_ours(unpacking, file_receiver_extends(&unpacking->receiver)
-                                           ? REPLACED_GROWN
+                                           ? REPLACED_OWN
                                            : REPLACED_CHANGED);
     if (!result_is_success(&unpacking->job->result) && ++count <= TOLD_MAX)
         display_say(unpacking->to->display,
@@ -471,6 +488,8 @@ static int store_file(struct unpacking *unpacking)
     struct file_receiver *receiver = &unpacking->receiver;
     if (lstat(receiver->draft.text, &unpacking->theirs) < 0)
         return -1;
+    if (replace_own_state(unpacking, receiver->path.text))
+        return 0;
     const bool is_taken = lstat(receiver->path.text, &unpacking->ours) == 0 &&
                           (receiver->note.sent_mtime_ns || is_changed_in_place(unpacking) ||
                            !remove_torn(unpacking, receiver->path.text));
@@ -500,6 +519,8 @@ int placement_store(struct unpacking *unpacking)
     if (lstat(path, &status) < 0)
         return 0;
     keyset_add(&stored, file_stamp(&status));
+    if (to->is_of_tasks && status.st_ino == unpacking->theirs.st_ino)
+        keyset_add(&stored, state_key(unpacking, &status));
     if (to->note)
         to->note(to->context,
                  &(struct returned_file){

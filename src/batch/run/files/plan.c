@@ -110,6 +110,56 @@ static void find_basefiles(struct plan *plan, struct strbuf *error)
         check_input(plan, path, error);
 }
 
+static void set_apart(const struct plan *plan, const char *name, struct map *keys)
+{
+    char whole[PATH_BYTES];
+    struct strbuf paths = {0};
+    struct stat status;
+    str_format(whole, sizeof(whole), "%s/%s", *name == '/' ? "" : plan->folders.text, name);
+    words_add(&paths, whole);
+    tree_match(whole, &paths);
+    WORDS_EACH(path, &paths)
+        if (stat(path, &status) == 0)
+            set_add(keys, inode_key(&status));
+    strbuf_fini(&paths);
+}
+
+/* Adds what the |patterns| name, for each input that follows a :::. */
+static void set_named_apart(const struct plan *plan, const struct strbuf *patterns,
+                            struct map *keys)
+{
+    const struct options *options = plan->options;
+    struct binding job = {0};
+    struct strbuf name = {0};
+    size_t column = 0;
+    for (char **word = options->sources; *word; word++) {
+        if (is_source_mark(*word)) {
+            column += word != options->sources ? 1 : 0;
+            continue;
+        }
+        text_cut(&job.values, 0);
+        for (size_t i = 0; i < column; i++)
+            words_add(&job.values, "");
+        words_add(&job.values, *word);
+        WORDS_EACH(pattern, patterns) {
+            text_cut(&name, 0);
+            template_expand_for(&options->template, pattern, &job, *word, &name);
+            set_apart(plan, strbuf_text(&name), keys);
+        }
+    }
+    strbuf_fini(&job.values);
+    strbuf_fini(&name);
+}
+
+void plan_find_apart(struct plan *plan)
+{
+    if (!plan->options->copies_folder)
+        return;
+    WORDS_EACH(path, &plan->basefiles)
+        set_apart(plan, path, &plan->apart);
+    set_named_apart(plan, &plan->options->transfers, &plan->apart);
+}
+
 static bool has_inputs(const struct plan *plan)
 {
     const struct options *options = plan->options;
@@ -129,6 +179,9 @@ static void check_options(const struct plan *plan, struct strbuf *error)
         (options->needs.gpu_parts && settings_text(SETTING_PVM_GPUS)))
         text_fail(error, "this is a job with processors or GPUs of its own, and would wait for "
                          "itself; leave out --cpus and --gpus here or in the outer run");
+    if (options->copies_folder && options->workdir)
+        text_fail(error, "with --copy-folder, jobs run in this folder or its copy; leave out "
+                         "--workdir, and write `cd DIR && ...` in the command");
     if (has_inputs(plan) && template_use_of(&options->template, named_workdir(options)).slot)
         text_fail(error, "files are sent before a job has its slot; write {#} for {%%} in "
                          "--workdir");
@@ -165,6 +218,7 @@ int plan_init(struct plan *plan, const struct options *options, struct strbuf *e
         words_add(&plan->warnings, options->host_list.warning.text);
     variables_init(&plan->variables, options, &plan->warnings);
     find_basefiles(plan, error);
+    plan_find_apart(plan);
     find_program(plan, error);
     check_options(plan, error);
     return text_status(error);
@@ -176,6 +230,7 @@ void plan_fini(struct plan *plan)
     strbuf_fini(&plan->program);
     strbuf_fini(&plan->named_code);
     strbuf_fini(&plan->basefiles);
+    map_fini(&plan->apart);
     strbuf_fini(&plan->warnings);
     variables_fini(&plan->variables);
 }
@@ -200,9 +255,13 @@ static const char *copy_setting(const struct plan *plan)
                                                                                           : given;
 }
 
-bool plan_may_copy(const struct plan *plan)
+bool plan_wants_copy(const struct plan *plan, bool has_own)
 {
-    return settings_take(SETTING_PVM_COPY, variable_of(plan, "PVM_COPY")).number != 0;
+    const struct options *options = plan->options;
+    return options->copies_folder ||
+           (!options->workdir && options->returns.length == 0 &&
+            (!has_own || options->copies_program) &&
+            settings_take(SETTING_PVM_COPY, variable_of(plan, "PVM_COPY")).number != 0);
 }
 
 /* Below a named --workdir a relative path means another file than here. */
@@ -319,6 +378,8 @@ bool plan_sees_folder(const struct plan *plan, const struct site *site)
 bool plan_concerns_folder(const struct plan *plan, const struct site *site)
 {
     const struct options *options = plan->options;
+    if (options->copies_folder)
+        return !plan_sees_folder(plan, site);
     if (options->is_nonall || options->basefiles.length + options->transfers.length > 0 ||
         plan_sees_folder(plan, site))
         return false;
@@ -332,6 +393,8 @@ bool plan_uses_scratch(const struct plan *plan, const struct site *site)
     const struct options *options = plan->options;
     if (options->workdir)
         return str_equal(options->workdir, "...");
+    if (options->copies_folder)
+        return site->has_copy;
     if (site->has_copy || (!site->hello.folder && !options->is_nonall))
         return true;
     if (options->basefiles.length + options->transfers.length > 0)
@@ -339,21 +402,35 @@ bool plan_uses_scratch(const struct plan *plan, const struct site *site)
     return has_inputs(plan) && !plan_sees_folder(plan, site);
 }
 
-/* The words of a shell command are cut at its operators and quotes. */
+/* The words of a shell command are cut at its operators and quotes. A job may continue a file of
+ * --return, so these are left out only of a folder that is too large. */
 void plan_make_inventory(const struct plan *plan, walk_test_f lacks, void *context,
                          struct strbuf *inventory)
 {
-    const struct template *template = &plan->options->template;
+    const struct options *options = plan->options;
+    const struct template *template = &options->template;
     struct strbuf words = {0};
+    struct map with_results = {0};
+    struct inventory_source source = {plan->folders.text, variable_of(plan, "HOME"), &words, SIZE_MAX,
+                                      lacks, context, &plan->apart,
+                                      .part_option = template->words.length ? "--basefile" : NULL,
+                                      options->copies_folder};
     text_append(&words, &template->words);
     for (size_t i = 0; template->is_shell && i < words.length; i++)
         if (strchr(shell_characters, words.text[i]) || strchr("'\"()", words.text[i]))
             words.text[i] = '\0';
-    for (char **source = plan->options->sources; *source; source++)
-        words_add(&words, *source);
-    inventory_make(inventory,
-                   &(struct inventory_source){plan->folders.text, variable_of(plan, "HOME"), &words,
-                                              SIZE_MAX, lacks, context});
+    for (char **word = options->sources; *word; word++)
+        words_add(&words, *word);
+    inventory_make(inventory, &source);
+    if (*strbuf_text(inventory) && options->copies_folder && options->returns.length > 0) {
+        for (size_t i = 0; i < plan->apart.count; i++)
+            set_add(&with_results, plan->apart.entries[i].key);
+        set_named_apart(plan, &options->returns, &with_results);
+        source.apart = &with_results;
+        strbuf_fini(inventory);
+        inventory_make(inventory, &source);
+        map_fini(&with_results);
+    }
     need_memory(!inventory->failed);
     strbuf_fini(&words);
 }
@@ -368,7 +445,10 @@ struct delivery {
 
 static bool is_there(const struct delivery *to, const char *path)
 {
-    return *path == '/' ? is_here(to->plan, to->site) : shares_folder(to->plan, to->site);
+    if (*path == '/')
+        return is_here(to->plan, to->site);
+    return to->plan->options->copies_folder ? !to->site->has_copy
+                                            : shares_folder(to->plan, to->site);
 }
 
 static bool must_travel(const struct delivery *to, const char *path)
@@ -480,7 +560,7 @@ static void send_setup(const struct plan *plan, struct site *site)
                           .makes_folder = options->workdir && str_equal(options->workdir, "."),
                           .uses_scratch = plan_uses_scratch(plan, site),
                           .returns_in_place = options->locator != NULL,
-                          .returns_new_files = !options->workdir && options->returns.length == 0};
+                          .returns_new_files = options->copies_folder || (!options->workdir && options->returns.length == 0)};
     add_named_variables(plan, site, &setup.named_variables);
     text_addf(&setup.workdir, "%s", named_workdir(options) ? options->workdir : "");
     text_addf(&setup.term_seq, "%s", options->term_seq ? options->term_seq : "");
@@ -540,6 +620,8 @@ int plan_send_files(const struct plan *plan, struct site *site, struct strbuf *p
 int plan_send(const struct plan *plan, struct site *site, struct strbuf *problem)
 {
     const struct options *options = plan->options;
+    if (options->copies_folder && plan_concerns_folder(plan, site) && !site->has_copy)
+        return text_fail(problem, "%s", strbuf_text(&site->remark));
     if (!site->hello.folder && plan_concerns_folder(plan, site) && !site->has_copy &&
         !options->copies_program && !is_any_brought(site))
         return text_fail(problem, "there is no folder %s, and %s", plan->folders.text,

@@ -32,6 +32,7 @@ struct plan {
     char program_path[PATH_BYTES];
     struct strbuf named_code;
     struct strbuf basefiles; /* word list, with the patterns expanded */
+    struct map apart;        /* with --copy-folder: the inode_key() of the files that options send */
     struct variables variables;
     struct strbuf warnings; /* word list, for the user */
     bool is_nested;         /* a job has started the run */
@@ -63,6 +64,8 @@ struct site {
 
 /* Also checks the files that the options name. 0, or -1 with |error|. */
 int plan_init(struct plan *plan, const struct options *options, struct strbuf *error);
+/* Sets |apart|, also in a plan that was stored. */
+void plan_find_apart(struct plan *plan);
 void plan_fini(struct plan *plan);
 /* Lists one of the PLAN_PROGRAMS as program_files_list() does, or returns false if each host runs
  * its own. A program that cannot be listed has only its |source|. */
@@ -74,8 +77,8 @@ void plan_list_program(const struct plan *plan, struct strbuf *files);
 /* Writes the body of RECORD_DESCRIBE for one of the PLAN_PROGRAMS, or returns false if each host
  * simply runs its own. */
 bool plan_describe(const struct plan *plan, size_t index, struct strbuf *words);
-/* False if PVM_COPY forbids copies. */
-bool plan_may_copy(const struct plan *plan);
+/* True if the options ask for a copy of the folder on a host that |has_own| folder, or has none. */
+bool plan_wants_copy(const struct plan *plan, bool has_own);
 /* Lists the run's folder, for run/files/snapshot.h. |lacks| is as in os/inventory.h. */
 void plan_make_inventory(const struct plan *plan, walk_test_f lacks, void *context,
                          struct strbuf *inventory);

@@ -83,6 +83,7 @@ static void add_entry(struct search *search, const struct inventory_entry *entry
     const bool was_sent = map_get(&search->renewal->index, path_key(name));
     struct stat status;
     if ((entry->kind == INVENTORY_LINK ? lstat : stat)(name, &status) < 0 ||
+        inventory_is_outside(&search->renewal->inventory, &search->renewal->index, name) ||
         (is_below && !was_sent && placement_has_file(&status)) ||
         (search->is_common &&
          (placement_has_name(name) || (S_ISREG(status.st_mode) && open_file_is_written(name)))))
@@ -106,7 +107,8 @@ static void compare_name(struct search *search, const char *name)
     struct strbuf part = {0};
     struct inventory_entry sent;
     struct stat status;
-    if (!set_add(&search->seen, path_key(name)))
+    if (!set_add(&search->seen, path_key(name)) ||
+        inventory_is_outside(&renewal->inventory, &renewal->index, name))
         return;
     const bool was_sent = inventory_find(&renewal->inventory, &renewal->index, name, &sent);
     if (is_gone(name)) {
@@ -117,7 +119,8 @@ static void compare_name(struct search *search, const char *name)
     if (stat(name, &status) == 0 && S_ISDIR(status.st_mode) &&
         (search->is_common || !renewal_has_live_input(plan->options)))
         return;
-    if (!inventory_make_part(&part, &(struct inventory_source){.folder = plan->folders.text}, name))
+    if (!inventory_make_part(
+            &part, &(struct inventory_source){plan->folders.text, .apart = &plan->apart}, name))
         text_fail(search->problem, "%s has too many files for a copy; list parts in .pvmignore",
                   name);
     need_memory(!part.failed);

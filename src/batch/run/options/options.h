@@ -69,7 +69,7 @@ struct options {
     const char *hostfile; /* and this file for the daemon */
     struct strbuf hostfiles, hosts, daemon_words, variables;
     uint32_t slurm_nodes;
-    bool only_hosts, no_local, no_env, is_nonall, copies_program, transfers_input;
+    bool only_hosts, no_local, no_env, is_nonall, copies_program, copies_folder, transfers_input;
     struct strbuf basefiles, transfers, returns, trcs;
     const char *workdir, *tmpdir;
     bool has_private_tmp;

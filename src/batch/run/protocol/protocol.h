@@ -27,7 +27,8 @@ enum ability {
     ABLE_PROGRAM = 4, /* its daemon brings it */
     ABLE_LIMITS = 8,
     ABLE_FOLDER = 16,
-    ABLE_RENEWAL = 32 /* run/files/renewal.h */
+    ABLE_RENEWAL = 32,    /* run/files/renewal.h */
+    ABLE_COPY_FOLDER = 64 /* the option; an INVENTORY_OUTSIDE */
 };
 /* Controller and worker read no more output or files while this much is unacknowledged. */
 enum { WINDOW_BYTES = 1 << 20 };

@@ -142,6 +142,8 @@ void workplace_take_inventory(struct workplace *place, const struct record *reco
     const bool is_copied = place->setup.uses_scratch;
     place->awaits_check = is_copied;
     if (is_copied) {
+        inventory_choose_links(&inventory, &place->problem);
+        need_memory(!inventory.failed);
         folder_copy_take(&place->copy, &place->scratch, inventory);
         text_append(&answer, &place->copy.wanted);
     } else {
@@ -247,7 +249,7 @@ static void find_program(struct workplace *place, const char *name)
     }
 }
 
-static void check_copy(struct workplace *place, struct strbuf *batch)
+void workplace_check_copy(struct workplace *place, struct strbuf *batch)
 {
     struct strbuf lacking = {0};
     folder_copy_check(&place->copy, &lacking);
@@ -264,7 +266,7 @@ void workplace_check(struct workplace *place, struct strbuf *batch)
     const bool is_in_workdir = place->setup.workdir.length > 0 && program_is_relative_path(name);
     place->awaits_check = false;
     if (place->copy.scratch)
-        check_copy(place, batch);
+        workplace_check_copy(place, batch);
     if (*name && !place->has_program && !find_sent_program(place, name) && !is_in_workdir)
         find_program(place, name);
     if (workplace_find(place, "", "bash", place->shell) < 0)

@@ -105,6 +105,8 @@ int spec_read(const struct strbuf *body, struct spec *spec, struct strbuf *error
     if (rd_left(&in) > 0)
         journal_read_string(&in, plan->folder_mark, sizeof(plan->folder_mark));
     plan->is_of_older_release = rd_left(&in) == 0;
+    if (rd_ok(&in) && error->length == 0)
+        plan_find_apart(plan);
     if (!rd_ok(&in) || *strbuf_text(&plan->folders) != '/')
         text_fail(error, "the journal lacks its beginning; remove the run, and start it again");
     return text_status(error);
@@ -132,6 +134,7 @@ struct limits spec_limits(const struct options *options, const struct strbuf *or
 bool spec_names_files(const struct options *options)
 {
     return options->results || options->log || options->workdir || options->copies_program ||
+           options->copies_folder ||
            options->returns.length + options->transfers.length + options->basefiles.length > 0;
 }
 

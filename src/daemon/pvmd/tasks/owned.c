@@ -151,6 +151,7 @@ static void choose_traits(const struct daemon *daemon, const struct child_start 
         memset(traits->cpus, 0, sizeof(traits->cpus));
 }
 
+/* The owner itself asks each host for its own folder, but cannot ask compute nodes. */
 static unsigned choose_flags(const struct child_start *child, const struct owner *owner,
                              bool is_far)
 {
@@ -160,7 +161,8 @@ static unsigned choose_flags(const struct child_start *child, const struct owner
     return (child->owned.has_input ? ATTRIBUTES_INPUT : 0) |
            (child->is_heard && owner->parts_streams ? ATTRIBUTES_ERRORS : 0) |
            (is_whole ? ATTRIBUTES_ONLY_GIVEN : 0) | (is_far ? ATTRIBUTES_ON_NODE : 0) |
-           ATTRIBUTES_TELLS_DIRECTORY |
+           (is_far || !str_equal(child->directory, owner->directory) ? ATTRIBUTES_TELLS_DIRECTORY
+                                                                     : 0) |
            (speaks_for_all && is_here && !is_far ? ATTRIBUTES_TELLS_TRAITS : 0);
 }
 
