@@ -4,7 +4,7 @@ from typing import NamedTuple
 
 from judge import Accepted
 
-RUN, MAN = "run.md", "reference/pvm-run.1.md"
+RUN, FILES, MAN = "run.md", "files.md", "reference/pvm-run.1.md"
 ALWAYS = [
     Accepted(RUN, "If a host does not share your folder, `pvm run` says on standard error where "
              "the jobs run.", said=r"pvm run: north: jobs run in a copy of this folder \(.*"),
@@ -17,7 +17,7 @@ ALWAYS = [
     Accepted(RUN, "A job that fails is reported and logged.",
              said=r"pvm run: (job \d failed on \w+ \(exit status \d+\)|"
                   r"\d/\d done, \d failed, 0 lost).*"),
-    Accepted(RUN, "PVM then moves your old file into the folder `.pvm-replaced`",
+    Accepted(FILES, "PVM then moves your old file into the folder `.pvm-replaced`",
              files=".pvm-replaced .pvm-replaced/.gitignore .pvm-replaced/2???-*",
              said=r"pvm run: jobs have removed \d+ files?; .* kept in .pvm-replaced/.*"),
 ]

@@ -49,11 +49,9 @@ static void complete_copy(struct keeper *keeper)
 {
     struct workplace *place = &keeper->place;
     struct strbuf answer = {0};
-    char common[PATH_BYTES];
     const bool is_first = !keeper->tree;
     if (place->copy.scratch)
         workplace_check_copy(place, &keeper->sender.batch);
-    scratch_furnish(&place->scratch, 0, common);
     if (place->problem.length == 0 && is_first)
         keeper->tree = folder_copy_furnish(&place->copy, 1, 1);
     else if (place->problem.length == 0)
@@ -220,6 +218,7 @@ int keeper_main(const char *notice)
     place->setup.uses_scratch = place->setup.returns_new_files = true;
     place->scratch = (struct scratch){path, place->folders.text, .problem = &place->problem, -1};
     scratch_choose_parent(&place->scratch, 0);
+    scratch_furnish(&place->scratch, 0, place->here);
     keeper.looked_us = now_us();
     sender_init(&keeper.sender);
     pvmsettaskname(WORKER_PROGRAM);
