@@ -67,7 +67,7 @@ LINES = [
         echo second >a; RUN cat ::: a b c; cd $cache; grep -c first * | grep -c :1
         date -r $(grep -lx b *) +%Y""", "second\nb\nc\n0\n2001\n", 0, COPY),
     ("script s 'ls'; mkdir raw; truncate -s 201M raw/x; RUN ./s ::: 1", "s\n", 0,
-     "200 MiB and 20000 files (list parts in .pvmignore, raw has 201 MiB); only a program"),
+     "200 MiB and 20000 files (list parts in .pvmignore, raw has 201 MiB); to send all of it"),
     ("truncate -s 201M x; RUN ls ::: .", "", 255, "north gets no jobs: there is no folder"),
     ("cd; echo a >in; RUN 'test -e in || echo {}' ::: 1", "1\n", 0,
      "(in is missing); of this folder only the files on the command line are compared"),
