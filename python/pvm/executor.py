@@ -336,8 +336,8 @@ class Executor(Submitter):
     retry_failed: whether the job's calls that have failed in earlier runs run again.
     name: under which `pvm runs` and `pvm web` show it; by default the script's, or the job's.
     ship: whether hosts get a copy of this venv or conda environment, which they keep.
-    copy_folder: whether a host that does not share this folder works in a copy of it. What the
-        calls change there comes back at the end, and by sync_folder().
+    copy_folder: whether a host that does not share this folder works in a copy of it. The changes
+        of calls there come back at the end, and by sync_folder().
     """
 
     _variables: Mapping[str, str] = {}  # for the workers, in place of this process's

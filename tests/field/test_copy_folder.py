@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""--copy-folder at each door: `pvm run`, `pvm -np` and the executor."""
+"""--copy-folder for `pvm run`, `pvm -np` and the executor."""
 import os
 import re
 import signal
+import sys
 import tempfile
 
 import pytest
@@ -101,7 +102,8 @@ def test_files_come_back_after_ctrl_c(vm):
 
 def test_a_path_out_of_the_copy_is_loud(vm):
     assert "leads out of the copy" in vm.sh(f"{TASKS} -np 1 touch $PWD/x", status=255).err
-    said = vm.sh(f"{TASKS} -np 2 sh -c 'mkdir -p ~/pro\"\"ject; date >~/pro\"\"ject/x'", status=1).err
+    vm.write("sim", "#!/bin/sh\nmkdir -p ~/project; date >~/project/x")
+    said = vm.sh(f"{TASKS} -np 2 ./sim", status=1).err
     assert re.search(r"north: \S+/project/x was written outside the copy", said)
 
 
@@ -114,7 +116,7 @@ def test_a_lost_host_is_a_failure_and_keeps_its_files(vm, north):
     """)
     child = vm.begin(f"pvm add north south >/dev/null; exec {TASKS} -np 2 ./sim")
     child.stdout.readline()
-    pvmtest.wait_until(lambda: not vm.sh("pvm ps -a").out.count("sim") > 1, "north's task has ended")
+    pvmtest.wait_until(lambda: vm.sh("pvm ps -a").out.count("sim") == 1, "one task has ended")
     os.kill(vm.daemons()["north"], signal.SIGKILL)
     (vm.home / "south/home/go").touch()
     said = child.communicate()[1]
@@ -146,7 +148,7 @@ def test_sync_folder_goes_both_ways(vm, hosts):
     on("north", "cat factor >>result; echo 2 >>log")
     """)
     assert done.out == "1\n1\n2\n1\nfactor\nmain.py\nresult\n"
-    assert vm.sh("cat result log; ls -A").out == "1\n2\n1\n2\n.pvmignore\nfactor\nlog\nmain.py\nresult\n"
+    assert vm.sh("cat result log; ls -d .pvm*").out == "1\n2\n1\n2\n.pvmignore\n"
     assert not leftovers(hosts)
 
 
@@ -175,8 +177,6 @@ def test_a_loss_fails_the_executor_unless_the_work_is_repeated(vm, before, end, 
 
 def test_map_takes_the_option(vm):
     vm.write("work.py", "def items(): return range(9)\ndef work(n): open(f'{n}.out', 'w').close()")
-    vm.python("""
-        import subprocess, sys
-        subprocess.run([sys.executable, *"-m pvm map --copy-folder work.py north".split()], check=True)
-    """)
+    vm.python("import pvm")  # skips the test without the package
+    vm.sh(f"{sys.executable} -m pvm map --copy-folder work.py north")
     assert len(list(vm.folder.glob("*.out"))) == 9

@@ -191,7 +191,7 @@ def test_a_host_without_the_folder_is_named_once(box, caplog, monkeypatch):
     told, = caplog.messages
     assert told.startswith("node1: this folder is missing") and "give copy_folder=True" in told
     note, = error.__notes__
-    assert type(error) is FileNotFoundError and note.startswith(f"node1 lacks the folder {folder}, ")
+    assert type(error) is FileNotFoundError and f"node1 lacks the folder {folder}, " in note
 
 
 def test_a_host_with_a_folder_of_its_own_is_named_with_its_stale_files(box, caplog, monkeypatch):

@@ -9,7 +9,7 @@ folder and in a virtual machine that has no other host. run_folders_judge_lib.py
 
 `run_folders.py FIRST COUNT` runs only the cases of these seeds, and shows the project if COUNT is
 1. Further arguments are the STATES from which to draw, such as `shares`. With `tasks` or
-`executor` before FIRST the cases take that door: run_folders_doors_lib.py."""
+`executor` before FIRST the cases go that way: run_folders_tasks_lib.py."""
 import collections
 import contextlib
 import ctypes
@@ -24,14 +24,14 @@ import sys
 
 from run_lib import Desk, pvmtest
 import fakessh
-import run_folders_doors_lib as doors
+import run_folders_tasks_lib as tasks
 from run_folders_draw_lib import LONG_AGO, STATES, Case, compile_programs
 from run_folders_judge_lib import Wrong, judge, stale_names
 from run_folders_lib import HERE, HOSTS, OWN, TMPFS_HOST, Event, Result, read_tree, write_tree
 
 # Those of `make check`: both ways, each kind of host, a second run, programs, and six hazards.
 FEW_SEEDS = [3, 6, 7, 11, 19, 43, 78, 129]
-FEW_DOOR_SEEDS = [1]  # a lost host
+FEW_TASK_SEEDS = [1]  # a lost host
 LIBC = ctypes.CDLL(None, use_errno=True)
 CLONE_NEWNS, CLONE_NEWUSER, MNT_DETACH = 0x20000, 0x10000000, 2
 
@@ -195,7 +195,7 @@ def play_run(site, alone, case, folder, own_folders, number, is_shown):
              "after: " + " ".join(sorted(got.tree)), *story)
     owns = {host: (names, read_tree(own_folders[host])) for host, names in stale.items()}
     try:
-        kinds = list((doors.judge(site.tmp, case, before, wanted, got) if case.way in doors.DOORS
+        kinds = list((tasks.judge(site.tmp, case, before, wanted, got) if case.way in tasks.WAYS
                       else judge(case, before, wanted, got, owns)) or ["equal"])
     except Wrong as wrong:
         raise Wrong(*wrong.args, *story) from None
@@ -227,7 +227,7 @@ def play(site, alone, case, counts, is_shown):
     finally:
         for top in folder, *own_folders.values():
             shutil.rmtree(top.parent, ignore_errors=True)
-        for copy in site.witness.glob("tmp-*/pvm-run.*") if case.way in doors.DOORS else []:
+        for copy in site.witness.glob("tmp-*/pvm-run.*") if case.way in tasks.WAYS else []:
             shutil.rmtree(copy, ignore_errors=True)
 
 
@@ -242,12 +242,12 @@ def main():
     if not fakessh.has_namespaces() or not enter_namespaces():
         pvmtest.skip_all("no user namespaces")
     words = sys.argv[1:]
-    door = words.pop(0) if words and words[0] in doors.DOORS else None
+    way = words.pop(0) if words and words[0] in tasks.WAYS else None
     cases = [(None, seed) for seed in pvmtest.size(FEW_SEEDS, range(100), range(1000))]
-    cases += itertools.product(doors.DOORS, pvmtest.size(FEW_DOOR_SEEDS, range(30), range(500)))
+    cases += itertools.product(tasks.WAYS, pvmtest.size(FEW_TASK_SEEDS, range(30), range(500)))
     if words:
         first, count = map(int, words[:2])
-        cases = [(door, seed) for seed in range(first, first + count)]
+        cases = [(way, seed) for seed in range(first, first + count)]
     states, counts = words[2:], collections.Counter()
     if not set(states) <= set(STATES):
         sys.exit("the states are " + ", ".join(dict.fromkeys(STATES)))
@@ -256,10 +256,10 @@ def main():
         alone.start()
         site.start()
         site.sh("pvm add " + " ".join(HOSTS))
-        for door, seed in cases:
+        for way, seed in cases:
             drawn, failed = (seed, states or STATES, programs), tap.failed
-            case = doors.DoorCase(door, *drawn) if door else Case(*drawn)
-            if door == "executor" and not (build.folder / "python/pvm/_core.abi3.so").exists():
+            case = tasks.TaskCase(way, *drawn) if way else Case(*drawn)
+            if way == "executor" and not (build.folder / "python/pvm/_core.abi3.so").exists():
                 tap.skip(str(case), "the Python package is not built")
                 continue
             if case.hazard in ("open", "redirect") and not build.is_linux():
@@ -269,7 +269,7 @@ def main():
                 play(site, alone, case, counts, len(cases) == 1)
             if tap.failed > failed:
                 note(f"  to repeat: PVM_TEST_BUILD={build.folder} " +
-                     shlex.join([sys.argv[0], *[door] * bool(door), str(seed), "1", *states]))
+                     shlex.join([sys.argv[0], *[way] * bool(way), str(seed), "1", *states]))
         site.halt()
         alone.halt()
     note(*(f"{number:5} {kind}" for kind, number in sorted(counts.items())))

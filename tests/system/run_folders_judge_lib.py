@@ -251,8 +251,8 @@ def leave_open_files(trial, tree):
                                   "an open file is not announced")
             tree[stored[1]] = tree[name]
         else:
-            trial.expect(rf"(job \d+|a task) removed {pattern} on {trial.places[key_of(name)]}, but it "
-                         "stays: ", "an open file is not announced")
+            trial.expect(rf"(job \d+|a task) removed {pattern} on {trial.places[key_of(name)]}, "
+                         "but it stays: ", "an open file is not announced")
         tree[name] = trial.before[name]
     return {"announced: an open file is left alone"} if names else set()
 

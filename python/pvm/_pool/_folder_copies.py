@@ -62,7 +62,7 @@ class FolderCopies:
 
 @atexit.register
 def _fail_if_untold() -> None:
-    """Python ignores an exception at its exit, but a script that has lost files must not succeed."""
+    """Python ignores an exception at its exit, but a script that has lost files must fail."""
     if untold:
         with suppress(OSError, ValueError):
             print(*(f"pvm: {error}" for error in untold.values()), sep="\n", file=sys.stderr)

@@ -47,7 +47,8 @@ class OwnFolders:
                     if name == host:
                         break
                     continue
-                inventory = inventory or _ask(lib.mytid(), f"inventory {self._folder}", *sys.argv[1:])
+                if not inventory:
+                    inventory = _ask(lib.mytid(), f"inventory {self._folder}", *sys.argv[1:])
                 text = _ask(tid, *topic, inventory) or text
                 if (name, text, self._folder) not in _told:
                     _told.add((name, text, self._folder))

@@ -12,7 +12,7 @@
 #include "run/controller/attached.h"
 #include "run/controller/host_folders.h"
 #include "run/copies/entry.h"
-#include "run/copies/keeper.h"
+#include "run/copies/agent.h"
 #include "run/copies/service.h"
 #include "run/input/command.h"
 #include "run/input/descriptor.h"
@@ -255,9 +255,9 @@ int main(int argc, char **argv)
         ignore_write_signals();
         return worker_main((int)gateway, str_equal(argv[1], "--worker-of-copy"), NULL);
     }
-    if (argc > 2 && text_is_listed(argv[1], KEEPER_OPTION " " FOLDER_SERVICE_OPTION)) {
+    if (argc > 2 && text_is_listed(argv[1], AGENT_OPTION " " FOLDER_SERVICE_OPTION)) {
         ignore_write_signals();
-        return str_equal(argv[1], KEEPER_OPTION) ? keeper_main(argv[2]) : service_main(argv + 2);
+        return str_equal(argv[1], AGENT_OPTION) ? agent_main(argv[2]) : service_main(argv + 2);
     }
     if (argc >= 2 + PROBE_ARGUMENTS_MIN && str_equal(argv[1], PROBE_OPTION))
         return probe_main(argv + 2);

@@ -3,7 +3,7 @@
  * --copy-folder for tasks and Python's workers. Each host that does not share the user's folder
  * gets it as it was at the start, its processes share that copy, and what they changed comes back.
  *
- *     console or executor --pipes-- service --PVM messages-- keeper --file-- tasks
+ *     console or executor --pipes-- service --PVM messages-- agent --file-- tasks
  *
  * The console or the executor starts the *service* in the user's folder:
  *
@@ -29,5 +29,6 @@
 #define FOLDER_SERVICE_OPTION "--folder-service"
 #define FOLDER_VARIABLE "PVMFOLDER"
 #define FOLDER_ENTRY_VARIABLE "PVMFOLDERENTRY" /* the task's debugger, or "" */
+#define FOLDER_BROUGHT_PREFIX "PVM_BROUGHT_"   /* python/pvm/_worker/_origin.py */
 
 #endif

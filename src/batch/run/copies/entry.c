@@ -6,8 +6,8 @@
 #include "base/program.h"
 #include "os/inventory.h"
 #include "os/revalidate.h"
-#include "run/copies/invitation.h"
-#include "run/copies/keeper.h"
+#include "run/copies/variable.h"
+#include "run/copies/agent.h"
 #include "run/util/folder.h"
 #include "run/util/tree.h"
 #include "run/worker/way_out.h"
@@ -25,9 +25,9 @@
 
 extern char **environ;
 
-/* The keeper inherits the lock. It is no child of the task, and is not taken for one of the task's
+/* The agent inherits the lock. It is no child of the task, and is not taken for one of the task's
  * processes, which are known by their first environment. */
-static void start_keeper(char *self, char *notice, int fd)
+static void start_agent(char *self, char *notice, int fd)
 {
     const pid_t pid = fork();
     if (pid != 0) {
@@ -41,11 +41,11 @@ static void start_keeper(char *self, char *notice, int fd)
     unsetenv("PVMEPID");
     unsetenv("PVMCTX");
     if (chdir("/") == 0 && setsid() > 0 && fork() == 0)
-        execv(self, (char *[]){self, KEEPER_OPTION, notice, NULL});
+        execv(self, (char *[]){self, AGENT_OPTION, notice, NULL});
     _exit(0);
 }
 
-/* Reads what the keeper has written. */
+/* Reads what the agent has written. */
 static void find_copy(char *self, const char *run, struct strbuf *answer)
 {
     char notice[PATH_BYTES];
@@ -58,7 +58,7 @@ static void find_copy(char *self, const char *run, struct strbuf *answer)
         const int fd = open(notice, O_RDWR | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR);
         if (flock(fd, LOCK_EX) == 0 && file_read(notice, PATH_BYTES, answer) == 0 &&
             answer->length == 0 && turn == 0)
-            start_keeper(self, notice, fd);
+            start_agent(self, notice, fd);
         close(fd);
     }
 }
@@ -83,8 +83,8 @@ static void use_script_of_copy(char **argv, char *script)
  * the user's variables as the value of another. */
 static void choose_variable(struct workplace *place, const char *variable)
 {
-    const char *users = str_has_prefix(variable, "PVM_BROUGHT_") ? strchr(variable, '=') + 1
-                                                                 : variable;
+    const char *users = str_has_prefix(variable, FOLDER_BROUGHT_PREFIX) ? strchr(variable, '=') + 1
+                                                                        : variable;
     if (str_has_prefix(users, "VIRTUAL_ENV=/") || str_has_prefix(users, "CONDA_PREFIX=/"))
         words_add(&place->kept_paths, strchr(users, '/'));
     if (!str_has_prefix(users, "PVM") && !str_has_prefix(users, "PWD="))
@@ -96,9 +96,9 @@ static int enter_copy(struct workplace *place, const char *copy)
 {
     static struct strbuf moved;
     char folder[PATH_BYTES];
-    const char *asked = getenv("PVMSPAWNWD");
+    const char *asked = settings_text(SETTING_PVMSPAWNWD);
     if (asked && path_lies_in(asked, place->folders.text))
-        asked += strlen(place->folders.text) + (asked[strlen(place->folders.text)] == '/');
+        asked += strlen(place->folders.text) + strspn(asked + strlen(place->folders.text), "/");
     if (chdir(copy) < 0)
         return -1;
     if (asked && *asked)
@@ -119,22 +119,22 @@ int entry_main(char **argv)
     char mark[FOLDER_MARK_BYTES] = "", path[PATH_BYTES] = "";
     char *debugger = getenv(FOLDER_ENTRY_VARIABLE);
     unsetenv(FOLDER_ENTRY_VARIABLE);
-    keeper_read_invitation(&words, &place.folders);
+    agent_read_variable(&words, &place.folders);
     if (folder_enter(&place.folders, revalidate_path) && getcwd(path, sizeof(path)))
         folder_mark(".", mark);
-    if (*mark && !folder_marks_differ(mark, words_at(&words, INVITATION_MARK)))
+    if (*mark && !folder_marks_differ(mark, words_at(&words, VARIABLE_MARK)))
         text_addf(&answer, "%s", path);
     else
-        find_copy(*argv, words_at(&words, INVITATION_RUN), &answer);
+        find_copy(*argv, words_at(&words, VARIABLE_RUN), &answer);
     if (*strbuf_text(&answer) != '/' || enter_copy(&place, answer.text) < 0) {
         gethostname(path, sizeof(path) - 1);
         fprintf(stderr, "pvm: %s has no copy of your folder:%s\n", path,
                 answer.length > 0 && *answer.text != '/'
                     ? answer.text
-                    : " it was removed, or its keeper has ended; see `pvm log`, and start again");
+                    : " it was removed, or its agent has ended; see `pvm log`, and start again");
         return EXIT_TROUBLE;
     }
-    str_format(path, sizeof(path), "%s/%s", answer.text, words_at(&words, INVITATION_SCRIPT));
+    str_format(path, sizeof(path), "%s/%s", answer.text, words_at(&words, VARIABLE_SCRIPT));
     use_script_of_copy(argv + 1, path);
     *argv = debugger;
     argv += *debugger ? 0 : 1;

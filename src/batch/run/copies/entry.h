@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Takes a task into its host's copy of the user's folder, before the program runs
- * (base/folder_service.h). The first task of a host starts the keeper, and the others wait for it
+ * (base/folder_service.h). The first task of a host starts the agent, and the others wait for it
  * at a locked file beside the daemon's socket. So a late host, a replacement and a compute node
  * need nothing of their own.
  */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Serves the keepers all the time, and a request when none of them is busy. */
+/* Serves the agents all the time, and a request when none of them is busy. */
 #include "run/copies/service.h"
 
 #include "base/command_words.h"
@@ -8,7 +8,7 @@
 #include "libpvm/private.h"
 #include "os/clock.h"
 #include "os/signals.h"
-#include "run/copies/invitation.h"
+#include "run/copies/variable.h"
 #include "run/files/folder_copy.h"
 #include "run/files/replaced.h"
 #include "run/files/returned.h"
@@ -47,7 +47,7 @@ struct service {
     struct folder_copy cache; /* the state that copies get */
     struct strbuf arguments;  /* word list */
     struct strbuf refusal;    /* why there is no such state */
-    struct map copies;        /* by the tid of the keeper */
+    struct map copies;        /* by the tid of the agent */
     struct map told;          /* path_key() of the warnings */
     struct display display;
     struct spool_file spools;
@@ -80,7 +80,7 @@ static void take_snapshot(struct service *service)
     }
     folder_copy_take(&service->cache, &service->scratch, inventory);
     folder_copy_fill(&service->cache);
-    folder_copy_check(&service->cache, &lacking); /* each keeper tells of these */
+    folder_copy_check(&service->cache, &lacking); /* each agent tells of these */
     strbuf_fini(&lacking);
 }
 
@@ -111,7 +111,7 @@ static void send_wanted(const struct service *service, struct sender *sender,
     record_put(sender_tail(sender), RECORD_CHECK, 0, NULL, 0);
 }
 
-static void greet_keeper(struct service *service, struct host_copy *copy, int tid)
+static void greet_agent(struct service *service, struct host_copy *copy, int tid)
 {
     struct pvmhostinfo *hosts;
     int count = 0;
@@ -167,7 +167,7 @@ static void take_record(struct service *service, int tid, const struct record *r
     const char *text = strbuf_text(&body);
     switch (record->type) {
     case RECORD_HELLO:
-        greet_keeper(service, copy, tid);
+        greet_agent(service, copy, tid);
         break;
     case RECORD_FOLDER:
         send_wanted(service, &copy->sender, &body);
@@ -219,7 +219,7 @@ static bool take_message(struct service *service)
     return true;
 }
 
-/* Returns true if a keeper is busy. */
+/* Returns true if an agent is busy. */
 static bool send_batches(struct service *service)
 {
     bool is_any_busy = false;
@@ -241,8 +241,8 @@ static bool send_batches(struct service *service)
     return is_any_busy;
 }
 
-/* Returns when no keeper is busy, and |fd| is -1 or can be read. */
-static void serve_keepers(struct service *service, int fd)
+/* Returns when no agent is busy, and |fd| is -1 or can be read. */
+static void serve_agents(struct service *service, int fd)
 {
     struct pollfd polls[] = {{fd, POLLIN, 0}, {-1, POLLIN, 0}, {service->signal_fd, POLLIN, 0}};
     for (int *fds;;) {
@@ -276,7 +276,7 @@ static bool is_in_use(const struct host_copy *copy)
     return copy->place.length > 0 && !copy->is_lost;
 }
 
-static void order_keepers(struct service *service, enum record_type type)
+static void order_agents(struct service *service, enum record_type type)
 {
     COPIES_EACH(copy, service)
     {
@@ -288,7 +288,7 @@ static void order_keepers(struct service *service, enum record_type type)
         else
             record_put(&copy->sender.batch, type, 0, NULL, 0);
     }
-    serve_keepers(service, -1);
+    serve_agents(service, -1);
 }
 
 /* A sync settles the losses before it. A copy that no task has entered has lost nothing. */
@@ -313,14 +313,14 @@ static void explain_failures(struct service *service, const char *hosts, bool se
 static void obey_request(struct service *service, const char *request, struct strbuf *error)
 {
     const bool is_sync = str_has_prefix(request, "sync");
-    order_keepers(service, RECORD_RECALL);
+    order_agents(service, RECORD_RECALL);
     if (is_sync && !service->is_cut_off) {
         take_snapshot(service);
         COPIES_EACH(copy, service)
         if (is_in_use(copy) && service->refusal.length > 0)
             text_fail(error, "the copies keep the old folder: %s", service->refusal.text);
         if (service->refusal.length == 0)
-            order_keepers(service, RECORD_FOLDER);
+            order_agents(service, RECORD_FOLDER);
     }
     if (!service->is_cut_off)
         check_level(error);
@@ -339,7 +339,7 @@ static void serve_requests(struct service *service)
     struct strbuf error = {0};
     char *request = NULL;
     for (bool is_last = false; !is_last;) {
-        serve_keepers(service, STDIN_FILENO);
+        serve_agents(service, STDIN_FILENO);
         const bool is_asked = !service->is_cut_off &&
                               getdelim(&request, &(size_t){0}, 0, stdin) > 0;
         obey_request(service, is_asked ? request : "end *", &error);
@@ -347,7 +347,7 @@ static void serve_requests(struct service *service)
         free(request);
         request = NULL;
         if (is_last)
-            order_keepers(service, RECORD_CANCEL);
+            order_agents(service, RECORD_CANCEL);
         if (is_asked || service->is_cut_off)
             send_answer(&error);
         else if (error.length > 0)
@@ -373,7 +373,7 @@ static const char *find_script(const char *folder, char **command, char real[PAT
     return is_script ? real + strlen(folder) + 1 : "";
 }
 
-static void send_invitation(const struct strbuf *names, char **command)
+static void send_variable(const struct strbuf *names, char **command)
 {
     char mark[FOLDER_MARK_BYTES], real[PATH_BYTES];
     struct strbuf text = {0};
@@ -429,7 +429,7 @@ int service_main(char **words)
     send_answer(&error);
     if (has_failed)
         return EXIT_TROUBLE;
-    send_invitation(&plan->folders, words + 1);
+    send_variable(&plan->folders, words + 1);
     serve_requests(&service);
     replaced_describe_removed(0, &error);
     if (error.length > 0)

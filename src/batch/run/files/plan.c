@@ -411,8 +411,13 @@ void plan_make_inventory(const struct plan *plan, walk_test_f lacks, void *conte
     const struct template *template = &options->template;
     struct strbuf words = {0};
     struct map with_results = {0};
-    struct inventory_source source = {plan->folders.text, variable_of(plan, "HOME"), &words, SIZE_MAX,
-                                      lacks, context, &plan->apart,
+    struct inventory_source source = {plan->folders.text,
+                                      variable_of(plan, "HOME"),
+                                      &words,
+                                      SIZE_MAX,
+                                      lacks,
+                                      context,
+                                      &plan->apart,
                                       .part_option = template->words.length ? "--basefile" : NULL,
                                       options->copies_folder};
     text_append(&words, &template->words);
@@ -538,29 +543,30 @@ static void send_setup(const struct plan *plan, struct site *site)
 {
     const struct options *options = plan->options;
     const bool is_same_computer = is_here(plan, site) && !site->hello.node;
-    struct setup setup = {.template = options->template,
-                          .program = plan->program,
-                          .variables = is_same_computer ? plan->variables.here
-                                                        : plan->variables.elsewhere,
-                          .returns = options->returns,
-                          .timeout_us = options->timeout.us,
-                          .memory_bytes = options->memory_bytes,
-                          .linger_us = options->linger_us,
-                          .needed_us = options->needed_us,
-                          .slots = site->slots,
-                          .umask = plan->umask,
-                          .needs = options->needs,
-                          .run = plan->run,
-                          .processors = site->entry ? site->entry->processors : 0,
-                          .is_same_computer = is_same_computer,
-                          .has_blocks = options_have_blocks(options),
-                          .has_private_tmp = options->has_private_tmp,
-                          .has_environment = !options->no_env,
-                          .shares_folder = shares_folder(plan, site),
-                          .makes_folder = options->workdir && str_equal(options->workdir, "."),
-                          .uses_scratch = plan_uses_scratch(plan, site),
-                          .returns_in_place = options->locator != NULL,
-                          .returns_new_files = options->copies_folder || (!options->workdir && options->returns.length == 0)};
+    struct setup setup = {
+        .template = options->template,
+        .program = plan->program,
+        .variables = is_same_computer ? plan->variables.here : plan->variables.elsewhere,
+        .returns = options->returns,
+        .timeout_us = options->timeout.us,
+        .memory_bytes = options->memory_bytes,
+        .linger_us = options->linger_us,
+        .needed_us = options->needed_us,
+        .slots = site->slots,
+        .umask = plan->umask,
+        .needs = options->needs,
+        .run = plan->run,
+        .processors = site->entry ? site->entry->processors : 0,
+        .is_same_computer = is_same_computer,
+        .has_blocks = options_have_blocks(options),
+        .has_private_tmp = options->has_private_tmp,
+        .has_environment = !options->no_env,
+        .shares_folder = shares_folder(plan, site),
+        .makes_folder = options->workdir && str_equal(options->workdir, "."),
+        .uses_scratch = plan_uses_scratch(plan, site),
+        .returns_in_place = options->locator != NULL,
+        .returns_new_files = !options->workdir &&
+                             (options->copies_folder || !options->returns.length)};
     add_named_variables(plan, site, &setup.named_variables);
     text_addf(&setup.workdir, "%s", named_workdir(options) ? options->workdir : "");
     text_addf(&setup.term_seq, "%s", options->term_seq ? options->term_seq : "");

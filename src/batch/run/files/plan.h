@@ -32,7 +32,7 @@ struct plan {
     char program_path[PATH_BYTES];
     struct strbuf named_code;
     struct strbuf basefiles; /* word list, with the patterns expanded */
-    struct map apart;        /* with --copy-folder: the inode_key() of the files that options send */
+    struct map apart;        /* with --copy-folder: inode_key() of the files that options send */
     struct variables variables;
     struct strbuf warnings; /* word list, for the user */
     bool is_nested;         /* a job has started the run */

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The cases of run_folders.py for --copy-folder at the doors `tasks` and `executor`, and their judge.
+"""The cases of run_folders.py with `tasks` or an `executor`, and their judge.
 
 Each key is a task of `pvm -np`, or a call. They run on all hosts, and those of one host share a
 copy. The oracle and the contract are those of `pvm run`. But a host that is lost keeps the files of
@@ -11,9 +11,9 @@ import sys
 import run_folders_judge_lib as rules
 from run_folders_draw_lib import LAYOUTS, Case
 from run_folders_judge_lib import Wrong
-from run_folders_lib import HERE, HOSTS, TMPFS_HOST, differences, key_of, read_tree
+from run_folders_lib import HERE, HOSTS, TMPFS_HOST, Entry, differences, key_of, read_tree
 
-DOORS = "tasks", "executor"
+WAYS = "tasks", "executor"
 HAZARDS = [None, "lost", None, "open", "lost", None, "cleaner", None, "lost", None, "full host"]
 # Each host gets a call of its own first.
 CALLS = """import subprocess, sys, pvm
@@ -29,15 +29,15 @@ with pvm.Executor(4, hosts=HOSTS, copy_folder=True) as ex:
 """.replace("HOSTS", repr(HOSTS))
 
 
-class DoorCase(Case):
-    def __init__(self, door, *arguments):
-        self.door = door
+class TaskCase(Case):
+    def __init__(self, way, *arguments):
+        self.task_way = way
         super().__init__(*arguments)
         self.has_copy, self.log = True, ""
         self.way_out = self.way_out if self.way_out == "variable" else None
 
     def draw_hosts(self, states):
-        self.way, self.hazard = self.door, HAZARDS[self.seed % len(HAZARDS)]
+        self.way, self.hazard = self.task_way, HAZARDS[self.seed % len(HAZARDS)]
         self.states = {host: self.draw.choice(states) for host in HOSTS}
         self.target = TMPFS_HOST if self.hazard == "full host" else self.draw.choice(HOSTS)
         if self.hazard and self.states[self.target] == "shares":
@@ -57,7 +57,7 @@ class DoorCase(Case):
         exports = [self.layout and LAYOUTS[self.layout][2], self.way_out and 'PROJECT="$PWD"']
         if is_oracle:
             command = f"for k in {' '.join(self.keys)}; do {self.command} $k; done"
-        elif self.door == "tasks":
+        elif self.way == "tasks":
             command = (f"set -o pipefail; pvm --copy-folder -K0 -np {len(self.keys)} "
                        f"sh -c '{self.command} k$((PVM_INDEX + 1))' | sort")
         else:
@@ -70,7 +70,7 @@ class DoorCase(Case):
         files = super().witness(is_oracle)
         if self.hazard == "lost" and self.seed % 2 and not is_oracle:
             again = f'[ $(grep -c "^begins .* {self.target}" "$WITNESS/events") -gt 1 ] && once;'
-            files["end"] = files["end"]._replace(content=files["end"].content.replace("once;", again))
+            files["end"] = Entry("file", files["end"].content.replace("once;", again))
         return files
 
 
@@ -123,6 +123,6 @@ def judge(site, case, before, wanted, got):
     if lost := [name for name in trial.changes if key_of(name) in keys and
                 left.get(name) != wanted.tree.get(name)]:
         raise Wrong("a lost host's files are not in the place that is named", *lost[:6])
-    if case.door == "executor" and got.out != wanted.out:
+    if case.way == "executor" and got.out != wanted.out:
         raise Wrong("another output")
     return {"failed: a host was lost with its files"}
