@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""As test_oracles.py, for the judges of tests/conformance, tests/random and tests/python."""
+"""As test_oracles.py, for the judges of the other suites."""
 import concurrent.futures
 import contextlib
 import json
@@ -11,6 +11,7 @@ from types import SimpleNamespace as Stub
 import pytest
 
 import pvmtest
+from computers import write
 from planting import CRASH, accepts, load, planted
 
 ERROR = "libpvm [t40002]: pvm_send(): Bad parameter\n"
@@ -86,6 +87,51 @@ def test_program_of_debian(tmp_path, change, is_right):
     stage.tell("hello")
     with contextlib.nullcontext() if is_right else pytest.raises(debian.Wrong):
         stage.check_transcript(tmp_path / "recorded", False)
+
+
+@planted(lost_line={"ours": "t40007\n"}, repeated_line={"ours": "t40007\nt40008\nt40008\n"},
+         one_task_for_two={"ours": "t40007\nt40007\n"}, no_answers={"both": "NO ANSWER: "},
+         unexpected_error={"ours": "t40007\nt40008\n" + ERROR})
+def test_console(build, monkeypatch, change, is_right):
+    monkeypatch.setenv("PVM_TEST_CONSOLE", str(build.pvm))
+    compare = load("system/console_compare")
+    texts = "t40002\nt40003\n", change.get("ours", "t40007\nt40008\n")
+    assert compare.is_alike(*(compare.normal(change.get("both", text), "/none")
+                              for text in texts)) == is_right
+
+
+@planted(lost_name={"pvm_send": None}, further_name={"list_add": 9}, other_size={"pvm_errno": 8})
+def test_exported_names(build, monkeypatch, change, is_right):
+    abi = load("abi/abi")
+    tools = Stub(nm="nm", readelf="readelf", shared=build.lib / "libpvm3.so")
+    names = abi.defined(tools, tools.shared, "-D") | change
+    monkeypatch.setattr(abi, "failed", 0)
+    monkeypatch.setattr(abi, "defined", lambda *_: {name: size for name, size in names.items()
+                                                    if size is not None})
+    abi.check_shared(tools)
+    assert (not abi.failed) == is_right
+
+
+# ---- the simulator, and counts of instructions ----
+
+@planted(lost_line={"filter": "sed 1d"}, repeated_line={"filter": "sed 1p"},
+         other_story={"filter": "sed 1s/a/b/"}, crash_at_the_end={"filter": "cat; kill -9 $$"})
+def test_same_runs(tmp_path, monkeypatch, change, is_right):
+    script = "#!/bin/sh\nseq -f '%g a' $3 | "
+    simulators = (write(tmp_path / "one", script + "cat"),
+                  write(tmp_path / "two", script + change.get("filter", "cat")))
+    monkeypatch.setattr(sys, "argv", [None, *simulators])
+    assert (load("scenario/same_runs").main() == 0) == is_right
+
+
+@planted(more_instructions={"send": [200, 2]}, more_departures={"send": [100, 3]},
+         lost_call={"other": [1, 1]})
+def test_instruction_counts(tmp_path, monkeypatch, change, is_right):
+    icount = load("bench/icount")
+    monkeypatch.setattr(icount, "BASELINE", write(tmp_path / "b", '{"cc": {"send": [100, 2]}}'))
+    monkeypatch.setattr(icount, "key_of", lambda _: "cc")
+    monkeypatch.setattr(icount, "count", lambda *_: change or {"send": [100, 2]})
+    assert (icount.compare(None) == 0) == is_right
 
 
 # ---- Python ----

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The programs of tests/system that check their own messages complain, if a call below them loses,
-repeats or spoils one. The scripts that run them refuse a complaint and a crash."""
+"""The programs of tests/system and tests/kill that check their own messages complain, if a call
+below them loses, repeats or spoils one. The scripts that run them refuse a complaint and a crash.
+"""
 import io
 import itertools
 import re
@@ -92,6 +93,17 @@ def test_program_complains(vm, name):
         return vm.sh("cat out status*", None).out + vm.log()
 
     pvmtest.wait_until(lambda: re.search(complaint, said(), re.M), complaint, LIMIT_S, 0.3)
+
+
+@pytest.mark.faults
+@pytest.mark.parametrize("wrong, complaint", [
+    ("lost", "lost, doubled"), ("repeated", "lost, doubled"), ("spoilt", "torn body|body torn")])
+@pytest.mark.parametrize("program", ["kill_pair", "hostile"])
+def test_peer_complains(vm, program, wrong, complaint):
+    """The other peers may wait for the one that has complained, until their time is up."""
+    out = vm.write("out", "")
+    vm.begin(f"PLANTED={wrong} exec {vm.build.folder}/tests/kill/{program}_planted >out 2>&1")
+    pvmtest.wait_until(lambda: re.search(complaint, out.read_text()), complaint)
 
 
 def ends(right):

@@ -14,7 +14,13 @@ test('hostile',
                 include_directories: [src_inc, tap_inc],
                 link_with: [peers_lib, shm_points_lib], dependencies: base_dep),
      suite: 'kill', protocol: 'tap', timeout: 120)
-# The same under the sanitizers, in every build where the compiler has them.
+foreach name : ['kill_pair', 'hostile']
+  executable(name + '_planted', files(name + '.c', 'planted.c'),
+             c_args: os_args + ['-DSHM_POINTS', '-Dshm_pair_send=planted_send'],
+             include_directories: [src_inc, tap_inc], link_with: [peers_lib, shm_points_lib],
+             dependencies: base_dep)
+endforeach
+# hostile under the sanitizers, in every build where the compiler has them.
 sanitize = ['-fsanitize=address,undefined', '-fno-sanitize-recover=all']
 if get_option('b_sanitize') == 'none' and cc.links('int main(void) { return 0; }', args: sanitize)
   hostile_asan = executable('hostile_asan', files('hostile.c', 'peers.c',

@@ -18,14 +18,15 @@ COUNT = size(8, 30, 100)
 def hashes(pvmsim):
     done = subprocess.run([pvmsim, "seeds", str(FIRST), str(COUNT), "--hashes"], text=True,
                           stdin=subprocess.DEVNULL, capture_output=True, check=False)
-    return {line for line in done.stdout.splitlines() if line.split(" ")[0].isdigit()}
+    lines = sorted(line for line in done.stdout.splitlines() if line.split(" ")[0].isdigit())
+    return lines if done.returncode == 0 else []
 
 
 def main():
     one, other = hashes(sys.argv[1]), hashes(sys.argv[2])
     is_same = one == other and len(one) == COUNT
     print(f"{'' if is_same else 'not '}ok 1 - {COUNT} seeds run alike in both")
-    for line in sorted(one ^ other):
+    for line in sorted(set(one) ^ set(other)):
         print("# only one has: " + line)
     print("1..1")
     return 0 if is_same else 1

@@ -76,6 +76,10 @@ def normal(text, directory):
                   lambda found: names.setdefault(found[0].lstrip('t'), f'TID{len(names)}'), text)
 
 
+def is_alike(theirs, ours):
+    return theirs == ours and 'NO ANSWER' not in ours
+
+
 def job_end(session):
     """The output of a job up to its end. The original's lies in its buffer until it prompts again,
     so it is given comments to prompt after; they and the prompts are left out."""
@@ -115,11 +119,13 @@ def main():
     theirs, their_end, their_status = talk(Machine(ORIGINAL))
     ours, our_end, our_status = talk(Machine(CONSOLE))
     for line, their, our in zip(COMMANDS, theirs, ours):
-        ok(their == our, f'{line[:60]!r} is answered alike', f'theirs:\n{their}\nours:\n{our}')
+        ok(is_alike(their, our), f'{line[:60]!r} is answered alike',
+           f'theirs:\n{their}\nours:\n{our}')
     ok(their_end == our_end and 'quit' in our_end, 'the end of the input is met alike',
        f'theirs:\n{their_end}\nours:\n{our_end}')
     ok(their_status == our_status == 0, 'with the same exit status', (their_status, our_status))
     done()
 
 
-main()
+if __name__ == "__main__":
+    main()
