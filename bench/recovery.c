@@ -3,11 +3,13 @@
  *
  *     recovery commit BYTES     a send to a neighbour, a local copy and a commit, in turns
  *     recovery memory BYTES     the peak of a member's memory, in commits and a recovery
- *     recovery kill TIMES       from the kill of a member until all have made the next step */
+ *     recovery kill TIMES       from the kill of a member to the next commit
+ *     recovery restart TIMES    the same under `pvm --restart`, with a file "kills" in this folder */
 #include "timing.h"
 
 #include <pvmteam.h>
 
+#include <fcntl.h>
 #include <signal.h>
 #include <unistd.h>
 
@@ -130,10 +132,11 @@ static void time_kills(int times)
         int pid = (int)getpid(), pids[SIZE];
         must(me = pvm_recover(team, SIZE, tids));
         must(pvm_allgather(pids, &pid, 1, PVM_INT, TAG, team));
+        step++;
+        const int version = pvm_commit(team);
         if (kill_ns)
             samples_add(&kills, us_since(kill_ns));
-        step++;
-        if (pvm_commit(team) > 0 && step > times)
+        if (version > 0 && step > times)
             break;
         if (me == 0) {
             kill_ns = now_ns();
@@ -143,6 +146,36 @@ static void time_kills(int times)
     }
     if (me == 0)
         printf("ms %.4f\n", samples_quantile(&kills, 0.999) / 1e3);
+}
+
+/* The time of a kill cannot be in the state, which is stored before it. */
+static void time_restarts(int times)
+{
+    struct {
+        int count;
+        int64_t kill_ns;
+        double worst_us;
+    } past = {0};
+    int pid = (int)getpid(), pids[SIZE];
+    me = pvm_recover(team, SIZE, tids);
+    pvm_allgather(pids, &pid, 1, PVM_INT, TAG, team);
+    step++;
+    pvm_commit(team);
+    if (me > 0)
+        return;
+    const int file = open("kills", O_RDWR | O_CREAT, 0600);
+    if (read(file, &past, sizeof(past)) > 0 && us_since(past.kill_ns) > past.worst_us)
+        past.worst_us = us_since(past.kill_ns);
+    if (past.count++ == times) {
+        printf("ms %.4f\n", past.worst_us / 1e3);
+        must(unlink("kills"));
+        return;
+    }
+    pvm_trecv(-1, TAG, &(struct timeval){.tv_usec = 100000}); /* while the commit is stored */
+    past.kill_ns = now_ns();
+    must((int)pwrite(file, &past, sizeof(past), 0));
+    kill(pids[1 + step % (SIZE - 1)], SIGKILL);
+    pvm_recv(-1, TAG); /* it does not return */
 }
 
 int main(int argc, char **argv)
@@ -156,6 +189,8 @@ int main(int argc, char **argv)
         time_commits(state, number);
     else if (strcmp(argv[1], "memory") == 0)
         weigh(number);
+    else if (strcmp(argv[1], "restart") == 0)
+        time_restarts(number);
     else
         time_kills(number);
     must(pvm_commit(team));

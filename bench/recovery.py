@@ -10,6 +10,7 @@ from typing import Any
 from goals import OPEN_MPI, OURS, Base, Figures, Goal, Measure, Scale, Topic
 
 SIZE = 4
+RESTART = ["--restart", "--checkpoint", "saved"]
 
 
 def play(player: Any, measure: Measure, scale: Scale) -> Figures:
@@ -17,7 +18,8 @@ def play(player: Any, measure: Measure, scale: Scale) -> Figures:
         return dict(player.play_job(dataclasses.replace(measure, words=f"hello n={SIZE}"), scale))
     program = player.program("recovery")
     with player.machine(SIZE) as machine:
-        return dict(player.task(machine, [player.build.pvm, "-np", SIZE, program,
+        options = RESTART if measure.words.startswith("restart") else []
+        return dict(player.task(machine, [player.build.pvm, *options, "-np", SIZE, program,
                                           *measure.command(scale)]))
 
 
@@ -27,8 +29,9 @@ TOPIC = Topic("teams", "A team of 4 on 4 local hosts", (
              "floor_ms": "and copies them once, ms"}, (OURS,)),
     Measure("copies", "the peak of a member beside its 64 MiB", play, "memory {large}",
             {"copies": "whole copies", "rest_mib": "and MiB"}, (OURS,), rounds=1),
-    Measure("recover", "from a kill to the next step, at worst", play, "kill {kills}", {"ms": "ms"},
-            (OURS, *OPEN_MPI)),
+    Measure("recover", "from a kill to the next commit, at worst", play, "kill {kills}",
+            {"ms": "ms"}, (OURS, *OPEN_MPI)),
+    Measure("restart", "the same under --restart", play, "restart {kills}", {"ms": "ms"}, (OURS,)),
 ), (
     Goal("a commit of 64 MiB a member", "commit", "commit_ms", 1.25,
          Base("commit", "one send", "send_ms"), "ms"),
@@ -36,6 +39,7 @@ TOPIC = Topic("teams", "A team of 4 on 4 local hosts", (
          Base("commit", "one send", "send_ms"), "ms"),
     Goal("copies that a member holds beside its state", "copies", "copies", 3, unit=""),
     Goal("and for messages under way", "copies", "rest_mib", None, unit="MiB"),
-    Goal("from a kill to the next step", "recover", "ms", 500, unit="ms"),
+    Goal("from a kill to the next commit", "recover", "ms", 500, unit="ms"),
+    Goal("the same under --restart", "restart", "ms", None, unit="ms"),
     Goal("the same; mpirun -n 4 starts and ends", "recover", "ms", None, OPEN_MPI, "ms"),
 ))

@@ -94,8 +94,10 @@ class Team(groups.Membership):
                     self._commit(self._stored())
                     return result
         except BaseException:
-            with suppress(errors.Error):  # or the others would wait for this member
-                _core.calls["revoke"](self.name)
+            # Or the others would wait for this member. Under --restart all would start again.
+            if not os.getenv("PVMCHECKPOINT", "").endswith(" restart"):
+                with suppress(errors.Error):
+                    _core.calls["revoke"](self.name)
             raise
         finally:
             groups.team_contexts.clear()

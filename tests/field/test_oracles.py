@@ -292,13 +292,29 @@ CUT_OFF = {"home": "south", "errors": "the connection to the daemon is lost"}
          crash_with_its_host={**CUT_OFF, "status": CRASH}, silent_loss={**CUT_OFF, "status": 0},
          unexpected_error={**CUT_OFF, "status": 1, "errors": "out of memory"})
 def test_team(tmp_path, change, is_right):
+    judge_team(tmp_path, change, is_right)
+
+
+RESTARTED = "the job starts from the beginning\nthe job restarts from commit 1"
+
+
+@planted(lost_line={"lines": STEPS[1:]}, lost_line_of_file={"series": STEPS[1:]},
+         stale={"series": [*STEPS[:-1], "3 7 42;"]}, error={"status": 1},
+         repeated_checkpoint={"lines": STEPS + STEPS[8:]}, twice={"series": STEPS + STEPS[12:] * 2},
+         no_restart={"errors": "the job starts from the beginning", "lines": STEPS})
+def test_restarted_team(tmp_path, change, is_right):
+    judge_team(tmp_path, {"errors": RESTARTED, "lines": STEPS + STEPS[12:], **change}, is_right,
+               restarts=True)
+
+
+def judge_team(tmp_path, change, is_right, restarts=False):
     files = {"series": "\n".join(change.get("series", STEPS)),
              "members": "member 0 pid 1\nmember 0 pid 2\n" + "finished\n" * 4}
     run = Stub(folder=tmp_path, read=files.get, reader=Stub(join=int), kib=0, faults=[],
                job=Stub(wait=lambda _: change.get("status", 0)), pvm=lambda *_: "\n".join(STEPS),
                machine=Stub(build=Stub(helpers=tmp_path)), lines=change.get("lines", STEPS),
                errors=lambda: change.get("errors", "has recovered"), first_home="north",
-               home=change.get("home", "north"))
+               home=change.get("home", "north"), restarts=restarts)
     assert accepts(load("system/team_losses").Run.check, run) == is_right
 
 

@@ -96,6 +96,8 @@ if is_variable('pvm3_dep')
                                 dependencies: [gpvm3_dep, pvm3_dep, base_dep])
   system_programs += executable('team', 'team.c', c_args: '-D_DEFAULT_SOURCE',
                                 dependencies: [gpvm3_dep, pvm3_dep, dependency('threads'), o0])
+  system_programs += executable('restarts', 'restarts.c', c_args: '-D_DEFAULT_SOURCE',
+                                dependencies: [gpvm3_dep, pvm3_dep, o0])
   system_programs += executable('team_losses', 'team_losses.c', c_args: '-D_DEFAULT_SOURCE',
                                 dependencies: [gpvm3_dep, pvm3_dep, o0])
   system_programs += executable('team_output', 'team_output.c', c_args: '-D_DEFAULT_SOURCE',

@@ -39,6 +39,8 @@ def recoveries(tap, site):
         with tap.story("so does the page"):
             site.machine.serve()
             site.machine.until(lambda now: re.search(waits, str(now["teams"])), "it does")
+            team, = site.machine.until(lambda now: now["teams"], "it does")
+            assert team["committed"] > 0 and len(team["members"].split()) == 3, team
     else:
         tap.skip("so does the page", "pvmweb is not built: it needs libmicrohttpd")
     with tap.story("replacements get the seats, on a host that lacks the program too"):

@@ -4,7 +4,10 @@
  * Without STEPS it goes on until FOLDER has a file "stop". In each step each member prints a sum
  * whose bits depend on all values and bytes of all members, and appends that line to FOLDER/series.
  * Only the commits flush these lines. A member prints long lines while a file in FOLDER has its pid
- * as the name. One region shrinks, grows, and is empty at times. */
+ * as the name. One region shrinks, grows, and is empty at times.
+ *
+ * With RESTARTS set it is a program for `pvm --restart`: it learns a size by a message, keeps its
+ * regions late, and ignores all errors. */
 #include <pvmteam.h>
 
 #include <stdio.h>
@@ -19,13 +22,19 @@ static int me, tids[SIZE], step, steps, ballast_bytes, ballast_bytes_max;
 static double cells[CELLS];
 static unsigned char *ballast;
 static FILE *series, *members;
+static int restarts;
+
+static int fails(int status)
+{
+    return status < 0 && !restarts;
+}
 
 /* Gets the sum, and whether to stop. */
 static int advance(double sums[2])
 {
-    double left;
-    if (pvm_psend(tids[(me + 1) % SIZE], TAG_HALO, &cells[CELLS - 1], 1, PVM_DOUBLE) < 0 ||
-        pvm_precv(tids[(me + SIZE - 1) % SIZE], TAG_HALO, &left, 1, PVM_DOUBLE, 0, 0, 0) < 0)
+    double left = 0;
+    if (fails(pvm_psend(tids[(me + 1) % SIZE], TAG_HALO, &cells[CELLS - 1], 1, PVM_DOUBLE)) ||
+        fails(pvm_precv(tids[(me + SIZE - 1) % SIZE], TAG_HALO, &left, 1, PVM_DOUBLE, 0, 0, 0)))
         return -1;
     step++;
     sums[0] = 0;
@@ -34,7 +43,7 @@ static int advance(double sums[2])
         sums[0] += left = cells[i] += (left - cells[i]) / 3 + 1.0 / (me * CELLS + i + step);
     for (int i = 0; i < ballast_bytes; i += 509)
         sums[0] += (ballast[i] += (unsigned char)(me + step + i)) / (i + 1.0);
-    if (pvm_allreduce(PvmSum, sums, 2, PVM_DOUBLE, TAG_SUM, team) < 0)
+    if (fails(pvm_allreduce(PvmSum, sums, 2, PVM_DOUBLE, TAG_SUM, team)))
         return -1;
     cells[step % CELLS] += sums[0] / 1e6;
     return 0;
@@ -66,7 +75,7 @@ static int solve(void)
             printf("%d %d %a%*s;\n", me, step, sums[0], width, "");
             (void)fprintf(series, "%d %d %a;\n", me, step, sums[0]);
         }
-        if (pvm_commit(team) < 0)
+        if (fails(pvm_commit(team)))
             return -1;
     }
     return 0;
@@ -79,14 +88,20 @@ int main(int argc, char **argv)
         return 2;
     ballast_bytes_max = (int)strtol(argv[2], NULL, 10) * 1024;
     steps = argc > 3 ? (int)strtol(argv[3], NULL, 10) : 0;
-    ballast = calloc((size_t)ballast_bytes_max + 1, 1);
+    restarts = getenv("RESTARTS") != NULL;
     pvm_setopt(PvmAutoErr, 0);
+    if (restarts) {
+        me = pvm_recover(team, SIZE, tids);
+        ballast_bytes_max = me == 0 ? ballast_bytes_max : 0;
+        pvm_allreduce(PvmMax, &ballast_bytes_max, 1, PVM_INT, TAG_SUM, team);
+    }
+    ballast = calloc((size_t)ballast_bytes_max + 1, 1);
     pvm_keep(team, &step, 1, PVM_INT);
     pvm_keep(team, ballast, ballast_bytes_max, PVM_BYTE);
     pvm_keep(team, &ballast_bytes, 1, PVM_INT);
     pvm_keep(team, cells, CELLS, PVM_DOUBLE);
     do {
-        if ((me = pvm_recover(team, SIZE, tids)) < 0) {
+        if (!restarts && (me = pvm_recover(team, SIZE, tids)) < 0) {
             pvm_perror("pvm_recover");
             return 1;
         }

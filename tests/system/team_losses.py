@@ -8,7 +8,10 @@ killed and hosts are lost at drawn moments.
 The hosts share only the folder of the results. Only the host of `pvm` has the program, or its
 wrapper, and that file is replaced once the team runs. A fault waits until the team has recovered
 from the last, so that no state loses all its copies. With a slow reader it also waits until the
-unread output has stopped the team."""
+unread output has stopped the team.
+
+Half of the teams replace their members, and half run under --restart. If such a job loses the host
+of its `pvm`, the same command is given on another host."""
 import collections
 import contextlib
 import os
@@ -52,6 +55,13 @@ def steps_of(lines):
     return found, repeated
 
 
+def judge_repeats(lines, commits):
+    """A line may come once more for each start from one of the |commits| before its step."""
+    for line, count in collections.Counter(lines).items():
+        step = int(line.split()[1])
+        assert count <= 1 + sum(commit * PERIOD < step for commit in commits), (line, commits)
+
+
 class Run:
     def __init__(self, machine, seed, may_wait):
         self.machine, self.random = machine, random.Random(seed)
@@ -67,18 +77,19 @@ class Run:
             self.faults.append(way + " " + host)
         self.random.shuffle(self.faults)
         self.wrapper, self.is_slow = list(WRAPPERS)[seed % 3], seed % 2 == 0
+        self.restarts = seed % 4 in (1, 2)
         self.folder, self.may_read = machine.tmp / "results", threading.Event()
         self.pids, self.ended, self.lines, self.lost = {}, set(), [], []
         self.first_home = self.home
 
     def __str__(self):
-        return "pvm on %s, %d KiB, %s, a %s reader: %s" % (
-            self.home, self.kib, self.wrapper, "slow" if self.is_slow else "fast",
+        return "pvm%s on %s, %d KiB, %s, a %s reader: %s" % (
+            " --restart" * self.restarts, self.home, self.kib, self.wrapper, "slow" if self.is_slow else "fast",
             ", ".join(self.faults))
 
-    def at_home(self, *words):
+    def at_home(self, *words, variables=""):
         return [self.machine.tmp / "rsh", self.home,
-                " ".join(map(str, ("exec", self.machine.build.pvm, *words)))]
+                " ".join(map(str, (variables, "exec", self.machine.build.pvm, *words)))]
 
     def pvm(self, *words):
         outcome = self.machine.run(self.at_home(*words), 120)
@@ -100,15 +111,22 @@ class Run:
             self.machine.env["PVM_DEAD_AFTER"] = str(SILENT_S)
         self.machine.start(tmp / "hosts")
         pvmtest.wait_until(lambda: len(self.machine.host_names()) == SIZE, "all hosts are there")
+        self.start_job()
+
+    def start_job(self):
+        tmp = self.machine.tmp
         own, helper = tmp / self.home / "home" / PROGRAM, self.machine.build.helpers / PROGRAM
         shutil.copy(helper, own)
         if self.wrapper == "a script":
             own = own.rename(own.with_name("wrapper"))
             own.write_text('#!/bin/sh\n%s "$@"\nexit $?\n' % helper)
-        with open(tmp / "err", "wb") as err:
+        options = ["--restart", "--checkpoint", self.folder / "saved", "--checkpoint-every",
+                   self.random.choice([0, 0.05, 10])] * self.restarts
+        with open(tmp / "err", "ab") as err:
             self.job = self.machine.popen(
-                self.at_home("-np", SIZE, *WRAPPERS[self.wrapper], "./" + own.name, self.folder,
-                             self.kib), stderr=err)
+                self.at_home(*options, "-np", SIZE, *WRAPPERS[self.wrapper], "./" + own.name,
+                             self.folder, self.kib, variables="RESTARTS=1" * self.restarts),
+                stderr=err)
         self.may_read.set()
         self.reader = threading.Thread(target=self.read_output, daemon=True)
         self.reader.start()
@@ -133,13 +151,19 @@ class Run:
         for seat, pid in re.findall(r"member (\d) pid (\d+)\n", self.read("members")):
             if int(pid) not in self.ended:
                 self.pids[seat] = int(pid)
-        return len(set(self.pids.values()) - self.ended) == SIZE
+        living = set(self.pids.values()) - self.ended
+        if self.restarts:  # the survivors of a loss are about to be killed
+            generation = re.findall(r"pid (\d+)", self.read("members"))[-SIZE:]
+            living &= set(map(int, generation)) & set(self.machine.spawned(PROGRAM))
+        return len(living) == SIZE
 
     def kill_member(self):
         """It may be a replacement that has not joined yet."""
-        victim = self.random.choice(sorted(set(self.machine.spawned(PROGRAM)) - self.ended))
-        self.ended.add(victim)
-        kill(victim)
+        living = sorted(set(self.machine.spawned(PROGRAM)) - self.ended)
+        assert living or self.restarts
+        victims = self.random.sample(living, len(living))[:1]
+        self.ended.update(victims)
+        kill(*victims)
 
     def lose_host(self, way, host):
         members, daemon = self.machine.spawned(PROGRAM, host), self.machine.daemons()[host]
@@ -184,12 +208,22 @@ class Run:
             time.sleep(self.random.choice([0, 0.003, 0.01, 0.03]) * self.random.random())
             self.kill_member()
 
+    def resume_job(self):
+        """The output of the lost `pvm` breaks off, so only the later output is judged."""
+        assert self.job.wait(pvmtest.STEP_LIMIT_S) != 0
+        self.reader.join()
+        pvmtest.wait_until(lambda: not self.machine.tasks(PROGRAM), "the other members end")
+        self.first_home, self.lines = self.home, []
+        self.start_job()
+
     def suffer(self):
         for fault in self.faults:
             time.sleep(self.random.uniform(0, 0.03))
             is_stalled = self.is_slow and self.home == self.first_home
             with self.stalled_reader(fault) if is_stalled else contextlib.nullcontext():
                 self.strike(fault)
+            if self.restarts and self.home != self.first_home:
+                self.resume_job()
             pvmtest.wait_until(self.is_whole, "the team is whole")
 
     def check(self):
@@ -204,6 +238,8 @@ class Run:
         assert [len(steps) for steps in calm.values()] == [last] * SIZE
         eras = max(self.read("members").count("member %d pid" % seat) for seat in range(SIZE))
         complete = {"the file": written}
+        if self.restarts:
+            return Run.check_restarts(self, status, calm, written)
         if self.home == self.first_home:
             assert status == 0 and "has recovered" in self.errors(), "status %d" % status
             complete["the output"] = self.lines
@@ -219,6 +255,17 @@ class Run:
             assert found == calm, (name, [sorted(set(found[member]) ^ set(steps))[:3]
                                           for member, steps in calm.items()])
             assert len(repeated) < eras, (name, "repeats committed lines", repeated)
+
+    def check_restarts(self, status, calm, written):
+        starts = re.findall(r"the job (\w+) from (?:commit (\d+)|the beginning)", self.errors())
+        commits = [int(commit or 0) for _, commit in starts]
+        assert status == 0 and len(commits) > 1, "status %d" % status
+        assert steps_of(written)[0] == calm, "the file"
+        judge_repeats(written, commits[1:])
+        first = max(index for index, (verb, _) in enumerate(starts) if verb != "restarts")
+        assert steps_of(self.lines)[0] == {member: steps[commits[first] * PERIOD:]
+                                           for member, steps in calm.items()}, "the output"
+        judge_repeats(self.lines, commits[first + 1:])
 
 
 def main():

@@ -64,7 +64,7 @@ def run(web, page):
     page.see("#job", r"simulate 2.*exit status 3.*Host: h0.*step 1\n<b>no model</b>")
     assert page.script("return document.querySelectorAll('b').length") == 0
     page.resize(400, 800)
-    page.see("#hosts", "elects the master")
+    page.see("#hosts", "standby for the master")
     page.see("#hosts", r"Work\s+1 job\s+sweep: ./simulate 5")
     assert page.script("return document.documentElement.scrollWidth") <= 400
     page.resize(1400, 800)
@@ -195,7 +195,7 @@ def usual_case(web, page):
     memory = r"Memory\s+\S+ .B of \S+ .B\s+" if web.build.is_linux() else ""
     facts = rf"\s+Load\s+[\d.]+ of \d+ CPU.*{memory}GPUs\s+"
     page.see("#hosts", rf"^h0\s+master{facts}\w+\s+Path\s+this host"
-                       rf".*elects the master.*{facts}2\s+Path\s+udp")
+                       rf".*standby for the master.*{facts}2\s+Path\s+udp")
     page.see("#hosts", "waits: deadlocked")
     page.see("#legend", r"^tasks that compute 0\s+tasks in PVM 0\s+tasks that wait 2$")
     assert "scale from 0 to 2." in page.script("return document.getElementById('counts').ariaLabel")

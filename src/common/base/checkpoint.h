@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The exchange between `pvm --checkpoint`, the saver, and the members of its team. The saver
- * exports PVMCHECKPOINT: its tid, a context, 1 for --checkpoint-force or else 0, and a number that
- * tells the job's processes from all others. All these messages have that context and the default
- * encoding.
+ * exports PVMCHECKPOINT: its tid, a context, 1 for --checkpoint-force or else 0, a number that
+ * tells the job's processes from all others, the word "ends" (from PVM 4.2.0), and with --restart
+ * the word "restart". All these messages have that context and the default encoding.
  *
  *   FETCH   int seat, int size, int number, string team: while the team forms, a member asks for
  *           the pieces of its seat, one by one. The mark of each is their version; 0 if there is
@@ -20,13 +20,20 @@
  *           a wrapping script instead.
  *   DONE    int is_last: SIGTERM may now end the member; and from now on, if |is_last|
  *
- * No member waits for the saver after its start. Members commit while an ASK travels, so one of
+ *   ENDS    int version: the member is about to end. It asks until the answer is 1.
+ *   MAY_END int may_end: the saver has the member's copy of that version, or wants none
+ *
+ * No member waits for the saver between its start and its end. Members commit while an ASK travels, so one of
  * them may be past the version already. The saver then begins a round for a later version.
  */
 #ifndef BASE_CHECKPOINT_H
 #define BASE_CHECKPOINT_H
 
+#include <stdint.h>
+
 #define CHECKPOINT_VARIABLE "PVMCHECKPOINT"
+#define CHECKPOINT_ENDS " ends"
+#define CHECKPOINT_RESTART " restart"
 
 enum checkpoint_tag {
     CHECKPOINT_TAG_FETCH = 1,
@@ -36,7 +43,9 @@ enum checkpoint_tag {
     CHECKPOINT_TAG_WARNED,
     CHECKPOINT_TAG_DONE,
     CHECKPOINT_TAG_HANDLES,
-    CHECKPOINT_TAG_SIGNAL
+    CHECKPOINT_TAG_SIGNAL,
+    CHECKPOINT_TAG_ENDS,
+    CHECKPOINT_TAG_MAY_END
 };
 
 enum checkpoint_handling {
@@ -48,14 +57,25 @@ enum checkpoint_handling {
 
 enum checkpoint_word {
     CHECKPOINT_MARK,
-    CHECKPOINT_TOTAL_HIGH,
-    CHECKPOINT_TOTAL_LOW,
-    CHECKPOINT_OFFSET_HIGH,
-    CHECKPOINT_OFFSET_LOW,
-    CHECKPOINT_LENGTH,
+    CHECKPOINT_TOTAL,      /* two words, the high one first */
+    CHECKPOINT_OFFSET = 3, /* likewise */
+    CHECKPOINT_LENGTH = 5,
     CHECKPOINT_WORDS
 };
 
 enum { CHECKPOINT_PIECE_BYTES = 1 << 20 };
+
+static inline void checkpoint_head(unsigned head[CHECKPOINT_WORDS], unsigned mark, uint64_t total,
+                                   uint64_t offset, uint64_t length)
+{
+    const uint64_t words[] = {mark, total >> 32, total, offset >> 32, offset, length};
+    for (int i = 0; i < CHECKPOINT_WORDS; i++)
+        head[i] = (unsigned)words[i];
+}
+
+static inline uint64_t checkpoint_number(const unsigned words[2])
+{
+    return (uint64_t)words[0] << 32 | words[1];
+}
 
 #endif

@@ -10,6 +10,11 @@
  *             that the spawn has brought all others.
  *   PVMFIRST  asks for PVM_INDEX and PVM_COUNT, and with the value "input" for a standard input
  *
+ * Two more are only for the owner's daemon (base/program.h):
+ *
+ *   PVMCALLERSLOTS  pairs of a daemon's tid and a count, in decimal: these hosts are filled first
+ *   PVMCALLERBUILD  a description of the program, in hexadecimal: no other build may run
+ *
  * Fields are in the default encoding; a u64 is two words. Daemons send output messages (pvmproto.h)
  * with OWNER_TAG. Each begins with int tid and int operation, and has more fields than usual:
  *
@@ -37,6 +42,14 @@
  *   OWNER_TAG_SIGNAL  int signal, for the process groups of all its tasks there
  *   OWNER_TAG_DONE    none: it has all output of its team (core/messages/rescue.h)
  *
+ * Its own daemon gets this after each checkpoint, for the reports on teams:
+ *
+ *   OWNER_TAG_STORED  int member
+ *
+ * A member that must not go on (libgpvm/checkpoint.h) says so itself, in the context 0:
+ *
+ *   OWNER_TAG_STOPPED  byte reason[OWNER_REASON_BYTES]
+ *
  * When an owned task joins a group, the daemons look for the first other member that has an owner:
  *
  *   OWNER_TAG_MEET    string group, int new_tid, int new_owner, int next_seat, int tid_in_seat
@@ -55,6 +68,10 @@
 #define OWNER_VARIABLE "PVMOWNER"
 #define OWNER_LOGIN "PVMLOGIN"
 #define OWNER_FIRST "PVMFIRST"
+#define OWNER_SLOTS "PVMCALLERSLOTS"
+#define OWNER_BUILD "PVMCALLERBUILD"
+/* Under --restart PVM_RECOVERIES is 0, so these words follow the cause of a break (wire/team.h). */
+#define OWNER_AT_LOSS ", after 0 recoveries"
 
 enum {
     OWNER_TAG = -0x50000001, /* TO_STATUS_LAST */
@@ -64,6 +81,8 @@ enum {
     OWNER_TAG_PASSIVE,
     OWNER_TAG_DONE,
     OWNER_TAG_REPLACING,
+    OWNER_TAG_STORED,
+    OWNER_TAG_STOPPED = 1,
     OWNER_TAKEN = -3,
     OWNER_MET = -4,
     OWNER_HALTS = -5,
@@ -71,6 +90,7 @@ enum {
     OWNER_FLUSHED = -7,
     OWNER_PIECE_BYTES = 60 * 1024, /* of input or output in one message */
     OWNER_PIECES_MAX = 8,          /* of input that are not yet taken */
+    OWNER_REASON_BYTES = 1024,
     OWNER_WORD_BYTES = 2048
 };
 

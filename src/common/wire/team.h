@@ -22,7 +22,7 @@ enum {
     TEAM_REASON_BYTES = 1024
 };
 
-/* Takes the cause of the last break, and PVM_RECOVERIES. */
+/* Takes the cause of the last break, and PVM_RECOVERIES. See also OWNER_AT_LOSS. */
 #define TEAM_FRUITLESS_FORMAT                                                                      \
     "%s, after %u recoveries without a new state; fix the cause, commit more often, or raise "     \
     "PVM_RECOVERIES"

@@ -177,7 +177,7 @@ static void report_losses(const struct node *node, struct strbuf *report)
 
 static void report_teams(const struct node *node, struct strbuf *report)
 {
-    teams_report(&node->teams, report);
+    teams_report(&node->teams, node->now_ns, report);
 }
 
 static void report_mixed(const struct node *node, struct strbuf *report)

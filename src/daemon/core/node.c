@@ -282,6 +282,7 @@ static const struct service_rule service_rules[] = {
     {OWNER_TAG_INPUT, SERVICE_COUNT, owner_input},
     {OWNER_TAG_SIGNAL, SERVICE_COUNT, owner_signal},
     {OWNER_TAG_DONE, SERVICE_COUNT, rescue_done},
+    {OWNER_TAG_STORED, SERVICE_COUNT, team_stored},
     {OWNER_TAG_MEET, SERVICE_COUNT, owner_meet},
     {0},
 };

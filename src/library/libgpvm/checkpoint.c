@@ -9,12 +9,14 @@
 #include "libgpvm/checkpoint.h"
 
 #include "base/checkpoint.h"
+#include "base/owner.h"
 #include "team/bytes.h"
 
 #include <pthread.h>
 #include <pvm3.h>
 #include <signal.h>
 #include <stdatomic.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -23,6 +25,7 @@ static int saver, saver_context; /* 0 = no checkpoints */
 static const struct member *member;
 static pthread_t member_thread; /* no other thread may touch the member's image */
 static bool is_answering;
+static _Thread_local int asides;  /* that are open */
 static _Atomic uint64_t question; /* the round, then the version; 0 = none is open */
 static int answered_round;        /* the last round that this member has answered */
 static atomic_bool is_warned, is_terminated;
@@ -34,6 +37,7 @@ struct aside {
 
 static struct aside save_surroundings(void)
 {
+    asides++;
     struct aside aside = {.auto_error = pvm_setopt(PvmAutoErr, 0)};
     aside.context = pvm_setcontext(saver_context);
     aside.send_buffer = pvm_setsbuf(0);
@@ -49,6 +53,13 @@ static void restore_surroundings(struct aside aside)
             pvm_freebuf(own[i]);
     pvm_setcontext(aside.context);
     pvm_setopt(PvmAutoErr, aside.auto_error);
+    asides--;
+}
+
+static bool has_word(const char *word)
+{
+    const char *value = getenv(CHECKPOINT_VARIABLE);
+    return value && strstr(value, word);
 }
 
 /* Begins a message. Returns 0 or an error. */
@@ -56,6 +67,16 @@ static int pack_words(unsigned *words, int count)
 {
     const int mid = pvm_initsend(PvmDataDefault);
     return mid < 0 ? mid : pvm_pkuint(words, count, 1);
+}
+
+/* Sends up to two words. A receiver ignores those that it does not expect. False after an error. */
+static bool tell_saver(int tag, unsigned first, unsigned second)
+{
+    const struct aside aside = save_surroundings();
+    const bool is_sent = pack_words((unsigned[]){first, second}, 2) == 0 &&
+                         pvm_send(saver, tag) == 0;
+    restore_surroundings(aside);
+    return is_sent;
 }
 
 /* ---- the program's own handlers ---- */
@@ -84,12 +105,8 @@ static void tell_handling(void)
     if (is_seen_by_program(SIGUSR1) || is_seen_by_program(SIGUSR2))
         handling = getpgrp() == getpid() ? CHECKPOINT_HANDLING_OWN
                                          : CHECKPOINT_HANDLING_OWN_WRAPPED;
-    if (handling <= told)
-        return;
-    const struct aside aside = save_surroundings();
-    if (pack_words(&handling, 1) == 0 && pvm_send(saver, CHECKPOINT_TAG_HANDLES) == 0)
+    if (handling > told && tell_saver(CHECKPOINT_TAG_HANDLES, handling, 0))
         told = handling;
-    restore_surroundings(aside);
 }
 
 /* ---- the stored image ---- */
@@ -106,7 +123,7 @@ static int fetch_piece(const char *name, unsigned seat, unsigned size, unsigned 
         (status = pvm_upkuint(head, CHECKPOINT_WORDS, 1)) < 0)
         return status;
     const size_t length = head[CHECKPOINT_LENGTH];
-    *total = (uint64_t)head[CHECKPOINT_TOTAL_HIGH] << 32 | head[CHECKPOINT_TOTAL_LOW];
+    *total = checkpoint_number(head + CHECKPOINT_TOTAL);
     if ((int)head[CHECKPOINT_MARK] <= 0)
         return (int)head[CHECKPOINT_MARK];
     if (*total > SIZE_MAX / 2 || !image_reserve(image, (size_t)*total))
@@ -162,19 +179,13 @@ static void send_image(const struct image *image, unsigned round)
 {
     for (size_t offset = 0, length; offset < image->length && !question; offset += length) {
         length = MIN_OF(image->length - offset, (size_t)CHECKPOINT_PIECE_BYTES);
-        unsigned head[CHECKPOINT_WORDS] = {
-            [CHECKPOINT_MARK] = round,
-            [CHECKPOINT_TOTAL_HIGH] = (unsigned)((uint64_t)image->length >> 32),
-            [CHECKPOINT_TOTAL_LOW] = (unsigned)image->length,
-            [CHECKPOINT_OFFSET_HIGH] = (unsigned)((uint64_t)offset >> 32),
-            [CHECKPOINT_OFFSET_LOW] = (unsigned)offset,
-            [CHECKPOINT_LENGTH] = (unsigned)length};
+        unsigned head[CHECKPOINT_WORDS];
+        checkpoint_head(head, round, image->length, offset, length);
         int status = pack_words(head, CHECKPOINT_WORDS);
         if (status < 0 ||
             (status = pvm_pkbyte((char *)image->bytes + offset, (int)length, 1)) < 0 ||
             (status = pvm_send(saver, CHECKPOINT_TAG_PIECE)) < 0) {
-            if (pack_words((unsigned[]){round, (unsigned)status}, 2) == 0)
-                pvm_send(saver, CHECKPOINT_TAG_AT);
+            tell_saver(CHECKPOINT_TAG_AT, round, (unsigned)status);
             return;
         }
     }
@@ -200,8 +211,8 @@ static void answer_saver(void)
         const struct aside aside = save_surroundings();
         if (version == wanted)
             send_image(image, round);
-        else if (pack_words((unsigned[]){round, version}, 2) == 0)
-            pvm_send(saver, CHECKPOINT_TAG_AT);
+        else
+            tell_saver(CHECKPOINT_TAG_AT, round, version);
         restore_surroundings(aside);
     }
     is_answering = false;
@@ -211,7 +222,7 @@ static int handle_ask(int mid)
 {
     unsigned words[2];
     if (pvm_upkuint(words, 2, 1) == 0)
-        question = (uint64_t)words[0] << 32 | words[1];
+        question = checkpoint_number(words);
     answer_saver();
     return 0;
 }
@@ -256,16 +267,53 @@ void checkpoint_offer(void)
         return;
     tell_handling();
     answer_saver();
-    if (!atomic_exchange(&is_warned, false))
-        return;
-    const struct aside aside = save_surroundings();
-    if (pvm_pstat(saver) != PvmOk || pvm_initsend(PvmDataDefault) < 0 ||
-        pvm_send(saver, CHECKPOINT_TAG_WARNED) < 0)
+    if (atomic_exchange(&is_warned, false) &&
+        (pvm_pstat(saver) != PvmOk || !tell_saver(CHECKPOINT_TAG_WARNED, 0, 0)))
         stop_deferring();
-    restore_surroundings(aside);
 }
 
 /* ---- start and end ---- */
+
+/* The handler sends the image during the receive. */
+void checkpoint_finish(void)
+{
+    uint32_t version = 0;
+    if (!has_word(CHECKPOINT_ENDS) || !member || !member_image(member, &version) || !version ||
+        !pthread_equal(member_thread, pthread_self()))
+        return;
+    const struct aside aside = save_surroundings();
+    int may_end = 0;
+    while (!may_end && tell_saver(CHECKPOINT_TAG_ENDS, version, 0) &&
+           pvm_recv(saver, CHECKPOINT_TAG_MAY_END) > 0)
+        pvm_upkint(&may_end, 1, 1);
+    restore_surroundings(aside);
+}
+
+bool checkpoint_restarts(void)
+{
+    return asides == 0 && has_word(CHECKPOINT_RESTART);
+}
+
+void checkpoint_stop(void)
+{
+    char reason[OWNER_REASON_BYTES] = "";
+    const char *text = *pvm_reason() ? pvm_reason() : pvm_strerror();
+    str_format(reason, sizeof(reason), "%.*s", (int)strcspn(text, "\n"), text);
+    (void)save_surroundings();
+    pvm_setcontext(0);
+    const bool is_told = has_word(CHECKPOINT_ENDS) && pvm_pstat(saver) == PvmOk &&
+                         pvm_initsend(PvmDataDefault) >= 0 &&
+                         pvm_pkbyte(reason, sizeof(reason), 1) == 0 &&
+                         pvm_send(saver, OWNER_TAG_STOPPED) == 0;
+    if (is_told && strstr(reason, OWNER_AT_LOSS))
+        pvm_recv(saver, OWNER_TAG_STOPPED); /* it fails when the saver is gone */
+    (void)fflush(stdout);
+    if (is_told)
+        checkpoint_finish();
+    else
+        (void)fprintf(stderr, "libpvm: %s; this member ends\n", reason);
+    _exit(1);
+}
 
 int checkpoint_attach(struct member *own)
 {
@@ -280,6 +328,7 @@ int checkpoint_attach(struct member *own)
     const int tid = (int)strtol(value, &end, 10);
     saver_context = (int)strtol(end, &end, 10);
     member_regions(own)->is_forced = strtol(end, NULL, 10) != 0;
+    member_regions(own)->restarts = checkpoint_restarts();
     int status = pvm_addmhf(tid, CHECKPOINT_TAG_ASK, saver_context, handle_ask);
     if (status < 0 ||
         (status = pvm_addmhf(tid, CHECKPOINT_TAG_SIGNAL, saver_context, handle_signal)) < 0 ||

@@ -17,5 +17,13 @@ int checkpoint_load(const char *name, uint32_t seat, uint32_t size, struct image
                     uint32_t *version, char why[TEAM_REASON_BYTES]);
 /* Call after each commit and recovery. */
 void checkpoint_offer(void);
+/* Call before the member ends. Waits until the saver has its last version. */
+void checkpoint_finish(void);
+
+/* True under `pvm --restart`, except during this file's own calls of PVM. */
+bool checkpoint_restarts(void);
+/* Gives the saver the reason for the last error, and ends the process without its exit handlers,
+ * which might write results. After a loss it waits to be killed, along with a wrapping script. */
+_Noreturn void checkpoint_stop(void);
 
 #endif

@@ -112,6 +112,56 @@ static const struct member_port port = {.ask = port_ask,
                                         .flush = port_flush,
                                         .load = port_load};
 
+/* ---- ends ---- */
+
+static _Noreturn void stop_member(int status)
+{
+    pvmi_group_error(status);
+    checkpoint_stop();
+}
+
+/* As result(). Under `pvm --restart` programs check no result. */
+static int team_result(const char *call, int status)
+{
+    if (status < 0 && checkpoint_restarts())
+        stop_member(status);
+    return result(call, status);
+}
+
+static void require_all_regions(void)
+{
+    const struct regions *regions = member_regions(team.member);
+    if (regions->is_open && !member_is_over(team.member))
+        stop_member(explain_error(PvmMismatch,
+                                  "team \"%.*s\": a member keeps only %zu regions, but its "
+                                  "checkpoint has more; call pvm_keep() for all of them before the "
+                                  "first pvm_commit()",
+                                  NAME_SHOWN, team.name, regions->count));
+}
+
+/* A member that no task could replace has no need of a last commit. So it closes the team, and the
+ * others still get its last messages. */
+static void prepare_leaving(void)
+{
+    if (!team.size)
+        return;
+    require_all_regions();
+    if (!member_is_replaceable(team.member))
+        (void)pvmi_team_ask(&(struct wire_team_call){.kind = TEAM_LEAVE});
+}
+
+static void watch_task(int event)
+{
+    if (event < 0 && checkpoint_restarts())
+        checkpoint_stop();
+    if (event < 0 || atomic_flag_test_and_set(&is_busy))
+        return;
+    checkpoint_finish();
+    if (event == TEAM_TASK_LEAVES)
+        prepare_leaving();
+    atomic_flag_clear(&is_busy);
+}
+
 /* ---- calls ---- */
 
 static void forget_team(void)
@@ -120,15 +170,6 @@ static void forget_team(void)
     member_destroy(team.member);
     mem_free(team.name);
     memset(&team, 0, sizeof(team));
-}
-
-static int claim_team(void)
-{
-    if (!atomic_flag_test_and_set(&is_busy))
-        return 0;
-    return explain_error(PvmAlready,
-                         "another thread or a handler is in a call of the team; make these "
-                         "calls in one thread");
 }
 
 /* Returns 0 or an error. */
@@ -156,8 +197,12 @@ static int open_team(const char *name)
 /* Returns 0, and then release_team() must follow; or an error. */
 static int enter_team(const char *name)
 {
-    int status = claim_team();
-    if (status == 0 && (status = open_team(name)) < 0)
+    if (atomic_flag_test_and_set(&is_busy))
+        return explain_error(PvmAlready,
+                             "another thread or a handler is in a call of the team; make these "
+                             "calls in one thread");
+    const int status = open_team(name);
+    if (status < 0)
         atomic_flag_clear(&is_busy);
     return status;
 }
@@ -195,6 +240,20 @@ static int keep_region(void *data, int count, int type)
     return status;
 }
 
+/* A program that went on with an unfilled region would compute a wrong result. */
+static int keep_and_fill(void *data, int count, int type)
+{
+    char why[TEAM_REASON_BYTES];
+    uint32_t version;
+    const int status = keep_region(data, count, type);
+    const int filled = regions_restore_late(member_regions(team.member),
+                                            member_image(team.member, &version), why, sizeof(why));
+    if (filled < 0)
+        stop_member(
+            explain_error(filled, "team \"%.*s\": a member %s", NAME_SHOWN, team.name, why));
+    return status;
+}
+
 /* Of members that have talked to each other only the first warns, so one line tells of a broadcast.
  * A program that serves its replacements does work, so this is no error. */
 static void warn_of_early_talk(const int *siblings, int count)
@@ -224,7 +283,8 @@ static int fill_join(struct wire_team_call *join, int size, char text[TEAM_REASO
         return explain_error(PvmOutOfRes, "a team has at most %d members", TEAM_SIZE_MAX);
     if (count < 0)
         return count;
-    warn_of_early_talk(siblings, count);
+    if (!checkpoint_restarts())
+        warn_of_early_talk(siblings, count);
     join->roster = (struct wire_u32s){(size_t)count, (const uint32_t *)siblings};
     if (size != count)
         join->status = text_put(PvmMismatch, text, TEAM_REASON_BYTES,
@@ -245,6 +305,7 @@ static int recover_team(int size, int *tids)
     int status = team.size ? 0 : fill_join(&join, size, text);
     if (status < 0 || (status = checkpoint_attach(team.member)) < 0)
         return status;
+    pvmi_team_watch(watch_task);
     member_recover(team.member, &join);
     const int seat = run_member();
     if (seat < 0)
@@ -268,6 +329,7 @@ static COLD void explain_unread(void)
 
 static int commit_version(void)
 {
+    require_all_regions();
     member_commit(team.member);
     const int version = run_member();
     if (version == PvmMismatch && team.unread_tid && !member_is_over(team.member))
@@ -287,6 +349,8 @@ bool team_leave(const char *name)
         return false;
     const bool is_team = name && team.size && strcmp(team.name, name) == 0;
     if (is_team) {
+        checkpoint_finish();
+        prepare_leaving();
         pvmi_team_leave();
         forget_team();
     }
@@ -327,23 +391,24 @@ int pvmi_team_own_context(int context)
 int pvm_keep(char *group, void *data, int count, int type)
 {
     const int status = enter_team(group);
-    return result("pvm_keep", status < 0 ? status : release_team(keep_region(data, count, type)));
+    return team_result("pvm_keep",
+                       status < 0 ? status : release_team(keep_and_fill(data, count, type)));
 }
 
 int pvm_recover(char *group, int size, int *tids)
 {
     const int status = enter_team(group);
-    return result("pvm_recover", status < 0 ? status : release_team(recover_team(size, tids)));
+    return team_result("pvm_recover", status < 0 ? status : release_team(recover_team(size, tids)));
 }
 
 int pvm_commit(char *group)
 {
     const int status = enter_team(group);
-    return result("pvm_commit", status < 0 ? status : release_team(commit_version()));
+    return team_result("pvm_commit", status < 0 ? status : release_team(commit_version()));
 }
 
 int pvm_revoke(char *group)
 {
     const int status = enter_team(group);
-    return result("pvm_revoke", status < 0 ? status : release_team(revoke_team()));
+    return team_result("pvm_revoke", status < 0 ? status : release_team(revoke_team()));
 }

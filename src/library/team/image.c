@@ -59,28 +59,34 @@ static struct region *find_region(const struct regions *regions, const void *dat
     return NULL;
 }
 
-/* The place for a new region: the first that was just dropped, or else the first empty one. */
+/* The place for a new region: the first that was just dropped, or else the first empty one. But an
+ * empty late region holds its place, because it may have items when the job resumes. */
 static struct region *find_place(const struct regions *regions)
 {
     struct region *place = NULL;
     for (size_t i = regions->count; i-- > 0;) {
         struct region *region = &regions->items[i];
-        if (region->count == 0 && (!place || region->is_dropped || !place->is_dropped))
+        if (region->is_dropped ||
+            (region->count == 0 && !regions->is_setting_up && !(place && place->is_dropped)))
             place = region;
     }
     return place;
 }
 
+static uint32_t add_to_shape(uint32_t shape, uint32_t count)
+{
+    return (uint32_t)(((uint64_t)shape * SHAPE_FACTOR + count) % SHAPE_PRIME);
+}
+
 int regions_keep(struct regions *regions, void *data, int count, int type)
 {
     struct region *region = find_region(regions, data);
-    if (count == 0) {
-        if (region) {
-            region->is_dropped = region->count > 0;
-            region->count = 0;
-        }
-        return 0;
+    if (count == 0 && region) {
+        region->is_dropped = region->count > 0 || regions->is_setting_up;
+        region->count = 0;
     }
+    if (count == 0 && (region || !data || !regions->is_setting_up))
+        return 0;
     if (!data || count < 0 || type < 1 || type >= (int)ARRAY_LEN(types) ||
         bytes_of(type, (uint32_t)count, own_layout()) > SIZE_MAX / 2)
         return STATUS_BAD_PARAM;
@@ -93,6 +99,8 @@ int regions_keep(struct regions *regions, void *data, int count, int type)
         if (MEM_GROW(&regions->items, &regions->capacity, regions->count + 1) < 0)
             return STATUS_NO_MEM;
         region = &regions->items[regions->count++];
+        if (regions->is_setting_up)
+            regions->shape = (uint16_t)(add_to_shape(regions->shape, (uint32_t)count) + 1);
     }
     *region = (struct region){data, (uint32_t)count, type, .room = MAX_OF(room, (uint32_t)count)};
     return 0;
@@ -118,20 +126,19 @@ void regions_fini(struct regions *regions)
 }
 
 /* Call before an image is made or restored. From now on an empty region keeps its place for its own
- * address. Returns the number of regions that are not empty. */
-static size_t settle_regions(struct regions *regions)
+ * address. */
+static void settle_regions(struct regions *regions)
 {
-    size_t filled = 0;
-    uint64_t shape = 0;
+    uint32_t shape = 0;
+    regions->filled = 0;
     for (size_t i = 0; i < regions->count; i++) {
         regions->items[i].is_dropped = false;
         if (regions->items[i].count > 0)
-            filled++;
-        shape = (shape * SHAPE_FACTOR + regions->items[i].count) % SHAPE_PRIME;
+            regions->filled++;
+        shape = add_to_shape(shape, regions->items[i].count);
     }
     if (!regions->shape)
         regions->shape = (uint16_t)(shape + 1);
-    return filled;
 }
 
 bool regions_measure(struct regions *regions)
@@ -217,6 +224,7 @@ struct head {
     struct layout made;
     uint16_t shape;
     size_t count, filled; /* of all regions, and of those that are not empty */
+    size_t needed;        /* the regions up to the last that is not empty */
 };
 
 /* Checks |image| and reads its head. Returns false for damage. */
@@ -238,22 +246,28 @@ static bool read_head(const struct image *image, struct head *head)
         const uint64_t type = number_get(&at, 4), items = number_get(&at, 4);
         if (type < 1 || type >= ARRAY_LEN(types))
             return false;
-        if (items > 0)
+        if (items > 0) {
             head->filled++;
+            head->needed = i + 1;
+        }
         length += bytes_of((int)type, (uint32_t)items, head->made);
     }
     return length == image->length;
 }
 
 /* Regions and entries match by their places. If their numbers differ, as after a region was given
- * up for good, the empty ones of both are passed over. */
+ * up for good, the empty ones of both are passed over. The shapes can be compared only when all late
+ * regions are there, so each call checks the earlier regions again. */
 static int copy_items(struct regions *regions, const struct image *image, const struct head *head,
                       char *why, size_t why_bytes)
 {
-    const bool is_by_place = head->count == regions->count;
+    const bool is_by_place = head->count == regions->count || regions->is_open;
+    const size_t count = is_by_place ? MIN_OF(head->count, regions->count) : head->count;
+    const bool is_of_other_shape = head->shape != regions->shape && !regions->is_forced &&
+                                   count >= head->needed;
     const uint8_t *entry = image->bytes + FRONT_BYTES, *items = entry + head->count * ENTRY_BYTES;
     struct region *region = regions->items;
-    for (size_t number = 1; number <= head->count; number++) {
+    for (size_t number = 1; number <= count; number++) {
         const int type = (int)number_get(&entry, 4);
         const uint32_t stored = (uint32_t)number_get(&entry, 4);
         if (!is_by_place && stored == 0)
@@ -261,8 +275,7 @@ static int copy_items(struct regions *regions, const struct image *image, const 
         while (!is_by_place && region->count == 0)
             region++;
         const bool fits = stored == 0 || (type == region->type && stored <= region->room);
-        const bool is_of_other_problem = stored != region->count && head->shape != regions->shape &&
-                                         !regions->is_forced;
+        const bool is_of_other_problem = stored != region->count && is_of_other_shape;
         if (!fits || is_of_other_problem)
             text_put(
                 0, why, why_bytes,
@@ -270,10 +283,13 @@ static int copy_items(struct regions *regions, const struct image *image, const 
                 region->count, type_names[region->type], number, stored, type_names[type],
                 fits ? "if the sizes of your data have changed, start from the beginning; if only "
                        "their limits have, add --checkpoint-force"
-                     : "keep room for the largest size before pvm_recover()");
+                     : "if the sizes of your data have changed, start from the beginning; if the "
+                       "region grows, "
+                       "give it room for its largest size when you first keep it");
         if (!fits || (is_of_other_problem && head->shape))
             return STATUS_MISMATCH;
-        if (!convert_words(region->data, items, (size_t)stored * types[type].words, type,
+        if (number > regions->restored &&
+            !convert_words(region->data, items, (size_t)stored * types[type].words, type,
                            head->made))
             return text_put(STATUS_OVERFLOW, why, why_bytes,
                             "has longs of 32 bits, and one of region %zu does not fit; keep them "
@@ -283,24 +299,40 @@ static int copy_items(struct regions *regions, const struct image *image, const 
         region->count = MAX_OF(region->count, stored);
         region++;
     }
+    regions->restored = count;
+    regions->is_open &= count < head->needed;
     return 0;
 }
 
 int regions_restore(struct regions *regions, const struct image *image, char *why, size_t why_bytes)
 {
     struct head head;
-    const size_t filled = settle_regions(regions);
+    settle_regions(regions);
+    regions->restored = 0;
     *why = '\0';
     if (!read_head(image, &head))
         return text_put(STATUS_BAD_MSG, why, why_bytes, "has a damaged copy of its last commit");
+    const bool has_others = head.filled != regions->filled;
+    regions->is_open &= !regions->is_loose && head.count > regions->count &&
+                        (has_others || (head.shape && head.shape != regions->shape));
     if (regions->is_loose)
         return 0;
-    if (head.count != regions->count && head.filled != filled)
+    if (head.count != regions->count && has_others && !regions->is_open)
         return text_put(
             STATUS_MISMATCH, why, why_bytes,
             "keeps %zu regions, but its last commit has %zu; call pvm_keep() for all of them "
-            "before the first pvm_recover()",
+            "before the first pvm_recover(), or run with `pvm --restart --checkpoint DIR`",
             regions->count, head.count);
+    return copy_items(regions, image, &head, why, why_bytes);
+}
+
+int regions_restore_late(struct regions *regions, const struct image *image, char *why,
+                         size_t why_bytes)
+{
+    struct head head;
+    if (!regions->is_open || regions->count == regions->restored)
+        return 0;
+    read_head(image, &head);
     return copy_items(regions, image, &head, why, why_bytes);
 }
 

@@ -8,7 +8,11 @@
  *   the items of each region, as they lay in its maker's memory
  *
  * The head is big-endian. Any host can restore any image. The items are converted only if the
- * host's byte order or size of long differs from the maker's. */
+ * host's byte order or size of long differs from the maker's.
+ *
+ * A member's *set-up* lasts from its first recovery to its first commit. A region that it adds
+ * then is *late*. If the member resumes from a checkpoint, the image stays *open* until each of its
+ * late regions has been kept again, in the same order. */
 #ifndef TEAM_IMAGE_H
 #define TEAM_IMAGE_H
 
@@ -30,14 +34,19 @@ struct region {
 struct regions {
     struct region *items;
     size_t count, capacity;
+    size_t filled; /* those that were not empty at the last image */
     uint8_t *head; /* of their image */
     size_t head_bytes, head_capacity;
     size_t image_bytes;
-    /* A hash of the counts at the first recovery. It tells a region that has shrunk since then from
-     * the region of a smaller problem. */
+    /* A hash of the counts at the first recovery, and of the first counts of late regions. It tells
+     * a region that has shrunk since then from the region of a smaller problem. */
     uint16_t shape;
     bool is_forced; /* an image of another shape is taken if it fits */
     bool is_loose;  /* see regions_replace() */
+    bool restarts;  /* after a loss all members start again, and none is replaced */
+    bool is_setting_up;
+    bool is_open;    /* set it before regions_restore() if the image may have late regions */
+    size_t restored; /* from the open image */
 };
 
 /* Initially zero. It owns |bytes|, which come from base/mem.h. */
@@ -63,6 +72,9 @@ void regions_capture(const struct regions *regions, struct image *image);
  * cause in |why|, to follow "member 3 ". After a success |why| is a warning, or "". */
 int regions_restore(struct regions *regions, const struct image *image, char *why,
                     size_t why_bytes);
+/* The same for the regions that were added while |image| is open. */
+int regions_restore_late(struct regions *regions, const struct image *image, char *why,
+                         size_t why_bytes);
 
 /* Makes room for |length| bytes and keeps the contents. False without memory. */
 bool image_reserve(struct image *image, size_t length);

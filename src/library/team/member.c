@@ -34,6 +34,7 @@ struct member {
     const struct member_port *port;
     void *context;
     struct regions regions;
+    size_t early_count; /* of the regions that a new process gets back */
     struct copies copies;
     /* The call. */
     enum phase phase;
@@ -45,7 +46,8 @@ struct member {
     bool has_joined;
     bool has_image; /* of a version, or its first */
     bool was_whole;
-    bool has_warned;
+    bool has_warned; /* of a single host, or it need not */
+    bool has_warned_of_late;
     uint32_t eras; /* one more than the last era in which it has begun to restore */
     uint32_t decisions;
     uint32_t version;
@@ -158,6 +160,7 @@ static int begin_restoring(struct member *member, const struct wire_tm_team_stat
     int status = copies_plan_recovery(&member->copies, team, news->seat, why);
     if (status == 0 && !team->has_state && !member->has_image)
         status = make_first_image(member, !was_whole, why);
+    member->regions.is_open = !was_whole && member->version > 0;
     if (status < 0 && *why)
         return send_call(member, (struct wire_team_call){TEAM_FAIL, .status = status, .text = why},
                          PHASE_VERDICT);
@@ -233,6 +236,9 @@ static int begin_commit(struct member *member)
     const int flushed = member->port->flush ? member->port->flush(member->context, why) : 0;
     if (flushed < 0)
         return give_up(member, flushed, why);
+    if (member->regions.is_setting_up && member->regions.restarts)
+        member->early_count = member->regions.count;
+    member->regions.is_setting_up = false;
     member->phase = PHASE_TRANSFER;
     return copies_plan_commit(&member->copies, &member->regions)
                ? GOES_ON
@@ -271,6 +277,8 @@ static enum vote_state judge_state(const struct member *member)
 {
     if (!image_has_regions(member->join ? member->copies.own.length : member->regions.image_bytes))
         return VOTE_NO_STATE;
+    if (!member->join && !member->regions.is_loose && member->regions.filled > member->early_count)
+        return VOTE_LATE_STATE;
     if (member->join || member->commits_to_compare == 0)
         return VOTE_NEW_STATE;
     const bool is_first = member->fruitless == 0 && member->commits_to_compare == COMPARED_COMMITS;
@@ -301,6 +309,17 @@ static int transfer_images(struct member *member)
     return GOES_ON;
 }
 
+static void warn_of_late_regions(struct member *member)
+{
+    member->has_warned = member->has_warned_of_late = true;
+    member->port->warn(member->context,
+                       member->regions.restarts
+                           ? "pvm_keep() has added a region after the first pvm_commit(); a "
+                             "restart fails unless it keeps all regions before its first commit"
+                           : "pvm_keep() has added a region after the first pvm_recover(), so no "
+                             "member can be replaced; run with `pvm --restart --checkpoint DIR`");
+}
+
 static int collect_votes(struct member *member)
 {
     char why[TEAM_REASON_BYTES];
@@ -318,6 +337,8 @@ static int collect_votes(struct member *member)
                    sum->oldest, sum->newest);
         return give_up(member, STATUS_MISMATCH, why);
     }
+    if (sum->state == VOTE_LATE_STATE && !member->has_warned_of_late)
+        warn_of_late_regions(member);
     const int success = sum->state == VOTE_SAME_STATE ? TEAM_SAME_STATE : 0;
     return send_call(member,
                      (struct wire_team_call){TEAM_SETTLE, .version = sum->newest,
@@ -350,9 +371,13 @@ static int accept_verdict(struct member *member, const struct wire_team *team)
     if (!member->join)
         regions_capture(&member->regions, &member->copies.own);
     member->version = team->version;
+    if (!member->was_whole) {
+        member->early_count = member->regions.count;
+        member->regions.is_setting_up = true;
+    }
     member->has_image = member->was_whole = true;
     if (team->has_state && member->copies.buddies.sites == 1 && member->copies.seat == 0 &&
-        !member->has_warned) {
+        !member->has_warned && !member->regions.restarts) {
         member->has_warned = true;
         member->port->warn(member->context, "all members are on one host, so the team does not "
                                             "survive the loss of that host; add a host");
@@ -427,6 +452,13 @@ int member_advance(struct member *member)
 struct regions *member_regions(struct member *member)
 {
     return &member->regions;
+}
+
+bool member_is_replaceable(const struct member *member)
+{
+    const struct regions *regions = &member->regions;
+    return !regions->restarts && (regions->count > 0 || member->version > 0) &&
+           (regions->is_loose || regions->count == member->early_count);
 }
 
 const char *member_reason(const struct member *member)

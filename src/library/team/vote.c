@@ -8,8 +8,9 @@
 
 enum { VOTE_BYTES = 17 };
 
-/* Converts a state to its byte, and back. Released libraries send 1 for any state. */
-static const uint8_t state_bytes[] = {0, 2, 1};
+/* Converts a state to its byte, and back. PVM 4.0.0 sends 1 for any state, and PVM 4.1.0 takes the
+ * byte modulo 3. */
+static const uint8_t state_bytes[] = {0, 2, 1, 4, 3};
 
 static void merge_vote(struct vote *vote, const uint8_t *at)
 {

@@ -11,7 +11,8 @@ enum { VOTE_FAN = 8 };
 enum vote_state {
     VOTE_NO_STATE,
     VOTE_SAME_STATE, /* as the last recovery has restored it */
-    VOTE_NEW_STATE
+    VOTE_NEW_STATE,
+    VOTE_LATE_STATE /* it has a region that a new process would not get back */
 };
 
 struct vote {

@@ -50,7 +50,9 @@ static void add_teams(struct strbuf *json)
     FACTS_EACH(facts, model.is_over ? "" : model.teams) {
         struct strbuf text = {0};
         team_describe(&facts, &text);
-        json_addf(json, "{state:%s text:%s}", facts_text(&facts, "state", ""), strbuf_text(&text));
+        json_addf(json, "{text:%s", strbuf_text(&text));
+        members_add(json, &facts);
+        json_addf(json, "}");
         strbuf_fini(&text);
     }
     json_addf(json, "]");

@@ -29,6 +29,15 @@ static bool has_option(const struct reader *reader, const char *option)
     return strstr(reader->options, option) || strstr(strbuf_text(&reader->defaults), option);
 }
 
+static uint32_t slots_in(const char *options, uint32_t otherwise)
+{
+    for (const char *at = options; (at = strstr(at, "slots=")); at++) {
+        if (at == options || strchr(blanks, at[-1]))
+            return (uint32_t)MAX_OF(strtol(at + strlen("slots="), NULL, 10), 0);
+    }
+    return otherwise;
+}
+
 static bool is_known(const struct host_list *list, const struct listed_host *host)
 {
     for (size_t i = 0; i < list->count && host->kind != LISTED_NAMELESS; i++)
@@ -62,6 +71,7 @@ static void add_host(struct reader *reader, enum listed_kind kind, const char *w
     struct host_list *list = reader->list;
     struct listed_host host = {kind, .processors = processors, .is_of_file = reader->is_file};
     const bool needs_person = has_option(reader, "so=ms") || has_option(reader, "so=tk");
+    host.slots = slots_in(reader->options, slots_in(strbuf_text(&reader->defaults), processors));
     text_addf(&host.login, "%s", word);
     add_name(reader, kind == LISTED_HERE ? ":" : word, &host.name);
     if (kind != LISTED_HERE && !(reader->is_file && (reader->is_second || needs_person)))

@@ -26,6 +26,7 @@ struct listed_host {
     struct strbuf login; /* as the user wrote it, without the processors */
     struct strbuf spec;  /* for pvm_addhosts(); empty if that call cannot add this host */
     uint32_t processors; /* 0 = not given */
+    uint32_t slots;      /* of slots=, or else |processors| */
     bool is_of_file;
 };
 

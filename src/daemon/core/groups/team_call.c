@@ -143,11 +143,15 @@ static void spawn_replacement(struct node *node, const struct team *team, uint32
         return;
     if (map_put2(&node->teams.spawned, vacancy.team, key, node) < 0 ||
         !spawn_again(node, model, host, &vacancy, replacement_spawned))
-        report_failure(node, &vacancy, STATUS_NO_MEM, "the daemon has no memory for it");
+        report_failure(node, &vacancy, STATUS_NO_MEM,
+                       "--no-local excludes the last host, or a daemon has no memory");
 }
 
 static void react_to_team(struct node *node, struct team *team)
 {
+    if (team->dated_version != team->info.version)
+        team->committed_ns = node->now_ns;
+    team->dated_version = team->info.version;
     for (uint32_t i = 0; i < team->info.size; i++) {
         const struct wire_team_seat *seat = &team->seats[i];
         if (!seat->tid && seat->spawner && team->info.state == TEAM_GATHERING)
@@ -163,6 +167,13 @@ static void react_to_team(struct node *node, struct team *team)
         }
     }
     team->is_reviewed = true;
+}
+
+void team_stored(struct node *node, struct service_msg *service_msg)
+{
+    struct team *team = team_of_task(&node->teams, rd_u32(&service_msg->body), NULL);
+    if (team)
+        team->stored_ns = node->now_ns;
 }
 
 void teams_react(struct node *node)

@@ -16,5 +16,7 @@ void team_request(struct node *node, struct conn *conn, const struct message *me
 /* Call after each command and snapshot. A member must hear of a break before it gets the answer to
  * a group call that the break has ended. */
 void teams_react(struct node *node);
+/* OWNER_TAG_STORED. */
+void team_stored(struct node *node, struct service_msg *service_msg);
 
 #endif

@@ -3,6 +3,7 @@
 #include "core/tasks/programs.h"
 
 #include "base/command_words.h"
+#include "base/owner.h"
 #include "core/state/reason.h"
 #include "core/tables/place.h"
 #include "core/tasks/copy.h"
@@ -109,9 +110,12 @@ static const char *const *environment_for(struct node *node, const struct wait *
     return start_list(node, &(struct wire_texts){count, items});
 }
 
+/* All members of a restarted team count. */
 static bool is_replacement(const struct wait *wait)
 {
-    return wait->kind == WAIT_START && wait->request.dm_spawn.vacancy.count > 0;
+    const struct wire_dm_spawn *spawn = &wait->request.dm_spawn;
+    return wait->kind == WAIT_START &&
+           (spawn->vacancy.count > 0 || start_find_variable(&spawn->environment, OWNER_BUILD "="));
 }
 
 /* A spawn's description is of the file for compute nodes only if no other host could get it. */

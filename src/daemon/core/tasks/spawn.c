@@ -2,6 +2,7 @@
 /* Sends the parts of a spawn to their hosts and collects the results. */
 #include "core/tasks/spawn.h"
 
+#include "base/owner.h"
 #include "core/state/reason.h"
 #include "core/tasks/child.h"
 #include "core/tasks/owner.h"
@@ -9,6 +10,7 @@
 #include "core/tasks/programs.h"
 #include "core/tasks/start.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 static void fill_results(struct wait *wait, uint32_t first, uint32_t count, int32_t result)
@@ -162,6 +164,24 @@ static void tell_no_host(struct node *node, const struct wait *wait)
                      "`pvm add HOST` adds one", lack, request->where);
 }
 
+/* Gives the first tasks to the hosts of OWNER_SLOTS. Returns how many it has placed. */
+static uint32_t fill_slots(struct node *node, struct wait *wait, uint32_t count)
+{
+    char *at = (char *)start_find_variable(&wait->request.tm_spawn.environment, OWNER_SLOTS "=");
+    uint32_t placed = 0;
+    while (at && placed < count) {
+        const struct host *host = host_by_tid(&node->hosts, (uint32_t)strtoul(at, &at, 10));
+        const uint32_t slots = (uint32_t)strtoul(at, &at, 10), part = MIN_OF(slots, count - placed);
+        if (!slots)
+            break;
+        if (host) {
+            add_part(node, wait, host, placed, part);
+            placed += part;
+        }
+    }
+    return placed;
+}
+
 /* Places |count| tasks, from index |first|, on the hosts that are eligible now. Returns false if
  * there is none. */
 static bool place_tasks(struct node *node, struct wait *wait, uint32_t first, uint32_t count)
@@ -183,15 +203,24 @@ static bool place_tasks(struct node *node, struct wait *wait, uint32_t first, ui
         add_part(node, wait, host, first, parts[i].count);
         first += parts[i].count;
     }
-    if (part_count > 0)
+    if (chosen > 0)
         describe_and_send(node, wait);
-    return part_count > 0;
+    return chosen > 0;
 }
 
 static void refuse_spawn(struct node *node, struct conn *conn, uint32_t wait, int32_t status)
 {
     struct message answer = {.type = TM_SPAWNED, .tm_spawned = {.wait = wait, .status = status}};
     node_answer(node, conn, &answer);
+}
+
+static void take_build(struct wait *wait)
+{
+    const char *hex = start_find_variable(&wait->request.tm_spawn.environment, OWNER_BUILD "=");
+    const size_t length = hex ? strlen(hex) / 2 : 0;
+    uint8_t *bytes = hex ? arena_calloc(&wait->arena, 1, length) : NULL;
+    if (bytes && str_from_hex(bytes, length, hex) == 0)
+        wait->program.description = (struct wire_bytes){bytes, length};
 }
 
 void spawn_request(struct node *node, struct conn *conn, const struct message *message)
@@ -217,7 +246,9 @@ void spawn_request(struct node *node, struct conn *conn, const struct message *m
         map_fini(&conn->task->told);
     if (owner_is_spawning(request->flags, &request->environment)) /* its first task runs here */
         node->placement_next = node->config.number;
-    if (!place_tasks(node, wait, 0, request->count)) {
+    take_build(wait);
+    const uint32_t placed = fill_slots(node, wait, request->count);
+    if (!place_tasks(node, wait, placed, request->count - placed)) {
         tell_no_host(node, wait);
         fill_results(wait, 0, request->count, STATUS_NO_HOST);
     }
@@ -225,13 +256,17 @@ void spawn_request(struct node *node, struct conn *conn, const struct message *m
 }
 
 /* Gives |wait| a request for one task like those of the DM_SPAWN |recipe|, of the same build but
- * without its placement. Returns false if there is no recipe, or no memory. */
-static bool follow_recipe(struct wait *wait, struct slice recipe)
+ * without its placement. Returns false if there is no recipe, or no memory, or if `pvm --no-local`
+ * runs on |host|. */
+static bool follow_recipe(struct wait *wait, struct slice recipe, const struct host *host)
 {
     const uint32_t placement = SPAWN_HOST | SPAWN_ARCH | SPAWN_COMPLEMENT;
     struct message message;
     const struct wire_dm_spawn *spawn = &message.dm_spawn;
     if (!recipe.buf || message_decode(recipe.data, recipe.length, &wait->arena, &message) < 0)
+        return false;
+    if (spawn->flags & SPAWN_COMPLEMENT && owner_is_spawning(spawn->flags, &spawn->environment) &&
+        tid_host_number(spawn->spawner) == host->info.number)
         return false;
     wait->parent = (int32_t)spawn->spawner;
     wait->program.description = spawn->program;
@@ -254,7 +289,7 @@ bool spawn_again(struct node *node, const struct task *model, const struct host 
                  const struct wire_vacancy *vacancy, spawned_f spawned)
 {
     struct wait *wait = wait_create(node, WAIT_SPAWN, (struct asker){0});
-    if (!wait || !follow_recipe(wait, model->recipe)) {
+    if (!wait || !follow_recipe(wait, model->recipe, host)) {
         wait_destroy(node, wait);
         return false;
     }

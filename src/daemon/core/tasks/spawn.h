@@ -26,7 +26,8 @@ void spawn_traced_timer(struct node *node, struct timer *timer);
 void spawn_frame_routed(struct node *node, uint64_t peer, const struct frame *frame);
 
 /* Spawns one task for |vacancy| on |host|, as the local task |model| was spawned. |spawned| gets
- * its tid or an error, also before the call returns. Returns false without memory. */
+ * its tid or an error, also before the call returns. Returns false without memory, or if the
+ * spawner has excluded |host|. */
 typedef void (*spawned_f)(struct node *node, const struct wait *wait, int32_t result);
 bool spawn_again(struct node *node, const struct task *model, const struct host *host,
                  const struct wire_vacancy *vacancy, spawned_f spawned);

@@ -67,7 +67,7 @@ uint32_t team_awaited(const struct team *team, uint32_t seat)
     return 0;
 }
 
-void teams_report(const struct teams *teams, struct strbuf *report)
+void teams_report(const struct teams *teams, uint64_t now_ns, struct strbuf *report)
 {
     LIST_EACH_ENTRY(const struct team, team, &teams->all, link) {
         struct strbuf members = {0};
@@ -77,6 +77,10 @@ void teams_report(const struct teams *teams, struct strbuf *report)
         report_number(report, "size", team->info.size);
         report_text(report, "state", state_of(team));
         report_number(report, "version", team->info.version);
+        if (team->committed_ns)
+            report_us(report, "committed", (now_ns - team->committed_ns) / 1000);
+        if (team->stored_ns)
+            report_us(report, "stored", (now_ns - team->stored_ns) / 1000);
         report_number(report, "recoveries", team->info.recoveries);
         report_text(report, "reason", team->reason);
         report_and_free(report, "members", &members);

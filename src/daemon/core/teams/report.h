@@ -7,7 +7,7 @@
 #include "core/teams/table.h"
 
 /* Appends a record for each team. */
-void teams_report(const struct teams *teams, struct strbuf *report);
+void teams_report(const struct teams *teams, uint64_t now_ns, struct strbuf *report);
 /* The member without which a call of the team by the member |seat| cannot end, or 0. */
 uint32_t team_awaited(const struct team *team, uint32_t seat);
 

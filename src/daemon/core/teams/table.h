@@ -19,9 +19,11 @@ struct team {
     size_t unfit_capacity;
     char reason[TEAM_REASON_BYTES];
     uint32_t seated, arrived; /* counts of seats */
-    /* These two are not replicated. */
-    uint64_t revision; /* changes when the members must be told; never 0 */
-    bool is_reviewed;  /* this host has looked for its tasks */
+    /* These are not replicated. */
+    uint32_t dated_version;
+    uint64_t committed_ns, stored_ns; /* of that version, and of the last checkpoint; 0 = never */
+    uint64_t revision;                /* changes when the members must be told; never 0 */
+    bool is_reviewed;                 /* this host has looked for its tasks */
     char name[];
 };
 

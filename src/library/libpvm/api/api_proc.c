@@ -6,6 +6,7 @@
 #include "base/program.h"
 #include "base/str.h"
 #include "libpvm/api/api.h"
+#include "libpvm/api/api_team.h"
 #include "libpvm/guard.h"
 #include "libpvm/output.h"
 #include "libpvm/trace/trace.h"
@@ -137,6 +138,7 @@ static int leave_machine(void)
 
 int pvm_exit(void)
 {
+    team_announce_end(TEAM_TASK_LEAVES);
     lock_enter();
     return api_unlock(leave_machine());
 }

@@ -13,6 +13,7 @@
 #include "pvm3.h"
 #include "libpvm/common/data.h"
 
+#include <stdlib.h>
 #include <unistd.h>
 
 /* Returns 0 if the task is a member and has news of its team, else an error. */
@@ -164,4 +165,23 @@ int pvmi_team_leave(void)
     lock_enter();
     const int wait = guard_leave();
     return api_unlock(wait ? task_done(wait) : 0);
+}
+
+void team_announce_end(int event)
+{
+    lock_enter();
+    if (api_unlock(task_watcher && task_tid() && !lock_is_nested()))
+        task_watcher(event);
+}
+
+static void announce_exit(void)
+{
+    team_announce_end(TEAM_PROCESS_EXITS);
+}
+
+void pvmi_team_watch(void (*watcher)(int event))
+{
+    if (!task_watcher)
+        (void)atexit(announce_exit);
+    task_watcher = watcher;
 }

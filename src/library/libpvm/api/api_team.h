@@ -23,4 +23,11 @@ int pvmi_team_resume(const int *tids);
 /* Gives up the seat. The thread is in its former context again. Returns 0 or an error. */
 int pvmi_team_leave(void);
 
+enum { TEAM_TASK_LEAVES = 1, TEAM_PROCESS_EXITS };
+/* Has |watcher| called without the lock: with an error that a call is about to return because a
+ * member or the daemon is gone, and with the events above before pvm_exit() and in exit(). */
+void pvmi_team_watch(void (*watcher)(int event));
+/* Tells the watcher of such an event, unless it cannot use PVM now. */
+__attribute__((visibility("hidden"))) void team_announce_end(int event);
+
 #endif

@@ -3,6 +3,7 @@
 #include "libpvm/api/error.h"
 
 #include "base/str.h"
+#include "client/membership.h"
 #include "libpvm/common/lock.h"
 #include "libpvm/common/state.h"
 
@@ -56,6 +57,15 @@ char *pvm_reason(void)
     return (char *)text;
 }
 
+/* A closed team does not break, so there a loss gives the errors of any group. */
+static bool tells_of_loss(const struct client *client, int code)
+{
+    const struct wire_team *team = client ? membership_team(client) : NULL;
+    if (code == PvmNoTask || code == PvmHostFail || code == PvmNoInst)
+        return team && team_is_over(team);
+    return code == CLIENT_PvmRevoked || code == PvmSysErr;
+}
+
 /* |code| 0 leaves the last error as it is. */
 static void store_error(int code)
 {
@@ -63,11 +73,14 @@ static void store_error(int code)
     struct client *client = task_client();
     if (client)
         reasons_settle(client, code);
+    const bool is_watched = task_watcher && tells_of_loss(client, code);
     lock_leave();
     if (code != 0)
         *last_error() = code;
     if (code == CLIENT_PvmRevoked)
         was_revoked = true;
+    if (is_watched)
+        task_watcher(code);
 }
 
 /* Omits the label in brackets, by which scripts recognise the error lines of PVM 3. */

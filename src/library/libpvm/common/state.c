@@ -19,6 +19,7 @@ enum { NOTE_BYTES = 1024 };
 
 struct task_calls task_calls;
 void (*task_on_suspension)(void);
+void (*task_watcher)(int event);
 
 uint32_t task_grace_ms(void)
 {
@@ -27,8 +28,9 @@ uint32_t task_grace_ms(void)
 
 void task_team_settings(struct wire_team_call *join)
 {
-    join->copies = (uint32_t)settings_get(SETTING_PVM_COPIES).number;
     join->limit = (uint32_t)settings_get(SETTING_PVM_RECOVERIES).number;
+    /* Only a recovery has a use for copies. */
+    join->copies = join->limit ? (uint32_t)settings_get(SETTING_PVM_COPIES).number : 1;
 }
 
 /* A spawned task starts in its parent's context (API-60). PVMTASKDEBUG applies to any task. */

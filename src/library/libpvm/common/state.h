@@ -33,6 +33,8 @@ extern struct task_calls {
 } task_calls;
 /* Of pvmi_on_suspension(), or NULL. */
 extern void (*task_on_suspension)(void);
+/* Of pvmi_team_watch(), or NULL. */
+extern void (*task_watcher)(int event);
 
 /* ---- these need no lock ---- */
 

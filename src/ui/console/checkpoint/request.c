@@ -6,12 +6,15 @@
 #include "base/command_words.h"
 #include "base/environment.h"
 #include "base/hash.h"
+#include "base/mem.h"
+#include "base/owner.h"
 #include "console/common/console.h"
 #include "console/common/out.h"
 #include "libpvm/private.h"
 #include "run/util/quantity.h"
 #include "system/file.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -25,15 +28,14 @@ extern char **environ;
 
 /* ---- options ---- */
 
-/* Reads "NAME=VALUE" or "NAME VALUE". Returns the number of words taken; 0 for another option. A
- * missing value becomes "", which request_check() refuses. */
-static int take_value(const char *name, const char **value, char **words)
+int request_take_value(const char *name, const char **value, char **words)
 {
     if (!str_has_prefix(*words, name))
         return 0;
     const char *rest = *words + strlen(name);
-    if (*rest == '=') {
-        *value = rest + 1;
+    const bool is_letter = strlen(name) == 2;
+    if (*rest && (*rest == '=' || is_letter)) {
+        *value = is_letter ? rest : rest + 1;
         return 1;
     }
     if (*rest)
@@ -49,14 +51,19 @@ int request_take(struct checkpoint_request *request, char **words)
         request->is_forced = true;
         return 1;
     }
-    const int taken = take_value("--checkpoint-every", &request->every, words);
-    return taken ? taken : take_value("--checkpoint", &request->folder, words);
+    if (str_equal(*words, "--restart")) {
+        request->restarts = true;
+        return 1;
+    }
+    const int taken = request_take_value("--checkpoint-every", &request->every, words);
+    return taken ? taken : request_take_value("--checkpoint", &request->folder, words);
 }
 
 bool request_check(struct checkpoint_request *request)
 {
     request->every_s = request->every ? quantity_seconds(request->every) : -1;
-    const bool wants_checkpoints = request->folder || request->every || request->is_forced;
+    const bool wants_checkpoints = request->folder || request->every || request->is_forced ||
+                                   request->restarts;
     if (wants_checkpoints && (!request->folder || !*request->folder))
         out_explain("the folder for checkpoints is missing; write `--checkpoint DIR`");
     else if (request->every && request->every_s < 0)
@@ -94,12 +101,10 @@ static uint64_t identify_program(const struct checkpoint_request *request)
     struct arena arena = {0};
     struct pvmi_program answer = {0};
     struct program program;
-    size_t count = 0;
-    while (request->arguments[count])
-        count++;
+    const char *const *arguments = (const char *const *)request->arguments;
+    const size_t count = str_list_length(arguments);
     const char *file = request->program;
-    const char *script =
-        request->arguments[command_find_code(file, (const char *const *)request->arguments, count)];
+    const char *script = arguments[command_find_code(file, arguments, count)];
     (void)!getcwd(folder, sizeof(folder));
     variables[0] = arena_format(&arena, PROGRAM_CALLER_FOLDER "%s", folder);
     variables[1] = find_variable(&arena, request, count, LOADER_PATH);
@@ -113,6 +118,12 @@ static uint64_t identify_program(const struct checkpoint_request *request)
                               pvmi_program(&answer, file, 0, variables) == 0 &&
                               program_read(&program, answer.description, answer.length);
     arena_fini(&arena);
+    if (is_described) {
+        char *hex = allocate(answer.length + 1, 2);
+        str_to_hex(hex, answer.description, answer.length);
+        need_memory(setenv(OWNER_BUILD, hex, 1) == 0);
+        mem_free(hex);
+    }
     return is_described ? program_id(&program) : 0;
 }
 

@@ -8,12 +8,15 @@
  * number of their round; otherwise a late piece would mix two versions in one file.
  *
  * A signal starts a *hurry*: a round begins at once, and a signal that would end the members is
- * held back until the version is stored, or the console gives up. */
+ * held back until the version is stored, or the console gives up. A member that ends by itself
+ * waits until its piece of the last version is here.
+ *
+ * Under --restart the saver outlives the tasks, and serves the next ones as it served the first. */
 #include "console/checkpoint/saver.h"
 
 #include "base/checkpoint.h"
 #include "base/mem.h"
-#include "base/units.h"
+#include "base/owner.h"
 #include "console/common/console.h"
 #include "console/common/inquire.h"
 #include "console/common/out.h"
@@ -21,6 +24,7 @@
 #include "run/util/sync_batch.h"
 #include "settings/settings.h"
 #include "system/clock.h"
+#include "wire/tid.h"
 
 #include <stdlib.h>
 #include <time.h>
@@ -29,11 +33,13 @@
 #pragma weak pvmi_take_arrived /* the original's library lacks it */
 
 enum {
-    EVERY_MS = 60000,   /* the default pause between checkpoints */
+    EVERY_MS = 60000, /* the default pause between checkpoints */
+    RESTART_EVERY_MS = 10000,
     PAUSE_FACTOR = 10,  /* the default pause is at least so many times the last checkpoint's time */
     RETRY_MS = 1000,    /* the least pause after a failure */
     SILENCE_MS = 20000, /* without a piece, until a hurry ends; Slurm's SIGKILL comes after 30 s */
-    MISSES_MAX = 24
+    MISSES_MAX = 24,
+    COMPARED_COMMITS = 3 /* as in team/member.c */
 };
 
 struct saver {
@@ -42,9 +48,15 @@ struct saver {
     struct checkpoint_store store;
     struct sync_batch syncs; /* of the job's results */
     int context;
-    const int *tids; /* NULL until the team has formed */
-    int stored;      /* the version on the disk; 0 = none */
-    int handling;    /* the highest enum checkpoint_handling of the members */
+    const int *tids;     /* NULL until the team has formed */
+    int stored, resumed; /* the version on the disk now, and at the last start; 0 = none */
+    int64_t stored_ms;   /* about when it was made, but not before the last start */
+    /* Sums of the bytes. They do not depend on the order, because a new process may order the same
+     * state in another way, as Python does with a set. */
+    uint64_t stored_sum, draft_sum;
+    int restarts_max, fruitless; /* restarts in a row without a new state */
+    int last;                    /* the version at which a member has ended, or 0 */
+    int handling;                /* the highest enum checkpoint_handling of the members */
     int round;
     int wanted;      /* the version of this round; 0 = none is under way */
     int misses;      /* rounds in a row in which a member was ahead */
@@ -75,26 +87,26 @@ static void send_to_members(const struct saver *saver, int tag, int first, int s
 static void explain_start(const struct saver *saver)
 {
     const struct checkpoint_store *store = &saver->store;
-    struct strbuf age = {0};
-    units_add_time(&age, MAX_OF((double)time(NULL) - (double)store->found.time_s, 0));
+    char age[DURATION_BYTES];
+    duration_text(MAX_OF((double)time(NULL) - (double)store->found.time_s, 0), age);
     if (saver->stored)
         out_explain("the job resumes from commit %d in %s, which is %s old", saver->stored,
-                    store->folder, strbuf_text(&age));
+                    store->folder, age);
     else if (access(store->ended_path, F_OK) == 0)
         out_explain("the last job in %s has succeeded, so this job starts from the beginning",
                     store->folder);
     else
         out_explain("%s has no checkpoint yet, so the job starts from the beginning",
                     store->folder);
-    strbuf_fini(&age);
 }
 
 static bool export_variable(struct saver *saver)
 {
     char value[STORE_MARK_BYTES];
     saver->context = pvmi_take_arrived ? pvm_newcontext() : PvmNotImpl;
-    str_format(value, sizeof(value), "%d %d %d %lld.%ld", pvm_mytid(), saver->context,
-               saver->request->is_forced ? 1 : 0, (long long)time(NULL), (long)getpid());
+    str_format(value, sizeof(value), "%d %d %d %lld.%ld" CHECKPOINT_ENDS "%s", pvm_mytid(),
+               saver->context, saver->request->is_forced ? 1 : 0, (long long)time(NULL),
+               (long)getpid(), saver->request->restarts ? CHECKPOINT_RESTART : "");
     if (saver->context >= 0 && setenv(CHECKPOINT_VARIABLE, value, 1) == 0)
         return true;
     out_explain("--checkpoint cannot reach the tasks: %s; it needs the library of this PVM",
@@ -123,6 +135,7 @@ static bool find_earlier_team(const struct checkpoint_store *store)
 
 static void saver_free(struct saver *saver)
 {
+    store_explain(&saver->store, "");
     store_close(&saver->store);
     sync_batch_fini(&saver->syncs);
     checkpoint_job_fini(&saver->job);
@@ -131,20 +144,19 @@ static void saver_free(struct saver *saver)
 
 struct saver *saver_open(const struct checkpoint_request *request, int size)
 {
-    struct strbuf error = {0};
     struct saver *saver = allocate(1, sizeof(*saver));
     const struct checkpoint *found = &saver->store.found;
     saver->request = request;
-    const bool is_open = store_open(&saver->store, request->folder, &error) == 0;
-    if (!is_open)
-        out_explain("%s", error.text);
-    strbuf_fini(&error);
-    if (!is_open || find_earlier_team(&saver->store) || !export_variable(saver) ||
-        !request_describe(request, size, &saver->store, &saver->job)) {
+    if (store_open(&saver->store, request->folder) < 0 || find_earlier_team(&saver->store) ||
+        !export_variable(saver) || !request_describe(request, size, &saver->store, &saver->job)) {
         saver_free(saver);
         return NULL;
     }
-    saver->stored = (int)found->version;
+    saver->resumed = saver->stored = (int)found->version;
+    saver->stored_ms = clock_monotonic_ms();
+    saver->restarts_max = (int)settings_get(SETTING_PVM_RECOVERIES).number;
+    if (request->restarts) /* so the first loss ends the team */
+        need_memory(setenv("PVM_RECOVERIES", "0", 1) == 0);
     if (found->version)
         text_addf(&saver->job.team, "%s", strbuf_text(&found->job.team));
     saver->syncs.has_job_files = true;
@@ -156,33 +168,32 @@ struct saver *saver_open(const struct checkpoint_request *request, int size)
             "the last pvm in %s has not seen the end of its job; that job was not found, but "
             "only the present hosts were asked, and none if one runs PVM 4.0.0",
             request->folder);
-    if (store_mark(&saver->store, getenv(CHECKPOINT_VARIABLE), &error) < 0)
-        out_explain("warning: %s", error.text);
-    strbuf_fini(&error);
+    store_mark(&saver->store, getenv(CHECKPOINT_VARIABLE));
+    store_explain(&saver->store, "warning: ");
     return saver;
 }
 
 /* Flushes the job's results on this computer before the checkpoint is retired. Otherwise a power
  * cut could leave neither results nor a checkpoint. */
-static int sync_results(struct saver *saver, struct strbuf *error)
+static void retire_checkpoint(struct saver *saver)
 {
-    const int status = sync_batch_commit(&saver->syncs, error);
-    if (status == 0 && saver->syncs.warning.length > 0)
+    if (sync_batch_commit(&saver->syncs, &saver->store.error) < 0)
+        return;
+    if (saver->syncs.warning.length > 0)
         out_explain("warning: %s", saver->syncs.warning.text);
-    return status;
+    store_retire(&saver->store);
 }
 
 void saver_close(struct saver *saver, bool is_good, bool may_go_on)
 {
-    struct strbuf error = {0};
     if (!saver)
         return;
     const char *folder = saver->store.folder;
     const bool may_be_early = saver->was_hurried && saver->handling != CHECKPOINT_HANDLING_NONE;
     const bool is_over = is_good && saver->tids && !may_be_early;
-    if (is_over && saver->stored &&
-        (sync_results(saver, &error) < 0 || store_retire(&saver->store, &error) < 0))
-        out_explain("%s", error.text);
+    if (is_over && saver->stored)
+        retire_checkpoint(saver);
+    const bool is_kept = store_explain(&saver->store, "") || !is_over;
     if (is_good && !saver->tids)
         out_explain("warning: --checkpoint had no effect, because the tasks have formed no team; "
                     "see pvm_recover(3)");
@@ -190,14 +201,42 @@ void saver_close(struct saver *saver, bool is_good, bool may_go_on)
         out_explain("the program may have stopped early at the signal, so the same command resumes "
                     "from commit %d; if the job has finished, remove %s",
                     saver->stored, saver->store.path);
-    else if (saver->stored && (!is_over || error.length > 0))
+    else if (saver->stored && is_kept)
         out_explain("the same command resumes from commit %d in %s", saver->stored, folder);
     else if (!is_over && saver->tids)
         out_explain("%s has no checkpoint, so the same command starts from the beginning", folder);
     if (!may_go_on)
-        (void)store_mark(&saver->store, "", &error);
-    strbuf_fini(&error);
+        store_mark(&saver->store, "");
     saver_free(saver);
+}
+
+bool saver_restart(struct saver *saver)
+{
+    char lost[DURATION_BYTES];
+    store_drop_draft(&saver->store);
+    if (saver->fruitless++ == saver->restarts_max)
+        text_fail(&saver->store.error,
+                  "the job ends after %d restarts without a new checkpoint; fix the cause, commit "
+                  "more often, or raise PVM_RECOVERIES",
+                  saver->restarts_max);
+    else
+        store_find(&saver->store);
+    if (store_explain(&saver->store, ""))
+        return false;
+    const int64_t now_ms = clock_monotonic_ms();
+    duration_text((double)(now_ms - saver->stored_ms) / 1000, lost);
+    saver->resumed = saver->stored = (int)saver->store.found.version;
+    saver->stored_ms = now_ms;
+    saver->tids = NULL;
+    saver->wanted = saver->last = 0;
+    saver->is_hurried = false;
+    if (saver->stored)
+        out_explain("the job restarts from commit %d, and repeats about %s of work", saver->stored,
+                    lost);
+    else
+        out_explain("the job restarts from the beginning, and repeats %s of work", lost);
+    need_memory(pvm_export(OWNER_BUILD) == 0);
+    return true;
 }
 
 /* ---- the stored state ---- */
@@ -229,26 +268,20 @@ static void got_fetch(struct saver *saver, int source, int length)
     int words[WORDS];
     char *team = (char *)saver->bytes;
     struct checkpoint_piece piece = {0};
-    struct strbuf error = {0};
     int mark = PvmBadParam;
     if (length < CHECKPOINT_PIECE_BYTES && pvm_upkint(words, WORDS, 1) == 0 &&
         pvm_upkstr(team) == 0)
         mark = judge_fetch(saver, team, words[SEAT], words[SIZE]);
     if (mark > 0 && (size_t)words[NUMBER] >= saver->store.found.seats[words[SEAT]].count)
         mark = PvmBadParam;
-    if (mark > 0 && store_read(&saver->store, (uint32_t)words[SEAT], (size_t)words[NUMBER], &piece,
-                               &error) < 0) {
-        out_explain("%s", error.text);
+    if (mark > 0 &&
+        store_read(&saver->store, (uint32_t)words[SEAT], (size_t)words[NUMBER], &piece) < 0) {
+        store_explain(&saver->store, "");
         piece = (struct checkpoint_piece){0};
         mark = PvmNoData;
     }
-    strbuf_fini(&error);
-    unsigned head[CHECKPOINT_WORDS] = {[CHECKPOINT_MARK] = (unsigned)mark,
-                                       [CHECKPOINT_TOTAL_HIGH] = (unsigned)(piece.total >> 32),
-                                       [CHECKPOINT_TOTAL_LOW] = (unsigned)piece.total,
-                                       [CHECKPOINT_OFFSET_HIGH] = (unsigned)(piece.offset >> 32),
-                                       [CHECKPOINT_OFFSET_LOW] = (unsigned)piece.offset,
-                                       [CHECKPOINT_LENGTH] = (unsigned)rd_left(&piece.bytes)};
+    unsigned head[CHECKPOINT_WORDS];
+    checkpoint_head(head, (unsigned)mark, piece.total, piece.offset, rd_left(&piece.bytes));
     need_memory(pvm_initsend(PvmDataDefault) >= 0 && pvm_pkuint(head, CHECKPOINT_WORDS, 1) == 0 &&
                 pvm_pkbyte((char *)piece.bytes.at, (int)rd_left(&piece.bytes), 1) == 0);
     pvm_send(source, CHECKPOINT_TAG_PIECE);
@@ -261,6 +294,7 @@ static void begin_round(struct saver *saver, int version)
     store_drop_draft(&saver->store);
     saver->wanted = version;
     saver->behind = 0;
+    saver->draft_sum = 0;
     send_to_members(saver, CHECKPOINT_TAG_ASK, ++saver->round, version);
 }
 
@@ -268,7 +302,7 @@ static void begin_checkpoint(struct saver *saver)
 {
     saver->misses = 0;
     saver->began_ms = clock_monotonic_ms();
-    begin_round(saver, saver->stored + 1);
+    begin_round(saver, MAX_OF(saver->stored + 1, saver->last));
 }
 
 static void end_hurry(struct saver *saver)
@@ -281,21 +315,36 @@ static void end_hurry(struct saver *saver)
 static void pause_rounds(struct saver *saver, int64_t took_ms)
 {
     const double every_s = saver->request->every_s;
+    const int64_t least_ms = saver->request->restarts ? RESTART_EVERY_MS : EVERY_MS;
     const int64_t pause_ms = every_s >= 0 ? (int64_t)(every_s * 1000)
-                                          : MAX_OF(EVERY_MS, PAUSE_FACTOR * took_ms);
+                                          : MAX_OF(least_ms, PAUSE_FACTOR * took_ms);
     saver->wanted = 0;
     saver->due_ms = clock_monotonic_ms() + MAX_OF(pause_ms, saver->is_failing ? RETRY_MS : 0);
     end_hurry(saver);
 }
 
-static void note_outcome(struct saver *saver, const struct strbuf *error)
+static void note_stored(struct saver *saver)
 {
+    /* A program may commit the restored state again and then crash as before. */
+    if (saver->draft_sum != saver->stored_sum || saver->wanted > saver->resumed + COMPARED_COMMITS)
+        saver->fruitless = 0;
+    saver->stored = saver->wanted;
+    saver->stored_sum = saver->draft_sum;
+    saver->stored_ms = saver->began_ms;
+    send_words(saver, pvm_tidtohost(pvm_mytid()) | (int)TID_DAEMON, OWNER_TAG_STORED, *saver->tids,
+               0);
+}
+
+static void note_outcome(struct saver *saver)
+{
+    struct strbuf *error = &saver->store.error;
     const bool was_failing = saver->is_failing;
     saver->is_failing = error->length > 0;
     if (saver->is_failing && (!was_failing || saver->is_hurried))
         out_explain("commit %d is not stored: %s", saver->wanted, error->text);
+    strbuf_fini(error);
     if (!saver->is_failing)
-        saver->stored = saver->wanted;
+        note_stored(saver);
     if (!saver->is_failing && (was_failing || (saver->is_hurried && !saver->is_last)))
         out_explain("commit %d is stored in %s", saver->stored, saver->store.folder);
     pause_rounds(saver, clock_monotonic_ms() - saver->began_ms);
@@ -311,12 +360,10 @@ static void got_at(struct saver *saver, int source)
     if (pvm_upkint(words, WORDS, 1) < 0 || words[ROUND] != saver->round || !saver->wanted)
         return;
     if (words[VERSION] < 0) {
-        struct strbuf error = {0};
-        text_fail(&error, "task t%x cannot send its copy: %s", (unsigned)source,
+        text_fail(&saver->store.error, "task t%x cannot send its copy: %s", (unsigned)source,
                   pvm_text(words[VERSION]));
         store_drop_draft(&saver->store);
-        note_outcome(saver, &error);
-        strbuf_fini(&error);
+        note_outcome(saver);
     } else if (words[VERSION] > saver->wanted) {
         const int margin = (1 << saver->misses) / 4;
         if (saver->misses < MISSES_MAX)
@@ -327,29 +374,53 @@ static void got_at(struct saver *saver, int source)
     }
 }
 
+/* Returns the size of the team if |tid| is not known as a member. */
+static uint32_t seat_of(const struct saver *saver, int tid)
+{
+    uint32_t seat = 0;
+    while (seat < saver->job.size && !(saver->tids && saver->tids[seat] == tid))
+        seat++;
+    return seat;
+}
+
+/* No commit can follow the end of a member, so its version is the one to store. */
+static void got_ends(struct saver *saver, int source)
+{
+    int version = 0;
+    const uint32_t seat = seat_of(saver, source);
+    bool may_end = seat < saver->job.size;
+    pvm_upkint(&version, 1, 1);
+    if (may_end && version > saver->last) {
+        saver->last = version;
+        if (version > saver->stored && version != saver->wanted)
+            begin_checkpoint(saver);
+    }
+    const struct checkpoint_seat *seats = saver->store.draft.seats;
+    if (may_end && saver->wanted == version)
+        may_end = seats && seats[seat].count > 0 && seats[seat].filled == seats[seat].total;
+    send_words(saver, source, CHECKPOINT_TAG_MAY_END, may_end, 0);
+}
+
 static void got_piece(struct saver *saver, int source)
 {
     unsigned head[CHECKPOINT_WORDS];
-    struct strbuf error = {0};
-    uint32_t seat = 0;
-    while (saver->wanted && seat < saver->job.size && saver->tids[seat] != source)
-        seat++;
+    const uint32_t seat = seat_of(saver, source);
     if (pvm_upkuint(head, CHECKPOINT_WORDS, 1) < 0 || !saver->wanted ||
         head[CHECKPOINT_MARK] != (unsigned)saver->round || seat == saver->job.size ||
         head[CHECKPOINT_LENGTH] > CHECKPOINT_PIECE_BYTES ||
         pvm_upkbyte((char *)saver->bytes, (int)head[CHECKPOINT_LENGTH], 1) < 0)
         return;
-    const struct checkpoint_piece piece = {
-        .seat = seat,
-        .total = (uint64_t)head[CHECKPOINT_TOTAL_HIGH] << 32 | head[CHECKPOINT_TOTAL_LOW],
-        .offset = (uint64_t)head[CHECKPOINT_OFFSET_HIGH] << 32 | head[CHECKPOINT_OFFSET_LOW],
-        .bytes = rd_init(saver->bytes, head[CHECKPOINT_LENGTH])};
+    const struct checkpoint_piece piece = {.seat = seat,
+                                           .total = checkpoint_number(head + CHECKPOINT_TOTAL),
+                                           .offset = checkpoint_number(head + CHECKPOINT_OFFSET),
+                                           .bytes = rd_init(saver->bytes, head[CHECKPOINT_LENGTH])};
     if (!saver->store.draft.seats)
         saver->began_ms = clock_monotonic_ms();
-    if (store_add(&saver->store, &saver->job, (uint64_t)saver->wanted, &piece, &error) != 0)
-        note_outcome(saver, &error);
+    for (size_t i = 0; i < head[CHECKPOINT_LENGTH]; i++)
+        saver->draft_sum += (uint64_t)(saver->bytes[i] * saver->bytes[i] + 1);
+    if (store_add(&saver->store, &saver->job, (uint64_t)saver->wanted, &piece) != 0)
+        note_outcome(saver);
     saver->heard_ms = clock_monotonic_ms();
-    strbuf_fini(&error);
 }
 
 int saver_take_messages(struct saver *saver)
@@ -367,6 +438,8 @@ int saver_take_messages(struct saver *saver)
             got_at(saver, source);
         else if (tag == CHECKPOINT_TAG_PIECE)
             got_piece(saver, source);
+        else if (tag == CHECKPOINT_TAG_ENDS)
+            got_ends(saver, source);
         else if (tag == CHECKPOINT_TAG_HANDLES && pvm_upkint(&handling, 1, 1) == 0)
             saver->handling = MAX_OF(saver->handling, handling);
         else if (tag == CHECKPOINT_TAG_WARNED && !saver->is_last)
@@ -386,9 +459,9 @@ void saver_seated(struct saver *saver, const int *tids)
     const bool is_first = !saver->tids;
     saver->tids = tids;
     store_forget_found(&saver->store);
-    if (is_first)
+    if (is_first && !saver->request->restarts) /* else the first commit is stored at once */
         pause_rounds(saver, 0);
-    else if (saver->wanted)
+    else if (is_first || saver->wanted)
         begin_checkpoint(saver);
 }
 
@@ -409,14 +482,6 @@ void saver_tick(struct saver *saver)
                     (int)(silence_ms() / 1000));
         end_hurry(saver);
     }
-}
-
-int saver_sleep_ms(const struct saver *saver, int limit_ms)
-{
-    if (!saver || !saver->tids || saver->wanted || saver->is_last)
-        return limit_ms;
-    const int64_t left_ms = saver->due_ms - clock_monotonic_ms();
-    return (int)MIN_OF(MAX_OF(left_ms, 0), limit_ms);
 }
 
 /* ---- signals ---- */

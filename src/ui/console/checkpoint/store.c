@@ -2,6 +2,7 @@
 /* Reads and writes the files of a checkpoint, in the order of docs/dev/disk.md. */
 #include "console/checkpoint/store.h"
 
+#include "console/common/out.h"
 #include "system/disk.h"
 
 #include <errno.h>
@@ -33,9 +34,10 @@ static int64_t read_found(void *context, uint64_t place, uint8_t *bytes, size_t 
     return got;
 }
 
-static int explain_result(const struct checkpoint_store *store, enum checkpoint_result result,
-                          uint64_t place, struct strbuf *error)
+static int explain_result(struct checkpoint_store *store, enum checkpoint_result result,
+                          uint64_t place)
 {
+    struct strbuf *error = &store->error;
     switch (result) {
     case CHECKPOINT_OK:
         return 0;
@@ -59,11 +61,11 @@ static int explain_result(const struct checkpoint_store *store, enum checkpoint_
 }
 
 int store_read(struct checkpoint_store *store, uint32_t seat, size_t number,
-               struct checkpoint_piece *piece, struct strbuf *error)
+               struct checkpoint_piece *piece)
 {
     const uint64_t place = store->found.seats[seat].places[number];
     return explain_result(store, checkpoint_fetch(read_found, store, place, &store->room, piece),
-                          place, error);
+                          place);
 }
 
 void store_forget_found(struct checkpoint_store *store)
@@ -74,7 +76,7 @@ void store_forget_found(struct checkpoint_store *store)
 /* ---- the folder ---- */
 
 /* A file system without locks is used all the same. */
-static int lock_folder(struct checkpoint_store *store, struct strbuf *error)
+static int lock_folder(struct checkpoint_store *store)
 {
     char path[PATH_BYTES];
     struct flock whole = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
@@ -82,9 +84,9 @@ static int lock_folder(struct checkpoint_store *store, struct strbuf *error)
     if (make_parents(path) < 0 ||
         (store->lock_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600)) < 0 ||
         disk_sync_path(path) < 0)
-        return fail_to_write(error, path);
+        return fail_to_write(&store->error, path);
     if (fcntl(store->lock_fd, F_SETLK, &whole) < 0 && (errno == EAGAIN || errno == EACCES))
-        return text_fail(error,
+        return text_fail(&store->error,
                          "another pvm keeps its checkpoints in %s; wait for its end, or "
                          "name another folder",
                          store->folder);
@@ -92,33 +94,40 @@ static int lock_folder(struct checkpoint_store *store, struct strbuf *error)
     return 0;
 }
 
-int store_mark(struct checkpoint_store *store, const char *mark, struct strbuf *error)
+int store_mark(struct checkpoint_store *store, const char *mark)
 {
     const size_t length = strlen(mark);
     if (ftruncate(store->lock_fd, 0) < 0 ||
         pwrite(store->lock_fd, mark, length, 0) != (ssize_t)length || disk_sync(store->lock_fd) < 0)
-        return fail_to_write(error, store->folder);
+        return fail_to_write(&store->error, store->folder);
     return 0;
 }
 
-int store_open(struct checkpoint_store *store, const char *folder, struct strbuf *error)
+int store_open(struct checkpoint_store *store, const char *folder)
 {
     *store = (struct checkpoint_store){
         .folder = folder, .lock_fd = -1, .found_fd = -1, .draft_fd = -1};
     if (strlen(folder) + sizeof("/" NAME ".draft") > PATH_BYTES)
-        return text_fail(error, "the path of --checkpoint is too long; give a shorter one");
+        return text_fail(&store->error, "the path of --checkpoint is too long; give a shorter one");
     const char *slash = folder[strlen(folder) - 1] == '/' ? "" : "/";
     str_format(store->path, PATH_BYTES, "%s%s" NAME, folder, slash);
     str_format(store->draft_path, PATH_BYTES, "%s.draft", store->path);
     str_format(store->ended_path, PATH_BYTES, "%s.ended", store->path);
-    if (lock_folder(store, error) < 0)
+    if (lock_folder(store) < 0)
         return -1;
     (void)unlink(store->draft_path);
+    return store_find(store);
+}
+
+int store_find(struct checkpoint_store *store)
+{
+    store_forget_found(store);
+    checkpoint_fini(&store->found);
     store->found_fd = open(store->path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     if (store->found_fd < 0)
-        return errno == ENOENT ? 0 : explain_result(store, CHECKPOINT_UNREADABLE, 0, error);
+        return errno == ENOENT ? 0 : explain_result(store, CHECKPOINT_UNREADABLE, 0);
     const enum checkpoint_result result = checkpoint_load(&store->found, read_found, store);
-    return explain_result(store, result, store->found.length, error);
+    return explain_result(store, result, store->found.length);
 }
 
 void store_close(struct checkpoint_store *store)
@@ -127,13 +136,23 @@ void store_close(struct checkpoint_store *store)
     store_forget_found(store);
     checkpoint_fini(&store->found);
     wr_fini(&store->room);
+    strbuf_fini(&store->error);
     close_fd(&store->lock_fd);
 }
 
-int store_retire(struct checkpoint_store *store, struct strbuf *error)
+bool store_explain(struct checkpoint_store *store, const char *prefix)
+{
+    const bool has_failed = store->error.length > 0;
+    if (has_failed)
+        out_explain("%s%s", prefix, store->error.text);
+    strbuf_fini(&store->error);
+    return has_failed;
+}
+
+int store_retire(struct checkpoint_store *store)
 {
     if (rename(store->path, store->ended_path) < 0 || disk_sync_name(store->ended_path) < 0)
-        return fail_to_write(error, store->ended_path);
+        return fail_to_write(&store->error, store->ended_path);
     return 0;
 }
 
@@ -189,11 +208,11 @@ static int add_piece(struct checkpoint_store *store, const struct checkpoint_job
 }
 
 int store_add(struct checkpoint_store *store, const struct checkpoint_job *job, uint64_t version,
-              const struct checkpoint_piece *piece, struct strbuf *error)
+              const struct checkpoint_piece *piece)
 {
     const int status = add_piece(store, job, version, piece);
     if (status < 0)
-        fail_to_write(error, store->draft_path);
+        fail_to_write(&store->error, store->draft_path);
     if (status != 0)
         store_drop_draft(store);
     return status;

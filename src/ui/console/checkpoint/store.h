@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The folder of --checkpoint (pvm-checkpoint(5)). A draft replaces the checkpoint only when it is
- * whole on the disk. Calls that fail return -1, and set |error| to a cause and a remedy. */
+ * whole on the disk. Calls that fail return -1, and leave a cause and a remedy for
+ * store_explain(). */
 #ifndef CONSOLE_CHECKPOINT_STORE_H
 #define CONSOLE_CHECKPOINT_STORE_H
 
@@ -14,30 +15,35 @@ struct checkpoint_store {
     char path[PATH_BYTES], draft_path[PATH_BYTES], ended_path[PATH_BYTES];
     char mark[STORE_MARK_BYTES];     /* of an earlier job whose end no pvm has seen; or "" */
     int lock_fd, found_fd, draft_fd; /* -1 = closed */
-    struct checkpoint found;         /* at the start; its version is 0 if there was none */
+    struct checkpoint found;         /* at the last start; its version is 0 if there was none */
     struct checkpoint draft;
     struct wr room;
+    struct strbuf error;
 };
 
 /* Makes and locks the folder, and checks the checkpoint in it. Close it also after a failure. */
-int store_open(struct checkpoint_store *store, const char *folder, struct strbuf *error);
+int store_open(struct checkpoint_store *store, const char *folder);
+/* Makes the checkpoint that the folder has now the |found| one. */
+int store_find(struct checkpoint_store *store);
 void store_close(struct checkpoint_store *store);
+/* Prints the error, if there is one, behind |prefix|, and forgets it. Returns true if it has. */
+bool store_explain(struct checkpoint_store *store, const char *prefix);
 
 /* Puts the |mark| of the running job on the disk, or with "" takes it back. */
-int store_mark(struct checkpoint_store *store, const char *mark, struct strbuf *error);
+int store_mark(struct checkpoint_store *store, const char *mark);
 
 /* Piece |number| of a seat of |found|, valid until the next call. */
 int store_read(struct checkpoint_store *store, uint32_t seat, size_t number,
-               struct checkpoint_piece *piece, struct strbuf *error);
+               struct checkpoint_piece *piece);
 /* Closes the file of |found|, so that its disk space is freed once a new checkpoint replaces it. */
 void store_forget_found(struct checkpoint_store *store);
 
 /* Adds a piece to the draft of |version|, which it begins if there is none. Returns 1 if the draft
  * has become the checkpoint, else 0. A failure drops the draft. */
 int store_add(struct checkpoint_store *store, const struct checkpoint_job *job, uint64_t version,
-              const struct checkpoint_piece *piece, struct strbuf *error);
+              const struct checkpoint_piece *piece);
 void store_drop_draft(struct checkpoint_store *store);
 /* Renames the checkpoint to |ended_path|, so that the next job starts from the beginning. */
-int store_retire(struct checkpoint_store *store, struct strbuf *error);
+int store_retire(struct checkpoint_store *store);
 
 #endif

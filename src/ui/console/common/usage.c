@@ -44,9 +44,11 @@ static const char options_page[] =
     "  -np TASKS                  the number of tasks; optional in a Slurm job\n"
     "  -H, --hostfile FILE        also use the hosts that FILE lists\n"
     "  -S, --hosts A,B            also use these hosts\n"
+    "      --no-local             start no task on this computer\n"
     "  -l, --label                begin each line with the number of its task\n"
     "      --copy                 run your build even if a host has another build\n"
     "      --checkpoint DIR       store a team's state in DIR, and resume from it\n"
+    "      --restart              after a loss, start all tasks again from DIR\n"
     "      --checkpoint-every T   store it at this interval, such as 90 or 10m\n"
     "      --checkpoint-force     resume even if program or arguments have changed\n"
     "  -K, --kill-on-bad-exit     end all tasks as soon as one fails\n"
@@ -88,6 +90,8 @@ static const char *const options[] = {"--help",
                                       "--label",
                                       "--kill-on-bad-exit",
                                       "--copy",
+                                      "--no-local",
+                                      "--restart",
                                       "--checkpoint",
                                       "--checkpoint-every",
                                       "--checkpoint-force"};

@@ -18,6 +18,7 @@
 #include "console/launch/owned.h"
 #include "console/launch/stuck.h"
 #include "libpvm/private.h"
+#include "run/util/text.h"
 #include "settings/settings.h"
 #include "system/clock.h"
 #include "system/signals.h"
@@ -54,11 +55,11 @@ struct stream {
 
 struct follower {
     struct owned owned;
-    struct map compared; /* console/launch/own_folders.h */
     struct launch *launch;
     struct stream streams[OWNED_STREAMS];
-    bool has_input;  /* its end has not come */
-    bool has_failed; /* input or output is incomplete */
+    size_t input_sent; /* of launch->input */
+    bool has_input;    /* its end has not come */
+    bool has_failed;   /* input or output is incomplete */
     bool has_seen_repeat;
     bool was_heard; /* a message has come since the last look for a prompt */
     int64_t heard_ms, asked_ms;
@@ -210,6 +211,17 @@ static bool wants_input(const struct follower *follower)
     return follower->has_input && follower->owned.input_room > 0 && !is_in_background();
 }
 
+/* After a restart the first task gets the same input again. */
+static void repeat_input(struct follower *follower)
+{
+    const struct strbuf *input = &follower->launch->input;
+    while (follower->input_sent < input->length && follower->owned.input_room > 0) {
+        const size_t length = MIN_OF(input->length - follower->input_sent, OWNER_PIECE_BYTES);
+        owned_send_input(&follower->owned, input->text + follower->input_sent, (int)length);
+        follower->input_sent += length;
+    }
+}
+
 static void read_input(struct follower *follower)
 {
     static char bytes[OWNER_PIECE_BYTES];
@@ -225,6 +237,10 @@ static void read_input(struct follower *follower)
         follower->has_failed = true;
     }
     follower->has_input = got > 0;
+    if (got > 0 && follower->launch->checkpoint.restarts) {
+        text_add(&follower->launch->input, bytes, (size_t)got);
+        follower->input_sent += (size_t)got;
+    }
     owned_send_input(&follower->owned, bytes, got > 0 ? (int)got : 0);
 }
 
@@ -300,6 +316,8 @@ static void check_tasks(struct follower *follower)
         follower->was_heard = false;
         owned_show_prompt(owned);
     }
+    if (follower->launch->has_loss && !owned->is_ending)
+        end_tasks(follower, SIGKILL);
     owned_explain_losses(owned, (int64_t)RECOVERY_MS * settings_number_or(SETTING_PVM_PATIENCE, 1));
     if (owned->is_ending || is_over(owned) || owned->living == 0 || !is_hopeless(follower))
         return;
@@ -340,8 +358,7 @@ static int poll_sources(struct follower *follower, bool may_sleep)
         return -1;
     for (int i = 0; i < MIN_OF(count, SOCKETS_MAX); i++)
         polls[2 + i] = (struct pollfd){.fd = sockets[i], .events = POLLIN};
-    const int limit_ms = saver_sleep_ms(follower->launch->saver,
-                                        follower->was_heard ? PROMPT_MS : TURN_MS);
+    const int limit_ms = follower->was_heard ? PROMPT_MS : TURN_MS;
     if (poll(polls, 2 + (nfds_t)MIN_OF(count, SOCKETS_MAX), may_sleep ? limit_ms : 0) <= 0)
         return 0;
     if (polls[0].revents)
@@ -368,7 +385,8 @@ static int run_loop(struct follower *follower)
         check_tasks(follower);
         const int count = take_messages(follower);
         if (count > 0)
-            own_folders_compare(&follower->owned, &follower->compared);
+            own_folders_compare(&follower->owned, &follower->launch->compared);
+        repeat_input(follower);
         if (count < 0 || poll_sources(follower, count == 0) < 0)
             return take_last_messages(follower);
     }
@@ -395,8 +413,8 @@ int follow(struct console *console, struct launch *launch, int *tids, int count)
     launch->has_lost_daemon = is_lost;
     serve_signals(&follower);
     owned_fini(owned);
-    map_fini(&follower.compared);
-    catch_end();
+    if (!launch->has_loss) /* else the next tasks get the signals that come meanwhile */
+        catch_end();
     if (owned->is_halted)
         explain_halt(is_lost);
     else if (is_lost && (!launch->end_signal || launch->end_signal == SIGTERM))
@@ -409,6 +427,11 @@ int follow(struct console *console, struct launch *launch, int *tids, int count)
         out_explain("output is missing: memory ran out, or TMPDIR could not be read");
     if (!owned->verdict.status && launch->ending == LAUNCH_END_AT_ONCE)
         owned->verdict.status = owned->verdict.culprit_status;
+    if (*owned->stop_reason && !owned->verdict.status && !launch->end_signal)
+        out_explain("%s", owned->stop_reason);
+    if (*owned->stop_reason || launch->has_loss)
+        follower.has_failed = true;
+    launch->has_loss &= !is_lost && !owned->is_halted && !launch->end_signal;
     const bool is_whole = !is_lost && !follower.has_failed && !owned->has_lost && !has_lost_output;
     if (owned->verdict.status)
         return owned->verdict.status;

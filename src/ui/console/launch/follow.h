@@ -7,7 +7,8 @@
 
 #include "console/launch/launch.h"
 
-/* Returns the exit status when the tasks and their output have ended. Sets launch->end_signal. */
+/* Returns the exit status when the tasks and their output have ended. Sets launch->end_signal
+ * and launch->has_loss. If the latter is true at the call, the tasks are killed at once. */
 int follow(struct console *console, struct launch *launch, int *tids, int count);
 
 #endif

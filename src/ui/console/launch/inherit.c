@@ -15,7 +15,9 @@
 
 extern char **environ;
 
-bool inherit_parts_streams(void)
+/* False if standard output and error are one file. Tasks then have one pipe for both, which keeps
+ * their order. */
+static bool parts_streams(void)
 {
     struct stat out, err;
     return fstat(STDOUT_FILENO, &out) < 0 || fstat(STDERR_FILENO, &err) < 0 ||
@@ -41,7 +43,7 @@ static int set_variable(const char *name, struct strbuf *value)
 static int set_owner(int tid, const char *directory)
 {
     struct owner owner = {
-        .tid = (uint32_t)tid, .parts_streams = inherit_parts_streams(), .directory = directory};
+        .tid = (uint32_t)tid, .parts_streams = parts_streams(), .directory = directory};
     struct strbuf word = {0}, text = {0};
     struct traits traits;
     traits_read(&traits);
@@ -60,7 +62,8 @@ static int set_lists(void)
 {
     struct strbuf names = {0}, login = {0};
     const char *given = settings_text(SETTING_PVM_EXPORT);
-    strbuf_addf(&names, "%s%sPVM_BIND:" OWNER_VARIABLE ":" OWNER_LOGIN ":" OWNER_FIRST "%s",
+    strbuf_addf(&names,
+                "%s%sPVM_BIND:" OWNER_VARIABLE ":" OWNER_LOGIN ":" OWNER_FIRST ":" OWNER_SLOTS "%s",
                 given ? given : "", given ? ":" : "",
                 getenv(CHECKPOINT_VARIABLE) ? ":" CHECKPOINT_VARIABLE : "");
     unsetenv("PVM_EXPORT");

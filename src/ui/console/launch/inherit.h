@@ -8,9 +8,6 @@
 
 /* Sets these variables and PVM_EXPORT for the next spawn. Returns -1 without memory. */
 int inherit_export(int tid, const char *directory);
-/* False if standard output and error are one file. Tasks then have one pipe for both, which keeps
- * their order. */
-bool inherit_parts_streams(void);
 /* False if standard input is /dev/null. */
 bool inherit_has_input(void);
 

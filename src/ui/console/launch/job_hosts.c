@@ -3,42 +3,35 @@
 #include "console/launch/job_hosts.h"
 
 #include "base/mem.h"
+#include "base/owner.h"
+#include "console/checkpoint/request.h"
+#include "console/common/inquire.h"
 #include "console/common/out.h"
 #include "libpvm/private.h"
+#include "system/clock.h"
+#include "wire/tid.h"
 
 #include <pvm3.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #pragma weak pvmi_hostfile /* the original's library lacks these */
 #pragma weak pvmi_start_temporary
 
-/* The options of `pvm run`, and mpirun's names for -H. */
-static const struct {
-    const char *word;
-    bool is_file;
-} options[] = {{"-H", true},           {"--hostfile", true}, {"-S", false},
-               {"--hosts", false},     {"-hostfile", true},  {"-machinefile", true},
-               {"--machinefile", true}};
+/* The options of `pvm run`, and mpirun's names for -H. The first two take names, the others files. */
+static const char *const options[] = {"-S",        "--hosts",      "-H",           "--hostfile",
+                                      "-hostfile", "-machinefile", "--machinefile"};
 
 int job_hosts_take(struct job_hosts *hosts, char **words)
 {
     for (size_t i = 0; i < ARRAY_LEN(options); i++) {
-        if (!str_has_prefix(*words, options[i].word))
-            continue;
-        const char *rest = *words + strlen(options[i].word);
-        const bool is_letter = strlen(options[i].word) == 2;
-        const char *value = NULL;
-        if (!*rest)
-            value = words[1]; /* -H FILE */
-        else if (is_letter)
-            value = rest; /* -HFILE */
-        else if (*rest == '=')
-            value = rest + 1; /* --hostfile=FILE */
-        if (!value)
-            continue;
-        words_add(options[i].is_file ? &hosts->paths : &hosts->names, value);
-        return *rest ? 1 : 2;
+        const char *value = "";
+        const int taken = request_take_value(options[i], &value, words);
+        if (*value) {
+            words_add(i < 2 ? &hosts->names : &hosts->paths, value);
+            return taken;
+        }
     }
     return 0;
 }
@@ -119,6 +112,71 @@ bool job_hosts_check(const struct job_hosts *hosts)
         out_explain("none of the other hosts has joined, so nothing is started; `pvm check HOST` "
                     "finds the cause, and without -H and -S the program runs here");
     return !wants_any;
+}
+
+/* Returns an entry without any values if the list lacks that name. */
+static struct listed_host find_listed(const struct host_list *list, const char *name)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        if (strcasecmp(list->hosts[i].name.text, name) == 0)
+            return list->hosts[i];
+    }
+    return (struct listed_host){0};
+}
+
+void job_hosts_readd(const struct job_hosts *hosts, int64_t since_ms)
+{
+    struct strbuf specs = {0};
+    const char *report = inquire_quietly("lost", pvm_tidtohost(pvm_mytid()));
+    FACTS_EACH(facts, report) {
+        const struct listed_host host = find_listed(&hosts->list, facts_text(&facts, "host", ""));
+        if (host_list_can_return(&host) &&
+            facts_number(&facts, "ago", 0) * 1000 > (double)(clock_monotonic_ms() - since_ms))
+            words_add(&specs, host.spec.text);
+    }
+    char **array = words_array(&specs);
+    if (*array) {
+        pvm_addhosts(array, (int)words_count(&specs), NULL);
+        named_hosts_explain(&hosts->named);
+    }
+    mem_free(array);
+    strbuf_fini(&specs);
+}
+
+/* The slots= of the host that |facts| describe, or 0. The list counts before the daemon, which may
+ * be older than the list. */
+static uint32_t find_slots(const struct host_list *list, struct facts *facts, bool is_own)
+{
+    uint32_t slots = find_listed(list, facts_text(facts, "host", "")).slots;
+    if (is_own && !slots)
+        slots = MAX_OF(find_listed(list, ":").slots, find_listed(list, "localhost").slots);
+    return slots ? slots : (uint32_t)facts_number(facts, "slots_given", 0);
+}
+
+/* This host comes first, with at least the first task, which so finds the user's files. */
+void job_hosts_export_slots(const struct job_hosts *hosts)
+{
+    struct strbuf all = {0}, others = {0};
+    int count = 0;
+    bool is_given = false;
+    const int own = pvm_tidtohost(pvm_mytid());
+    pvm_config(&count, NULL, NULL);
+    const char *report = count > 1 ? inquire_quietly("versions", 0) : "";
+    FACTS_EACH(facts, report) {
+        const int host = facts_tid(&facts, "tid") & (int)TID_HOST;
+        const uint32_t slots = find_slots(&hosts->list, &facts, host == own);
+        is_given |= slots > 0;
+        if (host != own)
+            text_addf(&others, "%d %u ", host,
+                      slots ? slots : (uint32_t)facts_number(&facts, "slots", 1));
+        else if (!hosts->no_local)
+            text_addf(&all, "%d %u ", host, MAX_OF(slots, 1));
+    }
+    text_append(&all, &others);
+    need_memory((is_given ? setenv(OWNER_SLOTS, strbuf_text(&all), 1) : unsetenv(OWNER_SLOTS)) ==
+                0);
+    strbuf_fini(&all);
+    strbuf_fini(&others);
 }
 
 void job_hosts_release(const struct job_hosts *hosts)

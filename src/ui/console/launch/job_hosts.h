@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The options -H and -S of `pvm PROGRAM`, which mean what they mean to `pvm run`
- * (run/protocol/named_hosts.h). Without them the calls add and delete nothing. */
+ * (run/protocol/named_hosts.h). Without them the calls add and delete nothing. Also the share of
+ * each host in the tasks. */
 #ifndef CONSOLE_LAUNCH_JOB_HOSTS_H
 #define CONSOLE_LAUNCH_JOB_HOSTS_H
 
@@ -13,6 +14,7 @@ struct job_hosts {
     struct hostfiles files;
     struct host_list list;
     struct named_hosts named;
+    bool no_local;       /* --no-local */
     bool has_complained; /* of a host or a line */
 };
 
@@ -28,6 +30,11 @@ int job_hosts_start(const struct job_hosts *hosts, int argc, char **argv);
 void job_hosts_add(struct job_hosts *hosts, bool is_new);
 /* Returns false after printing that hosts have failed, and that no other than this one is left. */
 bool job_hosts_check(const struct job_hosts *hosts);
+/* Tries once to add the named hosts that were lost before |since_ms|. One that was lost later is
+ * hardly back yet, and the wait for it would delay the restart. */
+void job_hosts_readd(const struct job_hosts *hosts, int64_t since_ms);
+/* Exports OWNER_SLOTS (base/owner.h) for the next spawn. It is unset unless a host has slots=. */
+void job_hosts_export_slots(const struct job_hosts *hosts);
 /* Deletes the added hosts again, unless another task uses them. */
 void job_hosts_release(const struct job_hosts *hosts);
 void job_hosts_fini(struct job_hosts *hosts);

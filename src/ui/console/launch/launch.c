@@ -16,6 +16,7 @@
 #include "libpvm/private.h"
 #include "run/util/text.h"
 #include "system/allowance.h"
+#include "system/clock.h"
 #include "system/file.h"
 #include "system/machine.h"
 #include "tracer/outfile.h"
@@ -35,6 +36,8 @@ static bool take_flag(struct launch *launch, const char *word)
         launch->has_labels = true;
     else if (str_equal(word, "--copy"))
         launch->always_copies = true;
+    else if (text_is_listed(word, "--no-local --nolocal -nolocal"))
+        launch->hosts.no_local = true;
     else if (text_is_listed(word, "-K -K1 --kill-on-bad-exit --kill-on-bad-exit=1"))
         launch->ending = LAUNCH_END_AT_ONCE;
     else if (text_is_listed(word, "-K0 --kill-on-bad-exit=0"))
@@ -256,23 +259,27 @@ static void warn_of_cgroup(const struct console *console)
 
 static int spawn_tasks(const struct console *console, struct launch *launch, int count, int *tids)
 {
-    char where[SPAWN_WHERE_BYTES_MAX] = ":", path[2 * SPAWN_WHERE_BYTES_MAX];
-    if (!getcwd(where + 1, sizeof(where) - 1))
-        where[1] = '\0';
+    char where[SPAWN_WHERE_BYTES_MAX] = ".:", path[2 * SPAWN_WHERE_BYTES_MAX];
+    char *folder = where + strlen(where);
+    if (!getcwd(folder, sizeof(where) - strlen(where)))
+        *folder = '\0';
     const bool is_relative = program_is_relative_path(launch->program);
-    str_format(path, sizeof(path), "%s/%s", where + 1, launch->program);
-    if ((launch->always_copies && paths_copy_always() < 0) ||
-        inherit_export(console->tid, where + 1) < 0)
+    str_format(path, sizeof(path), "%s/%s", folder, launch->program);
+    const bool is_restart = launch->has_loss;
+    launch->has_loss = false;
+    if (!is_restart && ((launch->always_copies && paths_copy_always() < 0) ||
+                        inherit_export(console->tid, folder) < 0))
         return PvmNoMem;
+    job_hosts_export_slots(&launch->hosts);
     pvm_setopt(PvmOutputTid, console->tid);
     pvm_setopt(PvmOutputContext, 0);
     pvm_setopt(PvmOutputCode, OWNER_TAG);
     /* A program may have the name of a command, and only the daemons can find that out. */
     const bool is_command = command_find(launch->program);
-    if (is_command)
-        pvm_setopt(PvmAutoErr, 0);
+    pvm_setopt(PvmAutoErr, is_command ? 0 : 1);
+    const int others = launch->hosts.no_local ? PvmTaskHost | PvmHostCompl : 0;
     const int started = pvm_spawn(is_relative ? path : launch->program, launch->argv,
-                                  PvmNoSpawnParent, where, count, tids);
+                                  PvmNoSpawnParent | others, where, count, tids);
     if (is_command && started == 0 && *tids == PvmNoFile)
         explain_late_command(launch->program);
     else if (is_command)
@@ -300,6 +307,29 @@ static bool open_saver(struct launch *launch, int count)
     return launch->saver != NULL;
 }
 
+/* One start of the tasks, and their end. Returns the exit status. */
+static int run_tasks(struct console *console, struct launch *launch, int count, int *tids)
+{
+    catch_prepare();
+    const int started = spawn_tasks(console, launch, count, tids);
+    pvm_setopt(PvmAutoErr, 0); /* the daemon may get the same signal as we */
+    if (started == count)
+        return follow(console, launch, tids, count);
+    const int error = started < 0 ? started : tids[started];
+    out_explain("%s: %d of %d tasks did not start, so none runs: %s", launch->program,
+                count - MAX_OF(started, 0), count, pvm_text(error));
+    if (error == PvmNoFile && file_is_executable(launch->program))
+        explain_python(launch->program);
+    if (started == 0 && !strchr(launch->program, '/') && access(launch->program, F_OK) == 0)
+        explain_unfit(launch->program);
+    launch->has_loss = launch->checkpoint.restarts && error == PvmHostFail;
+    if (launch->has_loss && started > 0) /* or their messages would come to the next start */
+        return follow(console, launch, tids, started);
+    for (int i = 0; i < started; i++)
+        pvm_kill(tids[i]);
+    return 1;
+}
+
 int launch_run(struct console *console, struct launch *launch)
 {
     const int count = job_hosts_check(&launch->hosts) ? count_tasks(console, launch) : 0;
@@ -308,28 +338,21 @@ int launch_run(struct console *console, struct launch *launch)
     warn_of_colon(launch);
     warn_of_cgroup(console);
     paths_warn_of_hidden(launch->argv[-1]);
-    int *tids = mem_calloc((size_t)count, sizeof(*tids));
-    catch_prepare();
+    int *tids = allocate((size_t)count, sizeof(*tids));
     keep_arrived(true);
-    const int started = tids ? spawn_tasks(console, launch, count, tids) : PvmNoMem;
-    pvm_setopt(PvmAutoErr, 0); /* the daemon may get the same signal as we */
-    int status = 1;
-    if (started == count)
-        status = follow(console, launch, tids, count);
-    else
-        out_explain("%s: %d of %d tasks did not start, so none runs: %s", launch->program,
-                    count - MAX_OF(started, 0), count,
-                    pvm_text(started < 0 ? started : tids[started]));
-    if (started >= 0 && started < count && tids[started] == PvmNoFile &&
-        file_is_executable(launch->program))
-        explain_python(launch->program);
-    if (started == 0 && !strchr(launch->program, '/') && access(launch->program, F_OK) == 0)
-        explain_unfit(launch->program);
-    for (int i = 0; started != count && i < started; i++)
-        pvm_kill(tids[i]);
+    int status;
+    for (;;) {
+        const int64_t began_ms = clock_monotonic_ms();
+        status = run_tasks(console, launch, count, tids);
+        if (!launch->has_loss || !saver_restart(launch->saver))
+            break;
+        job_hosts_readd(&launch->hosts, began_ms);
+    }
     saver_close(launch->saver, status == 0 && !launch->end_signal,
                 launch->has_lost_daemon || launch->is_cut_off);
     keep_arrived(false);
+    strbuf_fini(&launch->input);
+    map_fini(&launch->compared);
     mem_free(tids);
     return status;
 }

@@ -8,6 +8,7 @@
 #ifndef CONSOLE_LAUNCH_LAUNCH_H
 #define CONSOLE_LAUNCH_LAUNCH_H
 
+#include "base/map.h"
 #include "console/checkpoint/saver.h"
 #include "console/common/console.h"
 #include "console/launch/job_hosts.h"
@@ -25,8 +26,11 @@ struct launch {
     struct job_hosts hosts;
     struct checkpoint_request checkpoint;
     struct saver *saver; /* while the tasks run; NULL without --checkpoint */
+    struct map compared; /* console/launch/own_folders.h */
     bool always_copies;  /* --copy */
     bool has_labels;
+    bool has_loss;        /* after follow(): under --restart, the tasks must start again */
+    struct strbuf input;  /* under --restart: all standard input so far */
     bool has_lost_daemon; /* while tasks ran */
     bool is_cut_off;      /* a signal came while the host had no majority; calls would wait */
     enum launch_ending ending;
@@ -44,7 +48,8 @@ void launch_explain_option(const char *word);
 bool launch_explain_inputs(char **words);
 /* Call before a daemon is started. Returns false after printing why the program cannot run. */
 bool launch_prepare(struct launch *launch);
-/* Starts all tasks or none, and follows them to their end. Returns the exit status. */
+/* Starts all tasks or none, and follows them to their end; under --restart again after each loss.
+ * Returns the exit status. */
 int launch_run(struct console *console, struct launch *launch);
 
 #endif

@@ -2,29 +2,18 @@
 /* Holds unfinished lines, and writes whole ones. */
 #include "console/launch/lines.h"
 
-#include <limits.h>
-#include <stdlib.h>
+#include "run/util/file.h"
+
 #include <string.h>
 #include <unistd.h>
 
 /* ---- held bytes ---- */
 
-static int open_temporary(void)
-{
-    char path[PATH_MAX];
-    const char *folder = getenv("TMPDIR");
-    str_format(path, sizeof(path), "%s/pvm-line-XXXXXX", folder && *folder ? folder : "/tmp");
-    const int fd = mkstemp(path);
-    if (fd >= 0)
-        unlink(path);
-    return fd;
-}
-
 static void spill(struct held *held)
 {
     const size_t length = held->text.length;
     if (held->file_bytes == 0)
-        held->fd = open_temporary();
+        held->fd = temporary_file();
     held->lacks_file = held->fd < 0 || write(held->fd, held->text.text, length) != (ssize_t)length;
     if (!held->lacks_file) {
         held->file_bytes += length;

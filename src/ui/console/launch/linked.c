@@ -7,17 +7,11 @@
 
 #include <string.h>
 
-static bool has_at(const struct elf *elf, uint64_t offset, const char *text)
-{
-    return offset <= elf->length - strlen(text) &&
-           memcmp(elf->bytes + offset, text, strlen(text)) == 0;
-}
-
 static bool has_text(const struct elf *elf, const char *text)
 {
-    const uint8_t *end = elf->bytes + elf->length;
-    for (const uint8_t *at = elf->bytes; (at = memchr(at, *text, (size_t)(end - at))); at++) {
-        if (has_at(elf, (uint64_t)(at - elf->bytes), text))
+    const size_t length = strlen(text);
+    for (size_t at = 0; at + length <= elf->length; at++) {
+        if (elf->bytes[at] == (uint8_t)*text && memcmp(elf->bytes + at, text, length) == 0)
             return true;
     }
     return false;

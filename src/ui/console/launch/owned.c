@@ -12,13 +12,14 @@
 #include "wire/tid.h"
 
 #include <signal.h>
+#include <string.h>
 #include <sys/wait.h>
 
 enum { LABEL_BYTES = 24, NODE_BYTES = 256, GROUP_SHOWN_BYTES = 256 };
 
 static int daemon_of(int tid)
 {
-    return (int)(((uint32_t)tid & TID_HOST) | TID_DAEMON);
+    return pvm_tidtohost(tid) | (int)TID_DAEMON;
 }
 
 /* ---- the table ---- */
@@ -48,8 +49,8 @@ static void forget_task(struct owned *owned, struct owned_task *task)
     mem_free(map_remove(&owned->tasks, (uint32_t)task->tid));
 }
 
-void owned_init(struct owned *owned, struct console *console, const struct launch *launch,
-                int *tids, int count)
+void owned_init(struct owned *owned, struct console *console, struct launch *launch, int *tids,
+                int count)
 {
     *owned = (struct owned){.console = console,
                             .launch = launch,
@@ -159,6 +160,8 @@ void owned_fini(struct owned *owned)
 {
     for (size_t i = 0; i < owned->tasks.count; i++) {
         struct owned_task *task = owned->tasks.entries[i].value;
+        if (owned->launch->has_loss && !task->held[0].is_lasting)
+            lines_drop(&task->held[0]);
         for (int stream = 0; stream < OWNED_STREAMS; stream++)
             end_stream(owned, task, stream,
                        task->is_member && (!task->has_ended || owned->verdict.status));
@@ -225,13 +228,12 @@ static bool is_by_signal(int how, int number)
     return how >= 0 && WIFSIGNALED(how) && WTERMSIG(how) == number;
 }
 
-/* True for a member that was lost or killed. Its team will replace it, and the line about that
- * recovery names the cause. A status above 128 counts, because a wrapping shell reports its child's
- * signal so. */
-static bool may_be_replaced(const struct owned_task *task)
+/* True unless the task has ended of its own or the user's will (pvm_recover(3)). A wrapping shell
+ * reports its child's signal as a status above 128. */
+static bool was_lost(const struct owned_task *task)
 {
-    return task->is_member && (task->how < 0 || job_exit_status(task->how) > 128) &&
-           !is_by_signal(task->how, SIGTERM) && !is_by_signal(task->how, SIGINT);
+    const int number = job_exit_status(task->how) - 128;
+    return task->how < 0 || (number > SIGQUIT && number < NSIG && number != SIGTERM);
 }
 
 /* Masters kill their workers. A task that has called pvm_exit() has done its part, so its status
@@ -252,7 +254,9 @@ static void note_failure(struct owned *owned, const struct owned_task *task)
                               .is_first = task->index >= 0,
                               .is_member = task->is_member,
                               .is_culprit = !is_ours && may_end_others(owned, task),
-                              .is_told = is_ours || !may_be_replaced(task)};
+                              .is_told = is_ours || !task->is_member || !was_lost(task)};
+    owned->launch->has_loss |= owned->launch->checkpoint.restarts && failure.is_first &&
+                               was_lost(task);
     /* A master that has collected the output of its worker may not know of the end. */
     const bool is_news = task->is_awaited || (failure.is_culprit && !owned->verdict.culprit_status);
     owned_name(owned, task, failure.name);
@@ -378,10 +382,30 @@ static void got_met(struct owned *owned)
                 is_left ? "end such tasks by `pvm kill`, or " : "");
 }
 
+/* Without a culprit, as after pvm_revoke(), the first reason tells why the job ends. */
+static void got_stopped(struct owned *owned, int tid)
+{
+    char reason[OWNER_REASON_BYTES];
+    struct owned_task *task = map_get(&owned->tasks, (uint32_t)tid);
+    if (!task || owned->is_ending || pvm_upkbyte(reason, sizeof(reason), 1) < 0)
+        return;
+    task->is_replaced = true;
+    reason[sizeof(reason) - 1] = '\0';
+    char *limit = strstr(reason, OWNER_AT_LOSS);
+    if (limit) {
+        *limit = '\0';
+        owned->launch->has_loss = true;
+    }
+    if (limit || !*owned->stop_reason)
+        str_copy(owned->stop_reason, sizeof(owned->stop_reason), reason);
+}
+
 void owned_handle(struct owned *owned, int tag, int source)
 {
     int words[2];
-    if (source > 0) /* only daemons send these */
+    if (tag == OWNER_TAG_STOPPED)
+        got_stopped(owned, source);
+    if (source > 0) /* only daemons send the others */
         return;
     const bool is_of_task = tag == OWNER_TAG && pvm_upkint(words, 2, 1) == 0;
     if (is_of_task && words[1] == OWNER_MET)

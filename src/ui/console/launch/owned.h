@@ -8,6 +8,7 @@
 #define CONSOLE_LAUNCH_OWNED_H
 
 #include "base/map.h"
+#include "base/owner.h"
 #include "console/launch/launch.h"
 #include "console/launch/lines.h"
 #include "console/launch/verdict.h"
@@ -22,7 +23,7 @@ struct owned_task {
     bool is_plain;     /* its daemon knows no owners */
     bool is_member;    /* of a team that was whole */
     bool is_candidate; /* a replacement with which its team has not been whole yet */
-    bool is_replaced;  /* so its end, which is still to come, does not count */
+    bool is_replaced;  /* or stopped; so its end, which is still to come, does not count */
     bool has_ended;
     int has_left; /* by pvm_exit() */
     int how;
@@ -32,7 +33,7 @@ struct owned_task {
 
 struct owned {
     struct console *console;
-    const struct launch *launch;
+    struct launch *launch;
     int count;
     int *first_tids;                   /* by index; a replacement takes the place of the lost */
     struct map teams;                  /* by id: console/launch/recoveries.h */
@@ -49,9 +50,10 @@ struct owned {
     bool has_sent_input;   /* more than its end */
     int input_room;        /* pieces that the first task may be sent */
     struct verdict verdict;
-    int sent_signal; /* an end by this signal is not reported */
-    bool is_ending;  /* no further end is told or counted */
-    bool has_lost;   /* memory ran out */
+    char stop_reason[OWNER_REASON_BYTES]; /* of the first OWNER_TAG_STOPPED, or "" */
+    int sent_signal;                      /* an end by this signal is not reported */
+    bool is_ending;                       /* no further end is told or counted */
+    bool has_lost;                        /* memory ran out */
     bool has_seen_end;
     bool has_told_plain;
     bool has_told_waits;
@@ -59,8 +61,8 @@ struct owned {
 };
 
 /* |tids| becomes |first_tids|. */
-void owned_init(struct owned *owned, struct console *console, const struct launch *launch,
-                int *tids, int count);
+void owned_init(struct owned *owned, struct console *console, struct launch *launch, int *tids,
+                int count);
 /* Writes what is still held. */
 void owned_fini(struct owned *owned);
 /* Handles the message in the active receive buffer. */

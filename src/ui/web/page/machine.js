@@ -202,7 +202,7 @@ class Box {
     this.node.className =
       `card${isTroubled ? " troubled" : ""}${isWell && !store.last.over ? "" : " stale"}`;
     update(this.head, [element("div", [element("h2", host.name),
-      element("span", role === "voter" ? "elects the master" : role, {class: "badge"})],
+      element("span", role === "voter" ? "standby for the master" : role, {class: "badge"})],
     {class: "bar"}), facts]);
     update(this.work, isWell ? workItems(host.name) : []);
     const items = size && count > NAMED_TASKS_MAX ? [] : this.programItems();

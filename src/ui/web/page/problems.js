@@ -46,11 +46,19 @@ function drawTitle(trouble) {
   setText(byId("spoken"), hasEnded() ? `${summary}ended` : document.title);
 }
 
+const describeMember = (/** @type {string} */ tid, /** @type {number} */ seat) =>
+  `${seat} on ${store.tasks.get(tid)?.host ?? "no host"} (${tid})`;
+
 function drawTeams() {
   const {teams} = store.last;
   byId("teams").hidden = !teams.length;
-  update(byId("teams-list"), teams.map(({state, text}) =>
-    element("p", text, ["recovering", "failed"].includes(state) ? {class: "bad"} : {})));
+  update(byId("teams-list"), teams.flatMap(({state, text, members, committed, stored}) => [
+    element("p", text, ["recovering", "failed"].includes(state) ? {class: "bad"} : {}),
+    element("p", [`Members: ${members.split(" ").map(describeMember).join(", ")}`,
+      committed && `Last commit: ${ago(store.last.now - committed)}`,
+      stored && `Last checkpoint: ${ago(store.last.now - stored)}`].filter(Boolean).join(". "),
+    {class: "dim"}),
+  ]));
 }
 
 export function drawProblems() {

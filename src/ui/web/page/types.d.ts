@@ -59,7 +59,7 @@ interface Now {
   serial: number; forgotten: number; now: number; wall_us: number; over: number; name: string;
   joined: boolean; hosts: Host[]; tasks: Task[]; runs: KeptRun[]; waits: Wait[];
   problems: Problem[]; problem_count: number; failed_jobs: number; cycles: string[][];
-  teams: {state: string; text: string}[];
+  teams: {state: string; text: string; members: string; committed?: number; stored?: number}[];
   counts: number[][]; lines: string[][]; events: TraceEvent[];
 }
 

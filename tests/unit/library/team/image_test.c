@@ -151,6 +151,55 @@ static void other_problem(void)
     regions_fini(&large.regions);
 }
 
+/* Keeps a late region, and returns what filling it gives. */
+static int keep_late(struct regions *regions, const struct image *image, int *items, int count)
+{
+    regions_keep(regions, items, count, PVM_INT);
+    return regions_restore_late(regions, image, why, sizeof(why));
+}
+
+/* A member that has kept one early region, and has formed its team. */
+static void set_up(struct cloud *cloud, const struct image *checkpoint)
+{
+    *cloud = (struct cloud){.regions.is_open = checkpoint != NULL};
+    regions_keep(&cloud->regions, cloud->items[0], 1, PVM_INT);
+    CHECK(checkpoint ? restore(&cloud->regions, checkpoint) == 0
+                     : regions_measure(&cloud->regions));
+    cloud->regions.is_setting_up = true;
+}
+
+static void late_regions(void)
+{
+    struct cloud first, next;
+    set_up(&first, NULL);
+    regions_keep(&first.regions, first.items[1], 0, PVM_INT);
+    regions_keep(&first.regions, first.items[2], MOST, PVM_INT);
+    first.regions.is_setting_up = false;
+    regions_keep(&first.regions, first.items[2], 2, PVM_INT);
+    first.items[0][0] = 5;
+    first.items[2][1] = 7;
+    struct image image = capture(&first.regions);
+
+    set_up(&next, &image);
+    OK(next.items[0][0] == 5 && next.regions.is_open, "the early region is filled at once");
+    next.items[0][0] = 6;
+    OK(keep_late(&next.regions, &image, next.items[1], 0) == 0 &&
+           keep_late(&next.regions, &image, next.items[2], MOST) == 0 && next.items[2][1] == 7,
+       "a late one when it is kept, also if it has shrunk, and behind an empty one");
+    OK(next.items[0][0] == 6 && !next.regions.is_open, "and nothing is filled twice");
+    regions_fini(&next.regions);
+    for (int count = 1; count <= 3; count++) {
+        set_up(&next, &image);
+        keep_late(&next.regions, &image, next.items[1], 0);
+        EQUAL(keep_late(&next.regions, &image, next.items[2], count), count == 2 ? 0 : PvmMismatch,
+              "a count that is not the first must be the stored one");
+        regions_fini(&next.regions);
+    }
+    EQUAL(restore(&next.regions, &image), PvmMismatch, "a replacement has no late regions");
+    image_fini(&image);
+    regions_fini(&first.regions);
+}
+
 static void limit(void)
 {
     static char bytes[REGIONS_MAX + 1];
@@ -213,6 +262,7 @@ int main(void)
     TEST(changing_sizes);
     TEST(dropped_regions);
     TEST(other_problem);
+    TEST(late_regions);
     TEST(limit);
     TEST(other_host);
     TEST(damage);

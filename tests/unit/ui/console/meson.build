@@ -12,6 +12,7 @@ foreach unit, extra : {'common/line': [], 'common/alias': ['common/line.c'], 'co
   test('console/' + name,
        executable('console_' + name + '_test', sources, c_args: os_args,
                   include_directories: [tap_inc, src_inc, pub_inc],
-                  dependencies: [base_dep, durable_dep, o0]),
+                  dependencies: [base_dep, durable_dep, settings_dep, o0],
+                  link_with: run_shared_lib),
        suite: 'unit', protocol: 'tap')
 endforeach
