@@ -158,8 +158,7 @@ void owned_explain_losses(struct owned *owned, int64_t age_ms)
 
 void owned_fini(struct owned *owned)
 {
-    for (size_t i = 0; i < owned->tasks.count; i++) {
-        struct owned_task *task = owned->tasks.entries[i].value;
+    MAP_EACH(struct owned_task, task, &owned->tasks) {
         if (owned->launch->has_loss && !task->held[0].is_lasting)
             lines_drop(&task->held[0]);
         for (int stream = 0; stream < OWNED_STREAMS; stream++)
@@ -345,8 +344,7 @@ static void got_message(struct owned *owned, int tid, int operation)
 
 static void got_host_gone(struct owned *owned, int host)
 {
-    for (size_t i = 0; i < owned->tasks.count; i++) {
-        struct owned_task *task = owned->tasks.entries[i].value;
+    MAP_EACH(struct owned_task, task, &owned->tasks) {
         if (tid_host_number(task->tid) == tid_host_number(host))
             note_end(owned, task, JOB_END_HOST_LOST);
     }
@@ -440,8 +438,7 @@ void owned_signal(struct owned *owned, int number)
     pvm_pkint(&number, 1, 1);
     for (size_t i = 0; i < owned->hosts.count; i++)
         pvm_send(daemon_of((int)owned->hosts.entries[i].key), OWNER_TAG_SIGNAL);
-    for (size_t i = 0; i < owned->tasks.count; i++) {
-        const struct owned_task *task = owned->tasks.entries[i].value;
+    MAP_EACH(const struct owned_task, task, &owned->tasks) {
         if (!task->has_ended &&
             (task->is_plain || !map_get(&owned->hosts, (uint32_t)task->tid & TID_HOST)))
             pvm_sendsig(task->tid, number);

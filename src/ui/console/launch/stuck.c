@@ -95,8 +95,7 @@ static bool do_all_wait(const struct owned *owned, struct waits *waits)
     char name[OWNED_NAME_BYTES];
     const int64_t began_ms = clock_monotonic_ms();
     size_t count = 0;
-    for (size_t i = 0; i < owned->tasks.count; i++) {
-        const struct owned_task *task = owned->tasks.entries[i].value;
+    MAP_EACH(const struct owned_task, task, &owned->tasks) {
         /* All must have waited at the same time. */
         const double least_s = STUCK_GRACE_S + (double)(clock_monotonic_ms() - began_ms) / 1000;
         if (task->has_ended)
@@ -114,8 +113,8 @@ static bool do_all_wait(const struct owned *owned, struct waits *waits)
 static void forget_waits(struct waits *waits)
 {
     strbuf_fini(&waits->list);
-    for (size_t i = 0; i < waits->seen.count; i++)
-        mem_free(((struct seen_task *)waits->seen.entries[i].value)->tallies);
+    MAP_EACH(const struct seen_task, task, &waits->seen)
+        mem_free(task->tallies);
     map_free_values(&waits->seen);
     *waits = (struct waits){0};
 }
@@ -159,8 +158,7 @@ static bool is_passive(int tid)
 
 static bool are_passive(const struct owned *owned)
 {
-    for (size_t i = 0; i < owned->tasks.count; i++) {
-        const struct owned_task *task = owned->tasks.entries[i].value;
+    MAP_EACH(const struct owned_task, task, &owned->tasks) {
         if (!task->has_ended && !is_passive(task->tid))
             return false;
     }
@@ -170,8 +168,8 @@ static bool are_passive(const struct owned *owned)
 /* Without counts, only messages inside one host are sure to have arrived. */
 static bool have_all_arrived(const struct owned *owned, const struct waits *waits)
 {
-    for (size_t i = 0; i < waits->seen.count; i++) {
-        if (!((const struct seen_task *)waits->seen.entries[i].value)->tallies)
+    MAP_EACH(const struct seen_task, task, &waits->seen) {
+        if (!task->tallies)
             return owned->hosts.count == 1;
     }
     return true;
@@ -181,8 +179,8 @@ static bool has_deadlock(const struct waits *waits, const char *barriers)
 {
     waits_take_barriers(&waits->seen, barriers);
     waits_find_deadlocks(&waits->seen, now_s());
-    for (size_t i = 0; i < waits->seen.count; i++) {
-        if (((const struct seen_task *)waits->seen.entries[i].value)->wait.is_deadlocked)
+    MAP_EACH(const struct seen_task, task, &waits->seen) {
+        if (task->wait.is_deadlocked)
             return true;
     }
     return false;
@@ -190,8 +188,8 @@ static bool has_deadlock(const struct waits *waits, const char *barriers)
 
 static bool is_awaited(const struct waits *waits, uint64_t group)
 {
-    for (size_t i = 0; i < waits->seen.count; i++) {
-        if (((const struct seen_task *)waits->seen.entries[i].value)->wait.group == group)
+    MAP_EACH(const struct seen_task, task, &waits->seen) {
+        if (task->wait.group == group)
             return true;
     }
     return false;
