@@ -6,8 +6,8 @@
 
 int retention_add(struct retention *retention, struct retained item)
 {
-    if (mem_grow_queue((void **)&retention->items, &retention->capacity, &retention->first,
-                       &retention->end, sizeof(item)) < 0)
+    if (MEM_GROW_QUEUE(&retention->items, &retention->capacity, &retention->first,
+                       &retention->end) < 0)
         return -1;
     if (!map_make(&retention->positions, item.job, sizeof(uint64_t)))
         return -1;

@@ -62,7 +62,7 @@ struct pvmjobs {
 
 static struct job *first_job(const struct list *list)
 {
-    return list_is_empty(list) ? NULL : LIST_ENTRY(list->next, struct job, link);
+    return LIST_FIRST_ENTRY(struct job, list, link);
 }
 
 /* The jobs that wait for |place|. NULL if the place is new and there is no memory. */
@@ -201,8 +201,7 @@ size_t pvmjobs_withhold(struct pvmjobs *queue,
     size_t jobs = 0;
     queue->is_withheld = is_meant;
     queue->withheld_context = context;
-    for (size_t i = 0; i < queue->workers.count; i++) {
-        struct worker *worker = queue->workers.entries[i].value;
+    MAP_EACH(struct worker, worker, &queue->workers) {
         worker_ask_withheld(queue, worker);
         worker_relist(queue, worker);
         jobs += worker->is_withheld ? worker->running_count + worker->backlog_count : 0;
@@ -306,13 +305,11 @@ size_t pvmjobs_worker_jobs(const struct pvmjobs *queue, uint64_t id, uint64_t *i
 size_t pvmjobs_running(const struct pvmjobs *queue, struct pvmjobs_start *jobs, size_t capacity)
 {
     size_t count = 0;
-    for (size_t i = 0; i < queue->workers.count; i++) {
-        const struct worker *worker = queue->workers.entries[i].value;
+    MAP_EACH(const struct worker, worker, &queue->workers)
         LIST_EACH_ENTRY(struct job, job, &worker->running, link)
             if (count < capacity)
                 jobs[count++] = (struct pvmjobs_start){job->status.job.id, worker->id,
                                                        job->start_us};
-    }
     return count;
 }
 
@@ -446,8 +443,7 @@ bool pvmjobs_repeat(struct pvmjobs *queue, uint64_t id, uint64_t worker_id)
     job->is_aside = false;
     job_requeue(queue, job);
     if (worker && !worker->is_draining) {
-        list_remove(&job->link);
-        list_push_back(&worker->promised, &job->link);
+        list_move_back(&worker->promised, &job->link);
     }
     return true;
 }
@@ -522,8 +518,9 @@ static struct job *next_assigned(struct pvmjobs *queue)
 
 static struct job *next_withheld(struct pvmjobs *queue)
 {
-    for (size_t i = 0; i < queue->workers.count && queue->withheld_count > 0; i++) {
-        const struct worker *worker = queue->workers.entries[i].value;
+    if (queue->withheld_count == 0)
+        return NULL;
+    MAP_EACH(const struct worker, worker, &queue->workers) {
         const struct list *backlog = &worker->backlog;
         for (struct list *at = backlog->prev; worker->is_withheld && at != backlog; at = at->prev) {
             struct job *job = LIST_ENTRY(at, struct job, link);
@@ -546,8 +543,9 @@ static struct job *next_recalled(struct pvmjobs *queue)
         return withheld;
     LIST_EACH_ENTRY(const struct worker, worker, &queue->idle, link)
         free_slots += worker->slots - worker->running_count;
-    for (size_t i = 0; i < queue->workers.count && queue->recalled_count < free_slots; i++) {
-        const struct worker *worker = queue->workers.entries[i].value;
+    if (queue->recalled_count >= free_slots)
+        return NULL;
+    MAP_EACH(const struct worker, worker, &queue->workers) {
         for (struct list *at = worker->backlog.prev; at != &worker->backlog; at = at->prev) {
             struct job *job = LIST_ENTRY(at, struct job, link);
             if (!job->is_recalled && !job->status.job.place && job->status.failures == 0)

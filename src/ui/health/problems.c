@@ -152,8 +152,7 @@ static void find_deadlocks(const struct survey *survey, struct problems *problem
 {
     waits_take_barriers(survey->tasks, survey->barriers);
     waits_find_deadlocks(survey->tasks, survey->now_s);
-    for (size_t i = 0; i < survey->tasks->count; i++) {
-        struct seen_task *task = survey->tasks->entries[i].value;
+    MAP_EACH(struct seen_task, task, survey->tasks) {
         if (!task->wait.is_deadlocked || !task->wait.walk)
             continue;
         task = lowest_of_cycle(survey->tasks, task);
@@ -285,11 +284,9 @@ static void find_failed_tasks(const struct survey *survey, struct problems *prob
         problems->has_failed = true;
         return;
     }
-    for (size_t i = 0; i < survey->tasks->count; i++) {
-        struct seen_task *task = survey->tasks->entries[i].value;
+    MAP_EACH(struct seen_task, task, survey->tasks)
         if (task->failure && !task->is_dismissed)
             failed[count++] = task;
-    }
     qsort(failed, count, sizeof(void *), newest_first);
     for (size_t i = 0; i < count; i++)
         add_failure(failed[i], problems, first);

@@ -75,8 +75,7 @@ bool waits_is_under_way(const struct seen_task *sender, const struct seen_task *
 bool waits_any_under_way(const struct map *tasks, bool (*has_ended)(const void *context, int tid),
                          const void *context)
 {
-    for (size_t i = 0; i < tasks->count; i++) {
-        const struct seen_task *task = tasks->entries[i].value;
+    MAP_EACH(const struct seen_task, task, tasks) {
         for (size_t j = 0; j < task->tally_count; j++) {
             const struct seen_tally *tally = &task->tallies[j];
             const struct seen_task *other = map_get(tasks, (uint64_t)tally->tid);
@@ -136,19 +135,18 @@ static int choose_absentee(const struct map *tasks, uint64_t key, const char *mi
 
 void waits_take_barriers(const struct map *tasks, const char *barriers)
 {
-    for (size_t i = 0; i < tasks->count; i++)
-        ((struct seen_task *)tasks->entries[i].value)->wait.absentee = 0;
+    MAP_EACH(struct seen_task, task, tasks)
+        task->wait.absentee = 0;
     FACTS_EACH(facts, barriers) {
         const uint64_t key = waits_group_key(&facts);
         if (!key || facts_number(&facts, "count", 0) != facts_number(&facts, "members", -1))
             continue;
         const char *missing = facts_text(&facts, "missing", "");
         const int absentee = choose_absentee(tasks, key, missing);
-        for (size_t i = 0; absentee && i < tasks->count; i++) {
-            struct seen_wait *wait = &((struct seen_task *)tasks->entries[i].value)->wait;
-            if (wait->group == key && !wait->may_end)
-                wait->absentee = absentee;
-        }
+        if (absentee)
+            MAP_EACH(struct seen_task, task, tasks)
+                if (task->wait.group == key && !task->wait.may_end)
+                    task->wait.absentee = absentee;
         /* A missing member may still wait for the release from the barrier before. */
         for (int tid; (tid = facts_next_tid(&missing));) {
             struct seen_task *task = map_get(tasks, (uint64_t)tid);
@@ -184,8 +182,7 @@ static void judge_cycle(const struct map *tasks, struct seen_task *first, double
 
 void waits_find_deadlocks(const struct map *tasks, double now_s)
 {
-    for (size_t i = 0; i < tasks->count; i++) {
-        struct seen_task *task = tasks->entries[i].value;
+    MAP_EACH(struct seen_task, task, tasks) {
         task->wait.walk = 0;
         task->wait.is_deadlocked = false;
     }
@@ -200,8 +197,7 @@ void waits_find_deadlocks(const struct map *tasks, double now_s)
 
 int waits_find_late_groups(const struct map *tasks, double now_s, struct map *groups)
 {
-    for (size_t i = 0; i < tasks->count; i++) {
-        struct seen_task *task = tasks->entries[i].value;
+    MAP_EACH(struct seen_task, task, tasks) {
         if (!task->wait.group || task->wait.since_s > now_s - BARRIER_LATE_S ||
             map_get(groups, task->wait.group))
             continue;

@@ -35,8 +35,8 @@ void trc_reader_destroy(struct trc_reader *reader)
 {
     if (!reader)
         return;
-    for (size_t i = 0; i < reader->lines.count; i++)
-        strbuf_fini(reader->lines.entries[i].value);
+    MAP_EACH(struct strbuf, line, &reader->lines)
+        strbuf_fini(line);
     map_free_values(&reader->lines);
     map_free_values(&reader->known);
     map_free_values(&reader->clocks);

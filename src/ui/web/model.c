@@ -222,8 +222,7 @@ static void forget_task(struct task *task)
 
 static void move_to_history(struct task *task)
 {
-    list_remove(&task->link);
-    list_push_back(&model.ended, &task->link);
+    list_move_back(&model.ended, &task->link);
     if (model.ended_count > ENDED_TASKS_MAX)
         forget_task(LIST_ENTRY(model.ended.next, struct task, link));
 }
@@ -246,8 +245,7 @@ struct task *task_get(int tid)
 void task_changed(struct task *task)
 {
     task->serial = ++model.serial;
-    list_remove(&task->change_link);
-    list_push_back(&model.changed, &task->change_link);
+    list_move_back(&model.changed, &task->change_link);
 }
 
 void task_place(struct task *task, struct host *host)
@@ -260,8 +258,7 @@ void task_place(struct task *task, struct host *host)
     task->has_exit_status = task->seen.is_dismissed = false;
     replace_text(&task->seen.failure, NULL);
     task->host = host;
-    list_remove(&task->link);
-    list_push_back(&host->tasks, &task->link);
+    list_move_back(&host->tasks, &task->link);
 }
 
 void task_end(struct task *task, const char *end, double at_s)
@@ -355,8 +352,7 @@ void task_print(struct task *task, const char *bytes, size_t length)
     if (output->length > 2 * task->trimmed_bytes)
         trim_output(task);
     model.output_bytes += output->capacity;
-    list_remove(&task->output_link);
-    list_push_back(&model.printers, &task->output_link);
+    list_move_back(&model.printers, &task->output_link);
     while (model.output_bytes > OUTPUT_BYTES_MAX)
         drop_output(LIST_ENTRY(model.printers.next, struct task, output_link));
 }

@@ -102,8 +102,7 @@ static bool is_among_last(struct rd all, uint64_t id)
 /* Forgets the runs that were removed, or whose name a later run has taken. */
 static void forget_unlisted(void)
 {
-    for (size_t i = known.count; i-- > 0;) {
-        struct known_run *run = known.entries[i].value;
+    MAP_EACH_BACKWARDS(struct known_run, run, &known) {
         if (!run->is_listed && !runs_is_reporting(run->id) && (run->listed || !runs_has(run->id))) {
             runs_forget(run->id);
             map_remove(&known, run->id);
@@ -118,8 +117,8 @@ static void list_locators(void)
     struct stored_run seen;
     if (call_pvm_run(VERBS_STORED, NULL, &output, &errors)) {
         const struct rd all = rd_init(output.text, output.length);
-        for (size_t i = 0; i < known.count; i++)
-            ((struct known_run *)known.entries[i].value)->is_listed = false;
+        MAP_EACH(struct known_run, run, &known)
+            run->is_listed = false;
         for (struct rd in = all; stored_run_read(&in, &seen);)
             if (seen.report.phase < PHASE_FINISHED || is_among_last(all, seen.report.id))
                 take_locator(&seen);
@@ -169,8 +168,7 @@ static void read_journal(struct known_run *run)
 static struct known_run *next_to_read(void)
 {
     struct known_run *next = NULL;
-    for (size_t i = 0; i < known.count; i++) {
-        struct known_run *run = known.entries[i].value;
+    MAP_EACH(struct known_run, run, &known) {
         const bool is_due = run->due_s <= now_s() && !runs_is_reporting(run->id);
         if ((run->is_wanted || is_due) && runs_has(run->id) && (!next || run->id > next->id))
             next = run;
@@ -217,10 +215,8 @@ void stored_expect(uint64_t id, const char *name)
 
 void stored_expect_named(const char *name)
 {
-    for (size_t i = 0; i < known.count; i++) {
-        struct known_run *run = known.entries[i].value;
+    MAP_EACH(struct known_run, run, &known)
         run->is_wanted |= str_equal(run->name, name) && !runs_is_reporting(run->id);
-    }
 }
 
 bool stored_look(uint64_t id)

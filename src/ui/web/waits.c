@@ -27,8 +27,7 @@ static bool is_due(const struct task *task)
 static struct task *choose_task(void)
 {
     struct task *urgent = NULL, *longest = NULL, *shortest = NULL;
-    for (size_t i = 0; i < model.tasks.count; i++) {
-        struct task *task = model.tasks.entries[i].value;
+    MAP_EACH(struct task, task, &model.tasks) {
         if (!is_due(task))
             continue;
         const struct seen_wait *wait = &task->seen.wait;

@@ -574,8 +574,8 @@ void resume_summarise(const struct resume *resume, bool has_read_all)
 
 void resume_close(struct resume *resume)
 {
-    for (size_t i = 0; i < resume->loans.count; i++)
-        loans_free(resume->loans.entries[i].value);
+    MAP_EACH(struct loan, loan, &resume->loans)
+        loans_free(loan);
     for (size_t i = 0; i < resume->failure_count; i++)
         strbuf_fini(&resume->failures[i].command);
     map_fini(&resume->loans);

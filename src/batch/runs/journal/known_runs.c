@@ -59,8 +59,8 @@ void known_runs_put(struct strbuf *batch, int type, uint64_t number, const struc
 {
     struct strbuf body = {0};
 
-    for (size_t i = 0; i < runs->count; i++)
-        found_put(&body, runs->entries[i].value);
+    MAP_EACH(const struct found, run, runs)
+        found_put(&body, run);
     request_put(batch, type, number, body.text, body.length);
     strbuf_fini(&body);
 }
@@ -78,15 +78,14 @@ void known_runs_read(struct rd batch, struct map *runs)
 
 void known_runs_fini(struct map *runs)
 {
-    for (size_t i = 0; i < runs->count; i++)
-        found_fini(runs->entries[i].value);
+    MAP_EACH(struct found, run, runs)
+        found_fini(run);
     map_free_values(runs);
 }
 
 bool known_runs_is_named(const struct map *runs, const struct found *run)
 {
-    for (size_t i = 0; i < runs->count; i++) {
-        const struct found *other = runs->entries[i].value;
+    MAP_EACH(const struct found, other, runs) {
         const bool prevails = other->finding != run->finding ? other->finding > run->finding
                                                              : other->locator.id > run->locator.id;
         if (prevails && str_equal(other->locator.name, run->locator.name))

@@ -137,8 +137,8 @@ static bool has_run(const char *machine, const char *name)
     struct map runs = {0};
     bool is_there = false;
     add_live_runs(machine, &runs);
-    for (size_t i = 0; i < runs.count; i++)
-        is_there |= str_equal(((const struct found *)runs.entries[i].value)->locator.name, name);
+    MAP_EACH(const struct found, run, &runs)
+        is_there |= str_equal(run->locator.name, name);
     known_runs_fini(&runs);
     return is_there;
 }

@@ -221,8 +221,8 @@ void render_flush(struct renderer *renderer)
 
 uint64_t render_needs(const struct renderer *renderer, uint64_t end)
 {
-    for (size_t i = 0; i < renderer->attempts.count; i++)
-        end = MIN_OF(end, ((const struct assembly *)renderer->attempts.entries[i].value)->offset);
+    MAP_EACH(const struct assembly, attempt, &renderer->attempts)
+        end = MIN_OF(end, attempt->offset);
     return renderer->output.table.printer ? 0 : end;
 }
 
@@ -274,8 +274,8 @@ static void tell_lacking(struct renderer *renderer)
 
 static void drop_assemblies(struct renderer *renderer, struct map *assemblies)
 {
-    for (size_t i = 0; i < assemblies->count; i++)
-        assembly_free(renderer, assemblies->entries[i].value);
+    MAP_EACH(struct assembly, assembly, assemblies)
+        assembly_free(renderer, assembly);
     map_fini(assemblies);
 }
 

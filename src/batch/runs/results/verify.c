@@ -47,8 +47,8 @@ void verify_results(struct run_client *client, const struct options *options, ui
     }
     if (table_bytes && (stat(options->results, &table) < 0 || table.st_size < (off_t)table_bytes))
         set_add(missing, 0);
-    for (size_t i = 0; i < folders.count; i++)
-        set_add(missing, *(uint64_t *)folders.entries[i].value);
+    MAP_EACH(const uint64_t, job, &folders)
+        set_add(missing, *job);
     map_free_values(&folders);
     replay_fini(&replay, error->length > 0);
 }

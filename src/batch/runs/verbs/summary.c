@@ -43,8 +43,7 @@ void summary_list(bool asks_machines)
         query_server_list(&runs);
     else
         known_runs_add_stored(&runs);
-    for (size_t i = 0; i < runs.count; i++) {
-        const struct found *known = runs.entries[i].value;
+    MAP_EACH(const struct found, known, &runs) {
         struct stored_run run;
         take_locator(&run, &known->locator);
         if (known_runs_is_named(&runs, known))

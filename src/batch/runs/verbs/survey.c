@@ -107,8 +107,7 @@ static void list_logins(const struct survey *survey, uint64_t id, struct strbuf 
 
 static void note_runs(struct survey *survey)
 {
-    for (size_t i = 0; i < survey->runs.count; i++) {
-        const struct found *run = survey->runs.entries[i].value;
+    MAP_EACH(const struct found, run, &survey->runs) {
         struct strbuf logins = {0};
         list_logins(survey, run->locator.id, &logins);
         if (logins.length > 0 && registry_make_folder(&run->locator, &survey->error) == 0) {
@@ -153,8 +152,8 @@ static void clean_hosts(struct survey *survey, bool is_dry)
 {
     struct strbuf request = {0};
     struct rd body;
-    for (size_t i = 0; i < survey->runs.count; i++)
-        note_absent_holders(survey, survey->runs.entries[i].value);
+    MAP_EACH(struct found, run, &survey->runs)
+        note_absent_holders(survey, run);
     known_runs_put(&request, REQUEST_CLEAN, is_dry ? CLEAN_DRY : 0, &survey->runs);
     for (size_t i = 1; i <= survey->client.count; i++) {
         const size_t endpoint = i % survey->client.count;
