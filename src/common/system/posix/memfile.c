@@ -64,7 +64,7 @@ int memfile_create(const char *name, uint64_t size_bytes)
     if (rand_fill(&random, sizeof(random)) < 0)
         return -1;
     str_format(path, sizeof(path), "/%.12s.%016" PRIx64, name, random);
-    const int fd = shm_open(path, O_RDWR | O_CREAT | O_EXCL, S_IRUSR | S_IWUSR);
+    int fd = shm_open(path, O_RDWR | O_CREAT | O_EXCL, S_IRUSR | S_IWUSR);
     if (fd < 0)
         return -1;
     shm_unlink(path);
