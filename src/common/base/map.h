@@ -43,8 +43,8 @@ void *map_make(struct map *map, uint64_t key, size_t size_bytes);
 void *map_remove(struct map *map, uint64_t key);
 void *map_remove2(struct map *map, uint64_t key, uint64_t key2);
 
-/* Declares |entry|, a pointer to |type|, for each value of |map|. The outer loop runs once, and only
- * declares the index. A removal makes it miss a value. */
+/* Declares |entry|, a pointer to |type|, for each value of |map|. The outer loop runs once, and
+ * only declares the index. A removal makes it miss a value. */
 #define MAP_EACH(type, entry, map)                                                                 \
     for (size_t entry##_at = 0, entry##_once = 1; entry##_once; entry##_once = 0)                  \
         for (type * entry;                                                                         \
