@@ -18,6 +18,7 @@ from typing import NamedTuple
 from urllib.parse import quote
 
 COMPILERS = Path("/opt/compilers")
+OPENSSL = Path("/opt/openssl")
 MICROHTTPD = Path("/opt/pvm/libmicrohttpd/debian")
 LICENCES = {"gcc": "GPL-3.0-or-later WITH GCC-exception-3.1", "glibc": "LGPL-2.1-or-later",
             "libbsd": "BSD-2-Clause AND BSD-3-Clause AND ISC", "libedit": "BSD-3-Clause",
@@ -54,6 +55,10 @@ def conda_part(archive: Path) -> Part:
 def part_of(archive: Path) -> Part:
     if archive.is_relative_to(COMPILERS):
         return conda_part(archive)
+    if archive.is_relative_to(OPENSSL):
+        record = json.loads(next(OPENSSL.glob("conda-meta/libopenssl-static-*.json")).read_text())
+        return Part("openssl", record["version"], f"conda/{record['name']}",
+                    Path("/usr/share/common-licenses/Apache-2.0"))
     if archive.stem == "libmicrohttpd":
         version = output_of("dpkg-parsechangelog", "-SVersion", "-l", MICROHTTPD / "changelog")
         return Part(archive.stem, version, "deb/debian/libmicrohttpd", MICROHTTPD / "copyright")

@@ -16,5 +16,7 @@ stable_tar -I 'gzip -n' -cf "$dist/pvm-$VERSION.tar.gz" "pvm-$VERSION"
 
 # Debian's libmicrohttpd would bring GnuTLS and eight more libraries; archive/prepare.sh made this.
 export PKG_CONFIG_PATH="/opt/pvm/$machine/libmicrohttpd/installed/lib/pkgconfig"
+PKG_CONFIG_PATH=$PKG_CONFIG_PATH:/opt/openssl/lib/pkgconfig
+export LD_LIBRARY_PATH=/opt/openssl/lib # bundle.py copies what ldd finds
 CFLAGS=-ffile-prefix-map=$work=/usr/src python3 -m build --no-isolation --wheel --outdir "$dist" \
     -Csetup-args=-Druntime=bundled -Cbuilddir=build "pvm-$VERSION"

@@ -264,6 +264,7 @@ def wheel():
         runtime, = HOME.glob("env/lib/*/site-packages/pvm/_runtime")
         brought = {path.name.partition("-pvm")[0] for path in runtime.glob("lib/*-pvm.so*")}
         assert brought == set(WHEEL_LIBRARIES), brought
+        user(f"{runtime}/bin/pvmd -t", r"OpenSSL 3\.[1-9]")  # it uses VAES
         for name in *WHEEL_LIBRARIES.values(), "Apache-2.0", "LGPL-2.1":
             assert (runtime / f"licenses/{name}.txt").stat().st_size
         metadata, = runtime.parents[1].glob("pvm-*.dist-info/METADATA")

@@ -63,10 +63,13 @@ def contents(tree, processor):
             assert set(re.findall(r"PATH.*\[(.*)\]", said)) <= {"$ORIGIN"}, said
             assert not re.search(r"NEEDED.*(/|crypto|fortran)", said), said
     with tap.story(f"{processor}: the SBOM agrees with pvmd -t, and each part has its licence"):
-        parts = {part["name"]: part["versionInfo"].partition("-")[0]
-                 for part in json.loads((tree / "SBOM.spdx.json").read_text())["packages"][1:]}
+        listed = json.loads((tree / "SBOM.spdx.json").read_text())["packages"][1:]
+        source = "conda" if processor == "x86_64" else "deb"  # of its OpenSSL
+        parts = {part["name"]: part["versionInfo"].partition("-")[0] for part in listed
+                 if part["name"] != "openssl" or part["SPDXID"].startswith("SPDXRef-" + source)}
         said = sh(f"{qemu} {tree}/lib/pvm3/agent/pvmd-{processor} -t")
         assert "OpenSSL {openssl}, libuv {libuv1}".format(**parts) in said, (said, parts)
+        assert processor != "x86_64" or "OpenSSL 3.0." not in said, said
         assert all((tree / "share/doc/pvm/licenses" / name).stat().st_size for name in parts)
 
 
