@@ -37,8 +37,12 @@ class Farm(order.Program):
         rng = random.Random(f"tasks {seed}")
         usual = [0] * 4 + [order.DONT_ROUTE, order.NO_MEMORY_SHARED, order.HANDLER, order.MATCHER]
         manners = [order.ENDS_EARLY | (rng.choice(usual) if seed % 2 else 0) for _ in HOST_OF_TASK]
+        if seed % 4 == 3:
+            manners = [order.ENDS_EARLY | order.DONT_ROUTE] * len(HOST_OF_TASK)
         super().__init__(f"{seed} {scale}", scale, HOST_OF_TASK, manners)
-        if self.rng.random() < 0.5:
+        if seed % 4 == 0:  # then most fences travel with the messages
+            self.open_routes(share=1)
+        elif self.rng.random() < 0.5:
             self.open_routes()
         for scene in range(SCENES):
             self.add_scene(FIRST_OWN_TAG + scene)
@@ -48,9 +52,9 @@ class Farm(order.Program):
     def is_ordered_through(self, task, receiver):
         return self.hosts[task] == self.hosts[receiver]
 
-    def open_routes(self):
+    def open_routes(self, share=0.6):
         pairs = [(task, peer) for task in self.tasks for peer in self.tasks
-                 if self.hosts[task] < self.hosts[peer] and self.rng.random() < 0.6]
+                 if self.hosts[task] < self.hosts[peer] and self.rng.random() < share]
         for task, peer in pairs:
             for _ in range(thresholds.value("OFTEN_MESSAGES") + 4):
                 self.tell(task, peer)

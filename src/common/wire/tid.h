@@ -36,6 +36,12 @@ static inline bool tid_is_daemon(uint32_t tid)
     return (tid & ~TID_HOST) == TID_DAEMON;
 }
 
+/* The destination of a flow of fences between daemons (client/fence.h). */
+static inline bool tid_takes_fences(uint32_t tid)
+{
+    return (tid & ~TID_HOST) == (TID_DAEMON | 1);
+}
+
 /* As pvm_config() and pvm_tidtohost() give it. */
 static inline bool tid_is_host(uint32_t tid)
 {

@@ -88,6 +88,7 @@ struct client_config {
     /* True: PvmDataInPlace pieces are copied when sent. False: the caller keeps them unchanged
      * until the outbox is empty again (libpvm sends before it returns). */
     bool copy_in_place;
+    bool skips_fences; /* client/fence.h */
     bool wants_reasons; /* ask the daemon to explain its errors: client/reason.h */
     void (*show_waiting)(const char *text); /* news that cannot wait for an error; may be NULL */
     int last_wait;      /* for tests: the number of the request before the first */
@@ -345,6 +346,9 @@ uint64_t client_fenced_time(const struct client *client);
 /* Queues the closing fences and returns 1 if a report could overtake a message of the program, else
  * 0; or PvmNoMem. */
 int client_close_fences(struct client *client);
+/* The debts of client/fence.h. The second call returns 0 or PvmNoMem, and may unsettle the task. */
+bool client_has_debts(const struct client *client);
+int client_pass_debts(struct client *client);
 /* The messages to |tid| so far are no reason for that. */
 void client_spare_fence(struct client *client, int tid);
 /* As pvmi_skip_fences(). */

@@ -10,7 +10,11 @@ int send_msg(struct client *client, struct msg *msg, int tid, int tag);
 int send_control(struct client *client, struct msg *msg, int tid, int tag);
 /* As send_msg(), through the daemon, whatever routes there are. */
 int send_by_daemon(struct client *client, const struct msg *msg, int tid, int tag);
-/* Sends a fence (client/fence.h). Returns 0 or PvmNoMem. */
-int send_fence(struct client *client, uint32_t tid, uint64_t sequence, uint32_t wait_id);
+/* Sends a fence (client/fence.h) through the daemon; |body| may be NULL. Returns 0 or PvmNoMem. */
+int send_fence(struct client *client, uint32_t tid, uint64_t sequence, uint32_t wait_id,
+               const struct wr *body);
+/* False if |peer| has no route that takes it. */
+bool send_fence_by_route(const struct peer *peer, uint64_t sequence, uint32_t wait_id,
+                         const struct wr *body);
 
 #endif

@@ -63,9 +63,7 @@ void peers_clear(struct client *client)
     map_fini(&client->pending);
     map_fini(&client->peers);
     map_fini(&client->lost_hosts);
-    map_free_values(&client->receivers);
-    map_fini(&client->unfenced);
-    list_init(&client->fences);
+    fences_clear(client);
 }
 
 static void pending_remove(struct client *client, struct msg *msg)
@@ -189,6 +187,11 @@ static struct msg *pending_find(const struct client *client, const struct peer *
                                      : map_get2(&client->pending, (uint32_t)msg->source, sequence);
 }
 
+static uint64_t earlier_of(uint64_t time, uint64_t other)
+{
+    return time && (!other || time < other) ? time : other;
+}
+
 /* Takes over |msg|, which replaces a pending one of its sequence. Returns 0 or PvmNoMem. */
 static int pending_add(struct client *client, struct peer *peer, struct msg *msg)
 {
@@ -201,8 +204,10 @@ static int pending_add(struct client *client, struct peer *peer, struct msg *msg
         return CLIENT_PvmNoMem;
     }
     list_push_back(&peer->pending, &msg->link);
-    if (replaced && fence_is(replaced) && replaced->is_complete)
+    if (replaced && fence_is(replaced) && replaced->is_complete) {
         list_remove(&replaced->hold_link);
+        msg->time = earlier_of(msg->time, replaced->time);
+    }
     msg_destroy(replaced);
     return 0;
 }
@@ -401,7 +406,7 @@ static void frame_appended(struct client *client, struct peer *peer, struct msg 
     if (!is_last)
         return;
     msg->is_complete = true;
-    msg->time = frame->time;
+    msg->time = earlier_of(msg->time, frame->time);
     pending_complete(client, peer, msg);
 }
 
@@ -643,6 +648,8 @@ int client_direct_opened(struct client *client, int tid)
     if (!peer)
         return CLIENT_PvmNoMem;
     peer->has_direct_input = true;
+    if (!peer->opened_time)
+        peer->opened_time = fence_clock(client);
     return 0;
 }
 

@@ -36,6 +36,7 @@ struct peer {
     unsigned direct_losses;
     uint64_t said;       /* bytes sent without a direct route */
     bool has_direct_input;       /* a direct route from it is open: hold its notices back */
+    uint64_t opened_time; /* of the first such route, or 0 */
     bool may_lack;       /* a direct route broke, so messages may be lost */
     struct list lacking; /* in client->lacking while a notice waits for those */
     uint64_t looked_ns;  /* of the last client_give_up_missing(); 0 after input */
@@ -149,7 +150,8 @@ struct client {
     bool child_sinks_set[2];         /* by the program: enrolment does not replace them */
 
     /* fence.c */
-    struct map receivers; /* by host */
+    struct map circles; /* by host */
+    struct map debts;   /* by sender and receiver */
     struct map unfenced;  /* as flags: the tids that the next report must not overtake */
     struct list fences;   /* those that hold, oldest first */
 

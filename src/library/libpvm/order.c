@@ -40,6 +40,9 @@ static int settle_with_daemon(void)
 NOINLINE int order_before_send(const int *tids, int count)
 {
     int status = 0;
+    for (int i = 0; i < count && status == 0 && client_has_debts(routes.client); i++)
+        if (((tids[i] ^ task_tid()) & (int)TID_HOST) == 0)
+            status = client_pass_debts(routes.client);
     while (status == 0 && client_is_unsettled(routes.client) &&
            client_would_overtake(routes.client, tids, count))
         status = settle_with_daemon();

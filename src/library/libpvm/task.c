@@ -393,7 +393,9 @@ static int answer_until(int wait, struct message *answer, int64_t deadline_ns)
 {
     const struct want want = {
         .tid = -1, .tag = -1, .request = client_request_type(routes.client, wait)};
-    int status = task_flush();
+    int status = client_pass_debts(routes.client);
+    if (status == 0)
+        status = task_flush();
     arena_reset(&task.answers);
     while (status >= 0) {
         status = client_has_handlers(routes.client) ? run_handlers() : 0;
@@ -447,7 +449,9 @@ int task_ping(uint32_t context, int64_t deadline_ns)
 
 int task_before_report(void)
 {
-    int status = client_close_fences(routes.client);
+    int status = client_pass_debts(routes.client);
+    if (status == 0)
+        status = client_close_fences(routes.client);
     if (status <= 0)
         return status;
     const int64_t deadline_ns = task_now_ns() + REPORT_PATIENCE_NS;

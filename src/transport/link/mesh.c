@@ -457,6 +457,15 @@ void mesh_flow_consume(struct mesh *mesh, uint64_t peer, uint32_t source, uint32
         link_flows_consume(link, source, destination, bytes);
 }
 
+void mesh_peer_acknowledge(struct mesh *mesh, uint64_t peer)
+{
+    struct link *link = mesh_link(mesh, peer);
+    if (link && link->live && link->live->acks.due_ns != UINT64_MAX) {
+        link->live->acks.due_ns = 0;
+        link_wake(link);
+    }
+}
+
 void mesh_flow_reset(struct mesh *mesh, uint64_t peer, uint32_t source, uint32_t destination,
                      uint64_t now_ns)
 {

@@ -186,6 +186,8 @@ int mesh_flow_write_headed(struct mesh *mesh, uint64_t peer, uint32_t source, ui
 /* The receiver is done with |bytes| of frames it took from this flow: the sender gets credit. */
 void mesh_flow_consume(struct mesh *mesh, uint64_t peer, uint32_t source, uint32_t destination,
                        uint64_t bytes, uint64_t now_ns);
+/* Sends a delayed acknowledgement at once. */
+void mesh_peer_acknowledge(struct mesh *mesh, uint64_t peer);
 /* Abandons an incoming flow. The sender drops its queued frames and gets MESH_FLOW_RESET. */
 void mesh_flow_reset(struct mesh *mesh, uint64_t peer, uint32_t source, uint32_t destination,
                      uint64_t now_ns);

@@ -211,6 +211,10 @@ void conn_keep_fence(struct node *node, struct conn *conn, const struct frame *f
     struct effect *effect = node_effect(node, EFFECT_SHARE_ANNOUNCE);
     effect->conn = conn->id;
     effect->count = conn->time;
+    if (conn->fences.bytes > FRAME_BODY_BYTES_MAX) { /* the task may never get another frame */
+        backlog_append(&conn->backlog, &conn->fences);
+        send_waiting(node, conn);
+    }
 }
 
 void conn_send_fds(struct node *node, struct conn *conn, const struct message *message,

@@ -27,7 +27,7 @@ bool flows_have_fences(const struct node *node, uint32_t source)
 {
     for (size_t i = 0; i < node->flows.count; i++) {
         const struct flow *flow = node->flows.entries[i].value;
-        if (flow->source == source && (flow->destination & ~TID_HOST) == (TID_DAEMON | 1))
+        if (flow->source == source && tid_takes_fences(flow->destination))
             return true;
     }
     return false;

@@ -52,8 +52,7 @@ static struct mcast *read_list(struct node *node, const struct frame *frame, str
     rest->length -= offset;
     const struct message_head head = head_in(*rest);
     mcast->is_fence = head.tag == TAG_CONTROL_FENCE && head.context == TID_CONTEXT_CONTROL &&
-                      rest->length == MESSAGE_HEAD_BYTES && mcast->count == 1 &&
-                      (frame->flags & FRAME_LAST);
+                      mcast->count == 1 && (frame->flags & FRAME_LAST);
     return mcast;
 }
 

@@ -8,6 +8,7 @@
 #include "pvmd/carry/carriers.h"
 #include "pvmd/common/address.h"
 #include "pvmd/state/supervise.h"
+#include "wire/tid.h"
 
 #include <string.h>
 
@@ -232,6 +233,8 @@ void perform_peer_consume(struct daemon *daemon, struct effect *effect)
     const struct origin *origin = &effect->origin;
     mesh_flow_consume(daemon->mesh, origin->peer, origin->source, origin->destination,
                       effect->count, clock_now_ns());
+    if (tid_takes_fences(origin->destination)) /* a report may wait for that */
+        mesh_peer_acknowledge(daemon->mesh, origin->peer);
 }
 
 void perform_peer_reset(struct daemon *daemon, struct effect *effect)

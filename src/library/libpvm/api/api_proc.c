@@ -261,7 +261,7 @@ static int caller_add(struct arena *arena, char **list, size_t *count, const cha
 static char **environment_make(struct arena *arena, const char *file, char **more)
 {
     const char *names = export_list();
-    size_t count = 0, room = 10;
+    size_t count = 0, room = 11;
     for (char **next = more; next && *next; next++)
         room++;
     for (const char *at = names; *at; at++)
@@ -285,7 +285,8 @@ static char **environment_make(struct arena *arena, const char *file, char **mor
     if (!list_find(names, OWNER_VARIABLE) && /* programs replace PVM_EXPORT */
         environment_add(arena, list, &count, OWNER_VARIABLE, strlen(OWNER_VARIABLE)) < 0)
         return NULL;
-    if (caller_add(arena, list, &count, file) < 0)
+    if (environment_add(arena, list, &count, "PVM_HOST_ORDER", strlen("PVM_HOST_ORDER")) < 0 ||
+        caller_add(arena, list, &count, file) < 0)
         return NULL;
     list[count++] = arena_format(arena, "PVMTMASK=%s", pvmctrc.tmask);
     list[count++] = arena_format(arena, "PVMTRCBUF=%d", pvmctrc.trcbuf);

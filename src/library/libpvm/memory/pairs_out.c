@@ -155,7 +155,10 @@ HOT FLATTEN int pair_send(struct client_route *route, const struct msg_desc *des
     }
     if (is_burst)
         shm_pair_claim_ahead(pair->shm);
-    pair_ring(pair);
+    if (LIKELY(desc->sequence))
+        pair_ring(pair);
+    else /* a closing fence wakes nobody */
+        shm_doorbell_ring(pair->peer.inbox, pair->peer.header, pairs.index);
     pair_unsettle(pair);
     pairs.recent = pair;
     routes.sent_bytes = desc->length;

@@ -575,6 +575,11 @@ static COLD void copy_unsent(void)
 static int wait_until_sent(void)
 {
     int status = 0;
+    for (size_t i = 0; i < directs.by_tid.count; i++) {
+        struct direct *route = directs.by_tid.entries[i].value;
+        if (route->is_unsent && route->writing.fd >= 0 && !direct_out_is_stuck(&route->out))
+            stream_push(route); /* a fence whose message took another way */
+    }
     const int64_t patience_ns = send_patience_ns();
     int64_t deadline_ns = task_now_ns() + patience_ns;
     uint64_t sent_bytes = directs.sent_bytes;

@@ -92,6 +92,10 @@ int stream_send(struct client_route *base, const struct msg_desc *desc)
     send_clock(route);
     if (direct_out_put(&route->out, desc) < 0)
         return PvmNoMem;
+    if (desc->tag == TAG_CONTROL_FENCE) { /* it shares the packet of the message that follows */
+        direct_count_unsent(route, true);
+        return 1;
+    }
     route->has_sent_long |= desc->length > RECORD_PAYLOAD_MAX;
     stream_push(route);
     exchange_settle();

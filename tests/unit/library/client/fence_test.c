@@ -100,6 +100,82 @@ static int taken(void)
     return digits;
 }
 
+/* A route that carries its messages to |receiver| at once. */
+struct wire {
+    struct client_route route;
+    struct client *receiver;
+    int source;
+    bool is_cut;
+};
+
+static uint64_t clock_time;
+
+static uint64_t next_time(void)
+{
+    return clock_time += 10;
+}
+
+static int carry(struct client_route *route, const struct msg_desc *desc)
+{
+    const struct wire *wire = CONTAINER_OF(route, struct wire, route);
+    struct msg_desc timed = *desc;
+    timed.time = next_time();
+    if (!wire->is_cut)
+        client_input_desc(wire->receiver, wire->source, &timed);
+    return 1;
+}
+
+static struct client *task_with_clock(int tid)
+{
+    struct client *client = task_new(tid, client_signature_native());
+    client_set_routes(client, &(struct client_routes){.next_time = next_time});
+    client_initsend(client, PvmDataRaw);
+    return client;
+}
+
+/* |task| is the worker. Its result for the writer is late, and its report reaches the master. */
+static void play_named(bool has_pair, bool is_tid_reused)
+{
+    fresh();
+    struct client *writer = task_with_clock(WRITER), *master = task_with_clock(MASTER);
+    struct wire to_writer = {{carry}, writer, ROOM_TID}, to_master = {{carry}, master, ROOM_TID},
+                pair = {{carry}, writer, MASTER};
+    client_set_direct(task, WRITER, &to_writer.route);
+    client_set_direct(task, MASTER, &to_master.route);
+    client_set_route(master, WRITER, has_pair ? &pair.route : NULL);
+    if (!is_tid_reused)
+        client_direct_opened(writer, ROOM_TID);
+    client_send(task, WRITER, 1);
+    client_send(task, MASTER, 1);
+    SAME_TEXT(fences(), "80001:0 80002:1", "the first turn to a receiver takes the daemons");
+    client_input_desc(master, ROOM_TID, &(struct msg_desc){.sequence = 1});
+    to_writer.is_cut = true;
+    client_send(task, WRITER, 2);
+    client_send(task, MASTER, 2);
+    SAME_TEXT(fences(), "", "later ones do not");
+    OK(client_has_debts(master), "the receiver owes a fence");
+    if (is_tid_reused)
+        client_direct_opened(writer, ROOM_TID);
+    client_pass_debts(master);
+    OK(!client_has_debts(master) && client_is_unsettled(master) == !has_pair,
+       "without a pair it passes that on through the daemon");
+    OK((client_fenced_time(writer) < UINT64_MAX) == (has_pair && !is_tid_reused),
+       "the fence holds the task for which it was meant");
+    client_set_direct(task, WRITER, NULL);
+    client_send(task, WRITER, 3);
+    client_send(task, MASTER, 3);
+    OK(strstr(fences(), "80001:0") != NULL, "a receiver without a direct route is not named");
+    client_destroy(writer);
+    client_destroy(master);
+}
+
+static void test_named(void)
+{
+    play_named(true, false);
+    play_named(false, false);
+    play_named(true, true);
+}
+
 static int handled;
 
 static int count_call(int mid)
@@ -143,7 +219,7 @@ static void test_closing(void)
     close_behind(WORKER, 2, 21);
     arrive(NEAR, 1, 3, 30);
     arrive(WORKER, 1, 1, 40);
-    EQUAL(client_fenced_time(task), 20, "a closing fence holds, also if it is repeated");
+    EQUAL(client_fenced_time(task), 19, "a closing fence holds, also if it is repeated");
     arrive(WORKER, 2, 2, 50);
     arrive(WORKER, 3, 4, 60);
     EQUAL(taken(), 1234, "it dates the messages before it, and has no number");
@@ -188,6 +264,7 @@ static void test_lost_sender(void)
 int main(void)
 {
     TEST(test_sending);
+    TEST(test_named);
     TEST(test_late_results);
     TEST(test_fence_read_late);
     TEST(test_closing);
