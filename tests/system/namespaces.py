@@ -17,6 +17,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 import pvmtest  # noqa: E402
 
 HOSTS = ["h%d" % i for i in range(int(os.environ.get("PVM_TEST_NAMESPACE_COUNT", 3)))]
+FIRST, SECOND = "10.79.0", "10.80.0"  # the bridge, and a network that a test may add
 INSIDE = "PVM_TEST_NAMESPACE"
 REACH = "PVM_TEST_NAMESPACE_HOSTS"  # "h0=PID h1=PID ..."
 FOLDER = "PVM_TEST_NAMESPACE_TMP"  # above each host's PVM_TMP; by default that of the master
@@ -29,7 +30,7 @@ def remote_shell():
     if words[:1] == ["-l"]:
         words = words[2:]
     pids = dict(word.split("=") for word in os.environ[REACH].split())
-    host = next((h for h in HOSTS if address in (h, address_of(h))), None)
+    host = next((h for h in HOSTS if address in (h, address_of(h), address_of(h, SECOND))), None)
     if host not in pids:
         print("no such host in the test: " + address, file=sys.stderr)
         return 255
@@ -39,8 +40,8 @@ def remote_shell():
                           "sh", "-c", " ".join(words)])
 
 
-def address_of(host):
-    return "10.79.0.%d" % (10 + HOSTS.index(host))
+def address_of(host, net=FIRST):
+    return "%s.%d" % (net, 10 + HOSTS.index(host))
 
 
 def command(*words):

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Three hosts in network namespaces, with different MTUs, lost paths and fixed ports.
+"""Three hosts in network namespaces, with different MTUs, lost paths, fixed ports and a second network.
 
 With --long the outage lasts 150 s, so that TCP gives its connections up. With --paths only the
 lost paths are tried.
@@ -18,6 +18,7 @@ from namespaces import HOSTS, command  # noqa: E402
 from stories_lib import figure  # noqa: E402
 
 OUTAGE_S = 150 if "--long" in sys.argv else 1
+NAMED = namespaces.address_of("h1", namespaces.SECOND)
 BULK = ("%d 300000" % pvmtest.size(5, 20), "take")
 
 
@@ -118,6 +119,43 @@ def paths(tap, machine):
         print("# all there after %.2f s" % pair.do("100 100", "take", "end"))
 
 
+def two_networks(tap, build, network):
+    """h0 and h1 get a second network, and h1 is named by its address there."""
+    def set_cable(state):
+        command(*network.enter("h1"), "ip", "link", "set", "fast", state)
+
+    def is_reached_at(address):
+        return f"h1 is reached at {address}\n" in machine.console("status").out
+
+    def fast_megabytes(route):
+        def count():
+            rows = pvmtest.read_proc(machine.master.pid, "net/dev").splitlines()
+            return next(int(row.split()[9]) for row in rows if b"fast:" in row)
+        pair, before = Echoes(machine, "h1", route), count()
+        pair.do("1 1100000", "take", "end")
+        return (count() - before) // 1000000
+
+    command(*network.enter("h0"), "ip", "link", "add", "fast", "type", "veth", "peer", "name",
+            "fast", "netns", str(network.holders["h1"].pid))
+    for host in "h0", "h1":
+        address = namespaces.address_of(host, namespaces.SECOND) + "/24"
+        command(*network.enter(host), "ip", "addr", "add", address, "dev", "fast")
+        command(*network.enter(host), "ip", "link", "set", "fast", "up")
+    with pvmtest.Machine(build, wrap=network.enter("h0")) as machine:
+        machine.env.update(network.environment())
+        machine.start("-a600").console(f'add "h1 ip={NAMED}"')
+        with tap.story("daemons and direct routes take the network that the user has named"):
+            assert is_reached_at(NAMED)
+            assert [fast_megabytes(route) for route in ("daemons", *["direct"] * 4)] == [1] * 5
+        with tap.story("both take another if that one fails, and the daemons return"):
+            set_cable("down")
+            pvmtest.wait_until(lambda: is_reached_at(namespaces.address_of("h1")), "the other one")
+            assert fast_megabytes("direct") == 0
+            set_cable("up")
+            pvmtest.wait_until(lambda: is_reached_at(NAMED), "the named one")
+    command(*network.enter("h0"), "ip", "link", "del", "fast")
+
+
 def main():
     pvmtest.end_on_signals()
     build = pvmtest.require_build()
@@ -133,6 +171,7 @@ def main():
         if "--paths" not in sys.argv:
             sizes(tap, build, network)
             ports(tap, build, network)
+            two_networks(tap, build, network)
         paths(tap, stack.enter_context(three_hosts(build, network)))
     return tap.done()
 

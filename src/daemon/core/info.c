@@ -2,6 +2,7 @@
 /* Answers queries about hosts and tasks, and forwards signals. */
 #include "core/info.h"
 
+#include "core/tables/addresses.h"
 #include "core/messages/unknown_host.h"
 #include "core/tasks/child.h"
 
@@ -39,17 +40,27 @@ void config_request(struct node *node, struct conn *conn, const struct message *
     node_answer(node, conn, &answer);
 }
 
-/* Appends the port range as two entries without an ip, which older libraries skip. */
-static struct wire_address_list with_ports(struct node *node, struct wire_address_list list)
+/* Tasks connect to the first address. Nobody has named that of the founder, so it takes the one in
+ * the network of the next host. The port range follows as two entries without an ip, which older
+ * libraries skip. */
+static struct wire_address_list addresses_for_tasks(struct node *node, const struct host *own)
 {
     const struct ports ports = node->config.ports;
-    if (ports.first == ports.last)
-        return list;
+    const struct wire_address_list list = own->info.addresses;
     struct wire_address *items = arena_calloc(&node->scratch, list.count + 2, sizeof(*items));
     if (!items)
         return (struct wire_address_list){0};
     for (size_t i = 0; i < list.count; i++)
         items[i] = list.items[i];
+    HOSTS_EACH(pos, following, &node->hosts) {
+        const struct wire_address_list other = HOST_OF(pos)->info.addresses;
+        if (node->config.is_founder && other.count && !addresses_overlap(list, (struct wire_address_list){1, other.items})) {
+            addresses_prefer(items, list.count, other.items);
+            break;
+        }
+    }
+    if (ports.first == ports.last)
+        return (struct wire_address_list){list.count, items};
     items[list.count].port = ports.first;
     items[list.count + 1].port = ports.last;
     return (struct wire_address_list){.count = list.count + 2, .items = items};
@@ -63,7 +74,7 @@ void reach_request(struct node *node, struct conn *conn, const struct message *m
                                             .status = own ? 0 : STATUS_SYS_ERR,
                                             .seal = node->config.seal}};
     if (own)
-        answer.tm_reached.addresses = with_ports(node, own->info.addresses);
+        answer.tm_reached.addresses = addresses_for_tasks(node, own);
     node_answer(node, conn, &answer);
 }
 

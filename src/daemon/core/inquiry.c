@@ -581,6 +581,7 @@ static const struct topic {
     {"host", OF_HOST, NULL, host_look},         {"changes", OF_HOST, NULL, host_look},
     {"versions", OF_HOST, NULL, versions_look}, {"settings", OF_HOST, NULL, settings_look},
     {"log", OF_HOST, NULL, look_in_shell},      {"tasks", OF_HOST, NULL, look_in_shell},
+    {"addresses", OF_HOST, NULL, look_in_shell},
     {"paths", OF_HOST, NULL, look_in_shell},    {"stack", OF_TASK, NULL, look_in_shell},
     {"ended", OF_HOST, NULL, ended_look},       {"folder ", OF_HOST, NULL, folder_look},
     {"inventory ", OF_HOST, NULL, folder_look}, {"kept ", OF_HOST, NULL, folder_look},

@@ -100,6 +100,7 @@ struct link *link_create(struct mesh *mesh, const struct mesh_peer_config *confi
     link->mesh = mesh;
     link->peer = config->peer;
     link->self = config->self;
+    link->leads = config->leads;
     memcpy(link->public_key, config->public_key, SEAL_KEY_BYTES);
     memcpy(link->psk, config->psk, SEAL_KEY_BYTES);
     link->psk_epoch = config->psk_epoch;

@@ -231,7 +231,8 @@ struct live {
     uint64_t search_ns;    /* when to try another path; UINT64_MAX = this one works */
     unsigned search_count; /* attempts in this search */
     uint64_t moves_ns;     /* rate limit: each move adds MOVE_INTERVAL_NS */
-    uint64_t direct_ns;    /* when a link without UDP next tries the better paths */
+    uint64_t direct_ns;    /* when the link next tries the better paths */
+    unsigned first_tries;  /* link_try_first() */
     size_t direct_turn;    /* the address with which it begins */
     bool heard_via;        /* |via| is the relay that the peer used last */
     struct mesh_address via;
@@ -293,6 +294,7 @@ struct link {
     bool accepts_bare; /* see mesh_peer_accept_bare() */
     struct mesh_address *addresses;
     size_t address_count;
+    bool leads;
     struct mesh_contact *contact; /* NULL for most peers */
     enum link_state state;
     struct live *live; /* NULL before the first packet and while dormant */
@@ -466,6 +468,8 @@ void link_search_path(struct link *link, uint64_t now_ns);
 void link_carrier_changed(struct link *link, uint64_t now_ns);
 /* On a carrier or a relay: challenges the better paths from time to time. */
 void link_try_direct(struct link *link, uint64_t now_ns);
+/* For a link with UDP: tries the peer's first address, ever more rarely, if it uses another. */
+void link_try_first(struct link *link, uint64_t now_ns);
 /* Writes a due PATH_CHALLENGE or PATH_RESPONSE packet and returns its length; 0 = none. */
 size_t link_pull_path(struct link *link, struct mesh_address *to, uint8_t *bytes, uint64_t now_ns);
 void link_expire_paths(struct link *link, uint64_t now_ns);

@@ -361,6 +361,17 @@ void link_try_direct(struct link *link, uint64_t now_ns)
         live->direct_turn += LINK_CHECKS_MAX - 1;
 }
 
+void link_try_first(struct link *link, uint64_t now_ns)
+{
+    struct live *live = link->live;
+    if (!link->leads || now_ns < live->direct_ns || link->address_count == 0 ||
+        memcmp(live->path.ip, link->addresses[0].ip, sizeof(live->path.ip)) == 0)
+        return;
+    live->direct_ns = now_ns + (DIRECT_INTERVAL_NS << MIN_OF(live->first_tries / 4, 5u));
+    live->first_tries++;
+    link_check_path(link, &link->addresses[0]);
+}
+
 void link_expire_paths(struct link *link, uint64_t now_ns)
 {
     struct live *live = link->live;

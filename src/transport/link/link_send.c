@@ -488,7 +488,9 @@ static size_t pull_sealed(struct link *link, struct mesh_address *to, uint8_t *b
         length = link_pull_path(link, to, bytes, now_ns);
     if (length)
         return length;
-    if (!mesh_address_is_udp(&live->path)) {
+    if (mesh_address_is_udp(&live->path)) {
+        link_try_first(link, now_ns);
+    } else {
         link_try_direct(link, now_ns);
         *to = live->path;
         if (link_relay_is_full(link)) /* still send ACKs and probes */

@@ -351,6 +351,13 @@ uint64_t mesh_peer_asking_ns(const struct mesh *mesh, uint64_t peer)
     return link && link->live ? link->live->asking_ns : 0;
 }
 
+const struct mesh_address *mesh_peer_address(const struct mesh *mesh, uint64_t peer)
+{
+    const struct link *link = mesh_link(mesh, peer);
+    const struct live *live = link ? link->live : NULL;
+    return live && live->has_path && mesh_address_is_udp(&live->path) ? &live->path : NULL;
+}
+
 bool mesh_peer_is_carried(const struct mesh *mesh, uint64_t peer)
 {
     const struct link *link = mesh_link(mesh, peer);

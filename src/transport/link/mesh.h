@@ -84,6 +84,7 @@ struct mesh_peer_config {
     uint32_t psk_epoch;                   /* version of the psk; 0 while joining */
     const struct mesh_address *addresses; /* best first; without any the peer must initiate */
     size_t address_count;
+    bool leads; /* it returns to the first address, and the peer follows; only one of two may */
 };
 
 #define MESH_SAID_GOODBYE "the peer said goodbye" /* the reason of an orderly MESH_DOWN */
@@ -152,6 +153,8 @@ void mesh_peer_remove(struct mesh *mesh, uint64_t peer, bool say_goodbye, uint64
 bool mesh_peer_relay(const struct mesh *mesh, uint64_t peer, uint64_t *relay);
 /* Since when the peer owes a reply; 0 = it owes none. */
 uint64_t mesh_peer_asking_ns(const struct mesh *mesh, uint64_t peer);
+/* The UDP address at which the peer is reached now, or NULL. */
+const struct mesh_address *mesh_peer_address(const struct mesh *mesh, uint64_t peer);
 /* True if the peer is reached through a carrier. */
 bool mesh_peer_is_carried(const struct mesh *mesh, uint64_t peer);
 /* Bytes of control and flow data not yet acknowledged by the peer. */

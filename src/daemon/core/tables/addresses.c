@@ -60,6 +60,24 @@ int addresses_merge(struct arena *arena, struct wire_address_list *merged,
     return wire_addresses_copy(arena, merged, items, list.count);
 }
 
+void addresses_prefer(struct wire_address *items, size_t count, const struct wire_address *other)
+{
+    for (size_t i = 1; i < count && other->ip.length == IP_BYTES; i++) {
+        const uint8_t *best = items[0].ip.data, *ip = items[i].ip.data, *goal = other->ip.data;
+        size_t at = 0;
+        if (items[0].ip.length != IP_BYTES || items[i].ip.length != IP_BYTES ||
+            is_loopback(items[i].ip))
+            continue;
+        while (at < IP_BYTES - 1 && ip[at] == best[at])
+            at++;
+        if ((ip[at] ^ goal[at]) < (best[at] ^ goal[at])) {
+            const struct wire_address former = items[0];
+            items[0] = items[i];
+            items[i] = former;
+        }
+    }
+}
+
 void addresses_describe(struct strbuf *text, struct wire_address_list addresses)
 {
     bool is_first = true;

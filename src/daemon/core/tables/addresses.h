@@ -13,6 +13,8 @@ bool addresses_overlap(struct wire_address_list a, struct wire_address_list b);
  * keeps a reported loopback address. Returns 0, or -1 without memory. */
 int addresses_merge(struct arena *arena, struct wire_address_list *merged,
                     struct wire_address_list resolved, struct wire_address_list reported);
+/* Moves to the front the address that has the most leading bits of |other|. */
+void addresses_prefer(struct wire_address *items, size_t count, const struct wire_address *other);
 /* Appends "10.0.0.7, 192.0.2.7" for a message, without loopback unless there is nothing else. */
 void addresses_describe(struct strbuf *text, struct wire_address_list addresses);
 

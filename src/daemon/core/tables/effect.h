@@ -15,7 +15,8 @@
 #include "pool/pool.h"
 
 enum effect_kind {
-    EFFECT_PEER_ADD, /* peer, self, addresses, public_key, psk, psk_epoch: allow a link */
+    /* peer, self, addresses, public_key, psk, psk_epoch: allow a link; flag = this end leads it */
+    EFFECT_PEER_ADD,
     EFFECT_PEER_PSK, /* peer, psk, psk_epoch */
     /* peer; flag = also accept a link without the virtual machine's key, because the peer may have
      * removed this host (core/hosts/suspend.h) */

@@ -5,6 +5,7 @@
 #include "base/report.h"
 #include "os/clock.h"
 #include "pvmd/carry/carrier.h"
+#include "pvmd/common/address.h"
 
 #define UNREACHED_NS UINT64_C(3000000000) /* a relay would have been found by then */
 
@@ -60,6 +61,25 @@ void paths_report(const struct daemon *daemon, struct strbuf *report)
         report_text(report, "path", through ? "relay" : "ssh");
         if (through)
             report_text(report, "relay", through);
+        report_end(report);
+    }
+}
+
+void paths_report_addresses(const struct daemon *daemon, struct strbuf *report)
+{
+    for (size_t i = 0; i < daemon->peers.count; i++) {
+        const uint64_t peer = daemon->peers.entries[i].key;
+        const char *name = node_host_name(daemon->node, peer);
+        const struct mesh_address *path = mesh_peer_address(daemon->mesh, peer);
+        if (!name || !path)
+            continue;
+        const struct net_address address = address_from_mesh(path);
+        char text[64];
+        if (net_address_is_loopback(&address))
+            continue;
+        net_address_text(&address, text, sizeof(text));
+        report_text(report, "host", name);
+        report_text(report, "address", text);
         report_end(report);
     }
 }

@@ -158,7 +158,8 @@ void perform_peer_add(struct daemon *daemon, struct effect *effect)
     struct mesh_peer_config config = {.peer = effect->peer,
                                       .self = effect->self,
                                       .psk_epoch = effect->psk_epoch,
-                                      .addresses = addresses};
+                                      .addresses = addresses,
+                                      .leads = effect->flag};
     for (size_t i = 0; i < effect->address_count && config.address_count < MESH_ADDRESSES_MAX; i++)
         if (address_from_wire(&effect->addresses[i], &addresses[config.address_count]) == 0)
             config.address_count++;

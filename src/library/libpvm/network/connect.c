@@ -1,22 +1,25 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Establishes the two TCP connections of a direct route (docs/dev/protocol.md, "Direct routes").
  *
- * The invited task connects to all addresses at once and sends a preamble on each. The listener
- * answers the first valid preamble with WELCOME. So a private address that leads to some other
- * machine does no harm. The second connection uses the same address as the first. At most
+ * The invited task connects to the first address, which the user has named, and sends a preamble.
+ * If that fails or takes long, it tries all others at once. The listener answers the first valid
+ * preamble with WELCOME. So a private address that leads to some other machine does no harm. The second connection uses the same address as the first. At most
  * GUESTS_MAX connections wait unauthenticated; a new one displaces an old one. */
 #include "libpvm/network/connect.h"
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "libpvm/common/clock.h"
 #include "libpvm/network/sealing.h"
 #include "libpvm/network/stream.h"
+#include "libpvm/wait/wait.h"
 #include "system/rand.h"
+#include "system/waitset.h"
 
 #include <string.h>
 #include <unistd.h>
 
-enum { GUESTS_MAX = 64 };
+enum { GUESTS_MAX = 64, HEAD_START_NS = 300 * 1000 * 1000 };
 
 /* As the network of an invitation, which older libraries leave empty and ignore. */
 #define ASKS_CLOCK "clock"
@@ -29,7 +32,7 @@ struct guest {
     size_t length;
 };
 
-/* A connection attempt to one address. */
+/* A connection attempt to one address. It has no descriptor while it waits for its turn. */
 struct attempt {
     struct list link;
     struct socket socket;
@@ -226,34 +229,70 @@ static void connect_stop(struct direct *route)
     attempt_drop(LIST_ENTRY(pos, struct attempt, link));
 }
 
-static void attempt_failed(struct attempt *attempt)
+static void attempt_ready(struct socket *socket);
+
+/* NULL without memory. */
+static struct attempt *attempt_add(struct direct *route, const struct wire_address *address,
+                                   enum direct_side direction)
 {
-    struct direct *route = attempt->route;
-    attempt_drop(attempt);
+    struct attempt *attempt = mem_calloc(1, sizeof(*attempt));
+    if (!attempt)
+        return NULL;
+    *attempt = (struct attempt){.socket = {.fd = -1, .ready = attempt_ready},
+                                .route = route, .address = *address, .direction = direction};
+    attempt->address.ip.data = memcpy(attempt->ip, address->ip.data, sizeof(attempt->ip));
+    list_push_back(&route->attempts, &attempt->link);
+    return attempt;
+}
+
+/* Drops |attempt|, which may be NULL, if it returns false. */
+static bool attempt_begin(struct attempt *attempt)
+{
+    if (!attempt)
+        return false;
+    attempt->socket.fd = tcp_connect(&attempt->address, attempt->address.port);
+    if (attempt->socket.fd < 0 || socket_add(&attempt->socket) < 0) {
+        attempt_drop(attempt);
+        return false;
+    }
+    socket_want_write(&attempt->socket, true);
+    return true;
+}
+
+static void begin_others(struct direct *route)
+{
+    LIST_EACH_ENTRY(struct attempt, attempt, &route->attempts, link)
+        if (attempt->socket.fd < 0)
+            attempt_begin(attempt);
     if (list_is_empty(&route->attempts))
         direct_on_event(route, route->is_back ? LIFE_UNREACHED_BACK : LIFE_UNREACHED, NULL);
 }
 
-static void attempt_ready(struct socket *socket);
-
-static int attempt_begin(struct direct *route, const struct wire_address *address,
-                         enum direct_side direction)
+static void attempt_failed(struct attempt *attempt)
 {
-    struct attempt *attempt = mem_calloc(1, sizeof(*attempt));
-    if (!attempt)
-        return -1;
-    *attempt = (struct attempt){.route = route, .address = *address, .direction = direction};
-    memcpy(attempt->ip, address->ip.data, sizeof(attempt->ip));
-    attempt->address.ip.data = attempt->ip;
-    attempt->socket = (struct socket){.fd = tcp_connect(address, address->port),
-                                      .ready = attempt_ready};
-    if (attempt->socket.fd < 0 || socket_add(&attempt->socket) < 0) {
-        mem_free(attempt);
-        return -1;
+    struct direct *route = attempt->route;
+    attempt_drop(attempt);
+    begin_others(route);
+}
+
+static void head_start_ended(struct socket *timer)
+{
+    attempt_failed(CONTAINER_OF(timer, struct attempt, socket));
+}
+
+/* Its timer is an attempt that only fails. Returns false if there is none. */
+static bool give_head_start(struct direct *route, const struct wire_address *address)
+{
+    struct attempt *timer = attempt_add(route, address, DIRECT_CALLED);
+    if (!timer)
+        return false;
+    timer->socket = (struct socket){.fd = waitset_timer_open(), .ready = head_start_ended};
+    if (timer->socket.fd < 0 || socket_add(&timer->socket) < 0) {
+        attempt_drop(timer);
+        return false;
     }
-    socket_want_write(&attempt->socket, true);
-    list_push_back(&route->attempts, &attempt->link);
-    return 0;
+    wait_set_timer(timer->socket.fd, (uint64_t)(task_now_ns() + HEAD_START_NS));
+    return true;
 }
 
 /* The second connection is established. */
@@ -276,7 +315,7 @@ static void take_welcome(struct attempt *attempt)
     const int fd = socket_release(&attempt->socket);
     const int status = stream_adopt_in(route, fd, &attempt->in);
     connect_stop(route);
-    if (status < 0 || attempt_begin(route, &address, DIRECT_CALLER) < 0)
+    if (status < 0 || !attempt_begin(attempt_add(route, &address, DIRECT_CALLER)))
         direct_on_event(route, LIFE_IN_LOST, NULL);
 }
 
@@ -330,10 +369,12 @@ static void connect_call(struct direct *route, const struct invitation *invitati
     route->secret.crypto = sealing(invitation->cipher);
     route->secret.mode = invitation->seal;
     memcpy(route->secret.key, invitation->key, sizeof(invitation->key));
-    for (size_t i = 0; i < invitation->address_count; i++)
-        attempt_begin(route, &invitation->addresses[i], DIRECT_CALLED);
-    if (list_is_empty(&route->attempts))
-        direct_on_event(route, route->is_back ? LIFE_UNREACHED_BACK : LIFE_UNREACHED, NULL);
+    const struct wire_address *first = invitation->addresses;
+    for (size_t i = 1; i < invitation->address_count; i++)
+        attempt_add(route, &first[i], DIRECT_CALLED);
+    if (invitation->address_count == 0 || !attempt_begin(attempt_add(route, first, DIRECT_CALLED)) ||
+        (invitation->address_count > 1 && !give_head_start(route, first)))
+        begin_others(route);
 }
 
 static void connect_close(struct direct *route)

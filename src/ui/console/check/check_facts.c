@@ -9,6 +9,7 @@
 #include "base/facts.h"
 #include "base/mem.h"
 #include "console/common/console.h"
+#include "console/common/inquire.h"
 #include "run/util/folder.h"
 #include "run/worker/probe.h"
 #include "run/protocol/protocol.h"
@@ -160,13 +161,16 @@ static bool find_path(const struct subject *subject, const char *paths, struct f
 }
 
 /* |path| is NULL for plain UDP. */
-static void write_subject(const struct subject *subject, struct facts *path, FILE *output)
+static void write_subject(const struct subject *subject, struct facts *path, const char *addresses, FILE *output)
 {
     struct strbuf report = {0};
     report_text(&report, "host", subject->name.text);
     report_text(&report, "path", path ? facts_text(path, "path", "") : "udp");
     if (path)
         report_text(&report, "relay", facts_text(path, "relay", ""));
+    FACTS_EACH(facts, addresses)
+        if (str_equal(facts_text(&facts, "host", ""), subject->name.text))
+            report_text(&report, "in_use", facts_text(&facts, "address", ""));
     if (subject->probe)
         strbuf_addf(&report, "%strip %.6f\nahead %.6f\nshared %d\n", strbuf_text(&subject->answer),
                     subject->trip, subject->ahead, subject->is_shared);
@@ -184,7 +188,9 @@ static int settle_subjects(struct examination *examination)
 {
     char *paths;
     int left = 0;
-    const int status = pvm_inquire("paths", pvm_tidtohost(pvm_mytid()), 0, &paths);
+    const int own = pvm_tidtohost(pvm_mytid());
+    char *addresses = mem_strdup(inquire_quietly("addresses", own));
+    const int status = pvm_inquire("paths", own, 0, &paths);
     for (int i = 0; i < examination->count && status >= 0; i++) {
         struct subject *subject = &examination->subjects[i];
         if (subject->is_done)
@@ -194,10 +200,11 @@ static int settle_subjects(struct examination *examination)
         subject->is_done = subject->asked_at <= 0 &&
                            subject->rounds >= (is_best ? ROUNDS_MIN : ROUNDS_MAX);
         if (subject->is_done)
-            write_subject(subject, is_listed ? &examination->facts : NULL, examination->output);
+            write_subject(subject, is_listed ? &examination->facts : NULL, addresses, examination->output);
         else
             left++;
     }
+    mem_free(addresses);
     return status < 0 ? status : left;
 }
 

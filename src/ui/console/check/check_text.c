@@ -134,7 +134,8 @@ static bool judge_link(const struct check_text *text)
     if (has_value(text, "path", ""))
         return print_step(text, "udp", RESULT_FAILED, "the host joined, but then gave no answer");
     if (has_value(text, "path", "udp")) {
-        print_step(text, "udp", RESULT_OK, "passes both ways");
+        print_step(text, "udp", RESULT_OK, "passes both ways%s%s",
+                   has_value(text, "in_use", "") ? "" : ", at ", text_of(text, "in_use"));
         return print_step(text, "ssh", RESULT_UNNEEDED, "not needed for the traffic");
     }
     print_step(text, "udp", RESULT_NOTE,

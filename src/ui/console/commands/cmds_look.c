@@ -94,6 +94,20 @@ static void show_hosts(const char *report, const char *paths, int own_host)
         out_head("%24s and %d more hosts: conf lists them\n", "", rows - STATUS_HOSTS_MAX);
 }
 
+static void show_addresses(int own_host)
+{
+    int rows = 0;
+    out_list("addresses");
+    FACTS_EACH(facts, inquire_quietly("addresses", own_host)) {
+        if (out_is_json())
+            out_facts(&facts);
+        else if (rows++ < STATUS_HOSTS_MAX)
+            out_head("%s is reached at %s\n", facts_text(&facts, "host", "-"),
+                     facts_text(&facts, "address", "-"));
+    }
+    out_list_end();
+}
+
 static void show_slurm_jobs(const char *report)
 {
     char left[DURATION_BYTES];
@@ -251,6 +265,7 @@ int command_status(struct console *console, int argc, char **argv)
     reach_explain_pairs(report);
     const int status = overview_take(&overview, console, report, STATUS_ASKS_S);
     if (status == 0) {
+        show_addresses(own_host);
         show_programs(&overview.tasks);
         show_teams(own_host);
         show_failures(strbuf_text(&overview.ended));
