@@ -23,22 +23,21 @@ static const struct {
     uint8_t native_bytes; /* of one part */
     uint8_t xdr_bytes;
     uint8_t parts;
-    xdr_put_f put;
-    xdr_get_f get;
+    xdr_convert *put, *get;
     enum trace_type trace;
 } types[] = {
     [CLIENT_BYTE] = {1, 1, 1, NULL, NULL, TRACE_BYTE},
     [CLIENT_SHORT] = {sizeof(short), 4, 1, xdr_put_short, xdr_get_short, TRACE_SHORT},
     /* As in PVM 3.4, XDR and the tracer treat unsigned like signed. */
     [CLIENT_USHORT] = {sizeof(short), 4, 1, xdr_put_short, xdr_get_short, TRACE_SHORT},
-    [CLIENT_INT] = {sizeof(int), 4, 1, xdr_put_32, xdr_get_32, TRACE_INT},
-    [CLIENT_UINT] = {sizeof(int), 4, 1, xdr_put_32, xdr_get_32, TRACE_INT},
+    [CLIENT_INT] = {sizeof(int), 4, 1, xdr_swap_32, xdr_swap_32, TRACE_INT},
+    [CLIENT_UINT] = {sizeof(int), 4, 1, xdr_swap_32, xdr_swap_32, TRACE_INT},
     [CLIENT_LONG] = {sizeof(long), 4, 1, xdr_put_long, xdr_get_long, TRACE_LONG},
     [CLIENT_ULONG] = {sizeof(long), 4, 1, xdr_put_ulong, xdr_get_ulong, TRACE_ULONG},
-    [CLIENT_FLOAT] = {sizeof(float), 4, 1, xdr_put_32, xdr_get_32, TRACE_FLOAT},
-    [CLIENT_DOUBLE] = {sizeof(double), 8, 1, xdr_put_64, xdr_get_64, TRACE_DOUBLE},
-    [CLIENT_CPLX] = {sizeof(float), 4, 2, xdr_put_32, xdr_get_32, TRACE_CPLX},
-    [CLIENT_DCPLX] = {sizeof(double), 8, 2, xdr_put_64, xdr_get_64, TRACE_DCPLX},
+    [CLIENT_FLOAT] = {sizeof(float), 4, 1, xdr_swap_32, xdr_swap_32, TRACE_FLOAT},
+    [CLIENT_DOUBLE] = {sizeof(double), 8, 1, xdr_swap_64, xdr_swap_64, TRACE_DOUBLE},
+    [CLIENT_CPLX] = {sizeof(float), 4, 2, xdr_swap_32, xdr_swap_32, TRACE_CPLX},
+    [CLIENT_DCPLX] = {sizeof(double), 8, 2, xdr_swap_64, xdr_swap_64, TRACE_DCPLX},
     [TYPE_HYPER] = {sizeof(long), 8, 1, xdr_put_hyper, xdr_get_hyper, TRACE_NULL},
     [TYPE_UHYPER] = {sizeof(long), 8, 1, xdr_put_uhyper, xdr_get_hyper, TRACE_NULL},
 };

@@ -28,19 +28,6 @@ static inline uint64_t big_64(uint64_t value)
 #error "say here how to swap bytes"
 #endif
 
-static inline void store_32(uint8_t *wire, uint32_t value)
-{
-    value = big_32(value);
-    memcpy(wire, &value, sizeof(value));
-}
-
-static inline uint32_t load_32(const uint8_t *wire)
-{
-    uint32_t value;
-    memcpy(&value, wire, sizeof(value));
-    return big_32(value);
-}
-
 /* Each loop has an AVX2 version, because baseline x86-64 cannot shuffle bytes. The first long array
  * selects the version. Doing that at load time would slow the start of a small task by a fifth,
  * because CPUID traps to the hypervisor. */
@@ -91,11 +78,7 @@ static inline bool is_wide(size_t count)
 }
 
 #define LOOP inline __attribute__((always_inline))
-#define WIDE_VERSION(result, call, loop, ...)                                                      \
-    static __attribute__((target("avx2"))) result call(__VA_ARGS__)                                \
-    {                                                                                              \
-        return loop;                                                                               \
-    }
+#define WIDE __attribute__((target("avx2")))
 #else
 
 static inline bool is_wide(size_t count)
@@ -104,184 +87,43 @@ static inline bool is_wide(size_t count)
 }
 
 #define LOOP inline
-#define WIDE_VERSION(result, call, loop, ...)                                                      \
-    static result call(__VA_ARGS__)                                                                \
-    {                                                                                              \
-        return loop;                                                                               \
-    }
+#define WIDE
 #endif
 
-#define PUT_VERSIONS(name)                                                                         \
-    WIDE_VERSION(bool, wide_put_##name, put_##name(wire, items, count), uint8_t *wire,             \
-                 const void *items, size_t count)                                                  \
-    bool xdr_put_##name(uint8_t *wire, const void *items, size_t count)                            \
-    {                                                                                              \
-        return is_wide(count) ? wide_put_##name(wire, items, count)                                \
-                              : put_##name(wire, items, count);                                    \
+/* Defines xdr_NAME(), which makes a |to_type| of each |item|. |loss| is not 0 if that overflows. */
+#define CONVERSION(name, from_type, to_type, value, loss) \
+    static LOOP bool name(void *to, const void *from, size_t count) \
+    { \
+        unsigned long lost = 0; \
+        for (size_t i = 0; i < count; i++) { \
+            from_type item; \
+            memcpy(&item, (const uint8_t *)from + i * sizeof(item), sizeof(item)); \
+            const to_type result = (to_type)(value); \
+            lost |= (loss); \
+            memcpy((uint8_t *)to + i * sizeof(result), &result, sizeof(result)); \
+        } \
+        return lost == 0; \
+    } \
+    static WIDE bool wide_##name(void *to, const void *from, size_t count) \
+    { \
+        return name(to, from, count); \
+    } \
+    bool xdr_##name(void *to, const void *from, size_t count) \
+    { \
+        return is_wide(count) ? wide_##name(to, from, count) : name(to, from, count); \
     }
 
-/* The get loops return a dummy bool, because ISO C cannot `return` a void call. */
-#define GET_VERSIONS(name)                                                                         \
-    WIDE_VERSION(bool, wide_get_##name, get_##name(items, wire, count), void *items,               \
-                 const uint8_t *wire, size_t count)                                                \
-    void xdr_get_##name(void *items, const uint8_t *wire, size_t count)                            \
-    {                                                                                              \
-        (void)(is_wide(count) ? wide_get_##name(items, wire, count)                                \
-                              : get_##name(items, wire, count));                                   \
-    }
-
-/* Items may be unaligned. */
-#define ITEM_LOAD(type, items, index)                                                              \
-    (memcpy(&item, (const uint8_t *)(items) + (index) * sizeof(type), sizeof(type)))
-
-static LOOP bool put_short(uint8_t *wire, const void *items, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        short item;
-        ITEM_LOAD(short, items, i);
-        store_32(wire + 4 * i, (uint32_t)(int32_t)item);
-    }
-    return true;
-}
-PUT_VERSIONS(short)
-
-static LOOP bool put_32(uint8_t *wire, const void *items, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        uint32_t item;
-        ITEM_LOAD(uint32_t, items, i);
-        store_32(wire + 4 * i, item);
-    }
-    return true;
-}
-PUT_VERSIONS(32)
-
-static LOOP bool put_64(uint8_t *wire, const void *items, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        uint64_t item;
-        ITEM_LOAD(uint64_t, items, i);
-        item = big_64(item);
-        memcpy(wire + 8 * i, &item, sizeof(item));
-    }
-    return true;
-}
-PUT_VERSIONS(64)
+CONVERSION(swap_32, uint32_t, uint32_t, big_32(item), 0)
+CONVERSION(swap_64, uint64_t, uint64_t, big_64(item), 0)
+CONVERSION(put_short, short, uint32_t, big_32((uint32_t)item), 0)
+CONVERSION(get_short, uint32_t, unsigned short, big_32(item), 0)
 
 /* XDR carries a long in 32 bits. PVM 3.4 cuts a larger value silently. */
-static LOOP bool put_long(uint8_t *wire, const void *items, size_t count)
-{
-    unsigned long lost = 0;
-    for (size_t i = 0; i < count; i++) {
-        long item;
-        ITEM_LOAD(long, items, i);
-        lost |= (unsigned long)item ^ (unsigned long)(long)(int32_t)(uint32_t)(unsigned long)item;
-        store_32(wire + 4 * i, (uint32_t)(unsigned long)item);
-    }
-    return lost == 0;
-}
-PUT_VERSIONS(long)
+CONVERSION(put_long, unsigned long, uint32_t, big_32((uint32_t)item), item ^ (unsigned long)(int32_t)item)
+CONVERSION(put_ulong, unsigned long, uint32_t, big_32((uint32_t)item), item ^ (uint32_t)item)
+CONVERSION(get_long, uint32_t, long, (int32_t)big_32(item), 0)
+CONVERSION(get_ulong, uint32_t, unsigned long, big_32(item), 0)
 
-static LOOP bool put_ulong(uint8_t *wire, const void *items, size_t count)
-{
-    unsigned long lost = 0;
-    for (size_t i = 0; i < count; i++) {
-        unsigned long item;
-        ITEM_LOAD(unsigned long, items, i);
-        lost |= item ^ (unsigned long)(uint32_t)item;
-        store_32(wire + 4 * i, (uint32_t)item);
-    }
-    return lost == 0;
-}
-PUT_VERSIONS(ulong)
-
-static LOOP bool put_hyper(uint8_t *wire, const void *items, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        long item;
-        ITEM_LOAD(long, items, i);
-        const uint64_t hyper = big_64((uint64_t)(int64_t)item);
-        memcpy(wire + 8 * i, &hyper, sizeof(hyper));
-    }
-    return true;
-}
-PUT_VERSIONS(hyper)
-
-static LOOP bool put_uhyper(uint8_t *wire, const void *items, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        unsigned long item;
-        ITEM_LOAD(unsigned long, items, i);
-        const uint64_t hyper = big_64(item);
-        memcpy(wire + 8 * i, &hyper, sizeof(hyper));
-    }
-    return true;
-}
-PUT_VERSIONS(uhyper)
-
-#define ITEM_STORE(type, items, index)                                                             \
-    (memcpy((uint8_t *)(items) + (index) * sizeof(type), &item, sizeof(type)))
-
-static LOOP bool get_short(void *items, const uint8_t *wire, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        const unsigned short item = (unsigned short)load_32(wire + 4 * i);
-        ITEM_STORE(unsigned short, items, i);
-    }
-    return true;
-}
-GET_VERSIONS(short)
-
-static LOOP bool get_32(void *items, const uint8_t *wire, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        const uint32_t item = load_32(wire + 4 * i);
-        ITEM_STORE(uint32_t, items, i);
-    }
-    return true;
-}
-GET_VERSIONS(32)
-
-static LOOP bool get_64(void *items, const uint8_t *wire, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        uint64_t item;
-        memcpy(&item, wire + 8 * i, sizeof(item));
-        item = big_64(item);
-        ITEM_STORE(uint64_t, items, i);
-    }
-    return true;
-}
-GET_VERSIONS(64)
-
-static LOOP bool get_long(void *items, const uint8_t *wire, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        const long item = (int32_t)load_32(wire + 4 * i);
-        ITEM_STORE(long, items, i);
-    }
-    return true;
-}
-GET_VERSIONS(long)
-
-static LOOP bool get_ulong(void *items, const uint8_t *wire, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        const unsigned long item = load_32(wire + 4 * i);
-        ITEM_STORE(unsigned long, items, i);
-    }
-    return true;
-}
-GET_VERSIONS(ulong)
-
-static LOOP bool get_hyper(void *items, const uint8_t *wire, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        uint64_t hyper;
-        memcpy(&hyper, wire + 8 * i, sizeof(hyper));
-        const unsigned long item = (unsigned long)big_64(hyper);
-        ITEM_STORE(unsigned long, items, i);
-    }
-    return true;
-}
-GET_VERSIONS(hyper)
+CONVERSION(put_hyper, long, uint64_t, big_64((uint64_t)item), 0)
+CONVERSION(put_uhyper, unsigned long, uint64_t, big_64(item), 0)
+CONVERSION(get_hyper, uint64_t, unsigned long, big_64(item), 0)

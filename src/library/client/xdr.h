@@ -8,24 +8,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Neither pointer needs alignment. A put returns false if an item overflows; |wire| is then
- * invalid. */
-typedef bool (*xdr_put_f)(uint8_t *wire, const void *items, size_t count);
-typedef void (*xdr_get_f)(void *items, const uint8_t *wire, size_t count);
+/* Neither pointer needs alignment. Returns false if an item overflows; |to| is then invalid. */
+typedef bool xdr_convert(void *to, const void *from, size_t count);
 
-bool xdr_put_short(uint8_t *wire, const void *items, size_t count);
-bool xdr_put_32(uint8_t *wire, const void *items, size_t count);
-bool xdr_put_64(uint8_t *wire, const void *items, size_t count);
-bool xdr_put_long(uint8_t *wire, const void *items, size_t count);
-bool xdr_put_ulong(uint8_t *wire, const void *items, size_t count);
+xdr_convert xdr_swap_32, xdr_swap_64; /* for both directions */
+xdr_convert xdr_put_short, xdr_put_long, xdr_put_ulong;
+xdr_convert xdr_get_short, xdr_get_long, xdr_get_ulong;
 /* A long as a hyper of 8 bytes. The get cuts what a long cannot hold. */
-bool xdr_put_hyper(uint8_t *wire, const void *items, size_t count);
-bool xdr_put_uhyper(uint8_t *wire, const void *items, size_t count);
-void xdr_get_hyper(void *items, const uint8_t *wire, size_t count);
-void xdr_get_short(void *items, const uint8_t *wire, size_t count);
-void xdr_get_32(void *items, const uint8_t *wire, size_t count);
-void xdr_get_64(void *items, const uint8_t *wire, size_t count);
-void xdr_get_long(void *items, const uint8_t *wire, size_t count);
-void xdr_get_ulong(void *items, const uint8_t *wire, size_t count);
+xdr_convert xdr_put_hyper, xdr_put_uhyper, xdr_get_hyper;
 
 #endif

@@ -18,12 +18,11 @@ static const struct {
     const char *name;
     size_t item_bytes;
     size_t wire_bytes;
-    xdr_put_f put;
-    xdr_get_f get;
+    xdr_convert *put, *get;
 } kinds[] = {
     {"short", sizeof(short), 4, xdr_put_short, xdr_get_short},
-    {"32 bits", 4, 4, xdr_put_32, xdr_get_32},
-    {"64 bits", 8, 8, xdr_put_64, xdr_get_64},
+    {"32 bits", 4, 4, xdr_swap_32, xdr_swap_32},
+    {"64 bits", 8, 8, xdr_swap_64, xdr_swap_64},
     {"long", sizeof(long), 4, xdr_put_long, xdr_get_long},
     {"unsigned long", sizeof(long), 4, xdr_put_ulong, xdr_get_ulong},
 };
@@ -64,7 +63,7 @@ static void test_runs(void)
     const uint8_t wanted[4] = {1, 2, 3, 4};
     const uint32_t value = 0x01020304;
     uint8_t wire[4];
-    OK(xdr_put_32(wire, &value, 1) && memcmp(wire, wanted, 4) == 0, "an item is big-endian");
+    OK(xdr_swap_32(wire, &value, 1) && memcmp(wire, wanted, 4) == 0, "an item is big-endian");
     for (size_t kind = 0; kind < sizeof(kinds) / sizeof(kinds[0]); kind++) {
         bool right = true;
         for (size_t offset = 0; offset < OFFSETS; offset++)
@@ -72,7 +71,7 @@ static void test_runs(void)
         printf("# %s\n", kinds[kind].name);
         OK(right, "a long run is the same as its items one by one, and comes back");
     }
-    OK(xdr_put_32(wire, &value, 1) && memcmp(wire, wanted, 4) == 0, "a short run afterwards, too");
+    OK(xdr_swap_32(wire, &value, 1) && memcmp(wire, wanted, 4) == 0, "a short run afterwards, too");
 }
 
 static void test_overflow(void)
