@@ -200,7 +200,7 @@ static int port_combine(void *context, void *x, void *y, size_t count)
     return is_struck(member, FAULT_OPERATOR) ? OPERATOR_ERROR : 0;
 }
 
-static const struct run_port port = {port_send, port_receive, port_read, port_combine};
+static const struct run_port port = {port_send, port_receive, port_read, port_combine, NULL};
 
 /* ---- the checker ---- */
 

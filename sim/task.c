@@ -12,6 +12,7 @@
 #include "sim/program.h"
 #include "sim/spawn.h"
 #include "sim/world.h"
+#include "tests/lib/pull.h"
 
 #include <string.h>
 

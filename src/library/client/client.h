@@ -4,7 +4,7 @@
  *
  * No call blocks, prints, reads a clock or touches errno. One thread at a time may use a client.
  * The shell passes frames from the daemon to client_input(), and takes frames for the daemon from
- * the outbox with client_pull() or client_out_pieces(). A message is "delivered" when it is
+ * the outbox with client_out_pieces(). A message is "delivered" when it is
  * complete and in order, and "received" when the program takes it. A mid is a buffer id.
  *
  * Unless noted, client_<name>() returns the same as pvm_<name>(3), changes nothing when it fails,
@@ -166,9 +166,6 @@ void client_leave(struct client *client);
 /* Handles one frame from the daemon; an invalid one is dropped and counted. Returns 0, or PvmNoMem:
  * pass the same frame again later. */
 int client_input(struct client *client, const struct frame *frame);
-/* Takes the next frame from the outbox; the caller drops it. Returns 1, 0 if there is none, or
- * PvmNoMem. Not allowed while client_out_sent() has left a frame half sent. */
-int client_pull(struct client *client, struct frame *frame);
 
 /* As client_input(), for a whole message from another route. */
 int client_input_desc(struct client *client, int source, const struct msg_desc *desc);
@@ -279,6 +276,9 @@ int client_pack(struct client *client, enum client_type type, const void *items,
                 int stride);
 /* Reads from the active receive buffer. PvmNoData consumes nothing. */
 int client_unpack(struct client *client, enum client_type type, void *items, int count, int stride);
+/* Skips |bytes| of that buffer, and returns where they lie. NULL unless they are native, aligned
+ * and in one piece. */
+const void *client_view_items(struct client *client, size_t bytes);
 int client_pack_text(struct client *client, const char *text);
 /* Trusts that |text| is large enough, as pvm_upkstr() does. */
 int client_unpack_text(struct client *client, char *text);

@@ -231,8 +231,10 @@ static void take_names(struct client *client, int source, struct rd *rd)
 static void take_debt(struct client *client, uint64_t time, struct rd *rd)
 {
     const uint32_t source = rd_u32(rd);
-    const struct msg_desc closing = {
-        .tag = TAG_CONTROL_FENCE, .context = TID_CONTEXT_CONTROL, .wait_id = rd_u32(rd), .time = time};
+    const struct msg_desc closing = {.tag = TAG_CONTROL_FENCE,
+                                     .context = TID_CONTEXT_CONTROL,
+                                     .wait_id = rd_u32(rd),
+                                     .time = time};
     const struct peer *peer = map_get(&client->peers, source);
     if (peer && peer->opened_time && peer->opened_time <= rd_u64(rd))
         client_input_desc(client, (int)source, &closing);
@@ -286,7 +288,8 @@ bool fence_hold(struct client *client, const struct peer *peer, struct msg *fenc
     while (place != &client->fences && held_time(place) > time)
         place = place->prev;
     list_insert_between(&fence->hold_link, place, place->next);
-    if (is_debt(fence) || count_missing(peer, fence) <= 0 || peer->is_over || peer->next == SEQUENCE_CUT)
+    if (is_debt(fence) || count_missing(peer, fence) <= 0 || peer->is_over ||
+        peer->next == SEQUENCE_CUT)
         return false;
     if (fence->wait_id & FENCE_MAY_LOSE) /* its end limits the wait */
         client_watch(client, fence->source);

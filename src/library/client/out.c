@@ -141,35 +141,3 @@ bool client_out_is_empty(const struct client *client)
 {
     return client->out.count == 0;
 }
-
-int client_pull(struct client *client, struct frame *frame)
-{
-    struct outbox *out = &client->out;
-    if (out->count == 0)
-        return 0;
-    CHECK(out->sent == 0);
-    const struct out_item *item = out_at(out, 0);
-    const struct frame_header *header = &item->header;
-    struct buf *buf = buf_create(FRAME_HEADER_BYTES + header->length);
-    if (!buf)
-        return CLIENT_PvmNoMem;
-    struct client_piece parts[4];
-    const size_t count = out_parts(item, parts);
-    uint8_t *at = buf->data;
-    for (size_t i = 0; i < count; i++) {
-        memcpy(at, parts[i].data, parts[i].length);
-        at += parts[i].length;
-    }
-    *frame = (struct frame){
-        .kind = header->kind,
-        .flags = header->flags,
-        .source = header->source,
-        .destination = header->destination,
-        .sequence = header->sequence,
-        .body = slice_of(buf, FRAME_HEADER_BYTES, header->length),
-        .raw = slice_of(buf, 0, buf->capacity),
-    };
-    buf_drop(buf);
-    out_drop_first(out);
-    return 1;
-}

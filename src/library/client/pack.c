@@ -366,6 +366,18 @@ NOINLINE int unpack_items(struct client *client, struct msg *msg, enum client_ty
     return 0;
 }
 
+const void *client_view_items(struct client *client, size_t bytes)
+{
+    struct msg *msg = bufs_find(client, client->thread->receive_mid);
+    size_t length = 0;
+    const uint8_t *items = msg && msg->encoding == client->config.signature ? msg_peek(msg, &length)
+                                                                            : NULL;
+    if (!items || length < bytes || (uintptr_t)items % sizeof(double) != 0)
+        return NULL;
+    msg_skip(msg, bytes);
+    return items;
+}
+
 /* Reads |count| hypers. Returns false if a long of this host cannot hold one of them. */
 static bool do_hypers_fit(struct msg *msg, enum client_type type, size_t count)
 {

@@ -55,7 +55,7 @@ static bool is_of_same_call(const struct run *run, const struct run_head *head, 
            head->count == own->count + rest;
 }
 
-/* Combines while the items are in the nearest cache. */
+/* Combines the items where they have arrived, or else while their copy is in the nearest cache. */
 static void read_and_combine(struct run *run, const struct plan_step *step)
 {
     _Alignas(max_align_t) char chunk[PLAN_CHUNK_BYTES];
@@ -63,9 +63,12 @@ static void read_and_combine(struct run *run, const struct plan_step *step)
     for (size_t done = 0; done < step->count && run->status == 0; done += most) {
         const size_t count = MIN_OF(most, step->count - done);
         char *to = address_of(run, step->to) + done * run->item_bytes;
-        record_error(run, run->port->read(run->context, chunk, count), run->tids[step->peer]);
+        void *items = run->port->view ? run->port->view(run->context, count) : NULL;
+        if (!items)
+            record_error(run, run->port->read(run->context, chunk, count), run->tids[step->peer]);
         if (run->status == 0)
-            record_error(run, run->port->combine(run->context, to, chunk, count), 0);
+            record_error(run, run->port->combine(run->context, to, items ? items : chunk, count),
+                         0);
     }
 }
 

@@ -176,7 +176,17 @@ static int port_combine(void *context, void *x, void *y, size_t count)
     return MIN_OF(info, 0);
 }
 
-static const struct run_port port_calls = {port_send, port_receive, port_read, port_combine};
+/* The operators of a program may write to both arguments. */
+static void *port_view(void *context, size_t count)
+{
+    const struct port *port = context;
+    return port->unread || !wide_operator_number(port->call->function)
+               ? NULL
+               : (void *)pvmi_group_items(count * port->item_bytes);
+}
+
+static const struct run_port port_calls = {port_send, port_receive, port_read, port_combine,
+                                           port_view};
 
 /* ---- memory ---- */
 

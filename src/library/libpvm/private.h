@@ -244,6 +244,8 @@ int pvmi_group_give_far(int tid, int tag, const struct pvmi_body *body);
 int pvmi_group_recv(int tid, int tag, const struct pvmi_body *body);
 /* As the pvm_upk call for |type|, which is PVM_STR to PVM_ULONG. */
 int pvmi_group_unpack(void *items, int count, int type);
+/* As client_view_items(). */
+const void *pvmi_group_items(size_t bytes);
 
 /* For a member that lacks the memory to take part in a call. The others would wait for ever, or
  * take its next call for this one, so it ends its enrolment as by a crash. Returns PvmNoMem. */

@@ -71,10 +71,19 @@ static int grow(struct direct_in *in)
     return 0;
 }
 
+static uint8_t *body_place(struct direct_in *in);
+
+/* A plain payload is read into its place. The next header comes along, if the body has room. */
 uint8_t *direct_in_room(struct direct_in *in, size_t *length)
 {
     CHECK(!in->has_desc);
-    if (in->is_open && grow(in) < 0)
+    if (in->plain_left > 0) {
+        const size_t in_piece = DIRECT_PIECE_BYTES - in->body_filled % DIRECT_PIECE_BYTES;
+        *length = MIN_OF(MIN_OF(in_piece, in->desc.length - in->body_filled),
+                         in->plain_left + RECORD_HEADER_BYTES);
+        return body_place(in);
+    }
+    if (in->is_open && in->seal.mode != SEAL_OFF && grow(in) < 0)
         return NULL;
     if (in->start > 0) {
         memmove(in->bytes, in->bytes + in->start, in->end - in->start);
@@ -82,11 +91,23 @@ uint8_t *direct_in_room(struct direct_in *in, size_t *length)
         in->start = 0;
     }
     *length = in->capacity - in->end;
+    const size_t left = in->desc.length - in->body_filled;
+    const size_t sealed_left = left + (left / RECORD_PAYLOAD_MAX + 1) * RECORD_OVERHEAD;
+    if (in->target && sealed_left > in->end) /* the next message may get a target too */
+        *length = MIN_OF(*length, sealed_left - in->end);
     return in->bytes + in->end;
 }
 
 void direct_in_filled(struct direct_in *in, size_t length)
 {
+    if (in->plain_left > 0 && length > 0) {
+        const size_t landed = MIN_OF(length, in->plain_left);
+        length -= landed;
+        memcpy(in->bytes, body_place(in) + landed, length);
+        in->start = in->end = 0;
+        in->body_filled += landed;
+        in->plain_left -= landed;
+    }
     CHECK(length <= in->capacity - in->end);
     in->end += length;
 }
@@ -185,10 +206,20 @@ int direct_in_reclaim(struct direct_in *in)
     return 0;
 }
 
+static enum direct_in_result body_result(struct direct_in *in)
+{
+    if (in->body_filled < in->desc.length)
+        return DIRECT_IN_ACK;
+    body_whole(in);
+    in->is_open = false;
+    in->has_desc = true;
+    return DIRECT_IN_MESSAGE;
+}
+
+/* Without sealing, |length| may be that of the record's beginning. */
 static enum direct_in_result take_more(struct direct_in *in, const uint8_t *record, size_t length,
                                        size_t payload_length)
 {
-    const size_t left = in->desc.length - in->body_filled;
     if (payload_length != record_payload_bytes(in->desc.length, in->body_filled))
         return DIRECT_IN_BAD;
     uint8_t *place = body_place(in);
@@ -197,13 +228,9 @@ static enum direct_in_result take_more(struct direct_in *in, const uint8_t *reco
     if (record_open(&in->seal, record, length, place) < 0)
         return DIRECT_IN_BAD;
     in->start += length;
-    in->body_filled += payload_length;
-    if (payload_length < left)
-        return DIRECT_IN_ACK;
-    body_whole(in);
-    in->is_open = false;
-    in->has_desc = true;
-    return DIRECT_IN_MESSAGE;
+    in->plain_left = payload_length - MIN_OF(payload_length, length - RECORD_HEADER_BYTES);
+    in->body_filled += payload_length - in->plain_left;
+    return body_result(in);
 }
 
 static enum direct_in_result cancel(struct direct_in *in, size_t payload_length)
@@ -253,6 +280,8 @@ enum direct_in_result direct_in_next(struct direct_in *in)
 {
     if (in->has_desc)
         return DIRECT_IN_MESSAGE;
+    if (in->is_open && in->body_filled == in->desc.length)
+        return body_result(in);
     const size_t here = in->end - in->start;
     uint8_t *record = in->bytes + in->start;
     enum record_kind kind;
@@ -262,9 +291,9 @@ enum direct_in_result direct_in_next(struct direct_in *in)
     const size_t length = record_length(&in->seal, record, &kind, &payload_length);
     if (length == 0 || (kind == RECORD_MORE ? !in->is_open : length > SMALL_BYTES))
         return DIRECT_IN_BAD;
-    if (here < length)
+    if (here < length && (kind != RECORD_MORE || in->seal.mode != SEAL_OFF))
         return DIRECT_IN_NONE;
-    return take_record(in, kind, record, length, payload_length);
+    return take_record(in, kind, record, MIN_OF(here, length), payload_length);
 }
 
 /* A late message says little about the clocks. So the offset rises no faster than they can drift

@@ -2,8 +2,8 @@
 /* The receiving half of a direct TCP route: bytes in, messages out. No call blocks.
  *
  * The shell reads from the socket into direct_in_room(), reports the length, and calls
- * direct_in_next() until it returns DIRECT_IN_NONE. A long body is decrypted straight into its
- * final buffer. */
+ * direct_in_next() until it returns DIRECT_IN_NONE. A long body is decrypted or read straight
+ * into its final buffer. */
 #ifndef DIRECT_IN_H
 #define DIRECT_IN_H
 
@@ -39,6 +39,7 @@ struct direct_in {
     struct slice *body; /* of a long message: pieces of DIRECT_PIECE_BYTES, the last shorter */
     size_t body_count;  /* pieces allocated so far */
     size_t body_filled; /* bytes */
+    size_t plain_left;  /* of an unsealed record that has begun; |bytes| is empty meanwhile */
     uint8_t *target;    /* the program's buffer, used instead of |body|; or NULL */
     struct slice landed;
     bool is_open;   /* a long message is incomplete */

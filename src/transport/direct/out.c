@@ -33,9 +33,13 @@ static uint8_t *buffer_of(const struct direct_out *out)
     return out->kept ? out->kept->data : out->bytes;
 }
 
-/* Moves the unsent rest of a kept record to |bytes|. */
+/* Moves the unsent rest of a kept record or a plain payload to |bytes|. */
 static void drop_kept(struct direct_out *out)
 {
+    if (out->plain.length > 0)
+        memcpy(out->bytes + out->end, out->plain.data, out->plain.length);
+    out->end += out->plain.length;
+    out->plain.length = 0;
     if (!out->kept)
         return;
     memcpy(out->bytes + out->start, out->kept->data + out->start, out->end - out->start);
@@ -61,9 +65,9 @@ void direct_out_fini(struct direct_out *out)
 {
     if (!out->bytes)
         return;
-    LIST_EACH(pos, following, &out->unacked)
-    unacked_drop(out, LIST_ENTRY(pos, struct unacked, link));
     drop_kept(out);
+    LIST_EACH(pos, following, &out->unacked)
+        unacked_drop(out, LIST_ENTRY(pos, struct unacked, link));
     record_seal_fini(&out->seal);
     mem_free(out->bytes);
     out->bytes = NULL;
@@ -100,6 +104,8 @@ int direct_out_put(struct direct_out *out, const struct msg_desc *desc)
 
 void direct_out_copy(struct direct_out *out)
 {
+    drop_kept(out);
+    out->zero_copy = NULL;
     LIST_EACH(pos, following, &out->unacked)
     unacked_copy(LIST_ENTRY(pos, struct unacked, link));
 }
@@ -213,13 +219,20 @@ static bool seal_more(struct direct_out *out)
     const uint8_t *bytes;
     struct unacked *unacked = out->current;
     /* The first record shares its packet with the head. */
-    out->kept = out->end == 0 ? unacked_keep_record(unacked, out->piece, &out->seal) : NULL;
+    const bool is_plain = out->seal.mode == SEAL_OFF;
+    out->kept = out->end == 0 && !is_plain ? unacked_keep_record(unacked, out->piece, &out->seal)
+                                           : NULL;
     if (out->kept)
         buf_hold(out->kept);
+    uint8_t *place = out->bytes + out->end + RECORD_HEADER_BYTES;
     const size_t length = next_bytes(out, record_payload_bytes(unacked->desc.length, out->done),
-                                     out->bytes + out->end + RECORD_HEADER_BYTES, &bytes);
-    if (!seal_record(out, RECORD_MORE, bytes, length) && out->kept)
+                                     place, &bytes);
+    if (!seal_record(out, RECORD_MORE, is_plain ? place : bytes, length) && out->kept)
         unacked->records->end--; /* so that it is copied */
+    if (is_plain && bytes != place) {
+        out->plain = (struct slice){.data = bytes, .length = length};
+        out->end -= length;
+    }
     out->done += length;
     if (out->done == unacked->desc.length) {
         unacked->end = out->sealed_bytes;
@@ -247,7 +260,7 @@ static bool seal_next(struct direct_out *out)
 {
     enum { HEAD_ROOM = MESSAGE_HEAD_RECORD_BYTES + DIRECT_SHORT_BYTES + RECORD_OVERHEAD };
     const size_t room = out->capacity - out->end;
-    if (out->is_broken || out->kept || room < HEAD_ROOM)
+    if (out->is_broken || out->kept || out->plain.length > 0 || room < HEAD_ROOM)
         return false;
     if (out->due &&
         (seal_due(out, RECORD_WELCOME, RECORD_CANCEL) || seal_due(out, RECORD_CLOCK, RECORD_CLOCK)))
@@ -264,6 +277,10 @@ static bool seal_next(struct direct_out *out)
 
 size_t direct_out_bytes(struct direct_out *out, const uint8_t **bytes)
 {
+    if (out->start == out->end && out->plain.length > 0) {
+        *bytes = out->plain.data;
+        return out->plain.length;
+    }
     if (out->start == out->end) {
         drop_kept(out);
         out->start = out->end = 0;
@@ -274,29 +291,49 @@ size_t direct_out_bytes(struct direct_out *out, const uint8_t **bytes)
     return out->end - out->start;
 }
 
+static size_t unsent_bytes(const struct direct_out *out)
+{
+    return out->end - out->start + out->plain.length;
+}
+
 static bool is_sent(const struct direct_out *out, const struct unacked *unacked)
 {
-    return unacked->end > 0 && unacked->end <= out->sealed_bytes - (out->end - out->start);
+    return unacked->end > 0 && unacked->end <= out->sealed_bytes - unsent_bytes(out);
 }
 
 void direct_out_sent(struct direct_out *out, size_t length)
 {
-    CHECK(length <= out->end - out->start);
-    out->start += length;
-    if (out->zero_copy && is_sent(out, out->zero_copy))
+    CHECK(length <= unsent_bytes(out));
+    const size_t own = MIN_OF(length, out->end - out->start);
+    out->start += own;
+    if (length > own) {
+        out->plain.data += length - own;
+        out->plain.length -= length - own;
+    }
+    /* Without sealing no records are kept, and the copy is long. */
+    if (out->zero_copy && is_sent(out, out->zero_copy) &&
+        !(out->seal.mode == SEAL_OFF && out->zero_copy->records))
         replace_zero_copy(out, NULL);
+}
+
+bool direct_out_copy_some(struct direct_out *out)
+{
+    if (out->zero_copy && !direct_out_is_stuck(out) && !unacked_copy_some(out->zero_copy))
+        out->zero_copy = NULL;
+    return out->zero_copy && !direct_out_is_stuck(out);
 }
 
 bool direct_out_is_stuck(const struct direct_out *out)
 {
-    return out->end > out->start || out->due & bit_of(RECORD_CANCEL);
+    return unsent_bytes(out) > 0 || out->due & bit_of(RECORD_CANCEL);
 }
 
 bool direct_out_is_idle(const struct direct_out *out)
 {
     const struct list *last = out->unacked.prev;
-    return last == &out->unacked || is_sent(out, LIST_ENTRY(last, struct unacked, link)) ||
-           LIST_ENTRY(last, struct unacked, link)->was_diverted;
+    const struct unacked *newest = last == &out->unacked ? NULL
+                                                         : LIST_ENTRY(last, struct unacked, link);
+    return !out->zero_copy && (!newest || is_sent(out, newest) || newest->was_diverted);
 }
 
 /* ---- acknowledgements ---- */
@@ -304,6 +341,8 @@ bool direct_out_is_idle(const struct direct_out *out)
 int direct_out_acked(struct direct_out *out, uint64_t count)
 {
     if (count < out->taken || count > out->begun)
+        return -1;
+    if (count == out->begun && out->plain.length > 0) /* that message is not all sent */
         return -1;
     for (; out->taken < count; out->taken++)
         unacked_drop(out, LIST_ENTRY(list_first(&out->unacked), struct unacked, link));
@@ -350,6 +389,7 @@ static void cancel_message(struct direct_out *out, struct unacked *unacked)
 int direct_out_divert(struct direct_out *out, bool all, direct_divert_f give, void *context)
 {
     drop_kept(out);
+    replace_zero_copy(out, NULL);
     LIST_EACH(pos, following, &out->unacked)
     {
         struct unacked *unacked = LIST_ENTRY(pos, struct unacked, link);

@@ -35,6 +35,7 @@ struct direct_out {
     uint8_t *bytes; /* sealed, and not yet sent: [start, end) */
     size_t start, end, capacity;
     struct buf *kept; /* if set, they lie here instead: unacked_keep_record() */
+    struct slice plain;    /* follows them: the payload of an unsealed record, where it lies */
     uint64_t sealed_bytes; /* since the connection began */
 
     uint32_t due; /* control records to send: a bit for each kind */
@@ -54,12 +55,16 @@ void direct_out_fini(struct direct_out *out);
 int direct_out_put(struct direct_out *out, const struct msg_desc *desc);
 /* Copies what is unsent of that memory, which is then free at once. */
 void direct_out_copy(struct direct_out *out);
-/* The bytes to send next; 0 = none. Valid until the next call. */
+/* The bytes to send next; 0 = none. Valid until the next call. The same write may
+ * take |plain| too, unless these are its bytes. */
 size_t direct_out_bytes(struct direct_out *out, const uint8_t **bytes);
 void direct_out_sent(struct direct_out *out, size_t length);
+/* Copies a part of a long unsealed message that has been sent from the program's memory. Returns
+ * true if more is left. An acknowledgement spares the rest, so the shell reads between two calls. */
+bool direct_out_copy_some(struct direct_out *out);
 /* True if sealed bytes are waiting for the socket. */
 bool direct_out_is_stuck(const struct direct_out *out);
-/* True if every message is sent or diverted. */
+/* True if every message is sent or diverted, and none refers to the program's memory. */
 bool direct_out_is_idle(const struct direct_out *out);
 
 /* Frees messages after the peer has acknowledged |count| in all. Returns -1 if that is invalid. */

@@ -6,6 +6,8 @@
 
 #include <string.h>
 
+enum { STEP_PIECES = 2 };
+
 void unacked_empty(struct unacked *unacked)
 {
     for (size_t i = 0; i < unacked->desc.piece_count; i++)
@@ -39,10 +41,10 @@ static bool is_copied(const struct slice *piece)
     return piece->data == piece->buf->data;
 }
 
-/* Copies the pieces from |first| on into their reserved buffers. */
-static void copy_from(struct unacked *unacked, size_t first)
+/* Copies the pieces from |first| up to |end| into their reserved buffers. */
+static void copy_pieces(struct unacked *unacked, size_t first, size_t end)
 {
-    for (size_t i = first; i < unacked->desc.piece_count; i++) {
+    for (size_t i = first; i < end; i++) {
         struct slice *piece = &unacked->pieces[i];
         const struct kept_records *records = unacked->records;
         if (!is_copied(piece) && (!records || i < records->first || i >= records->end))
@@ -54,8 +56,19 @@ static void copy_from(struct unacked *unacked, size_t first)
 void unacked_copy(struct unacked *unacked)
 {
     if (unacked->is_zero_copy)
-        copy_from(unacked, 0);
+        copy_pieces(unacked, 0, unacked->desc.piece_count);
     unacked->is_zero_copy = false;
+}
+
+/* The end goes first, since it is still in the cache. */
+bool unacked_copy_some(struct unacked *unacked)
+{
+    size_t end = unacked->is_zero_copy ? unacked->desc.piece_count : 0;
+    end -= MIN_OF(end, unacked->copied);
+    const size_t count = MIN_OF(end, (size_t)STEP_PIECES);
+    copy_pieces(unacked, end - count, end);
+    unacked->copied += count;
+    return end > count;
 }
 
 /* Appends the program's |bytes| as pieces and reserves a buffer for each. Returns 0 or -1. */
@@ -88,7 +101,7 @@ static int hold_pieces(direct_room_f room, struct unacked *unacked, const struct
         if (add_room(room, unacked, pieces[i].data, pieces[i].length) < 0)
             return -1;
         if (room)
-            copy_from(unacked, first);
+            copy_pieces(unacked, first, unacked->desc.piece_count);
     }
     return 0;
 }

@@ -7,7 +7,8 @@
  * the send began, so that this copy cannot fail.
  *
  * Over TCP that last copy would take a twelfth of the sender's time. So there the entry keeps the
- * encrypted ("sealed") records instead, and decrypts them in the rare case of a resend. */
+ * encrypted ("sealed") records instead, and decrypts them in the rare case of a resend. Without
+ * sealing it copies in steps, and only until the acknowledgement comes. */
 #ifndef DIRECT_UNACKED_H
 #define DIRECT_UNACKED_H
 
@@ -30,6 +31,7 @@ struct unacked {
     struct msg_desc desc; /* its bytes or pieces lie behind this struct */
     uint64_t end;         /* of its last record in the connection; 0 = not all sealed */
     unsigned under_way;   /* fabric sends that still read it */
+    size_t copied;        /* pieces, by unacked_copy_some() */
     bool has_begun;
     bool was_diverted; /* diverted to another route */
     bool is_orphan; /* free it when |under_way| reaches 0 */
@@ -57,6 +59,8 @@ struct buf *unacked_keep_record(struct unacked *unacked, size_t index,
 int unacked_restore(struct unacked *unacked);
 /* Makes the deferred copy of the program's memory. Call it before the send returns. */
 void unacked_copy(struct unacked *unacked);
+/* Makes a part of that copy. Returns true if more is left. */
+bool unacked_copy_some(struct unacked *unacked);
 /* Drops the body. The caller frees the entry with mem_free(). */
 void unacked_empty(struct unacked *unacked);
 

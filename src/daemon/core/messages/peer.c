@@ -39,7 +39,8 @@ static void add_to_mesh(struct node *node, const struct peer *peer, const struct
     effect->self = self ? self : node->config.epoch;
     effect->psk_epoch = peer->psk_epoch;
     /* The founder is the one host whose first address the user has not named. */
-    effect->flag = peer->role == PEER_JOINER || (peer->role != PEER_WELCOMER && node->config.number < info->number);
+    effect->flag = peer->role == PEER_JOINER ||
+                   (peer->role != PEER_WELCOMER && node->config.number < info->number);
     memcpy(effect->public_key, info->public_key.bytes, WIRE_KEY_BYTES);
     if (psk)
         memcpy(effect->psk, psk, WIRE_KEY_BYTES);

@@ -724,6 +724,14 @@ int pvmi_group_unpack(void *items, int count, int type)
     return api_unlock(unpack_typed(items, count, type));
 }
 
+const void *pvmi_group_items(size_t bytes)
+{
+    lock_enter();
+    const void *items = client_view_items(task_client(), bytes);
+    lock_leave();
+    return items;
+}
+
 int pvmi_part_unpack(void *items, int count, int type)
 {
     lock_enter();

@@ -324,7 +324,8 @@ static void send_preamble(struct attempt *attempt)
     uint8_t preamble[PREAMBLE_BYTES];
     preamble_write(&attempt->route->secret, attempt->direction, preamble);
     const ssize_t sent = tcp_is_connected(attempt->socket.fd)
-                             ? tcp_write(attempt->socket.fd, preamble, sizeof(preamble))
+                             ? tcp_write(attempt->socket.fd, preamble, sizeof(preamble),
+                                         (struct slice){0})
                              : -1;
     if (sent == 0)
         return; /* still connecting */

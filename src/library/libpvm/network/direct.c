@@ -571,15 +571,20 @@ static COLD void copy_unsent(void)
     }
 }
 
+static void finish_sends(void)
+{
+    for (size_t i = 0; i < directs.by_tid.count; i++) {
+        struct direct *route = directs.by_tid.entries[i].value;
+        if (route->is_unsent)
+            stream_finish_send(route);
+    }
+}
+
 /* Waits as long as the peers keep reading. */
 static int wait_until_sent(void)
 {
     int status = 0;
-    for (size_t i = 0; i < directs.by_tid.count; i++) {
-        struct direct *route = directs.by_tid.entries[i].value;
-        if (route->is_unsent && route->writing.fd >= 0 && !direct_out_is_stuck(&route->out))
-            stream_push(route); /* a fence whose message took another way */
-    }
+    finish_sends();
     const int64_t patience_ns = send_patience_ns();
     int64_t deadline_ns = task_now_ns() + patience_ns;
     uint64_t sent_bytes = directs.sent_bytes;
@@ -587,6 +592,7 @@ static int wait_until_sent(void)
         direct_flush();
     while (status >= 0 && task_conn.xport && routes.unsent > 0) {
         status = wait_until(deadline_ns);
+        finish_sends();
         const bool is_late = task_now_ns() >= deadline_ns && directs.sent_bytes == sent_bytes;
         if (status >= 0 && is_late)
             status = divert_unsent();

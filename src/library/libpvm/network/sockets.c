@@ -241,9 +241,12 @@ ssize_t tcp_read_dated(int fd, void *bytes, size_t length, int flags, struct dir
     return judge_read(got);
 }
 
-ssize_t tcp_write(int fd, const void *bytes, size_t length)
+ssize_t tcp_write(int fd, const void *bytes, size_t length, struct slice more)
 {
-    const ssize_t sent = send(fd, bytes, length, MSG_NOSIGNAL);
+    struct iovec pieces[] = {{(void *)bytes, length}, {(void *)more.data, more.length}};
+    const struct msghdr both = {.msg_iov = pieces, .msg_iovlen = 2};
+    const ssize_t sent = more.length ? sendmsg(fd, &both, MSG_NOSIGNAL)
+                                     : send(fd, bytes, length, MSG_NOSIGNAL);
     return sent < 0 && is_temporary(errno) ? 0 : sent;
 }
 

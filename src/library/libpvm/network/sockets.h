@@ -51,7 +51,7 @@ int tcp_connect(const struct wire_address *address, uint16_t port);
 bool tcp_is_connected(int fd);
 /* These return a byte count, 0 if the call would block, or -1 if the connection has ended. */
 ssize_t tcp_read(int fd, void *bytes, size_t length);
-ssize_t tcp_write(int fd, const void *bytes, size_t length);
+ssize_t tcp_write(int fd, const void *bytes, size_t length, struct slice more);
 /* As tcp_read(), with the |flags| of recv(2). If bytes come, it describes them in *read. */
 ssize_t tcp_read_dated(int fd, void *bytes, size_t length, int flags, struct direct_read *read);
 /* Has the socket count as readable only with more than |length| bytes. Returns false on failure. */

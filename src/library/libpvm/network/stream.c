@@ -40,7 +40,9 @@ void stream_push(struct direct *route)
     const uint8_t *bytes;
     size_t length;
     while (!route->is_out_lost && (length = direct_out_bytes(&route->out, &bytes)) > 0) {
-        const ssize_t sent = tcp_write(route->writing.fd, bytes, length);
+        const struct slice more = route->out.plain.data != bytes ? route->out.plain
+                                                                 : (struct slice){0};
+        const ssize_t sent = tcp_write(route->writing.fd, bytes, length, more);
         if (sent < 0)
             mark_out_lost(route);
         if (sent <= 0)
@@ -253,8 +255,9 @@ void stream_reclaim(void)
 
 /* ---- reading ---- */
 
-/* With |was_read| the spin has just read the socket, and epoll reports any further input. */
-static void stream_read(struct direct *route, bool was_read)
+/* With |was_read| the spin has just read the socket, and epoll reports any further input. Unless
+ * |reads_all|, it stops behind a message that has landed, so that the next one can land too. */
+static void stream_read(struct direct *route, bool was_read, bool reads_all)
 {
     if (route->in.target && !routes.posted) {
         stream_drop_target();
@@ -265,6 +268,8 @@ static void stream_read(struct direct *route, bool was_read)
     if (status == 0 && was_read)
         return;
     while (status == 0) {
+        if (!reads_all && directs.landing == route && !route->in.target)
+            return;
         size_t room;
         uint8_t *bytes = direct_in_room(&route->in, &room);
         if (!bytes) {
@@ -295,7 +300,7 @@ static void reading_ready(struct socket *socket)
     struct direct *route = CONTAINER_OF(socket, struct direct, reading);
     const bool was_read = route->was_read;
     route->was_read = false;
-    stream_read(route, was_read);
+    stream_read(route, was_read, false);
 }
 
 int stream_adopt_in(struct direct *route, int fd, struct direct_in *in)
@@ -335,7 +340,19 @@ void stream_send_ready(struct direct *route)
 void stream_read_last(struct direct *route)
 {
     if (route->reading.fd >= 0)
-        stream_read(route, false);
+        stream_read(route, false, true);
+}
+
+void stream_finish_send(struct direct *route)
+{
+    if (route->writing.fd < 0 || direct_out_is_stuck(&route->out))
+        return;
+    stream_push(route);
+    while (direct_out_copy_some(&route->out)) {
+        stream_read_last(route);
+        lock_wake_all();
+    }
+    direct_count_unsent(route, route->out.bytes && !direct_out_is_idle(&route->out));
 }
 
 bool stream_has_input_side(const struct direct *route, bool *is_torn)
@@ -409,7 +426,9 @@ bool stream_has_input(int tid)
         return true;
     lock_enter();
     struct direct *route = tid > 0 ? direct_find(tid) : NULL;
-    const bool came = route && route->is_used ? try_read(route) : look_at_sockets();
+    const bool came = route && route->is_used && !(route->in.target && route->in.plain_left)
+                          ? try_read(route)
+                          : look_at_sockets();
     lock_leave();
     return came;
 }

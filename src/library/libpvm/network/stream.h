@@ -14,6 +14,9 @@ int stream_adopt_in(struct direct *route, int fd, struct direct_in *in);
 int stream_open_out(struct direct *route, int fd);
 /* Writes as much as the socket takes. */
 void stream_push(struct direct *route);
+/* Writes a fence whose message took another way, and frees the program's memory of a message that
+ * is written. It may receive. */
+void stream_finish_send(struct direct *route);
 /* The TCP parts of direct_post_buffer() and direct_reclaim(). */
 void stream_drop_target(void);
 void stream_reclaim(void);

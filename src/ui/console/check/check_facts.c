@@ -161,7 +161,8 @@ static bool find_path(const struct subject *subject, const char *paths, struct f
 }
 
 /* |path| is NULL for plain UDP. */
-static void write_subject(const struct subject *subject, struct facts *path, const char *addresses, FILE *output)
+static void write_subject(const struct subject *subject, struct facts *path, const char *addresses,
+                          FILE *output)
 {
     struct strbuf report = {0};
     report_text(&report, "host", subject->name.text);
@@ -200,7 +201,8 @@ static int settle_subjects(struct examination *examination)
         subject->is_done = subject->asked_at <= 0 &&
                            subject->rounds >= (is_best ? ROUNDS_MIN : ROUNDS_MAX);
         if (subject->is_done)
-            write_subject(subject, is_listed ? &examination->facts : NULL, addresses, examination->output);
+            write_subject(subject, is_listed ? &examination->facts : NULL, addresses,
+                          examination->output);
         else
             left++;
     }

@@ -138,8 +138,9 @@ static void play_named(bool has_pair, bool is_tid_reused)
 {
     fresh();
     struct client *writer = task_with_clock(WRITER), *master = task_with_clock(MASTER);
-    struct wire to_writer = {{carry}, writer, ROOM_TID}, to_master = {{carry}, master, ROOM_TID},
-                pair = {{carry}, writer, MASTER};
+    struct wire to_writer = {{.send = carry}, writer, ROOM_TID, false};
+    struct wire to_master = {{.send = carry}, master, ROOM_TID, false};
+    struct wire pair = {{.send = carry}, writer, MASTER, false};
     client_set_direct(task, WRITER, &to_writer.route);
     client_set_direct(task, MASTER, &to_master.route);
     client_set_route(master, WRITER, has_pair ? &pair.route : NULL);

@@ -8,6 +8,7 @@
 
 #include "base/mem.h"
 #include "client/client.h"
+#include "pull.h"
 #include "tap.h"
 
 #include <stdlib.h>

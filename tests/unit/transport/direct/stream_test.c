@@ -176,11 +176,48 @@ static void records_are_opened_again(void)
         EQUAL(next(&ends, SIZE_MAX), DIRECT_IN_MESSAGE, "a message comes across a change of keys");
         direct_in_consume(&ends.in);
         const struct unacked *sent = LIST_ENTRY(ends.out.unacked.next, struct unacked, link);
-        EQUAL(sent->records->end - sent->records->first, 34, "only its first record was copied");
+        EQUAL(sent->records->end - sent->records->first, mode == SEAL_OFF ? 0 : 34,
+              "only the first sealed record was copied");
         put(&ends, 10);
         put(&ends, 2100000);
         EQUAL(direct_out_divert(&ends.out, true, take, NULL), 0, "the program changes its memory");
         OK(given_count == 3 && given_same, "and the records give the message back");
+        ends_close(&ends);
+    }
+}
+
+static void plain_bytes_stay_in_place(void)
+{
+    enum { LENGTH = 2100000 };
+    static uint8_t target[LENGTH + 1];
+    for (int is_acknowledged = 0; is_acknowledged <= 1; is_acknowledged++) {
+        struct ends ends;
+        given_reset();
+        ends_open(&ends, SEAL_OFF);
+        put(&ends, LENGTH);
+        carry(&ends, 100);
+        direct_in_next(&ends.in);
+        direct_in_set_target(&ends.in, target);
+        direct_in_next(&ends.in);
+        size_t space;
+        const uint8_t *bytes, *place = direct_in_room(&ends.in, &space);
+        const struct unacked *sent = LIST_ENTRY(ends.out.unacked.next, struct unacked, link);
+        direct_out_bytes(&ends.out, &bytes);
+        OK(bytes - sent->pieces[0].data == place - target, "they go from memory to memory");
+        EQUAL(next(&ends, 7777), DIRECT_IN_MESSAGE, "the message comes");
+        OK(is_message(&ends.in.desc, 1, LENGTH) && target[LENGTH] == 0, "and ends in its place");
+        direct_in_consume(&ends.in);
+        OK(direct_out_copy_some(&ends.out) && !direct_out_is_idle(&ends.out), "it is copied late");
+        if (is_acknowledged)
+            direct_out_acked(&ends.out, 1);
+        int steps = 0;
+        while (direct_out_copy_some(&ends.out))
+            steps++;
+        OK(direct_out_is_idle(&ends.out) && !steps == is_acknowledged, "until that is in vain");
+        put(&ends, 10);
+        put(&ends, LENGTH);
+        direct_out_divert(&ends.out, true, take, NULL);
+        OK(given_same && given_count == 3 - is_acknowledged, "else the copy serves for a resend");
         ends_close(&ends);
     }
 }
@@ -367,6 +404,7 @@ int main(void)
     TEST(connection_breaks);
     TEST(memory_is_returned);
     TEST(records_are_opened_again);
+    TEST(plain_bytes_stay_in_place);
     TEST(body_follows_head);
     TEST(other_does_not_read);
     TEST(held);
