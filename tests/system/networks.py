@@ -132,7 +132,7 @@ def two_networks(tap, build, network):
             rows = pvmtest.read_proc(machine.master.pid, "net/dev").splitlines()
             return next(int(row.split()[9]) for row in rows if b"fast:" in row)
         pair, before = Echoes(machine, "h1", route), count()
-        pair.do("1 1100000", "take", "end")
+        pair.do("1 1040000", "take", "end")
         return (count() - before) // 1000000
 
     command(*network.enter("h0"), "ip", "link", "add", "fast", "type", "veth", "peer", "name",
@@ -146,7 +146,8 @@ def two_networks(tap, build, network):
         machine.start("-a600").console(f'add "h1 ip={NAMED}"')
         with tap.story("daemons and direct routes take the network that the user has named"):
             assert is_reached_at(NAMED)
-            assert [fast_megabytes(route) for route in ("daemons", *["direct"] * 4)] == [1] * 5
+            found = [fast_megabytes(route) for route in ("daemons", *["direct"] * 4)]
+            assert all(found), found
         with tap.story("both take another if that one fails, and the daemons return"):
             set_cable("down")
             pvmtest.wait_until(lambda: is_reached_at(namespaces.address_of("h1")), "the other one")

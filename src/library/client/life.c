@@ -144,13 +144,8 @@ void client_destroy(struct client *client)
     mem_free(client);
 }
 
-int client_enrol(struct client *client, uint32_t pid, uint64_t cookie, const char *name)
-{
-    return client_enrol_as(client, PROTOCOL_TASK_VERSION, pid, cookie, name);
-}
-
-int client_enrol_as(struct client *client, uint32_t version, uint32_t pid, uint64_t cookie,
-                    const char *name)
+int client_enrol(struct client *client, uint32_t version, uint32_t pid, uint64_t cookie,
+                 const char *name)
 {
     const struct message message = {
         .type = TM_ENROL,

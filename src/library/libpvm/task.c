@@ -534,8 +534,8 @@ static int connect_daemon(void)
 static int send_enrol(uint32_t version)
 {
     struct timeout timeout = {.length_ns = (int64_t)ENROL_WAIT_S * 1000000000};
-    int status =
-        client_enrol_as(routes.client, version, (uint32_t)getpid(), read_cookie(), pvmmytaskname);
+    int status = client_enrol(routes.client, version, (uint32_t)getpid(), read_cookie(),
+                              pvmmytaskname);
     if (status == 0)
         status = push_to_daemon();
     const char *error = "";

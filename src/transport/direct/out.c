@@ -331,9 +331,9 @@ bool direct_out_is_stuck(const struct direct_out *out)
 bool direct_out_is_idle(const struct direct_out *out)
 {
     const struct list *last = out->unacked.prev;
-    const struct unacked *newest = last == &out->unacked ? NULL
-                                                         : LIST_ENTRY(last, struct unacked, link);
-    return !out->zero_copy && (!newest || is_sent(out, newest) || newest->was_diverted);
+    const struct unacked *newest = LIST_ENTRY(last, struct unacked, link);
+    return last == &out->unacked ||
+           (!out->zero_copy && (is_sent(out, newest) || newest->was_diverted));
 }
 
 /* ---- acknowledgements ---- */

@@ -127,11 +127,6 @@ void shm_ready_awake(struct shm_ready_set *ready)
     SHM_POINT("ready set awake said");
 }
 
-bool shm_ready_sleeping(const struct shm_ready_set *ready)
-{
-    return atomic_load_explicit(&ready->header->sleeping, memory_order_relaxed) != 0;
-}
-
 void shm_doorbell_socket(struct shm_inbox *inbox)
 {
     SHM_POINT("doorbell socket before");

@@ -56,7 +56,6 @@ void shm_ready_add(struct shm_ready_set *ready, uint32_t index);
  * call this again before checking. */
 void shm_ready_sleep(struct shm_ready_set *ready);
 void shm_ready_awake(struct shm_ready_set *ready);
-bool shm_ready_sleeping(const struct shm_ready_set *ready);
 
 /* The daemon calls this after it writes to the task's socket. */
 void shm_doorbell_socket(struct shm_inbox *inbox);

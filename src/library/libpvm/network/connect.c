@@ -245,16 +245,21 @@ static struct attempt *attempt_add(struct direct *route, const struct wire_addre
     return attempt;
 }
 
-/* Drops |attempt|, which may be NULL, if it returns false. */
+/* These drop the attempt if they return false. */
+static bool attempt_watch(struct attempt *attempt, int fd)
+{
+    attempt->socket.fd = fd;
+    if (fd >= 0 && socket_add(&attempt->socket) == 0)
+        return true;
+    attempt_drop(attempt);
+    return false;
+}
+
+/* |attempt| may be NULL. */
 static bool attempt_begin(struct attempt *attempt)
 {
-    if (!attempt)
+    if (!attempt || !attempt_watch(attempt, tcp_connect(&attempt->address, attempt->address.port)))
         return false;
-    attempt->socket.fd = tcp_connect(&attempt->address, attempt->address.port);
-    if (attempt->socket.fd < 0 || socket_add(&attempt->socket) < 0) {
-        attempt_drop(attempt);
-        return false;
-    }
     socket_want_write(&attempt->socket, true);
     return true;
 }
@@ -284,13 +289,9 @@ static void head_start_ended(struct socket *timer)
 static bool give_head_start(struct direct *route, const struct wire_address *address)
 {
     struct attempt *timer = attempt_add(route, address, DIRECT_CALLED);
-    if (!timer)
+    if (!timer || !attempt_watch(timer, waitset_timer_open()))
         return false;
-    timer->socket = (struct socket){.fd = waitset_timer_open(), .ready = head_start_ended};
-    if (timer->socket.fd < 0 || socket_add(&timer->socket) < 0) {
-        attempt_drop(timer);
-        return false;
-    }
+    timer->socket.ready = head_start_ended;
     wait_set_timer(timer->socket.fd, (uint64_t)(task_now_ns() + HEAD_START_NS));
     return true;
 }

@@ -155,6 +155,7 @@ static int take_message(struct direct *route)
     const int status = client_input_desc(routes.client, route->tid, &route->in.desc);
     if (status < 0)
         return status;
+    route->has_landed = route->in.target != NULL;
     route->is_alike |= is_raw_part(&route->in.desc);
     directs.taken++;
     route->ack_due_bytes += route->in.desc.length;
@@ -264,11 +265,12 @@ static void stream_read(struct direct *route, bool was_read, bool reads_all)
         return;
     }
     size_t total = 0;
+    route->has_landed = false;
     int status = take_records(route);
     if (status == 0 && was_read)
         return;
     while (status == 0) {
-        if (!reads_all && directs.landing == route && !route->in.target)
+        if (!reads_all && route->has_landed)
             return;
         size_t room;
         uint8_t *bytes = direct_in_room(&route->in, &room);

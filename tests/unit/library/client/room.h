@@ -48,7 +48,7 @@ static inline void enrol(struct client *client, int tid, int parent)
 {
     static const struct wire_sink sinks[2];
     struct frame frame;
-    client_enrol(client, 1, 0, "");
+    client_enrol(client, PROTOCOL_TASK_VERSION, 1, 0, "");
     if (client_pull(client, &frame) == 1)
         frame_drop(&frame);
     const struct message answer = {.type = TM_ENROLLED,

@@ -178,6 +178,8 @@ static void records_are_opened_again(void)
         const struct unacked *sent = LIST_ENTRY(ends.out.unacked.next, struct unacked, link);
         EQUAL(sent->records->end - sent->records->first, mode == SEAL_OFF ? 0 : 34,
               "only the first sealed record was copied");
+        while (direct_out_copy_some(&ends.out))
+            continue;
         put(&ends, 10);
         put(&ends, 2100000);
         EQUAL(direct_out_divert(&ends.out, true, take, NULL), 0, "the program changes its memory");
@@ -213,7 +215,8 @@ static void plain_bytes_stay_in_place(void)
         int steps = 0;
         while (direct_out_copy_some(&ends.out))
             steps++;
-        OK(direct_out_is_idle(&ends.out) && !steps == is_acknowledged, "until that is in vain");
+        OK(direct_out_is_idle(&ends.out) && (steps == 0) == is_acknowledged,
+           "until that is in vain");
         put(&ends, 10);
         put(&ends, LENGTH);
         direct_out_divert(&ends.out, true, take, NULL);

@@ -71,9 +71,9 @@ static void test_warm(void)
 static void test_sleep(void)
 {
     fresh();
-    OK(!shm_ready_sleeping(&ready), "awake");
+    OK(ready.header->sleeping == 0, "awake");
     shm_ready_sleep(&ready);
-    OK(shm_ready_sleeping(&ready), "asleep");
+    OK(ready.header->sleeping != 0, "asleep");
     OK(shm_doorbell_ring(&inbox, &header, 3), "who rings must wake it");
     OK(shm_doorbell_ring(&inbox, &header, 3), "each time");
     uint32_t last = 0;
@@ -83,7 +83,7 @@ static void test_sleep(void)
     OK(shm_doorbell_must_signal(&header, &last), "but when it sleeps anew");
     ready.sleeps = UINT32_MAX;
     shm_ready_sleep(&ready);
-    OK(shm_ready_sleeping(&ready), "asleep after 2^32 times too");
+    OK(ready.header->sleeping != 0, "asleep after 2^32 times too");
     shm_ready_awake(&ready);
     OK(!shm_doorbell_ring(&inbox, &header, 3), "awake again");
     OK(!shm_doorbell_must_signal(&header, &last), "and is left alone");
