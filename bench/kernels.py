@@ -11,6 +11,7 @@ A measure is KERNEL@LAYOUT, from KERNELS and LAYOUTS below. It needs pvmd, pvm a
 """
 # mypy: allow-untyped-calls
 import contextlib
+import dataclasses
 import os
 from typing import Any, Callable, Iterator, NamedTuple, Optional
 
@@ -44,6 +45,7 @@ class Layout(NamedTuple):
     limit: float  # of our time over Open MPI's
     links: Links = Links()
     has_sessions: bool = False  # on one host: rank 0 and the daemon each have their own
+    settings: Optional[dict[str, str]] = None  # of our daemons and tasks, on several hosts
 
 
 SLOW, FAR, LONG = Links(mbit=100), Links(trip_ms=2), Links(trip_ms=100)
@@ -55,7 +57,12 @@ LAYOUTS = {"host": Layout("4 tasks on one host", 4, 1, 1),
               for hosts in (4, 8)}}
 OTHER_LAYOUTS = {"apart": Layout("2 hosts and a master", 2, 3, 1.3),
                  "long": Layout("2 hosts and a master, round trip of 100 ms", 2, 3, 1.05, LONG),
-                 "sessions": Layout("4 tasks in two sessions", 4, 1, 1, has_sessions=True)}
+                 "sessions": Layout("4 tasks in two sessions", 4, 1, 1, has_sessions=True),
+                 "4plain": Layout("4 hosts, without the cipher", 4, 4, 1.3,
+                                  settings=network.UNSEALED),
+                 "2x2": Layout("2 hosts with 2 tasks each", 4, 2, 1.3),
+                 "2x2unordered": Layout("the same with PVM_HOST_ORDER=off", 4, 2, 1.3,
+                                        settings={"PVM_HOST_ORDER": "off"})}
 
 
 @contextlib.contextmanager
@@ -75,13 +82,15 @@ def program_of(player: Any) -> str:
     return str(player.program("kernels", "team_pvm.c" if player.name == OURS else "team_mpi.c"))
 
 
-def launch(player: Any, net: Network, first: int) -> contextlib.AbstractContextManager[Any]:
+def launch(player: Any, net: Network, first: int,
+           settings: Optional[dict[str, str]] = None) -> contextlib.AbstractContextManager[Any]:
     if player.name == FLOOR:
         for pid in net.pids:
             run([*network.enter(pid), "sh", "-c", WIDE_SOCKETS])
         return network.by_tcp(player, net, "kernels", "kernels.c", "team_tcp.c")
-    by_player = network.by_pvm if player.name == OURS else network.by_mpi
-    return by_player(player, net, program_of(player), first)
+    if player.name == OURS:
+        return network.by_pvm(player, net, program_of(player), first, settings)
+    return network.by_mpi(player, net, program_of(player), first)
 
 
 Runner = Callable[[str, int, int], dict[str, float]]
@@ -97,7 +106,7 @@ def runner(player: Any, layout: Layout, more: Optional[dict[str, str]] = None) -
         else:
             net = Network(stack, layout.hosts, player, layout.links)
             command, environment = stack.enter_context(
-                launch(player, net, layout.hosts - layout.tasks))
+                launch(player, net, max(layout.hosts - layout.tasks, 0), layout.settings))
             watched = [str(net.pids[0])]
         environment.update(network.with_cipher(player) if player.name == FLOOR else more or {})
 
@@ -159,6 +168,12 @@ def time_measures() -> Iterator[Measure]:
         for kernel in KERNELS:
             yield measure_of(kernel, place, layout, {"us": "µs", **counts})
     yield measure_of("cg", "sessions", OTHER_LAYOUTS["sessions"], {"us": "µs"})
+    for place, names, who in (("4plain", ("vector", "oldvector"), (OURS, *OPEN_MPI)),
+                              *((place, ("oldcg", "oldtranspose", "halo", "farm"), (OURS,))
+                                for place in ("2x2", "2x2unordered"))):
+        for kernel in names:
+            yield dataclasses.replace(measure_of(kernel, place, OTHER_LAYOUTS[place], {"us": "µs"}),
+                                      who=who, floor="", is_extra=True)
 
 
 def time_goals(kernel: str, place: str, layout: Layout) -> list[Goal]:

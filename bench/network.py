@@ -27,6 +27,7 @@ ROUTER = "10.79.0.254"
 # By metric: the pattern of network.c and the size of a message.
 PATTERNS = {"stream": ("stream", MIB), "large": ("ping", MIB), "small": ("ping", 8),
             "mcast": ("mcast", MIB)}
+UNSEALED = {"PVM_SEAL": "off-forced"}
 
 
 class Links(NamedTuple):
@@ -151,8 +152,9 @@ Launch = Iterator[tuple[list[str], dict[str, str]]]
 
 
 @contextlib.contextmanager
-def by_pvm(player: Any, network: Network, program: str, first: int = 0) -> Launch:
-    with pvmtest.Machine(player.build, wrap=enter(network.pids[0])) as machine:
+def by_pvm(player: Any, network: Network, program: str, first: int = 0,
+           settings: Optional[dict[str, str]] = None) -> Launch:
+    with pvmtest.Machine(player.build, settings, wrap=enter(network.pids[0])) as machine:
         machine.env["PVM_RSH"] = network.remote_shell(machine.tmp)
         machine.env["PVM_CARRY"] = "0"  # that shell bypasses the network
         keep_in_session(player, machine)
@@ -194,7 +196,8 @@ def launch(player: Any, network: Network, route: str) -> contextlib.AbstractCont
     if player.name == FLOOR or route == "cipher":
         return by_tcp(player, network, "tcp", "network.c")
     if player.name == OURS:
-        return by_pvm(player, network, player.program("network", "world_pvm.c"))
+        return by_pvm(player, network, player.program("network", "world_pvm.c"),
+                      settings=UNSEALED if route == "plain" else None)
     return by_mpi(player, network, player.program("network", "world_mpi.c"))
 
 
@@ -204,10 +207,11 @@ def play(player: Any, measure: Measure, scale: Scale) -> dict[str, float]:
         raise Lacking(absent())
     if route.endswith(".py"):
         return play_script(player, measure, scale)
-    more = {"daemons": {"BENCH_DAEMONS": "1"}, "direct": {"BENCH_DIRECT": "1"}}.get(route, {})
+    more = {"daemons": {"BENCH_DAEMONS": "1"}, "direct": {"BENCH_DIRECT": "1"},
+            "plain": {"BENCH_DIRECT": "1"}}.get(route, {})
     if route == "cipher":
         more = with_cipher(player)
-    binding = "bound" if route in ("direct", "cipher") else "unbound"
+    binding = "bound" if route in ("direct", "plain", "cipher") else "unbound"
     figures = {}
     with contextlib.ExitStack() as stack:
         network = Network(stack, int(hosts), player)
@@ -227,6 +231,8 @@ CIPHER = Base("net_cipher", "TCP with the same cipher")
 NETWORK = Topic("network", "Between hosts: network namespaces, MTU 1500", (
     Measure("net_daemons", "two hosts, daemons", play, "daemons 2", PAIR, (OURS,)),
     Measure("net_direct", "two hosts, direct route", play, "direct 2", PAIR, (OURS, FLOOR)),
+    Measure("net_plain", "the same without the cipher", play, "plain 2", PAIR, (OURS, FLOOR),
+            is_extra=True),
     Measure("net_cipher", "two hosts, bare TCP and the cipher", play, "cipher 2", PAIR, (OURS,)),
     Measure("net_mcast", "1 MiB to 8 hosts, with answers", play, "default {others}",
             {"mcast": "µs"}, (OURS, *OPEN_MPI, FLOOR)),
