@@ -27,6 +27,8 @@ SILENT_BYTES = 1 << 20  # on a slow link they take longer than pvm_exit() waits
 WAYS = {"a barrier": order.BY_BARRIER, "a barrier with the collector": order.BY_LATE_BARRIER,
         "a frozen reduction": order.BY_REDUCE, "joining": order.BY_JOIN, "leaving": order.BY_LEAVE,
         "a mailbox": order.BY_BOX, "an exit": order.BY_EXIT}
+# Under PVM 3.4.6 a barrier, joining and leaving overtake a long result.
+KEPT_BY_ORIGINAL = order.BY_REDUCE, order.BY_BOX, order.BY_EXIT
 
 
 class Farm(order.Program):
@@ -180,6 +182,8 @@ def main():
         silent = [(seed, order.Scale(bytes=SILENT_BYTES)) for seed in range(*options.seeds)]
         for side in sides:
             for words, way in WAYS.items():
+                if side.name == "original" and way not in KEPT_BY_ORIGINAL:
+                    continue
                 with tap.story(f"{side.name}: results come before a report by {words}"):
                     play(side, network, functools.partial(SilentFarm, way),
                          silent[:max(2, len(silent) // options.share)])
