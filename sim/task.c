@@ -10,9 +10,9 @@
 #include "sim/mbox.h"
 #include "sim/message_text.h"
 #include "sim/program.h"
+#include "sim/pull.h"
 #include "sim/spawn.h"
 #include "sim/world.h"
-#include "tests/lib/pull.h"
 
 #include <string.h>
 

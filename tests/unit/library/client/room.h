@@ -8,7 +8,7 @@
 
 #include "base/mem.h"
 #include "client/client.h"
-#include "pull.h"
+#include "sim/pull.h"
 #include "tap.h"
 
 #include <stdlib.h>

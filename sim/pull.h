@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Takes whole frames from the outbox of a client, for shells that have no socket. */
-#ifndef TESTS_PULL_H
-#define TESTS_PULL_H
+#ifndef SIM_PULL_H
+#define SIM_PULL_H
 
 #include "client/state.h"
 
