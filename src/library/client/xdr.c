@@ -7,23 +7,9 @@
 #include <string.h>
 
 #if defined(__BYTE_ORDER__) && __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__
-static inline uint32_t big_32(uint32_t value)
-{
-    return value;
-}
-static inline uint64_t big_64(uint64_t value)
-{
-    return value;
-}
+#define BIG(bits, value) (value)
 #elif defined(__GNUC__)
-static inline uint32_t big_32(uint32_t value)
-{
-    return __builtin_bswap32(value);
-}
-static inline uint64_t big_64(uint64_t value)
-{
-    return __builtin_bswap64(value);
-}
+#define BIG(bits, value) __builtin_bswap##bits(value)
 #else
 #error "say here how to swap bytes"
 #endif
@@ -113,17 +99,18 @@ static inline bool is_wide(size_t count)
         return is_wide(count) ? wide_##name(to, from, count) : name(to, from, count); \
     }
 
-CONVERSION(swap_32, uint32_t, uint32_t, big_32(item), 0)
-CONVERSION(swap_64, uint64_t, uint64_t, big_64(item), 0)
-CONVERSION(put_short, short, uint32_t, big_32((uint32_t)item), 0)
-CONVERSION(get_short, uint32_t, unsigned short, big_32(item), 0)
+CONVERSION(swap_32, uint32_t, uint32_t, BIG(32, item), 0)
+CONVERSION(swap_64, uint64_t, uint64_t, BIG(64, item), 0)
+CONVERSION(put_short, short, uint32_t, BIG(32, (uint32_t)item), 0)
+CONVERSION(get_short, uint32_t, unsigned short, BIG(32, item), 0)
 
 /* XDR carries a long in 32 bits. PVM 3.4 cuts a larger value silently. */
-CONVERSION(put_long, unsigned long, uint32_t, big_32((uint32_t)item), item ^ (unsigned long)(int32_t)item)
-CONVERSION(put_ulong, unsigned long, uint32_t, big_32((uint32_t)item), item ^ (uint32_t)item)
-CONVERSION(get_long, uint32_t, long, (int32_t)big_32(item), 0)
-CONVERSION(get_ulong, uint32_t, unsigned long, big_32(item), 0)
+CONVERSION(put_long, unsigned long, uint32_t, BIG(32, (uint32_t)item),
+           item ^ (unsigned long)(int32_t)item)
+CONVERSION(put_ulong, unsigned long, uint32_t, BIG(32, (uint32_t)item), item ^ (uint32_t)item)
+CONVERSION(get_long, uint32_t, long, (int32_t)BIG(32, item), 0)
+CONVERSION(get_ulong, uint32_t, unsigned long, BIG(32, item), 0)
 
-CONVERSION(put_hyper, long, uint64_t, big_64((uint64_t)item), 0)
-CONVERSION(put_uhyper, unsigned long, uint64_t, big_64(item), 0)
-CONVERSION(get_hyper, uint64_t, unsigned long, big_64(item), 0)
+CONVERSION(put_hyper, long, uint64_t, BIG(64, (uint64_t)item), 0)
+CONVERSION(put_uhyper, unsigned long, uint64_t, BIG(64, item), 0)
+CONVERSION(get_hyper, uint64_t, unsigned long, BIG(64, item), 0)

@@ -51,7 +51,7 @@ NOINLINE int order_before_send(const int *tids, int count)
 
 /* Programs send, meet and then poll once, so the daemon must also have written the messages. It may
  * write its first answer before them. */
-NOINLINE int order_before_barrier(const char *group)
+int order_before_barrier(const char *group)
 {
     const bool has_relayed = client_take_relayed(routes.client);
     int status = has_relayed ? ping_daemon(TASK_FOREVER) : 0;

@@ -449,7 +449,7 @@ int task_ping(uint32_t context, int64_t deadline_ns)
 
 int task_before_report(void)
 {
-    int status = client_pass_debts(routes.client);
+    int status = client_has_debts(routes.client) ? client_pass_debts(routes.client) : 0;
     if (status == 0)
         status = client_close_fences(routes.client);
     if (status <= 0)
