@@ -52,8 +52,8 @@ static struct wire_address_list addresses_for_tasks(struct node *node, const str
         return (struct wire_address_list){0};
     for (size_t i = 0; i < list.count; i++)
         items[i] = list.items[i];
-    HOSTS_EACH(pos, following, &node->hosts) {
-        const struct wire_address_list other = HOST_OF(pos)->info.addresses;
+    HOSTS_EACH(host, &node->hosts) {
+        const struct wire_address_list other = host->info.addresses;
         if (node->config.is_founder && other.count && !addresses_overlap(list, (struct wire_address_list){1, other.items})) {
             addresses_prefer(items, list.count, other.items);
             break;

@@ -21,7 +21,7 @@
 
 enum { ASK_ITEMS_MIN = 256 };
 enum width { WIDTH_UNKNOWN, WIDTH_BASELINE, WIDTH_AVX2 };
-static atomic_int width; /* all threads compute the same value, so relaxed order suffices */
+static atomic_int width; /* all threads compute the same value */
 
 struct cpuid {
     uint32_t eax, ebx, ecx, edx;
@@ -38,7 +38,7 @@ static struct cpuid cpuid(uint32_t leaf)
 }
 
 /* The processor must have AVX2 and the system must save its registers (volume 1, 14.3). */
-static bool has_avx2(void)
+static __attribute__((noinline)) bool has_avx2(void)
 {
     enum { LEAF_FEATURES = 1, LEAF_MORE = 7 };
     const uint32_t osxsave_avx = 1u << 27 | 1u << 28, avx2 = 1u << 5, xmm_ymm_kept = 6;
@@ -50,17 +50,11 @@ static bool has_avx2(void)
     return (low & xmm_ymm_kept) == xmm_ymm_kept;
 }
 
-static bool ask(void)
-{
-    const bool is_wide = has_avx2();
-    atomic_store_explicit(&width, is_wide ? WIDTH_AVX2 : WIDTH_BASELINE, memory_order_relaxed);
-    return is_wide;
-}
-
 static inline bool is_wide(size_t count)
 {
-    const int known = atomic_load_explicit(&width, memory_order_relaxed);
-    return known == WIDTH_AVX2 || (known == WIDTH_UNKNOWN && count >= ASK_ITEMS_MIN && ask());
+    if (count >= ASK_ITEMS_MIN && width == WIDTH_UNKNOWN)
+        width = has_avx2() ? WIDTH_AVX2 : WIDTH_BASELINE;
+    return width == WIDTH_AVX2;
 }
 
 #define LOOP inline __attribute__((always_inline))
