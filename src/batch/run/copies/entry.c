@@ -52,8 +52,7 @@ static void find_copy(char *self, const char *run, struct strbuf *answer)
     const char *socket = settings_text(SETTING_PVMSOCK);
     if (!socket)
         return;
-    str_format(notice, sizeof(notice), "%.*scopy.%s", (int)(program_last_name(socket) - socket),
-               socket, run);
+    path_format(notice, "%.*scopy.%s", (int)(program_last_name(socket) - socket), socket, run);
     for (int turn = 0; turn < 2 && answer->length == 0; turn++) {
         const int fd = open(notice, O_RDWR | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR);
         if (flock(fd, LOCK_EX) == 0 && file_read(notice, PATH_BYTES, answer) == 0 &&
@@ -134,7 +133,7 @@ int entry_main(char **argv)
                     : " it was removed, or its agent has ended; see `pvm log`, and start again");
         return EXIT_TROUBLE;
     }
-    str_format(path, sizeof(path), "%s/%s", answer.text, words_at(&words, VARIABLE_SCRIPT));
+    path_format(path, "%s/%s", answer.text, words_at(&words, VARIABLE_SCRIPT));
     use_script_of_copy(argv + 1, path);
     *argv = debugger;
     argv += *debugger ? 0 : 1;

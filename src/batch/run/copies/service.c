@@ -104,7 +104,7 @@ static void send_wanted(const struct service *service, struct sender *sender,
 {
     char path[PATH_BYTES];
     WORDS_EACH(key, keys) {
-        str_format(path, sizeof(path), "%s/%s", service->scratch.cache, key);
+        path_format(path, "%s/%s", service->scratch.cache, key);
         sender_add_file(sender, path, &(struct stat){.st_mode = S_IFREG | S_IRUSR}, 0, key,
                         (struct file_note){.role = FILE_OF_FOLDER});
     }

@@ -42,8 +42,7 @@ static struct known *find_known(const struct baseline *baseline, const char *nam
 
 static const char *path_of(const struct baseline *baseline, const char *name, char path[PATH_BYTES])
 {
-    str_format(path, PATH_BYTES, "%s%s", baseline->top.text, name);
-    return path;
+    return path_format(path, "%s%s", baseline->top.text, name);
 }
 
 static void watch_folder(struct baseline *baseline, const char *name)

@@ -164,7 +164,7 @@ static const char *place_in_tree(const struct collection *collection, const char
     const char *slash = strrchr(path, '/');
     const bool is_link = slash && lstat(path, &status) == 0 && S_ISLNK(status.st_mode);
     const size_t length = is_link ? (size_t)(slash - path) : strlen(path);
-    str_format(folder, sizeof(folder), "%.*s", (int)length, path);
+    path_format(folder, "%.*s", (int)length, path);
     if (tree_of(collection)->top.length == 0 || !realpath(tree_of(collection)->top.text, tree) ||
         !realpath(folder, real) || !str_has_prefix(real, tree) || !strchr("/", real[strlen(tree)]))
         return NULL;
@@ -359,7 +359,7 @@ static void add_written(struct collection *collection, const char *below)
     const struct known *known = map_get(&tree_of(collection)->known, path_key(below));
     char path[PATH_BYTES];
     struct stat status;
-    str_format(path, sizeof(path), "%s%s", tree_of(collection)->top.text, below);
+    path_format(path, "%s%s", tree_of(collection)->top.text, below);
     if (lstat(path, &status) < 0 || map_get_flags(&collection->returned, file_stamp(&status)))
         return;
     if (S_ISREG(status.st_mode) && !(status.st_mode & S_IRUSR))

@@ -34,8 +34,7 @@ static const char *cached_path(const struct folder_copy *copy, const struct inve
                                char path[PATH_BYTES])
 {
     char key[FOLDER_KEY_BYTES];
-    str_format(path, PATH_BYTES, "%s/%s", copy->scratch->cache, folder_copy_key(entry, key));
-    return path;
+    return path_format(path, "%s/%s", copy->scratch->cache, folder_copy_key(entry, key));
 }
 
 static void remove_if_unlisted(void *listed, const char *path, const char *name,
@@ -119,7 +118,7 @@ void folder_copy_fill(struct folder_copy *copy)
 {
     char key[FOLDER_KEY_BYTES], path[PATH_BYTES], draft[PATH_BYTES];
     const char *wanted = words_next(&copy->wanted, NULL);
-    str_format(draft, sizeof(draft), "%s/.%ld", copy->scratch->cache, (long)getpid());
+    path_format(draft, "%s/.%ld", copy->scratch->cache, (long)getpid());
     for (struct inventory_entry entry = {0}; wanted && inventory_next(&copy->inventory, &entry);) {
         if (!str_equal(folder_copy_key(&entry, key), wanted))
             continue;
@@ -225,7 +224,7 @@ static int place_file(struct folder_copy *copy, const struct inventory_entry *en
                       const char *name, const char *path)
 {
     char common[PATH_BYTES], source[PATH_BYTES];
-    str_format(source, sizeof(source), "%s%s", scratch_tree(copy->scratch, 0, common), name);
+    path_format(source, "%s%s", scratch_tree(copy->scratch, 0, common), name);
     if (access(source, F_OK) < 0)
         cached_path(copy, entry, source);
     return file_copy(source, path, (mode_t)entry->permissions, entry->mtime_ns);
@@ -241,8 +240,7 @@ static void place_entry(struct folder_copy *copy, struct baseline *baseline,
     int outcome;
     if (!map_get(&copy->entries, path_key(entry->name)))
         return;
-    str_format(path, sizeof(path), "%s%s/%s", baseline->top.text, copy->scratch->folder,
-               entry->name);
+    path_format(path, "%s%s/%s", baseline->top.text, copy->scratch->folder, entry->name);
     if (entry->kind == INVENTORY_FOLDER)
         outcome = mkdir(path, (mode_t)entry->permissions | S_IRWXU);
     else if (entry->kind == INVENTORY_LINK)
@@ -267,7 +265,7 @@ static void restore_part(struct folder_copy *copy, struct baseline *baseline, co
     struct inventory_entry entry = {0};
     baseline_remove(baseline, name);
     if (path_lies_in(folder, name)) {
-        str_format(path, sizeof(path), "%s%s", baseline->top.text, folder);
+        path_format(path, "%s%s", baseline->top.text, folder);
         tree_make(path);
         baseline_note_all(baseline, name);
         while (inventory_next(&copy->inventory, &entry))
@@ -306,8 +304,7 @@ static bool make_way(struct folder_copy *copy, struct baseline *baseline,
     char path[PATH_BYTES];
     const char *name = path + baseline->top.length;
     struct stat status;
-    str_format(path, sizeof(path), "%s%s/%s", baseline->top.text, copy->scratch->folder,
-               entry->name);
+    path_format(path, "%s%s/%s", baseline->top.text, copy->scratch->folder, entry->name);
     const struct known *known = map_get(&baseline->known, path_key(name));
     if (lstat(path, &status) < 0)
         return !known && !is_gone;
@@ -357,7 +354,7 @@ static void renew_entry(void *context, const char *source, const char *name,
     struct baseline *baseline = &renewal->tree->baseline;
     const struct known *known = map_get(&baseline->known, path_key(name));
     char path[PATH_BYTES], common[PATH_BYTES];
-    str_format(path, sizeof(path), "%s%s", scratch_tree(scratch, 0, common), name);
+    path_format(path, "%s%s", scratch_tree(scratch, 0, common), name);
     if (S_ISDIR(status->st_mode) ? known && known->is_folder : file_is_executable(path))
         return;
     if (path_lies_in(name, scratch->folder) &&
@@ -366,7 +363,7 @@ static void renew_entry(void *context, const char *source, const char *name,
         return;
     baseline_remove(baseline, name);
     words_add(&renewal->tree->renewed, name);
-    str_format(path, sizeof(path), "%s%s", baseline->top.text, name);
+    path_format(path, "%s%s", baseline->top.text, name);
     if (!S_ISFIFO(status->st_mode) && file_copy_entry(source, status, path) < 0)
         fail_to_write(scratch->problem, path);
     baseline_note_all(baseline, name);

@@ -60,8 +60,7 @@ static bool name_of(const struct finder *finder, const char *word, char name[PAT
     const bool is_whole = *word == '/' || str_has_prefix(word, "~/");
     while (str_has_prefix(word, "./"))
         word += 1 + strspn(word + 1, "/");
-    str_format(name, PATH_BYTES, "%s%s%s", is_whole ? "" : finder->folder, is_whole ? "" : "/",
-               word);
+    path_format(name, "%s%s%s", is_whole ? "" : finder->folder, is_whole ? "" : "/", word);
     return is_whole || *finder->folder;
 }
 
@@ -71,8 +70,7 @@ static void path_of(const struct finder *finder, const char *name, char path[PAT
     if (*name == '/')
         str_copy(path, PATH_BYTES, name);
     else
-        str_format(path, PATH_BYTES, "%s%s", *name == '~' && home ? home : finder->search->folder,
-                   name + 1);
+        path_format(path, "%s%s", *name == '~' && home ? home : finder->search->folder, name + 1);
 }
 
 static bool is_same_file(const char *path, const struct stat *status)
@@ -153,7 +151,7 @@ static void take_word(struct finder *finder, const char *at, size_t length, bool
         at++;
         length -= 2;
     }
-    str_format(word, sizeof(word), "%.*s", (int)length, at);
+    path_format(word, "%.*s", (int)length, at);
     const enum word_role role = command_read(&finder->reader, word);
     if (finder->is_moving)
         follow_cd(finder, word);

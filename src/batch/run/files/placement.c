@@ -402,7 +402,7 @@ static bool is_as_at_start(const struct unpacking *unpacking)
 bool placement_is_journal(const struct file_receiver *receiver, char database[PATH_BYTES])
 {
     const char *name = strbuf_text(&receiver->path), *dash = strrchr(name, '-');
-    str_format(database, PATH_BYTES, "%.*s", dash ? (int)(dash - name) : 0, name);
+    path_format(database, "%.*s", dash ? (int)(dash - name) : 0, name);
     return dash && text_is_listed(dash, "-wal -journal");
 }
 
@@ -635,7 +635,7 @@ bool placement_find(struct unpacking *unpacking, char path[PATH_BYTES])
         return is_kept;
     }
     if (unpacking->is_diverted) {
-        str_format(path, PATH_BYTES, "%s/%s", unpacking->diversion.text, name + diverted->length);
+        path_format(path, "%s/%s", unpacking->diversion.text, name + diverted->length);
         return unpacking->diversion.length > 0;
     }
     str_copy(path, PATH_BYTES, name);

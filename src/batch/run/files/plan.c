@@ -88,8 +88,7 @@ static void find_program(struct plan *plan, struct strbuf *error)
 
 static const char *source_of(const struct plan *plan, const char *path, char source[PATH_BYTES])
 {
-    str_format(source, PATH_BYTES, "%s%s", *path == '/' && plan->root ? plan->root : "", path);
-    return source;
+    return path_format(source, "%s%s", *path == '/' && plan->root ? plan->root : "", path);
 }
 
 /* Sets |error| if the file or folder cannot be sent. Returns its size in bytes. */
@@ -115,7 +114,7 @@ static void set_apart(const struct plan *plan, const char *name, struct map *key
     char whole[PATH_BYTES];
     struct strbuf paths = {0};
     struct stat status;
-    str_format(whole, sizeof(whole), "%s/%s", *name == '/' ? "" : plan->folders.text, name);
+    path_format(whole, "%s/%s", *name == '/' ? "" : plan->folders.text, name);
     words_add(&paths, whole);
     tree_match(whole, &paths);
     WORDS_EACH(path, &paths)

@@ -78,8 +78,7 @@ static const char *prepare_place(uint64_t run_us, enum replaced_kind kind, char 
         return IGNORE_REPLACED "/";
     if (mkdir(run_folder(run_us, folder), S_IRWXU) == 0 && cache_hold(folder, false) >= 0)
         cache_trim(folder, 0, RUNS_MAX);
-    str_format(prefix, PATH_BYTES, "%s/%s/", folder, parts[kind]);
-    return prefix;
+    return path_format(prefix, "%s/%s/", folder, parts[kind]);
 }
 
 /* Sets |kept| to a free name, and makes its folders. These are closed to other accounts, since the
@@ -92,11 +91,11 @@ static int choose_name(struct replacement *replacement, enum replaced_kind kind)
     if (kind == REPLACED_BESIDE) {
         str_copy(kept, PATH_BYTES, name);
     } else {
-        str_format(kept, PATH_BYTES, "%.*s.", (int)(program_last_name(name) - name), name);
+        path_format(kept, "%.*s.", (int)(program_last_name(name) - name), name);
         if (strstr(name, "../") && realpath(kept, real))
             name = strrchr(name, '/');
-        str_format(kept, PATH_BYTES, "%s%s%s", prepare_place(replacement->run_us, kind, prefix),
-                   real, name + (*name == '/' && !*real ? 1 : 0));
+        path_format(kept, "%s%s%s", prepare_place(replacement->run_us, kind, prefix), real,
+                    name + (*name == '/' && !*real ? 1 : 0));
     }
     const size_t length = strlen(kept);
     const bool is_numbered = kind >= REPLACED_UNSEEN;
@@ -170,7 +169,7 @@ void replaced_describe_removed(uint64_t run_us, struct strbuf *text)
 {
     char folder[FOLDER_BYTES], removed[PATH_BYTES];
     size_t count = 0;
-    str_format(removed, sizeof(removed), "%s/removed", run_folder(run_us, folder));
+    path_format(removed, "%s/removed", run_folder(run_us, folder));
     tree_walk(removed, count_file, &count, NULL);
     if (count > 0)
         text_addf(text, "jobs have removed %zu file%s; %s kept in %s", count, count == 1 ? "" : "s",

@@ -39,8 +39,8 @@ struct loan {
 static void hold_lock(struct scratch *scratch)
 {
     char draft[PATH_BYTES], path[PATH_BYTES];
-    str_format(draft, sizeof(draft), "%s/.new", scratch->path);
-    str_format(path, sizeof(path), "%s/" SCRATCH_LOCK, scratch->path);
+    path_format(draft, "%s/.new", scratch->path);
+    path_format(path, "%s/" SCRATCH_LOCK, scratch->path);
     scratch->lock_fd = open(draft, O_RDWR | O_CREAT | O_CLOEXEC, S_IRWXU);
     if (scratch->lock_fd >= 0 && flock(scratch->lock_fd, LOCK_EX | LOCK_NB) == 0)
         rename(draft, path);
@@ -56,8 +56,7 @@ void scratch_close(struct scratch *scratch)
 
 static const char *refuge_of(uint64_t run, char name[PATH_BYTES])
 {
-    str_format(name, PATH_BYTES, FOLDER_CACHE "/%016" PRIx64, run);
-    return name;
+    return path_format(name, FOLDER_CACHE "/%016" PRIx64, run);
 }
 
 void scratch_choose_parent(struct scratch *scratch, uint64_t run)
@@ -80,7 +79,7 @@ void scratch_avoid_cleaner(uint64_t run)
 const char *scratch_path(struct scratch *scratch, const char *name, char path[PATH_BYTES])
 {
     if (!*scratch->path) {
-        str_format(path, PATH_BYTES, "%s/" SCRATCH_PREFIX "XXXXXX", scratch->parent);
+        path_format(path, "%s/" SCRATCH_PREFIX "XXXXXX", scratch->parent);
         if (!mkdtemp(path)) {
             fail_to_write(scratch->problem, scratch->parent);
             str_copy(path, PATH_BYTES, "/dev/null"); /* nothing can be made below it */
@@ -91,8 +90,7 @@ const char *scratch_path(struct scratch *scratch, const char *name, char path[PA
         hold_lock(scratch);
         flock(open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC), LOCK_SH | LOCK_NB);
     }
-    str_format(path, PATH_BYTES, "%s/%s", scratch->path, name);
-    return path;
+    return path_format(path, "%s/%s", scratch->path, name);
 }
 
 /* ---- the decoy ---- */
@@ -173,7 +171,7 @@ static void add_common_entry(void *context, const char *path, const char *below,
 {
     const struct furnishing *furnishing = context;
     char copy[PATH_BYTES];
-    str_format(copy, sizeof(copy), "%s%s%s", furnishing->top, furnishing->name, below);
+    path_format(copy, "%s%s%s", furnishing->top, furnishing->name, below);
     if ((S_ISDIR(status->st_mode) ? mkdir(copy, 0777) : share_file(path, status, copy)) < 0 &&
         errno != EEXIST)
         fail_to_write(furnishing->scratch->problem, copy);
@@ -183,14 +181,14 @@ void scratch_add_common(struct scratch *scratch, const char *top, const char *na
 {
     char common[PATH_BYTES], path[PATH_BYTES];
     struct furnishing furnishing = {scratch, top, name};
-    str_format(path, sizeof(path), "%s%s", scratch_tree(scratch, 0, common), name);
+    path_format(path, "%s%s", scratch_tree(scratch, 0, common), name);
     tree_walk(path, add_common_entry, &furnishing, *name ? NULL : scratch->problem);
 }
 
 void scratch_furnish(struct scratch *scratch, uint64_t job, char folder[PATH_BYTES])
 {
     char tree[PATH_BYTES];
-    str_format(folder, PATH_BYTES, "%s%s", scratch_tree(scratch, job, tree), scratch->folder);
+    path_format(folder, "%s%s", scratch_tree(scratch, job, tree), scratch->folder);
     if (job)
         scratch_add_common(scratch, tree, "");
     else if (tree_make(folder) < 0)
@@ -213,7 +211,7 @@ static uint64_t add_to_account(struct scratch *scratch, const char *path)
     struct stat status = {0};
     if (lstat(path, &status) < 0 || (*path != '/' && !getcwd(here, sizeof(here))))
         return 0;
-    str_format(whole, sizeof(whole), "%s%s%s", here, *here ? "/" : "", path);
+    path_format(whole, "%s%s%s", here, *here ? "/" : "", path);
     make_parents(account_entry(scratch, file_stamp(&status), entry));
     (void)!symlink(whole, entry);
     return file_stamp(&status);
@@ -234,7 +232,7 @@ static void lend_folders(struct scratch *scratch, const char *path, bool is_fold
     for (size_t length = 1; length <= strlen(path); length++) {
         if (path[length] != '/' && (path[length] || !is_folder))
             continue;
-        str_format(folder, sizeof(folder), "%.*s", (int)length, path);
+        path_format(folder, "%.*s", (int)length, path);
         if (mkdir(folder, 0777) == 0)
             add_to_account(scratch, folder);
         if (stat(folder, &status) == 0)
@@ -246,7 +244,7 @@ static void note_folder(struct loan *loan, const char *path)
 {
     char folder[PATH_BYTES];
     size_t count = 0;
-    str_format(folder, sizeof(folder), "%.*s", (int)(program_last_name(path) - path), path);
+    path_format(folder, "%.*s", (int)(program_last_name(path) - path), path);
     WORDS_EACH(known, &loan->folders)
         if (str_equal(known, folder) || ++count > LOOKS_MAX)
             return;
@@ -355,7 +353,7 @@ static void take_back(void *context, const char *entry, const char *below,
 void scratch_take_back(const char *path)
 {
     char account[PATH_BYTES];
-    str_format(account, sizeof(account), "%s/lent", path);
+    path_format(account, "%s/lent", path);
     for (bool has_removed = true; has_removed;) {
         has_removed = false;
         tree_walk(account, take_back, &has_removed, NULL);
@@ -408,7 +406,7 @@ static void look_into(const struct scratch *scratch, const char *folder, uint64_
     if (!entries)
         return;
     for (struct dirent *entry; left->length == 0 && (entry = readdir(entries));) {
-        str_format(path, sizeof(path), "%s%s", folder, entry->d_name);
+        path_format(path, "%s%s", folder, entry->d_name);
         if (++*looks > LOOKS_MAX)
             text_fail(left, "%s", *folder ? folder : ".");
         else if (may_be_of_job(entry->d_name) && is_left(scratch, path, start_us))

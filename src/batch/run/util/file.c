@@ -14,6 +14,15 @@
 
 enum { READ_BYTES_MAX = 4 << 20 };
 
+char *path_format(char path[PATH_BYTES], const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    str_format_args(path, PATH_BYTES, format, args);
+    va_end(args);
+    return path;
+}
+
 int read_file(const char *path, struct strbuf *text)
 {
     const int failure = file_read(path, READ_BYTES_MAX, text);
@@ -31,9 +40,9 @@ const char *parallel_file(const char *name, char path[PATH_BYTES])
 {
     const char *own = getenv("PARALLEL_HOME"), *home = getenv("HOME");
     if (own && *own)
-        str_format(path, PATH_BYTES, "%s/%s", own, name);
+        path_format(path, "%s/%s", own, name);
     else
-        str_format(path, PATH_BYTES, "%s/.parallel/%s", home ? home : "", name);
+        path_format(path, "%s/.parallel/%s", home ? home : "", name);
     return path;
 }
 
@@ -56,7 +65,7 @@ int temporary_file(void)
 {
     char path[PATH_BYTES];
 
-    str_format(path, sizeof(path), "%s/pvm-run.XXXXXX", temporary_folder());
+    path_format(path, "%s/pvm-run.XXXXXX", temporary_folder());
     const int fd = mkstemp(path);
     if (fd >= 0) {
         unlink(path);
@@ -70,7 +79,7 @@ bool machines_folder(char path[PATH_BYTES])
     struct stat status;
     const char *tmp = settings_text(SETTING_PVM_TMP);
 
-    str_format(path, PATH_BYTES, "%s/pvm-%lu", tmp ? tmp : "/tmp", (unsigned long)geteuid());
+    path_format(path, "%s/pvm-%lu", tmp ? tmp : "/tmp", (unsigned long)geteuid());
     return lstat(path, &status) == 0 && S_ISDIR(status.st_mode) && status.st_uid == geteuid() &&
            !(status.st_mode & (S_IRWXG | S_IRWXO));
 }

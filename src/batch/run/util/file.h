@@ -7,6 +7,8 @@
 
 enum { PATH_BYTES = 4096, CHUNK_BYTES = 65536 };
 
+/* As str_format(), for a path. Returns |path|. */
+char *path_format(char path[PATH_BYTES], const char *format, ...) PRINTF_LIKE(2, 3);
 /* Appends a file of up to 4 MiB to |text|. */
 int read_file(const char *path, struct strbuf *text);
 /* Makes the folders that lead to |path|. */

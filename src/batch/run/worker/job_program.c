@@ -38,7 +38,7 @@ struct request {
 static void hold_copy(struct provision *provision, const char *copy)
 {
     char path[PATH_BYTES];
-    str_format(path, sizeof(path), "%.*s..", (int)(program_last_name(copy) - copy), copy);
+    path_format(path, "%.*s..", (int)(program_last_name(copy) - copy), copy);
     if (provision->used_fd >= 0)
         close(provision->used_fd);
     provision->used_fd = cache_hold(path, false);
@@ -145,9 +145,8 @@ static bool is_library_in_copy(const struct workplace *place, const struct progr
 /* Writes and returns the path of file |index| as it came, for the cache's program |path|. */
 static const char *original_of(const char *path, size_t index, char original[PATH_BYTES])
 {
-    str_format(original, PATH_BYTES, "%.*s../" PROGRAM_ORIGINALS "/%zu",
-               (int)(program_last_name(path) - path), path, index);
-    return original;
+    return path_format(original, "%.*s../" PROGRAM_ORIGINALS "/%zu",
+                       (int)(program_last_name(path) - path), path, index);
 }
 
 /* Lets the user's own bytes of a program find its libraries. Their places in the copy come first,
@@ -161,13 +160,12 @@ static void lead_to_libraries(struct workplace *place, const struct program *des
         const struct program_file *library = &described->files[i];
         const char *found = library_in_folder(place, library);
         if (found)
-            str_format(name, sizeof(name), "%.*s", (int)(program_last_name(found) - found - 1),
-                       found);
+            path_format(name, "%.*s", (int)(program_last_name(found) - found - 1), found);
         if (found && set_add(&named, path_key(name)))
             text_addf(folders, "%s%s", folders->length > 0 ? ":" : "", name);
         if (is_library_in_copy(place, library))
             continue;
-        str_format(name, sizeof(name), "lib/%s", program_last_name(library->name));
+        path_format(name, "lib/%s", program_last_name(library->name));
         make_parents(scratch_path(&place->scratch, name, link));
         unlink(link);
         (void)!symlink(original_of(path, i, name), link);
@@ -220,7 +218,7 @@ static void find_own(const struct workplace *place, const char *name, char own[P
     else if (str_has_prefix(name, "./"))
         folder = place->here;
     if (folder) {
-        str_format(whole, sizeof(whole), "%s%s", folder, name + 1);
+        path_format(whole, "%s%s", folder, name + 1);
         name = whole;
     }
     if ((strchr(name, '/') ? spawn_find_any(name, "", own, PATH_BYTES)

@@ -22,7 +22,7 @@ static void take_folder(struct named_paths *paths, const char *word, size_t leng
     if (length == 0 || paths->seen[hash % NAMED_PATHS_KEPT] == hash)
         return;
     paths->seen[hash % NAMED_PATHS_KEPT] = hash;
-    str_format(folder, sizeof(folder), "%.*s", (int)length, word);
+    path_format(folder, "%.*s", (int)length, word);
     revalidate_path(folder);
 }
 

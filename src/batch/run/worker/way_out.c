@@ -69,7 +69,7 @@ static const char *find_parent(const struct workplace *place, const char *text)
     for (const char *at = text; *(at += strcspn(at, ".")); at++) {
         if (!may_begin_path(text, at))
             continue;
-        str_format(path, sizeof(path), "%.*s", (int)strcspn(at, BORDERS), at);
+        path_format(path, "%.*s", (int)strcspn(at, BORDERS), at);
         char *name = path + strspn(path, "./");
         if (path_stays_below_root("/", path) || (*name && access(path, F_OK) == 0))
             continue;
@@ -84,7 +84,7 @@ bool way_out_name_in_copy(const struct workplace *place, const char *path, char 
 {
     struct inventory_entry entry;
     const size_t length = match_folder(place, path);
-    str_format(name, PATH_BYTES, ".%s", path + length);
+    path_format(name, ".%s", path + length);
     return length > 0 && path[length] == '/' &&
            folder_copy_find(&place->copy, path + length + 1, &entry);
 }
@@ -110,7 +110,7 @@ static void warn_of_outside(struct workplace *place, const char *text, struct st
     char path[PATH_BYTES];
     for (const char *at = text;
          place->outside_count < OUTSIDE_NAMED_MAX && *(at += strcspn(at, "/~$")); at++) {
-        str_format(path, sizeof(path), "%.*s", (int)strcspn(at, BORDERS), at);
+        path_format(path, "%.*s", (int)strcspn(at, BORDERS), at);
         if (!may_begin_path(text, at) || is_kept(place, at) || !is_place(path))
             continue;
         place->outside_count++;
@@ -166,7 +166,7 @@ static void check_environment(struct workplace *place, const char *prefix, const
     if (!path || !*path || place->setup.shares_folder)
         return;
     words_add(&place->kept_paths, path);
-    str_format(programs, sizeof(programs), "%s/bin", path);
+    path_format(programs, "%s/bin", path);
     if (ignore_is_environment(path) || access(programs, F_OK) == 0)
         return;
     text_addf(&text,

@@ -31,9 +31,7 @@ static void hand_over(struct packing *packing)
 static const char *name_of(const struct packing *packing, const char *path, char name[PATH_BYTES])
 {
     const bool is_whole = *path == '/';
-    str_format(name, PATH_BYTES, "%s%s%s", is_whole ? "" : packing->folder, is_whole ? "" : "/",
-               path);
-    return name;
+    return path_format(name, "%s%s%s", is_whole ? "" : packing->folder, is_whole ? "" : "/", path);
 }
 
 static uint32_t kind_of(mode_t mode)
@@ -149,7 +147,7 @@ void stage_pack_lists(struct packing *packing, const struct plan *plan)
             continue;
         for (size_t i = 1; i < program.count; i++)
             text_addf(&list, "%s\n%s\n", program.files[i].name, program.files[i].source);
-        str_format(name, sizeof(name), PROGRAM_LISTS "%s", program.files->source);
+        path_format(name, PROGRAM_LISTS "%s", program.files->source);
         put_piece(packing, name, &(struct stat){0}, 0, text_reader(&list));
         strbuf_fini(&list);
     }
@@ -165,7 +163,7 @@ bool stage_has_folder(const struct catalog *catalog)
 static void pack_listed_file(struct packing *packing, const struct inventory_entry *entry)
 {
     char key[FOLDER_KEY_BYTES], name[PATH_BYTES], path[PATH_BYTES];
-    str_format(name, sizeof(name), PLAN_STAGED_FOLDER "/%s", folder_copy_key(entry, key));
+    path_format(name, PLAN_STAGED_FOLDER "/%s", folder_copy_key(entry, key));
     if (entry->kind != INVENTORY_FILE || catalog_stamp(packing->catalog, name))
         return;
     if (pack_content(packing, name_of(packing, entry->name, path), name, &(struct stat){0}) == 0)
@@ -258,7 +256,7 @@ static void unpack_piece(struct journal_record record, const char *root, struct 
     const struct rd bytes = journal_read_text(&record.body);
     if (!rd_ok(&record.body) || *name != '/' || !path_stays_below_root("/", name + 1))
         return;
-    str_format(path, sizeof(path), "%s%s", root, name);
+    path_format(path, "%s%s", root, name);
     string_of_rest(target, sizeof(target), bytes);
     if (offset == 0)
         unlink(path);
