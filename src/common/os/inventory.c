@@ -230,7 +230,7 @@ static void add_digests(struct strbuf *inventory, const char *folder)
     char path[PATH_BYTES], digits[DIGEST_DIGITS + 1];
     struct stat status;
     uint64_t total_bytes = 0;
-    for (struct inventory_entry entry = {0}; inventory_next(inventory, &entry);) {
+    INVENTORY_EACH(entry, inventory) {
         total_bytes += entry.kind == INVENTORY_FILE ? entry.size_bytes : 0;
         str_format(path, sizeof(path), "%s/%s", folder, entry.name);
         if (total_bytes > BYTES_MAX || entry.kind == INVENTORY_OUTSIDE ||
@@ -412,7 +412,7 @@ void inventory_compare(const struct strbuf *inventory, const char *folder, struc
     char path[PATH_BYTES];
     struct stat status;
     size_t count = 0;
-    for (struct inventory_entry entry = {0}; inventory_next(inventory, &entry);) {
+    INVENTORY_EACH(entry, inventory) {
         str_format(path, sizeof(path), "%s/%s", folder, entry.name);
         const bool is_there = (entry.kind == INVENTORY_LINK ? lstat : stat)(path, &status) == 0;
         if (is_there && is_equal(&entry, path, &status))

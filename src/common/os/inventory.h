@@ -65,6 +65,8 @@ bool inventory_is_current(const struct inventory_entry *entry, const char *path,
 const char *inventory_left_out(const struct strbuf *inventory);
 /* Moves |entry|, which begins as zeros, to the next one. False at the end. */
 bool inventory_next(const struct strbuf *inventory, struct inventory_entry *entry);
+#define INVENTORY_EACH(entry, inventory)                                                           \
+    for (struct inventory_entry entry = {0}; inventory_next(inventory, &entry);)
 /* Fills the empty |index|, whose keys are the hash_text() of the names. 0, or -1 without memory. */
 int inventory_index(const struct strbuf *inventory, struct map *index);
 /* Sets |entry| to the one of that |name|, or returns false. */

@@ -51,7 +51,7 @@ static void hold_cache(struct folder_copy *copy)
     char path[PATH_BYTES];
     struct map listed = {0};
     bool is_held;
-    for (struct inventory_entry entry = {0}; inventory_next(&copy->inventory, &entry);)
+    INVENTORY_EACH(entry, &copy->inventory)
         set_add(&listed, path_key(cached_path(copy, &entry, path)));
     if (copy->used_fd > 0)
         close(copy->used_fd);
@@ -71,7 +71,7 @@ static void find_cache(struct folder_copy *copy)
     char name[64];
     struct strbuf refusals = {0};
     uint64_t total_bytes = 0;
-    for (struct inventory_entry entry = {0}; inventory_next(&copy->inventory, &entry);)
+    INVENTORY_EACH(entry, &copy->inventory)
         total_bytes += entry.size_bytes;
     str_format(name, sizeof(name), FOLDER_CACHE "/%016" PRIx64, path_key(scratch->folder));
     if (!places_make(PLACE_COPIES, &(size_t){0}, name, total_bytes, scratch->cache, &refusals))
@@ -104,7 +104,7 @@ void folder_copy_take(struct folder_copy *copy, struct scratch *scratch, struct 
         find_cache(copy);
     else
         hold_cache(copy);
-    for (struct inventory_entry entry = {0}; inventory_next(&inventory, &entry);) {
+    INVENTORY_EACH(entry, &inventory) {
         if (entry.kind != INVENTORY_FILE)
             continue;
         scratch_age_decoy(scratch, entry.mtime_ns);
@@ -155,7 +155,7 @@ uint64_t folder_copy_count_room(struct folder_copy *copy)
         copy->room_bytes = disk.f_blocks ? (uint64_t)disk.f_bavail * disk.f_frsize / 2 : UINT64_MAX;
         copy->room_files = disk.f_files ? disk.f_favail / 2 : UINT64_MAX;
     }
-    for (struct inventory_entry entry = {0}; inventory_next(&copy->inventory, &entry);)
+    INVENTORY_EACH(entry, &copy->inventory)
         bytes += (entry.size_bytes + BLOCK_BYTES - 1) / BLOCK_BYTES * BLOCK_BYTES;
     return MAX_OF(MIN_OF(copy->room_bytes / bytes, copy->room_files / (copy->entries.count + 1)),
                   1);
@@ -328,11 +328,11 @@ void folder_copy_update(struct folder_copy *copy, struct baseline *baseline,
     struct inventory_entry present;
     for (bool has_removed = true; has_removed;) {
         has_removed = false;
-        for (struct inventory_entry entry = {0}; inventory_next(old, &entry);)
+        INVENTORY_EACH(entry, old)
             if (!folder_copy_find(copy, entry.name, &present))
                 has_removed |= make_way(copy, baseline, &entry, true);
     }
-    for (struct inventory_entry entry = {0}; inventory_next(&copy->inventory, &entry);)
+    INVENTORY_EACH(entry, &copy->inventory)
         if (make_way(copy, baseline, &entry, false))
             place_entry(copy, baseline, &entry);
 }

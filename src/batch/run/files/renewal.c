@@ -37,7 +37,7 @@ static bool has_entry(const struct renewal *renewal, const struct inventory_entr
 
 static void note_disputed(const struct renewal *one, const struct renewal *other, struct map *names)
 {
-    for (struct inventory_entry entry = {0}; inventory_next(&one->inventory, &entry);)
+    INVENTORY_EACH(entry, &one->inventory)
         if (!has_entry(other, &entry))
             set_add(names, path_key(entry.name));
 }
@@ -124,7 +124,7 @@ static void compare_name(struct search *search, const char *name)
         text_fail(search->problem, "%s has too many files for a copy; list parts in .pvmignore",
                   name);
     need_memory(!part.failed);
-    for (struct inventory_entry entry = {0}; inventory_next(&part, &entry);)
+    INVENTORY_EACH(entry, &part)
         if (!has_entry(renewal, &entry) || map_get(&renewal->disputed, path_key(entry.name)))
             add_entry(search, &entry, !str_equal(entry.name, name));
     while (was_sent && inventory_next(&renewal->inventory, &sent) && path_lies_in(sent.name, name))
@@ -237,7 +237,7 @@ int renewal_send(struct renewal *renewal, const struct plan *plan, struct site *
 const char *renewal_find_stale(const struct renewal *renewal)
 {
     struct stat status;
-    for (struct inventory_entry entry = {0}; inventory_next(&renewal->inventory, &entry);)
+    INVENTORY_EACH(entry, &renewal->inventory)
         if (entry.kind == INVENTORY_FILE && stat(entry.name, &status) == 0 &&
             !inventory_is_current(&entry, entry.name, &status) && !placement_has_name(entry.name) &&
             !map_get(&renewal->renewed, path_key(entry.name)) && !open_file_is_written(entry.name))

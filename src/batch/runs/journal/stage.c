@@ -208,9 +208,9 @@ void stage_pack_folder(struct packing *packing, const struct locator *locator,
     list_folder(packing, snapshot, registry_path(locator, "inventory", "", kept), &inventory);
     const uint32_t stamp = (uint32_t)hash_bytes(HASH_BEGIN, inventory.text, inventory.length) | 1;
     if (packing->error->length == 0 && (stamp != old_stamp || packing->catalog->is_sending)) {
-        for (struct inventory_entry entry = {0};
-             !*inventory.text && inventory_next(&inventory, &entry);)
-            pack_listed_file(packing, &entry);
+        if (!*inventory.text)
+            INVENTORY_EACH(entry, &inventory)
+                pack_listed_file(packing, &entry);
         for (size_t at = 0; at < inventory.length; at += CHUNK_BYTES)
             put_piece(packing, PLAN_STAGED_INVENTORY, &(struct stat){0}, at,
                       rd_init(inventory.text + at, MIN_OF(inventory.length - at, CHUNK_BYTES)));
