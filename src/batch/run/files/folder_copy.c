@@ -75,7 +75,7 @@ static void find_cache(struct folder_copy *copy)
         total_bytes += entry.size_bytes;
     str_format(name, sizeof(name), FOLDER_CACHE "/%016" PRIx64, path_key(scratch->folder));
     if (!places_make(PLACE_COPIES, &(size_t){0}, name, total_bytes, scratch->cache, &refusals))
-        tree_make(scratch_path(scratch, FOLDER_CACHE, scratch->cache));
+        tree_make(path_format(scratch->cache, "%s/" FOLDER_CACHE, scratch_top(scratch)));
     hold_cache(copy);
     cache_trim(scratch->cache, total_bytes, CACHE_ENTRIES);
     strbuf_fini(&refusals);
@@ -373,11 +373,11 @@ struct slot_tree *folder_copy_furnish(struct folder_copy *copy, uint32_t slot, u
 {
     struct slot_tree *tree = entry_make(&copy->trees, slot, sizeof(*tree));
     struct baseline *baseline = &tree->baseline;
-    char name[32], path[PATH_BYTES];
+    char path[PATH_BYTES];
     if (tree->edition != copy->edition) {
-        str_format(name, sizeof(name), "slot%u", slot);
+        path_format(path, "%s/slot%u", scratch_trees(copy->scratch), slot);
         baseline_fini(baseline);
-        baseline_begin(baseline, scratch_work_path(copy->scratch, name, path), &copy->changes);
+        baseline_begin(baseline, path, &copy->changes);
         restore_part(copy, baseline, "");
     } else {
         restore_parts(copy, baseline, &baseline->written);

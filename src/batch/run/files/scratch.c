@@ -9,6 +9,7 @@
 #include "os/inventory.h"
 #include "run/files/baseline.h"
 #include "settings/places.h"
+#include "system/descriptors.h"
 #include "system/file.h"
 
 #include <dirent.h>
@@ -49,9 +50,7 @@ static void hold_lock(struct scratch *scratch)
 void scratch_close(struct scratch *scratch)
 {
     file_receiver_fini(&scratch->receiver);
-    if (scratch->lock_fd >= 0)
-        close(scratch->lock_fd);
-    scratch->lock_fd = -1;
+    fd_close(&scratch->lock_fd);
 }
 
 static const char *refuge_of(uint64_t run, char name[PATH_BYTES])
@@ -76,21 +75,20 @@ void scratch_avoid_cleaner(uint64_t run)
     strbuf_fini(&refusals);
 }
 
-const char *scratch_path(struct scratch *scratch, const char *name, char path[PATH_BYTES])
+const char *scratch_top(struct scratch *scratch)
 {
+    char path[PATH_BYTES];
     if (!*scratch->path) {
-        path_format(path, "%s/" SCRATCH_PREFIX "XXXXXX", scratch->parent);
-        if (!mkdtemp(path)) {
+        if (!mkdtemp(path_format(path, "%s/" SCRATCH_PREFIX "XXXXXX", scratch->parent))) {
             fail_to_write(scratch->problem, scratch->parent);
-            str_copy(path, PATH_BYTES, "/dev/null"); /* nothing can be made below it */
-            return path;
+            return "/dev/null";
         }
         str_copy(scratch->path, PATH_BYTES, path);
         cache_mark(path);
         hold_lock(scratch);
         flock(open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC), LOCK_SH | LOCK_NB);
     }
-    return path_format(path, "%s/%s", scratch->path, name);
+    return scratch->path;
 }
 
 /* ---- the decoy ---- */
@@ -98,7 +96,7 @@ const char *scratch_path(struct scratch *scratch, const char *name, char path[PA
 static void take_last(void *trees, const char *path, const char *name, const struct stat *status)
 {
     if (S_ISDIR(status->st_mode) && strlen(name) == 1)
-        *(char *)trees = *name;
+        path_format(trees, "%s", path);
 }
 
 /* A cleaner takes the entries of a folder in the order in which they are listed. So of two folders
@@ -106,11 +104,11 @@ static void take_last(void *trees, const char *path, const char *name, const str
 static void lay_decoy(struct scratch *scratch)
 {
     char path[PATH_BYTES];
-    mkdir(scratch_path(scratch, "a", path), S_IRWXU);
-    mkdir(scratch_path(scratch, "b", path), S_IRWXU);
-    *scratch->trees = 'b';
-    file_each(scratch->path, take_last, scratch->trees);
-    scratch_path(scratch, *scratch->trees == 'a' ? "b/decoy" : "a/decoy", path);
+    const char *top = scratch_top(scratch);
+    mkdir(path_format(path, "%s/a", top), S_IRWXU);
+    mkdir(path_format(scratch->trees, "%s/b", top), S_IRWXU);
+    file_each(top, take_last, scratch->trees);
+    path_format(path, "%s/%s/decoy", top, str_equal(scratch->trees, path) ? "b" : "a");
     if (file_replace(path, "\n", 1, 0) == 0)
         str_copy(scratch->decoy, sizeof(scratch->decoy), path);
     scratch->decoy_ns = clock_wall_us() * NS_PER_US;
@@ -133,20 +131,16 @@ bool scratch_is_damaged(struct scratch *scratch)
 
 /* ---- trees ---- */
 
-const char *scratch_work_path(struct scratch *scratch, const char *name, char path[PATH_BYTES])
+const char *scratch_trees(struct scratch *scratch)
 {
-    char below[64];
     if (!*scratch->trees)
         lay_decoy(scratch);
-    str_format(below, sizeof(below), "%s/%s", scratch->trees, name);
-    return scratch_path(scratch, below, path);
+    return scratch->trees;
 }
 
 const char *scratch_tree(struct scratch *scratch, uint64_t job, char path[PATH_BYTES])
 {
-    char name[32];
-    str_format(name, sizeof(name), "%" PRIu64, job);
-    return scratch_work_path(scratch, name, path);
+    return path_format(path, "%s/%" PRIu64, scratch_trees(scratch), job);
 }
 
 struct furnishing {
@@ -199,9 +193,7 @@ void scratch_furnish(struct scratch *scratch, uint64_t job, char folder[PATH_BYT
 
 static const char *account_entry(struct scratch *scratch, uint64_t stamp, char entry[PATH_BYTES])
 {
-    char name[32];
-    str_format(name, sizeof(name), "lent/%" PRIx64, stamp);
-    return scratch_path(scratch, name, entry);
+    return path_format(entry, "%s/lent/%" PRIx64, scratch_top(scratch), stamp);
 }
 
 /* Enters |path| in the account, and returns its stamp. */
@@ -304,9 +296,7 @@ uint64_t scratch_lent_mtime_ns(const struct scratch *scratch, const char *path)
 
 static const char *private_path(struct scratch *scratch, uint64_t job, char path[PATH_BYTES])
 {
-    char name[32];
-    str_format(name, sizeof(name), "tmp.%" PRIu64, job);
-    return scratch_path(scratch, name, path);
+    return path_format(path, "%s/tmp.%" PRIu64, scratch_top(scratch), job);
 }
 
 const char *scratch_make_private(struct scratch *scratch, uint64_t job, char path[PATH_BYTES])
@@ -450,7 +440,7 @@ static int begin_file(struct scratch *scratch)
         return file_receiver_begin(&scratch->receiver, name);
     }
     if (note->role == FILE_PROGRAM)
-        str_format(path, sizeof(path), "%s/%s", scratch_path(scratch, "bin", top), name);
+        str_format(path, sizeof(path), "%s/bin/%s", scratch_top(scratch), name);
     else if (note->role == FILE_OF_FOLDER)
         str_format(path, sizeof(path), "%s/%s", scratch->cache, name);
     else

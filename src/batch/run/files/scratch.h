@@ -31,9 +31,9 @@ struct scratch {
     const char *folder;      /* of the run; NULL if jobs run outside, and all files are lent */
     char parent[PATH_BYTES]; /* of that folder */
     struct strbuf *problem;
-    int lock_fd;                      /* -1 = none */
-    char trees[2], decoy[PATH_BYTES]; /* the name of the folder of the trees; "" = none yet */
-    uint64_t decoy_ns;                /* its time */
+    int lock_fd;                               /* -1 = none */
+    char trees[PATH_BYTES], decoy[PATH_BYTES]; /* "" = none yet */
+    uint64_t decoy_ns;                         /* its time */
     bool is_damaged;
     struct file_receiver receiver;
     uint64_t receiving_job;
@@ -49,10 +49,10 @@ struct scratch {
  * for that |run| on this host. A job may take longer than the cleaner's period. */
 void scratch_choose_parent(struct scratch *scratch, uint64_t run);
 void scratch_avoid_cleaner(uint64_t run);
-/* Writes the path of |name| in the scratch folder, which the first call makes, and returns it. */
-const char *scratch_path(struct scratch *scratch, const char *name, char path[PATH_BYTES]);
-/* The same for the tree |name|. */
-const char *scratch_work_path(struct scratch *scratch, const char *name, char path[PATH_BYTES]);
+/* The scratch folder, which the first call makes. After a failure nothing can be made below it. */
+const char *scratch_top(struct scratch *scratch);
+/* The same for the folder of the trees in it. */
+const char *scratch_trees(struct scratch *scratch);
 /* A tree is to get a file of this time. */
 void scratch_age_decoy(struct scratch *scratch, uint64_t mtime_ns);
 /* Looks for the decoy, and returns |is_damaged|. */

@@ -125,7 +125,7 @@ static bool is_script_of_copy(struct workplace *place, const struct program *des
 {
     char lock[PATH_BYTES];
     return !*described->kind && way_out_name_in_copy(place, described->files->name, name) &&
-           access(scratch_path(&place->scratch, SCRATCH_LOCK, lock), X_OK) == 0;
+           access(path_format(lock, "%s/" SCRATCH_LOCK, scratch_top(&place->scratch)), X_OK) == 0;
 }
 
 /* Returns the user's path of a library, if that lies in the run's folder; else NULL. */
@@ -165,14 +165,15 @@ static void lead_to_libraries(struct workplace *place, const struct program *des
             text_addf(folders, "%s%s", folders->length > 0 ? ":" : "", name);
         if (is_library_in_copy(place, library))
             continue;
-        path_format(name, "lib/%s", program_last_name(library->name));
-        make_parents(scratch_path(&place->scratch, name, link));
+        path_format(link, "%s/lib/%s", scratch_top(&place->scratch),
+                    program_last_name(library->name));
+        make_parents(link);
         unlink(link);
         (void)!symlink(original_of(path, i, name), link);
     }
     if (*link)
-        text_addf(folders, "%s%s", folders->length > 0 ? ":" : "",
-                  scratch_path(&place->scratch, "lib", link));
+        text_addf(folders, "%s%s/lib", folders->length > 0 ? ":" : "",
+                  scratch_top(&place->scratch));
     map_fini(&named);
 }
 
