@@ -189,7 +189,7 @@ static void compare_part(struct comparison *comparison, const char *name)
     struct baseline *baseline = comparison->baseline;
     struct walk walk = {compare_entry, comparison, .admits = can_come_back};
     char path[PATH_BYTES];
-    if (lstat(path_of(baseline, name, path), &(struct stat){0}) == 0 || errno != ENOENT)
+    if (file_mode(path_of(baseline, name, path)) || errno != ENOENT)
         tree_walk_with(&walk, path, comparison->error);
     if (!walk.failure && find_known(baseline, name))
         add_unseen(baseline, find_known(baseline, name));

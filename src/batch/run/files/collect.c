@@ -160,9 +160,8 @@ static const char *place_in_tree(const struct collection *collection, const char
                                  char real[PATH_BYTES])
 {
     char tree[PATH_BYTES], folder[PATH_BYTES];
-    struct stat status;
     const char *slash = strrchr(path, '/');
-    const bool is_link = slash && lstat(path, &status) == 0 && S_ISLNK(status.st_mode);
+    const bool is_link = slash && S_ISLNK(file_mode(path));
     const size_t length = is_link ? (size_t)(slash - path) : strlen(path);
     path_format(folder, "%.*s", (int)length, path);
     if (tree_of(collection)->top.length == 0 || !realpath(tree_of(collection)->top.text, tree) ||

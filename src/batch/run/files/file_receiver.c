@@ -133,11 +133,10 @@ void file_receiver_touch(const struct file_receiver *receiver)
  * so rename() follows if the name is still free. */
 int file_receiver_offer(struct file_receiver *receiver, const char *path)
 {
-    struct stat status;
     if (receiver->draft.length == 0 ||
         linkat(AT_FDCWD, receiver->draft.text, AT_FDCWD, path, 0) == 0)
         return 0;
-    if (lstat(path, &status) < 0)
+    if (!file_mode(path))
         return rename(receiver->draft.text, path);
     if (is_same_as(receiver, path, false))
         return 1;

@@ -535,11 +535,10 @@ int placement_store(struct unpacking *unpacking)
 static bool is_behind_link(const char *name)
 {
     char path[PATH_BYTES];
-    struct stat status;
     str_copy(path, sizeof(path), name);
     for (char *slash; (slash = strrchr(path, '/'));) {
         *slash = '\0';
-        if (lstat(path, &status) == 0 && S_ISLNK(status.st_mode))
+        if (S_ISLNK(file_mode(path)))
             return true;
     }
     return false;
@@ -614,7 +613,7 @@ int placement_make_folder(struct unpacking *unpacking, const char *path)
     }
     if (stat(path, &unpacking->ours) == 0 && S_ISDIR(unpacking->ours.st_mode))
         return 0;
-    if (lstat(path, &unpacking->ours) == 0)
+    if (file_mode(path))
         return store_folder_beside(unpacking, SIDELINE_TAKEN);
     return make_parents(path) < 0 || (offer_as(unpacking, path) < 0 && errno != EEXIST) ? -1 : 0;
 }
@@ -639,7 +638,7 @@ bool placement_find(struct unpacking *unpacking, char path[PATH_BYTES])
         return unpacking->diversion.length > 0;
     }
     str_copy(path, PATH_BYTES, name);
-    if (!is_new_repository(note) || placement_has_name(name) || lstat(name, &unpacking->ours) < 0)
+    if (!is_new_repository(note) || placement_has_name(name) || !file_mode(name))
         return true;
     leave_repository(unpacking);
     return false;

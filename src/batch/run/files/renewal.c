@@ -65,11 +65,6 @@ void renewal_fini(struct renewal *renewal)
 
 /* ---- one name ---- */
 
-static bool is_gone(const char *name)
-{
-    return lstat(name, &(struct stat){0}) < 0;
-}
-
 static void add_gone(struct search *search, const char *name)
 {
     sender_add_file(search->sender, "", &(struct stat){.st_mode = S_IFDIR}, search->job->number,
@@ -111,7 +106,7 @@ static void compare_name(struct search *search, const char *name)
         inventory_is_outside(&renewal->inventory, &renewal->index, name))
         return;
     const bool was_sent = inventory_find(&renewal->inventory, &renewal->index, name, &sent);
-    if (is_gone(name)) {
+    if (!file_mode(name)) {
         if (was_sent || map_get(&renewal->disputed, path_key(name)))
             add_gone(search, name);
         return;
@@ -128,7 +123,7 @@ static void compare_name(struct search *search, const char *name)
         if (!has_entry(renewal, &entry) || map_get(&renewal->disputed, path_key(entry.name)))
             add_entry(search, &entry, !str_equal(entry.name, name));
     while (was_sent && inventory_next(&renewal->inventory, &sent) && path_lies_in(sent.name, name))
-        if (is_gone(sent.name) && !(gone && path_lies_in(sent.name, gone)))
+        if (!file_mode(sent.name) && !(gone && path_lies_in(sent.name, gone)))
             add_gone(search, gone = sent.name);
     strbuf_fini(&part);
 }

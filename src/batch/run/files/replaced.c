@@ -87,7 +87,6 @@ static int choose_name(struct replacement *replacement, enum replaced_kind kind)
 {
     char prefix[PATH_BYTES], real[PATH_BYTES] = "", *kept = replacement->kept;
     const char *name = replacement->path;
-    struct stat status;
     if (kind == REPLACED_BESIDE) {
         str_copy(kept, PATH_BYTES, name);
     } else {
@@ -99,7 +98,7 @@ static int choose_name(struct replacement *replacement, enum replaced_kind kind)
     }
     const size_t length = strlen(kept);
     const bool is_numbered = kind >= REPLACED_UNSEEN;
-    for (unsigned turn = 1; (is_numbered && turn == 1) || lstat(kept, &status) == 0; turn++)
+    for (unsigned turn = 1; (is_numbered && turn == 1) || file_mode(kept); turn++)
         str_format(kept + length, PATH_BYTES - length, ".earlier%u", turn);
     return file_make_parents(kept, S_IRWXU);
 }

@@ -5,6 +5,7 @@
 #include "run/files/returned.h"
 
 #include "base/mem.h"
+#include "run/util/tree.h"
 
 #include <errno.h>
 
@@ -65,8 +66,7 @@ static int end_file(struct unpacking *unpacking)
         return -1;
     if (unpacking->is_diverted)
         return file_receiver_offer(receiver, receiver->path.text) < 0 && errno != EEXIST ? -1 : 0;
-    if (lstat(receiver->path.text, &unpacking->ours) == 0 ||
-        placement_is_journal(receiver, database)) {
+    if (file_mode(receiver->path.text) || placement_is_journal(receiver, database)) {
         words_add(&unpacking->unsynced, receiver->draft.text);
         defer_file(unpacking);
         return 0;

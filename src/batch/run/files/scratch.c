@@ -361,11 +361,10 @@ void scratch_remove(const char *path)
 void scratch_find_removed(const struct scratch *scratch, uint64_t job, struct strbuf *removed)
 {
     const struct loan *loan = map_get(&scratch->jobs, job);
-    struct stat status;
     if (!loan)
         return;
     WORDS_EACH(path, &loan->paths)
-        if (lstat(path, &status) < 0)
+        if (!file_mode(path))
             text_fail(removed, "%s", path);
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/hash.h"
 #include "base/program.h"
+#include "os/inventory.h"
 #include "system/clock.h"
 #include "system/disk.h"
 
@@ -59,14 +60,11 @@ size_t tree_match(const char *pattern, struct strbuf *paths)
 
 int tree_make(const char *path)
 {
-    struct strbuf inside = {0};
-    text_addf(&inside, "%s/.", path);
-    const bool is_there = access(inside.text, X_OK) == 0 ||
-                          (make_parents(inside.text) == 0 && access(inside.text, X_OK) == 0);
-    const int failure = errno;
-    strbuf_fini(&inside);
-    errno = failure;
-    return is_there ? 0 : -1;
+    char inside[2 * PATH_BYTES]; /* a path that is too long stays so */
+    str_format(inside, sizeof(inside), "%s/.", path);
+    if (access(inside, X_OK) == 0)
+        return 0;
+    return make_parents(inside) < 0 ? -1 : access(inside, X_OK);
 }
 
 struct timespec timespec_of_ns(uint64_t time_ns)
@@ -109,17 +107,20 @@ int file_copy_entry(const char *source, const struct stat *status, const char *p
 
 int file_sync(const char *path)
 {
+    if (S_ISLNK(file_mode(path)))
+        return 0;
     const int fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-    char target;
-    if (fd < 0) {
-        const int failure = errno;
-        const bool is_link = readlink(path, &target, 1) >= 0;
-        errno = failure;
-        return is_link ? 0 : -1;
-    }
+    if (fd < 0)
+        return -1;
     const int status = disk_sync(fd);
     close(fd);
     return status;
+}
+
+mode_t file_mode(const char *path)
+{
+    struct stat status;
+    return lstat(path, &status) == 0 ? status.st_mode : 0;
 }
 
 uint64_t file_mtime_ns(const struct stat *status)
@@ -139,7 +140,7 @@ uint64_t file_written_us(const struct stat *status)
 
 uint64_t file_stamp(const struct stat *status)
 {
-    const uint64_t hash = hash_number(hash_number(HASH_BEGIN, status->st_dev), status->st_ino);
+    const uint64_t hash = inode_key(status);
     if (S_ISDIR(status->st_mode))
         return hash;
     return hash_number(hash_number(hash, (uint64_t)status->st_size), file_mtime_ns(status));

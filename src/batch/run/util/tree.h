@@ -27,6 +27,9 @@ int file_copy_entry(const char *source, const struct stat *status, const char *p
 /* Waits until the content of |path| is on the disk, unless that is a link. 0, or -1 with errno. */
 int file_sync(const char *path);
 
+/* The mode by lstat(2), or 0 with errno. */
+mode_t file_mode(const char *path);
+
 struct timespec timespec_of_ns(uint64_t time_ns);
 uint64_t file_mtime_ns(const struct stat *status);
 uint64_t file_ctime_ns(const struct stat *status);
