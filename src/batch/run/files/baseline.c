@@ -12,12 +12,6 @@
 #include <errno.h>
 #include <string.h>
 
-struct comparison {
-    struct baseline *baseline;
-    struct strbuf *error;
-    bool needs_search;
-};
-
 static uint64_t state_of(const struct stat *status)
 {
     return hash_number(file_stamp(status), file_ctime_ns(status));
@@ -35,7 +29,7 @@ static uint64_t digest_of(const char *path, const struct stat *status)
     return is_linked ? 0 : inventory_digest(path, status);
 }
 
-static struct known *find_known(const struct baseline *baseline, const char *name)
+struct known *baseline_find(const struct baseline *baseline, const char *name)
 {
     return map_get(&baseline->known, path_key(name));
 }
@@ -91,7 +85,7 @@ static void note_if_new(void *context, const char *path, const char *below,
 {
     struct baseline *baseline = context;
     const char *name = path + baseline->top.length;
-    if (!find_known(baseline, name))
+    if (!baseline_find(baseline, name))
         baseline_note(baseline, name, status, digest_of(path, status));
 }
 
@@ -101,20 +95,23 @@ void baseline_note_all(struct baseline *baseline, const char *name)
     walk_tree(&(struct walk){note_if_new, .context = baseline}, path_of(baseline, name, path));
 }
 
-static void forget_known(struct baseline *baseline, struct known *known)
+/* Forgets |name| and all below it. */
+static void forget_name(struct baseline *baseline, const char *name)
 {
+    struct known *known = map_remove(&baseline->known, path_key(name));
+    if (!known)
+        return;
     LIST_EACH_ENTRY(struct known, child, &known->children, link)
-        forget_known(baseline, child);
+        forget_name(baseline, child->name);
     list_remove(&known->link);
-    mem_free(map_remove(&baseline->known, path_key(known->name)));
+    mem_free(known);
 }
 
 void baseline_remove(struct baseline *baseline, const char *name)
 {
     char path[PATH_BYTES];
     file_remove_tree(path_of(baseline, name, path));
-    if (find_known(baseline, name))
-        forget_known(baseline, find_known(baseline, name));
+    forget_name(baseline, name);
 }
 
 static void forget_changes(struct baseline *baseline)
@@ -146,9 +143,9 @@ bool baseline_is_unchanged(const struct known *known, const char *path, const st
 static bool can_come_back(void *context, const char *path, const char *below,
                           const struct stat *status)
 {
-    struct baseline *baseline = ((struct comparison *)context)->baseline;
+    struct baseline *baseline = context;
     const char *name = path + baseline->top.length;
-    if (!S_ISDIR(status->st_mode) || find_known(baseline, name) ||
+    if (!S_ISDIR(status->st_mode) || baseline_find(baseline, name) ||
         !(str_equal(program_last_name(name), IGNORE_PYTHON_CACHE) || ignore_is_environment(path)))
         return true;
     words_add(&baseline->staying, name);
@@ -160,15 +157,14 @@ static bool can_come_back(void *context, const char *path, const char *below,
 static void compare_entry(void *context, const char *path, const char *below,
                           const struct stat *status)
 {
-    struct comparison *comparison = context;
-    struct baseline *baseline = comparison->baseline;
+    struct baseline *baseline = context;
     const char *name = path + baseline->top.length;
-    struct known *known = find_known(baseline, name);
+    struct known *known = baseline_find(baseline, name);
     if (known && known->is_folder != S_ISDIR(status->st_mode))
         baseline->has_new_kind = true;
     else if (known)
         known->seen_in = baseline->comparison_count;
-    comparison->needs_search |= S_ISREG(status->st_mode) && status->st_nlink > 1;
+    baseline->needs_search |= S_ISREG(status->st_mode) && status->st_nlink > 1;
     if (!baseline_is_unchanged(known, path, status))
         words_add(&baseline->written, name);
     else if (known->is_folder)
@@ -184,15 +180,15 @@ static void add_unseen(struct baseline *baseline, const struct known *known)
 }
 
 /* Compares |name| and all below it. A folder that cannot be read does not count as removed. */
-static void compare_part(struct comparison *comparison, const char *name)
+static void compare_part(struct baseline *baseline, const char *name, struct strbuf *error)
 {
-    struct baseline *baseline = comparison->baseline;
-    struct walk walk = {compare_entry, comparison, .admits = can_come_back};
+    const struct known *known = baseline_find(baseline, name);
+    struct walk walk = {compare_entry, baseline, .admits = can_come_back};
     char path[PATH_BYTES];
     if (file_mode(path_of(baseline, name, path)) || errno != ENOENT)
-        tree_walk_with(&walk, path, comparison->error);
-    if (!walk.failure && find_known(baseline, name))
-        add_unseen(baseline, find_known(baseline, name));
+        tree_walk_with(&walk, path, error);
+    if (!walk.failure && known)
+        add_unseen(baseline, known);
 }
 
 static bool has_folder_among(const struct map *paths, const char *path)
@@ -204,46 +200,40 @@ static bool has_folder_among(const struct map *paths, const char *path)
 }
 
 /* A suspect below another is compared with that one. */
-static void compare_suspects(struct comparison *comparison)
+static void compare_suspects(struct baseline *baseline, struct strbuf *error)
 {
-    const struct baseline *baseline = comparison->baseline;
     struct map all = {0}, done = {0};
     WORDS_EACH(path, &baseline->suspects)
         set_add(&all, path_key(path));
     WORDS_EACH(path, &baseline->suspects)
         if (str_has_prefix(path, baseline->top.text) && set_add(&done, path_key(path)) &&
             !has_folder_among(&all, path))
-            compare_part(comparison, path + baseline->top.length);
+            compare_part(baseline, path + baseline->top.length, error);
     map_fini(&all);
     map_fini(&done);
 }
 
 void baseline_compare(struct baseline *baseline, struct strbuf *error)
 {
-    struct comparison comparison = {baseline, .error = error};
+    baseline->needs_search = false;
     baseline->comparison_count++;
     if (baseline->changes && changes_read(baseline->changes) && !baseline->suspects.failed) {
-        compare_suspects(&comparison);
-        if (!comparison.needs_search)
+        compare_suspects(baseline, error);
+        if (!baseline->needs_search)
             return;
     }
     forget_changes(baseline);
-    compare_part(&comparison, "");
-}
-
-static void forget_all(struct baseline *baseline, const struct strbuf *names)
-{
-    WORDS_EACH(name, names)
-        if (find_known(baseline, name))
-            forget_known(baseline, find_known(baseline, name));
+    compare_part(baseline, "", error);
 }
 
 void baseline_accept(struct baseline *baseline)
 {
     char path[PATH_BYTES];
     struct stat status;
-    forget_all(baseline, &baseline->removed);
-    forget_all(baseline, &baseline->written);
+    WORDS_EACH(name, &baseline->removed)
+        forget_name(baseline, name);
+    WORDS_EACH(name, &baseline->written)
+        forget_name(baseline, name);
     WORDS_EACH(name, &baseline->written)
         if (lstat(path_of(baseline, name, path), &status) == 0)
             baseline_note(baseline, name, &status, digest_of(path, &status));

@@ -31,6 +31,7 @@ struct baseline {
     struct map known;        /* path_key() of a name -> struct known */
     struct strbuf suspects;  /* word list of the paths that |changes| has reported */
     uint64_t comparison_count;
+    bool needs_search; /* the suspects of this comparison are not enough */
     /* Word lists that baseline_compare() sets. In each a folder comes just before its content. */
     struct strbuf written, removed;
     struct strbuf staying; /* new venvs and caches */
@@ -39,6 +40,8 @@ struct baseline {
 
 /* Sets the top, which need not exist yet. */
 void baseline_begin(struct baseline *baseline, const char *top, struct changes *changes);
+/* NULL if |name| is not known. */
+struct known *baseline_find(const struct baseline *baseline, const char *name);
 /* Notes a new entry, after its folder. */
 struct known *baseline_note(struct baseline *baseline, const char *name, const struct stat *status,
                             uint64_t digest);

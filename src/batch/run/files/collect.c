@@ -355,7 +355,7 @@ static uint32_t measure_link_prefix(const struct collection *collection, const c
 
 static void add_written(struct collection *collection, const char *below)
 {
-    const struct known *known = map_get(&tree_of(collection)->known, path_key(below));
+    const struct known *known = baseline_find(tree_of(collection), below);
     char path[PATH_BYTES];
     struct stat status;
     path_format(path, "%s%s", tree_of(collection)->top.text, below);
@@ -384,7 +384,7 @@ static void add_removed(struct collection *collection)
     char **names = words_array(&tree->removed);
     qsort((void *)names, words_count(&tree->removed), sizeof(*names), compare_backwards);
     for (char **name = names; *name && collection->slot_tree; name++) {
-        const struct known *known = map_get(&tree->known, path_key(*name));
+        const struct known *known = baseline_find(tree, *name);
         sender_add_file(&collection->sender, "", &(struct stat){.st_mode = S_IFDIR}, 0,
                         name_of(collection, *name),
                         (struct file_note){.role = FILE_REMOVED, .sent_mtime_ns = known->mtime_ns});

@@ -305,7 +305,7 @@ static bool make_way(struct folder_copy *copy, struct baseline *baseline,
     const char *name = path + baseline->top.length;
     struct stat status;
     path_format(path, "%s%s/%s", baseline->top.text, copy->scratch->folder, entry->name);
-    const struct known *known = map_get(&baseline->known, path_key(name));
+    const struct known *known = baseline_find(baseline, name);
     if (lstat(path, &status) < 0)
         return !known && !is_gone;
     const bool is_current = entry->kind == INVENTORY_FOLDER
@@ -352,7 +352,7 @@ static void renew_entry(void *context, const char *source, const char *name,
     const struct renewal *renewal = context;
     struct scratch *scratch = renewal->copy->scratch;
     struct baseline *baseline = &renewal->tree->baseline;
-    const struct known *known = map_get(&baseline->known, path_key(name));
+    const struct known *known = baseline_find(baseline, name);
     char path[PATH_BYTES], common[PATH_BYTES];
     path_format(path, "%s%s", scratch_tree(scratch, 0, common), name);
     if (S_ISDIR(status->st_mode) ? known && known->is_folder : file_is_executable(path))
