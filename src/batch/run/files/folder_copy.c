@@ -96,6 +96,7 @@ void folder_copy_take(struct folder_copy *copy, struct scratch *scratch, struct 
     char key[FOLDER_KEY_BYTES];
     strbuf_fini(&copy->inventory);
     strbuf_fini(&copy->wanted);
+    map_fini(&copy->missing);
     map_fini(&copy->entries);
     copy->inventory = inventory;
     copy->scratch = scratch;
@@ -108,21 +109,21 @@ void folder_copy_take(struct folder_copy *copy, struct scratch *scratch, struct 
         if (entry.kind != INVENTORY_FILE)
             continue;
         scratch_age_decoy(scratch, entry.mtime_ns);
-        if (!is_cached(copy, &entry))
-            words_add(&copy->wanted, folder_copy_key(&entry, key));
+        if (is_cached(copy, &entry))
+            continue;
+        words_add(&copy->wanted, folder_copy_key(&entry, key));
+        set_add(&copy->missing, entry.end);
     }
 }
 
 /* Another run may be sending a cached file, so that appears only as a whole. */
 void folder_copy_fill(struct folder_copy *copy)
 {
-    char key[FOLDER_KEY_BYTES], path[PATH_BYTES], draft[PATH_BYTES];
-    const char *wanted = words_next(&copy->wanted, NULL);
+    char path[PATH_BYTES], draft[PATH_BYTES];
     path_format(draft, "%s/.%ld", copy->scratch->cache, (long)getpid());
-    for (struct inventory_entry entry = {0}; wanted && inventory_next(&copy->inventory, &entry);) {
-        if (!str_equal(folder_copy_key(&entry, key), wanted))
+    INVENTORY_EACH(entry, &copy->inventory) {
+        if (!map_get(&copy->missing, entry.end))
             continue;
-        wanted = words_next(&copy->wanted, wanted);
         if ((file_copy(entry.name, draft, S_IRUSR, clock_wall_us() * NS_PER_US) < 0 ||
              rename(draft, cached_path(copy, &entry, path)) < 0) &&
             errno != ENOENT)
@@ -133,18 +134,12 @@ void folder_copy_fill(struct folder_copy *copy)
 
 void folder_copy_check(struct folder_copy *copy, struct strbuf *lacking)
 {
-    char key[FOLDER_KEY_BYTES];
-    const char *wanted = words_next(&copy->wanted, NULL);
-    for (struct inventory_entry entry = {0}; wanted && inventory_next(&copy->inventory, &entry);) {
-        if (!str_equal(folder_copy_key(&entry, key), wanted))
-            continue;
-        wanted = words_next(&copy->wanted, wanted);
-        if (!is_cached(copy, &entry)) {
+    INVENTORY_EACH(entry, &copy->inventory) {
+        if (map_remove(&copy->missing, entry.end) && !is_cached(copy, &entry)) {
             map_remove(&copy->entries, path_key(entry.name));
             text_fail(lacking, "%s", entry.name);
         }
     }
-    strbuf_fini(&copy->wanted);
 }
 
 uint64_t folder_copy_count_room(struct folder_copy *copy)

@@ -37,6 +37,7 @@ struct folder_copy {
     struct strbuf inventory;
     struct map entries;   /* inventory_index() of it, without the files that have not come */
     struct strbuf wanted; /* word list: the keys that the cache lacked */
+    struct map missing;   /* the ends of their entries */
     uint64_t edition;
     int used_fd;      /* holds the cache */
     struct map trees; /* slot -> struct slot_tree */
