@@ -4,6 +4,7 @@
 
 #include "base/program.h"
 #include "run/util/tree.h"
+#include "system/descriptors.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -15,6 +16,14 @@
 #define DRAFT_PREFIX ".pvm-run."
 
 enum { SECTOR_BYTES = 512 };
+
+/* How a file compares with a whole one. */
+enum likeness {
+    DIFFERS,
+    HAS_ZEROS, /* in place of some bytes; it may be shorter too */
+    IS_SHORTER,
+    IS_EQUAL
+};
 
 int file_receiver_begin(struct file_receiver *receiver, const char *path)
 {
@@ -59,21 +68,25 @@ int file_receiver_replace(struct file_receiver *receiver)
     return receiver->draft.length ? rename(receiver->draft.text, receiver->path.text) : 0;
 }
 
-static bool have_same_bytes(const char *one, const char *other, bool may_be_longer)
+static enum likeness compare_bytes(const char *path, const char *whole)
 {
-    static char bytes[2][CHUNK_BYTES];
-    const int fds[2] = {open(one, O_RDONLY), open(other, O_RDONLY | O_NONBLOCK)};
-    ssize_t got = -1;
-    bool is_same = fds[0] >= 0 && fds[1] >= 0;
-    while (is_same && got != 0) {
-        got = read(fds[0], bytes[0], CHUNK_BYTES);
-        const size_t wanted = may_be_longer ? (size_t)got : CHUNK_BYTES;
-        is_same = got >= 0 && read(fds[1], bytes[1], wanted) == got &&
-                  memcmp(bytes[0], bytes[1], (size_t)got) == 0;
+    static char found[CHUNK_BYTES], wanted[CHUNK_BYTES];
+    const int fd = open(path, O_RDONLY), whole_fd = open(whole, O_RDONLY | O_NONBLOCK);
+    bool fits = fd >= 0 && whole_fd >= 0;
+    enum likeness likeness = IS_EQUAL;
+    for (ssize_t got; fits && (got = read(fd, found, CHUNK_BYTES)) != 0;) {
+        fits = got > 0 && read(whole_fd, wanted, (size_t)got) == got;
+        if (fits && memcmp(found, wanted, (size_t)got) == 0)
+            continue;
+        likeness = HAS_ZEROS;
+        for (ssize_t i = 0; fits && i < got; i++)
+            fits = found[i] == wanted[i] || !found[i];
     }
-    close(fds[0]);
-    close(fds[1]);
-    return is_same;
+    if (likeness == IS_EQUAL && read(whole_fd, wanted, 1) != 0)
+        likeness = IS_SHORTER;
+    close(fd);
+    close(whole_fd);
+    return fits ? likeness : DIFFERS;
 }
 
 static bool is_same_as(const struct file_receiver *receiver, const char *path, bool may_be_longer)
@@ -84,7 +97,7 @@ static bool is_same_as(const struct file_receiver *receiver, const char *path, b
         return readlink(path, target, sizeof(target) - 1) > 0 &&
                str_equal(target, strbuf_text(&receiver->target));
     return stat(path, &status) == 0 && S_ISREG(status.st_mode) &&
-           have_same_bytes(receiver->draft.text, path, may_be_longer);
+           compare_bytes(receiver->draft.text, path) >= (may_be_longer ? IS_SHORTER : IS_EQUAL);
 }
 
 bool file_receiver_is_there(const struct file_receiver *receiver, bool may_be_longer)
@@ -95,31 +108,20 @@ bool file_receiver_is_there(const struct file_receiver *receiver, bool may_be_lo
 bool file_receiver_extends(const struct file_receiver *receiver)
 {
     return S_ISREG(receiver->note.mode) &&
-           have_same_bytes(receiver->path.text, receiver->draft.text, true);
+           compare_bytes(receiver->path.text, receiver->draft.text) >= IS_SHORTER;
 }
 
 /* A file that was cut within its first sector does not count as torn, unless it is empty. It is
  * more likely another file that begins alike. */
 bool file_receiver_is_torn(const struct file_receiver *receiver, const char *path)
 {
-    static char found[CHUNK_BYTES], whole[CHUNK_BYTES];
     struct stat ours, theirs;
     if (lstat(path, &ours) < 0 || lstat(strbuf_text(&receiver->draft), &theirs) < 0 ||
         !S_ISREG(ours.st_mode) || !S_ISREG(theirs.st_mode) || ours.st_size > theirs.st_size ||
         (ours.st_size > 0 && ours.st_size < MIN_OF(theirs.st_size, SECTOR_BYTES)))
         return false;
-    const int fds[2] = {open(path, O_RDONLY), open(receiver->draft.text, O_RDONLY)};
-    bool fits = fds[0] >= 0 && fds[1] >= 0, lacks_any = ours.st_size < theirs.st_size;
-    for (ssize_t got; fits && (got = read(fds[0], found, sizeof(found))) != 0;) {
-        fits = got > 0 && read(fds[1], whole, (size_t)got) == got;
-        for (ssize_t i = 0; fits && i < got; i++) {
-            fits = found[i] == whole[i] || !found[i];
-            lacks_any |= found[i] != whole[i];
-        }
-    }
-    close(fds[0]);
-    close(fds[1]);
-    return fits && lacks_any;
+    const enum likeness likeness = compare_bytes(path, receiver->draft.text);
+    return likeness == HAS_ZEROS || likeness == IS_SHORTER;
 }
 
 void file_receiver_touch(const struct file_receiver *receiver)
@@ -151,10 +153,10 @@ bool file_receiver_is_draft(const char *path)
 
 void file_receiver_fini(struct file_receiver *receiver)
 {
-    if (receiver->draft.length > 0 && receiver->fd >= 0)
-        close(receiver->fd);
-    if (receiver->draft.length > 0)
+    if (receiver->draft.length > 0) {
+        fd_close(&receiver->fd);
         unlink(receiver->draft.text);
+    }
     strbuf_fini(&receiver->note.name);
     strbuf_fini(&receiver->path);
     strbuf_fini(&receiver->draft);
