@@ -53,7 +53,7 @@ static struct keyset stored;
 
 static uint64_t job_key(const struct unpacking *unpacking, const char *name)
 {
-    return hash_number(path_key(name), unpacking->job->binding.number);
+    return hash_number(path_key(name), unpacking->number);
 }
 
 /* As replaced_move(), when the job's files are on the disk. */
@@ -77,8 +77,8 @@ static uint64_t state_key(const struct unpacking *unpacking, const struct stat *
 static bool replace_own_state(struct unpacking *unpacking, const char *path)
 {
     struct stat status;
-    return unpacking->to->is_of_tasks && result_is_success(&unpacking->job->result) &&
-           lstat(path, &status) == 0 && keyset_has(&stored, state_key(unpacking, &status)) &&
+    return unpacking->to->is_of_tasks && unpacking->has_succeeded && lstat(path, &status) == 0 &&
+           keyset_has(&stored, state_key(unpacking, &status)) &&
            move_ours(unpacking,
                      &(struct replacement){
                          .kind = REPLACED_OWN, path, &status, unpacking->receiver.draft.text}) == 0;
@@ -88,7 +88,7 @@ static bool replace_own_state(struct unpacking *unpacking, const char *path)
 static bool remove_torn(struct unpacking *unpacking, const char *path)
 {
     struct stat status;
-    return (unpacking->to->detached_us || unpacking->to->display->options->resumes) &&
+    return (unpacking->to->detached_us || unpacking->options->resumes) &&
            lstat(path, &status) == 0 && file_ctime_ns(&status) / NS_PER_US < unpacking->began_us &&
            !keyset_has(&stored, inode_key(&status)) &&
            file_receiver_is_torn(&unpacking->receiver, path) &&
@@ -110,7 +110,7 @@ static void warn_of_file(const struct unpacking *unpacking, uint64_t *count, con
     str_format_args(text, sizeof(text), format, args);
     va_end(args);
     if (!unpacking->to->is_of_tasks)
-        str_format(author, sizeof(author), "job %" PRIu64, unpacking->job->binding.number);
+        str_format(author, sizeof(author), "job %" PRIu64, unpacking->number);
     display_say(unpacking->to->display, "%s %s %s on %s%s", author,
                 note->role == FILE_REMOVED ? "removed" : "wrote", note->name.text,
                 unpacking->job->host, text);
@@ -137,7 +137,7 @@ static int store_beside(struct unpacking *unpacking, enum sideline sideline)
     for (unsigned turn = 1; turn == 1 || (status < 0 && errno == EEXIST); turn++) {
         text_cut(other, 0);
         text_addf(other, "%s.%s%" PRIu64, unpacking->receiver.path.text, sidelines[sideline].suffix,
-                  unpacking->job->binding.number);
+                  unpacking->number);
         if (turn > 1)
             text_addf(other, "-%u", turn);
         if (replace_own_state(unpacking, other->text))
@@ -163,7 +163,7 @@ static enum sideline sideline_of_failure(const struct unpacking *unpacking)
 /* True if no job of the run can have written ours, so that it is the user's work. */
 static bool is_users_work(const struct unpacking *unpacking)
 {
-    return unpacking->to->display->options->no_local && unpacking->receiver.note.role == FILE_NEW &&
+    return unpacking->options->no_local && unpacking->receiver.note.role == FILE_NEW &&
            !keyset_has(&stored, inode_key(&unpacking->ours));
 }
 
@@ -208,7 +208,7 @@ static bool may_displace(const struct unpacking *unpacking, enum sideline sideli
 {
     const struct stat *ours = &unpacking->ours;
     const struct job *job = unpacking->job;
-    if (!result_is_success(&job->result) || !S_ISREG(ours->st_mode) || is_newer(unpacking))
+    if (!unpacking->has_succeeded || !S_ISREG(ours->st_mode) || is_newer(unpacking))
         return false;
     if (!unpacking->to->detached_us)
         return sideline == SIDELINE_SHARED && (job->binding.attempt > 1 || job->is_retried) &&
@@ -246,7 +246,7 @@ int placement_end_draft(struct unpacking *unpacking)
     const bool is_our_clock = disk_us + tick_us >= before_us && disk_us <= after_us;
     unpacking->skew_us = is_our_clock ? 0 : disk_us - after_us;
     unpacking->began_us = after_us + unpacking->skew_us - run_us;
-    if (is_coarse && !unpacking->to->display->options->no_local)
+    if (is_coarse && !unpacking->options->no_local)
         unpacking->began_us -= unpacking->began_us % US_PER_S;
     return 0;
 }
@@ -330,7 +330,7 @@ static bool takes_equal(struct unpacking *unpacking)
         (was_sent && ours->st_mode != unpacking->theirs.st_mode) ||
         !file_receiver_is_there(receiver, false))
         return false;
-    if (!result_is_success(&unpacking->job->result) || is_newer(unpacking))
+    if (!unpacking->has_succeeded || is_newer(unpacking))
         return true;
     if (was_sent || !is_of_this_run(unpacking))
         file_receiver_touch(receiver);
@@ -373,10 +373,10 @@ static int store_named(struct unpacking *unpacking, bool is_taken)
         return replace_ours(unpacking, file_receiver_extends(&unpacking->receiver)
                                            ? REPLACED_OWN
                                            : REPLACED_CHANGED);
-    if (!result_is_success(&unpacking->job->result) && ++count <= TOLD_MAX)
+    if (!unpacking->has_succeeded && ++count <= TOLD_MAX)
         display_say(unpacking->to->display,
                     "job %" PRIu64 " has failed, and its %s replaces the one from before the run",
-                    unpacking->job->binding.number, unpacking->receiver.path.text);
+                    unpacking->number, unpacking->receiver.path.text);
     return replace_ours(unpacking, kind_of_ours(unpacking));
 }
 
@@ -426,7 +426,7 @@ static bool fits_database(const struct unpacking *unpacking)
 
 static int store_new(struct unpacking *unpacking, bool is_taken)
 {
-    if (!result_is_success(&unpacking->job->result))
+    if (!unpacking->has_succeeded)
         return store_beside(unpacking, sideline_of_failure(unpacking));
     if (!fits_database(unpacking))
         return store_beside(unpacking, SIDELINE_JOURNAL);
@@ -445,12 +445,11 @@ static int store_new(struct unpacking *unpacking, bool is_taken)
 static bool is_contested(const struct unpacking *unpacking)
 {
     const struct destination *to = unpacking->to;
-    const struct options *options = to->display->options;
+    const struct options *options = unpacking->options;
     const struct file_note *note = &unpacking->receiver.note;
     return to->has_several_jobs && to->is_own_folder && !options->no_local &&
            (!options->workdir || str_equal(options->workdir, ".")) && note->is_common &&
-           note->role == FILE_NAMED && S_ISREG(note->mode) &&
-           result_is_success(&unpacking->job->result);
+           note->role == FILE_NAMED && S_ISREG(note->mode) && unpacking->has_succeeded;
 }
 
 /* Stores the file beside its place. The name itself gets a copy, unless a job has written it. A
@@ -524,7 +523,7 @@ int placement_store(struct unpacking *unpacking)
     if (to->note)
         to->note(to->context,
                  &(struct returned_file){
-                     unpacking->job->binding.number, job_key(unpacking, name),
+                     unpacking->number, job_key(unpacking, name),
                      (uint64_t)MIN_OF(status.st_size, unpacking->theirs.st_size), path});
     return 0;
 }
@@ -552,13 +551,12 @@ void placement_remove(struct unpacking *unpacking)
     struct stat ours;
     struct replacement removal = {.kind = REPLACED_REMOVED, note->name.text, &ours};
     const char *cause = NULL;
-    if (!result_is_success(&unpacking->job->result) || *removal.path == '/' ||
-        lstat(removal.path, &ours) < 0)
+    if (!unpacking->has_succeeded || *removal.path == '/' || lstat(removal.path, &ours) < 0)
         return;
-    if (is_behind_link(removal.path) ||
-        (S_ISLNK(ours.st_mode) && file_mtime_ns(&ours) != note->sent_mtime_ns))
+    const bool has_changed = file_mtime_ns(&ours) != note->sent_mtime_ns;
+    if (is_behind_link(removal.path) || (S_ISLNK(ours.st_mode) && has_changed))
         cause = "a link leads to it here";
-    else if (!S_ISDIR(ours.st_mode) && file_mtime_ns(&ours) != note->sent_mtime_ns)
+    else if (!S_ISDIR(ours.st_mode) && has_changed)
         cause = "it has changed here meanwhile";
     else if (move_ours(unpacking, &removal) < 0 && !S_ISDIR(ours.st_mode))
         cause = errno == EBUSY ? sidelines[SIDELINE_OPEN].cause : strerror(errno);
@@ -578,7 +576,7 @@ static void divert_folder(struct unpacking *unpacking, const char *diversion)
 
 static int store_folder_beside(struct unpacking *unpacking, enum sideline sideline)
 {
-    if (!result_is_success(&unpacking->job->result))
+    if (!unpacking->has_succeeded)
         sideline = sideline_of_failure(unpacking);
     if (make_parents(unpacking->receiver.path.text) < 0 || store_beside(unpacking, sideline) < 0)
         return -1;
@@ -607,7 +605,7 @@ static void leave_repository(struct unpacking *unpacking)
 int placement_make_folder(struct unpacking *unpacking, const char *path)
 {
     if (!unpacking->is_diverted && is_new_repository(&unpacking->receiver.note)) {
-        if (placement_has_name(path) || !result_is_success(&unpacking->job->result))
+        if (placement_has_name(path) || !unpacking->has_succeeded)
             return store_folder_beside(unpacking, SIDELINE_SHARED);
         keyset_add(&stored, path_key(path));
     }

@@ -36,6 +36,9 @@ struct destination {
 struct unpacking {
     const struct job *job;
     const struct destination *to;
+    const struct options *options;
+    uint64_t number; /* of the job */
+    bool has_succeeded;
     struct strbuf rest; /* the beginning of a record */
     struct file_receiver receiver;
     struct file_receiver *waiting; /* for the end of the stream */

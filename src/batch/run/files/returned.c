@@ -106,7 +106,8 @@ static int take_piece(void *context, const char *bytes, size_t length)
 
 void returned_store(const struct destination *to, const struct job *job)
 {
-    struct unpacking unpacking = {.job = job, .to = to};
+    struct unpacking unpacking = {job, to, to->display->options, job->binding.number,
+                                  .has_succeeded = result_is_success(&job->result)};
     if (to->error->length == 0 &&
         spool_read(to->spools, &job->streams[STREAM_FILES].spool, take_piece, &unpacking) < 0)
         spool_fail_to_read(to->error);
