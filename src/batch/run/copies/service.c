@@ -31,6 +31,7 @@ enum { LEVEL_WITH_COPIES = 12 }; /* older daemons start a task without its copy 
 
 /* A host's copy, as the service knows it. */
 struct host_copy {
+    int tid; /* of its agent */
     char host[256];
     struct sender sender;
     struct job job;        /* holds the files that are coming back */
@@ -55,10 +56,6 @@ struct service {
     int signal_fd;
     bool is_cut_off; /* the daemon is gone, or halts */
 };
-
-#define COPIES_EACH(copy, service)                                                                 \
-    for (size_t i = 0; i < (service)->copies.count; i++)                                           \
-        for (struct host_copy *copy = (service)->copies.entries[i].value; copy; copy = NULL)
 
 static void warn_once(void *service, const char *text)
 {
@@ -120,6 +117,7 @@ static void greet_agent(struct service *service, struct host_copy *copy, int tid
     while (count-- > 0)
         if (hosts[count].hi_tid == pvm_tidtohost(tid))
             str_copy(copy->host, sizeof(copy->host), hosts[count].hi_name);
+    copy->tid = tid;
     copy->job = (struct job){.binding.number = service->copies.count, .host = copy->host};
     sender_init(&copy->sender);
     record_put(&copy->sender.batch, RECORD_JOB, 0, service->arguments.text,
@@ -174,12 +172,15 @@ static void take_record(struct service *service, int tid, const struct record *r
         break;
     case RECORD_READY:
         text_fail(&copy->place, "%s", text);
+        copy->is_busy = false;
         break;
     case RECORD_UNFIT:
         text_fail(&copy->failure, "%s", text);
+        copy->is_busy = false;
         break;
     case RECORD_RESULT:
         store_files(service, copy, record->number, text);
+        copy->is_busy = false;
         break;
     case RECORD_NOTE:
         display_say(&service->display, "%s: %s", copy->host, text);
@@ -193,9 +194,6 @@ static void take_record(struct service *service, int tid, const struct record *r
         keep_piece(service, copy, record);
         break;
     }
-    if (record->type == RECORD_READY || record->type == RECORD_UNFIT ||
-        record->type == RECORD_RESULT)
-        copy->is_busy = false;
     strbuf_fini(&body);
 }
 
@@ -223,8 +221,7 @@ static bool take_message(struct service *service)
 static bool send_batches(struct service *service)
 {
     bool is_any_busy = false;
-    COPIES_EACH(copy, service)
-    {
+    MAP_EACH(struct host_copy, copy, &service->copies) {
         struct strbuf *batch = &copy->sender.batch, error = {0};
         copy->is_lost |= service->is_cut_off;
         if (copy->is_lost)
@@ -233,7 +230,7 @@ static bool send_batches(struct service *service)
         if (error.length > 0) /* the rest of the files would never come */
             record_put(batch, RECORD_CANCEL, 0, NULL, 0);
         if (batch->length > 0)
-            batch_send((int)service->copies.entries[i].key, batch->text, batch->length);
+            batch_send(copy->tid, batch->text, batch->length);
         text_cut(batch, 0);
         strbuf_fini(&error);
         is_any_busy |= copy->is_busy;
@@ -278,8 +275,7 @@ static bool is_in_use(const struct host_copy *copy)
 
 static void order_agents(struct service *service, enum record_type type)
 {
-    COPIES_EACH(copy, service)
-    {
+    MAP_EACH(struct host_copy, copy, &service->copies) {
         if (type != RECORD_CANCEL && !is_in_use(copy))
             continue;
         copy->is_busy = true;
@@ -295,8 +291,7 @@ static void order_agents(struct service *service, enum record_type type)
 static void explain_failures(struct service *service, const char *hosts, bool settles,
                              struct strbuf *error)
 {
-    COPIES_EACH(copy, service)
-    {
+    MAP_EACH(struct host_copy, copy, &service->copies) {
         const bool counts = text_is_listed("*", hosts) || text_is_listed(copy->host, hosts);
         if (copy->place.length > 0 && (copy->failure.length > 0 || (copy->is_lost && counts)))
             text_addf(error, "%s%s: %s; its copy stays in %s until `pvm clean` there",
@@ -316,9 +311,9 @@ static void obey_request(struct service *service, const char *request, struct st
     order_agents(service, RECORD_RECALL);
     if (is_sync && !service->is_cut_off) {
         take_snapshot(service);
-        COPIES_EACH(copy, service)
-        if (is_in_use(copy) && service->refusal.length > 0)
-            text_fail(error, "the copies keep the old folder: %s", service->refusal.text);
+        MAP_EACH(struct host_copy, copy, &service->copies)
+            if (is_in_use(copy) && service->refusal.length > 0)
+                text_fail(error, "the copies keep the old folder: %s", service->refusal.text);
         if (service->refusal.length == 0)
             order_agents(service, RECORD_FOLDER);
     }

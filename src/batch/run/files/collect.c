@@ -165,7 +165,7 @@ static const char *place_in_tree(const struct collection *collection, const char
     const size_t length = is_link ? (size_t)(slash - path) : strlen(path);
     path_format(folder, "%.*s", (int)length, path);
     if (tree_of(collection)->top.length == 0 || !realpath(tree_of(collection)->top.text, tree) ||
-        !realpath(folder, real) || !str_has_prefix(real, tree) || !strchr("/", real[strlen(tree)]))
+        !realpath(folder, real) || !path_lies_in(real, tree))
         return NULL;
     if (is_link)
         str_copy(real + strlen(real), PATH_BYTES - strlen(real), slash);

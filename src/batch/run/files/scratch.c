@@ -212,8 +212,7 @@ static uint64_t add_to_account(struct scratch *scratch, const char *path)
 static bool remove_if_unchanged(const char *path, uint64_t stamp)
 {
     struct stat status;
-    return lstat(path, &status) == 0 && file_stamp(&status) == stamp &&
-           (S_ISDIR(status.st_mode) ? rmdir(path) : unlink(path)) == 0;
+    return lstat(path, &status) == 0 && file_stamp(&status) == stamp && remove(path) == 0;
 }
 
 /* Makes the folders that lead to |path|, and itself if it |is_folder|. */
@@ -382,7 +381,7 @@ static bool is_left(const struct scratch *scratch, const char *path, uint64_t st
 /* Drafts, and the files of daemons and workers in /tmp, are no job's. */
 static bool may_be_of_job(const char *name)
 {
-    return !str_equal(name, ".") && !str_equal(name, "..") && !str_has_prefix(name, ".pvm-run.") &&
+    return !str_equal(name, ".") && !str_equal(name, "..") && !file_receiver_is_draft(name) &&
            !str_has_prefix(name, "pvm");
 }
 

@@ -53,22 +53,19 @@ void sender_add_file(struct sender *sender, const char *path, const struct stat 
     if (!S_ISREG(status->st_mode) && !S_ISDIR(status->st_mode) && !S_ISLNK(status->st_mode))
         return;
     struct upload *upload = allocate(1, sizeof(*upload));
-    upload->job = job;
+    note.mode = status->st_mode;
+    note.mtime_ns = file_mtime_ns(status);
+    note.inode = status->st_ino;
+    text_addf(&note.name, "%s", name);
     upload->note = note;
-    upload->note.mode = status->st_mode;
-    upload->note.mtime_ns = file_mtime_ns(status);
-    upload->note.inode = status->st_ino;
+    upload->job = job;
     text_addf(&upload->path, "%s", path);
-    text_addf(&upload->note.name, "%s", name);
     list_push_back(&sender->files, &upload->link);
 }
 
 void sender_take_over(struct sender *sender, struct sender *other)
 {
-    LIST_EACH_ENTRY(struct upload, upload, &other->files, link) {
-        list_remove(&upload->link);
-        list_push_back(&sender->files, &upload->link);
-    }
+    list_splice_back(&sender->files, &other->files);
 }
 
 struct source {

@@ -17,6 +17,7 @@
 #include "run/options/script.h"
 #include "run/util/tree.h"
 #include "run/worker/way_out.h"
+#include "system/descriptors.h"
 
 #include <pvm3.h>
 #include <stdlib.h>
@@ -39,8 +40,7 @@ static void hold_copy(struct provision *provision, const char *copy)
 {
     char path[PATH_BYTES];
     path_format(path, "%.*s..", (int)(program_last_name(copy) - copy), copy);
-    if (provision->used_fd >= 0)
-        close(provision->used_fd);
+    fd_close(&provision->used_fd);
     provision->used_fd = cache_hold(path, false);
 }
 

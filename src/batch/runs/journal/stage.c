@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "run/files/folder_copy.h"
 #include "runs/journal/registry.h"
+#include "system/descriptors.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -25,7 +26,6 @@ static void hand_over(struct packing *packing)
     if (rd_left(&records) > 0 && packing->error->length == 0)
         packing->take(packing->context, records);
     wr_fini(&packing->records);
-    packing->records = (struct wr){0};
 }
 
 static const char *name_of(const struct packing *packing, const char *path, char name[PATH_BYTES])
@@ -46,10 +46,9 @@ static void put_piece(struct packing *packing, const char *path, const struct st
 {
     char name[PATH_BYTES];
     struct wr body = {0};
-    name_of(packing, path, name);
     wr_u32(&body, kind_of(status->st_mode) | (status->st_mode & PERMISSIONS));
     wr_u64(&body, file_mtime_ns(status));
-    journal_put_string(&body, name);
+    journal_put_string(&body, name_of(packing, path, name));
     journal_put_text(&body, bytes.at, rd_left(&bytes));
     journal_put_written(&packing->records, JOURNAL_FILE, offset, &body);
     if (packing->records.length >= PACK_BYTES)
@@ -60,7 +59,7 @@ static ssize_t pack_content(struct packing *packing, const char *path, const cha
                             const struct stat *status)
 {
     char bytes[CHUNK_BYTES];
-    const int fd = open(path, O_RDONLY | O_CLOEXEC);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
     ssize_t got = -1;
     for (uint64_t offset = 0; fd >= 0 && packing->error->length == 0; offset += (uint64_t)got) {
         got = read(fd, bytes, sizeof(bytes));
@@ -69,8 +68,7 @@ static ssize_t pack_content(struct packing *packing, const char *path, const cha
         if (got <= 0)
             break;
     }
-    if (fd >= 0)
-        close(fd);
+    fd_close(&fd);
     return got;
 }
 
@@ -224,8 +222,7 @@ void stage_finish(struct packing *packing, struct wr *jobs)
 {
     if (packing->count > 0 || packing->catalog->is_sending)
         journal_put(&packing->records, JOURNAL_SENT, 0, "", 0);
-    if (jobs->length > 0)
-        wr_bytes(&packing->records, jobs->bytes, jobs->length);
+    wr_bytes(&packing->records, jobs->bytes, jobs->length);
     hand_over(packing);
     wr_fini(jobs);
     map_fini(&packing->seen);
