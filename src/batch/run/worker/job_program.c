@@ -24,14 +24,15 @@
 #include <string.h>
 #include <unistd.h>
 
-/* A question to the daemon. */
+/* A question to the daemon about one program, and its answer. */
 struct request {
     struct job_program *program;
     struct workplace *place;
     int gateway;
     struct strbuf *batch;
-    const char *copy; /* the variable PVM_COPY, or NULL */
-    struct rd description;
+    struct provision *provision;
+    struct program described;
+    struct pvmi_program answer;
 };
 
 /* ---- the jobs' command and environment ---- */
@@ -177,14 +178,15 @@ static void lead_to_libraries(struct workplace *place, const struct program *des
     map_fini(&named);
 }
 
-/* Makes the jobs find the cache's program |path| under |name|, or returns false if it must run from
+/* Makes the jobs find the cache's program of the answer under |name|, or returns false if it must run from
  * the cache. There a program with libraries is patched, and a copy of the folder must not hold such
  * a file. The user's bytes need LD_LIBRARY_PATH, which other programs of the job get too, and which
  * a run path to the host's own folder may beat. Then they run only if the job |may_build| them. */
-static bool put_program(struct job_program *program, struct workplace *place,
-                        const struct program *described, struct provision *provision,
-                        const char *path, const char *name, bool may_build)
+static bool put_program(struct request *request, const char *name, bool may_build)
 {
+    struct workplace *place = request->place;
+    const struct program *described = &request->described;
+    const char *path = request->answer.path;
     char original[PATH_BYTES];
     if (!place->copy.scratch || described->count == 1)
         return folder_copy_put_program(&place->copy, path, name, &place->problem);
@@ -194,8 +196,8 @@ static bool put_program(struct job_program *program, struct workplace *place,
     if (!folder_copy_put_program(&place->copy, original_of(path, 0, original), name,
                                  &place->problem))
         return false;
-    lead_to_libraries(place, described, path, &provision->folders);
-    set_libraries(program, place);
+    lead_to_libraries(place, described, path, &request->provision->folders);
+    set_libraries(request->program, place);
     return true;
 }
 
@@ -231,13 +233,11 @@ static void find_own(const struct workplace *place, const char *name, char own[P
 static void warn_of_cache(const struct request *request, const char *path)
 {
     char text[2 * PATH_BYTES];
-    struct program described;
-    program_read(&described, request->description.at, rd_left(&request->description));
     str_format(text, sizeof(text),
                "it lacks your script, which runs as %s; `pvm clean` removes what the "
                "script writes beside itself",
                path);
-    if (!*described.kind && !request->place->setup.uses_scratch)
+    if (!*request->described.kind && !request->place->setup.uses_scratch)
         warn_once(request, text);
 }
 
@@ -250,18 +250,25 @@ static void warn_of_assignment(const struct request *request)
                                "may be missing or stale; set the variable before `pvm run`");
 }
 
-/* Asks the daemon which file to run instead of |own|, and notes its libraries in |provision|.
- * Returns 0, or an error with the cause in |answer|. */
-static int provide_file(const struct request *request, const char *own, struct provision *provision,
-                        struct pvmi_program *answer)
+/* Borrows |description|. False if it is none. */
+static bool set_description(struct request *request, struct rd description)
 {
+    request->answer.description = description.at;
+    request->answer.length = rd_left(&description);
+    return program_read(&request->described, description.at, rd_left(&description));
+}
+
+/* Asks the daemon which file to run instead of |own|, and notes its libraries. |copy| is the
+ * variable PVM_COPY, or NULL. Returns 0, or an error with the cause in the answer. */
+static int provide_file(struct request *request, const char *own, const char *copy)
+{
+    struct workplace *place = request->place;
+    struct provision *provision = request->provision;
+    struct pvmi_program *answer = &request->answer;
     char folder[PATH_BYTES + 32];
-    const char *variables[] = {given_variable(request->place, LOADER_PATH),
-                               given_variable(request->place, LOADER_PRELOAD), folder,
-                               request->copy, NULL};
-    str_format(folder, sizeof(folder), PROGRAM_CALLER_FOLDER "%s", request->place->here);
-    *answer = (struct pvmi_program){.description = request->description.at,
-                                    .length = rd_left(&request->description)};
+    const char *variables[] = {given_variable(place, LOADER_PATH),
+                               given_variable(place, LOADER_PRELOAD), folder, copy, NULL};
+    str_format(folder, sizeof(folder), PROGRAM_CALLER_FOLDER "%s", place->here);
     /* NOLINTNEXTLINE(performance-no-int-to-ptr): only drops the const, as for execve() */
     const int status = pvmi_program(answer, own, request->gateway, (char **)variables);
     if (status < 0)
@@ -270,181 +277,163 @@ static int provide_file(const struct request *request, const char *own, struct p
     if (program_is_copy(answer->path))
         hold_copy(provision, answer->path);
     else
-        words_add(&request->place->kept_paths, answer->path);
+        words_add(&place->kept_paths, answer->path);
     if (program_is_copy(answer->path) && !*own)
         warn_of_cache(request, answer->path);
     text_cut(&provision->path, 0);
     text_cut(&provision->folders, 0);
     text_addf(&provision->folders, "%s", answer->libraries);
-    set_libraries(request->program, request->place);
+    set_libraries(request->program, place);
     return 0;
 }
 
-static void rename_word(struct request request, struct provision *provision, const char *name)
+static void rename_word(const struct request *request, const char *name)
 {
-    text_cut(&provision->path, 0);
-    text_addf(&provision->path, "%s", name);
-    set_words(request.program, &request.place->setup.template);
+    text_cut(&request->provision->path, 0);
+    text_addf(&request->provision->path, "%s", name);
+    set_words(request->program, &request->place->setup.template);
 }
 
 /* ---- the first word ---- */
 
-/* Makes the jobs start the file |path|. In the scratch folder, a file without libraries or in a
+/* Makes the jobs start the file of the answer. In the scratch folder, a file without libraries or in a
  * shell command keeps the user's name, so that a script finds the files beside it. A program with
  * libraries runs from the cache, so that it can spawn itself with those libraries. */
-static void use_as_first_word(struct job_program *program, struct workplace *place,
-                              const char *path)
+static void use_as_first_word(struct request *request)
 {
-    struct setup *setup = &place->setup;
-    const char *name = setup->program.text;
-    const bool is_copy = program_is_copy(path);
-    struct program described;
-    program_read(&described, program->description.text, program->description.length);
-    bool keeps_name = is_in_scratch(place, name) ? setup->template.is_shell || described.count == 1
-                                                 : setup->template.is_shell && !is_copy;
+    struct workplace *place = request->place;
+    const char *name = place->setup.program.text, *path = request->answer.path;
+    const bool is_copy = program_is_copy(path), is_shell = place->setup.template.is_shell;
+    bool keeps_name = is_in_scratch(place, name) ? is_shell || request->described.count == 1
+                                                 : is_shell && !is_copy;
     if (is_copy && keeps_name)
-        keeps_name = put_program(program, place, &described, program->provisions, path, name,
-                                 false);
-    program->provisions->length = setup->program.length;
-    if (!setup->template.is_shell)
+        keeps_name = put_program(request, name, false);
+    if (!is_shell)
         str_copy(place->program, PATH_BYTES, keeps_name ? name : path);
-    else if (!keeps_name)
-        text_addf(&program->provisions->path, "%s", path);
-    set_words(program, &setup->template);
+    rename_word(request, is_shell && !keeps_name ? path : "");
 }
 
 /* With |insists| a copy takes the place of another build. Returns true if a copy runs. */
-static bool provide_first(struct request request, bool insists)
+static bool provide_first(struct request *request, bool insists)
 {
-    struct job_program *program = request.program;
-    struct workplace *place = request.place;
+    struct job_program *program = request->program;
+    struct workplace *place = request->place;
+    const struct pvmi_program *answer = &request->answer;
     const char *name = place->setup.program.text;
-    struct pvmi_program answer;
     char own[PATH_BYTES];
-    request.copy = insists ? "PVM_COPY=always" : NULL;
-    request.description = text_reader(&program->description);
     if (workplace_find(place, "", name, own) < 0)
         *own = '\0';
     text_cut(&program->files, 0);
-    if (provide_file(&request, own, program->provisions, &answer) < 0) {
-        text_fail(&place->problem, "%s", answer.text);
+    if (provide_file(request, own, insists ? "PVM_COPY=always" : NULL) < 0) {
+        text_fail(&place->problem, "%s", answer->text);
         return false;
     }
-    text_addf(&program->files, "%s", is_in_scratch(place, name) ? "" : answer.files);
-    program->stamp = answer.stamp;
-    use_as_first_word(program, place, answer.path);
-    return program_is_copy(answer.path);
+    text_addf(&program->files, "%s", is_in_scratch(place, name) ? "" : answer->files);
+    program->stamp = answer->stamp;
+    use_as_first_word(request);
+    return program_is_copy(answer->path);
 }
 
 /* The copy of the folder has the script as it was when this host came, but the run keeps the
  * script that it began with. */
-static void provide_script(struct request request, const char *name)
+static void provide_script(struct request *request, const char *name)
 {
-    struct workplace *place = request.place;
-    struct pvmi_program answer;
-    request.copy = "PVM_COPY=always";
-    request.description = text_reader(&request.program->description);
-    if (provide_file(&request, "", request.program->provisions, &answer) < 0)
-        text_fail(&place->problem, "%s", answer.text);
+    struct workplace *place = request->place;
+    if (provide_file(request, "", "PVM_COPY=always") < 0)
+        text_fail(&place->problem, "%s", request->answer.text);
     else
-        folder_copy_put_program(&place->copy, answer.path, name, &place->problem);
+        folder_copy_put_program(&place->copy, request->answer.path, name, &place->problem);
 }
 
-static void take_first(struct request request, const struct record *record)
+static void take_first(struct request *request, const struct record *record)
 {
-    struct workplace *place = request.place;
+    struct workplace *place = request->place;
     const char *name = place->setup.program.text;
     const bool takes_any_build = record->number != 0;
-    struct program described;
     char own[PATH_BYTES];
-    if (place->setup.program.length == 0 ||
-        !program_read(&described, record->body.at, rd_left(&record->body)) ||
+    if (place->setup.program.length == 0 || !set_description(request, record->body) ||
         (takes_any_build && workplace_find(place, "", name, own) == 0))
         return;
-    strbuf_fini(&request.program->description);
-    request.program->description = record_text(record);
+    strbuf_fini(&request->program->description);
+    request->program->description = record_text(record);
+    request->provision->length = place->setup.program.length;
     place->has_program = true;
-    if (!is_script_of_copy(place, &described, own)) {
+    if (!is_script_of_copy(place, &request->described, own)) {
         provide_first(request, is_in_scratch(place, name));
         return;
     }
     provide_script(request, own);
-    if (!place->setup.template.is_shell) {
+    if (!place->setup.template.is_shell)
         str_copy(place->program, PATH_BYTES, is_in_scratch(place, name) ? name : own);
-    } else if (!is_in_scratch(place, name)) {
-        request.program->provisions->length = place->setup.program.length;
-        rename_word(request, request.program->provisions, own);
-    }
+    else if (!is_in_scratch(place, name))
+        rename_word(request, own);
 }
 
 /* ---- named code ---- */
 
 /* A failure is only a warning and leaves the host fit, since the command may never run the code.
  * But the command must not meet the file of another account. */
-static void provide_code(struct request request, const struct named_code *code,
-                         const struct program *described, struct provision *provision)
+static void provide_code(struct request *request, const struct named_code *code)
 {
-    const bool is_wanted = described->copy == PROGRAM_COPY_ALWAYS, is_binary = *described->kind;
-    const bool keeps_name = is_in_scratch(request.place, code->name);
+    struct workplace *place = request->place;
+    const struct pvmi_program *answer = &request->answer;
+    const bool is_wanted = request->described.copy == PROGRAM_COPY_ALWAYS;
+    const bool is_binary = *request->described.kind;
+    const bool keeps_name = is_in_scratch(place, code->name);
     const bool may_travel = keeps_name || is_wanted || code->use == CODE_RUN;
-    struct pvmi_program answer;
+    const char *copy = may_travel ? NULL : "PVM_COPY=0";
     char own[PATH_BYTES];
-    if (is_binary && (is_wanted || keeps_name || !request.place->setup.is_same_computer))
-        warn_of_assignment(&request);
-    if (keeps_name)
-        request.copy = "PVM_COPY=always";
-    else if (!may_travel)
-        request.copy = "PVM_COPY=0";
-    find_own(request.place, code->name, own);
-    const int status = provide_file(&request, own, provision, &answer);
+    if (is_binary && (is_wanted || keeps_name || !place->setup.is_same_computer))
+        warn_of_assignment(request);
+    find_own(place, code->name, own);
+    const int status = provide_file(request, own, keeps_name ? "PVM_COPY=always" : copy);
     if (status < 0) {
         if (status == PvmDenied)
-            text_fail(&request.place->problem, "%s", answer.text);
+            text_fail(&place->problem, "%s", answer->text);
         else if (may_travel)
-            warn_once(&request, answer.text);
+            warn_once(request, answer->text);
         return;
     }
-    const bool is_renamed = program_is_copy(answer.path) &&
+    const bool is_renamed = program_is_copy(answer->path) &&
                             (!keeps_name ||
-                             (!put_program(request.program, request.place, described, provision,
-                                           answer.path, code->name, code->use == CODE_RUN_LATER) &&
+                             (!put_program(request, code->name, code->use == CODE_RUN_LATER) &&
                               is_binary));
-    rename_word(request, provision, is_renamed ? answer.path : "");
+    rename_word(request, is_renamed ? answer->path : "");
 }
 
 /* In a copy of the folder, a script and a program that the job may make again must be the copy's
  * files. So an absolute path to such a file becomes relative. */
-static void place_code(struct request request, struct named_code code,
-                       const struct program *described, struct provision *provision)
+static void place_code(struct request *request, struct named_code code)
 {
+    struct workplace *place = request->place;
+    struct provision *provision = request->provision;
     char name[PATH_BYTES];
-    const bool is_script = is_script_of_copy(request.place, described, name);
-    const bool is_moved = !is_in_scratch(request.place, code.name) &&
+    const bool is_script = is_script_of_copy(place, &request->described, name);
+    const bool is_moved = !is_in_scratch(place, code.name) &&
                           (is_script ||
                            (code.use == CODE_RUN_LATER &&
-                            way_out_name_in_copy(request.place, described->files->name, name)));
+                            way_out_name_in_copy(place, request->described.files->name, name)));
     provision->offset = code.offset;
     provision->length = code.length;
     if (is_moved)
         code.name = name;
     if (!is_script)
-        provide_code(request, &code, described, provision);
+        provide_code(request, &code);
     if (is_moved && provision->path.length == 0)
-        rename_word(request, provision, name);
+        rename_word(request, name);
 }
 
-static void take_code(struct request request, const struct record *record)
+static void take_code(struct request *request, const struct record *record)
 {
     struct strbuf body = record_text(record);
-    const uint64_t index = record->number;
     const char *description = words_at(&body, 3); /* it follows the three words of the code */
     struct named_code code;
-    struct program described;
-    if (description && index < NAMED_CODE_MAX && named_code_at(&body, 0, &code) &&
-        code.use != CODE_NAMED) {
-        request.description = rd_init(description, body.length - (size_t)(description - body.text));
-        if (program_read(&described, description, rd_left(&request.description)))
-            place_code(request, code, &described, &request.program->provisions[1 + index]);
+    if (description && record->number < NAMED_CODE_MAX && named_code_at(&body, 0, &code) &&
+        code.use != CODE_NAMED &&
+        set_description(request,
+                        rd_init(description, body.length - (size_t)(description - body.text)))) {
+        request->provision += 1 + record->number;
+        place_code(request, code);
     }
     strbuf_fini(&body);
 }
@@ -459,13 +448,13 @@ void job_program_init(struct job_program *program)
 void job_program_take(struct job_program *program, struct workplace *place, int gateway,
                       const struct record *record, struct strbuf *batch)
 {
-    const struct request request = {program, place, gateway, .batch = batch};
+    struct request request = {program, place, gateway, batch, .provision = program->provisions};
     if (!place->environment || place->problem.length > 0)
         return;
     if (record->type == RECORD_PROGRAM)
-        take_first(request, record);
+        take_first(&request, record);
     else
-        take_code(request, record);
+        take_code(&request, record);
 }
 
 /* ---- a change during the run ---- */
@@ -490,10 +479,11 @@ static void warn_of_change(const struct request *request)
 bool job_program_check(struct job_program *program, struct workplace *place, int gateway,
                        struct strbuf *batch)
 {
-    const struct request request = {program, place, gateway, .batch = batch};
     if (!has_changed(program))
         return false;
-    if (provide_first(request, true))
+    struct request request = {program, place, gateway, batch, .provision = program->provisions};
+    set_description(&request, text_reader(&program->description));
+    if (provide_first(&request, true))
         warn_of_change(&request);
     return true;
 }
