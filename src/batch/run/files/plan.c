@@ -579,10 +579,9 @@ static void send_named_code(const struct plan *plan, struct site *site)
 {
     struct named_code code;
     for (size_t i = 0; named_code_at(&plan->named_code, i, &code); i++) {
-        const struct strbuf *description = &site->descriptions[1 + i];
         struct strbuf body = {0};
         named_code_put(&body, &code);
-        text_append(&body, description);
+        text_append(&body, &site->descriptions[1 + i]);
         record_put(sender_tail(&site->sender), RECORD_NAMED_CODE, i, body.text, body.length);
         strbuf_fini(&body);
     }
@@ -599,15 +598,13 @@ void plan_send_inventory(struct site *site)
 
 int plan_send_files(const struct plan *plan, struct site *site, struct strbuf *problem)
 {
-    const struct options *options = plan->options;
-    const char *program = strbuf_text(&plan->program);
     char source[PATH_BYTES];
     const bool sends_itself = copies_first(plan) && !is_brought(site, 0);
     plan_send_inventory(site);
     if (sends_itself && !shares_folder(plan, site) && !is_program_an_input(plan, site))
         sender_add_tree(&site->sender, source_of(plan, plan->program_path, source), 0,
-                        program_last_name(program), FILE_PROGRAM, problem);
-    if (!has_many_workdirs(options))
+                        program_last_name(strbuf_text(&plan->program)), FILE_PROGRAM, problem);
+    if (!has_many_workdirs(plan->options))
         send_common_inputs(&(struct delivery){plan, site, NULL, problem});
     /* `--copy python3 s.py` is meant for the script, so the host's own python3 will do. */
     const char *path = plan->program_path;
@@ -625,10 +622,10 @@ int plan_send_files(const struct plan *plan, struct site *site, struct strbuf *p
 int plan_send(const struct plan *plan, struct site *site, struct strbuf *problem)
 {
     const struct options *options = plan->options;
-    if (options->copies_folder && plan_concerns_folder(plan, site) && !site->has_copy)
+    const bool lacks_copy = plan_concerns_folder(plan, site) && !site->has_copy;
+    if (lacks_copy && options->copies_folder)
         return text_fail(problem, "%s", strbuf_text(&site->remark));
-    if (!site->hello.folder && plan_concerns_folder(plan, site) && !site->has_copy &&
-        !options->copies_program && !is_any_brought(site))
+    if (lacks_copy && !site->hello.folder && !options->copies_program && !is_any_brought(site))
         return text_fail(problem, "there is no folder %s, and %s", plan->folders.text,
                          strbuf_text(&site->remark));
     send_setup(plan, site);

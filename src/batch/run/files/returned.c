@@ -20,23 +20,24 @@ static void defer_file(struct unpacking *unpacking)
 /* A journal goes behind its database. After a failure it only removes the drafts. */
 static void store_waiting(struct unpacking *unpacking)
 {
-    const struct file_receiver current = unpacking->receiver;
+    struct file_receiver *receiver = &unpacking->receiver;
+    const struct file_receiver current = *receiver;
     struct strbuf *error = unpacking->to->error;
     char database[PATH_BYTES];
     for (size_t i = 0, count = unpacking->waiting_count; i < unpacking->waiting_count; i++) {
-        unpacking->receiver = unpacking->waiting[i];
-        if (i < count && placement_is_journal(&unpacking->receiver, database)) {
+        *receiver = unpacking->waiting[i];
+        if (i < count && placement_is_journal(receiver, database)) {
             defer_file(unpacking);
             continue;
         }
-        if (error->length == 0 && unpacking->receiver.note.role == FILE_REMOVED)
+        if (error->length == 0 && receiver->note.role == FILE_REMOVED)
             placement_remove(unpacking);
         else if (error->length == 0 && placement_store(unpacking) < 0)
-            fail_to_write(error, unpacking->receiver.path.text);
-        file_receiver_fini(&unpacking->receiver);
+            fail_to_write(error, receiver->path.text);
+        file_receiver_fini(receiver);
     }
     unpacking->waiting_count = 0;
-    unpacking->receiver = current;
+    *receiver = current;
 }
 
 static int begin_file(struct unpacking *unpacking)

@@ -52,26 +52,27 @@ bool grants_open(struct grants *grants, const struct setup *setup, char *const *
                  const char *mark, struct strbuf *batch, struct strbuf *problem)
 {
     struct account_client *account_client = &grants->account_client;
+    struct capacity *capacity = &account_client->capacity;
+    const struct needs *needs = &setup->needs;
     const char *tmp = settings_text(SETTING_PVM_TMP);
     grants->job_count = setup->slots;
-    if (!needs_any(&setup->needs))
+    if (!needs_any(needs))
         return true;
-    grants_measure(grants, setup, environment, &account_client->capacity);
-    record_put_note(batch, "%s", account_client->capacity.gpus.trouble);
-    grants->job_count = MIN_OF(capacity_room(&account_client->capacity, &setup->needs),
-                               setup->slots);
+    grants_measure(grants, setup, environment, capacity);
+    record_put_note(batch, "%s", capacity->gpus.trouble);
+    grants->job_count = MIN_OF(capacity_room(capacity, needs), setup->slots);
     if (grants->job_count == 0) {
         text_cut(problem, 0);
-        capacity_describe(&account_client->capacity, &setup->needs, problem);
+        capacity_describe(capacity, needs, problem);
         return false;
     }
-    const char *warning = gpu_set_warning(&account_client->capacity.gpus);
-    if (setup->needs.gpu_parts && warning)
+    const char *warning = gpu_set_warning(&capacity->gpus);
+    if (needs->gpu_parts && warning)
         record_put_note(batch, "%s", warning);
-    grants->threads = job_environment_threads(&account_client->capacity, &setup->needs,
-                                              grants->job_count, strbuf_text(&setup->program));
+    grants->threads = job_environment_threads(capacity, needs, grants->job_count,
+                                              strbuf_text(&setup->program));
     affinity_get_bits(grants->own_cpus);
-    account_client->needs = setup->needs;
+    account_client->needs = *needs;
     account_client->run = setup->run;
     str_copy(account_client->mark, sizeof(account_client->mark), mark);
     grants->is_open = account_client_open(account_client, tmp ? tmp : "/tmp") == 0;

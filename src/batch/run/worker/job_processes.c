@@ -39,7 +39,7 @@ struct job_processes job_processes_count(pid_t session)
 /* ---- outside of the session ---- */
 
 struct search {
-    pid_t self, except, session;
+    pid_t except, session;
 };
 
 static void take_session(void *context, pid_t pid)
@@ -55,13 +55,13 @@ static void look_at_child(void *context, pid_t pid)
     const struct search *search = context;
     struct process process;
     if (search->session <= 0 && pid != search->except && proctable_read(pid, &process) &&
-        process.parent == search->self && process.state != 'Z' && getsid(pid) != getsid(0))
+        process.parent == getpid() && process.state != 'Z' && getsid(pid) != getsid(0))
         take_session(context, pid);
 }
 
 pid_t job_processes_detached_session(const struct guard *guard)
 {
-    struct search search = {.self = getpid(), .except = guard->pid};
+    struct search search = {.except = guard->pid};
     if (guard->adopts_orphans)
         proctable_each_child(look_at_child, &search);
     else

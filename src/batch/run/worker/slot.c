@@ -8,6 +8,7 @@
 #include "os/spawn.h"
 #include "os/spill.h"
 #include "run/worker/way_out.h"
+#include "system/descriptors.h"
 #include "system/machine.h"
 #include "system/proctable.h"
 
@@ -96,7 +97,7 @@ static int execute_program(struct slot *slot, char *path, char **words)
 {
     const struct setup *setup = &slot->place->setup;
     struct grants *grants = &slot->place->grants;
-    const int block_fd = setup->has_blocks ? stdin_pipe_open(&slot->stdin_pipe, setup->slots) : -1;
+    int block_fd = setup->has_blocks ? stdin_pipe_open(&slot->stdin_pipe, setup->slots) : -1;
     int failure = setup->has_blocks && block_fd < 0 ? errno : 0;
     for (int i = 0; i < 2 && !failure; i++)
         failure = spawn_pipe(&slot->pipes[i][0], &slot->pipes[i][1]);
@@ -125,8 +126,7 @@ static int execute_program(struct slot *slot, char *path, char **words)
     if (moved.length > 0)
         mem_free((void *)environment);
     strbuf_fini(&moved);
-    if (block_fd >= 0)
-        close(block_fd);
+    fd_close(&block_fd);
     if (failure) {
         close_pipes(slot);
         return failure;
@@ -435,18 +435,17 @@ static void conclude_job(struct slot *slot)
 static void give_up_waiting(struct slot *slot, const struct job_processes *processes,
                             bool is_detached)
 {
+    static const char remedy[] =
+        "it ends with the virtual machine, and --linger TIME sets the wait for it";
     const char *name = *processes->name ? processes->name : "a process";
-    struct strbuf text = {0};
+    struct strbuf *batch = &slot->outbox->batch;
     drain_pipes(slot);
     if (is_detached)
-        text_addf(&text, "a job has detached %s", name);
+        record_put_note(batch, "a job has detached %s; %s", name, remedy);
     else
-        text_addf(&text, "job %" PRIu64 " has left %s running, whose further output is lost",
-                  slot->job.number, name);
-    record_put_note(&slot->outbox->batch,
-                    "%s; it ends with the virtual machine, and --linger TIME sets the wait for it",
-                    text.text);
-    strbuf_fini(&text);
+        record_put_note(batch,
+                        "job %" PRIu64 " has left %s running, whose further output is lost; %s",
+                        slot->job.number, name, remedy);
     slot->outbox->has_given_up = true;
     conclude_job(slot);
 }
