@@ -13,17 +13,13 @@
 
 enum { FAILURES_SHOWN_MAX = 10, LINES_SHOWN_MAX = 5 };
 
-struct pass {
-    struct rd *in;
-    struct strbuf *out;
-};
-
-static const char *pass_text(struct pass pass, const char *text)
+static const char *pass_text(struct rd *in, struct strbuf *out, const char *text)
 {
-    if (!pass.out)
-        return stored_run_read_word(pass.in);
-    strbuf_add(pass.out, text, strlen(text) + 1);
-    return text;
+    if (out) {
+        strbuf_add(out, text, strlen(text) + 1);
+        return text;
+    }
+    return stored_run_read_word(in);
 }
 
 const char *stored_run_read_word(struct rd *in)
@@ -33,67 +29,67 @@ const char *stored_run_read_word(struct rd *in)
     return end && rd_ok(in) ? (const char *)rd_bytes(in, (size_t)(end - in->at) + 1) : "";
 }
 
-static uint64_t pass_number(struct pass pass, uint64_t number)
+static uint64_t pass_number(struct rd *in, struct strbuf *out, uint64_t number)
 {
     char digits[24];
     str_format(digits, sizeof(digits), "%" PRIu64, number);
-    return strtoull(pass_text(pass, digits), NULL, 10);
+    return strtoull(pass_text(in, out, digits), NULL, 10);
 }
 
-static void pass_job(struct pass pass, struct run_job *job)
+static void pass_job(struct rd *in, struct strbuf *out, struct run_job *job)
 {
-    job->id = pass_number(pass, job->id);
-    job->outcome = (enum job_outcome)(pass_number(pass, job->outcome) % JOB_OUTCOME_COUNT);
-    job->start_us = pass_number(pass, job->start_us);
-    job->run_us = pass_number(pass, job->run_us);
-    job->host = pass_text(pass, job->host);
-    job->command = pass_text(pass, job->command);
-    job->status = pass_text(pass, job->status);
-    job->last_lines = pass_text(pass, job->last_lines);
+    job->id = pass_number(in, out, job->id);
+    job->outcome = (enum job_outcome)(pass_number(in, out, job->outcome) % JOB_OUTCOME_COUNT);
+    job->start_us = pass_number(in, out, job->start_us);
+    job->run_us = pass_number(in, out, job->run_us);
+    job->host = pass_text(in, out, job->host);
+    job->command = pass_text(in, out, job->command);
+    job->status = pass_text(in, out, job->status);
+    job->last_lines = pass_text(in, out, job->last_lines);
     job->count = 1;
 }
 
-static void pass_history(struct pass pass, struct stored_history *history)
+static void pass_history(struct rd *in, struct strbuf *out, struct stored_history *history)
 {
-    history->elapsed_us = pass_number(pass, history->elapsed_us);
-    history->delivery = pass_text(pass, history->delivery);
-    history->has_arrived = pass_number(pass, history->has_arrived);
-    history->can_fetch = pass_number(pass, history->can_fetch);
-    history->has_logged_in = pass_number(pass, history->has_logged_in);
-    history->controller_count = pass_number(pass, history->controller_count);
-    history->job_count = pass_number(pass, history->job_count);
+    history->elapsed_us = pass_number(in, out, history->elapsed_us);
+    history->delivery = pass_text(in, out, history->delivery);
+    history->has_arrived = pass_number(in, out, history->has_arrived);
+    history->can_fetch = pass_number(in, out, history->can_fetch);
+    history->has_logged_in = pass_number(in, out, history->has_logged_in);
+    history->controller_count = pass_number(in, out, history->controller_count);
+    history->job_count = pass_number(in, out, history->job_count);
 }
 
-static bool pass_run(struct pass pass, struct stored_run *run)
+static bool pass_run(struct rd *in, struct strbuf *out, struct stored_run *run)
 {
     struct run_report *report = &run->report;
-    const bool has_mark = str_equal(pass_text(pass, MARK), MARK);
-    run->source = (enum stored_source)pass_number(pass, run->source);
-    run->host = pass_text(pass, run->host);
-    report->home.standby = pass_text(pass, report->home.standby);
-    report->done = pass_number(pass, report->done);
-    report->failed = pass_number(pass, report->failed);
-    report->total = pass_number(pass, report->total);
-    report->id = pass_number(pass, report->id);
-    report->phase = (enum run_phase)(pass_number(pass, report->phase) % PHASE_COUNT);
-    report->command = pass_text(pass, report->command);
-    report->remark = pass_text(pass, report->remark);
-    report->home.results = pass_text(pass, report->home.results);
-    run->name = pass_text(pass, run->name);
-    run->is_stopped = pass_number(pass, run->is_stopped);
-    run->is_fetched = pass_number(pass, run->is_fetched);
-    run->trouble = pass_text(pass, run->trouble);
-    run->notes = pass_text(pass, run->notes);
-    const size_t count = (size_t)pass_number(pass, report->failures.count);
+    const bool has_mark = str_equal(pass_text(in, out, MARK), MARK);
+    run->source = (enum stored_source)pass_number(in, out, run->source);
+    run->host = pass_text(in, out, run->host);
+    report->home.standby = pass_text(in, out, report->home.standby);
+    report->done = pass_number(in, out, report->done);
+    report->failed = pass_number(in, out, report->failed);
+    report->total = pass_number(in, out, report->total);
+    report->id = pass_number(in, out, report->id);
+    report->phase = (enum run_phase)(pass_number(in, out, report->phase) % PHASE_COUNT);
+    report->command = pass_text(in, out, report->command);
+    report->remark = pass_text(in, out, report->remark);
+    report->home.results = pass_text(in, out, report->home.results);
+    run->name = pass_text(in, out, run->name);
+    run->is_stopped = pass_number(in, out, run->is_stopped);
+    run->is_fetched = pass_number(in, out, run->is_fetched);
+    run->trouble = pass_text(in, out, run->trouble);
+    run->notes = pass_text(in, out, run->notes);
+    const size_t count = (size_t)pass_number(in, out, report->failures.count);
     report->failures = (struct run_jobs){run->failures, MIN_OF(count, RUN_FAILURES_MAX)};
     for (struct run_job *job = run->failures; job < run->failures + report->failures.count; job++)
-        pass_job(pass, job);
+        pass_job(in, out, job);
     return has_mark;
 }
 
 void stored_run_write(struct strbuf *out, struct stored_run *run)
 {
-    pass_run((struct pass){.out = out}, run);
+    pass_run(&(struct rd){0}, out, run);
 }
 
 bool stored_run_read(struct rd *in, struct stored_run *run)
@@ -102,32 +98,32 @@ bool stored_run_read(struct rd *in, struct stored_run *run)
         return false;
     *run = (struct stored_run){
         .report = {.home.is_detached = true, .is_total_final = true, .left_us = RUN_UNKNOWN_US}};
-    if (!pass_run((struct pass){.in = in}, run))
+    if (!pass_run(in, NULL, run))
         in->bad = true;
     return rd_ok(in);
 }
 
 void stored_history_write(struct strbuf *out, struct stored_history history)
 {
-    pass_history((struct pass){.out = out}, &history);
+    pass_history(&(struct rd){0}, out, &history);
 }
 
 bool stored_history_read(struct rd *in, struct stored_history *history)
 {
     *history = (struct stored_history){0};
-    pass_history((struct pass){.in = in}, history);
+    pass_history(in, NULL, history);
     return rd_ok(in);
 }
 
 void stored_job_write(struct strbuf *out, struct run_job job)
 {
-    pass_job((struct pass){.out = out}, &job);
+    pass_job(&(struct rd){0}, out, &job);
 }
 
 bool stored_job_read(struct rd *in, struct run_job *job)
 {
     *job = (struct run_job){0};
-    pass_job((struct pass){.in = in}, job);
+    pass_job(in, NULL, job);
     return rd_ok(in);
 }
 
