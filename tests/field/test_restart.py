@@ -95,9 +95,32 @@ def test_a_fault_that_repeats_ends_the_job(vm, words, cause):
     assert "the job restarts from" in done.err and "ends after 1 restarts without" in done.err
 
 
+def test_a_crash_far_behind_the_checkpoint_is_not_approached_commit_by_commit(vm):
+    done = vm.sh(f"echo 5 99 | {STORE} --restart --checkpoint-every 1h -np 3 ./restarts crash 90",
+                 status=None)
+    assert done.status != 0 and done.err.count("the job restarts") == 3
+
+
+def test_no_checkpoint_passes_over_lost_output(vm):
+    vm.write("gate", "")
+    done = vm.sh(f"echo 5 9 | {RESTART} -np 3 ./restarts gate 4 >/dev/full", status=1)
+    assert "standard output could not be written" in done.err and stored(vm) == 0
+
+
+def test_a_wrapper_does_not_hide_the_loss_of_all_members(vm):
+    vm.write("gate", "")
+    job = vm.begin(f"exec {RESTART} -np 2 sh -c './restarts gate 4 | cat' <<<'5 9'")
+    await_gate(vm, job, 4)
+    members = vm.tasks("restarts")
+    for number in signal.SIGSTOP, signal.SIGKILL:  # so that none sees the other end
+        for pid in members:
+            os.kill(pid, number)
+    assert finish(vm, job)[0] == "from 4\n" + result(members=2)
+
+
 def test_a_member_that_ends_on_purpose_is_not_restarted(vm):
     done = vm.sh(f"echo 5 9 | {RESTART} -np 3 ./restarts quit 4", status=1)
-    assert "was lost or has" in done.err and "restarts from" not in done.err and "sum" not in done.out
+    assert "member 1 " in done.err and "restarts from" not in done.err and "sum" not in done.out
 
 
 @pytest.mark.parametrize("command", [STORE, STORE + " --restart"])
@@ -106,7 +129,7 @@ def test_the_last_commit_is_stored_and_a_finished_run_is_extended(vm, command):
     assert stored(vm) == 3
     done = vm.sh(f"echo 5 7 | {command} --checkpoint-force -np 3 ./restarts")
     assert done.out == "from 3\n" + result(steps=7)
-    assert done.err.count("no member can be replaced; run with `pvm --restart") == (command == STORE)
+    assert done.err.count("can be replaced; run with `pvm --restart") == (command == STORE)
     vm.sh("mv saved/pvm.checkpoint.ended saved/pvm.checkpoint")
     for length in 4, 6:
         refused = vm.sh(f"echo {length} 9 | {command} -np 3 ./restarts", status=1)

@@ -84,7 +84,8 @@ class Run:
 
     def __str__(self):
         return "pvm%s on %s, %d KiB, %s, a %s reader: %s" % (
-            " --restart" * self.restarts, self.home, self.kib, self.wrapper, "slow" if self.is_slow else "fast",
+            " --restart" * self.restarts, self.home, self.kib, self.wrapper,
+            "slow" if self.is_slow else "fast",
             ", ".join(self.faults))
 
     def at_home(self, *words, variables=""):
@@ -121,7 +122,7 @@ class Run:
             own = own.rename(own.with_name("wrapper"))
             own.write_text('#!/bin/sh\n%s "$@"\nexit $?\n' % helper)
         options = ["--restart", "--checkpoint", self.folder / "saved", "--checkpoint-every",
-                   self.random.choice([0, 0.05, 10])] * self.restarts
+                   self.random.choice([0, 0.05, 1])] * self.restarts
         with open(tmp / "err", "ab") as err:
             self.job = self.machine.popen(
                 self.at_home(*options, "-np", SIZE, *WRAPPERS[self.wrapper], "./" + own.name,
@@ -225,6 +226,13 @@ class Run:
             if self.restarts and self.home != self.first_home:
                 self.resume_job()
             pvmtest.wait_until(self.is_whole, "the team is whole")
+        if self.restarts:  # or it would stop before a step that a killed member has written
+            reach = max(self.written_steps(), default=0)
+            pvmtest.wait_until(lambda: max(self.written_steps(), default=0) > reach + PERIOD,
+                               "it has caught up", step_s=0.1)
+
+    def written_steps(self):
+        return map(int, re.findall(r"(?m)^\d (\d+) ", self.read("series")))
 
     def check(self):
         (self.folder / "stop").touch()
@@ -263,8 +271,10 @@ class Run:
         assert steps_of(written)[0] == calm, "the file"
         judge_repeats(written, commits[1:])
         first = max(index for index, (verb, _) in enumerate(starts) if verb != "restarts")
-        assert steps_of(self.lines)[0] == {member: steps[commits[first] * PERIOD:]
-                                           for member, steps in calm.items()}, "the output"
+        found = steps_of(self.lines)[0]
+        for member, steps in calm.items():
+            due = steps[commits[first] * PERIOD:]
+            assert found[member] == due, ("the output", sorted(set(found[member]) ^ set(due))[:3])
         judge_repeats(self.lines, commits[first + 1:])
 
 

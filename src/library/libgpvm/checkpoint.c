@@ -294,10 +294,9 @@ bool checkpoint_restarts(void)
     return asides == 0 && has_word(CHECKPOINT_RESTART);
 }
 
-void checkpoint_stop(void)
+void checkpoint_stop(const char *text)
 {
     char reason[OWNER_REASON_BYTES] = "";
-    const char *text = *pvm_reason() ? pvm_reason() : pvm_strerror();
     str_format(reason, sizeof(reason), "%.*s", (int)strcspn(text, "\n"), text);
     (void)save_surroundings();
     pvm_setcontext(0);
@@ -305,8 +304,11 @@ void checkpoint_stop(void)
                          pvm_initsend(PvmDataDefault) >= 0 &&
                          pvm_pkbyte(reason, sizeof(reason), 1) == 0 &&
                          pvm_send(saver, OWNER_TAG_STOPPED) == 0;
-    if (is_told && strstr(reason, OWNER_AT_LOSS))
+    char *limit = strstr(reason, OWNER_AT_LOSS);
+    if (limit) {
+        *limit = '\0';
         pvm_recv(saver, OWNER_TAG_STOPPED); /* it fails when the saver is gone */
+    }
     (void)fflush(stdout);
     if (is_told)
         checkpoint_finish();

@@ -117,7 +117,7 @@ static const struct member_port port = {.ask = port_ask,
 static _Noreturn void stop_member(int status)
 {
     pvmi_group_error(status);
-    checkpoint_stop();
+    checkpoint_stop(*pvm_reason() ? pvm_reason() : pvm_strerror());
 }
 
 /* As result(). Under `pvm --restart` programs check no result. */
@@ -130,13 +130,10 @@ static int team_result(const char *call, int status)
 
 static void require_all_regions(void)
 {
-    const struct regions *regions = member_regions(team.member);
-    if (regions->is_open && !member_is_over(team.member))
+    if (member_regions(team.member)->is_open && !member_is_over(team.member))
         stop_member(explain_error(PvmMismatch,
-                                  "team \"%.*s\": a member keeps only %zu regions, but its "
-                                  "checkpoint has more; call pvm_keep() for all of them before the "
-                                  "first pvm_commit()",
-                                  NAME_SHOWN, team.name, regions->count));
+                                  "a member has not kept all regions of its checkpoint; call "
+                                  "pvm_keep() for all of them before the first pvm_commit()"));
 }
 
 /* A member that no task could replace has no need of a last commit. So it closes the team, and the
@@ -152,8 +149,10 @@ static void prepare_leaving(void)
 
 static void watch_task(int event)
 {
-    if (event < 0 && checkpoint_restarts())
-        checkpoint_stop();
+    const struct wire_tm_team_state *news;
+    if (event < 0 && checkpoint_restarts()) /* the team knows the cause, and the call its effect */
+        checkpoint_stop(pvmi_team_look(&(uint32_t){0}, &news) == 0 ? news->team.items->reason
+                                                                   : pvm_reason());
     if (event < 0 || atomic_flag_test_and_set(&is_busy))
         return;
     checkpoint_finish();
@@ -227,9 +226,13 @@ static int run_member(void)
     return status;
 }
 
+/* A program that went on with an unfilled region would compute a wrong result, so that ends it. */
 static int keep_region(void *data, int count, int type)
 {
-    const int status = regions_keep(member_regions(team.member), data, count, type);
+    char why[TEAM_REASON_BYTES] = "";
+    uint32_t version;
+    struct regions *regions = member_regions(team.member);
+    const int status = regions_keep(regions, data, count, type);
     if (status == PvmBadParam)
         explain_error(status, "give memory, a count of at least 0, and a type such as PVM_BYTE");
     if (status == PvmOutOfRes)
@@ -237,20 +240,17 @@ static int keep_region(void *data, int count, int type)
                       "a member keeps at most %d regions; combine small regions into one "
                       "region",
                       REGIONS_MAX);
-    return status;
-}
-
-/* A program that went on with an unfilled region would compute a wrong result. */
-static int keep_and_fill(void *data, int count, int type)
-{
-    char why[TEAM_REASON_BYTES];
-    uint32_t version;
-    const int status = keep_region(data, count, type);
-    const int filled = regions_restore_late(member_regions(team.member),
-                                            member_image(team.member, &version), why, sizeof(why));
+    if (status == PvmMismatch)
+        explain_error(status,
+                      "pvm_keep() has got a new address, and a restart would not know its region; "
+                      "keep all regions before the first pvm_commit(); to move a region, give its "
+                      "old address the count 0 while no other region is empty");
+    const int filled = regions_restore_late(regions, member_image(team.member, &version), why,
+                                            sizeof(why));
     if (filled < 0)
-        stop_member(
-            explain_error(filled, "team \"%.*s\": a member %s", NAME_SHOWN, team.name, why));
+        stop_member(explain_error(filled, "a member %s", why));
+    if (*why)
+        port_warn(NULL, why);
     return status;
 }
 
@@ -392,7 +392,7 @@ int pvm_keep(char *group, void *data, int count, int type)
 {
     const int status = enter_team(group);
     return team_result("pvm_keep",
-                       status < 0 ? status : release_team(keep_and_fill(data, count, type)));
+                       status < 0 ? status : release_team(keep_region(data, count, type)));
 }
 
 int pvm_recover(char *group, int size, int *tids)

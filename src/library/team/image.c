@@ -61,13 +61,15 @@ static struct region *find_region(const struct regions *regions, const void *dat
 
 /* The place for a new region: the first that was just dropped, or else the first empty one. But an
  * empty late region holds its place, because it may have items when the job resumes. */
-static struct region *find_place(const struct regions *regions)
+static struct region *find_place(const struct regions *regions, size_t *choices)
 {
     struct region *place = NULL;
     for (size_t i = regions->count; i-- > 0;) {
         struct region *region = &regions->items[i];
-        if (region->is_dropped ||
-            (region->count == 0 && !regions->is_setting_up && !(place && place->is_dropped)))
+        if (region->count > 0 || (regions->is_setting_up && !region->is_dropped))
+            continue;
+        ++*choices;
+        if (!place || region->is_dropped || !place->is_dropped)
             place = region;
     }
     return place;
@@ -91,8 +93,12 @@ int regions_keep(struct regions *regions, void *data, int count, int type)
         bytes_of(type, (uint32_t)count, own_layout()) > SIZE_MAX / 2)
         return STATUS_BAD_PARAM;
     const uint32_t room = region && region->type == type ? region->room : 0;
+    size_t choices = 0;
     if (!region)
-        region = find_place(regions);
+        region = find_place(regions, &choices);
+    /* A restart keeps the regions in the order of the set-up, so a guess would exchange them. */
+    if (regions->restarts && (choices > 1 || (!region && !regions->is_setting_up)))
+        return STATUS_MISMATCH;
     if (!region) {
         if (regions->count == REGIONS_MAX)
             return STATUS_OUT_OF_RES;
@@ -263,8 +269,7 @@ static int copy_items(struct regions *regions, const struct image *image, const 
 {
     const bool is_by_place = head->count == regions->count || regions->is_open;
     const size_t count = is_by_place ? MIN_OF(head->count, regions->count) : head->count;
-    const bool is_of_other_shape = head->shape != regions->shape && !regions->is_forced &&
-                                   count >= head->needed;
+    const bool is_of_other_shape = head->shape != regions->shape && count >= head->needed;
     const uint8_t *entry = image->bytes + FRONT_BYTES, *items = entry + head->count * ENTRY_BYTES;
     struct region *region = regions->items;
     for (size_t number = 1; number <= count; number++) {
@@ -277,16 +282,14 @@ static int copy_items(struct regions *regions, const struct image *image, const 
         const bool fits = stored == 0 || (type == region->type && stored <= region->room);
         const bool is_of_other_problem = stored != region->count && is_of_other_shape;
         if (!fits || is_of_other_problem)
-            text_put(
-                0, why, why_bytes,
-                "keeps %u of PVM_%s as region %zu, but its last commit has %u of PVM_%s; %s",
-                region->count, type_names[region->type], number, stored, type_names[type],
-                fits ? "if the sizes of your data have changed, start from the beginning; if only "
-                       "their limits have, add --checkpoint-force"
-                     : "if the sizes of your data have changed, start from the beginning; if the "
-                       "region grows, "
-                       "give it room for its largest size when you first keep it");
-        if (!fits || (is_of_other_problem && head->shape))
+            text_put(0, why, why_bytes,
+                     "keeps %u of PVM_%s as region %zu, but its last commit has %u of PVM_%s; %s",
+                     region->count, type_names[region->type], number, stored, type_names[type],
+                     fits ? "if the sizes of your data have changed, start from the beginning; if "
+                            "only their limits have, --checkpoint-force is right"
+                          : "if the sizes of your data have changed, start from the beginning; if "
+                            "the region grows, first keep it with room for its largest size");
+        if (!fits || (is_of_other_problem && head->shape && !regions->is_forced))
             return STATUS_MISMATCH;
         if (number > regions->restored &&
             !convert_words(region->data, items, (size_t)stored * types[type].words, type,

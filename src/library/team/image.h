@@ -41,7 +41,7 @@ struct regions {
     /* A hash of the counts at the first recovery, and of the first counts of late regions. It tells
      * a region that has shrunk since then from the region of a smaller problem. */
     uint16_t shape;
-    bool is_forced; /* an image of another shape is taken if it fits */
+    bool is_forced; /* an image of another shape is taken if it fits, with a warning */
     bool is_loose;  /* see regions_replace() */
     bool restarts;  /* after a loss all members start again, and none is replaced */
     bool is_setting_up;
@@ -55,7 +55,8 @@ struct image {
     size_t length, capacity;
 };
 
-/* As pvm_keep(). Returns 0, PvmBadParam, PvmOutOfRes or PvmNoMem. */
+/* As pvm_keep(). Returns 0, PvmBadParam, PvmOutOfRes or PvmNoMem. With |restarts| it
+ * returns PvmMismatch for a new address whose place in the order of the set-up is not certain. */
 int regions_keep(struct regions *regions, void *data, int count, int type);
 /* Makes these regions the only ones. From now on regions_restore() only checks an image, which the
  * caller reads by image_items(). Returns 0, PvmOutOfRes or PvmNoMem. */

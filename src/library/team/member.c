@@ -34,7 +34,7 @@ struct member {
     const struct member_port *port;
     void *context;
     struct regions regions;
-    size_t early_count; /* of the regions that a new process gets back */
+    size_t early_count; /* of the regions at the first recovery */
     struct copies copies;
     /* The call. */
     enum phase phase;
@@ -236,8 +236,6 @@ static int begin_commit(struct member *member)
     const int flushed = member->port->flush ? member->port->flush(member->context, why) : 0;
     if (flushed < 0)
         return give_up(member, flushed, why);
-    if (member->regions.is_setting_up && member->regions.restarts)
-        member->early_count = member->regions.count;
     member->regions.is_setting_up = false;
     member->phase = PHASE_TRANSFER;
     return copies_plan_commit(&member->copies, &member->regions)
@@ -294,11 +292,8 @@ static int transfer_images(struct member *member)
         return handle_failure(member, status);
     if (member->join && (status = regions_restore(&member->regions, own, why, sizeof(why))) < 0)
         return give_up(member, status, why);
-    if (member->join && *why) {
-        char text[TEAM_REASON_BYTES];
-        str_format(text, sizeof(text), "member %u %s", member->copies.seat, why);
-        member->port->warn(member->context, text);
-    }
+    if (member->join && *why)
+        member->port->warn(member->context, why);
     const uint32_t version = member->join ? member->version : member->version % INT32_MAX + 1;
     member->vote = (struct vote){.balance = member->join ? 0
                                                          : member->port->balance(member->context),
@@ -307,17 +302,6 @@ static int transfer_images(struct member *member)
                                  .state = judge_state(member)};
     member->phase = PHASE_VOTE;
     return GOES_ON;
-}
-
-static void warn_of_late_regions(struct member *member)
-{
-    member->has_warned = member->has_warned_of_late = true;
-    member->port->warn(member->context,
-                       member->regions.restarts
-                           ? "pvm_keep() has added a region after the first pvm_commit(); a "
-                             "restart fails unless it keeps all regions before its first commit"
-                           : "pvm_keep() has added a region after the first pvm_recover(), so no "
-                             "member can be replaced; run with `pvm --restart --checkpoint DIR`");
 }
 
 static int collect_votes(struct member *member)
@@ -337,8 +321,12 @@ static int collect_votes(struct member *member)
                    sum->oldest, sum->newest);
         return give_up(member, STATUS_MISMATCH, why);
     }
-    if (sum->state == VOTE_LATE_STATE && !member->has_warned_of_late)
-        warn_of_late_regions(member);
+    if (sum->state == VOTE_LATE_STATE && !member->has_warned_of_late && !member->regions.restarts) {
+        member->has_warned = member->has_warned_of_late = true;
+        member->port->warn(member->context,
+                           "pvm_keep() has added a region after the first pvm_recover(), so no "
+                           "member can be replaced; run with `pvm --restart --checkpoint DIR`");
+    }
     const int success = sum->state == VOTE_SAME_STATE ? TEAM_SAME_STATE : 0;
     return send_call(member,
                      (struct wire_team_call){TEAM_SETTLE, .version = sum->newest,
@@ -458,7 +446,7 @@ bool member_is_replaceable(const struct member *member)
 {
     const struct regions *regions = &member->regions;
     return !regions->restarts && (regions->count > 0 || member->version > 0) &&
-           (regions->is_loose || regions->count == member->early_count);
+           regions->count == member->early_count;
 }
 
 const char *member_reason(const struct member *member)

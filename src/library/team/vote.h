@@ -12,7 +12,7 @@ enum vote_state {
     VOTE_NO_STATE,
     VOTE_SAME_STATE, /* as the last recovery has restored it */
     VOTE_NEW_STATE,
-    VOTE_LATE_STATE /* it has a region that a new process would not get back */
+    VOTE_LATE_STATE /* it has a region that a replacement would not get back */
 };
 
 struct vote {

@@ -28,6 +28,8 @@ enum { TEAM_TASK_LEAVES = 1, TEAM_PROCESS_EXITS };
  * member or the daemon is gone, and with the events above before pvm_exit() and in exit(). */
 void pvmi_team_watch(void (*watcher)(int event));
 /* Tells the watcher of such an event, unless it cannot use PVM now. */
-__attribute__((visibility("hidden"))) void team_announce_end(int event);
+#pragma GCC visibility push(hidden)
+void team_announce_end(int event);
+#pragma GCC visibility pop
 
 #endif

@@ -65,7 +65,7 @@ bool request_check(struct checkpoint_request *request)
     const bool wants_checkpoints = request->folder || request->every || request->is_forced ||
                                    request->restarts;
     if (wants_checkpoints && (!request->folder || !*request->folder))
-        out_explain("the folder for checkpoints is missing; write `--checkpoint DIR`");
+        out_explain("the name of a folder for checkpoints is missing; write `--checkpoint DIR`");
     else if (request->every && request->every_s < 0)
         out_explain("--checkpoint-every \"%s\": must be " QUANTITY_TIME, request->every);
     else

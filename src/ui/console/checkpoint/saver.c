@@ -210,6 +210,11 @@ void saver_close(struct saver *saver, bool is_good, bool may_go_on)
     saver_free(saver);
 }
 
+bool saver_misses_end(const struct saver *saver)
+{
+    return saver->request->restarts && saver->tids && saver->stored && !saver->last;
+}
+
 bool saver_restart(struct saver *saver)
 {
     char lost[DURATION_BYTES];
@@ -217,7 +222,7 @@ bool saver_restart(struct saver *saver)
     if (saver->fruitless++ == saver->restarts_max)
         text_fail(&saver->store.error,
                   "the job ends after %d restarts without a new checkpoint; fix the cause, commit "
-                  "more often, or raise PVM_RECOVERIES",
+                  "and store more often (--checkpoint-every), or raise PVM_RECOVERIES",
                   saver->restarts_max);
     else
         store_find(&saver->store);
@@ -459,7 +464,9 @@ void saver_seated(struct saver *saver, const int *tids)
     const bool is_first = !saver->tids;
     saver->tids = tids;
     store_forget_found(&saver->store);
-    if (is_first && !saver->request->restarts) /* else the first commit is stored at once */
+    /* --restart stores its first commit at once. After a restart that would pass for progress, and
+     * a crash would be repeated once for each commit before it. */
+    if (is_first && (!saver->request->restarts || saver->fruitless > 0))
         pause_rounds(saver, 0);
     else if (is_first || saver->wanted)
         begin_checkpoint(saver);

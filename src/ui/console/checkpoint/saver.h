@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The console's side of base/checkpoint.h: gives the members their stored state at the start, and
  * collects a committed version now and then. It prints what the user must know. All calls but
- * saver_open(), saver_restart() and saver_pass_signal() do nothing for a |saver| that is NULL. */
+ * saver_open(), saver_pass_signal() and the two for --restart do nothing for a |saver| that is NULL. */
 #ifndef CONSOLE_CHECKPOINT_SAVER_H
 #define CONSOLE_CHECKPOINT_SAVER_H
 
@@ -15,6 +15,8 @@ struct saver *saver_open(const struct checkpoint_request *request, int size);
 /* |is_good|: all has ended with status 0, and no signal has asked for that. |may_go_on|: the daemon
  * was lost before the tasks had ended. */
 void saver_close(struct saver *saver, bool is_good, bool may_go_on);
+/* True under --restart if no member has announced its end, so that all may have been killed. */
+bool saver_misses_end(const struct saver *saver);
 /* Call under --restart when all tasks have ended after a loss. Prints how much work is lost, and
  * prepares the next spawn. Returns false after printing why the tasks must not start again. */
 bool saver_restart(struct saver *saver);

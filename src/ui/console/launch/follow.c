@@ -58,7 +58,7 @@ struct follower {
     struct launch *launch;
     struct stream streams[OWNED_STREAMS];
     size_t input_sent; /* of launch->input */
-    bool has_input;    /* its end has not come */
+    bool has_input;    /* its end is not sent */
     bool has_failed;   /* input or output is incomplete */
     bool has_seen_repeat;
     bool was_heard; /* a message has come since the last look for a prompt */
@@ -156,6 +156,9 @@ static void stream_fail(struct stream *stream, int error)
     } else if (!follower->launch->end_signal) {
         out_explain("standard %s could not be written: %s; if it is a file, make room on its disk",
                     name, strerror(error));
+        /* A later checkpoint would pass over the lost lines. */
+        if (follower->launch->saver && stream == follower->streams)
+            end_tasks(follower, SIGKILL);
     }
 }
 
@@ -208,18 +211,26 @@ static bool is_in_background(void)
 
 static bool wants_input(const struct follower *follower)
 {
-    return follower->has_input && follower->owned.input_room > 0 && !is_in_background();
+    return !follower->launch->has_read_input && follower->owned.input_room > 0 &&
+           !is_in_background();
 }
 
-/* After a restart the first task gets the same input again. */
-static void repeat_input(struct follower *follower)
+/* Passes on what was read, and then its end. Under --restart it is kept for the next start. */
+static void send_input(struct follower *follower)
 {
-    const struct strbuf *input = &follower->launch->input;
-    while (follower->input_sent < input->length && follower->owned.input_room > 0) {
-        const size_t length = MIN_OF(input->length - follower->input_sent, OWNER_PIECE_BYTES);
-        owned_send_input(&follower->owned, input->text + follower->input_sent, (int)length);
+    struct launch *launch = follower->launch;
+    while (follower->has_input && follower->owned.input_room > 0) {
+        const size_t length = MIN_OF(launch->input.length - follower->input_sent,
+                                     OWNER_PIECE_BYTES);
+        if (length == 0 && !launch->has_read_input)
+            break;
+        owned_send_input(&follower->owned,
+                         (char *)strbuf_text(&launch->input) + follower->input_sent, (int)length);
         follower->input_sent += length;
+        follower->has_input = length > 0;
     }
+    if (!launch->checkpoint.restarts)
+        launch->input.length = follower->input_sent = 0;
 }
 
 static void read_input(struct follower *follower)
@@ -236,12 +247,10 @@ static void read_input(struct follower *follower)
                     strerror(error));
         follower->has_failed = true;
     }
-    follower->has_input = got > 0;
-    if (got > 0 && follower->launch->checkpoint.restarts) {
+    if (got > 0)
         text_add(&follower->launch->input, bytes, (size_t)got);
-        follower->input_sent += (size_t)got;
-    }
-    owned_send_input(&follower->owned, bytes, got > 0 ? (int)got : 0);
+    else
+        follower->launch->has_read_input = true;
 }
 
 /* ---- the loop ---- */
@@ -266,7 +275,8 @@ static int take_messages(struct follower *follower)
         follower->heard_ms = clock_monotonic_ms();
         follower->was_heard = true;
     }
-    count += saver_take_messages(follower->launch->saver);
+    if (follower->streams[0].fd >= 0)
+        count += saver_take_messages(follower->launch->saver);
     return mid < 0 ? -1 : count;
 }
 
@@ -386,18 +396,11 @@ static int run_loop(struct follower *follower)
         const int count = take_messages(follower);
         if (count > 0)
             own_folders_compare(&follower->owned, &follower->launch->compared);
-        repeat_input(follower);
+        send_input(follower);
         if (count < 0 || poll_sources(follower, count == 0) < 0)
             return take_last_messages(follower);
     }
     return 0;
-}
-
-static void explain_halt(bool is_lost)
-{
-    out_explain("pvm_halt() or `pvm halt` has ended the virtual machine, and the tasks by "
-                "SIGTERM%s; for its own exit status a program must end with pvm_exit()",
-                is_lost ? ", so their last output may be missing" : "");
 }
 
 int follow(struct console *console, struct launch *launch, int *tids, int count)
@@ -409,14 +412,16 @@ int follow(struct console *console, struct launch *launch, int *tids, int count)
     streams_open(&follower);
     catch_begin();
     const bool is_lost = run_loop(&follower) < 0;
-    const bool had_team = owned->teams.count > 0;
+    const bool had_team = owned->teams.count > 0 && !launch->checkpoint.restarts;
     launch->has_lost_daemon = is_lost;
     serve_signals(&follower);
     owned_fini(owned);
     if (!launch->has_loss) /* else the next tasks get the signals that come meanwhile */
         catch_end();
     if (owned->is_halted)
-        explain_halt(is_lost);
+        out_explain("pvm_halt() or `pvm halt` has ended the virtual machine, and the tasks by "
+                    "SIGTERM%s; for its own exit status a program must end with pvm_exit()",
+                    is_lost ? ", so their last output may be missing" : "");
     else if (is_lost && (!launch->end_signal || launch->end_signal == SIGTERM))
         console_explain_loss();
     if (is_lost && had_team && !owned->is_halted && !launch->end_signal)

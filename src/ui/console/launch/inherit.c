@@ -5,6 +5,7 @@
 #include "base/checkpoint.h"
 #include "base/environment.h"
 #include "base/owner.h"
+#include "run/util/text.h"
 #include "settings/settings.h"
 #include "system/traits.h"
 
@@ -32,15 +33,14 @@ bool inherit_has_input(void)
             input.st_rdev != null.st_rdev);
 }
 
-/* Frees |value|. Returns 0 or -1. */
-static int set_variable(const char *name, struct strbuf *value)
+/* Frees |value|. */
+static void set_variable(const char *name, struct strbuf *value)
 {
-    const int status = value->failed ? -1 : setenv(name, strbuf_text(value), 1);
+    need_memory(!value->failed && setenv(name, strbuf_text(value), 1) == 0);
     strbuf_fini(value);
-    return status;
 }
 
-static int set_owner(int tid, const char *directory)
+static void set_owner(int tid, const char *directory)
 {
     struct owner owner = {
         .tid = (uint32_t)tid, .parts_streams = parts_streams(), .directory = directory};
@@ -53,12 +53,12 @@ static int set_owner(int tid, const char *directory)
     owner_format(&text, &owner);
     text.failed |= word.failed;
     strbuf_fini(&word);
-    return set_variable(OWNER_VARIABLE, &text);
+    set_variable(OWNER_VARIABLE, &text);
 }
 
 /* The variables of this host stay out of PVM_EXPORT, so that a program can still export one of
  * them to all hosts. */
-static int set_lists(void)
+static void set_lists(void)
 {
     struct strbuf names = {0}, login = {0};
     const char *given = settings_text(SETTING_PVM_EXPORT);
@@ -73,13 +73,15 @@ static int set_lists(void)
         else if (!environment_is_of_task(*variable))
             owner_login_add(&login, *variable);
     }
-    return set_variable(OWNER_LOGIN, &login) | set_variable("PVM_EXPORT", &names);
+    set_variable(OWNER_LOGIN, &login);
+    set_variable("PVM_EXPORT", &names);
 }
 
 int inherit_export(int tid, const char *directory)
 {
     unsetenv("PVM_INDEX"); /* this console may be a task of another */
     unsetenv("PVM_COUNT");
-    return set_lists() | set_owner(tid, directory) |
-           setenv(OWNER_FIRST, inherit_has_input() ? "input" : "", 1);
+    set_lists();
+    set_owner(tid, directory);
+    return setenv(OWNER_FIRST, inherit_has_input() ? "input" : "", 1);
 }

@@ -344,6 +344,13 @@ int launch_run(struct console *console, struct launch *launch)
     for (;;) {
         const int64_t began_ms = clock_monotonic_ms();
         status = run_tasks(console, launch, count, tids);
+        /* A wrapping script such as `program | tee log` hides the signal. */
+        if (status == 0 && !launch->end_signal && launch->saver &&
+            saver_misses_end(launch->saver)) {
+            out_explain("the members were killed, or have not ended by pvm_exit() or exit()");
+            status = 1;
+            launch->has_loss = true;
+        }
         if (!launch->has_loss || !saver_restart(launch->saver))
             break;
         job_hosts_readd(&launch->hosts, began_ms);

@@ -29,8 +29,9 @@ struct launch {
     struct map compared; /* console/launch/own_folders.h */
     bool always_copies;  /* --copy */
     bool has_labels;
+    bool has_read_input;  /* up to its end */
     bool has_loss;        /* after follow(): under --restart, the tasks must start again */
-    struct strbuf input;  /* under --restart: all standard input so far */
+    struct strbuf input;  /* read from standard input; under --restart all so far */
     bool has_lost_daemon; /* while tasks ran */
     bool is_cut_off;      /* a signal came while the host had no majority; calls would wait */
     enum launch_ending ending;

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
-enum { NAMED_MAX = 8, TEXT_BYTES = 1024 };
+enum { NAMED_MAX = 8, TEXT_BYTES = 8192 /* more than any name or reason */ };
 
 struct news {
     int era, version, size;
@@ -23,20 +23,18 @@ struct known_team {
     int tids[];
 };
 
+/* |text| is filled with zeros. */
 static void unpack_text(char text[TEXT_BYTES])
 {
     int length = 0;
-    char *whole = pvm_upkint(&length, 1, 1) == 0 && length > 0 ? mem_alloc((size_t)length) : NULL;
-    const bool is_read = whole && pvm_upkbyte(whole, length, 1) == 0;
-    str_format(text, TEXT_BYTES, "%.*s", is_read ? length : 0, is_read ? whole : "");
-    mem_free(whole);
+    if (pvm_upkint(&length, 1, 1) == 0 && length < TEXT_BYTES)
+        pvm_upkbyte(text, length, 1);
 }
 
 /* Forgives the failure of |tid|, and appends its cause to |line|. The cause is unknown if the
  * report of the task's end is still on its way. */
 static void describe_loss(struct owned *owned, int tid, struct strbuf *line)
 {
-    static const char as_member[] = "(member ";
     struct failure failure = {.how = JOB_END_UNKNOWN};
     const struct owned_task *task = map_get(&owned->tasks, (uint32_t)tid);
     if (owned->is_ending || !verdict_forgive(&owned->verdict, tid, &failure))
@@ -45,7 +43,7 @@ static void describe_loss(struct owned *owned, int tid, struct strbuf *line)
     /* A task that ends before its team has formed is not yet known as a member. */
     char *word = strstr(failure.name, "(number ");
     if (word)
-        memcpy(word, as_member, sizeof(as_member) - 1);
+        memcpy(word, "(member ", strlen("(member "));
     if (failure.how == JOB_END_UNKNOWN)
         strbuf_addf(line, "%s was lost", failure.name);
     else if (failure.how < 0)

@@ -11,7 +11,7 @@
 #include "system/clock.h"
 #include "wire/tid.h"
 
-enum { NAMED_MAX = 8, WAIT_BYTES = 512, MASTER_ANSWER_S = 1 };
+enum { NAMED_MAX = 8, WAIT_BYTES = 512 };
 
 struct waits {
     struct strbuf list;    /* a line for each task */
@@ -158,20 +158,18 @@ static bool is_passive(int tid)
 
 static bool are_passive(const struct owned *owned)
 {
-    MAP_EACH(const struct owned_task, task, &owned->tasks) {
+    MAP_EACH(const struct owned_task, task, &owned->tasks)
         if (!task->has_ended && !is_passive(task->tid))
             return false;
-    }
     return true;
 }
 
 /* Without counts, only messages inside one host are sure to have arrived. */
 static bool have_all_arrived(const struct owned *owned, const struct waits *waits)
 {
-    MAP_EACH(const struct seen_task, task, &waits->seen) {
+    MAP_EACH(const struct seen_task, task, &waits->seen)
         if (!task->tallies)
             return owned->hosts.count == 1;
-    }
     return true;
 }
 
@@ -179,19 +177,17 @@ static bool has_deadlock(const struct waits *waits, const char *barriers)
 {
     waits_take_barriers(&waits->seen, barriers);
     waits_find_deadlocks(&waits->seen, now_s());
-    MAP_EACH(const struct seen_task, task, &waits->seen) {
+    MAP_EACH(const struct seen_task, task, &waits->seen)
         if (task->wait.is_deadlocked)
             return true;
-    }
     return false;
 }
 
 static bool is_awaited(const struct waits *waits, uint64_t group)
 {
-    MAP_EACH(const struct seen_task, task, &waits->seen) {
+    MAP_EACH(const struct seen_task, task, &waits->seen)
         if (task->wait.group == group)
             return true;
-    }
     return false;
 }
 
@@ -239,15 +235,8 @@ static bool explain_without_failure(struct owned *owned, const struct waits *wai
     return is_certain;
 }
 
-/* While the master is lost, a team cannot learn of a break, and its members seem to be stuck. */
-static bool is_master_there(void)
-{
-    const double asked_s = now_s();
-    (void)inquire_quietly("gates", 0);
-    return now_s() - asked_s < MASTER_ANSWER_S;
-}
-
-/* True if the master or a host of the tasks does not answer. A question to such a host waits until
+/* True if the master or a host of the tasks does not answer. Without the master a team cannot
+ * learn of a break, and its members seem to be stuck. A question to such a host waits until
  * that host is removed, and without a majority for a day. No signal is served meanwhile. The topic
  * "versions" has a time limit, but the first release lacks it. */
 static bool is_needed_host_silent(const struct owned *owned)
@@ -274,7 +263,7 @@ bool stuck_explain(struct owned *owned)
     if (is_needed_host_silent(owned))
         return false;
     struct waits waits = {0};
-    bool must_end = (owned->teams.count == 0 || is_master_there()) && are_all_stuck(owned, &waits);
+    bool must_end = are_all_stuck(owned, &waits);
     if (must_end && !owned->verdict.culprit_status)
         must_end = explain_without_failure(owned, &waits);
     else if (must_end)

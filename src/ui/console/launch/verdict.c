@@ -50,6 +50,4 @@ bool verdict_forgive(struct verdict *verdict, int tid, struct failure *forgiven)
 void verdict_fini(struct verdict *verdict)
 {
     mem_free(verdict->failures);
-    verdict->failures = NULL;
-    verdict->count = verdict->capacity = 0;
 }

@@ -37,6 +37,7 @@ struct verdict {
 int verdict_note(struct verdict *verdict, const struct failure *failure);
 /* Takes the failure of |tid| back, and copies it to |forgiven|. False if there is none. */
 bool verdict_forgive(struct verdict *verdict, int tid, struct failure *forgiven);
+/* The statuses stay readable. */
 void verdict_fini(struct verdict *verdict);
 
 #endif

@@ -141,7 +141,8 @@ static void other_problem(void)
     OK(restore(&large.regions, &image) == PvmMismatch && strstr(why, "has 2 of PVM_INT"),
        "the image of a smaller problem is refused");
     large.regions.is_forced = true;
-    OK(restore(&large.regions, &image) == 0 && !*why, "unless it is forced");
+    OK(restore(&large.regions, &image) == 0 && strstr(why, "has 2 of PVM_INT"),
+       "unless it is forced, which gives a warning");
     large.regions.is_forced = false;
     memset(image.bytes + IMAGE_LENGTH_BYTES + 2, 0, 2);
     OK(restore(&large.regions, &image) == 0 && strstr(why, "has 2 of PVM_INT"),
@@ -198,6 +199,23 @@ static void late_regions(void)
     EQUAL(restore(&next.regions, &image), PvmMismatch, "a replacement has no late regions");
     image_fini(&image);
     regions_fini(&first.regions);
+}
+
+static void uncertain_places(void)
+{
+    struct cloud cloud;
+    int moved[MOST];
+    begin_cloud(&cloud, MOST);
+    cloud.regions.restarts = true;
+    EQUAL(regions_keep(&cloud.regions, moved, 1, PVM_INT), PvmMismatch,
+          "a restart allows no new region after the set-up");
+    regions_keep(&cloud.regions, cloud.items[1], 0, PVM_INT);
+    EQUAL(regions_keep(&cloud.regions, moved, 1, PVM_INT), 0, "a region may move");
+    regions_keep(&cloud.regions, cloud.items[0], 0, PVM_INT);
+    regions_keep(&cloud.regions, moved, 0, PVM_INT);
+    EQUAL(regions_keep(&cloud.regions, cloud.items[1], 1, PVM_INT), PvmMismatch,
+          "but not while two places are empty");
+    regions_fini(&cloud.regions);
 }
 
 static void limit(void)
@@ -263,6 +281,7 @@ int main(void)
     TEST(dropped_regions);
     TEST(other_problem);
     TEST(late_regions);
+    TEST(uncertain_places);
     TEST(limit);
     TEST(other_host);
     TEST(damage);
