@@ -13,7 +13,7 @@ TURNS = r"""
     #include <string.h>
     #include <unistd.h>
 
-    enum { ECHO = 1, WATCH, COMPUTE, PASS, END, LONG_BYTES = 16 << 20, MANY = 40000 };
+    enum { ECHO = 1, WATCH, COMPUTE, PASS, SETTING, END, LONG_BYTES = 16 << 20, MANY = 40000 };
 
     static int is_readable(void)
     {
@@ -40,6 +40,8 @@ TURNS = r"""
             pvm_precv(-1, -1, &number, 1, PVM_INT, NULL, &tag, NULL);
             if (tag == WATCH)
                 is_readable();
+            if (tag == SETTING)
+                number = getenv("PVM_HOST_ORDER") != NULL;
             say(tag == PASS ? number : master, ECHO, number);
             if (tag == WATCH) {
                 close(open(GATE, O_RDONLY));
@@ -67,6 +69,10 @@ TURNS = r"""
             hear(second);
             close(open(GATE, O_WRONLY));
             printf("readable %d\n", hear(first));
+            say(second, END, 0);
+        } else if (strcmp(argv[1], "setting") == 0) {
+            say(first, SETTING, 0);
+            printf("inherited %d\n", hear(first));
             say(second, END, 0);
         } else if (strcmp(argv[1], "pass") == 0) {
             for (int i = 0; i < 20; i++) {
@@ -114,6 +120,10 @@ def test_a_turn_away_makes_no_descriptor_readable(vm, turns):
 
 def test_a_receive_fetches_the_fence_that_the_daemon_keeps(vm, turns):
     assert vm.sh("$PWD/turns pass").out == "served\n"
+
+
+def test_spawned_tasks_inherit_the_setting(vm, turns):
+    assert vm.sh("PVM_HOST_ORDER=off $PWD/turns setting").out == "inherited 1\n"
 
 
 @pytest.mark.parametrize("unread", ["many", "multicast"])

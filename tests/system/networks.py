@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Three hosts in network namespaces, with different MTUs, lost paths, fixed ports and a second network.
+"""Three hosts in network namespaces, with different MTUs, lost paths, fixed ports and two networks.
 
 With --long the outage lasts 150 s, so that TCP gives its connections up. With --paths only the
 lost paths are tried.

@@ -54,7 +54,8 @@ static struct wire_address_list addresses_for_tasks(struct node *node, const str
         items[i] = list.items[i];
     HOSTS_EACH(host, &node->hosts) {
         const struct wire_address_list other = host->info.addresses;
-        if (node->config.is_founder && other.count && !addresses_overlap(list, (struct wire_address_list){1, other.items})) {
+        if (node->config.is_founder && other.count &&
+            !addresses_overlap(list, (struct wire_address_list){1, other.items})) {
             addresses_prefer(items, list.count, other.items);
             break;
         }

@@ -58,6 +58,20 @@ static int open_to(struct client *client, uint32_t tid)
     return 0;
 }
 
+/* False if |peer| has no route that takes the fence. */
+static bool send_by_route(const struct peer *peer, uint64_t sequence, uint32_t wait_id,
+                          const struct wr *body)
+{
+    const struct msg_desc desc = {.tag = TAG_CONTROL_FENCE,
+                                  .context = TID_CONTEXT_CONTROL,
+                                  .encoding = ENCODING_XDR,
+                                  .wait_id = wait_id,
+                                  .sequence = sequence,
+                                  .bytes = body->bytes,
+                                  .length = body->length};
+    return peer->route && peer->route->send(peer->route, &desc) == 1;
+}
+
 /* Names to |tid| the other receivers since its last message. False if one has no direct route. */
 static bool name_others(struct client *client, const struct circle *circle, uint32_t tid)
 {
@@ -78,7 +92,7 @@ static bool name_others(struct client *client, const struct circle *circle, uint
     struct peer *peer = map_get(&client->peers, tid);
     if (wr.length == 0)
         return true;
-    if (!peer || !send_fence_by_route(peer, peer->sent + 1, wait_id_for(peer), &wr))
+    if (!peer || !send_by_route(peer, peer->sent + 1, wait_id_for(peer), &wr))
         return false;
     peer->sent++;
     return true;
@@ -195,7 +209,7 @@ static int pass_debt(struct client *client, uint64_t key, const struct debt *deb
     wr_u32(&wr, (uint32_t)(key >> 32));
     wr_u32(&wr, debt->wait_id);
     wr_u64(&wr, debt->time);
-    if (peer && peer->is_near && send_fence_by_route(peer, 0, 0, &wr))
+    if (peer && peer->is_near && send_by_route(peer, 0, 0, &wr))
         return 0;
     client->relayed++;
     client->relayed_by = NULL;

@@ -12,10 +12,10 @@
  * A closing fence has no such place, so no message waits for it. It must wake nobody, since a
  * program in select() would expect a message. So the daemon only announces it (conn_keep_fence()).
  *
- * That way is slow. So among a few receivers that have had their first fence and have direct routes,
- * the opening fence travels with the message, and *names* the closing ones in its body. These are
- * now *debts* of its receiver, which passes them on before it next acts on its own host: through a
- * pair or through its daemon, as closing fences whose body names their sender.
+ * That way is slow. So among a few receivers that have had their first fence and have direct
+ * routes, the opening fence travels with the message, and *names* the closing ones in its body.
+ * These are now *debts* of its receiver, which passes them on before it next acts on its own host:
+ * through a pair or through its daemon, as closing fences whose body names their sender.
  *
  * A receiver counts the messages before a fence as older than that, whenever they arrive. Until
  * they have come, the fence *holds* its horizon (libpvm/order.h).
@@ -24,7 +24,8 @@
  * a group or a mailbox, an exit. No opening fence can hold it back. So the task first sends the
  * closing fences, and waits until their hosts have them (task_before_report()).
  *
- * A task with PvmRouteDirect or PVM_HOST_ORDER=off sends no fences. Older libraries send none, and drop them. */
+ * A task with PvmRouteDirect or PVM_HOST_ORDER=off sends no fences. Older libraries send none, and
+ * drop them. */
 #ifndef CLIENT_FENCE_H
 #define CLIENT_FENCE_H
 

@@ -282,8 +282,8 @@ static NOINLINE int fence_off(struct client *client, const uint32_t *tids, size_
 {
     const int context = client->thread->context;
     if (context == TID_CONTEXT_CONTROL || team_context_is_own(context) ||
-        is_under_view(client, tag) || client->thread->skips_fences || client->config.skips_fences || direct_is_asked(client) ||
-        client->identity.protocol < PROTOCOL_TASK_FENCES)
+        is_under_view(client, tag) || client->thread->skips_fences || client->config.skips_fences ||
+        direct_is_asked(client) || client->identity.protocol < PROTOCOL_TASK_FENCES)
         return 0;
     return fences_send(client, tids, count);
 }
@@ -462,29 +462,15 @@ static int mcast_batch(struct client *client, const struct msg *msg, const uint3
     return 0;
 }
 
-static struct message_head fence_head(uint32_t wait_id, const struct wr *body)
-{
-    return (struct message_head){.encoding = ENCODING_XDR, .tag = TAG_CONTROL_FENCE,
-                                 .context = TID_CONTEXT_CONTROL,
-                                 .wait_id = wait_id,
-                                 .length = body ? body->length : 0};
-}
-
-bool send_fence_by_route(const struct peer *peer, uint64_t sequence, uint32_t wait_id,
-                         const struct wr *body)
-{
-    const struct message_head head = fence_head(wait_id, body);
-    struct msg_desc desc = desc_of(&head, 0, sequence);
-    desc.bytes = body->bytes;
-    desc.length = body->length;
-    return peer->route && peer->route->send(peer->route, &desc) == 1;
-}
-
 /* These all take the socket, where none overtakes another. Fences count in no statistics. */
 int send_fence(struct client *client, uint32_t tid, uint64_t sequence, uint32_t wait_id,
                const struct wr *body)
 {
-    const struct message_head head = fence_head(wait_id, body);
+    const struct message_head head = {.encoding = ENCODING_XDR,
+                                      .tag = TAG_CONTROL_FENCE,
+                                      .context = TID_CONTEXT_CONTROL,
+                                      .wait_id = wait_id,
+                                      .length = body ? body->length : 0};
     struct msg msg = {.fragments = &msg.first};
     if (body)
         msg_append(&msg, body->bytes, body->length); /* it is small, so this cannot fail */

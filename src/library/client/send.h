@@ -13,8 +13,5 @@ int send_by_daemon(struct client *client, const struct msg *msg, int tid, int ta
 /* Sends a fence (client/fence.h) through the daemon; |body| may be NULL. Returns 0 or PvmNoMem. */
 int send_fence(struct client *client, uint32_t tid, uint64_t sequence, uint32_t wait_id,
                const struct wr *body);
-/* False if |peer| has no route that takes it. */
-bool send_fence_by_route(const struct peer *peer, uint64_t sequence, uint32_t wait_id,
-                         const struct wr *body);
 
 #endif

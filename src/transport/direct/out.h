@@ -60,7 +60,7 @@ void direct_out_copy(struct direct_out *out);
 size_t direct_out_bytes(struct direct_out *out, const uint8_t **bytes);
 void direct_out_sent(struct direct_out *out, size_t length);
 /* Copies a part of a long unsealed message that has been sent from the program's memory. Returns
- * true if more is left. An acknowledgement spares the rest, so the shell reads between two calls. */
+ * true if more is left. An acknowledgement spares the rest, so the shell reads in between. */
 bool direct_out_copy_some(struct direct_out *out);
 /* True if sealed bytes are waiting for the socket. */
 bool direct_out_is_stuck(const struct direct_out *out);

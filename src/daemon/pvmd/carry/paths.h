@@ -13,7 +13,7 @@
  *     lost    the seconds for which ssh has given no answer, and |why|
  *     removed 1 if such a host is not in the host table any more */
 void paths_report(const struct daemon *daemon, struct strbuf *report);
-/* The topic "addresses": |host| and |address| for each one that UDP reaches, but not by loopback. */
+/* The topic "addresses": |host| and |address| for each that UDP reaches, except by loopback. */
 void paths_report_addresses(const struct daemon *daemon, struct strbuf *report);
 /* For the topic "host": |unreached| names hosts that have long owed an answer, if there are any. */
 void paths_report_unreached(const struct daemon *daemon, struct strbuf *report);

@@ -483,7 +483,8 @@ void perform_look(struct daemon *daemon, struct effect *effect)
         void (*look)(struct daemon *daemon, const struct effect *effect);
     } looks[] = {{"host", begin_host}, {"log", look_at_log}, {"stack", look_at_stack},
                  {"tasks", look_at_tasks}, {"changes", look_at_tasks},
-                 {"paths", look_at_paths}, {"addresses", look_at_paths}, {"folder ", look_at_folder},
+                 {"paths", look_at_paths}, {"addresses", look_at_paths},
+                 {"folder ", look_at_folder},
                  {"inventory ", look_at_folder}, {"kept ", look_at_kept},
                  {"settings", look_at_settings}, {"marked ", look_at_marked}};
     for (size_t i = 0; i < ARRAY_LEN(looks); i++) {

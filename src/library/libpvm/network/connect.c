@@ -3,8 +3,9 @@
  *
  * The invited task connects to the first address, which the user has named, and sends a preamble.
  * If that fails or takes long, it tries all others at once. The listener answers the first valid
- * preamble with WELCOME. So a private address that leads to some other machine does no harm. The second connection uses the same address as the first. At most
- * GUESTS_MAX connections wait unauthenticated; a new one displaces an old one. */
+ * preamble with WELCOME. So a private address that leads to some other machine does no harm. The
+ * second connection uses the same address as the first. At most GUESTS_MAX connections wait
+ * unauthenticated; a new one displaces an old one. */
 #include "libpvm/network/connect.h"
 
 #include "base/check.h"
@@ -374,7 +375,8 @@ static void connect_call(struct direct *route, const struct invitation *invitati
     const struct wire_address *first = invitation->addresses;
     for (size_t i = 1; i < invitation->address_count; i++)
         attempt_add(route, &first[i], DIRECT_CALLED);
-    if (invitation->address_count == 0 || !attempt_begin(attempt_add(route, first, DIRECT_CALLED)) ||
+    if (invitation->address_count == 0 ||
+        !attempt_begin(attempt_add(route, first, DIRECT_CALLED)) ||
         (invitation->address_count > 1 && !give_head_start(route, first)))
         begin_others(route);
 }

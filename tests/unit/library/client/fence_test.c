@@ -63,6 +63,10 @@ static void test_sending(void)
     client_send(task, MASTER, 1);
     client_setcontext(task, 0);
     SAME_TEXT(fences(), "", "PVM's own protocols send none");
+    task->config.skips_fences = true;
+    client_send(task, WRITER, 1);
+    task->config.skips_fences = false;
+    SAME_TEXT(fences(), "", "nor does a task with PVM_HOST_ORDER=off");
     client_setopt(task, PvmRoute, PvmRouteDirect, &(bool){false});
     client_send(task, WRITER, 1);
     client_send(task, MASTER, 1);
