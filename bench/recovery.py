@@ -10,7 +10,7 @@ from typing import Any
 from goals import OPEN_MPI, OURS, Base, Figures, Goal, Measure, Scale, Topic
 
 SIZE = 4
-RESTART = ["--restart", "--checkpoint", "saved"]
+RESTART = ["--restart", "--checkpoint", "saved", "--checkpoint-every", "0"]
 
 
 def play(player: Any, measure: Measure, scale: Scale) -> Figures:

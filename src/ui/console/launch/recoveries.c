@@ -35,6 +35,7 @@ static void unpack_text(char text[TEXT_BYTES])
  * report of the task's end is still on its way. */
 static void describe_loss(struct owned *owned, int tid, struct strbuf *line)
 {
+    static const char as_member[] = "(member ";
     struct failure failure = {.how = JOB_END_UNKNOWN};
     const struct owned_task *task = map_get(&owned->tasks, (uint32_t)tid);
     if (owned->is_ending || !verdict_forgive(&owned->verdict, tid, &failure))
@@ -43,7 +44,7 @@ static void describe_loss(struct owned *owned, int tid, struct strbuf *line)
     /* A task that ends before its team has formed is not yet known as a member. */
     char *word = strstr(failure.name, "(number ");
     if (word)
-        memcpy(word, "(member ", strlen("(member "));
+        memcpy(word, as_member, sizeof(as_member) - 1);
     if (failure.how == JOB_END_UNKNOWN)
         strbuf_addf(line, "%s was lost", failure.name);
     else if (failure.how < 0)

@@ -47,7 +47,7 @@ function drawTitle(trouble) {
 }
 
 const describeMember = (/** @type {string} */ tid, /** @type {number} */ seat) =>
-  `${seat} on ${store.tasks.get(tid)?.host ?? "no host"} (${tid})`;
+  `${seat} on ${(store.tasks.get(tid) || {host: "no host"}).host} (${tid})`;
 
 function drawTeams() {
   const {teams} = store.last;
