@@ -125,6 +125,47 @@ def test_a_lost_host_is_a_failure_and_keeps_its_files(vm, north):
     assert north.sh(f"cat {place}/north").out == "north\n"
 
 
+TEAM = """
+    #include <pvm3.h>
+    #include <signal.h>
+    #include <stdio.h>
+    #include <unistd.h>
+    int main(void)
+    {
+        int tids[2], step = 0, factor, me = pvm_recover("sim", 2, tids);
+        char name[32];
+        if (fscanf(fopen("factor", "r"), "%d", &factor) != 1)
+            return 1;
+        pvm_keep("sim", &step, 1, PVM_INT);
+        while (step < 4) {
+            sprintf(name, "snapshot.%d.%d", me, step++);
+            FILE *file = fopen(name, "w");
+            fprintf(file, "%d\\n", step * factor);
+            fclose(file);
+            pvm_commit("sim");
+            if (step == 2 && access("snapshot.0.0", F_OK) + access("snapshot.1.0", F_OK) < 0)
+                pause(); /* only after a restart does a copy have both */
+        }
+        return pvm_exit();
+    }
+"""
+
+
+@pytest.mark.faults
+def test_a_restart_has_the_files_of_its_checkpoint(vm):
+    vm.write("sim.c", TEAM)
+    build = vm.build
+    vm.sh(f"echo 7 >factor; cc sim.c -o sim -I{build.source}/include -L{build.lib} -lgpvm3 -lpvm3"
+          f" -Wl,-rpath,{build.lib}; pvm add north south")
+    child = vm.begin(f"exec {TASKS} --restart --checkpoint saved --checkpoint-every 0 -np 2 ./sim")
+    pvmtest.wait_until((vm.folder / "saved/pvm.checkpoint").exists, "a checkpoint is stored")
+    assert len(list(vm.folder.glob("snapshot.?.0"))) == 2
+    os.kill(vm.daemons()["north"], signal.SIGKILL)
+    said = child.communicate()[1]
+    assert child.returncode == 0 and "the job restarts from commit" in said, said
+    assert vm.sh("cat snapshot.*").out == "7\n14\n21\n28\n" * 2
+
+
 def test_one_line_names_the_option_for_all_hosts(vm):
     vm.write("factor", "new\n")
     tasks = vm.sh("pvm -S north,south -np 6 true").err

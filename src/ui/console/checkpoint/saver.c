@@ -38,6 +38,7 @@ enum {
     PAUSE_FACTOR = 10,  /* the default pause is at least so many times the last checkpoint's time */
     RETRY_MS = 1000,    /* the least pause after a failure */
     SILENCE_MS = 20000, /* without a piece, until a hurry ends; Slurm's SIGKILL comes after 30 s */
+    LEVEL_WITH_MARKS = 11, /* of the daemons, for the topic `marked` */
     MISSES_MAX = 24,
     COMPARED_COMMITS = 3 /* as in team/member.c */
 };
@@ -114,6 +115,15 @@ static bool export_variable(struct saver *saver)
     return false;
 }
 
+static bool has_host_without_marks(void)
+{
+    const char *report = inquire_quietly("host", pvm_tidtohost(pvm_mytid()));
+    bool is_old = false;
+    FACTS_EACH(facts, report)
+        is_old = facts_number(&facts, "level", 0) < LEVEL_WITH_MARKS;
+    return is_old;
+}
+
 /* A team outlives the loss of its pvm, perhaps in another virtual machine than this one. So each
  * host looks for a process with the earlier job's variable. Returns true after printing where. */
 static bool find_earlier_team(const struct checkpoint_store *store)
@@ -159,6 +169,7 @@ struct saver *saver_open(const struct checkpoint_request *request, int size)
         need_memory(setenv("PVM_RECOVERIES", "0", 1) == 0);
     if (found->version)
         text_addf(&saver->job.team, "%s", strbuf_text(&found->job.team));
+    saver->store.fetch_files = request->fetch_files;
     saver->syncs.has_job_files = true;
     sync_batch_begin(&saver->syncs, NULL);
     sync_batch_watch(&saver->syncs, STDOUT_FILENO);
@@ -166,8 +177,8 @@ struct saver *saver_open(const struct checkpoint_request *request, int size)
     if (*saver->store.mark)
         out_explain(
             "the last pvm in %s has not seen the end of its job; that job was not found, but "
-            "only the present hosts were asked, and none if one runs PVM 4.0.0",
-            request->folder);
+            "only the present hosts were asked%s",
+            request->folder, has_host_without_marks() ? ", and none while one runs PVM 4.0.0" : "");
     store_mark(&saver->store, getenv(CHECKPOINT_VARIABLE));
     store_explain(&saver->store, "warning: ");
     return saver;
