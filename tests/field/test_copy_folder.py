@@ -82,7 +82,7 @@ def test_tasks_share_their_hosts_copy_and_their_files_come_back(vm, hosts):
         #!/bin/sh
         . "$(dirname "$0")/../factor"
         echo $((PVM_INDEX * factor)) >"$OUT/$PVM_INDEX"
-        until [ -e out/$((PVM_INDEX ^ 2)) ]; do sleep 0.05; done
+        until [ $(ls out | wc -l) = 2 ]; do sleep 0.05; done
         [ $PVM_INDEX != 0 ] || mv todo done
         exit $1
     """)
@@ -104,7 +104,7 @@ def test_a_path_out_of_the_copy_is_loud(vm):
     assert "leads out of the copy" in vm.sh(f"{TASKS} -np 1 touch $PWD/x", status=255).err
     vm.write("sim", "#!/bin/sh\nmkdir -p ~/project; date >~/project/x")
     said = vm.sh(f"{TASKS} -np 2 ./sim", status=1).err
-    assert re.search(r"north: \S+/project/x was written outside the copy", said)
+    assert re.search(r"north: \S+/x was written outside the copy", said)
 
 
 @pytest.mark.faults
@@ -119,7 +119,7 @@ def test_a_lost_host_is_a_failure_and_keeps_its_files(vm, north):
     pvmtest.wait_until(lambda: vm.sh("pvm ps -a").out.count("sim") == 1, "one task has ended")
     os.kill(vm.daemons()["north"], signal.SIGKILL)
     (vm.home / "south/home/go").touch()
-    said = child.communicate()[1]
+    said = child.communicate()[1].decode()
     assert child.returncode == 1 and sorted(os.listdir(vm.folder)) == ["sim", "south"]
     place, = re.findall(r"north: .* have not come back; its copy stays in (\S+)", said)
     assert north.sh(f"cat {place}/north").out == "north\n"
@@ -154,14 +154,14 @@ TEAM = """
 @pytest.mark.faults
 def test_a_restart_has_the_files_of_its_checkpoint(vm):
     vm.write("sim.c", TEAM)
-    build = vm.build
-    vm.sh(f"echo 7 >factor; cc sim.c -o sim -I{build.source}/include -L{build.lib} -lgpvm3 -lpvm3"
-          f" -Wl,-rpath,{build.lib}; pvm add north south")
+    stage = vm.build.folder / "stage"
+    vm.sh(f"echo 7 >factor; cc sim.c -o sim -I{vm.build.source}/include -L{stage}/lib -lgpvm3 -lpvm3"
+          f" -Wl,-rpath,{stage}/lib; pvm add north south")
     child = vm.begin(f"exec {TASKS} --restart --checkpoint saved --checkpoint-every 0 -np 2 ./sim")
     pvmtest.wait_until((vm.folder / "saved/pvm.checkpoint").exists, "a checkpoint is stored")
     assert len(list(vm.folder.glob("snapshot.?.0"))) == 2
     os.kill(vm.daemons()["north"], signal.SIGKILL)
-    said = child.communicate()[1]
+    said = child.communicate()[1].decode()
     assert child.returncode == 0 and "the job restarts from commit" in said, said
     assert vm.sh("cat snapshot.*").out == "7\n14\n21\n28\n" * 2
 
@@ -191,6 +191,39 @@ def test_sync_folder_goes_both_ways(vm, hosts):
     assert done.out == "1\n1\n2\n1\nfactor\nmain.py\nresult\n"
     assert vm.sh("cat result log; ls -d .pvm*").out == "1\n2\n1\n2\n.pvmignore\n"
     assert not leftovers(hosts)
+
+
+@pytest.mark.parametrize("way", ["open(name, 'a', 1)", "FILES.setdefault(0, open(name, 'a', 1))"])
+@pytest.mark.parametrize("here", ["", "watcher = open('log')", "note('h0', 'here')"])
+def test_no_sync_loses_a_line(vm, way, here):
+    vm.write("log", "")
+    vm.python(EXECUTOR + f"""
+    FILES = {{}}
+    def append(line, name="log"):
+        print(line, file={way})
+    def note(host, line):
+        ex.options(host=host).submit(append, line).result()
+    for turn in "123":
+        note("north", "n" + turn)
+        {here}
+        note("south", "s" + turn)
+        ex.sync_folder()
+    """)
+    assert set(vm.sh("cat log*").out.split()) >= {"n1", "n2", "n3", "s1", "s2", "s3"}
+
+
+def test_large_results_and_vanishing_files_do_not_fail_a_sync(vm):
+    done = vm.python(EXECUTOR + """
+    on("north", "echo >trace")
+    ex.sync_folder()
+    on("north", "truncate -s 201M trace; echo 1 >small; echo >z; (until [ -e stop ]; do "
+                "seq 9 >a.$$; rm a.$$; done; rm z) >/dev/null 2>&1 &")
+    ex.sync_folder()
+    on("north", ": >stop; while [ -e z ]; do sleep 0.05; done; test -s trace")
+    print(on("south", "cat small"), end="")
+    """)
+    assert done.out == "1\n" and "lack trace" in done.err and "stays" not in done.err
+    assert vm.sh("ls").out == "main.py\nsmall\nstop\ntrace\n"
 
 
 def test_a_late_host_gets_the_first_state(vm):

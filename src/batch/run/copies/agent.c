@@ -22,7 +22,8 @@ struct agent {
     struct workplace place;
     struct sender sender;
     struct slot_tree *tree; /* NULL until the copy is whole */
-    struct strbuf placed;   /* the inventory that the tree has got last */
+    struct strbuf gone;     /* word list: the names that the next folder removes */
+    struct map spared;      /* path_key() of those that it leaves alone */
     struct strbuf failure;  /* of the files that are on their way back */
     uint64_t looked_us;     /* when the host's own folder was searched last */
     bool is_returning;
@@ -46,16 +47,22 @@ void agent_read_variable(struct strbuf *words, struct strbuf *names)
 static void complete_copy(struct agent *agent)
 {
     struct workplace *place = &agent->place;
-    struct strbuf answer = {0};
+    struct strbuf answer = {0}, in_use = {0};
     const bool is_first = !agent->tree;
     if (place->copy.scratch)
         workplace_check_copy(place, &agent->sender.batch);
     if (place->problem.length == 0 && is_first)
         agent->tree = folder_copy_furnish(&place->copy, 1, 1);
     else if (place->problem.length == 0)
-        folder_copy_update(&place->copy, &agent->tree->baseline, &agent->placed);
-    text_cut(&agent->placed, 0);
-    text_append(&agent->placed, &place->copy.inventory);
+        folder_copy_update(&place->copy, &agent->tree->baseline, &agent->gone, &agent->spared,
+                           &in_use);
+    if (in_use.length > 0)
+        record_put_note(&agent->sender.batch,
+                        "%.200s is being written there, so that copy keeps its own version",
+                        in_use.text);
+    strbuf_fini(&in_use);
+    strbuf_fini(&agent->gone);
+    map_fini(&agent->spared);
     text_append(&answer, &place->problem);
     if (answer.length == 0) {
         agent->tree->baseline.changes = NULL; /* a file may stay open and mapped */
@@ -92,13 +99,13 @@ static void return_changes(struct agent *agent)
 {
     struct workplace *place = &agent->place;
     struct baseline *baseline = &agent->tree->baseline;
-    struct collection collection = {&place->setup, .scratch = &place->scratch, agent->tree};
+    struct collection collection = {&place->setup, .scratch = &place->scratch, agent->tree,
+                                    .is_live = true};
     sender_init(&collection.sender);
     collection_gather(&collection, &agent->failure);
     WORDS_EACH(name, &baseline->staying)
         if (!strstr(name, "/" IGNORE_PYTHON_CACHE))
             record_put_note(&agent->sender.batch, "the venv %.200s does not come back", name);
-    baseline_accept(baseline);
     sender_take_over(&agent->sender, &collection.sender);
     collection_fini(&collection);
     agent->is_returning = agent->has_unsafe = true;
@@ -149,6 +156,12 @@ static void take_record(struct agent *agent, const struct record *record)
     case RECORD_CHECK:
         way_out_check_values(place, &place->setup.template.words, batch);
         complete_copy(agent);
+        break;
+    case RECORD_DELETED:
+        agent->gone = record_text(record);
+        break;
+    case RECORD_CLAIM:
+        set_add(&agent->spared, record->number);
         break;
     case RECORD_RECALL:
         return_changes(agent);

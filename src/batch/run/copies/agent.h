@@ -12,7 +12,9 @@
  *     to the service   READY with the path of the copy, or UNFIT
  *     to the agent     RECALL; the answer is the changed files, and RESULT with what has failed
  *                      and the number 1 if the copy is damaged
- *     to the agent     SAFE when those files are on the disk; FOLDER again for a sync; CANCEL
+ *     to the agent     SAFE when those files are on the disk; CANCEL at the end
+ *     to the agent     for a sync: DELETED with the names that have gone, a CLAIM with the
+ *                      path_key() of each name whose version here was stored beside it, and FOLDER
  */
 #ifndef RUN_COPIES_AGENT_H
 #define RUN_COPIES_AGENT_H

@@ -37,6 +37,8 @@ struct host_copy {
     struct job job;        /* holds the files that are coming back */
     struct strbuf place;   /* its path there; empty while no task can have run in it */
     struct strbuf failure; /* stays until the end */
+    struct map beside;     /* path_key() of the names whose last version has got another name */
+    struct map *inputs;    /* of the service */
     bool is_busy, is_lost;
 };
 
@@ -47,6 +49,8 @@ struct service {
     struct scratch scratch;
     struct folder_copy cache; /* the state that copies get */
     struct strbuf arguments;  /* word list */
+    struct strbuf gone;       /* word list: the names of the state before it that have gone */
+    struct map inputs;        /* path_key() of the first state's names that no host has written */
     struct strbuf refusal;    /* why there is no such state */
     struct map copies;        /* by the tid of the agent */
     struct map told;          /* path_key() of the warnings */
@@ -75,6 +79,12 @@ static void take_snapshot(struct service *service)
         strbuf_fini(&inventory);
         return;
     }
+    strbuf_fini(&service->gone);
+    INVENTORY_EACH(entry, &service->cache.inventory)
+        if (!file_mode(entry.name))
+            words_add(&service->gone, entry.name);
+    if (service->cache.edition == 0)
+        need_memory(inventory_index(&inventory, &service->inputs) == 0);
     folder_copy_take(&service->cache, &service->scratch, inventory);
     folder_copy_fill(&service->cache);
     folder_copy_check(&service->cache, &lacking); /* each agent tells of these */
@@ -90,6 +100,9 @@ static void send_inventory(struct service *service, struct host_copy *copy)
         record_put(&copy->sender.batch, RECORD_CHECK, 0, NULL, 0);
         return;
     }
+    record_put(&copy->sender.batch, RECORD_DELETED, 0, service->gone.text, service->gone.length);
+    for (size_t i = 0; i < copy->beside.count; i++)
+        record_put(&copy->sender.batch, RECORD_CLAIM, copy->beside.entries[i].key, NULL, 0);
     record_put(&copy->sender.batch, RECORD_FOLDER, 0, inventory->text, inventory->length);
     if (*inventory_left_out(inventory))
         display_say(&service->display, "the copies of this folder lack %s",
@@ -118,6 +131,7 @@ static void greet_agent(struct service *service, struct host_copy *copy, int tid
         if (hosts[count].hi_tid == pvm_tidtohost(tid))
             str_copy(copy->host, sizeof(copy->host), hosts[count].hi_name);
     copy->tid = tid;
+    copy->inputs = &service->inputs;
     copy->job = (struct job){.binding.number = service->copies.count, .host = copy->host};
     sender_init(&copy->sender);
     record_put(&copy->sender.batch, RECORD_JOB, 0, service->arguments.text,
@@ -139,6 +153,17 @@ static void keep_piece(struct service *service, struct host_copy *copy, const st
     strbuf_fini(&bytes);
 }
 
+/* The user's file of that name does not continue a version that was stored beside it, so a sync
+ * must not give it to that host. And results do not count for the limit: run/files/snapshot.h. */
+static void note_stored(void *context, const struct returned_file *file)
+{
+    struct host_copy *copy = context;
+    map_remove(copy->inputs, path_key(file->name));
+    map_remove(&copy->beside, path_key(file->name));
+    if (!str_equal(file->path, file->name))
+        set_add(&copy->beside, path_key(file->name));
+}
+
 /* A damaged copy counts as a failed job, so that none of its files takes or removes a name. */
 static void store_files(struct service *service, struct host_copy *copy, bool is_damaged,
                         const char *failure)
@@ -146,7 +171,7 @@ static void store_files(struct service *service, struct host_copy *copy, bool is
     struct strbuf error = {0};
     copy->job.result.exit_status = is_damaged;
     returned_store(&(struct destination){&service->spools, &service->syncs, &service->display,
-                                         &error, .is_of_tasks = true},
+                                         &error, .is_of_tasks = true, .note = note_stored, copy},
                    &copy->job);
     sync_batch_commit(&service->syncs, &error);
     spool_clear(&service->spools, &copy->job.streams[STREAM_FILES].spool);
@@ -416,7 +441,7 @@ int service_main(char **words)
         service.scratch = (struct scratch){path, plan->folders.text, .problem = &service.refusal,
                                            -1};
         scratch_choose_parent(&service.scratch, 0);
-        service.snapshot = (struct snapshot){plan, NEVER, NEVER, .sent = &service.cache.entries};
+        service.snapshot = (struct snapshot){plan, NEVER, NEVER, .sent = &service.inputs};
         sync_batch_begin(&service.syncs, NULL);
         take_snapshot(&service);
         service.snapshot.run_us = clock_wall_us();

@@ -226,17 +226,12 @@ void baseline_compare(struct baseline *baseline, struct strbuf *error)
     compare_part(baseline, "", error);
 }
 
-void baseline_accept(struct baseline *baseline)
+void baseline_accept(struct baseline *baseline, const char *name, const struct stat *status)
 {
     char path[PATH_BYTES];
-    struct stat status;
-    WORDS_EACH(name, &baseline->removed)
-        forget_name(baseline, name);
-    WORDS_EACH(name, &baseline->written)
-        forget_name(baseline, name);
-    WORDS_EACH(name, &baseline->written)
-        if (lstat(path_of(baseline, name, path), &status) == 0)
-            baseline_note(baseline, name, &status, digest_of(path, &status));
+    forget_name(baseline, name);
+    if (status)
+        baseline_note(baseline, name, status, digest_of(path_of(baseline, name, path), status));
 }
 
 void baseline_fini(struct baseline *baseline)

@@ -10,6 +10,7 @@
 #include "os/clock.h"
 #include "settings/places.h"
 #include "system/file.h"
+#include "system/open_file.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -291,26 +292,35 @@ static void restore_parts(struct folder_copy *copy, struct baseline *baseline,
 
 /* ---- a tree that is in use ---- */
 
-/* Removes the tree's unchanged file or empty folder, if it differs from |entry| or that |is_gone|.
- * Returns true after a removal, and for an entry that is new to the tree. */
-static bool make_way(struct folder_copy *copy, struct baseline *baseline,
-                     const struct inventory_entry *entry, bool is_gone)
+static bool is_current(const struct inventory_entry *entry, const struct known *known,
+                       const struct stat *status)
+{
+    if (entry->kind != INVENTORY_FILE)
+        return entry->kind == INVENTORY_FOLDER && S_ISDIR(status->st_mode);
+    return known && known->digest == entry->digest && known->mtime_ns == entry->mtime_ns &&
+           (status->st_mode & 0777) == entry->permissions;
+}
+
+/* Removes the tree's unchanged file or empty folder |below|, unless it equals |entry|, which may be
+ * NULL. Returns true after a removal, and for an entry that is new to the tree. */
+static bool make_way(struct folder_copy *copy, struct baseline *baseline, const char *below,
+                     const struct inventory_entry *entry, struct strbuf *in_use)
 {
     char path[PATH_BYTES];
     const char *name = path + baseline->top.length;
     struct stat status;
-    path_format(path, "%s%s/%s", baseline->top.text, copy->scratch->folder, entry->name);
+    path_format(path, "%s%s/%s", baseline->top.text, copy->scratch->folder, below);
     const struct known *known = baseline_find(baseline, name);
     if (lstat(path, &status) < 0)
-        return !known && !is_gone;
-    const bool is_current = entry->kind == INVENTORY_FOLDER
-                                ? S_ISDIR(status.st_mode)
-                                : entry->kind == INVENTORY_FILE && known &&
-                                      known->digest == entry->digest &&
-                                      known->mtime_ns == entry->mtime_ns &&
-                                      (status.st_mode & 0777) == entry->permissions;
-    if ((is_current && !is_gone) || !baseline_is_unchanged(known, path, &status) ||
-        remove(path) < 0)
+        return !known && entry;
+    if (entry && is_current(entry, known, &status))
+        return false;
+    if (!baseline_is_unchanged(known, path, &status) ||
+        (S_ISREG(status.st_mode) && open_file_is_written(path))) {
+        text_fail(in_use, "%s", below);
+        return false;
+    }
+    if (remove(path) < 0)
         return false;
     baseline_remove(baseline, name);
     return true;
@@ -318,17 +328,16 @@ static bool make_way(struct folder_copy *copy, struct baseline *baseline,
 
 /* It repeats the removals, because a folder can go only after its content. */
 void folder_copy_update(struct folder_copy *copy, struct baseline *baseline,
-                        const struct strbuf *old)
+                        const struct strbuf *gone, const struct map *spared, struct strbuf *in_use)
 {
-    struct inventory_entry present;
     for (bool has_removed = true; has_removed;) {
         has_removed = false;
-        INVENTORY_EACH(entry, old)
-            if (!folder_copy_find(copy, entry.name, &present))
-                has_removed |= make_way(copy, baseline, &entry, true);
+        WORDS_EACH(name, gone)
+            has_removed |= make_way(copy, baseline, name, NULL, in_use);
     }
     INVENTORY_EACH(entry, &copy->inventory)
-        if (make_way(copy, baseline, &entry, false))
+        if (!map_get_flags(spared, path_key(entry.name)) &&
+            make_way(copy, baseline, entry.name, &entry, in_use))
             place_entry(copy, baseline, &entry);
 }
 

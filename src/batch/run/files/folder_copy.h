@@ -68,9 +68,10 @@ bool folder_copy_put_program(const struct folder_copy *copy, const char *path, c
                              struct strbuf *problem);
 /* Makes the tree of |slot| ready for |job|. */
 struct slot_tree *folder_copy_furnish(struct folder_copy *copy, uint32_t slot, uint64_t job);
-/* Gives a tree that is in use, and has the |old| inventory, the present one. An entry that has
- * changed since baseline_accept() stays as it is. */
+/* Gives a tree that is in use the present inventory, but for the path_key() of |spared| names, and
+ * removes those of the word list |gone|. A file that has changed since it was noted, or is open for
+ * writing, stays as it is; |in_use| is set to the first. */
 void folder_copy_update(struct folder_copy *copy, struct baseline *baseline,
-                        const struct strbuf *old);
+                        const struct strbuf *gone, const struct map *spared, struct strbuf *in_use);
 
 #endif

@@ -524,7 +524,7 @@ int placement_store(struct unpacking *unpacking)
         to->note(to->context,
                  &(struct returned_file){
                      unpacking->number, job_key(unpacking, name),
-                     (uint64_t)MIN_OF(status.st_size, unpacking->theirs.st_size), path});
+                     (uint64_t)MIN_OF(status.st_size, unpacking->theirs.st_size), path, name});
     return 0;
 }
 
@@ -553,7 +553,8 @@ void placement_remove(struct unpacking *unpacking)
     const char *cause = NULL;
     if (!unpacking->has_succeeded || *removal.path == '/' || lstat(removal.path, &ours) < 0)
         return;
-    const bool has_changed = file_mtime_ns(&ours) != note->sent_mtime_ns;
+    const bool has_changed = file_mtime_ns(&ours) != note->sent_mtime_ns &&
+                             !keyset_has(&stored, state_key(unpacking, &ours));
     if (is_behind_link(removal.path) || (S_ISLNK(ours.st_mode) && has_changed))
         cause = "a link leads to it here";
     else if (!S_ISDIR(ours.st_mode) && has_changed)

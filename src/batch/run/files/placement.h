@@ -15,6 +15,7 @@ struct returned_file {
     uint64_t key; /* of the job and the name that it has given */
     uint64_t size_bytes;
     const char *path;
+    const char *name; /* that the job has given it; may be NULL */
 };
 
 struct destination {
