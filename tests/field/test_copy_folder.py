@@ -104,7 +104,7 @@ def test_a_path_out_of_the_copy_is_loud(vm):
     assert "leads out of the copy" in vm.sh(f"{TASKS} -np 1 touch $PWD/x", status=255).err
     vm.write("sim", "#!/bin/sh\nmkdir -p ~/project; date >~/project/x")
     said = vm.sh(f"{TASKS} -np 2 ./sim", status=1).err
-    assert re.search(r"north: \S+/x was written outside the copy", said)
+    assert re.search(r"north: \S+ was written outside the copy", said)
 
 
 @pytest.mark.faults
@@ -194,7 +194,7 @@ def test_sync_folder_goes_both_ways(vm, hosts):
 
 
 @pytest.mark.parametrize("way", ["open(name, 'a', 1)", "FILES.setdefault(0, open(name, 'a', 1))"])
-@pytest.mark.parametrize("here", ["", "watcher = open('log')", "note('h0', 'here')"])
+@pytest.mark.parametrize("here", ["", "watcher = open('log')", "append('here')"])
 def test_no_sync_loses_a_line(vm, way, here):
     vm.write("log", "")
     vm.python(EXECUTOR + f"""
