@@ -18,7 +18,7 @@ from ._api._failure import class_names
 from ._api._protocol import Setup
 from ._base import _imported, _logs
 from ._deploy._installer import Installer
-from ._pool import _actor, _folder_copies, _loop
+from ._pool import _actor, _loop
 from ._pool._call import Call, Future, Options
 from ._pool._engine import Engine
 from ._pool._items import Args, Kwargs
@@ -336,8 +336,6 @@ class Executor(Submitter):
     retry_failed: whether the job's calls that have failed in earlier runs run again.
     name: under which `pvm runs` and `pvm web` show it; by default the script's, or the job's.
     ship: whether hosts get a copy of this venv or conda environment, which they keep.
-    copy_folder: whether a host that does not share this folder works in a copy of it. The changes
-        of calls there come back at the end, and by sync_folder().
     """
 
     _variables: Mapping[str, str] = {}  # for the workers, in place of this process's
@@ -351,7 +349,7 @@ class Executor(Submitter):
                  ship: "bool | Environment" = False, name: str | None = None,
                  cpus: int | None = None, gpus: float | None = None,
                  memory: Size = None, gpu_model: str | None = None,
-                 gpu_memory: Size = None, copy_folder: bool = False) -> None:
+                 gpu_memory: Size = None) -> None:
         needs = needs_of(0 if cpus is None else _at_least(1, "cpus", cpus), gpus, memory,
                          gpu_model, gpu_memory)
         if max_workers is not None:
@@ -368,9 +366,6 @@ class Executor(Submitter):
                                   "job=; within a run, use options(retry_on=)", "Executor")
         if name is not None and job is not None:
             raise errors.BadParam("a job is shown under its own name; leave out name=", "Executor")
-        if copy_folder and job is not None:
-            raise errors.BadParam("copy_folder= does not work with job=, whose calls continue "
-                                  "after this process ends; use `pvm run --detach`", "Executor")
         name = "" if name is None else check_name(name)
         functions = _code.Functions(is_job=job is not None)
         initargs = tuple(initargs) if initializer else ()
@@ -387,8 +382,6 @@ class Executor(Submitter):
                    retry_failed))
         super().__init__(loop, functions, Options(_at_least(0, "retries", retries)))
         loop.blobs = blobs
-        if isinstance(loop, Engine):
-            loop.copies_folder = copy_folder
         loop.start(hosts, job)
         _executors.add(self)
         weakref.finalize(self, _close, weakref.ref(loop))
@@ -411,17 +404,6 @@ class Executor(Submitter):
             raise errors.BadType("kill() takes a future that submit() has returned", "kill")
         _loop.kill(future)
 
-    def sync_folder(self) -> None:
-        """Brings back what calls have changed in the copies of the folder, and then gives these the
-        folder as it is now. Call it while no call runs."""
-        if not isinstance(self._loop, Engine) or not self._loop.copies_folder:
-            raise errors.BadParam("this executor copies no folder; give copy_folder=True",
-                                  "sync_folder")
-        self._loop.wait_until(lambda: True)
-        self._loop.check_open()
-        assert self._loop.copies
-        self._loop.copies.sync(self._loop.take_worked())
-
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
         self._finish_maps(cancel_futures)
         self._loop.close()
@@ -430,8 +412,6 @@ class Executor(Submitter):
         if wait:
             self._loop.join()
             self._functions.clear()
-            if error := _folder_copies.untold.pop(getattr(self._loop, "copies", None), None):
-                raise error
 
     def kill_workers(self) -> None:
         """Shuts down without waiting. Calls that run fail with WorkerLost, the others are
@@ -467,10 +447,7 @@ def _finish_all() -> None:
         life.expect_end(error)
     for executor in list(_executors):
         if executor._kind != "actor":
-            try:
-                executor.__exit__(None, error, None)
-            except errors.Error as failure:
-                _folder_copies.untold[executor] = failure
+            executor.__exit__(None, error, None)
     for loop in list(_loop.running):
         if not isinstance(loop, _actor.ActorEngine):
             loop.join()

@@ -61,7 +61,7 @@ def ssh_hosts(site, bed):
                             "echo $DISPLAY"])
         assert outcome.out.split() == shown, outcome
     outcome = site.run(["sh", "-c", "mkdir /tmp/here; cd /tmp/here; $0 -np 2 pwd", site.build.pvm])
-    assert outcome.err.count("this folder is missing") == 1, outcome
+    assert outcome.err.count("no directory /tmp/here") == 1, outcome
 
 
 def allocation(site, bed):

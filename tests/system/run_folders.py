@@ -8,8 +8,7 @@ after an edit: run_folders_draw_lib.py. The oracle is the same command, attached
 folder and in a virtual machine that has no other host. run_folders_judge_lib.py has the rules.
 
 `run_folders.py FIRST COUNT` runs only the cases of these seeds, and shows the project if COUNT is
-1. Further arguments are the STATES from which to draw, such as `shares`. With `tasks` or
-`executor` before FIRST the cases go that way: run_folders_tasks_lib.py."""
+1. Further arguments are the STATES from which to draw, such as `shares`."""
 import collections
 import contextlib
 import ctypes
@@ -24,14 +23,12 @@ import sys
 
 from run_lib import Desk, pvmtest
 import fakessh
-import run_folders_tasks_lib as tasks
 from run_folders_draw_lib import LONG_AGO, STATES, Case, compile_programs
 from run_folders_judge_lib import Wrong, judge, stale_names
 from run_folders_lib import HERE, HOSTS, OWN, TMPFS_HOST, Event, Result, read_tree, write_tree
 
 # Those of `make check`: both ways, each kind of host, a second run, programs, and six hazards.
 FEW_SEEDS = [3, 6, 7, 11, 19, 43, 78, 129]
-FEW_TASK_SEEDS = [1]  # a lost host
 LIBC = ctypes.CDLL(None, use_errno=True)
 CLONE_NEWNS, CLONE_NEWUSER, MNT_DETACH = 0x20000, 0x10000000, 2
 
@@ -68,8 +65,7 @@ class User(Desk):
         super().__init__(build)
         self.witness = self.tmp / "site/witness"
         self.witness.mkdir(parents=True)
-        self.env.update(WITNESS=str(self.witness), PYTHONUTF8="1",
-                        PYTHONPATH=str(build.folder / "python"))
+        self.env.update(WITNESS=str(self.witness), PYTHONUTF8="1")
         self.env.pop("PYTHONDONTWRITEBYTECODE", None)
 
     def run_in(self, folder, line, witness, number):
@@ -195,8 +191,7 @@ def play_run(site, alone, case, folder, own_folders, number, is_shown):
              "after: " + " ".join(sorted(got.tree)), *story)
     owns = {host: (names, read_tree(own_folders[host])) for host, names in stale.items()}
     try:
-        kinds = list((tasks.judge(site.tmp, case, before, wanted, got) if case.way in tasks.WAYS
-                      else judge(case, before, wanted, got, owns)) or ["equal"])
+        kinds = list(judge(case, before, wanted, got, owns) or ["equal"])
     except Wrong as wrong:
         raise Wrong(*wrong.args, *story) from None
     if any(case.gets_copy(host) for what, _, host in got.events if what == "begins"):
@@ -227,8 +222,6 @@ def play(site, alone, case, counts, is_shown):
     finally:
         for top in folder, *own_folders.values():
             shutil.rmtree(top.parent, ignore_errors=True)
-        for copy in site.witness.glob("tmp-*/pvm-run.*") if case.way in tasks.WAYS else []:
-            shutil.rmtree(copy, ignore_errors=True)
 
 
 def note(*texts):
@@ -241,14 +234,11 @@ def main():
     build, tap = pvmtest.require_build(), pvmtest.Tap()
     if not fakessh.has_namespaces() or not enter_namespaces():
         pvmtest.skip_all("no user namespaces")
-    words = sys.argv[1:]
-    way = words.pop(0) if words and words[0] in tasks.WAYS else None
-    cases = [(None, seed) for seed in pvmtest.size(FEW_SEEDS, range(100), range(1000))]
-    cases += itertools.product(tasks.WAYS, pvmtest.size(FEW_TASK_SEEDS, range(30), range(500)))
-    if words:
-        first, count = map(int, words[:2])
-        cases = [(way, seed) for seed in range(first, first + count)]
-    states, counts = words[2:], collections.Counter()
+    seeds = pvmtest.size(FEW_SEEDS, range(100), range(1000))
+    if sys.argv[1:]:
+        first, count = map(int, sys.argv[1:3])
+        seeds = range(first, first + count)
+    states, counts = sys.argv[3:], collections.Counter()
     if not set(states) <= set(STATES):
         sys.exit("the states are " + ", ".join(dict.fromkeys(STATES)))
     with Site(build) as site, User(build) as alone:
@@ -256,20 +246,16 @@ def main():
         alone.start()
         site.start()
         site.sh("pvm add " + " ".join(HOSTS))
-        for way, seed in cases:
-            drawn, failed = (seed, states or STATES, programs), tap.failed
-            case = tasks.TaskCase(way, *drawn) if way else Case(*drawn)
-            if way == "executor" and not (build.folder / "python/pvm/_core.abi3.so").exists():
-                tap.skip(str(case), "the Python package is not built")
-                continue
+        for seed in seeds:
+            case, failed = Case(seed, states or STATES, programs), tap.failed
             if case.hazard in ("open", "redirect") and not build.is_linux():
                 tap.skip(str(case), "only Linux tells whether a file is open")
                 continue
             with tap.story(str(case)):
-                play(site, alone, case, counts, len(cases) == 1)
+                play(site, alone, case, counts, len(seeds) == 1)
             if tap.failed > failed:
                 note(f"  to repeat: PVM_TEST_BUILD={build.folder} " +
-                     shlex.join([sys.argv[0], *[way] * bool(way), str(seed), "1", *states]))
+                     shlex.join([sys.argv[0], str(seed), "1", *states]))
         site.halt()
         alone.halt()
     note(*(f"{number:5} {kind}" for kind, number in sorted(counts.items())))

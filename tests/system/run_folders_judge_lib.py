@@ -251,8 +251,8 @@ def leave_open_files(trial, tree):
                                   "an open file is not announced")
             tree[stored[1]] = tree[name]
         else:
-            trial.expect(rf"(job \d+|a task) removed {pattern} on {trial.places[key_of(name)]}, "
-                         "but it stays: ", "an open file is not announced")
+            trial.expect(rf"job \d+ removed {pattern} on {trial.places[key_of(name)]}, but it "
+                         "stays: ", "an open file is not announced")
         tree[name] = trial.before[name]
     return {"announced: an open file is left alone"} if names else set()
 
@@ -263,8 +263,7 @@ def leave_venvs(trial, tree):
     names = [name for name in trial.changes if is_in_venv(name) and key_of(name) in in_copy]
     if not names:
         return set()
-    trial.expect(r"job \d+ has made .*k\d+\.env.*, which stays on that host|"
-                 r"the venv .*k\d+\.env does not come back",
+    trial.expect(r"job \d+ has made .*k\d+\.env.*, which stays on that host",
                  "a venv stays on a host in silence")
     for name in names:
         del tree[name]

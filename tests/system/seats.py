@@ -60,7 +60,7 @@ def recoveries(tap, site):
         assert re.fullmatch(
             head + r"\w+ \(member 0\) (ended by signal 9 \(Killed\)|was lost)" + tail +
             head + r"north \(member \d\) was lost( with its host)?" + tail,
-            re.sub(r"pvm: .*give --copy-folder.*\n", "", ended.err)), ended
+            re.sub(r"pvm: .*(directory|own folder).*\n", "", ended.err)), ended
 
 
 def builds(tap, site):

@@ -325,8 +325,8 @@ def files_of_some_hosts(user):
         status, _, said = user.run_in(place, line)
         assert status == 0, said
         return {host: rest for hosts, rest in re.findall(
-            r"([\w, ]+): tasks run in the host's own folder.*? stay there(.*?)\.(?= )", said)
-                for host in hosts.strip().split(", ")}
+            r"(?m)^pvm: (.*): tasks run in the host's own folder.* stay there(.*)", said)
+                for host in hosts.split(", ")}
 
     (user.view("south", folder) / "input").write_text("old")
     assert own_folders(folder, "pvm -np 3 true") == {"south": " (input differs)"}

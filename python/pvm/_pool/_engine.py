@@ -44,10 +44,9 @@ from .._worker import _children, _needs
 from .._worker._origin import Origin
 from ..messages import Message
 from ..task import Ended, how_ended
+from . import _own_folder
 from ._call import Call
-from ._folder_copies import FolderCopies
 from ._missing_packages import MissingPackages
-from ._own_folder import OwnFolders
 from ._pending_calls import PendingCalls, futures_of
 from ._loop import Broken, Loop, log
 from ._placement import Claim
@@ -89,14 +88,11 @@ def describe_loss(call: Call, host: str, ended: Ended) -> str:
 
 
 class Engine(Loop):
-    copies_folder = False  # may be set before start()
-    copies: FolderCopies | None = None
-
     def __init__(self, max_workers: int | None, setup: p.Setup, origin: Origin,
                  installer: Installer, name: str = "", job_id: int = 0,
                  kind: str = "executor") -> None:
         super().__init__(installer)
-        # These never change after began().
+        # These never change.
         self.setup, self.origin = setup, origin
 
         # The lock guards these.
@@ -104,7 +100,6 @@ class Engine(Loop):
         self.held: set[Call] = set()  # accepted, and waiting in a queue
         self._remotes: dict[int, _Remote] = {}  # by worker
         self._is_dispatch_due = False  # once the dependants of a large result are in the pool
-        self._worked: set[str] = set()  # the hosts with results since the last sync of the folder
         self._warns = True
         self._tell_wait_at = math.inf  # when the user learns that other runs have all resources
 
@@ -131,7 +126,7 @@ class Engine(Loop):
         self._requests: SimpleQueue[partial[None] | None] = SimpleQueue()
         self._requester: threading.Thread | None = None
         self._suppliers: list[threading.Thread] = []
-        self._own_folders = OwnFolders(origin.folder if origin.pid == os.getpid() else "")
+        self._compared: set[str] = set()  # the hosts whose folder was compared with the client's
         self._pools: set[str] = set()  # the hosts with compute nodes
         self._task_cpus: dict[str, int] = {}  # by host: what a batch job gives each of its tasks
 
@@ -161,11 +156,6 @@ class Engine(Loop):
         if topic not in self._told:
             self._told.add(topic)
             self.warn(text)
-
-    def take_worked(self) -> set[str]:
-        with self.lock:
-            worked, self._worked = self._worked, set()
-        return worked
 
     def await_start(self, has_named_hosts: bool) -> None:
         """With named hosts it waits for all workers, so that an unfit host is an error here. Else
@@ -437,8 +427,10 @@ class Engine(Loop):
         except errors.Error as error:
             self.installer.doubt(host, place)
             return partial(self._not_spawned, host, count, f"{host}: {error}")
-        if tids and not self.copies and (warning := self._own_folders.explain(host, self.hosts)):
-            self.warn(warning)
+        if tids and host not in self._compared and origin.pid == os.getpid():  # not a job's leader
+            self._compared.add(host)
+            if warning := _own_folder.explain(origin.folder, host, tids[0]):
+                self.warn(warning)
         return partial(self._spawned, host, tids, place)
 
     def _not_spawned(self, host: str, count: int, problem: str) -> None:
@@ -460,10 +452,6 @@ class Engine(Loop):
     # ---- for the receiver ----
 
     def began(self) -> None:
-        if self.copies_folder:
-            self.copies = FolderCopies(self.origin.folder)
-            self.origin = self.origin._replace(
-                folder=".", variables=[*self.origin.variables, self.copies.variable])
         _object_server.join(self, lambda error: self.post(self.fail_all, error))
         thread = threading.Thread(target=self._make_requests, name="pvm.Executor requests")
         thread.start()
@@ -520,7 +508,6 @@ class Engine(Loop):
                     self.pool.repeat(tid, number)
                 if call := self.pool.result(tid, number, run_us):
                     host = self.pool.workers[tid].host.name
-                    self._worked.add(host)
                     finished.append((call, parts, succeeded, run_us, host))
                     if (call.stay or message.nbytes > SMALL_BYTES) and awaiting_value(call):
                         self._is_dispatch_due = defers = True
@@ -684,8 +671,6 @@ class Engine(Loop):
         self._requests.put(None)
         if self._requester:
             self._requester.join()
-        if self.copies:
-            self.copies.end(self.take_worked())
         self.run_status.withdraw()
         self._requester = None
 

@@ -1,17 +1,15 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Has the daemons compare the client's folder with that of each host: the topics
+"""Has the daemons compare the client's folder with a host's own folder of that name: the topics
 `folder` and `inventory` of pvm_inquire(3)."""
 import os
 import sys
 from contextlib import suppress
 
 from .. import errors, lib
-from .._base import _logs, _memory
+from .._base import _memory
 
 _SEPARATOR = "\x1f"
-_REMEDY = ("So calls may read other files than yours, and the files that they write do not come "
-           "back; if they use files, give copy_folder=True")
-_told: set[tuple[str, str, str]] = set()
+_told: set[tuple[str, str]] = set()
 
 
 def _mark(folder: str) -> str:
@@ -25,34 +23,14 @@ def _ask(tid: int, *words: str) -> str:
     return ""
 
 
-class OwnFolders:
-    def __init__(self, folder: str) -> None:
-        """`folder` is empty in a job's leader, whose computer need not be the user's."""
-        self._folder = folder
-        self._compared: set[str] = set()
-
-    def explain(self, host: str, hosts: dict[int, str]) -> str:
-        """If `host` does not share the folder: one warning for all such `hosts`, but for those of
-        which this process has warned."""
-        if host in self._compared:
-            return ""
-        found: dict[str, list[str]] = {}
-        with suppress(OSError):
-            topic, inventory = (f"folder {self._folder}", _mark(self._folder)), ""
-            for tid, name in sorted(hosts.copy().items(), key=lambda pair: pair[1] != host):
-                if name in self._compared:
-                    continue
-                self._compared.add(name)
-                if not (text := _ask(tid, *topic)):
-                    if name == host:
-                        break
-                    continue
-                if not inventory:
-                    inventory = _ask(lib.mytid(), f"inventory {self._folder}", *sys.argv[1:])
-                text = _ask(tid, *topic, inventory) or text
-                if (name, text, self._folder) not in _told:
-                    _told.add((name, text, self._folder))
-                    _logs.told.add(f"{name} {self._folder}")
-                    found.setdefault(text, []).append(name)
-        return "".join(f"{', '.join(names)}: {text}. " for text, names in found.items()) + (
-            _REMEDY if found else "")
+def explain(folder: str, host: str, tid: int) -> str:
+    """A warning about the `host` of the task `tid`, unless this process has given that warning."""
+    with suppress(OSError):
+        topic = f"folder {folder}", _mark(folder)
+        if brief := _ask(tid, *topic):
+            inventory = _ask(lib.mytid(), f"inventory {folder}", *sys.argv[1:])
+            text = _ask(tid, *topic, inventory) or brief
+            if (warning := f"{host}: {text}", folder) not in _told:
+                _told.add((warning, folder))
+                return warning
+    return ""

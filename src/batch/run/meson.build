@@ -32,7 +32,6 @@ if have_os
     'worker/named_paths.c', 'worker/reattach.c', 'worker/share.c',
     'worker/probe.c', 'worker/slot.c', 'worker/stdin_pipe.c', 'worker/time_limit.c',
     'worker/way_out.c', 'worker/worker.c', 'worker/workplace.c',
-    'copies/entry.c', 'copies/agent.c', 'copies/service.c',
     'output/committer.c', 'output/pending_file.c',
     'output/escape.c', 'output/joblog.c', 'output/joblog_index.c', 'output/output.c',
     'output/printer.c', 'output/results.c', 'output/results_table.c', 'output/resume.c',

@@ -5,15 +5,11 @@
  * gateway.h, worker.h. For --detach then: README.md, launch.h, replica.h, primary.h,
  * journal_store.h, reattach.h, run_client.h, fetch.h.
  */
-#include "base/folder_service.h"
 #include "base/json.h"
 #include "base/version.h"
 #include "os/signals.h"
 #include "run/controller/attached.h"
 #include "run/controller/host_folders.h"
-#include "run/copies/entry.h"
-#include "run/copies/agent.h"
-#include "run/copies/service.h"
 #include "run/input/command.h"
 #include "run/input/descriptor.h"
 #include "run/options/host_options.h"
@@ -241,8 +237,6 @@ int main(int argc, char **argv)
     struct strbuf error = {0};
     sigset_t none;
     int64_t gateway;
-    if (argc > 1 && getenv(FOLDER_ENTRY_VARIABLE))
-        return entry_main(argv);
     /* Some parents leave standard streams closed or signals blocked. */
     for (int fd = 0; fd <= STDERR_FILENO; fd++)
         if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", O_RDWR) < 0)
@@ -254,10 +248,6 @@ int main(int argc, char **argv)
     if (argc == 3 && str_has_prefix(argv[1], "--worker") && str_to_i64(argv[2], &gateway) == 0) {
         ignore_write_signals();
         return worker_main((int)gateway, str_equal(argv[1], "--worker-of-copy"), NULL);
-    }
-    if (argc > 2 && text_is_listed(argv[1], AGENT_OPTION " " FOLDER_SERVICE_OPTION)) {
-        ignore_write_signals();
-        return str_equal(argv[1], AGENT_OPTION) ? agent_main(argv[2]) : service_main(argv + 2);
     }
     if (argc >= 2 + PROBE_ARGUMENTS_MIN && str_equal(argv[1], PROBE_OPTION))
         return probe_main(argv + 2);

@@ -226,14 +226,6 @@ void baseline_compare(struct baseline *baseline, struct strbuf *error)
     compare_part(baseline, "", error);
 }
 
-void baseline_accept(struct baseline *baseline, const char *name, const struct stat *status)
-{
-    char path[PATH_BYTES];
-    forget_name(baseline, name);
-    if (status)
-        baseline_note(baseline, name, status, digest_of(path_of(baseline, name, path), status));
-}
-
 void baseline_fini(struct baseline *baseline)
 {
     forget_changes(baseline);

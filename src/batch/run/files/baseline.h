@@ -55,8 +55,6 @@ void baseline_settle(struct baseline *baseline);
 bool baseline_is_unchanged(const struct known *known, const char *path, const struct stat *status);
 /* Looks only at what has changed, if the system has told that. */
 void baseline_compare(struct baseline *baseline, struct strbuf *error);
-/* Takes a change that baseline_compare() has found for the new state; NULL is a removal. */
-void baseline_accept(struct baseline *baseline, const char *name, const struct stat *status);
 void baseline_fini(struct baseline *baseline);
 
 #endif

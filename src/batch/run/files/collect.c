@@ -367,12 +367,9 @@ static void add_written(struct collection *collection, const char *below)
         sender_add_file(&collection->sender, path, &status, 0, name_of(collection, below),
                         (struct file_note){.role = FILE_NEW,
                                            .sent_mtime_ns = known ? known->mtime_ns : 0,
-                                           .may_vanish = collection->is_live,
                                            .cut_bytes = measure_link_prefix(collection, path)});
     else if (S_ISREG(status.st_mode))
         text_fail(&collection->dropped, "%s", name_of(collection, below));
-    if (collection->is_live)
-        baseline_accept(&collection->slot_tree->baseline, below, &status);
 }
 
 static int compare_backwards(const void *one, const void *other)
@@ -391,8 +388,6 @@ static void add_removed(struct collection *collection)
         sender_add_file(&collection->sender, "", &(struct stat){.st_mode = S_IFDIR}, 0,
                         name_of(collection, *name),
                         (struct file_note){.role = FILE_REMOVED, .sent_mtime_ns = known->mtime_ns});
-        if (collection->is_live)
-            baseline_accept(&collection->slot_tree->baseline, *name, NULL);
     }
     mem_free((void *)names);
 }

@@ -25,7 +25,6 @@ struct collection {
     uint64_t start_us;           /* since 1970 */
     struct map returned;         /* stamps and hashed names of the files that --return names */
     struct sender sender;
-    bool is_live; /* tasks go on in |slot_tree|, so what is gathered becomes its baseline */
     struct strbuf dropped;   /* a new file that does not go back */
     struct map old;          /* without a tree: versions of the files of --return before the job */
     struct strbuf untouched; /* one of these that stands for the job's result */

@@ -10,11 +10,9 @@
 #include "os/clock.h"
 #include "settings/places.h"
 #include "system/file.h"
-#include "system/open_file.h"
 
 #include <errno.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/statvfs.h>
@@ -114,22 +112,6 @@ void folder_copy_take(struct folder_copy *copy, struct scratch *scratch, struct 
             continue;
         words_add(&copy->wanted, folder_copy_key(&entry, key));
         set_add(&copy->missing, entry.end);
-    }
-}
-
-/* Another run may be sending a cached file, so that appears only as a whole. */
-void folder_copy_fill(struct folder_copy *copy)
-{
-    char path[PATH_BYTES], draft[PATH_BYTES];
-    path_format(draft, "%s/.%ld", copy->scratch->cache, (long)getpid());
-    INVENTORY_EACH(entry, &copy->inventory) {
-        if (!map_get(&copy->missing, entry.end))
-            continue;
-        if ((file_copy(entry.name, draft, S_IRUSR, clock_wall_us() * NS_PER_US) < 0 ||
-             rename(draft, cached_path(copy, &entry, path)) < 0) &&
-            errno != ENOENT)
-            fail_to_write(copy->scratch->problem, copy->scratch->cache);
-        unlink(draft);
     }
 }
 
@@ -288,57 +270,6 @@ static void restore_parts(struct folder_copy *copy, struct baseline *baseline,
         restore_part(copy, baseline, name);
         last = name;
     }
-}
-
-/* ---- a tree that is in use ---- */
-
-static bool is_current(const struct inventory_entry *entry, const struct known *known,
-                       const struct stat *status)
-{
-    if (entry->kind != INVENTORY_FILE)
-        return entry->kind == INVENTORY_FOLDER && S_ISDIR(status->st_mode);
-    return known && known->digest == entry->digest && known->mtime_ns == entry->mtime_ns &&
-           (status->st_mode & 0777) == entry->permissions;
-}
-
-/* Removes the tree's unchanged file or empty folder |below|, unless it equals |entry|, which may be
- * NULL. Returns true after a removal, and for an entry that is new to the tree. */
-static bool make_way(struct folder_copy *copy, struct baseline *baseline, const char *below,
-                     const struct inventory_entry *entry, struct strbuf *in_use)
-{
-    char path[PATH_BYTES];
-    const char *name = path + baseline->top.length;
-    struct stat status;
-    path_format(path, "%s%s/%s", baseline->top.text, copy->scratch->folder, below);
-    const struct known *known = baseline_find(baseline, name);
-    if (lstat(path, &status) < 0)
-        return !known && entry;
-    if (entry && is_current(entry, known, &status))
-        return false;
-    if (!baseline_is_unchanged(known, path, &status) ||
-        (S_ISREG(status.st_mode) && open_file_is_written(path))) {
-        text_fail(in_use, "%s", below);
-        return false;
-    }
-    if (remove(path) < 0)
-        return false;
-    baseline_remove(baseline, name);
-    return true;
-}
-
-/* It repeats the removals, because a folder can go only after its content. */
-void folder_copy_update(struct folder_copy *copy, struct baseline *baseline,
-                        const struct strbuf *gone, const struct map *spared, struct strbuf *in_use)
-{
-    for (bool has_removed = true; has_removed;) {
-        has_removed = false;
-        WORDS_EACH(name, gone)
-            has_removed |= make_way(copy, baseline, name, NULL, in_use);
-    }
-    INVENTORY_EACH(entry, &copy->inventory)
-        if (!map_get_flags(spared, path_key(entry.name)) &&
-            make_way(copy, baseline, entry.name, &entry, in_use))
-            place_entry(copy, baseline, &entry);
 }
 
 /* ---- the files that were sent with a job ---- */

@@ -49,8 +49,6 @@ struct folder_copy {
 const char *folder_copy_key(const struct inventory_entry *entry, char key[FOLDER_KEY_BYTES]);
 /* Takes over |inventory|, and sets |wanted|. */
 void folder_copy_take(struct folder_copy *copy, struct scratch *scratch, struct strbuf inventory);
-/* On the user's computer: copies the wanted files from the working directory. */
-void folder_copy_fill(struct folder_copy *copy);
 /* When the wanted files have come: leaves out those that have changed or gone on the user's
  * computer meanwhile, and sets |lacking| to the name of one. */
 void folder_copy_check(struct folder_copy *copy, struct strbuf *lacking);
@@ -68,10 +66,5 @@ bool folder_copy_put_program(const struct folder_copy *copy, const char *path, c
                              struct strbuf *problem);
 /* Makes the tree of |slot| ready for |job|. */
 struct slot_tree *folder_copy_furnish(struct folder_copy *copy, uint32_t slot, uint64_t job);
-/* Gives a tree that is in use the present inventory, but for the path_key() of |spared| names, and
- * removes those of the word list |gone|. A file that has changed since it was noted, or is open for
- * writing, stays as it is; |in_use| is set to the first. */
-void folder_copy_update(struct folder_copy *copy, struct baseline *baseline,
-                        const struct strbuf *gone, const struct map *spared, struct strbuf *in_use);
 
 #endif

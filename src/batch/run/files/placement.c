@@ -67,23 +67,6 @@ static int move_ours(struct unpacking *unpacking, struct replacement *replacemen
     return replaced_move(replacement);
 }
 
-static uint64_t state_key(const struct unpacking *unpacking, const struct stat *status)
-{
-    return hash_number(job_key(unpacking, unpacking->receiver.note.name.text), file_stamp(status));
-}
-
-/* Replaces |path| if it is an earlier state of the draft from the same copy. The tasks have
- * overwritten that themselves, and each checkpoint would keep one more. */
-static bool replace_own_state(struct unpacking *unpacking, const char *path)
-{
-    struct stat status;
-    return unpacking->to->is_of_tasks && unpacking->has_succeeded && lstat(path, &status) == 0 &&
-           keyset_has(&stored, state_key(unpacking, &status)) &&
-           move_ours(unpacking,
-                     &(struct replacement){
-                         .kind = REPLACED_OWN, path, &status, unpacking->receiver.draft.text}) == 0;
-}
-
 /* Makes way for the draft, if |path| is its torn copy from an earlier run. */
 static bool remove_torn(struct unpacking *unpacking, const char *path)
 {
@@ -101,7 +84,7 @@ PRINTF_LIKE(3, 4)
 static void warn_of_file(const struct unpacking *unpacking, uint64_t *count, const char *format,
                          ...)
 {
-    char text[2 * PATH_BYTES], author[32] = "a task";
+    char text[2 * PATH_BYTES];
     const struct file_note *note = &unpacking->receiver.note;
     va_list args;
     if (++*count > TOLD_MAX)
@@ -109,9 +92,7 @@ static void warn_of_file(const struct unpacking *unpacking, uint64_t *count, con
     va_start(args, format);
     str_format_args(text, sizeof(text), format, args);
     va_end(args);
-    if (!unpacking->to->is_of_tasks)
-        str_format(author, sizeof(author), "job %" PRIu64, unpacking->number);
-    display_say(unpacking->to->display, "%s %s %s on %s%s", author,
+    display_say(unpacking->to->display, "job %" PRIu64 " %s %s on %s%s", unpacking->number,
                 note->role == FILE_REMOVED ? "removed" : "wrote", note->name.text,
                 unpacking->job->host, text);
     if (*count == TOLD_MAX)
@@ -140,8 +121,6 @@ static int store_beside(struct unpacking *unpacking, enum sideline sideline)
                   unpacking->number);
         if (turn > 1)
             text_addf(other, "-%u", turn);
-        if (replace_own_state(unpacking, other->text))
-            return 0;
         status = offer_as(unpacking, other->text);
     }
     if (status >= 0) {
@@ -176,7 +155,7 @@ static int replace_ours(struct unpacking *unpacking, enum replaced_kind kind)
         .kind = kind, receiver->path.text, &unpacking->ours, receiver->draft.text};
     if (move_ours(unpacking, &replacement) < 0)
         return errno == EBUSY ? store_beside(unpacking, SIDELINE_OPEN) : -1;
-    if (kind == REPLACED_OWN)
+    if (kind == REPLACED_GROWN)
         return 0;
     words_add(&unpacking->to->syncs->paths, replacement.kept);
     if (replacement.is_touched || !str_has_prefix(replacement.kept, IGNORE_REPLACED))
@@ -371,7 +350,7 @@ static int store_named(struct unpacking *unpacking, bool is_taken)
         return store_under_free_name(unpacking);
     if (is_later_state)
         return replace_ours(unpacking, file_receiver_extends(&unpacking->receiver)
-                                           ? REPLACED_OWN
+                                           ? REPLACED_GROWN
                                            : REPLACED_CHANGED);
     if (!unpacking->has_succeeded && ++count <= TOLD_MAX)
         display_say(unpacking->to->display,
@@ -487,8 +466,6 @@ static int store_file(struct unpacking *unpacking)
     struct file_receiver *receiver = &unpacking->receiver;
     if (lstat(receiver->draft.text, &unpacking->theirs) < 0)
         return -1;
-    if (replace_own_state(unpacking, receiver->path.text))
-        return 0;
     const bool is_taken = lstat(receiver->path.text, &unpacking->ours) == 0 &&
                           (receiver->note.sent_mtime_ns || is_changed_in_place(unpacking) ||
                            !remove_torn(unpacking, receiver->path.text));
@@ -518,13 +495,11 @@ int placement_store(struct unpacking *unpacking)
     if (lstat(path, &status) < 0)
         return 0;
     keyset_add(&stored, file_stamp(&status));
-    if (to->is_of_tasks && status.st_ino == unpacking->theirs.st_ino)
-        keyset_add(&stored, state_key(unpacking, &status));
     if (to->note)
         to->note(to->context,
                  &(struct returned_file){
                      unpacking->number, job_key(unpacking, name),
-                     (uint64_t)MIN_OF(status.st_size, unpacking->theirs.st_size), path, name});
+                     (uint64_t)MIN_OF(status.st_size, unpacking->theirs.st_size), path});
     return 0;
 }
 
@@ -553,8 +528,7 @@ void placement_remove(struct unpacking *unpacking)
     const char *cause = NULL;
     if (!unpacking->has_succeeded || *removal.path == '/' || lstat(removal.path, &ours) < 0)
         return;
-    const bool has_changed = file_mtime_ns(&ours) != note->sent_mtime_ns &&
-                             !keyset_has(&stored, state_key(unpacking, &ours));
+    const bool has_changed = file_mtime_ns(&ours) != note->sent_mtime_ns;
     if (is_behind_link(removal.path) || (S_ISLNK(ours.st_mode) && has_changed))
         cause = "a link leads to it here";
     else if (!S_ISDIR(ours.st_mode) && has_changed)

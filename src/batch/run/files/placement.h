@@ -15,7 +15,6 @@ struct returned_file {
     uint64_t key; /* of the job and the name that it has given */
     uint64_t size_bytes;
     const char *path;
-    const char *name; /* that the job has given it; may be NULL */
 };
 
 struct destination {
@@ -25,7 +24,6 @@ struct destination {
     struct strbuf *error;
     bool is_resumed;    /* earlier runs have done jobs */
     bool is_superseded; /* the job runs again, so its files only go to run/files/replaced.h */
-    bool is_of_tasks;   /* the job stands for a host's copy, whose files come again and again */
     /* Of a detached run. */
     uint64_t detached_us;                /* its start since 1970 */
     bool is_own_computer, is_own_folder; /* where jobs have written in place */

@@ -417,7 +417,7 @@ void plan_make_inventory(const struct plan *plan, walk_test_f lacks, void *conte
                                       lacks,
                                       context,
                                       &plan->apart,
-                                      .part_option = template->words.length ? "--basefile" : NULL,
+                                      .part_option = "--basefile",
                                       options->copies_folder};
     text_append(&words, &template->words);
     for (size_t i = 0; template->is_shell && i < words.length; i++)

@@ -135,7 +135,7 @@ int replaced_move(struct replacement *replacement)
         errno = EBUSY;
         return -1;
     }
-    if (replacement->kind != REPLACED_OWN &&
+    if (replacement->kind != REPLACED_GROWN &&
         keep_file(replacement, replacement->kind, &status) < 0 &&
         (!replacement->draft || keep_file(replacement, REPLACED_BESIDE, &status) < 0))
         return -1;

@@ -18,10 +18,9 @@
 #include "run/util/file.h"
 
 enum replaced_kind {
-    /* The run itself has stored the old file, and the new one begins with all its bytes, or is its
-     * next state in the copy that tasks share. It gets no other name, or a log would be kept in
-     * each of its states. */
-    REPLACED_OWN,
+    /* The run itself has stored the old file, and the new one begins with all its bytes. It gets no
+     * other name, or a log that each job returns would be kept in each of its states. */
+    REPLACED_GROWN,
     REPLACED_CHANGED,
     REPLACED_REMOVED,
     REPLACED_ATTEMPT,

@@ -249,7 +249,7 @@ static void find_program(struct workplace *place, const char *name)
     }
 }
 
-void workplace_check_copy(struct workplace *place, struct strbuf *batch)
+static void check_copy(struct workplace *place, struct strbuf *batch)
 {
     struct strbuf lacking = {0};
     folder_copy_check(&place->copy, &lacking);
@@ -266,7 +266,7 @@ void workplace_check(struct workplace *place, struct strbuf *batch)
     const bool is_in_workdir = place->setup.workdir.length > 0 && program_is_relative_path(name);
     place->awaits_check = false;
     if (place->copy.scratch)
-        workplace_check_copy(place, batch);
+        check_copy(place, batch);
     if (*name && !place->has_program && !find_sent_program(place, name) && !is_in_workdir)
         find_program(place, name);
     if (workplace_find(place, "", "bash", place->shell) < 0)

@@ -54,8 +54,6 @@ void workplace_prepare(struct workplace *place);
 /* Answers a RECORD_FOLDER in |batch|. */
 void workplace_take_inventory(struct workplace *place, const struct record *record,
                               struct strbuf *batch);
-/* When the files of the copy have come: tells of those that have not, and of the room. */
-void workplace_check_copy(struct workplace *place, struct strbuf *batch);
 /* Looks at the copy, for the program, and at the time left. */
 void workplace_check(struct workplace *place, struct strbuf *batch);
 /* Makes the folder of |job| and sets it and its tree in |collection|, and completes |environment|

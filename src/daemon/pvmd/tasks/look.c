@@ -8,13 +8,13 @@
 #include "os/clock.h"
 #include "os/command.h"
 #include "os/inventory.h"
-#include "os/kept_file.h"
 #include "os/spawn.h"
 #include "pvmd/carry/paths.h"
 #include "pvmd/nodes/pool_check.h"
 #include "pvmd/nodes/remote_node.h"
 #include "pvmd/state/own_scope.h"
 #include "pvmd/state/path_errand.h"
+#include "pvmd/tasks/kept_file.h"
 #include "pvmd/tasks/samples.h"
 #include "settings/settings.h"
 #include "system/folder_mark.h"
@@ -276,8 +276,7 @@ static void list_folder(struct path_errand *errand)
     strbuf_fini(&words);
 }
 
-/* |text| holds the caller's mark at first, and perhaps its inventory. |count| is 0 if the
- * host has a directory for its tasks, and so misses none. */
+/* |text| holds the caller's mark at first, and perhaps its inventory. */
 static void compare_folder(struct path_errand *errand)
 {
     char own[FOLDER_MARK_BYTES];
@@ -285,11 +284,7 @@ static void compare_folder(struct path_errand *errand)
     const size_t start = MIN_OF(strlen(strbuf_text(&given)) + 1, given.length);
     errand->text = (struct strbuf){0};
     folder_mark(errand->path, own);
-    if (!*own && errand->count) {
-        char here[PATH_MAX];
-        strbuf_addf(&errand->text, "this folder is missing, so tasks run in %s",
-                    getcwd(here, sizeof(here)) ? here : "that of the daemon");
-    } else if (folder_marks_differ(own, strbuf_text(&given))) {
+    if (folder_marks_differ(own, strbuf_text(&given))) {
         strbuf_addf(&errand->text,
                     "tasks run in the host's own folder of this name, and the files that they "
                     "write stay there%s",
@@ -348,11 +343,10 @@ static void look_at_folder(struct daemon *daemon, const struct effect *effect)
     char path[PATH_MAX];
     const char *folder = strchr(effect->text, ' ') + 1;
     const size_t length = strcspn(folder, FOLDER_SEPARATOR);
-    struct path_errand errand = {.work = str_has_prefix(effect->text, "folder ") ? compare_folder
-                                                                                 : list_folder,
-                                 .finish = report_errand,
-                                 .ticket = effect->ticket,
-                                 .count = !daemon->tasks.has_directory};
+    struct path_errand errand = {
+        .work = str_has_prefix(effect->text, "folder ") ? compare_folder : list_folder,
+        .finish = report_errand,
+        .ticket = effect->ticket};
     str_format(path, sizeof(path), "%.*s", (int)length, folder);
     strbuf_addf(&errand.text, "%s", folder[length] ? folder + length + 1 : "");
     replace_bytes(&errand.text, *FOLDER_SEPARATOR, '\0');

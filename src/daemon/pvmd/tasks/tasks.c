@@ -8,8 +8,6 @@
 #include "pvmd/tasks/tasks.h"
 
 #include "base/command_words.h"
-#include "base/environment.h"
-#include "base/folder_service.h"
 #include "base/mem.h"
 #include "base/str.h"
 #include "os/expand.h"
@@ -423,31 +421,12 @@ static int extend_assignment(struct arena *arena, struct child_start *child)
     return child->argv ? 0 : -1;
 }
 
-/* A task that is to work in a copy of the user's folder starts through pvm-run, which takes the
- * debugger's place. Returns 0, or -1 without memory. */
-static int choose_starter(struct daemon *daemon, struct child_start *child, const char **starter)
-{
-    struct arena *arena = &daemon->effects.arena;
-    *starter = child->debug ? debugger_of(daemon, child) : NULL;
-    if (child->is_proxy || !environment_value(child->environment, FOLDER_VARIABLE "="))
-        return 0;
-    child->environment = replace_word(
-        arena, child->environment, NULL,
-        arena_format(arena, FOLDER_ENTRY_VARIABLE "=%s", given_or(*starter, "")));
-    *starter = arena_format(arena, "%.*spvm-run",
-                            (int)(program_last_name(daemon->own_path) - daemon->own_path),
-                            daemon->own_path);
-    return child->environment && *starter ? 0 : -1;
-}
-
 void perform_child_start(struct daemon *daemon, struct effect *effect)
 {
     const struct child_start *child = &effect->child;
     struct arena *arena = &daemon->effects.arena;
-    const char *starter;
     if (owned_prepare(daemon, &effect->child) < 0 || add_libraries(arena, &effect->child) < 0 ||
-        extend_assignment(arena, &effect->child) < 0 ||
-        choose_starter(daemon, &effect->child, &starter) < 0) {
+        extend_assignment(arena, &effect->child) < 0) {
         got_started(daemon, effect->ticket, CHILD_NO_RESOURCES, 0, "no memory for a task");
         return;
     }
@@ -456,7 +435,7 @@ void perform_child_start(struct daemon *daemon, struct effect *effect)
         .search = daemon_search(daemon, child->file, child->compute_node),
         .directory = child->directory,
         .host_name = child->compute_node ? NULL : daemon->name,
-        .debugger = starter,
+        .debugger = child->debug ? debugger_of(daemon, child) : NULL,
         .argv = child->argv,
         .environment = child->environment,
         .found = child->found ? *child->found : (struct program_found){0},

@@ -14,7 +14,6 @@ struct checkpoint_request {
     double every_s;      /* after request_check(); -1 = the default */
     const char *program; /* the caller sets these two for request_describe() */
     char **arguments;
-    bool (*fetch_files)(void); /* as in struct checkpoint_store */
 };
 
 /* Reads "NAME VALUE", "--NAME=VALUE" or "-XVALUE". Returns the number of words taken; 0 for another

@@ -169,7 +169,6 @@ struct saver *saver_open(const struct checkpoint_request *request, int size)
         need_memory(setenv("PVM_RECOVERIES", "0", 1) == 0);
     if (found->version)
         text_addf(&saver->job.team, "%s", strbuf_text(&found->job.team));
-    saver->store.fetch_files = request->fetch_files;
     saver->syncs.has_job_files = true;
     sync_batch_begin(&saver->syncs, NULL);
     sync_batch_watch(&saver->syncs, STDOUT_FILENO);

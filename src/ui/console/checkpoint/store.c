@@ -201,8 +201,6 @@ static int add_piece(struct checkpoint_store *store, const struct checkpoint_job
         return -1;
     if (!checkpoint_is_whole(&store->draft))
         return 0;
-    if (store->fetch_files && !store->fetch_files())
-        return text_fail(&store->error, "files of the work before it have not come back");
     if (disk_sync(store->draft_fd) < 0 || rename(store->draft_path, store->path) < 0)
         return -1;
     close_fd(&store->draft_fd);

@@ -19,8 +19,6 @@ struct checkpoint_store {
     struct checkpoint draft;
     struct wr room;
     struct strbuf error;
-    /* May be NULL. Is called before a draft becomes the checkpoint, and may refuse that. */
-    bool (*fetch_files)(void);
 };
 
 /* Makes and locks the folder, and checks the checkpoint in it. Close it also after a failure. */

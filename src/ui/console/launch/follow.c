@@ -394,7 +394,7 @@ static int run_loop(struct follower *follower)
         serve_signals(follower);
         check_tasks(follower);
         const int count = take_messages(follower);
-        if (count > 0 && !follower->launch->copies_folder)
+        if (count > 0)
             own_folders_compare(&follower->owned, &follower->launch->compared);
         send_input(follower);
         if (count < 0 || poll_sources(follower, count == 0) < 0)

@@ -4,7 +4,6 @@
 
 #include "base/checkpoint.h"
 #include "base/environment.h"
-#include "base/folder_service.h"
 #include "base/owner.h"
 #include "run/util/text.h"
 #include "settings/settings.h"
@@ -64,11 +63,9 @@ static void set_lists(void)
     struct strbuf names = {0}, login = {0};
     const char *given = settings_text(SETTING_PVM_EXPORT);
     strbuf_addf(&names,
-                "%s%sPVM_BIND:" OWNER_VARIABLE ":" OWNER_LOGIN ":" OWNER_FIRST ":" OWNER_SLOTS
-                "%s%s",
+                "%s%sPVM_BIND:" OWNER_VARIABLE ":" OWNER_LOGIN ":" OWNER_FIRST ":" OWNER_SLOTS "%s",
                 given ? given : "", given ? ":" : "",
-                getenv(CHECKPOINT_VARIABLE) ? ":" CHECKPOINT_VARIABLE : "",
-                getenv(FOLDER_VARIABLE) ? ":" FOLDER_VARIABLE : "");
+                getenv(CHECKPOINT_VARIABLE) ? ":" CHECKPOINT_VARIABLE : "");
     unsetenv("PVM_EXPORT");
     for (char **variable = environ; *variable; variable++) {
         if (!environment_is_of_host(*variable))

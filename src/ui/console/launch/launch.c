@@ -3,13 +3,11 @@
 #include "console/launch/launch.h"
 
 #include "base/checkpoint.h"
-#include "base/folder_service.h"
 #include "base/mem.h"
 #include "base/owner.h"
 #include "base/program.h"
 #include "console/launch/catch.h"
 #include "console/commands/cmds.h"
-#include "console/launch/folder_client.h"
 #include "console/launch/follow.h"
 #include "console/launch/inherit.h"
 #include "console/common/inquire.h"
@@ -38,8 +36,6 @@ static bool take_flag(struct launch *launch, const char *word)
         launch->has_labels = true;
     else if (str_equal(word, "--copy"))
         launch->always_copies = true;
-    else if (str_equal(word, "--copy-folder"))
-        launch->copies_folder = true;
     else if (text_is_listed(word, "--no-local --nolocal -nolocal"))
         launch->hosts.no_local = true;
     else if (text_is_listed(word, "-K -K1 --kill-on-bad-exit --kill-on-bad-exit=1"))
@@ -307,7 +303,6 @@ static bool open_saver(struct launch *launch, int count)
         return true;
     launch->checkpoint.program = launch->program;
     launch->checkpoint.arguments = launch->argv;
-    launch->checkpoint.fetch_files = folder_client_fetch;
     launch->saver = saver_open(&launch->checkpoint, count);
     return launch->saver != NULL;
 }
@@ -345,11 +340,8 @@ int launch_run(struct console *console, struct launch *launch)
     paths_warn_of_hidden(launch->argv[-1]);
     int *tids = allocate((size_t)count, sizeof(*tids));
     keep_arrived(true);
-    unsetenv(FOLDER_VARIABLE); /* this console may be a task of another */
-    int status = 1;
-    bool may_start = !launch->copies_folder ||
-                     folder_client_open(launch->argv - 1, launch->checkpoint.folder);
-    while (may_start) {
+    int status;
+    for (;;) {
         const int64_t began_ms = clock_monotonic_ms();
         status = run_tasks(console, launch, count, tids);
         /* A wrapping script such as `program | tee log` hides the signal. */
@@ -362,10 +354,7 @@ int launch_run(struct console *console, struct launch *launch)
         if (!launch->has_loss || !saver_restart(launch->saver))
             break;
         job_hosts_readd(&launch->hosts, began_ms);
-        may_start = folder_client_sync();
     }
-    if (!folder_client_close() && status == 0)
-        status = 1;
     saver_close(launch->saver, status == 0 && !launch->end_signal,
                 launch->has_lost_daemon || launch->is_cut_off);
     keep_arrived(false);

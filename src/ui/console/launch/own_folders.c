@@ -2,7 +2,6 @@
 /* Asks first without an inventory, so that a shared folder is never listed. */
 #include "console/launch/own_folders.h"
 
-#include "base/hash.h"
 #include "console/common/inquire.h"
 #include "console/common/out.h"
 #include "run/util/text.h"
@@ -37,54 +36,34 @@ static const char *compare_host(const struct owned *owned, int host, struct strb
                    "write stay there; the comparison with your folder took too long";
 }
 
-struct finding {
-    struct strbuf hosts, text;
-};
-
-struct comparison {
-    const struct owned *owned;
-    struct map *compared;
-    struct map findings; /* by the hash of the text */
-    struct strbuf topic;
-};
-
-static void add_host(struct comparison *comparison, uint32_t tid)
+static void tell_hosts(struct strbuf *hosts, struct strbuf *text)
 {
-    const struct console *console = comparison->owned->console;
-    const int host = (int)((tid & TID_HOST) | TID_DAEMON);
-    if (!set_add(comparison->compared, tid & TID_HOST) || comparison->owned->is_halted ||
-        (tid & TID_HOST) == ((uint32_t)console->tid & TID_HOST))
-        return;
-    const char *text = compare_host(comparison->owned, host, &comparison->topic);
-    if (!*text)
-        return;
-    struct finding *finding = entry_make(&comparison->findings, hash_text(HASH_BEGIN, text),
-                                         sizeof(*finding));
-    text_fail(&finding->text, "%s", text);
-    text_addf(&finding->hosts, "%s%s", finding->hosts.length > 0 ? ", " : "",
-              notice_host_name(console, host));
+    if (hosts->length > 0)
+        out_explain("%s: %s", hosts->text, text->text);
+    strbuf_fini(hosts);
+    strbuf_fini(text);
 }
 
-/* The hosts of the first tasks share one line, also if some have not reported yet. */
+/* Hosts with the same sentence share a line. */
 void own_folders_compare(const struct owned *owned, struct map *compared)
 {
-    struct comparison comparison = {owned, .compared = compared};
-    struct strbuf line = {0};
-    for (int i = compared->count > 0 ? owned->count : 0; i < owned->count; i++)
-        add_host(&comparison, (uint32_t)owned->first_tids[i]);
-    for (size_t i = 0; i < owned->hosts.count; i++)
-        add_host(&comparison, (uint32_t)owned->hosts.entries[i].key);
-    for (size_t i = 0; i < comparison.findings.count; i++) {
-        struct finding *finding = comparison.findings.entries[i].value;
-        text_addf(&line, "%s: %s. ", finding->hosts.text, finding->text.text);
-        strbuf_fini(&finding->hosts);
-        strbuf_fini(&finding->text);
+    struct strbuf topic = {0}, hosts = {0}, told = {0};
+    for (size_t i = 0; i < owned->hosts.count && !owned->is_halted; i++) {
+        const uint32_t key = (uint32_t)owned->hosts.entries[i].key;
+        const int host = (int)(key | TID_DAEMON);
+        if (key == ((uint32_t)owned->console->tid & TID_HOST) || map_get(compared, key) ||
+            map_put_flags(compared, key, 1) < 0)
+            continue;
+        const char *text = compare_host(owned, host, &topic);
+        if (!*text)
+            continue;
+        if (!str_equal(text, strbuf_text(&told))) {
+            tell_hosts(&hosts, &told);
+            text_addf(&told, "%s", text);
+        }
+        text_addf(&hosts, "%s%s", hosts.length > 0 ? ", " : "",
+                  notice_host_name(owned->console, host));
     }
-    if (line.length > 0)
-        out_explain("%sSo tasks may read other files than yours, and the files that they write do "
-                    "not come back; if they use files, give --copy-folder",
-                    line.text);
-    map_free_values(&comparison.findings);
-    strbuf_fini(&comparison.topic);
-    strbuf_fini(&line);
+    tell_hosts(&hosts, &told);
+    strbuf_fini(&topic);
 }

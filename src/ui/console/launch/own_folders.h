@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Names the hosts that lack the user's folder or have only a folder of that name, and the files
- * that differ there. The daemons do the work: "folder" in pvm_inquire(3). */
+/* Names the hosts on which tasks run in a folder that has only the name of the user's folder, and
+ * the files that differ there. The daemons do the work: "folder" in pvm_inquire(3). */
 #ifndef CONSOLE_LAUNCH_OWN_FOLDERS_H
 #define CONSOLE_LAUNCH_OWN_FOLDERS_H
 

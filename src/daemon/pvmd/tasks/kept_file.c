@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Searches breadth first, and the folders that have changed before the others. */
-#include "os/kept_file.h"
+#include "pvmd/tasks/kept_file.h"
 
 #include "base/report.h"
 #include "system/clock.h"
-#include "system/walk.h"
+#include "system/file.h"
 
+#include <limits.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -57,7 +58,7 @@ static void examine_entry(void *context, const char *path, const char *name,
 /* Returns false if |queue| has no folder to search. */
 static bool search_next_folder(struct search *search, struct queue *queue)
 {
-    char folder[WALK_PATH_BYTES]; /* the queue moves when it grows */
+    char folder[PATH_MAX]; /* the queue moves when it grows */
     if (queue->next == queue->folders.length || queue->looks_left == 0)
         return false;
     str_copy(folder, sizeof(folder), queue->folders.text + queue->next);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A host whose folder only has the name of the user's folder keeps the files that tasks write
- * there. This search finds one: for --copy-folder, and for the topic `kept` of pvm_inquire(3),
- * which the console and the Python package of release 4.0.0 ask when their tasks have ended. */
-#ifndef OS_KEPT_FILE_H
-#define OS_KEPT_FILE_H
+/* The search behind the topic `kept` of pvm_inquire(3). A host whose folder only has the name of
+ * the user's folder keeps the files that tasks write there. The console and the Python package of
+ * release 4.0.0 ask for such a file when their tasks have ended. */
+#ifndef PVMD_KEPT_FILE_H
+#define PVMD_KEPT_FILE_H
 
 #include "base/str.h"
 
