@@ -4,7 +4,7 @@
  *     recovery commit BYTES     a send to a neighbour, a local copy and a commit, in turns
  *     recovery memory BYTES     the peak of a member's memory, in commits and a recovery
  *     recovery kill TIMES       from the kill of a member to the next commit
- *     recovery restart TIMES    the same under `pvm --restart`, with a file "kills" in this folder */
+ *     recovery restart TIMES    the same under `pvm --restart`, with the file "kills" here */
 #include "timing.h"
 
 #include <pvmteam.h>

@@ -23,8 +23,9 @@
  *   ENDS    int version: the member is about to end. It asks until the answer is 1.
  *   MAY_END int may_end: the saver has the member's copy of that version, or wants none
  *
- * No member waits for the saver between its start and its end. Members commit while an ASK travels, so one of
- * them may be past the version already. The saver then begins a round for a later version.
+ * No member waits for the saver between its start and its end. Members commit while an ASK travels,
+ * so one of them may be past the version already. The saver then begins a round for a later
+ * version.
  */
 #ifndef BASE_CHECKPOINT_H
 #define BASE_CHECKPOINT_H

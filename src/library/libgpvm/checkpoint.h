@@ -22,8 +22,9 @@ void checkpoint_finish(void);
 
 /* True under `pvm --restart`, except during this file's own calls of PVM. */
 bool checkpoint_restarts(void);
-/* Gives the saver the first line of |text| as the reason, and ends the process without its exit handlers,
- * which might write results. After a loss it waits to be killed, along with a wrapping script. */
+/* Gives the saver the first line of |text| as the reason, and ends the process without its exit
+ * handlers, which might write results. After a loss it waits to be killed, along with a wrapping
+ * script. */
 _Noreturn void checkpoint_stop(const char *text);
 
 #endif

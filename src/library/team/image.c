@@ -262,8 +262,8 @@ static bool read_head(const struct image *image, struct head *head)
 }
 
 /* Regions and entries match by their places. If their numbers differ, as after a region was given
- * up for good, the empty ones of both are passed over. The shapes can be compared only when all late
- * regions are there, so each call checks the earlier regions again. */
+ * up for good, the empty ones of both are passed over. The shapes can be compared only when all
+ * late regions are there, so each call checks the earlier regions again. */
 static int copy_items(struct regions *regions, const struct image *image, const struct head *head,
                       char *why, size_t why_bytes)
 {

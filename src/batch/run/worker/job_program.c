@@ -178,10 +178,11 @@ static void lead_to_libraries(struct workplace *place, const struct program *des
     map_fini(&named);
 }
 
-/* Makes the jobs find the cache's program of the answer under |name|, or returns false if it must run from
- * the cache. There a program with libraries is patched, and a copy of the folder must not hold such
- * a file. The user's bytes need LD_LIBRARY_PATH, which other programs of the job get too, and which
- * a run path to the host's own folder may beat. Then they run only if the job |may_build| them. */
+/* Makes the jobs find the cache's program of the answer under |name|, or returns false if it must
+ * run from the cache. There a program with libraries is patched, and a copy of the folder must not
+ * hold such a file. The user's bytes need LD_LIBRARY_PATH, which other programs of the job get too,
+ * and which a run path to the host's own folder may beat. Then they run only if the job |may_build|
+ * them. */
 static bool put_program(struct request *request, const char *name, bool may_build)
 {
     struct workplace *place = request->place;
@@ -296,9 +297,9 @@ static void rename_word(const struct request *request, const char *name)
 
 /* ---- the first word ---- */
 
-/* Makes the jobs start the file of the answer. In the scratch folder, a file without libraries or in a
- * shell command keeps the user's name, so that a script finds the files beside it. A program with
- * libraries runs from the cache, so that it can spawn itself with those libraries. */
+/* Makes the jobs start the file of the answer. In the scratch folder, a file without libraries or
+ * in a shell command keeps the user's name, so that a script finds the files beside it. A program
+ * with libraries runs from the cache, so that it can spawn itself with those libraries. */
 static void use_as_first_word(struct request *request)
 {
     struct workplace *place = request->place;

@@ -19,15 +19,15 @@ struct checkpoint_request {
 /* Reads "NAME VALUE", "--NAME=VALUE" or "-XVALUE". Returns the number of words taken; 0 for another
  * option. A missing value becomes "". */
 int request_take_value(const char *name, const char **value, char **words);
-/* Reads --restart or a --checkpoint option at the start of the NULL-terminated |words|. Returns the number of
- * words taken, or 0 if they begin with something else. */
+/* Reads --restart or a --checkpoint option at the start of the NULL-terminated |words|. Returns the
+ * number of words taken, or 0 if they begin with something else. */
 int request_take(struct checkpoint_request *request, char **words);
 /* Returns false after printing what is wrong with the options. */
 bool request_check(struct checkpoint_request *request);
 
 /* Fills |job| for |size| tasks of the request's command. The daemon describes its program, as it
- * does for a spawn (base/program.h); OWNER_BUILD is set to that description, but not exported. Returns
- * false after printing why the job must not go on from the checkpoint in |store|. */
+ * does for a spawn (base/program.h); OWNER_BUILD is set to that description, but not exported.
+ * Returns false after printing why the job must not go on from the checkpoint in |store|. */
 bool request_describe(const struct checkpoint_request *request, int size,
                       const struct checkpoint_store *store, struct checkpoint_job *job);
 

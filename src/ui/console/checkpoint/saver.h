@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The console's side of base/checkpoint.h: gives the members their stored state at the start, and
  * collects a committed version now and then. It prints what the user must know. All calls but
- * saver_open(), saver_pass_signal() and the two for --restart do nothing for a |saver| that is NULL. */
+ * saver_open(), saver_pass_signal() and the two for --restart do nothing for a |saver| that is
+ * NULL. */
 #ifndef CONSOLE_CHECKPOINT_SAVER_H
 #define CONSOLE_CHECKPOINT_SAVER_H
 

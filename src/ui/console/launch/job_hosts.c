@@ -19,7 +19,8 @@
 #pragma weak pvmi_hostfile /* the original's library lacks these */
 #pragma weak pvmi_start_temporary
 
-/* The options of `pvm run`, and mpirun's names for -H. The first two take names, the others files. */
+/* The options of `pvm run`, and mpirun's names for -H. The first two take names, the others
+ * files. */
 static const char *const options[] = {"-S",        "--hosts",      "-H",           "--hostfile",
                                       "-hostfile", "-machinefile", "--machinefile"};
 
