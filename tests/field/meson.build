@@ -1,5 +1,6 @@
 # Each test_NAME.py is the test field/NAME, by pytest.
 field_tags = {
+  'cluster_slurm': ['all', 'root'],
   'large_data': ['all'],
   'oracles_programs': ['all'],
   'oracles_tasks': ['all'],

@@ -14,18 +14,23 @@ SCRIPT = pathlib.Path(__file__).resolve().with_suffix(".sh")
 OTHERS = "1"  # the job of another user
 
 
+def install(top, nodes):
+    """Makes the commands in top/bin, and the state of an idle cluster."""
+    for folder in ("bin", "busy", "hooks", "jobs", "steps"):
+        (top / folder).mkdir(parents=True)
+    for name in ("salloc", "sbatch", "scancel", "scontrol", "sinfo", "squeue", "srun"):
+        (top / "bin" / name).symlink_to(SCRIPT)
+    (top / "nodes").write_text("".join("c%d\n" % (i + 1) for i in range(nodes)))
+
+
 class Cluster(Multiprocessor):
     """|hooks| are shell commands for steps of the script; |settings| become PVM_* variables."""
 
     def __init__(self, build, nodes=4, hooks=None, **settings):
         super().__init__(build, "slurm", fabric="off", **settings)
-        for folder in ("bin", "busy", "hooks", "jobs", "steps"):
-            (self.tmp / folder).mkdir()
-        for name in ("salloc", "sbatch", "scancel", "scontrol", "sinfo", "squeue", "srun"):
-            (self.tmp / "bin" / name).symlink_to(SCRIPT)
+        install(self.tmp, nodes)
         for name, text in (hooks or {}).items():
             (self.tmp / "hooks" / name).write_text(text)
-        (self.tmp / "nodes").write_text("".join("c%d\n" % (i + 1) for i in range(nodes)))
         self.env["PATH"] = "%s/bin:%s:%s" % (self.tmp, build.pvm.parent, self.env["PATH"])
         self.env["SLURM_CONF"] = str(self.tmp / "nodes")
 

@@ -4,10 +4,11 @@
 # answers and the effects of variables were recorded from Slurm 22.05.8. It refuses all options but
 # those listed here.
 #
-# State, in PVM_TMP: `nodes` lists the nodes; busy/NODE holds the job that has it; jobs/ID holds
+# State, in FAKE_SLURM or PVM_TMP:
+# `nodes` lists the nodes; busy/NODE holds the job that has it; jobs/ID holds
 # "STATE REASON"; steps/PID holds "JOB NODE SRUN". A file hooks/NAME is run at that step.
 start=$PWD name=${0##*/}
-cd "$PVM_TMP" || exit
+cd "${FAKE_SLURM:-$PVM_TMP}" || exit
 echo "$name $*" >> trace
 
 hook() { [ ! -e "hooks/$1" ] || eval "$(cat "hooks/$1" 2> /dev/null)"; }
@@ -21,12 +22,19 @@ end_job() {
     return 0
 }
 
-sizes='' job='' named='' partition='' format='' component='' export=${SLURM_EXPORT_ENV:-ALL}
+cpus='' is_trial='' sizes='' job='' named='' partition='' format='' component=''
+export=${SLURM_EXPORT_ENV:-ALL}
 while [ $# -gt 0 ]; do
     case $name:$1 in
     salloc:-N) range=$2; shift;;
     salloc:-w | srun:-w) named=$2; shift;;
     salloc:-p | sinfo:-p) partition=$2; shift;;
+    salloc:-[nc] | sbatch:-[nc]) cpus=$2; shift;;
+    salloc:-t | sbatch:-t) shift;;
+    salloc:--use-min-nodes | s[ab][la]*:--mem=* | s[ab][la]*:--time-min=* | sbatch:--gres=*) ;;
+    sbatch:--test-only) is_trial=1;;
+    sbatch:--wrap=*) ;;
+    sinfo:-O) format=long; shift;;
     squeue:-j) job=$2; shift;;
     *:-o) format=$2; shift;;
     *:-J | squeue:-S | scancel:-t | scancel:-M) shift;;
@@ -48,6 +56,10 @@ done
     [ -e "hooks/$SLURM_CLUSTERS" ] || fail "error: Problem talking to database"
 
 do_sinfo() {
+    if [ "$format" = long ]; then
+        cat parts 2> /dev/null || sed 's/.*/all* idle 0\/4\/0\/4 512 0 1:00:00 (null) (null)/' nodes
+        return
+    fi
     { echo "a1 gpu idle"; echo "a2 all* down*"; sed 's/$/ all* idle/' nodes; } |
         grep " ${partition:-$SINFO_PARTITION}"
     return 0
@@ -67,6 +79,7 @@ do_salloc() {
         fail "$failed Invalid account or account/partition combination specified"
     [ "${SALLOC_TIMELIMIT:-60}" -le 60 ] || reason=PartitionTimeLimit
     hook submit
+    [ -z "$cpus" ] || echo "$cpus" > cpus.$$
     if [ $reason != Resources ] || ! take_nodes; then
         echo "PD $reason" > jobs/$$
         tell "Pending job allocation $$" "job $$ queued and waiting for resources"
@@ -98,11 +111,13 @@ do_squeue() {
 }
 
 run_task() {
+    cpus=$FAKE_CPUS
+    [ ! -e "cpus.$job" ] || read -r cpus < "cpus.$job"
     hook task
     (read -r pid _ < /proc/self/stat
      echo "$job $node $$" > "steps/$pid"
      [ -e "jobs/$job" ] && cd "$start" &&
-        SLURM_JOB_ID=$job SLURMD_NODENAME=$node SLURM_CPUS_ON_NODE=${FAKE_CPUS:-4} exec "$@") &
+        SLURM_JOB_ID=$job SLURMD_NODENAME=$node SLURM_CPUS_ON_NODE=${cpus:-4} exec "$@") &
     wait $! 2> /dev/null
     [ $? != 137 ] || kill -USR1 $$
     rm -f "steps/$!"
@@ -139,6 +154,18 @@ do_scontrol() {
 }
 
 do_scancel() { end_job "$1"; }
-do_sbatch() { cat > /dev/null; hook submit; echo "12${SLURM_CLUSTERS:+;$SLURM_CLUSTERS}"; }
+
+do_sbatch() {
+    if [ "$is_trial" ]; then
+        [ "${SBATCH_ACCOUNT:-ours}" = ours ] ||
+            fail "allocation failure: Invalid account or account/partition combination specified"
+        hook trial
+        tell "Job 1 to start at 2030-01-02T03:04:05 using 1 processors on nodes c1 in partition all"
+        return
+    fi
+    cat > /dev/null
+    hook submit
+    echo "12${SLURM_CLUSTERS:+;$SLURM_CLUSTERS}"
+}
 
 "do_$name" "$@"

@@ -49,8 +49,9 @@ ASIDES = ["# it's a comment", "# \"", ": 'a \" b'", "cat <<'END'\nit's\nEND", ":
 SHELL_WORDS = ["a  b", "$SETTING", "list*", "|", ";", "'x'", "a\\b", "~", ""]  # code for a shell
 NO_EFFECT = [["--gnu"], ["--no-notice"], ["--will-cite"], ["--group"], ["--timeout", "600"],
              ["--tmpdir", "."], ["--env", "SETTING"], ["--delay", "0.001"], ["--timeout", "1h"],
-             ["--term-seq", "TERM,200,KILL,25"], ["--progress"], ["--bar"], ["--eta"]]
-FOREIGN = [["--memfree", "1k"], ["--load", "1000"], ["--nice", "19"], ["--compress"], ["-n1"],
+             ["--term-seq", "TERM,200,KILL,25"], ["--progress"], ["--bar"], ["--eta"],
+             ["--nice", "19"]]
+FOREIGN = [["--memfree", "1k"], ["--load", "1000"], ["--compress"], ["-n1"],
            ["-n", "2"], ["--rpl", "{x} s/a/b/"], ["--arg-sep", ":::"], ["-E", "b"], ["-i"],
            ["--skip-first-line"], ["--max-chars", "999"], ["--filter", "1"], ["--ctag"], ["-x"]]
 

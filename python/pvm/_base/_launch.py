@@ -100,13 +100,13 @@ def with_own_home(command: list[str]) -> list[str]:
 
 
 def _spawn_some(program: str, args: Sequence[str], host: str | None, count: int, sink: Sink | None,
-                variables: list[bytes] | None) -> tuple[list[int], errors.Error | None]:
+                variables: list[bytes] | None, flags: int) -> tuple[list[int], errors.Error | None]:
     tids = array("i", [0] * count)
     with _options_lock:
         values = (lib.mytid(), *sink) if sink else ()
         previous = [lib.setopt(*pair) for pair in zip(_OUTPUT_OPTIONS, values)]
         try:
-            words = program, list(args), lib.PvmTaskHost if host else 0, host, count, tids
+            words = program, list(args), flags | (lib.PvmTaskHost if host else 0), host, count, tids
             started = (_core.calls["spawn_with"](*words, variables) if variables
                        else lib.spawn(*words))
             reason = lib.reason().strip()
@@ -119,12 +119,13 @@ def _spawn_some(program: str, args: Sequence[str], host: str | None, count: int,
 
 
 def spawn(program: str, args: Sequence[str], host: str | None = None, count: int = 1,
-          sink: Sink | None = None, variables: list[bytes] | None = None) -> list[int]:
+          sink: Sink | None = None, variables: list[bytes] | None = None,
+          flags: int = 0) -> list[int]:
     """Starts all tasks or none. A host that lacks this interpreter uses python3 of its PATH."""
-    tids, error = _spawn_some(program, args, host, count, sink, variables)
+    tids, error = _spawn_some(program, args, host, count, sink, variables, flags)
     if program in (sys.executable, _ABSENT) and isinstance(error, errors.NoProgram):
         more, error = _spawn_some("/usr/bin/env", ["python3", *args], host, count - len(tids), sink,
-                                  variables)
+                                  variables, flags)
         tids += more
     if error:
         for tid in tids:

@@ -74,11 +74,11 @@ class Place(NamedTuple):
     variables: tuple[bytes, ...] = ()  # for the spawn
 
     def spawn(self, channel: p.Channel, words: list[str], host: str, count: int = 1,
-              variables: Iterable[bytes] = ()) -> list[int]:
+              variables: Iterable[bytes] = (), flags: int = 0) -> list[int]:
         """The tasks begin in the channel's context, where their output arrives too."""
         with _session.in_context(channel.context):
             return _launch.spawn(self.python, words, host, count, (channel.context, p.OUTPUT),
-                                 [*variables, *self.variables])
+                                 [*variables, *self.variables], flags)
 
 
 class Installer:
@@ -202,7 +202,7 @@ def is_local(host: str) -> bool:
 
 
 class _Visit:
-    """The tasks that bring archives to one host, one after the other."""
+    """The tasks that bring archives to one host, one after the other. They need no compute node."""
 
     def __init__(self, host: str, is_wanted: IsWanted) -> None:
         self._host, self._is_wanted = host, is_wanted
@@ -301,7 +301,7 @@ class _Visit:
         self._require_wanted()
         channel, tid = p.Channel(), 0
         try:
-            tid, = place.spawn(channel, words, self._host, variables=variables)
+            tid, = place.spawn(channel, words, self._host, 1, variables, lib.PvmMppFront)
             channel.watch(tid)
             return self._serve_task(channel, tid, iter(pieces))
         except BaseException:

@@ -24,12 +24,10 @@ os.register_at_fork(after_in_child=lambda: globals().update(_installer=Installer
 
 
 def _survey(host: lib.HostInfo) -> None:
-    """A host that fails here fails the spawn too, which says why. One with compute nodes is left
-    out, because a task would have to wait for a node."""
+    """A host that fails here fails the spawn too, which says why."""
     _installer.forget(host.hi_name)
     with suppress(errors.Error):
-        if not any("nodes" in record for record in _session.inquire("host", host.hi_tid)):
-            _installer.survey(host.hi_name)
+        _installer.survey(host.hi_name)
         _surveyed.add((_core.enrolment(), host.hi_tid))
 
 

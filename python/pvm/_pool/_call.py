@@ -15,6 +15,7 @@ from .._base._blob import Blob
 from .._base._locks import RLock
 from .._serialize._code import Function
 from .._serialize._object_refs import blobs_in
+from ..task import Ended
 
 T = TypeVar("T")
 
@@ -225,3 +226,18 @@ class Handle(Call):
 
     def add_done_callback(self, fn: Callable[[Any], object]) -> None:
         super().add_done_callback(lambda _: fn(self))
+
+
+def describe_loss(call: Call, host: str, ended: Ended) -> str:
+    attempts = call.options.retries + 1
+    often = f"{attempts} times, last " if attempts > 1 else ""
+    if ended.how == "host lost":
+        return f"{call.title} lost its worker {often}on {host}: the host or its daemon was lost"
+    mib = ended.memory_bytes / 2**20
+    memory = guess = ""
+    if mib:
+        memory = f" at {mib / 1024:.1f} GiB" if mib >= 1024 else f" at {mib:.0f} MiB"
+    if ended.how == "signal 9":
+        guess = (", probably out of memory" if mib >= 256 else
+                 "; if nobody killed it, memory ran out")
+    return f"{call.title} ended its worker {often}on {host}: {ended.how}{memory}{guess}"

@@ -45,7 +45,8 @@ from .._worker._origin import Origin
 from ..messages import Message
 from ..task import Ended, how_ended
 from . import _own_folder
-from ._call import Call
+from ._call import Call, describe_loss
+from ._cluster import Cluster
 from ._missing_packages import MissingPackages
 from ._pending_calls import PendingCalls, futures_of
 from ._loop import Broken, Loop, log
@@ -70,21 +71,6 @@ class _Remote(NamedTuple):
 
 class Stranded(errors.HostLost, errors.WorkerLost):
     """A call has lost its worker or its result, and none of its hosts is left for a repeat."""
-
-
-def describe_loss(call: Call, host: str, ended: Ended) -> str:
-    attempts = call.options.retries + 1
-    often = f"{attempts} times, last " if attempts > 1 else ""
-    if ended.how == "host lost":
-        return f"{call.title} lost its worker {often}on {host}: the host or its daemon was lost"
-    mib = ended.memory_bytes / 2**20
-    memory = guess = ""
-    if mib:
-        memory = f" at {mib / 1024:.1f} GiB" if mib >= 1024 else f" at {mib:.0f} MiB"
-    if ended.how == "signal 9":
-        guess = (", probably out of memory" if mib >= 256 else
-                 "; if nobody killed it, memory ran out")
-    return f"{call.title} ended its worker {often}on {host}: {ended.how}{memory}{guess}"
 
 
 class Engine(Loop):
@@ -142,6 +128,8 @@ class Engine(Loop):
 
     def explain_wait(self) -> str:
         """Empty unless the calls have waited a while for resources. Call it with the lock."""
+        if queue := max((cluster.queue for cluster in self.pool.clusters()), default=""):
+            return queue
         if not self.origin.needs or not self.pool.is_unserved():
             self._tell_wait_at = math.inf
             return ""
@@ -152,7 +140,7 @@ class Engine(Loop):
     def warn(self, text: str) -> None:
         log.warning("%s", text)
 
-    def _warn_once(self, topic: object, text: str) -> None:
+    def warn_once(self, topic: object, text: str) -> None:
         if topic not in self._told:
             self._told.add(topic)
             self.warn(text)
@@ -299,7 +287,7 @@ class Engine(Loop):
 
         def recover() -> None:
             if not call.recover():
-                return self._request(explain)
+                return self.request(explain)
             self._failing.discard(call)
             self.run_status.recovered(call, host)
 
@@ -312,7 +300,7 @@ class Engine(Loop):
             "submit"))
 
     def spawn(self, host: str, count: int) -> None:
-        self._request(self._spawn, host, count)
+        self.request(self._spawn, host, count)
 
     def stop(self, tid: int, by_force: bool) -> None:
         with suppress(errors.NoDaemon):
@@ -349,7 +337,7 @@ class Engine(Loop):
 
     # ---- requests, and their Events ----
 
-    def _request(self, request: Request, *args: object) -> None:
+    def request(self, request: Request, *args: object) -> None:
         self._requests.put(partial(self._make_request, request, self.channel, *args))
 
     def _make_requests(self) -> None:
@@ -380,7 +368,7 @@ class Engine(Loop):
                    min(facts.get("slots", 0) or facts.get("cpus", 1), allowed))
 
     def _count_cpus(self, channel: p.Channel, hosts: dict[int, str]) -> Event:
-        cpus = dict.fromkeys(hosts.values(), 1)
+        cpus, clusters = dict.fromkeys(hosts.values(), 1), {}
         for tid, name in hosts.items():
             channel.check()
             with suppress(errors.Error):
@@ -388,10 +376,12 @@ class Engine(Loop):
                 if pooled := facts.get("job_tasks") or facts.get("nodes"):
                     self._pools.add(name)
                 cpus[name] = max(pooled or self._slots_of(facts), 1)
+                if facts.get("policy") == "parts":
+                    cpus[name], clusters[name] = 0, Cluster(self, self.pool.hosts[name], tid)
                 given = os.getenv("SLURM_CPUS_PER_TASK", "")
                 if facts.get("job_tasks") and given.isdigit():
                     self._task_cpus[name] = int(given)
-        return partial(self.pool.set_cpus, cpus)
+        return partial(self.pool.set_cpus, cpus, clusters)
 
     def _spawn(self, channel: p.Channel, host: str, count: int) -> Event | None:
         if place := self.installer.place(host):
@@ -421,6 +411,8 @@ class Engine(Loop):
         arguments = _launch.python_arguments("pvm.worker", _launch.DIALECT, folder=origin.folder,
                                              home=place.home)
         unbound = [b"PVM_BIND=none"] if origin.needs else []  # the account divides a node
+        if cluster := self.pool.hosts[host].cluster:
+            unbound.append(b"PVMDEMAND=%d" % cluster.key)
         try:
             tids = place.spawn(channel, origin.flags + arguments, host, count,
                                self.installer.variables(origin.variables, place) + unbound)
@@ -460,14 +452,14 @@ class Engine(Loop):
     def connected(self) -> None:
         self._remotes, self._deadlines, self._starts = {}, {}, Starts()
         self.pool.disconnected()
-        self._request(self.run_status.announce)
+        self.request(self.run_status.announce)
 
     def hosts_changed(self, new: dict[int, str]) -> None:
         for name in new.values():
             self.installer.forget(name)
         self.pool.set_hosts(dict.fromkeys(self.hosts.values()))
         if new:
-            self._request(self._count_cpus, new)
+            self.request(self._count_cpus, new)
         elif self.pool.is_hopeless():
             self.give_up(self.pool.hosts[next(iter(self.hosts.values()))])
 
@@ -578,8 +570,10 @@ class Engine(Loop):
 
     def _worker_ended(self, tid: int, output: str) -> None:
         self.channel.check()
+        if (worker := self.pool.workers.get(tid)) and worker.host.cluster:
+            worker.host.cluster.take_end(worker)
         with self.lock:
-            if worker := self.pool.workers.get(tid):
+            if worker:
                 place = self._remotes[tid].place
                 if worker.state is State.STARTING:
                     self.installer.note_failure(worker.host.name, output)
@@ -620,7 +614,8 @@ class Engine(Loop):
                 self.pool.renew()  # only now are the dependants of the last results in the pool
                 self.pool.dispatch()
         return min(self._watch_wait(), self._watch_deadlines(), self._starts.sleep_s(),
-                   self._watch_placement(), self.results.advance())
+                   self._watch_placement(), self.results.advance(),
+                   *map(Cluster.advance, self.pool.clusters()))
 
     def _watch_placement(self) -> float:
         if self.pool.deadline() == math.inf:
@@ -634,8 +629,8 @@ class Engine(Loop):
             return math.inf
         with self.lock:
             reason = self.explain_wait()
-        if reason:
-            self._warn_once("wait", f"the {reason}. `pvm runs` lists those runs")
+        if reason and not reason.startswith("waiting"):  # a cluster tells that itself
+            self.warn_once("wait", f"the {reason}. `pvm runs` lists those runs")
         return math.inf if reason else max(self._tell_wait_at - time.monotonic(), 0)
 
     def _watch_deadlines(self) -> float:
@@ -671,6 +666,8 @@ class Engine(Loop):
         self._requests.put(None)
         if self._requester:
             self._requester.join()
+        for cluster in self.pool.clusters():
+            cluster.state_demand(None, lapse_s=1)
         self.run_status.withdraw()
         self._requester = None
 
@@ -691,7 +688,7 @@ class Engine(Loop):
                 room = min(room, slots)
             self.pool.parked(tid, room, amounts)
         if warning:
-            self._warn_once((host, warning), f"{host.name}: {warning}")
+            self.warn_once((host, warning), f"{host.name}: {warning}")
 
     def _take_begun(self, tid: int, number: int) -> None:
         if call := self.pool.calls.get(number):

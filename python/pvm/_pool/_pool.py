@@ -27,14 +27,18 @@ import heapq
 import sys
 from collections import Counter, OrderedDict, defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from typing import Protocol
+from typing import TYPE_CHECKING, Protocol
 
 from .. import _core
 from ._call import Call
 from ._placement import Claim, Placement
 
+if TYPE_CHECKING:
+    from ._cluster import Cluster
+
 BACKLOG_US = 2000
 BACKLOG_MAX = 64
+NODE_CPUS = 128  # that a cluster may add next; callers keep enough calls in the pool for them
 START_ATTEMPTS = 3  # for each of a host's workers, without a success in between
 
 
@@ -53,6 +57,7 @@ class Host:
     def __init__(self, name: str, place: int) -> None:
         self.name, self.place = name, place
         self.is_present = self.is_leaving = False
+        self.cluster: Cluster | None = None  # then `cpus` are the places that Slurm has granted
         self.problem = ""  # why no worker starts there
         self.is_too_small = False  # for the needs; `problem` says what it has
         self.epoch = -1  # of the call for which a worker was last replaced there
@@ -95,7 +100,7 @@ def _allowed_hosts(call: Call) -> Sequence[str]:
     return [call.host] if call.host else call.hosts
 
 
-def _may_run_on(call: Call, host: str) -> bool:
+def may_run_on(call: Call, host: str) -> bool:
     return host in (_allowed_hosts(call) or [host])
 
 
@@ -164,7 +169,7 @@ class Pool:
         if (self.calls.get(number) is not call or number in self._placement.calls or
                 self.queue.worker_of(number) or call in self._unbound or self.max_workers == 1):
             return
-        if self._host(host).target and _may_run_on(call, host):
+        if self._host(host).target and may_run_on(call, host):
             allowed = [host]
         self._placement.add(number, Claim({}, 0, number, 0), (), allowed)
         self.undecided.get(call.hosts, OrderedDict()).pop(number, None)
@@ -430,7 +435,7 @@ class Pool:
 
     def _first_waiting(self, epoch: int, host: str) -> Call | None:
         return next((call for number, call in self._by_epoch[epoch].items()
-                     if _may_run_on(call, host) and not self.queue.worker_of(number)), None)
+                     if may_run_on(call, host) and not self.queue.worker_of(number)), None)
 
     def ready(self, tid: int) -> None:
         worker = self.workers[tid]
@@ -448,6 +453,8 @@ class Pool:
         worker = self.workers[tid]
         if worker.state is State.STARTING:
             self._note_failure(worker.host, 1, problem)
+        elif worker.host.cluster and worker.state is not State.ENDING:
+            worker.host.cpus = max(worker.host.cpus - 1, 0)  # its node may be gone
         self._drop([worker])
         if not self.is_closed:
             self._balance_workers()
@@ -521,12 +528,16 @@ class Pool:
         for host in self.hosts.values():
             if host.name not in names:
                 host.is_present, host.problem, host.cpus, host.failures = False, "", 0, 0
-                host.is_too_small, host.room = False, 0
+                host.is_too_small, host.cluster, host.room = False, None, 0
         self._balance_workers()
 
-    def set_cpus(self, cpus: Mapping[str, int]) -> None:
+    def clusters(self) -> list["Cluster"]:
+        return [host.cluster for host in list(self.hosts.values()) if host.cluster]
+
+    def set_cpus(self, cpus: Mapping[str, int], clusters: Mapping[str, "Cluster"] = {}) -> None:
         for name, count in cpus.items():
-            self.hosts[name].cpus = count if self.hosts[name].is_present else 0
+            if (host := self.hosts[name]).is_present:
+                host.cpus, host.cluster = count, clusters.get(name, host.cluster)
         self._balance_workers()
 
     def set_leaving(self, names: Iterable[str]) -> None:
@@ -551,7 +562,7 @@ class Pool:
         return sum(host.spawning for host in self.hosts.values())
 
     def _size_of(self, host: Host) -> int:
-        return (host.room or 1) if self._has_needs else host.cpus
+        return (host.room or 1) if self._has_needs and not host.cluster else host.cpus
 
     def _plan_targets(self) -> None:
         """Deals max_workers out by processors. A host for which calls wait comes first."""
@@ -575,7 +586,11 @@ class Pool:
         for _ in range(total) if usable else ():
             usable[heap[0][-1]].target += 1
             heapq.heapreplace(heap, rank(heap[0][-1]))
-        self.size = self.max_workers or sum(host.target for host in usable) or 1
+        for host in usable:
+            if host.cluster:
+                host.target = min(host.target, host.cpus)
+        self.size = (self.max_workers or
+                     sum(host.target for host in usable) + NODE_CPUS * len(self.clusters()) or 1)
 
     def _balance_workers(self) -> None:
         self._plan_targets()
@@ -616,7 +631,7 @@ class Pool:
         return not self.workers and not self._spawning()
 
     def is_measured(self) -> bool:
-        return all(host.cpus for host in self.hosts.values() if host.is_present)
+        return all(host.cpus or host.cluster for host in self.hosts.values() if host.is_present)
 
     def has_ready_worker(self) -> bool:
         return any(worker.state is State.READY or worker.is_parked

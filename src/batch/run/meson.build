@@ -42,7 +42,7 @@ if have_os
     'controller/health.c', 'controller/host_folders.c',
     'controller/host_states.c', 'controller/last_output.c', 'controller/offers.c',
     'controller/pacing.c', 'controller/readd_hosts.c',
-    'controller/recruit.c', 'controller/run_status.c')
+    'controller/clusters.c', 'controller/recruit.c', 'controller/run_status.c')
   run_lib = static_library('run', run_sources, c_args: run_args, dependencies: run_deps,
                            link_with: run_shared_lib)
   run_dep = declare_dependency(link_with: run_lib, dependencies: run_deps, compile_args: run_args)

@@ -9,6 +9,11 @@
 
 /* The suffix of a host with compute nodes. */
 #define ARCH_SUFFIX_MPP "MPP"
+/* The reason for not adding a host again. A run or a program must not go on with that host. */
+#define HOST_LACKS_NODES                                                                           \
+    "slurm= cannot take effect, because this host is in the virtual machine without it, or with "  \
+    "other options for Slurm; `pvm delete` it first, or on the login host itself write `local "    \
+    "slurm=N`"
 
 /* Can architecture |host| run programs for |arch|, which has |length| bytes? A host with compute
  * nodes also matches its name without the suffix. */

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The four placement policies: the CM-5's partition, the iPSC/860's cube, the Paragon's default
- * partition, and `nodes` for today's clusters. docs/mpp.md compares them. */
+/* The placement policies: the CM-5's partition, the iPSC/860's cube, the Paragon's default
+ * partition, and `nodes` and `parts` for today's clusters. docs/mpp.md compares them. */
 #include "pool/pool.h"
 
+#include "base/each.h"
 #include "base/str.h"
 
 static bool is_free(const struct pool_node *node)
@@ -15,8 +16,8 @@ static enum pool_answer ask_for_rest(const struct pool *pool, uint32_t count,
                                      struct pool_want *want)
 {
     want->count = 0;
-    for (uint32_t i = 0; i < pool->count; i++)
-        want->count += pool->nodes[i].state == POOL_NODE_AWAY;
+    POOL_NODES_EACH(node, pool)
+        want->count += node->state == POOL_NODE_AWAY;
     return want->count && count <= pool->count ? POOL_ASKS : POOL_FULL;
 }
 
@@ -32,8 +33,8 @@ static uint32_t free_group(const struct pool *pool)
 {
     uint8_t taken = 0;
     uint32_t group = 0;
-    for (uint32_t i = 0; i < pool->count; i++)
-        taken |= pool->nodes[i].taken[0];
+    POOL_NODES_EACH(node, pool)
+        taken |= node->taken[0];
     while (group < POOL_TID_PLACES && taken >> group & 1)
         group++;
     return group;
@@ -170,16 +171,7 @@ static enum pool_answer place_in_default(const struct pool *pool, uint32_t count
     return ask_for_rest(pool, count, want);
 }
 
-/* ---- nodes ---- */
-
-/* Returns the node's first free place after skipping |skipped| free ones. */
-static uint32_t free_place(const struct pool_node *node, uint32_t skipped)
-{
-    uint32_t place = 0;
-    while (node->taken[place / 8] >> place % 8 & 1 || skipped-- > 0)
-        place++;
-    return place;
-}
+/* ---- nodes and parts ---- */
 
 /* Gives every node one task before any gets a second, and so on: either within the nodes' slots, or
  * beyond them. */
@@ -192,7 +184,7 @@ static void deal(const struct pool *pool, bool is_beyond, uint32_t count, struct
             highest = MAX_OF(highest, node->limit);
             if (node->state == POOL_NODE_HELD && node->tasks <= load && load < node->limit &&
                 (load >= node->slots) == is_beyond)
-                put(places, placed, i, free_place(node, load - node->tasks));
+                put(places, placed, i, pool_free_place(node, load - node->tasks));
         }
     }
 }
@@ -201,13 +193,18 @@ static enum pool_answer place_on_nodes(const struct pool *pool, uint32_t count, 
                                        struct pool_place *places, uint32_t *placed,
                                        struct pool_want *want)
 {
+    const bool takes_parts = pool->config.policy->takes_parts;
     uint32_t free = 0, away = 0;
-    for (uint32_t i = 0; i < pool->count; i++) {
-        free += is_free(&pool->nodes[i]);
-        away += pool->nodes[i].state == POOL_NODE_AWAY;
+    POOL_NODES_EACH(node, pool) {
+        if (!takes_parts)
+            free += is_free(node);
+        else if (node->state == POOL_NODE_HELD && node->tasks < node->slots)
+            free += node->slots - node->tasks;
+        away += node->state == POOL_NODE_AWAY;
     }
     if (free < count && away && may_ask) {
         want->count = MIN_OF(count - free, away);
+        want->cpus = takes_parts ? count - free : 0;
         return POOL_ASKS;
     }
     deal(pool, false, count, places, placed);
@@ -218,21 +215,23 @@ static enum pool_answer place_on_nodes(const struct pool *pool, uint32_t count, 
 /* ---- the table ---- */
 
 static const struct pool_policy policies[] = {
-    {"partition", "a partition runs 8 spawns at a time, each with one task a node",
-     true, POOL_KEEPS, true, place_in_partition},
-    {"cube", "a spawn needs a free cube, and there are at most PVM_CUBES_MAX cubes",
-     false, POOL_RETURNS_AT_ONCE, false, place_in_cube},
-    {"default", "a spawn needs adjacent free nodes, one for each task",
-     true, POOL_KEEPS, false, place_in_default},
-    {"nodes", "a node takes one task a processor, or PVM_NODE_TASKS",
-     false, POOL_RETURNS_IDLE, false, place_on_nodes},
+    {"partition", "a partition runs 8 spawns at a time, each with one task a node", true,
+     POOL_KEEPS, true, place_in_partition, false},
+    {"cube", "a spawn needs a free cube, and there are at most PVM_CUBES_MAX cubes", false,
+     POOL_RETURNS_AT_ONCE, false, place_in_cube, false},
+    {"default", "a spawn needs adjacent free nodes, one for each task", true, POOL_KEEPS, false,
+     place_in_default, false},
+    {"nodes", "a node takes one task a processor, or PVM_NODE_TASKS", false, POOL_RETURNS_IDLE,
+     false, place_on_nodes, false},
+    {"parts", "slurm= limits the allocations, and each takes one task a processor, at least 8",
+     false, POOL_RETURNS_IDLE, false, place_on_nodes, true},
 };
 
 const struct pool_policy *pool_policy_find(const char *name)
 {
-    for (size_t i = 0; i < ARRAY_LEN(policies); i++) {
-        if (str_equal(policies[i].name, name))
-            return &policies[i];
+    ARRAY_EACH(policy, policies, ARRAY_LEN(policies)) {
+        if (str_equal(policy->name, name))
+            return policy;
     }
     return NULL;
 }

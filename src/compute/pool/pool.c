@@ -2,6 +2,7 @@
 /* Tracks the state of each compute node and the places in use on it. */
 #include "pool/pool.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "base/str.h"
 
@@ -44,15 +45,15 @@ void pool_fini(struct pool *pool)
 
 static void reserve(struct pool *pool, struct pool_place *places, uint32_t count)
 {
-    for (uint32_t i = 0; i < count; i++)
-        places[i].together = pool->nodes[places[i].node].tasks == 0;
-    for (uint32_t i = 0; i < count; i++) {
-        struct pool_node *node = &pool->nodes[places[i].node];
-        node->taken[places[i].place / 8] |= (uint8_t)(1u << places[i].place % 8);
+    ARRAY_EACH(place, places, count)
+        place->together = pool->nodes[place->node].tasks == 0;
+    ARRAY_EACH(place, places, count) {
+        struct pool_node *node = &pool->nodes[place->node];
+        node->taken[place->place / 8] |= (uint8_t)(1u << place->place % 8);
         node->tasks++;
     }
-    for (uint32_t i = 0; i < count; i++)
-        places[i].together *= pool->nodes[places[i].node].tasks;
+    ARRAY_EACH(place, places, count)
+        place->together *= pool->nodes[place->node].tasks;
 }
 
 enum pool_answer pool_place(struct pool *pool, uint32_t count, bool may_ask,
@@ -68,6 +69,31 @@ enum pool_answer pool_place(struct pool *pool, uint32_t count, bool may_ask,
         return answer;
     reserve(pool, places, *placed);
     return POOL_PLACED;
+}
+
+uint32_t pool_free_place(const struct pool_node *node, uint32_t skipped)
+{
+    uint32_t place = 0;
+    while (node->taken[place / 8] >> place % 8 & 1 || skipped-- > 0)
+        place++;
+    return place;
+}
+
+uint32_t pool_place_demanded(struct pool *pool, uint32_t demand, uint32_t count,
+                             struct pool_place *places)
+{
+    uint32_t placed = 0;
+    POOL_NODES_EACH(node, pool) {
+        if (node->demand != demand || node->state != POOL_NODE_HELD)
+            continue;
+        for (; node->tasks < node->places && placed < count; placed++) {
+            places[placed] = (struct pool_place){(uint32_t)(node - pool->nodes),
+                                                 .place = pool_free_place(node, 0)};
+            reserve(pool, &places[placed], 1);
+            node->places -= node->is_single_use;
+        }
+    }
+    return placed;
 }
 
 bool pool_has_room(const struct pool *pool, uint32_t count, struct pool_place *places)
@@ -114,8 +140,9 @@ uint32_t pool_granted(struct pool *pool, const struct pool_want *want, uint64_t 
 
 static bool is_idle(const struct pool *pool, uint64_t allocation)
 {
-    for (uint32_t i = 0; i < pool->count; i++) {
-        if (pool->nodes[i].allocation == allocation && pool->nodes[i].tasks)
+    POOL_NODES_EACH(node, pool) {
+        if (node->allocation == allocation &&
+            (node->tasks || (node->demand && node->state != POOL_NODE_LOST)))
             return false;
     }
     return true;
@@ -124,9 +151,9 @@ static bool is_idle(const struct pool *pool, uint64_t allocation)
 uint64_t pool_idle(const struct pool *pool, uint64_t after)
 {
     uint64_t next = 0;
-    for (uint32_t i = 0; i < pool->count; i++) {
-        const uint64_t allocation = pool->nodes[i].allocation;
-        if (i > 0 && allocation == pool->nodes[i - 1].allocation)
+    POOL_NODES_EACH(node, pool) {
+        const uint64_t allocation = node->allocation;
+        if (node > pool->nodes && allocation == node[-1].allocation)
             continue;
         if (allocation > after && (!next || allocation < next) && is_idle(pool, allocation))
             next = allocation;
@@ -136,9 +163,9 @@ uint64_t pool_idle(const struct pool *pool, uint64_t after)
 
 void pool_freed(struct pool *pool, uint64_t allocation)
 {
-    for (uint32_t i = 0; i < pool->count; i++) {
-        if (pool->nodes[i].allocation == allocation)
-            pool->nodes[i] = (struct pool_node){.state = POOL_NODE_AWAY};
+    POOL_NODES_EACH(node, pool) {
+        if (node->allocation == allocation)
+            *node = (struct pool_node){.state = POOL_NODE_AWAY};
     }
 }
 
@@ -152,25 +179,25 @@ void pool_forget_lost(struct pool *pool)
 {
     if (pool->config.policy->returns == POOL_RETURNS_AT_ONCE)
         return;
-    for (uint32_t i = 0; i < pool->count; i++) {
-        if (pool->nodes[i].state == POOL_NODE_LOST && !pool->nodes[i].tasks)
-            pool->nodes[i] = (struct pool_node){.state = POOL_NODE_AWAY};
+    POOL_NODES_EACH(node, pool) {
+        if (node->state == POOL_NODE_LOST && !node->tasks)
+            *node = (struct pool_node){.state = POOL_NODE_AWAY};
     }
 }
 
 uint32_t pool_tasks(const struct pool *pool)
 {
     uint32_t tasks = 0;
-    for (uint32_t i = 0; i < pool->count; i++)
-        tasks += pool->nodes[i].tasks;
+    POOL_NODES_EACH(node, pool)
+        tasks += node->tasks;
     return tasks;
 }
 
 uint32_t pool_held(const struct pool *pool)
 {
     uint32_t held = 0;
-    for (uint32_t i = 0; i < pool->count; i++)
-        held += pool->nodes[i].state == POOL_NODE_HELD;
+    POOL_NODES_EACH(node, pool)
+        held += node->state == POOL_NODE_HELD;
     return held;
 }
 

@@ -10,6 +10,8 @@
 #ifndef POOL_POOL_H
 #define POOL_POOL_H
 
+#include "base/each.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -27,14 +29,18 @@ enum {
 #define POOL_ANY UINT32_MAX
 
 enum pool_node_state {
-    POOL_NODE_AWAY, /* not allocated to us */
+    POOL_NODE_AWAY,  /* not allocated to us */
+    POOL_NODE_ASKED, /* by a demand; it waits in the scheduler's queue */
     POOL_NODE_HELD,
-    POOL_NODE_LOST  /* allocated, but dead */
+    POOL_NODE_LOST /* allocated, but dead */
 };
 
 struct pool_node {
     enum pool_node_state state;
     uint64_t allocation; /* 0 = away */
+    uint32_t demand;     /* the key of the run that it is reserved for (wire/demand.h), or 0 */
+    uint32_t jobs, cpus, places; /* that it has for that run; places are for its tasks */
+    bool is_single_use;          /* its time might not do for later tasks */
     uint32_t slots;      /* all nodes get this many tasks before any gets more */
     uint32_t limit;      /* of its tasks */
     uint32_t tasks;
@@ -44,6 +50,7 @@ struct pool_node {
 struct pool_capacity {
     uint32_t cpus;
     uint32_t tasks; /* that the scheduler plans for the node; 0 = one for each processor */
+    uint32_t life_s; /* until the time limit */
 };
 
 struct pool_place {
@@ -56,6 +63,7 @@ struct pool_place {
 struct pool_want {
     uint32_t first;
     uint32_t count;
+    uint32_t cpus; /* on all of them together; 0 = whole nodes */
 };
 
 struct pool;
@@ -77,6 +85,7 @@ struct pool_policy {
     /* Chooses places for |count| tasks and counts them in *placed, without reserving them. */
     enum pool_answer (*place)(const struct pool *pool, uint32_t count, bool may_ask,
                               struct pool_place *places, uint32_t *placed, struct pool_want *want);
+    bool takes_parts; /* of nodes, as large as the work needs */
 };
 
 struct pool_config {
@@ -94,7 +103,9 @@ struct pool {
     uint32_t round_shift; /* bits that a node's number needs */
 };
 
-/* Finds partition, cube, default or nodes. Returns NULL for any other name. */
+#define POOL_NODES_EACH(each, pool) ARRAY_EACH(each, (pool)->nodes, (pool)->count)
+
+/* Finds partition, cube, default, nodes or parts. Returns NULL for any other name. */
 const struct pool_policy *pool_policy_find(const char *name);
 
 /* Creates |count| nodes, all away. Returns 0, or -1 with a message in |error| if the count is
@@ -107,6 +118,11 @@ void pool_fini(struct pool *pool);
  * |may_ask| false after a refusal of the scheduler, to use only the nodes already held. */
 enum pool_answer pool_place(struct pool *pool, uint32_t count, bool may_ask,
                             struct pool_place *places, uint32_t *placed, struct pool_want *want);
+/* Reserves up to |count| free places of |demand|, and returns how many. */
+uint32_t pool_place_demanded(struct pool *pool, uint32_t demand, uint32_t count,
+                             struct pool_place *places);
+/* Returns the node's first free place after skipping |skipped| free ones. */
+uint32_t pool_free_place(const struct pool_node *node, uint32_t skipped);
 /* Returns true if the nodes already held have room for |count| tasks. Overwrites |places|. */
 bool pool_has_room(const struct pool *pool, uint32_t count, struct pool_place *places);
 /* Frees |place| after the task and its process have ended. */
@@ -117,7 +133,7 @@ void pool_leave(struct pool *pool, struct pool_place place);
 uint32_t pool_granted(struct pool *pool, const struct pool_want *want, uint64_t allocation,
                       uint32_t count, uint32_t *numbers);
 void pool_set_capacity(struct pool *pool, uint32_t number, struct pool_capacity capacity);
-/* Returns the lowest allocation above |after| that has no task, or 0. */
+/* Returns the lowest allocation above |after| that has no task and no demand, or 0. */
 uint64_t pool_idle(const struct pool *pool, uint64_t after);
 /* Marks the nodes of a freed or revoked allocation as away. Their tasks must have left. */
 void pool_freed(struct pool *pool, uint64_t allocation);

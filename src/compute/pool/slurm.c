@@ -2,6 +2,7 @@
 /* Parses Slurm's node lists, task counts, durations and queue listings. */
 #include "pool/slurm.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "base/str.h"
 #include "pool/pool.h"
@@ -128,8 +129,8 @@ int slurm_job_read(struct slurm_job *job, char *(*variable)(const char *name))
         result = read_component(job, variable, (int)i);
     if (result < 0)
         slurm_job_fini(job);
-    for (size_t i = 0; i < job->count; i++)
-        job->tasks += job->nodes[i].tasks;
+    ARRAY_EACH(node, job->nodes, job->count)
+        job->tasks += node->tasks;
     return result;
 }
 
@@ -141,9 +142,9 @@ void slurm_job_fini(struct slurm_job *job)
 
 const struct slurm_node *slurm_job_node(const struct slurm_job *job, const char *name)
 {
-    for (size_t i = 0; i < job->count; i++) {
-        if (str_equal(job->nodes[i].name, name))
-            return &job->nodes[i];
+    ARRAY_EACH(node, job->nodes, job->count) {
+        if (str_equal(node->name, name))
+            return node;
     }
     return NULL;
 }
@@ -180,15 +181,24 @@ static bool take_row(const char **at, char row[COLUMNS][SLURM_NAME_BYTES])
     return true;
 }
 
+/* True if |text| holds one of the |words|, which stand between bars. */
+static bool has_any(const char *text, const char *words)
+{
+    for (char word[SLURM_NAME_BYTES]; *words; take_text(&words, "|")) {
+        words += str_format(word, sizeof(word), "%.*s", (int)strcspn(words, "|"), words);
+        if (strstr(text, word))
+            return true;
+    }
+    return false;
+}
+
 /* An unknown state counts as running, so that a newer Slurm cannot end a virtual machine. */
 static enum slurm_state state_of(const char *code)
 {
-    static const char *const ended[] = {"BF",  "CA", "CD", "CG", "DL", "F",  "NF",
-                                        "OOM", "PR", "RH", "RQ", "SE", "TO"};
-    for (size_t i = 0; i < ARRAY_LEN(ended); i++) {
-        if (str_equal(ended[i], code))
-            return SLURM_ENDED;
-    }
+    char word[SLURM_NAME_BYTES + 2];
+    str_format(word, sizeof(word), " %s ", code);
+    if (strstr(" BF CA CD CG DL F NF OOM PR RH RQ SE TO ", word))
+        return SLURM_ENDED;
     return str_equal(code, "PD") ? SLURM_PENDING : SLURM_HAS_NODES;
 }
 
@@ -215,41 +225,38 @@ void slurm_status_read(struct slurm_status *status, const char *queue, const cha
 /* The names are those of squeue(1), "JOB REASON CODES". */
 bool slurm_reason_is_final(const char *reason)
 {
-    static const char *const parts[] = {"PartitionTimeLimit", "PartitionNodeLimit", "PerJob",
-                                        "PartitionConfig",    "BadConstraints",     "QOSMin",
-                                        "NotAllowed",         "InvalidQOS"};
-    for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
-        if (strstr(reason, parts[i]))
-            return true;
-    }
-    return false;
+    return has_any(reason, "PartitionTimeLimit|PartitionNodeLimit|PerJob|PartitionConfig|"
+                           "BadConstraints|QOSMin|NotAllowed|InvalidQOS");
+}
+
+bool slurm_error_passes(const char *message)
+{
+    return has_any(message, "timed out|Unable to contact|MaxSubmit|in time");
 }
 
 const char *slurm_advice(const char *message)
 {
-#define THEN " after `pvm halt`"
-    static const struct {
-        const char *signs[3];
-        const char *advice;
-    } table[] = {
-        {{"TimeLimit", "WallDuration", "ime limit "},
-         "; `sinfo` shows the time limits: set SALLOC_TIMELIMIT" THEN},
-        {{"QOS", "qos", "Assoc"},
-         "; `sacctmgr show qos` shows the limits: ask for less, or set SALLOC_QOS" THEN},
-        {{"ccount"}, "; `sshare -U` lists your accounts: set SALLOC_ACCOUNT" THEN},
-        {{"NodeLimit", "Node count"},
-         "; `scontrol show partition` shows the limits: ask for other nodes" THEN},
-        {{"artition"}, "; `sinfo -s` lists the partitions: name one with -pn" THEN},
-        {{"gres", "node configuration", "BadConstraints"},
-         "; `sinfo -o '%P %m %G'` shows memory and GPUs: correct SALLOC_*" THEN},
-        {{"not found"}, "; add Slurm's commands to PATH" THEN},
+    static const char *const table[][2] = {
+        {"time-min", "; time= must be within the limit that `sinfo` shows, and above --needs-time"},
+        {"TimeLimit|WallDuration|ime limit ",
+         "; `sinfo` shows the time limits: set SALLOC_TIMELIMIT after `pvm halt`, or time= beside "
+         "slurm="},
+        {"QOS|qos|Assoc", "; `sacctmgr show qos` shows the limits: ask for less, or set SALLOC_QOS "
+                          "after `pvm halt`"},
+        {"ccount", "; `sshare -U` lists your accounts: set SALLOC_ACCOUNT after `pvm halt`, or "
+                   "account= beside slurm="},
+        {"NodeLimit|Node count",
+         "; `scontrol show partition` shows the limits: ask for other nodes after `pvm halt`"},
+        {"artition", "; `sinfo -s` lists the partitions: name one with -pn after `pvm halt`, or "
+                     "with partition= beside slurm="},
+        {"gres|node configuration|BadConstraints|More processors",
+         "; `sinfo -o '%P %c %m %G'` shows processors, memory and GPUs: ask for less, or correct "
+         "SALLOC_* after `pvm halt`"},
+        {"not found", "; add Slurm's commands to PATH after `pvm halt`"},
     };
-#undef THEN
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
-        for (size_t k = 0; k < ARRAY_LEN(table[i].signs) && table[i].signs[k]; k++) {
-            if (strstr(message, table[i].signs[k]))
-                return table[i].advice;
-        }
+        if (has_any(message, table[i][0]))
+            return table[i][1];
     }
     return "";
 }

@@ -42,6 +42,15 @@ int64_t slurm_duration_s(const char *text);
     "[ \"$SLURMD_NODENAME\" ] || [ -z \"$SLURM_WORKING_CLUSTER\" ] ||\n"                           \
     "  export SLURM_CLUSTERS=\"${SLURM_WORKING_CLUSTER%%:*}\"\n"
 
+/* A script that asks whether Slurm would take a request of one node with the options in "$@". It
+ * submits nothing. salloc has no such option, and sbatch reads other variables. */
+#define SLURM_TEST_ONLY                                                                            \
+    "unset SLURM_CLUSTERS $(env | sed -n 's/^\\(SBATCH_[A-Z0-9_]*\\)=.*/\\1/p')\n"                 \
+    "for name in $(env | sed -n 's/^SALLOC_\\([A-Z0-9_]*\\)=.*/\\1/p')\n"                          \
+    "do eval \"export SBATCH_$name=\\\"\\$SALLOC_$name\\\"\"; done\n"                              \
+    "exec sbatch --test-only -N1 \"$@\" ${PVM_PARTITION:+-p \"$PVM_PARTITION\"} $PVM_SALLOC "      \
+    "--wrap=:"
+
 enum slurm_state { SLURM_ENDED, SLURM_PENDING, SLURM_HAS_NODES };
 
 struct slurm_status {
@@ -59,6 +68,8 @@ struct slurm_status {
 void slurm_status_read(struct slurm_status *status, const char *queue, const char *id);
 /* Returns true if a job that is pending for |reason| will never start as it is. */
 bool slurm_reason_is_final(const char *reason);
+/* Returns true if a request that has failed with |message| may well succeed later. */
+bool slurm_error_passes(const char *message);
 /* Returns "; " and the remedy for a reason or an error message of Slurm, or "". */
 const char *slurm_advice(const char *message);
 

@@ -2,6 +2,7 @@
 /* The rules of the account, and its bytes. */
 #include "resources/account.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "resources/placement.h"
 
@@ -12,6 +13,10 @@ enum { FORMAT = 1, BIDDER_BYTES_MIN = 128, GRANT_BYTES_MIN = 28 };
 enum kinds { KIND_CPUS = 1, KIND_GPUS = 2, KIND_MEMORY = 4 };
 
 /* ---- bidders and grants ---- */
+
+#define BIDDERS_EACH(each, account)                                                                \
+    ARRAY_EACH(each##_at, (account)->bidders, (account)->count)                                    \
+        for (struct bidder *each = *each##_at; each; each = NULL)
 
 static struct bidder *add_bidder(struct account *account)
 {
@@ -51,9 +56,9 @@ struct bidder *account_enter(struct account *account, uint64_t id, uint64_t run,
 
 struct bidder *account_find(const struct account *account, uint64_t id)
 {
-    for (size_t i = 0; i < account->count; i++)
-        if (account->bidders[i]->id == id)
-            return account->bidders[i];
+    BIDDERS_EACH(each, account)
+        if (each->id == id)
+            return each;
     return NULL;
 }
 
@@ -70,9 +75,9 @@ void account_remove(struct account *account, struct bidder *bidder)
 
 void account_fini(struct account *account)
 {
-    for (size_t i = 0; i < account->count; i++) {
-        mem_free(account->bidders[i]->grants);
-        mem_free(account->bidders[i]);
+    BIDDERS_EACH(each, account) {
+        mem_free(each->grants);
+        mem_free(each);
     }
     mem_free(account->bidders);
     *account = (struct account){0};
@@ -80,9 +85,9 @@ void account_fini(struct account *account)
 
 struct grant *bidder_grant(const struct bidder *bidder, uint64_t number)
 {
-    for (size_t i = 0; i < bidder->grant_count; i++)
-        if (bidder->grants[i].number == number)
-            return &bidder->grants[i];
+    ARRAY_EACH(grant, bidder->grants, bidder->grant_count)
+        if (grant->number == number)
+            return grant;
     return NULL;
 }
 
@@ -134,8 +139,8 @@ static struct usage usage_since(const struct account *account, const struct bidd
                                 uint64_t since)
 {
     struct usage usage = {.viewer = viewer};
-    for (size_t i = 0; i < account->count; i++)
-        add_usage(&usage, account->bidders[i], since);
+    BIDDERS_EACH(each, account)
+        add_usage(&usage, each, since);
     return usage;
 }
 
@@ -215,8 +220,7 @@ static double load_of(const struct account *account, const struct bidder *bidder
                       const struct bidder *except)
 {
     double load = 0;
-    for (size_t i = 0; i < account->count; i++) {
-        const struct bidder *other = account->bidders[i];
+    BIDDERS_EACH(other, account) {
         if (other->run != bidder->run || other->is_leaving || other == except)
             continue;
         const double cpus = fraction(other->needs.cpus, other->cpu_count);
@@ -252,8 +256,7 @@ static int compare_places(const void *a, const void *b)
 static size_t sort_line(struct account *account)
 {
     size_t count = 0;
-    for (size_t i = 0; i < account->count; i++) {
-        struct bidder *bidder = account->bidders[i];
+    BIDDERS_EACH(bidder, account) {
         if (bidder->grant_count >= bidder->limit)
             bidder->ticket = 0;
         else if (!bidder->ticket)
@@ -299,25 +302,25 @@ static int try_grant(struct account *account, size_t place, size_t line_length)
 int account_serve(struct account *account)
 {
     int result;
-    for (size_t i = 0; i < account->count; i++)
-        account->bidders[i]->is_served = account->bidders[i]->is_displaced = false;
+    BIDDERS_EACH(each, account)
+        each->is_served = each->is_displaced = false;
     do {
         const size_t length = sort_line(account);
         result = 0;
         for (size_t place = 0; place < length && result == 0; place++)
             result = try_grant(account, place, length);
     } while (result > 0);
-    for (size_t i = 0; i < account->count; i++)
-        if (account->bidders[i]->is_displaced)
-            account->bidders[i]->since = ++account->clock;
+    BIDDERS_EACH(each, account)
+        if (each->is_displaced)
+            each->since = ++account->clock;
     return result;
 }
 
 static size_t count_hopeful(const struct account *account)
 {
     size_t count = 0;
-    for (size_t i = 0; i < account->count; i++)
-        if (account->bidders[i]->ticket && will_fit(account, account->bidders[i]))
+    BIDDERS_EACH(each, account)
+        if (each->ticket && will_fit(account, each))
             count++;
     return count;
 }
@@ -338,12 +341,11 @@ void account_place(struct account *account, struct bidder *bidder, uint64_t sinc
         return;
     const size_t hopeful_count = count_hopeful(account);
     memcpy(before, fresh, count * sizeof(*before));
-    for (size_t i = 0; i < count; i++)
-        memset(fresh[i].cpus, 0, sizeof(fresh[i].cpus));
-    for (size_t i = 0; i < count; i++) {
+    ARRAY_EACH(grant, fresh, count)
+        memset(grant->cpus, 0, sizeof(grant->cpus));
+    ARRAY_EACH(grant, fresh, count) {
         const struct usage usage = usage_since(account, bidder, 0);
-        placement_choose(capacity, bidder->needs.cpus, fresh[i].gpus, usage.taken.cpus,
-                         fresh[i].cpus);
+        placement_choose(capacity, bidder->needs.cpus, grant->gpus, usage.taken.cpus, grant->cpus);
     }
     if (count_hopeful(account) < hopeful_count)
         memcpy(fresh, before, count * sizeof(*before));
@@ -365,9 +367,9 @@ static unsigned kinds_held(const struct bidder *bidder, const struct bidder *vie
 static unsigned kinds_lacking(const struct account *account, const struct bidder *bidder)
 {
     struct usage usage = {.viewer = bidder};
-    for (size_t i = 0; i < account->count; i++)
-        if (!account->bidders[i]->is_leaving)
-            add_usage(&usage, account->bidders[i], 0);
+    BIDDERS_EACH(each, account)
+        if (!each->is_leaving)
+            add_usage(&usage, each, 0);
     return choose_resources(&usage, &(struct grant){0});
 }
 
@@ -375,8 +377,7 @@ static unsigned kinds_lacking(const struct account *account, const struct bidder
 bool account_wants_back(const struct account *account, const struct bidder *bidder, bool is_idle)
 {
     const double rest = load_of(account, bidder, bidder);
-    for (size_t i = 0; i < account->count; i++) {
-        const struct bidder *other = account->bidders[i];
+    BIDDERS_EACH(other, account) {
         if (!other->ticket || other->run == bidder->run)
             continue;
         const double load = load_of(account, other, NULL);
@@ -420,8 +421,7 @@ static void write_bidder(const struct bidder *bidder, struct wr *wr)
     for (uint32_t i = 0; i < bidder->gpu_count; i++)
         wr_u64(wr, bidder->gpu_keys[i]);
     wr_u32(wr, (uint32_t)bidder->grant_count);
-    for (size_t i = 0; i < bidder->grant_count; i++) {
-        const struct grant *grant = &bidder->grants[i];
+    ARRAY_EACH(grant, bidder->grants, bidder->grant_count) {
         wr_u64(wr, grant->number);
         wr_u64(wr, grant->gpus);
         wr_u32(wr, grant->leader);
@@ -435,8 +435,8 @@ void account_write(const struct account *account, struct wr *wr)
     wr_u32(wr, FORMAT);
     wr_u64(wr, account->clock);
     wr_u32(wr, (uint32_t)account->count);
-    for (size_t i = 0; i < account->count; i++)
-        write_bidder(account->bidders[i], wr);
+    BIDDERS_EACH(each, account)
+        write_bidder(each, wr);
 }
 
 static void read_into(struct rd *rd, void *place, size_t length)

@@ -2,6 +2,7 @@
 /* From the devices that were found, the makers' variables and gpus= to the GPUs of jobs. */
 #include "resources/gpu_set.h"
 
+#include "base/each.h"
 #include "base/hash.h"
 #include "resources/variables.h"
 
@@ -32,9 +33,9 @@ static uint32_t count_cards(const struct gpu_list *found)
 static uint32_t count_without_uuid(const struct gpu_list *found, const struct gpu_device **last)
 {
     uint32_t count = 0;
-    for (uint32_t i = 0; i < found->count; i++) {
-        if (!*found->devices[i].uuid) {
-            *last = &found->devices[i];
+    ARRAY_EACH(device, found->devices, found->count) {
+        if (!*device->uuid) {
+            *last = device;
             count++;
         }
     }
@@ -50,9 +51,9 @@ static const struct gpu_device *device_of(const struct gpu_list *found, const ch
         const unsigned long number = strtoul(name, NULL, 10);
         return number < count_cards(found) ? &found->devices[number] : NULL;
     }
-    for (uint32_t i = 0; i < found->count; i++)
-        if (str_has_prefix(found->devices[i].uuid, name))
-            return &found->devices[i];
+    ARRAY_EACH(device, found->devices, found->count)
+        if (str_has_prefix(device->uuid, name))
+            return device;
     return str_has_prefix(name, "GPU-") && count_without_uuid(found, &only) == 1 ? only : NULL;
 }
 
@@ -92,8 +93,8 @@ static void add_gpu(struct gpu_set *set, const char *name, const struct gpu_devi
     if (device)
         identity = device->state == GPU_INSTANCE ? device->uuid : device->address;
     struct gpu gpu = {.key = hash_text(HASH_BEGIN, identity)};
-    for (uint32_t i = 0; i < set->count; i++)
-        if (set->items[i].key == gpu.key)
+    ARRAY_EACH(item, set->items, set->count)
+        if (item->key == gpu.key)
             return;
     str_copy(gpu.name, sizeof(gpu.name), name);
     if (device && !(set->is_order_unsure && is_number(name)))
@@ -261,9 +262,9 @@ void gpu_set_narrow(struct gpu_set *set, const struct gpu_kind *kind, bool needs
 static unsigned count_like(const struct gpu_set *set, const struct gpu_device *device, uint32_t end)
 {
     unsigned count = 0;
-    for (uint32_t i = 0; i < end; i++)
-        if (str_equal(set->items[i].device.model, device->model) &&
-            set->items[i].device.memory_bytes == device->memory_bytes)
+    ARRAY_EACH(item, set->items, end)
+        if (str_equal(item->device.model, device->model) &&
+            item->device.memory_bytes == device->memory_bytes)
             count++;
     return count;
 }

@@ -10,6 +10,7 @@
 #include "core/tasks/notify.h"
 #include "core/tasks/owner.h"
 #include "core/teams/report.h"
+#include "wire/demand.h"
 #include "wire/reserved.h"
 
 #include <string.h>
@@ -270,6 +271,14 @@ static void unqueue_look(struct node *node, struct wait *wait, struct wait_part 
     if (conn)
         mpp_abandon(node, conn);
     answer_part(node, wait, part, STATUS_OK, NULL);
+}
+
+static void demand_look(struct node *node, struct wait *wait, struct wait_part *part,
+                        const struct question *question)
+{
+    struct strbuf report = {0};
+    mpp_state_demand(node, question->topic + strlen(DEMAND_TOPIC), question->limit, &report);
+    answer_report(node, wait, part, &report);
 }
 
 /* ---- blocked tasks ---- */
@@ -578,19 +587,19 @@ static const struct topic {
     void (*look)(struct node *node, struct wait *wait, struct wait_part *part,
                  const struct question *question);
 } topics[] = {
-    {"host", OF_HOST, NULL, host_look},         {"changes", OF_HOST, NULL, host_look},
-    {"versions", OF_HOST, NULL, versions_look}, {"settings", OF_HOST, NULL, settings_look},
-    {"log", OF_HOST, NULL, look_in_shell},      {"tasks", OF_HOST, NULL, look_in_shell},
-    {"addresses", OF_HOST, NULL, look_in_shell},
-    {"paths", OF_HOST, NULL, look_in_shell},    {"stack", OF_TASK, NULL, look_in_shell},
-    {"ended", OF_HOST, NULL, ended_look},       {"folder ", OF_HOST, NULL, folder_look},
-    {"inventory ", OF_HOST, NULL, folder_look}, {"kept ", OF_HOST, NULL, folder_look},
-    {"wait", OF_TASK, NULL, wait_look},         {"unqueue", OF_TASK, NULL, unqueue_look},
-    {"nodes", OF_HOST, mpp_report_nodes, NULL}, {"mixed", OF_HOST, report_mixed, NULL},
-    {"lost", OF_HOST, report_losses, NULL},     {"teams", OF_HOST, report_teams, NULL},
-    {"absent", OF_MASTER, report_absent, NULL}, {"added", OF_MASTER, addjobs_report, NULL},
-    {"gates", OF_MASTER, report_barriers, NULL}, {"marked ", OF_HOST, NULL, marked_look},
-    {"leaving", OF_HOST, life_report_leaving, NULL},
+    {"host", OF_HOST, NULL, host_look},          {"changes", OF_HOST, NULL, host_look},
+    {"versions", OF_HOST, NULL, versions_look},  {"settings", OF_HOST, NULL, settings_look},
+    {"log", OF_HOST, NULL, look_in_shell},       {"tasks", OF_HOST, NULL, look_in_shell},
+    {"addresses", OF_HOST, NULL, look_in_shell}, {"paths", OF_HOST, NULL, look_in_shell},
+    {"stack", OF_TASK, NULL, look_in_shell},     {"ended", OF_HOST, NULL, ended_look},
+    {"folder ", OF_HOST, NULL, folder_look},     {"inventory ", OF_HOST, NULL, folder_look},
+    {"kept ", OF_HOST, NULL, folder_look},       {"wait", OF_TASK, NULL, wait_look},
+    {"unqueue", OF_TASK, NULL, unqueue_look},    {"nodes", OF_HOST, mpp_report_nodes, NULL},
+    {"mixed", OF_HOST, report_mixed, NULL},      {"lost", OF_HOST, report_losses, NULL},
+    {"teams", OF_HOST, report_teams, NULL},      {"absent", OF_MASTER, report_absent, NULL},
+    {"added", OF_MASTER, addjobs_report, NULL},  {"gates", OF_MASTER, report_barriers, NULL},
+    {"marked ", OF_HOST, NULL, marked_look},     {"leaving", OF_HOST, life_report_leaving, NULL},
+    {DEMAND_TOPIC, OF_HOST, NULL, demand_look},
 };
 
 static const struct topic *topic_find(const char *name)

@@ -176,6 +176,8 @@ static bool openssl_prepare(void)
         return false;
     OPENSSL_free(room);
     tried = true;
+    /* Its exit handler would free what another thread of the program is just using. */
+    OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
     sha256 = EVP_MD_fetch(NULL, "SHA2-256", NULL);
     digest_context = EVP_MD_CTX_new();
     x25519 = EVP_PKEY_CTX_new_from_name(NULL, "X25519", NULL);

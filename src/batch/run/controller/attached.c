@@ -2,6 +2,7 @@
 /* The result store of an attached run. */
 #include "run/controller/attached.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "run/controller/controller.h"
 #include "run/controller/run_status.h"
@@ -239,7 +240,7 @@ static const char *obey_order(void *self, enum pvmjobs_order order, uint64_t id)
         return NULL;
     }
     if (order == PVMJOBS_CANCEL) {
-        if (dispatch_cancel(dispatch, id))
+        if (dispatch_cancel(dispatch, id, CANCELLED_REASON))
             return NULL;
         return run_status_format(run->run_status,
                                  "job %" PRIu64 " neither runs nor is next in line", id);
@@ -282,8 +283,8 @@ static void close_store(void *self)
     run->progress.done = run->progress.skipped + run->dispatch->done_count;
     run->progress.running = 0;
     output_close(run->output);
-    for (size_t i = 0; i < run->kept_count; i++)
-        strbuf_fini(&run->kept[i].values);
+    ARRAY_EACH(kept, run->kept, run->kept_count)
+        strbuf_fini(&kept->values);
     mem_free(run->kept);
 }
 

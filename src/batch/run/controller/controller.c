@@ -2,6 +2,7 @@
 /* The controller's loop: the gateway, signals, and the end of the run. */
 #include "run/controller/controller.h"
 
+#include "run/controller/clusters.h"
 #include "run/controller/dispatch.h"
 #include "run/controller/gateway.h"
 #include "run/controller/run_status.h"
@@ -54,7 +55,7 @@ struct controller {
 static void gateway_open(struct controller *run)
 {
     run->stage = JOINING;
-    run->is_settled = false;
+    run->is_settled = run->dispatch.clusters.is_any = false;
     const pid_t pid = gateway_start(run->options, run->entry, &run->channel);
     if (pid < 0)
         text_fail(&run->fatal, "cannot start a process: %s; see `ulimit -a`", strerror(errno));
@@ -149,11 +150,21 @@ static bool take_records(struct controller *run)
             run_status_announce(&run->run_status);
             break;
         case RECORD_QUESTION: run_status_take(&run->run_status, &record); break;
-        case RECORD_SETTLED: run->is_settled = record.number != 0; break;
+        case RECORD_SETTLED:
+            run->is_settled = record.number & SETTLED;
+            run->dispatch.clusters.is_any = record.number & HAS_CLUSTER;
+            break;
+        case RECORD_CLUSTER:
+            clusters_answer(&run->dispatch, &record, &run->channel.out);
+            break;
         case RECORD_CUT_OFF: take_cut_off(run, (pid_t)record.number); break;
         case RECORD_NOTE:
         case RECORD_FATAL: take_text(run, &record); break;
-        default: dispatch_take(&run->dispatch, &record); break;
+        default:
+            if (record.type == RECORD_WORKER_END)
+                clusters_take_end(&run->dispatch, record.number);
+            dispatch_take(&run->dispatch, &record);
+            break;
         }
     }
     return true;
@@ -216,7 +227,7 @@ static void check_hosts(struct controller *run)
     const struct pvmjobs_counts counts = pvmjobs_count(run->dispatch.queue);
     run->has_told_wait &= counts.workers == 0;
     if (!run->gateway || counts.waiting == 0 || counts.workers + counts.running > 0 ||
-        expects_workers(run))
+        expects_workers(run) || run->dispatch.clusters.is_any)
         return;
     const char *awaited = host_states_awaited(&run->dispatch.host_states);
     if (!awaited) {

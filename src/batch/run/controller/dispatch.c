@@ -30,11 +30,6 @@ enum {
     HELD_JOBS_MAX = 100000 /* with -k, no input is read while so many wait behind a slow job */
 };
 
-static struct remote *remote_at(const struct dispatch *dispatch, size_t index)
-{
-    return dispatch->workers.entries[index].value;
-}
-
 /* ---- jobs ---- */
 
 /* The job must be in the queue. */
@@ -49,8 +44,8 @@ bool dispatch_wants_job(const struct dispatch *dispatch, bool lacks_memory)
     const size_t held = counts.jobs - counts.waiting - counts.backlog - counts.running;
     if (dispatch->is_stopping || held > HELD_JOBS_MAX || (held > counts.slots && lacks_memory))
         return false;
-    return counts.wanted > 0 || counts.waiting <= dispatch->pacing.room_count ||
-           options_pin_jobs(dispatch->options);
+    return counts.wanted > 0 || options_pin_jobs(dispatch->options) ||
+           counts.waiting <= dispatch->pacing.room_count + dispatch->clusters.lookahead;
 }
 
 void dispatch_add(struct dispatch *dispatch, struct binding binding, struct block *block,
@@ -88,8 +83,8 @@ void dispatch_retry(struct dispatch *dispatch, struct binding binding)
 
 static void recall_backlogs(const struct dispatch *dispatch)
 {
-    for (size_t i = 0; i < dispatch->workers.count; i++)
-        record_put(sender_tail(&remote_at(dispatch, i)->site.sender), RECORD_RECALL, 0, NULL, 0);
+    MAP_EACH(struct remote, remote, &dispatch->workers)
+        record_put(sender_tail(&remote->site.sender), RECORD_RECALL, 0, NULL, 0);
 }
 
 void dispatch_stop(struct dispatch *dispatch)
@@ -115,7 +110,7 @@ static void give_up_job(struct dispatch *dispatch, struct job *job, const char *
     pvmjobs_cancel(dispatch->queue, job->binding.number);
 }
 
-bool dispatch_cancel(struct dispatch *dispatch, uint64_t id)
+bool dispatch_cancel(struct dispatch *dispatch, uint64_t id, const char *reason)
 {
     const struct pvmjobs_status *status = pvmjobs_find(dispatch->queue, id);
     if (!status || status->state > PVMJOBS_RUNNING)
@@ -126,7 +121,7 @@ bool dispatch_cancel(struct dispatch *dispatch, uint64_t id)
         record_put(sender_tail(&remote->site.sender), RECORD_CANCEL, id, NULL, 0);
     if (!job->host)
         job->host = NO_HOST_NAME;
-    give_up_job(dispatch, job, CANCELLED_REASON);
+    give_up_job(dispatch, job, reason);
     return true;
 }
 
@@ -319,8 +314,7 @@ void dispatch_act(struct dispatch *dispatch, struct strbuf *out)
     pacing_answer(&dispatch->pacing, now, &dispatch->due_us);
     if (now < dispatch->start_us)
         dispatch->due_us = MIN_OF(dispatch->due_us, dispatch->start_us);
-    for (size_t i = 0; i < dispatch->workers.count; i++) {
-        struct remote *remote = remote_at(dispatch, i);
+    MAP_EACH(struct remote, remote, &dispatch->workers) {
         struct strbuf *batch = &remote->site.sender.batch;
         if (remote->state == READY && remote->timeout_us != dispatch->timeout_us) {
             remote->timeout_us = dispatch->timeout_us;
@@ -378,6 +372,10 @@ static void remote_remove(struct dispatch *dispatch, struct remote *remote, bool
 static void remote_lost(struct dispatch *dispatch, struct remote *remote)
 {
     const size_t jobs = pvmjobs_worker_jobs(dispatch->queue, remote->id, NULL, 0);
+    if (remote->is_dismissed) {
+        remote_remove(dispatch, remote, false);
+        return;
+    }
     display_host(dispatch->display, "lost", remote->site.name, "jobs", jobs, NULL);
     if (dispatch->options->copies && !dispatch->has_assigned)
         text_fail(dispatch->error, "%s was lost before the copies started; see `pvm log`",
@@ -441,9 +439,9 @@ static uint64_t place_of(const struct remote *remote)
 /* A scheduler that grants fewer nodes than were asked for makes workers share them. */
 static bool is_second_on_node(const struct dispatch *dispatch, const struct remote *remote)
 {
-    for (size_t i = 0; i < dispatch->workers.count && remote->site.hello.node; i++) {
-        const struct remote *other = remote_at(dispatch, i);
-        if (other != remote && other->state != UNFIT && place_of(other) == place_of(remote))
+    MAP_EACH(struct remote, other, &dispatch->workers) {
+        if (remote->site.hello.node && other != remote && other->state != UNFIT &&
+            place_of(other) == place_of(remote))
             return true;
     }
     return false;
@@ -456,6 +454,8 @@ static bool is_able(struct dispatch *dispatch, const struct site *site, struct s
     const struct allowance *caller = &dispatch->plan->allowance;
     if (!(abilities & ABLE_GPU_KIND) && gpu_kind_is_given(&dispatch->options->needs.gpu_kind))
         text_fail(problem, "its release of PVM knows no --gpu-model and --gpu-memory; update it");
+    else if (!(abilities & ABLE_NICE) && dispatch->options->nice)
+        text_fail(problem, "its release of PVM knows no --nice; update it");
     else if (!(abilities & ABLE_ALLOWANCE) && site->hello.computer == dispatch->plan->computer &&
              !site->hello.node &&
              allowance_processors(caller, caller) <
@@ -626,8 +626,7 @@ void dispatch_take(struct dispatch *dispatch, struct record *record)
 size_t dispatch_host_count(const struct dispatch *dispatch)
 {
     struct map hosts = {0};
-    for (size_t i = 0; i < dispatch->workers.count; i++) {
-        struct remote *remote = remote_at(dispatch, i);
+    MAP_EACH(struct remote, remote, &dispatch->workers) {
         if (remote->state == READY)
             map_put(&hosts, place_of(remote), remote);
     }
@@ -651,8 +650,7 @@ static uint64_t first_start_us(const struct dispatch *dispatch,
                                bool (*counts)(const struct plan *plan, const struct site *site))
 {
     uint64_t start_us = NEVER, id;
-    for (size_t i = 0; i < dispatch->workers.count; i++) {
-        const struct remote *remote = remote_at(dispatch, i);
+    MAP_EACH(struct remote, remote, &dispatch->workers) {
         if (pvmjobs_worker_jobs(dispatch->queue, remote->id, &id, 1) > 0 &&
             (!counts || counts(dispatch->plan, &remote->site)))
             start_us = MIN_OF(start_us, job_of(dispatch, id)->result.start_us);
@@ -669,8 +667,8 @@ static void send_files(struct dispatch *dispatch, struct remote *remote)
     const bool had_copy = site->has_copy;
     dispatch->folders.snapshot.jobs_us = first_start_us(dispatch, plan_sees_folder);
     dispatch->folders.unanswered_count = 0;
-    for (size_t i = 0; i < dispatch->workers.count; i++)
-        dispatch->folders.unanswered_count += remote_at(dispatch, i)->site.unanswered_count;
+    MAP_EACH(struct remote, other, &dispatch->workers)
+        dispatch->folders.unanswered_count += other->site.unanswered_count;
     if (!host_folders_decide(&dispatch->folders, site)) {
         if (remote->state == PREPARING)
             dispatch->folderless_count++;
@@ -699,8 +697,7 @@ static void send_due_files(struct dispatch *dispatch)
     dispatch->folderless_count = 0;
     if (description_is_awaited(&dispatch->program))
         return;
-    for (size_t i = 0; i < dispatch->workers.count; i++) {
-        struct remote *remote = remote_at(dispatch, i);
+    MAP_EACH(struct remote, remote, &dispatch->workers) {
         const bool is_outdated = remote->state == READY && remote->edition != dispatch->edition;
         if (is_outdated || (remote->awaits_setup && remote->state != UNFIT))
             send_files(dispatch, remote);
@@ -723,8 +720,7 @@ void dispatch_interrupt(struct dispatch *dispatch)
     static uint64_t ids[2 * SLOTS_MAX];
     dispatch_stop(dispatch);
     dispatch->is_interrupted = true;
-    for (size_t i = 0; i < dispatch->workers.count; i++) {
-        struct remote *remote = remote_at(dispatch, i);
+    MAP_EACH(struct remote, remote, &dispatch->workers) {
         const size_t count = pvmjobs_worker_jobs(dispatch->queue, remote->id, ids, ARRAY_LEN(ids));
         for (size_t k = 0; k < MIN_OF(count, ARRAY_LEN(ids)); k++)
             record_put(sender_tail(&remote->site.sender), RECORD_CANCEL, ids[k], NULL, 0);
@@ -749,7 +745,7 @@ void dispatch_drop_workers(struct dispatch *dispatch)
 {
     description_interrupt(&dispatch->program);
     while (dispatch->workers.count > 0)
-        remote_remove(dispatch, remote_at(dispatch, 0), dispatch->options->is_nonall);
+        remote_remove(dispatch, dispatch->workers.entries->value, dispatch->options->is_nonall);
 }
 
 /* ---- begin and end ---- */
@@ -794,6 +790,7 @@ void dispatch_fini(struct dispatch *dispatch)
     host_states_fini(&dispatch->host_states);
     strbuf_fini(&dispatch->misfits.text);
     description_fini(&dispatch->program);
+    map_free_values(&dispatch->clusters.by_host);
     notes_fini(&dispatch->notes);
     arena_fini(&dispatch->names);
 }

@@ -16,6 +16,14 @@
 #include "run/controller/result_store.h"
 #include "run/util/median.h"
 
+/* For run/controller/clusters.h. */
+struct clusters {
+    struct map by_host;
+    size_t lookahead;  /* more jobs that the queue holds, so that the demand is known */
+    bool is_any;       /* such a host may bring workers, says the gateway */
+    bool is_under_way; /* Slurm has queued or granted a request, or none is needed */
+};
+
 struct dispatch {
     const struct plan *plan;
     const struct options *options;
@@ -46,6 +54,7 @@ struct dispatch {
     size_t folderless_count; /* of those preparing, the workers that wait for the inventory */
     struct description program;
     struct misfits misfits;
+    struct clusters clusters;
     bool has_other_computers;
     bool has_assigned;
     bool is_paused;   /* by dispatch_pause() */
@@ -89,7 +98,7 @@ void dispatch_limit(struct dispatch *dispatch, const struct limits *limits);
 /* While paused no job starts. */
 void dispatch_pause(struct dispatch *dispatch, bool is_paused);
 /* Makes a job fail, whether it runs or waits. False if the queue has no such unfinished job. */
-bool dispatch_cancel(struct dispatch *dispatch, uint64_t id);
+bool dispatch_cancel(struct dispatch *dispatch, uint64_t id, const char *reason);
 /* Queues a job again whose failure is committed. Takes over the values. */
 void dispatch_retry(struct dispatch *dispatch, struct binding binding);
 /* Cancels the jobs that have not started. */

@@ -16,6 +16,7 @@
 #include "base/mem.h"
 #include "libpvm/private.h"
 #include "os/fds.h"
+#include "publish/host_table.h"
 #include "publish/post.h"
 #include "run/controller/readd_hosts.h"
 #include "run/controller/recruit.h"
@@ -43,6 +44,7 @@ struct host {
     int workers;
     pid_t recruiter;
     bool awaits_report;
+    bool is_cluster; /* its recruiter stays */
     int failures;    /* spawns in a row that brought no worker */
     uint64_t due_us; /* of the next spawn */
 };
@@ -66,15 +68,16 @@ struct gateway {
     uint64_t choose_us;       /* when to look at the hosts again that were not chosen */
     uint64_t unsure_until_us; /* until then the machine's starter may still mark its hosts */
     int recruiters;
-    bool is_settled; /* as last sent */
+    unsigned settling; /* as last sent */
     struct strbuf batch;
 };
 
 /* ---- hosts ---- */
 
-static struct host *host_at(const struct gateway *gateway, size_t index)
+/* The host of a task or daemon, or NULL. */
+static struct host *host_of(const struct gateway *gateway, int tid)
 {
-    return gateway->hosts.entries[index].value;
+    return map_get(&gateway->hosts, (uint64_t)pvm_tidtohost(tid));
 }
 
 static bool is_users_host(const struct gateway *gateway, int tid, const char *name)
@@ -96,13 +99,12 @@ static struct host_choice choice_now(struct gateway *gateway, const char *origin
 static void hosts_choose(struct gateway *gateway)
 {
     const struct options *options = gateway->options;
-    const struct host *own = map_get(&gateway->hosts, (uint64_t)pvm_tidtohost(gateway->tid));
+    const struct host *own = host_of(gateway, gateway->tid);
     const char *own_name = own ? own->name : "";
     const char *origin = options->locator ? options->locator->origin : own_name;
     struct host_choice choice = choice_now(gateway, origin);
     gateway->choose_us = NEVER;
-    for (size_t i = 0; i < gateway->hosts.count; i++) {
-        struct host *host = host_at(gateway, i);
+    MAP_EACH(struct host, host, &gateway->hosts) {
         const bool is_own = is_users_host(gateway, host->tid, host->name);
         if (!host->is_present || host->is_chosen)
             continue;
@@ -117,22 +119,18 @@ static void hosts_choose(struct gateway *gateway)
 
 static void hosts_update(struct gateway *gateway)
 {
-    struct pvmhostinfo *list;
-    int count = 0;
     bool has_new = false;
-    if (pvm_config(&count, NULL, &list) < 0)
-        return;
-    for (int i = 0; i < count; i++) {
-        struct host *host = entry_make(&gateway->hosts, (uint64_t)list[i].hi_tid, sizeof(*host));
+    HOST_TABLE_EACH(row) {
+        struct host *host = entry_make(&gateway->hosts, (uint64_t)row->hi_tid, sizeof(*host));
         if (host->is_present)
             continue;
-        const bool is_own = is_users_host(gateway, list[i].hi_tid, list[i].hi_name);
-        host->tid = list[i].hi_tid;
+        const bool is_own = is_users_host(gateway, row->hi_tid, row->hi_name);
+        host->tid = row->hi_tid;
         host->is_present = has_new = true;
-        host->is_chosen = false;
+        host->is_chosen = host->is_cluster = false;
         host->failures = 0;
         host->due_us = gateway->options->copies && is_own ? 0 : NEVER;
-        str_copy(host->name, sizeof(host->name), list[i].hi_name);
+        str_copy(host->name, sizeof(host->name), row->hi_name);
         readd_came(&gateway->readd, host->name, host->tid);
         pvm_notify(PvmHostDelete, TAG_HOST_GONE, 1, &host->tid);
     }
@@ -142,7 +140,7 @@ static void hosts_update(struct gateway *gateway)
 
 static void host_gone(struct gateway *gateway, int tid)
 {
-    struct host *host = map_get(&gateway->hosts, (uint64_t)tid);
+    struct host *host = host_of(gateway, tid);
     if (host)
         host->is_present = false;
     readd_went(&gateway->readd, tid);
@@ -166,9 +164,9 @@ static bool spread_copies(struct gateway *gateway, struct spawn_place *place)
 {
     const struct options *options = gateway->options;
     struct strbuf names = {0};
-    for (size_t i = 0; i < gateway->hosts.count; i++)
-        if (host_at(gateway, i)->is_present && !host_at(gateway, i)->is_chosen)
-            text_addf(&names, "%s%s", names.length ? ", " : "", host_at(gateway, i)->name);
+    MAP_EACH(struct host, host, &gateway->hosts)
+        if (host->is_present && !host->is_chosen)
+            text_addf(&names, "%s%s", names.length ? ", " : "", host->name);
     channel_say(&gateway->channel, options->only_hosts ? RECORD_FATAL : RECORD_NOTE,
                 "the copies of -n cannot leave out several hosts, so they %s use %s too; with "
                 "another PVM_VMID the run has a virtual machine of its own",
@@ -187,8 +185,7 @@ static bool place_copies(struct gateway *gateway, const struct host *own, struct
     const struct options *options = gateway->options;
     const struct host *used = NULL, *unused = NULL;
     size_t used_count = 0, unused_count = 0;
-    for (size_t i = 0; i < gateway->hosts.count; i++) {
-        const struct host *host = host_at(gateway, i);
+    MAP_EACH(const struct host, host, &gateway->hosts) {
         const bool is_used = host->is_chosen && !(host == own && options->no_local);
         if (!host->is_present)
             continue;
@@ -230,25 +227,24 @@ static void host_recruit(struct gateway *gateway, struct host *host)
 
 static void recruiters_reap(struct gateway *gateway)
 {
-    for (size_t i = 0; i < gateway->hosts.count; i++) {
-        struct host *host = host_at(gateway, i);
+    MAP_EACH(struct host, host, &gateway->hosts) {
         int status;
         if (!host->recruiter || waitpid(host->recruiter, &status, WNOHANG) <= 0)
             continue;
         host->recruiter = 0;
         gateway->recruiters--;
-        if (status != 0 && host->awaits_report) {
+        if (status != 0 && (host->awaits_report || host->is_cluster)) {
             host->awaits_report = false;
             host_failed(gateway, host, "the spawn was interrupted; see `pvm log`");
         }
     }
 }
 
-static void set_settled(struct gateway *gateway, bool is_settled)
+static void set_settled(struct gateway *gateway, unsigned settling)
 {
-    if (is_settled != gateway->is_settled)
-        record_put(&gateway->channel.out, RECORD_SETTLED, is_settled, NULL, 0);
-    gateway->is_settled = is_settled;
+    if (settling != gateway->settling)
+        record_put(&gateway->channel.out, RECORD_SETTLED, settling, NULL, 0);
+    gateway->settling = settling;
 }
 
 /* Starts the spawns that are due. Returns when the next one is. */
@@ -258,11 +254,11 @@ static uint64_t hosts_recruit(struct gateway *gateway)
     if (gateway->choose_us <= now)
         hosts_choose(gateway);
     uint64_t next_us = gateway->choose_us;
+    unsigned clusters = 0;
     bool is_busy = gateway->choose_us != NEVER && now < gateway->unsure_until_us;
-    for (size_t i = 0; i < gateway->starting.count; i++)
-        is_busy |= ((struct member *)gateway->starting.entries[i].value)->host != NULL;
-    for (size_t i = 0; i < gateway->hosts.count; i++) {
-        struct host *host = host_at(gateway, i);
+    MAP_EACH(const struct member, member, &gateway->starting)
+        is_busy |= member->host != NULL;
+    MAP_EACH(struct host, host, &gateway->hosts) {
         if (!host->is_present)
             continue;
         if (!host->recruiter && !host->awaits_report && gateway->recruiters < RECRUITERS_MAX) {
@@ -270,9 +266,11 @@ static uint64_t hosts_recruit(struct gateway *gateway)
                 host_recruit(gateway, host);
             next_us = MIN_OF(next_us, host->due_us);
         }
+        if (host->is_cluster && host->recruiter)
+            clusters = HAS_CLUSTER;
         is_busy |= host->awaits_report || (host->due_us != NEVER && host->failures < QUICK_TRIES);
     }
-    set_settled(gateway, !is_busy);
+    set_settled(gateway, is_busy ? clusters : clusters | SETTLED);
     return next_us;
 }
 
@@ -296,7 +294,7 @@ static void member_announce(struct gateway *gateway, int spawned, enum record_ty
     struct wr body = {0};
     if (!member->host || !member->tid)
         return;
-    const struct host *place = map_get(&gateway->hosts, (uint64_t)pvm_tidtohost(member->tid));
+    const struct host *place = host_of(gateway, member->tid);
     wr_u32(&body, member->index);
     wr_u8(&body, place && is_users_host(gateway, place->tid, place->name));
     if (place)
@@ -312,7 +310,7 @@ static void member_announce(struct gateway *gateway, int spawned, enum record_ty
 static void take_report(struct gateway *gateway)
 {
     char reason[RECRUIT_REASON_BYTES + 1] = "";
-    struct host *host = map_get(&gateway->hosts, (uint64_t)unpack_int());
+    struct host *host = host_of(gateway, unpack_int());
     const int wanted = unpack_int(), started = unpack_int();
     if (!host)
         return;
@@ -330,6 +328,23 @@ static void take_report(struct gateway *gateway)
     pvm_upkbyte(reason, RECRUIT_REASON_BYTES, 1);
     if (started < wanted)
         host_failed(gateway, host, reason);
+}
+
+static void take_demand(struct gateway *gateway, int recruiter)
+{
+    struct wr body = {0};
+    batch_unpack(&gateway->batch);
+    struct host *host = host_of(gateway, unpack_int());
+    if (!host)
+        return;
+    host->is_cluster = true;
+    host->awaits_report = false;
+    host->due_us = NEVER;
+    wr_u32(&body, (uint32_t)host->tid);
+    wr_u8(&body, host->failures >= QUICK_TRIES);
+    wr_bytes(&body, host->name, strlen(host->name) + 1);
+    wr_bytes(&body, gateway->batch.text, gateway->batch.length);
+    record_put_written(&gateway->channel.out, RECORD_CLUSTER, (uint64_t)recruiter, &body);
 }
 
 static void take_join(struct gateway *gateway, int tid)
@@ -359,7 +374,7 @@ static void workers_adopt(struct gateway *gateway)
     hosts_update(gateway); /* it may list mailboxes, which frees |owners| */
     for (int i = 0; i < count; i++) {
         int tid = tids[i];
-        struct host *host = map_get(&gateway->hosts, (uint64_t)pvm_tidtohost(tid));
+        struct host *host = host_of(gateway, tid);
         if (!host)
             continue;
         *member_of(gateway, tid) = (struct member){.host = host, .tid = tid};
@@ -387,7 +402,7 @@ static void take_exit(struct gateway *gateway, int tid)
         host_failed(gateway, host, WORKER_PROGRAM " ended at once; see `pvm log`, and install the "
                                                   "same version of PVM on all hosts");
     } else if (host) {
-        set_settled(gateway, false);
+        set_settled(gateway, gateway->settling & HAS_CLUSTER);
         record_put(&gateway->channel.out, RECORD_WORKER_END, (uint64_t)tid, NULL, 0);
         host->due_us = gateway->options->copies ? NEVER : 0;
     }
@@ -441,6 +456,9 @@ static void take_record(struct gateway *gateway, struct record *record)
         viewer.context = (int32_t)rd_u32(&record->body);
         viewer.tag = (int32_t)rd_u32(&record->body);
         post_send(viewer, record->body.at, rd_left(&record->body));
+    } else if (record->type == RECORD_CLUSTER || record->type == RECORD_WORKER_END) {
+        batch_pack(record->body.at, rd_left(&record->body));
+        pvm_send(viewer.tid, record->type == RECORD_CLUSTER ? TAG_DEMAND : TAG_QUIT);
     } else if (map_get(&gateway->workers, record->number)) {
         batch_send((int)record->number, record->body.at, rd_left(&record->body));
     }
@@ -460,6 +478,9 @@ static bool take_messages(struct gateway *gateway)
         case TAG_QUESTION: take_question(gateway, message, source); break;
         case TAG_JOIN: take_join(gateway, source); break;
         case TAG_SPAWNED: take_report(gateway); break;
+        case TAG_DEMAND:
+            take_demand(gateway, source);
+            break;
         case TAG_REFUSED:
             batch_unpack(&gateway->batch);
             readd_refused(&gateway->readd, strbuf_text(&gateway->batch));
@@ -538,10 +559,11 @@ static void gateway_main(const struct options *options, enum machine_entry entry
     const bool has_joined = machine_join(&machine, entry) == 0;
     readd_init(&gateway.readd, &machine, entry != MACHINE_FIRST);
     const bool is_over = has_joined && serve_controller(&gateway, signal_fd) && !options->locator;
-    for (size_t i = 0; i < gateway.hosts.count; i++) {
-        const pid_t recruiter = host_at(&gateway, i)->recruiter;
-        if (recruiter && kill(recruiter, SIGKILL) == 0)
-            waitpid(recruiter, NULL, 0);
+    MAP_EACH(const struct host, host, &gateway.hosts) {
+        if (host->recruiter && kill(host->recruiter, SIGKILL) == 0)
+            waitpid(host->recruiter, NULL, 0);
+        if (host->is_cluster && host->is_present)
+            recruit_leave(options, host->tid);
     }
     if (is_over)
         workers_dismiss(&gateway);

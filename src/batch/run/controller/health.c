@@ -38,11 +38,6 @@ struct jury {
     bool is_idle; /* no further result will come */
 };
 
-static struct standing *standing_at(const struct health *health, size_t index)
-{
-    return health->workers.entries[index].value;
-}
-
 static bool is_suspect(const struct standing *worker)
 {
     return worker->streak >= (worker->has_just_rested ? 1 : worker->tolerance);
@@ -188,8 +183,7 @@ enum verdict health_take(struct health *health, const struct attempt *attempt, u
 void health_retry(struct health *health, uint64_t job, void (*taken)(void *context, uint64_t job),
                   void *context)
 {
-    for (size_t w = 0; w < health->workers.count; w++) {
-        struct standing *worker = standing_at(health, w);
+    MAP_EACH(struct standing, worker, &health->workers) {
         const size_t before = worker->aside_count;
         worker->aside_count = 0;
         for (size_t i = 0; i < before; i++) {
@@ -219,8 +213,7 @@ static struct jury jury_of(struct health *health)
     const struct pvmjobs_counts counts = pvmjobs_count(health->queue);
     struct jury jury = {.is_idle = counts.running == 0 && !health->expects_workers &&
                                    (counts.waiting == 0 || counts.workers == 0)};
-    for (size_t i = 0; i < health->workers.count; i++) {
-        struct standing *worker = standing_at(health, i);
+    MAP_EACH(struct standing, worker, &health->workers) {
         if (worker->state == AWAKE || worker->state == PAUSED)
             jury.awake_count++;
         if (is_sound(worker))
@@ -290,8 +283,7 @@ uint64_t health_review(struct health *health, uint64_t now_us)
         return due_us;
     const struct jury jury = jury_of(health);
     health->has_doubts = false;
-    for (size_t i = 0; i < health->workers.count; i++) {
-        struct standing *worker = standing_at(health, i);
+    MAP_EACH(struct standing, worker, &health->workers) {
         const uint64_t next_us = review(health, worker, &jury, now_us);
         due_us = MIN_OF(due_us, next_us);
         health->has_doubts |= worker->streak > 0 || worker->state == RESTING;
@@ -320,8 +312,8 @@ void health_remove(struct health *health, uint64_t id)
 
 void health_fini(struct health *health)
 {
-    for (size_t i = 0; i < health->workers.count; i++)
-        mem_free(standing_at(health, i)->aside);
+    MAP_EACH(struct standing, worker, &health->workers)
+        mem_free(worker->aside);
     map_free_values(&health->workers);
     map_fini(&health->accusers);
 }

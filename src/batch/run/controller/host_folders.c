@@ -195,8 +195,7 @@ void host_folders_tell(struct host_folders *folders, bool may_wait)
     struct strbuf line = {0};
     if (!folders->due_us || (may_wait && now_us() < folders->due_us))
         return;
-    for (size_t i = 0; i < folders->remarks.count; i++) {
-        struct remark *remark = folders->remarks.entries[i].value;
+    MAP_EACH(struct remark, remark, &folders->remarks) {
         if (line.length > PATH_BYTES) { /* display_say() would cut the line */
             display_say(folders->display, "%s", line.text);
             text_cut(&line, 0);

@@ -42,8 +42,7 @@ void pacing_limit(struct pacing *pacing, const struct limits *limits)
 {
     pacing->limits = *limits;
     pvmjobs_limit(pacing->queue, limits->max_running);
-    for (size_t i = 0; i < pacing->workers->count; i++) {
-        struct remote *remote = pacing->workers->entries[i].value;
+    MAP_EACH(struct remote, remote, pacing->workers) {
         if (remote->state == UNFIT || remote->is_old || !remote->site.slots)
             continue;
         if (remote->site.abilities & ABLE_LIMITS)
@@ -83,8 +82,7 @@ void pacing_take_room(const struct pacing *pacing, struct remote *remote, uint64
 void pacing_open(struct pacing *pacing)
 {
     pacing->room_count = 0;
-    for (size_t i = 0; i < pacing->workers->count; i++) {
-        struct remote *remote = pacing->workers->entries[i].value;
+    MAP_EACH(struct remote, remote, pacing->workers) {
         if (has_needs(pacing)) {
             offer_open(&remote->offer, pacing->queue, remote->id);
             pacing->room_count += remote->state == READY ? remote->site.slots : 0;
@@ -108,8 +106,7 @@ static void tell_wait(const struct pacing *pacing)
 void pacing_answer(struct pacing *pacing, uint64_t now_us, uint64_t *due_us)
 {
     bool waits = false;
-    for (size_t i = 0; i < pacing->workers->count; i++) {
-        struct remote *remote = pacing->workers->entries[i].value;
+    MAP_EACH(struct remote, remote, pacing->workers) {
         if (!has_needs(pacing) && (!remote->offer.is_shared || remote->state == PREPARING))
             continue;
         offer_answer(&remote->offer, pacing->queue, remote->id, sender_tail(&remote->site.sender));

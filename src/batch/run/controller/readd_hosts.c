@@ -2,6 +2,7 @@
 /* Adds missing hosts again, and watches for a suspension of this one. */
 #include "run/controller/readd_hosts.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "publish/host_table.h"
 #include "run/controller/recruit.h"
@@ -25,15 +26,13 @@ enum {
 };
 
 struct missing_host {
+    const struct listed_host *listed;
     int tid; /* 0 = missing */
     bool was_there, was_tried, has_come;
     uint64_t pause_us, due_us;
 };
 
-static const struct host_list *host_list_of(const struct readd_hosts *readd)
-{
-    return &readd->machine->options->host_list;
-}
+#define MISSING_EACH(host, readd) ARRAY_EACH(host, (readd)->hosts, (readd)->count)
 
 static void begin_to_wait(struct missing_host *host)
 {
@@ -55,10 +54,11 @@ void readd_init(struct readd_hosts *readd, struct machine *machine, bool were_th
 {
     const struct host_list *host_list = &machine->options->host_list;
     const bool waits = !may_be_deleted(machine->options);
-    *readd = (struct readd_hosts){.machine = machine, .look_us = NEVER};
+    *readd = (struct readd_hosts){.machine = machine, .count = host_list->count, .look_us = NEVER};
     readd->hosts = allocate(host_list->count + 1, sizeof(*readd->hosts));
     for (size_t i = 0; i < host_list->count; i++) {
-        readd->hosts[i] = (struct missing_host){.was_there = were_there, .due_us = NEVER};
+        readd->hosts[i] = (struct missing_host){&host_list->hosts[i], .was_there = were_there,
+                                                .due_us = NEVER};
         if (host_list_can_return(&host_list->hosts[i]) && !options_pin_jobs(machine->options)) {
             if (waits)
                 begin_to_wait(&readd->hosts[i]);
@@ -76,19 +76,17 @@ void readd_fini(struct readd_hosts *readd)
 
 void readd_came(struct readd_hosts *readd, const char *name, int tid)
 {
-    const struct host_list *host_list = host_list_of(readd);
-    for (size_t i = 0; i < host_list->count && readd->look_us != NEVER; i++) {
-        struct missing_host *host = &readd->hosts[i];
-        if (!host_list_can_return(&host_list->hosts[i]) ||
-            !str_equal(host_list->hosts[i].name.text, name))
+    MISSING_EACH(host, readd) {
+        if (readd->look_us == NEVER || !host_list_can_return(host->listed) ||
+            !str_equal(host->listed->name.text, name))
             continue;
         if (host->was_tried)
             channel_say(readd->machine->channel, RECORD_NOTE, "%s is %s", name,
                         host->was_there ? "back" : "there now");
         if (host->was_tried && !host->was_there)
             words_add(&readd->machine->hosts.added, name);
-        *host = (struct missing_host){
-            .tid = tid, .was_there = true, .has_come = true, .due_us = NEVER};
+        *host = (struct missing_host){host->listed, tid, .was_there = true, .has_come = true,
+                                      .due_us = NEVER};
     }
 }
 
@@ -102,13 +100,13 @@ static bool was_deleted(int tid)
 
 void readd_went(struct readd_hosts *readd, int tid)
 {
-    for (size_t i = 0; i < host_list_of(readd)->count; i++) {
-        struct missing_host *host = &readd->hosts[i];
+    MISSING_EACH(host, readd) {
         if (host->tid != tid)
             continue;
         host->tid = 0;
         if (was_deleted(tid))
-            record_put(&readd->machine->channel->out, RECORD_DELETED, i, NULL, 0);
+            record_put(&readd->machine->channel->out, RECORD_DELETED,
+                       (uint64_t)(host - readd->hosts), NULL, 0);
         else
             begin_to_wait(host);
     }
@@ -116,29 +114,25 @@ void readd_went(struct readd_hosts *readd, int tid)
 
 void readd_refused(struct readd_hosts *readd, const char *spec)
 {
-    const struct host_list *host_list = host_list_of(readd);
-    for (size_t i = 0; i < host_list->count; i++) {
-        struct missing_host *host = &readd->hosts[i];
-        if (host->due_us == NEVER || !str_equal(host_list->hosts[i].spec.text, spec))
+    MISSING_EACH(host, readd) {
+        if (host->due_us == NEVER || !str_equal(host->listed->spec.text, spec))
             continue;
         host->due_us = NEVER;
         if (host->was_there) /* of the other hosts, the user has heard at the start */
             channel_say(readd->machine->channel, RECORD_NOTE,
                         "%s refuses the login, and the run does not try again; when ssh works, "
                         "type `pvm add %s`",
-                        host_list->hosts[i].name.text, spec);
+                        host->listed->name.text, spec);
     }
 }
 
 static void add_due_hosts(struct readd_hosts *readd, uint64_t now)
 {
-    const struct host_list *host_list = host_list_of(readd);
     struct strbuf specs = {0};
-    for (size_t i = 0; i < host_list->count; i++) {
-        struct missing_host *host = &readd->hosts[i];
+    MISSING_EACH(host, readd) {
         if (host->due_us > now)
             continue;
-        words_add(&specs, host_list->hosts[i].spec.text);
+        words_add(&specs, host->listed->spec.text);
         host->was_tried = true;
         host->pause_us = MIN_OF(host->pause_us + host->pause_us / 2,
                                 host->was_there ? LOST_PAUSE_US_MAX : UNSEEN_PAUSE_US_MAX);
@@ -161,28 +155,27 @@ static void await_adder(struct readd_hosts *readd, uint64_t until_us)
 }
 
 /* The table is asked, since the notices of new hosts are not read any more. */
-static bool is_missed(const struct readd_hosts *readd, size_t index)
+static bool is_missed(const struct missing_host *host)
 {
-    return !readd->hosts[index].has_come && readd->hosts[index].due_us != NEVER &&
-           host_table_tid(host_list_of(readd)->hosts[index].name.text) == PvmNoHost;
+    return !host->has_come && host->due_us != NEVER &&
+           host_table_tid(host->listed->name.text) == PvmNoHost;
 }
 
 void readd_call_last(struct readd_hosts *readd)
 {
-    const struct host_list *host_list = host_list_of(readd);
     const uint64_t until_us = now_us() + LAST_CALL_US;
     await_adder(readd, until_us);
-    for (size_t i = 0; i < host_list->count; i++)
-        readd->hosts[i].due_us = is_missed(readd, i) ? 0 : NEVER;
+    MISSING_EACH(host, readd)
+        host->due_us = is_missed(host) ? 0 : NEVER;
     if (!readd->adder)
         add_due_hosts(readd, now_us());
     await_adder(readd, until_us);
-    for (size_t i = 0; i < host_list->count; i++)
-        if (is_missed(readd, i))
+    MISSING_EACH(host, readd)
+        if (is_missed(host))
             channel_say(readd->machine->channel, RECORD_NOTE,
                         "%s does not answer; a pvmd of this run may wait there for a day, and "
                         "`pvm add` then says how to end it",
-                        host_list->hosts[i].name.text);
+                        host->listed->name.text);
 }
 
 static void report_cut_off(struct readd_hosts *readd)

@@ -12,8 +12,9 @@
 struct readd_hosts {
     struct machine *machine;
     struct missing_host *hosts; /* by their place in the host list */
-    pid_t adder;                /* 0 = none */
-    uint64_t look_us;           /* when readd_act() is due */
+    size_t count;
+    pid_t adder;      /* 0 = none */
+    uint64_t look_us; /* when readd_act() is due */
     bool is_cut_off;
 };
 

@@ -2,11 +2,13 @@
 /* The recruiter: one spawn of workers, and its report. */
 #include "run/controller/recruit.h"
 
-#include "base/report.h"
+#include "base/facts.h"
+#include "base/mem.h"
 #include "libpvm/private.h"
 #include "os/starter_ssh.h"
 #include "run/protocol/live_run.h"
 #include "run/protocol/machine.h"
+#include "wire/demand.h"
 
 #include <inttypes.h>
 #include <pvm3.h>
@@ -16,27 +18,24 @@
 
 const char *pvmhosterror(int index); /* of libpvm3 */
 
-enum { LISTING_TRIES = 100, LISTING_PAUSE_MS = 20 };
+enum { LISTING_TRIES = 100, LISTING_PAUSE_MS = 20, DEMAND_PAUSE_MS = 500, LEAVE_S = 2 };
+enum { NODES_ON_DEMAND = -1 };
 
-/* 1 for an ordinary host; 0 while a multiprocessor still asks its scheduler for the list. */
-static int node_count(int host)
-{
-    struct report_line line;
-    char *report;
-    if (pvm_inquire("host", host, 0, &report) < 0)
-        return 1;
-    for (const char *at = report; report_next(&at, &line);)
-        if (str_equal(line.name, "nodes"))
-            return (int)strtol(line.value, NULL, 10);
-    return 1;
-}
-
+/* 1 for an ordinary host. A multiprocessor has 0 nodes while it asks its scheduler for the list. */
 static int workers_of_host(int host)
 {
-    int count;
-    for (int tries = 0; (count = node_count(host)) == 0 && tries < LISTING_TRIES; tries++)
-        poll(NULL, 0, LISTING_PAUSE_MS);
-    return MAX_OF(count, 1);
+    int count = 0;
+    for (int tries = 0; count == 0 && tries < LISTING_TRIES; tries++) {
+        char *report;
+        poll(NULL, 0, tries ? LISTING_PAUSE_MS : 0);
+        if (pvm_inquire("host", host, 0, &report) < 0 || !*report)
+            break;
+        FACTS_EACH(facts, report) {
+            const bool is_cluster = str_equal(facts_text(&facts, "policy", ""), "parts");
+            count = is_cluster ? NODES_ON_DEMAND : (int)facts_number(&facts, "nodes", 1);
+        }
+    }
+    return count ? count : 1;
 }
 
 static void export_variable(char *name, const char *value)
@@ -66,10 +65,9 @@ static int spawn_workers(const struct options *options, int gateway, struct spaw
 }
 
 static int spawn_and_report(const struct options *options, int gateway, int host,
-                            struct spawn_place place, int present)
+                            struct spawn_place place, int missing)
 {
     char reason[RECRUIT_REASON_BYTES] = "";
-    const int missing = options->copies ? (int)options->copies : workers_of_host(host) - present;
     const int wanted = MAX_OF(missing, 0);
     int *tids = allocate((size_t)wanted + 1, sizeof(*tids));
     const int status = wanted ? spawn_workers(options, gateway, place, wanted, tids) : 0;
@@ -82,7 +80,51 @@ static int spawn_and_report(const struct options *options, int gateway, int host
     pvm_pkint((int[]){host, wanted, started}, 3, 1);
     pvm_pkint(tids, started, 1);
     pvm_pkbyte(reason, sizeof(reason), 1);
-    return pvm_send(gateway, TAG_SPAWNED) < 0 || pvm_exit() < 0;
+    mem_free(tids);
+    return pvm_send(gateway, TAG_SPAWNED);
+}
+
+/* All gateways of a detached run have one key, so that its place in the queue outlives each. */
+static unsigned demand_key(const struct options *options, int gateway)
+{
+    return options->locator ? (unsigned)options->locator->id | 1u << 31 : (unsigned)gateway;
+}
+
+void recruit_leave(const struct options *options, int host)
+{
+    char topic[32], *report;
+    str_format(topic, sizeof(topic), DEMAND_TOPIC "%u", demand_key(options, pvm_mytid()));
+    pvm_inquire(topic, host, LEAVE_S, &report);
+}
+
+static int serve_cluster(const struct options *options, int gateway, int host,
+                         struct spawn_place place)
+{
+    char key[16], topic[256], answer[RECRUIT_REASON_BYTES] = "", *report;
+    struct strbuf words = {0};
+    int tag, missing;
+    str_format(key, sizeof(key), "%u", demand_key(options, gateway));
+    export_variable(DEMAND_VARIABLE, key);
+    pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &gateway);
+    for (bool is_first = true;; is_first = false, poll(NULL, 0, DEMAND_PAUSE_MS)) {
+        batch_pack(answer, strlen(answer));
+        pvm_pkint(&host, 1, 1);
+        pvm_send(gateway, TAG_DEMAND);
+        if (pvm_bufinfo(pvm_recv(-1, -1), NULL, &tag, NULL) < 0 || tag != TAG_DEMAND)
+            return 0;
+        batch_unpack(&words);
+        if (is_first) /* only now does the controller read ahead */
+            continue;
+        str_format(topic, sizeof(topic), DEMAND_TOPIC "%s %s", key, strbuf_text(&words));
+        if (pvm_inquire(topic, host, 0, &report) < 0)
+            return -1;
+        if (words.length == 0)
+            return 0;
+        str_copy(answer, sizeof(answer), report);
+        FACTS_EACH(facts, answer)
+            if ((missing = (int)facts_number(&facts, "free", 0)))
+                spawn_and_report(options, gateway, host, place, missing);
+    }
 }
 
 static pid_t fork_recruiter(int private_fd)
@@ -102,9 +144,13 @@ pid_t recruit(const struct options *options, int host, struct spawn_place place,
 {
     const int gateway = pvm_mytid();
     const pid_t pid = fork_recruiter(private_fd);
-    if (pid == 0)
-        _exit(spawn_and_report(options, gateway, host, place, present));
-    return pid;
+    if (pid != 0)
+        return pid;
+    const int count = options->copies ? (int)options->copies : workers_of_host(host);
+    const int status = count == NODES_ON_DEMAND && !options->is_nonall
+                           ? serve_cluster(options, gateway, host, place)
+                           : spawn_and_report(options, gateway, host, place, abs(count) - present);
+    _exit(status < 0 || pvm_exit() < 0);
 }
 
 pid_t recruit_hosts(const struct strbuf *specs, int private_fd)

@@ -5,6 +5,10 @@
  *
  * The recruiter sends the gateway one TAG_SPAWNED and exits with 0. The message holds the host, how
  * many workers were wanted, how many started, their tids, and the reason for the difference.
+ *
+ * The recruiter of a host with slurm= stays. Twice a second it sends TAG_DEMAND with the host and
+ * that host's last answer, and gets the words of the run's demand (run/controller/clusters.h). It
+ * states them, and spawns a worker on each node that was granted.
  */
 #ifndef RUN_CONTROLLER_RECRUIT_H
 #define RUN_CONTROLLER_RECRUIT_H
@@ -25,7 +29,9 @@ struct spawn_place {
  * spawns all copies. The child closes |private_fd|. Returns as fork() does. */
 pid_t recruit(const struct options *options, int host, struct spawn_place place, int present,
               int private_fd);
-/* The same to add hosts, a word list of strings for pvm_addhosts(). For each host that refuses the
+/* The gateway ends: lets the run's demand on |host| lapse, unless a successor states it soon. */
+void recruit_leave(const struct options *options, int host);
+/* As recruit(), to add hosts, a word list for pvm_addhosts(). For each host that refuses the
  * login, the child sends TAG_REFUSED with that host's string, packed by batch_pack(). */
 pid_t recruit_hosts(const struct strbuf *specs, int private_fd);
 

@@ -18,6 +18,10 @@ struct remote {
     struct receipt receipt;
     bool awaits_setup; /* or, once it is ready, the inventory and the remark */
     bool is_old;       /* its RECORD_ADOPTED is awaited */
+    /* For run/controller/clusters.h: its first sight, its first jobs, and its last ones. */
+    uint64_t seen_us, started_us, busy_us;
+    uint32_t life_s; /* of its allocation; 0 = it has none */
+    bool is_dismissed;
 };
 
 #endif

@@ -4,6 +4,7 @@
 
 #include "os/clock.h"
 #include "publish/post.h"
+#include "run/controller/clusters.h"
 
 #include <string.h>
 
@@ -81,6 +82,9 @@ static const char *explain_wait(struct run_status *run_status, const struct pvmj
 {
     const struct dispatch *dispatch = run_status->dispatch;
     const struct needs *needs = &dispatch->options->needs;
+    const char *queue = counts->waiting > 0 ? clusters_explain(dispatch) : NULL;
+    if (queue)
+        return queue;
     if (!dispatch->pacing.tell_wait_us || dispatch->pacing.tell_wait_us > now_us())
         return counts->waiting > 0 && counts->workers == 0 ? "it waits for a host" : NULL;
     if (!needs_any(needs))

@@ -2,6 +2,8 @@
 /* Compares the name of a host with the list of a run, and with the marks. */
 #include "run/options/host_choice.h"
 
+#include "base/each.h"
+
 #include <string.h>
 
 /* The daemon calls the further hosts of a computer NAME-1, NAME-2 and so on. */
@@ -25,8 +27,8 @@ static bool host_word_means(const char *word, const char *name, const char *orig
 
 static bool is_named(const struct host_choice *choice, const char *name)
 {
-    for (size_t i = 0; i < choice->list->count; i++)
-        if (host_word_means(strbuf_text(&choice->list->hosts[i].name), name, choice->origin))
+    ARRAY_EACH(host, choice->list->hosts, choice->list->count)
+        if (host_word_means(strbuf_text(&host->name), name, choice->origin))
             return true;
     return choice->added && words_have(choice->added, name);
 }

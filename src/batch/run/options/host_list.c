@@ -5,6 +5,7 @@
  */
 #include "run/options/host_list.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 
 #include <stdlib.h>
@@ -40,9 +41,9 @@ static uint32_t slots_in(const char *options, uint32_t otherwise)
 
 static bool is_known(const struct host_list *list, const struct listed_host *host)
 {
-    for (size_t i = 0; i < list->count && host->kind != LISTED_NAMELESS; i++)
-        if (str_equal(list->hosts[i].name.text, host->name.text))
-            return true;
+    ARRAY_EACH(known, list->hosts, list->count)
+        if (str_equal(known->name.text, host->name.text))
+            return host->kind != LISTED_NAMELESS;
     return false;
 }
 
@@ -56,7 +57,7 @@ static void host_fini(struct listed_host *host)
 /* Appends [ssh://][login@]name[:port] without what surrounds the name. */
 static void add_name(const struct reader *reader, const char *word, struct strbuf *name)
 {
-    if (strncmp(word, "ssh://", strlen("ssh://")) == 0)
+    if (str_has_prefix(word, "ssh://"))
         word += strlen("ssh://");
     word = strchr(word, '@') ? strrchr(word, '@') + 1 : word;
     const char *colon = strrchr(word, ':');
@@ -81,9 +82,7 @@ static void add_host(struct reader *reader, enum listed_kind kind, const char *w
         host_fini(&host);
         return;
     }
-    void *items = list->hosts;
-    need_memory(mem_grow(&items, &list->capacity, list->count + 1, sizeof(host)) == 0);
-    list->hosts = items;
+    need_memory(MEM_GROW(&list->hosts, &list->capacity, list->count + 1) == 0);
     list->hosts[list->count++] = host;
 }
 
@@ -290,8 +289,8 @@ const char *host_list_origin(const struct host_list *list, size_t *line)
 
 void host_list_fini(struct host_list *list)
 {
-    for (size_t i = 0; i < list->count; i++)
-        host_fini(&list->hosts[i]);
+    ARRAY_EACH(host, list->hosts, list->count)
+        host_fini(host);
     mem_free(list->hosts);
     strbuf_fini(&list->text);
     strbuf_fini(&list->origins);

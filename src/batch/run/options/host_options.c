@@ -2,6 +2,7 @@
 /* Derives other options of a run from its hosts. */
 #include "run/options/host_options.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 
 static void make_inputs(struct host_options *hosts, struct options *options, struct strbuf *error)
@@ -27,8 +28,8 @@ static void make_inputs(struct host_options *hosts, struct options *options, str
 static void decide_on_local(struct options *options)
 {
     bool lacks_local = options->has_logins;
-    for (size_t i = 0; i < options->host_list.count; i++)
-        lacks_local &= options->host_list.hosts[i].kind == LISTED_NAMED;
+    ARRAY_EACH(host, options->host_list.hosts, options->host_list.count)
+        lacks_local &= host->kind == LISTED_NAMED;
     options->no_local |= lacks_local && options->is_gnu;
     options->adds_local = lacks_local && !options->no_local && !options->is_nonall &&
                           !options->only_hosts;

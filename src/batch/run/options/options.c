@@ -2,6 +2,7 @@
 /* Parses the command line of pvm run by the table in options.def. */
 #include "run/options/options.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "jobs/run_report.h"
 #include "run/options/unsupported.h"
@@ -103,18 +104,22 @@ static const char *parse_runs(void *member, const char *value)
                : NULL;
 }
 
-static const char *parse_number(void *member, const char *value)
+static bool read_integer(int32_t *member, const char *value, long least)
 {
     char *end;
     const long number = strtol(value, &end, 10);
-    *(uint32_t *)member = (uint32_t)number;
-    return end == value || *end || number < 0 || number > NUMBER_MAX ? "a number up to 100000"
-                                                                     : NULL;
+    *member = (int32_t)number;
+    return end > value && !*end && number >= least && number <= NUMBER_MAX;
+}
+
+static const char *parse_number(void *member, const char *value)
+{
+    return read_integer(member, value, 0) ? NULL : "a number up to 100000";
 }
 
 static const char *parse_count(void *member, const char *value)
 {
-    return parse_number(member, value) || !*(uint32_t *)member ? "a number from 1 to 100000" : NULL;
+    return read_integer(member, value, 1) ? NULL : "a number from 1 to 100000";
 }
 
 static const char *parse_header(void *member, const char *value)
@@ -185,12 +190,13 @@ static const char *parse_slots(void *member, const char *value)
 
 static const char *parse_priority(void *member, const char *value)
 {
-    char *end;
-    const long number = strtol(value, &end, 10);
-    *(int32_t *)member = (int32_t)number;
-    return end == value || *end || number < -NUMBER_MAX || number > NUMBER_MAX
-               ? "a number from -100000 to 100000"
-               : NULL;
+    return read_integer(member, value, -NUMBER_MAX) ? NULL : "a number from -100000 to 100000";
+}
+
+static const char *parse_nice(void *member, const char *value)
+{
+    *(const char **)member = value;
+    return parse_priority(&(int32_t){0}, value) ? "a number such as 10 or 19" : NULL;
 }
 
 static const char *parse_duration(void *member, const char *value)
@@ -349,11 +355,11 @@ static int refuse_option(struct parser *parser, const char *dashes, const char *
         return text_fail(parser->error, "unknown option --%s; write names in full, as --%s", name,
                          complete_name(name));
     struct spelling spelling = {.typed = name};
-    for (size_t i = 0; i < ARRAY_LEN(table) && dashes[1] && *name; i++) {
-        spelling_offer(&spelling, table[i].name);
-        spelling_offer(&spelling, table[i].other_name);
+    ARRAY_EACH(option, table, ARRAY_LEN(table)) {
+        spelling_offer(&spelling, option->name);
+        spelling_offer(&spelling, option->other_name);
     }
-    if (spelling.nearest)
+    if (spelling.nearest && dashes[1] && *name)
         return text_fail(parser->error, "unknown option --%s; did you mean --%s?", name,
                          spelling.nearest);
     return text_fail(parser->error, "unknown option %s%s; `pvm run --help-all` lists the options",
@@ -365,11 +371,13 @@ static int take_long_option(struct parser *parser, const char *word)
     char name[64];
     const size_t length = strcspn(word, "=");
     str_format(name, sizeof(name), "%.*s", (int)length, word);
-    for (size_t i = 0; i < ARRAY_LEN(table) && isalnum((unsigned char)*name); i++)
-        if (option_names_match(name, table[i].name) ||
-            option_names_match(name, table[i].other_name) ||
-            (length == 1 && *name == table[i].letter && *name != 'n'))
-            return apply_option(parser, &table[i], name, word[length] ? word + length + 1 : NULL);
+    if (!isalnum((unsigned char)*name))
+        return refuse_option(parser, "--", name);
+    ARRAY_EACH(option, table, ARRAY_LEN(table))
+        if (option_names_match(name, option->name) ||
+            option_names_match(name, option->other_name) ||
+            (length == 1 && *name == option->letter && *name != 'n'))
+            return apply_option(parser, option, name, word[length] ? word + length + 1 : NULL);
     return refuse_option(parser, "--", name);
 }
 
@@ -553,10 +561,10 @@ int options_parse(struct options *options, char **argv, struct strbuf *error)
 
 void options_fini(struct options *options)
 {
-    for (size_t i = 0; i < ARRAY_LEN(table); i++)
-        if (table[i].parse == parse_word || table[i].parse == parse_list ||
-            table[i].parse == parse_runs || table[i].parse == parse_escapes)
-            strbuf_fini((void *)((char *)options + table[i].offset));
+    ARRAY_EACH(row, table, ARRAY_LEN(table))
+        if (row->parse == parse_word || row->parse == parse_list || row->parse == parse_runs ||
+            row->parse == parse_escapes)
+            strbuf_fini((void *)((char *)options + row->offset));
     template_fini(&options->template);
     host_list_fini(&options->host_list);
 }

@@ -77,7 +77,7 @@ struct options {
     uint32_t tries;
     struct timeout timeout;
     uint64_t memory_bytes, delay_us, linger_us, needed_us;
-    const char *term_seq;
+    const char *term_seq, *nice;
     struct halt halt;
 
     const char *results, *log, *name;

@@ -2,6 +2,7 @@
 /* Follows the quotes, expansions, here-documents and commands of a script. */
 #include "run/options/shell.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "base/program.h"
 
@@ -216,8 +217,8 @@ static void scan_script(struct placeholders *placeholders, const uint32_t *scrip
 {
     struct scanner scanner = {.placeholders = placeholders, .at = script, .is_inner = is_inner};
     scan_commands(&scanner, false, false);
-    for (size_t i = 0; i < scanner.document_count; i++)
-        mem_free(scanner.documents[i].delimiter.at);
+    ARRAY_EACH(document, scanner.documents, scanner.document_count)
+        mem_free(document->delimiter.at);
 }
 
 static void scan_backticks(struct scanner *scanner, bool is_quoted)
@@ -359,9 +360,9 @@ static void scan_documents(struct scanner *scanner)
     const size_t count = scanner->document_count;
     memcpy(documents, scanner->documents, sizeof(documents));
     scanner->document_count = 0;
-    for (size_t i = 0; i < count; i++) {
-        scan_document(scanner, &documents[i]);
-        mem_free(documents[i].delimiter.at);
+    ARRAY_EACH(document, documents, count) {
+        scan_document(scanner, document);
+        mem_free(document->delimiter.at);
     }
 }
 

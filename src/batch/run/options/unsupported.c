@@ -2,6 +2,7 @@
 /* A table of other programs' options. */
 #include "run/options/unsupported.h"
 
+#include "base/each.h"
 #include "base/str.h"
 
 #include <string.h>
@@ -17,7 +18,6 @@ static const struct {
     {"filter", "choose the inputs with grep or awk"},
     {"p interactive o open-tty tty tmux tmux-pane",
      "jobs have no terminal; --dry-run shows the commands"},
-    {"nice", "begin the command with nice"},
     {"load noswap memfree memsuspend limit", "limit the jobs with -j and --memory"},
     {"rpl parens extensionreplace er basenamereplace bnr dirnamereplace dnr "
      "basenameextensionreplace bner seqreplace slotreplace",
@@ -64,12 +64,12 @@ bool option_names_match(const char *a, const char *b)
 
 const char *unsupported_remedy(const char *name)
 {
-    for (size_t i = 0; i < ARRAY_LEN(table); i++) {
-        for (const char *at = table[i].names; *at; at += strspn(at, " ")) {
+    ARRAY_EACH(row, table, ARRAY_LEN(table)) {
+        for (const char *at = row->names; *at; at += strspn(at, " ")) {
             char known[48];
             at += str_format(known, sizeof(known), "%.*s", (int)strcspn(at, " "), at);
             if (option_names_match(name, known))
-                return table[i].remedy;
+                return row->remedy;
         }
     }
     return NULL;

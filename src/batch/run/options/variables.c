@@ -6,8 +6,8 @@
 #include "run/util/system.h"
 
 #include <fnmatch.h>
-#include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 
 extern char **environ;
 
@@ -87,6 +87,7 @@ void variables_init(struct variables *variables, const struct options *options,
                     struct strbuf *warnings)
 {
     struct strbuf names = {0}, ignored = {0};
+    const int own_nice = getpriority(PRIO_PROCESS, 0);
     bool passes_all = !options->no_env;
     *variables = (struct variables){0};
     WORDS_EACH(text, &options->variables)
@@ -106,6 +107,10 @@ void variables_init(struct variables *variables, const struct options *options,
             (!environment_is_of_host(*variable) && !is_among(&ignored, *variable)))
             words_add(&variables->elsewhere, *variable);
     }
+    if (options->nice)
+        text_addf(&variables->named, NICE_VARIABLE "%s%c", options->nice, 0);
+    else if (own_nice > 0)
+        text_addf(&variables->named, NICE_VARIABLE "%d%c", own_nice, 0);
     strbuf_fini(&names);
     strbuf_fini(&ignored);
 }

@@ -2,6 +2,7 @@
 /* Reads single facts from reports and mailboxes. */
 #include "run/protocol/ask.h"
 
+#include "base/each.h"
 #include "base/report.h"
 
 #include <pvm3.h>
@@ -41,9 +42,9 @@ void machine_list_boxes(const char *prefix, struct strbuf *names)
     struct pvmmboxinfo *boxes;
     int count = 0;
     pvm_getmboxinfo((char *)prefix, &count, &boxes);
-    for (int i = 0; i < count; i++)
-        if (str_has_prefix(boxes[i].mi_name, prefix))
-            words_add(names, boxes[i].mi_name + strlen(prefix));
+    ARRAY_EACH(each, boxes, count)
+        if (str_has_prefix(each->mi_name, prefix))
+            words_add(names, each->mi_name + strlen(prefix));
 }
 
 bool machine_has_entry(const char *box)

@@ -2,6 +2,7 @@
 /* The marks of hosts as mailbox entries. */
 #include "run/protocol/host_marks.h"
 
+#include "base/each.h"
 #include "publish/host_table.h"
 #include "run/protocol/ask.h"
 
@@ -32,41 +33,28 @@ void host_mark_remove(const char *name)
 
 static bool has_kind(const struct host_list *list, const char *kind)
 {
-    for (size_t i = 0; i < list->count; i++)
-        if (list->hosts[i].kind == LISTED_NAMELESS && str_equal(list->hosts[i].name.text, kind))
+    ARRAY_EACH(host, list->hosts, list->count)
+        if (host->kind == LISTED_NAMELESS && str_equal(host->name.text, kind))
             return true;
     return false;
 }
 
-void host_marks_put_kinds(const struct host_list *list)
+void host_marks_put_kinds(const struct host_list *list, int entries[HOST_MARK_KINDS])
 {
     char box[BOX_BYTES];
-    for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
-        if (has_kind(list, kinds[i]))
-            pvm_putinfo(box_of(kinds[i], box), pvm_initsend(PvmDataDefault), PvmMboxMultiInstance);
+    for (int i = 0; i < HOST_MARK_KINDS; i++)
+        entries[i] = has_kind(list, kinds[i])
+                         ? pvm_putinfo(box_of(kinds[i], box), pvm_initsend(PvmDataDefault),
+                                       PvmMboxMultiInstance)
+                         : -1;
 }
 
-static void remove_own_entry(char *box)
-{
-    struct pvmmboxinfo *boxes;
-    int count = 0;
-    pvm_getmboxinfo(box, &count, &boxes);
-    for (int i = 0; i < count; i++) {
-        for (int k = 0; k < boxes[i].mi_nentries && str_equal(boxes[i].mi_name, box); k++) {
-            if (boxes[i].mi_owners[k] == pvm_mytid()) {
-                pvm_delinfo(box, boxes[i].mi_indices[k], PvmMboxDefault);
-                return;
-            }
-        }
-    }
-}
-
-void host_marks_remove_kinds(const struct host_list *list)
+void host_marks_remove_kinds(const int entries[HOST_MARK_KINDS])
 {
     char box[BOX_BYTES];
-    for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
-        if (has_kind(list, kinds[i]))
-            remove_own_entry(box_of(kinds[i], box));
+    for (int i = 0; i < HOST_MARK_KINDS; i++)
+        if (entries[i] >= 0)
+            pvm_delinfo(box_of(kinds[i], box), entries[i], PvmMboxDefault);
 }
 
 void host_marks_read(struct strbuf *marks)

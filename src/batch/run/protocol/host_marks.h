@@ -18,8 +18,9 @@ void host_mark_put(const char *name);
 void host_mark_remove(const char *name);
 /* Marks all hosts of the kinds that |list| has without a name, until the second call or the end of
  * this task. */
-void host_marks_put_kinds(const struct host_list *list);
-void host_marks_remove_kinds(const struct host_list *list);
+enum { HOST_MARK_KINDS = 2 };
+void host_marks_put_kinds(const struct host_list *list, int entries[HOST_MARK_KINDS]);
+void host_marks_remove_kinds(const int entries[HOST_MARK_KINDS]);
 /* Replaces the word list |marks|. */
 void host_marks_read(struct strbuf *marks);
 /* The user has added the hosts of |list|, so they are for all runs. Appends those that were marked

@@ -7,7 +7,6 @@
 
 #include <poll.h>
 #include <pvm3.h>
-#include <string.h>
 
 enum { PAUSE_MS = 10 };
 

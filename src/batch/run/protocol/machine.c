@@ -8,6 +8,7 @@
 
 #include "base/mem.h"
 #include "libpvm/private.h"
+#include "publish/host_table.h"
 #include "run/util/system.h"
 #include "settings/settings.h"
 #include "system/rand.h"
@@ -54,7 +55,7 @@ void batch_unpack(struct strbuf *batch)
 
 static void send_note(void *channel, const char *line)
 {
-    channel_say(channel, RECORD_NOTE, "%s", line);
+    channel_say(channel, strstr(line, HOST_LACKS_NODES) ? RECORD_FATAL : RECORD_NOTE, "%s", line);
 }
 
 static bool hold_machine(struct machine *machine, int tries)
@@ -188,12 +189,10 @@ struct host_choice machine_choose_hosts(const struct options *options, const cha
 {
     struct host_choice choice = {&options->host_list, origin, added,
                                  .is_only = options->only_hosts};
-    struct pvmhostinfo *hosts;
-    int count = 0;
-    pvm_config(&count, NULL, &hosts);
-    while (count > 0 && !host_choice_needs_marks(&choice, hosts[count - 1].hi_name))
-        count--;
-    if (count == 0)
+    bool needs_marks = false;
+    HOST_TABLE_EACH(host)
+        needs_marks |= host_choice_needs_marks(&choice, host->hi_name);
+    if (!needs_marks)
         return choice;
     const bool was_starting = machine_may_be_starting();
     host_marks_read(&choice.marks);

@@ -6,6 +6,7 @@
  * new run waits until the hosts are gone, and adds them again. */
 #include "run/protocol/named_hosts.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "libpvm/private.h"
 #include "publish/host_table.h"
@@ -95,22 +96,19 @@ void named_hosts_explain(const struct named_hosts *hosts)
 /* Appends the names of the hosts, but for those in the word list |known|. */
 static void list_hosts(struct strbuf *names, const struct strbuf *known)
 {
-    struct pvmhostinfo *hosts;
-    int count = 0;
-    pvm_config(&count, NULL, &hosts);
-    for (int i = 0; i < count; i++)
-        if (!words_have(known, hosts[i].hi_name))
-            words_add(names, hosts[i].hi_name);
+    HOST_TABLE_EACH(host)
+        if (!words_have(known, host->hi_name))
+            words_add(names, host->hi_name);
 }
 
 static void add_named_hosts(const struct named_hosts *hosts)
 {
     struct strbuf names = {0};
     const struct host_list *host_list = hosts->list;
-    for (size_t i = 0; i < host_list->count; i++) {
-        const struct listed_host *host = &host_list->hosts[i];
+    ARRAY_EACH(host, host_list->hosts, host_list->count) {
         if (!host->is_of_file && host->kind != LISTED_HERE &&
-            (host->kind == LISTED_NAMELESS || pvm_mstat(host->name.text) != PvmOk))
+            (host->kind == LISTED_NAMELESS || pvm_mstat(host->name.text) != PvmOk ||
+             strstr(host->spec.text, "slurm="))) /* the master compares its options */
             words_add(&names, host->spec.text);
     }
     char **array = words_array(&names);
@@ -131,8 +129,8 @@ static bool list_coming(const struct host_list *host_list, struct strbuf *names)
     struct strbuf coming = {0}, word = {0};
     bool is_any = false;
     machine_ask("absent", false, "adding", &coming);
-    for (size_t i = 0; i < host_list->count; i++) {
-        const char *name = host_list->hosts[i].name.text;
+    ARRAY_EACH(host, host_list->hosts, host_list->count) {
+        const char *name = host->name.text;
         text_cut(&word, 0);
         text_addf(&word, " %s ", name);
         if (!strstr(strbuf_text(&coming), word.text))
@@ -162,9 +160,9 @@ static void await_hosts(const struct named_hosts *hosts)
 static void mark_named(const struct host_list *list, const struct strbuf *present,
                        struct strbuf *marked)
 {
-    for (size_t i = 0; i < list->count; i++) {
-        const char *name = list->hosts[i].name.text;
-        if (list->hosts[i].kind == LISTED_NAMED && !words_have(present, name)) {
+    ARRAY_EACH(host, list->hosts, list->count) {
+        const char *name = host->name.text;
+        if (host->kind == LISTED_NAMED && !words_have(present, name)) {
             host_mark_put(name);
             words_add(marked, name);
         }
@@ -205,12 +203,13 @@ static void add_exclusively(struct named_hosts *hosts, bool is_new)
         words_add(&before, host_table_name(pvm_mytid()));
     else
         list_hosts(&before, &known);
-    host_marks_put_kinds(hosts->list);
+    int entries[HOST_MARK_KINDS];
+    host_marks_put_kinds(hosts->list, entries);
     mark_named(hosts->list, &before, &known);
     add_all(hosts, is_new);
     text_append(&known, &before);
     mark_new(hosts->list, &known);
-    host_marks_remove_kinds(hosts->list);
+    host_marks_remove_kinds(entries);
     strbuf_fini(&before);
     strbuf_fini(&known);
 }
@@ -237,9 +236,9 @@ static enum users other_users(void)
     int count = 0;
     const int self = pvm_mytid();
     pvm_tasks(0, &count, &tasks);
-    for (int i = 0; i < count; i++) {
-        const char *name = tasks[i].ti_a_out;
-        if (tasks[i].ti_tid <= 0 || tasks[i].ti_tid == self || strstr(name, WORKER_PROGRAM))
+    ARRAY_EACH(task, tasks, count) {
+        const char *name = task->ti_a_out;
+        if (task->ti_tid <= 0 || task->ti_tid == self || strstr(name, WORKER_PROGRAM))
             continue;
         users = MAX_OF(users, str_equal(name, RUN_TASK_NAME) ? USERS_RUNS : USERS_TASKS);
     }

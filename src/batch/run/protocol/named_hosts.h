@@ -7,6 +7,7 @@
 #define RUN_PROTOCOL_NAMED_HOSTS_H
 
 #include "run/options/host_list.h"
+#include "wire/arch.h" /* HOST_LACKS_NODES, which |say| may get */
 
 #define RUN_TASK_NAME "pvm run"
 #define RUN_OLD_TEMPORARY "pvm.run.temporary" /* a mailbox: earlier runs halt such a machine */

@@ -27,8 +27,9 @@ enum ability {
     ABLE_PROGRAM = 4, /* its daemon brings it */
     ABLE_LIMITS = 8,
     ABLE_FOLDER = 16,
-    ABLE_RENEWAL = 32,    /* run/files/renewal.h */
-    ABLE_COPY_FOLDER = 64 /* the option; an INVENTORY_OUTSIDE */
+    ABLE_RENEWAL = 32,     /* run/files/renewal.h */
+    ABLE_COPY_FOLDER = 64, /* the option; an INVENTORY_OUTSIDE */
+    ABLE_NICE = 128
 };
 /* Controller and worker read no more output or files while this much is unacknowledged. */
 enum { WINDOW_BYTES = 1 << 20 };
@@ -45,7 +46,13 @@ enum run_tag {
     TAG_HOST_GONE, /* notice */
     TAG_QUESTION,  /* viewer to gateway: jobs/run_report.h */
     TAG_ADOPT,     /* new gateway to worker: its controller's term; run/worker/reattach.h */
-    TAG_REFUSED    /* recruiter to gateway: run/controller/recruit.h */
+    TAG_REFUSED,   /* recruiter to gateway: run/controller/recruit.h */
+    TAG_DEMAND     /* both ways between these, for a host with slurm= */
+};
+
+enum settling {
+    SETTLED = 1,    /* no worker is being started */
+    HAS_CLUSTER = 2 /* but a host with slurm= may bring some */
 };
 
 enum record_type {
@@ -83,8 +90,8 @@ enum record_type {
     RECORD_CONNECTED,  /* 1 if the virtual machine ends with the last run */
     RECORD_WORKER_NEW, /* worker; its index in its spawn (4), is on our host (1), its host's name */
     RECORD_WORKER_OLD, /* the same for a worker of an earlier controller */
-    RECORD_WORKER_END, /* worker */
-    RECORD_SETTLED,    /* 1 if no worker is being started, else 0 */
+    RECORD_WORKER_END, /* worker; to the gateway, that it is to quit */
+    RECORD_SETTLED,    /* enum settling */
     RECORD_DELETED,    /* the place in the host list of a host that is not added again */
     RECORD_CUT_OFF,    /* the pid of this host's daemon while that is suspended, then 0 */
     RECORD_ANNOUNCE,   /* the id of the run; its name, for the mailbox of jobs/run_report.h */
@@ -111,7 +118,11 @@ enum record_type {
      * list of the keys that it wants, or 0; its differences: run/controller/host_folders.h. */
     RECORD_FOLDER = RECORD_SLOTS + 3,
     /* Worker to controller, before RECORD_READY. */
-    RECORD_ROOM /* for so many copies of the folder */
+    RECORD_ROOM, /* for so many copies of the folder */
+    /* To the controller: a recruiter; its host (4), whether workers fail to start there (1), the
+     * host's name and its last answer as a word list. To the gateway: that recruiter; the words of
+     * the next demand behind its key (wire/demand.h), or none to end it. */
+    RECORD_CLUSTER
 };
 
 struct record {

@@ -6,7 +6,9 @@
 #include "base/vmname.h"
 #include "os/dir.h"
 #include "os/revalidate.h"
+#include "run/protocol/ask.h"
 #include "run/util/folder.h"
+#include "run/util/slurm_job.h"
 #include "settings/settings.h"
 
 #include <pvm3.h>
@@ -39,6 +41,15 @@ static void report_folder(char **names, struct strbuf *report)
     strbuf_fini(&list);
 }
 
+static void report_slurm(struct strbuf *report)
+{
+    struct strbuf answer = {0};
+    if (!machine_lists("host", "policy", "parts", false))
+        return;
+    report_number(report, "slurm_takes", slurm_job_try(&answer));
+    report_and_free(report, "slurm", &answer);
+}
+
 static int send_answer(int parent, const struct strbuf *facts)
 {
     struct strbuf report = {0};
@@ -57,6 +68,7 @@ int probe_main(char **arguments)
         return EXIT_TROUBLE;
     pvm_setopt(PvmRoute, PvmRouteDirect);
     report_number(&facts, "taken", is_taken(arguments[0], arguments[1], arguments[2]));
+    report_slurm(&facts);
     report_folder(arguments + PROBE_ARGUMENTS_MIN, &facts);
     while (pvm_bufinfo(pvm_recv(-1, -1), NULL, &tag, NULL) == 0 && tag == PROBE_TAG) {
         if (send_answer(parent, &facts) < 0)

@@ -207,7 +207,7 @@ static void say_hello(struct worker *worker, enum record_type type, uint64_t num
 {
     record_put(&worker->outbox.batch, RECORD_ABILITIES,
                ABLE_ALLOWANCE | ABLE_GPU_KIND | ABLE_LIMITS | ABLE_FOLDER | ABLE_RENEWAL |
-                   ABLE_COPY_FOLDER | (pvmi_has_programs() ? ABLE_PROGRAM : 0),
+                   ABLE_COPY_FOLDER | ABLE_NICE | (pvmi_has_programs() ? ABLE_PROGRAM : 0),
                worker->place.mark, strlen(worker->place.mark));
     hello_put(&worker->outbox.batch, type, number, &worker->hello);
 }

@@ -7,6 +7,7 @@
 #include "base/program.h"
 #include "os/revalidate.h"
 #include "os/spawn.h"
+#include "run/options/variables.h"
 #include "run/util/folder.h"
 #include "run/util/tree.h"
 #include "settings/settings.h"
@@ -14,6 +15,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 extern char **environ;
@@ -100,6 +102,15 @@ static void add_own_tmpdir(struct workplace *place)
     mem_free(common);
 }
 
+/* Only root may lower it, so a host that is more polite than the caller stays so. */
+static void take_niceness(struct workplace *place)
+{
+    const char *nice = workplace_variable(place, NICE_VARIABLE);
+    if (nice)
+        setpriority(PRIO_PROCESS, 0, (int)strtol(nice, NULL, 10));
+    spawn_environment_drop(place->environment, NICE_VARIABLE);
+}
+
 static void enter_folder(struct workplace *place, const char *folder)
 {
     if (tree_make(folder) < 0 || chdir(folder) < 0)
@@ -114,6 +125,7 @@ void workplace_prepare(struct workplace *place)
     if (!termseq_parse(setup->term_seq.text, &place->termseq))
         termseq_parse(NULL, &place->termseq);
     make_environment(place);
+    take_niceness(place);
     if (workplace_variable(place, "TMPDIR="))
         need_memory(setenv("TMPDIR", workplace_variable(place, "TMPDIR="), 1) == 0);
     if (setup->has_private_tmp)

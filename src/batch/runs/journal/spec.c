@@ -175,7 +175,8 @@ const char *spec_problem(const struct options *options)
         return "nobody would read --log or --results there; name a file";
     if (options->daemon_words.length > 0)
         return "a resumed run would lack --slurm and other options of the daemon; start the "
-               "virtual machine with them first, as in `pvm --slurm 8`";
+               "virtual machine with them first, as in `pvm --slurm 8`, or write -S 'local "
+               "slurm=8'";
     return NULL;
 }
 

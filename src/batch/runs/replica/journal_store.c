@@ -210,7 +210,7 @@ static void cancel_jobs(struct journal_store *run)
             queue_job(run, id);
         const struct pvmjobs_status *status = pvmjobs_find(run->dispatch->queue, id);
         if (status && !((const struct job *)status->job.data)->is_given_up)
-            dispatch_cancel(run->dispatch, id);
+            dispatch_cancel(run->dispatch, id, CANCELLED_REASON);
     }
 }
 
@@ -229,9 +229,14 @@ static void describe_workers(const struct dispatch *dispatch, bool is_settled,
     primary->has_workers = is_settled && dispatch->preparing_count == late_count &&
                            pvmjobs_count(dispatch->queue).workers + late_count > 0;
     primary->needs_origin = late_count == 0;
+    if (dispatch->clusters.is_any) { /* the user need not wait in the queue, but for the folder */
+        primary->has_workers = is_settled && dispatch->clusters.is_under_way &&
+                               (!primary->wants_folder || dispatch->folders.is_late ||
+                                stage_has_folder(&primary->store.catalog));
+        primary->needs_origin = false;
+    }
     primary->is_uploading = false;
-    for (size_t i = 0; i < dispatch->workers.count; i++) {
-        const struct remote *remote = dispatch->workers.entries[i].value;
+    MAP_EACH(struct remote, remote, &dispatch->workers) {
         if (remote->state == READY && remote->site.hello.computer != dispatch->plan->computer)
             primary->needs_origin = false;
         if (remote->state != UNFIT && !list_is_empty(&remote->site.sender.files))
@@ -244,7 +249,9 @@ static void ask_for_folder(struct journal_store *run, bool awaits)
 {
     struct primary *primary = run->primary;
     struct dispatch *dispatch = run->dispatch;
-    const bool is_needed = dispatch->folderless_count > 0;
+    const bool is_needed = dispatch->folderless_count > 0 ||
+                           (dispatch->clusters.is_any &&
+                            plan_concerns_folder(dispatch->plan, &(struct site){0}));
     const bool is_absent = !primary->packer.tid && primary->packer.due_us > now_us();
     primary->wants_folder = is_needed && !awaits;
     dispatch->folders.is_late = (awaits || is_absent) && !stage_has_folder(run->catalog);

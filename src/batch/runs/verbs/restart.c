@@ -6,6 +6,7 @@
 #include "runs/verbs/launch.h"
 
 #include <stdio.h>
+#include <string.h>
 
 enum { ALL_VOTE_MAX = 7 }; /* hosts; docs/dev/elections.md */
 
@@ -73,6 +74,8 @@ static bool may_go_on(const struct run_client *client, bool has_halted)
 {
     const struct locator *locator = &client->found.locator;
     bool has_restarted = has_halted;
+    WORDS_EACH(text, &locator->hosts) /* sites kill daemons on login hosts, which leaves no trace */
+        has_restarted |= strstr(text, "slurm=") != NULL;
     for (size_t i = 0; i < client->count; i++) {
         if (client->endpoints[i].daemon == DAEMON_WAITS)
             return false;

@@ -2,6 +2,7 @@
 /* Takes each new host from its name to an entry in the host table. */
 #include "core/add/add.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "core/add/add_progress.h"
 #include "core/add/addfile.h"
@@ -10,6 +11,7 @@
 #include "core/add/hoster.h"
 #include "core/replicated/replicate.h"
 #include "core/state/reason.h"
+#include "wire/arch.h"
 #include "wire/holders.h"
 #include "wire/start_warning.h"
 
@@ -22,6 +24,8 @@
 #define FIRST_PACKET_NS (8 * NS_PER_S)
 /* For the hosts to tell their versions and to change the level. */
 #define NEGOTIATE_NS (5 * NS_PER_S)
+/* A ready host waits this long for the batch jobs that were asked for with it. */
+#define QUEUE_NS (90 * NS_PER_S)
 
 static const char *const state_names[ADD_STATES] = {
     [ADD_NEW] = "new",           [ADD_RESOLVING] = "resolving", [ADD_STARTING] = "starting",
@@ -133,6 +137,8 @@ void add_item_start(struct node *node, struct add_item *item)
         return;
     }
     set_state(node, item, ADD_STARTING);
+    if (item->spec.by_slurm && item == item->job->items)
+        tell_requester(node, item, WIRE_REASON_WAITING "for Slurm; `squeue --me --start` says why");
     struct effect *effect = node_effect(node, EFFECT_HOST_START);
     effect->ticket = item->ticket;
     effect->start = (struct host_start){
@@ -209,6 +215,8 @@ void add_resolved(struct node *node, const struct event *event)
     item->is_indirect |= event->is_indirect;
     if (event->status < 0)
         add_item_fail(node, item, STATUS_NO_HOST, event->text ? event->text : "no such host");
+    else if (is_own && item->spec.nodes && !item->spec.duplicate_allowed)
+        add_item_fail(node, item, STATUS_BAD_PARAM, HOST_LACKS_NODES);
     else if (is_own && names_the_master(item))
         set_state(node, item, ADD_DONE);
     else if (!item->spec.duplicate_allowed &&
@@ -453,6 +461,11 @@ void ready_message(struct node *node, uint64_t peer, const struct message *messa
         tell_of_occupant(node, item);
     if (item->job->kind == ADD_HOSTFILE)
         set_limit(node, item, GATHER_NS);
+    ADD_ITEMS_EACH(other, node)
+    {
+        if (other->job == item->job && other->spec.by_slurm && other->state == ADD_STARTING)
+            set_limit(node, other, QUEUE_NS);
+    }
 }
 
 static bool is_cut_off(const struct node *node, const struct add_item *item)
@@ -494,9 +507,8 @@ static struct wire_host_list ready_hosts(struct node *node, const struct add_job
 {
     struct wire_host *hosts = arena_calloc(&node->scratch, job->count, sizeof(*hosts));
     size_t count = 0;
-    for (size_t i = 0; hosts && i < job->count; i++) {
-        const struct add_item *item = &job->items[i];
-        if (item->state == ADD_READY)
+    ARRAY_EACH(item, job->items, job->count) {
+        if (hosts && item->state == ADD_READY)
             hosts[count++] = (struct wire_host){
                 .epoch = item->epoch, .name = item->name, .arch = item->arch,
                 .speed = item->spec.speed, .signature = item->signature,
@@ -526,10 +538,12 @@ static uint64_t append_entry(struct node *node, struct add_job *job, struct wire
 /* Completes |item|, or fails it if it is not in the table. True if it has just been added. */
 static bool complete_item(struct node *node, struct add_item *item, const char *why)
 {
-    if (!host_by_epoch(&node->hosts, item->epoch))
+    struct host *host = host_by_epoch(&node->hosts, item->epoch);
+    if (!host)
         add_item_fail(node, item, STATUS_CANT_START, why);
-    if (add_item_is_over(item))
+    if (!host || add_item_is_over(item))
         return false;
+    host->slurm_hash = host_spec_slurm_hash(&item->spec);
     set_state(node, item, ADD_DONE);
     item->job->added_count++;
     return true;
@@ -537,8 +551,8 @@ static bool complete_item(struct node *node, struct add_item *item, const char *
 
 static void finish_job(struct node *node, struct add_job *job, const char *why)
 {
-    for (size_t i = 0; i < job->count; i++)
-        complete_item(node, &job->items[i], why);
+    ARRAY_EACH(item, job->items, job->count)
+        complete_item(node, item, why);
     if (job->kind == ADD_HOSTFILE)
         addfile_answer(node, &job->asker, job->added_count);
     addjob_destroy(node, job);
@@ -554,11 +568,11 @@ static void propose_job(struct node *node, struct add_job *job)
 {
     struct wire_host_list hosts = ready_hosts(node, job);
     const struct wire_added *results = addjob_results(job, &node->scratch);
-    for (size_t i = 0; i < job->count; i++) {
-        if (job->items[i].state != ADD_READY)
+    ARRAY_EACH(item, job->items, job->count) {
+        if (item->state != ADD_READY)
             continue;
-        timer_stop(node, &job->items[i].timer);
-        set_state(node, &job->items[i], ADD_PROPOSED);
+        timer_stop(node, &item->timer);
+        set_state(node, item, ADD_PROPOSED);
     }
     job->is_due = false;
     job->is_proposed = true;
@@ -571,18 +585,18 @@ static void propose_job(struct node *node, struct add_job *job)
 static bool should_propose(const struct add_job *job)
 {
     bool has_ready = false, has_coming = false;
-    for (size_t i = 0; i < job->count; i++) {
-        has_ready |= job->items[i].state == ADD_READY;
-        has_coming |= job->items[i].state < ADD_READY;
+    ARRAY_EACH(item, job->items, job->count) {
+        has_ready |= item->state == ADD_READY;
+        has_coming |= item->state < ADD_READY;
     }
     return job->is_begun && !job->is_proposed && (!has_coming || (job->is_due && has_ready));
 }
 
 void add_begin(struct node *node, struct add_job *job)
 {
-    for (size_t i = 0; i < job->count; i++) {
-        if (job->items[i].state == ADD_NEW)
-            add_item_begin(node, &job->items[i]);
+    ARRAY_EACH(item, job->items, job->count) {
+        if (item->state == ADD_NEW)
+            add_item_begin(node, item);
     }
     job->is_begun = true;
     node->master_has_work = true;
@@ -594,8 +608,7 @@ static void complete_applied_items(struct node *node, struct add_job *job)
     uint64_t *epochs = arena_calloc(&node->scratch, job->count, sizeof(*epochs));
     size_t count = 0;
     bool has_more = false;
-    for (size_t i = 0; i < job->count; i++) {
-        struct add_item *item = &job->items[i];
+    ARRAY_EACH(item, job->items, job->count) {
         if (item->state == ADD_PROPOSED &&
             complete_item(node, item, "the requester is gone, or the name is in use") && epochs)
             epochs[count++] = item->epoch;
@@ -612,9 +625,9 @@ static void complete_applied_items(struct node *node, struct add_job *job)
 void add_run(struct node *node)
 {
     ADD_JOBS_EACH(job, node) {
-        for (size_t i = 0; i < job->count; i++) {
-            if (job->items[i].state == ADD_ANSWERED)
-                admit_daemon(node, &job->items[i], true);
+        ARRAY_EACH(item, job->items, job->count) {
+            if (item->state == ADD_ANSWERED)
+                admit_daemon(node, item, true);
         }
         /* A proposal that fails would make the requester start the same daemons again. */
         if (should_propose(job) && !log_is_transferring(node->log))

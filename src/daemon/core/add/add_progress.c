@@ -2,6 +2,7 @@
 /* Writes the records of the topic "added". */
 #include "core/add/add_progress.h"
 
+#include "base/each.h"
 #include "base/report.h"
 #include "core/tables/addresses.h"
 
@@ -44,8 +45,9 @@ static const char *starter_of(const struct add_item *item)
 
 void add_progress_write(const struct node *node, const struct add_job *job, struct strbuf *report)
 {
-    for (size_t i = 0; i < job->count && job->kind != ADD_REJOIN; i++) {
-        const struct add_item *item = &job->items[i];
+    if (job->kind == ADD_REJOIN)
+        return;
+    ARRAY_EACH(item, job->items, job->count) {
         report_text(report, "host", item->name);
         report_text(report, "step", add_progress_step(node, item));
         if (item->state == ADD_FAILED)

@@ -2,6 +2,7 @@
 /* Carries pvm_addhosts() to the master and builds its answer. */
 #include "core/add/addhosts.h"
 
+#include "base/each.h"
 #include "core/add/add.h"
 #include "core/add/addjob.h"
 #include "core/replicated/all_applied.h"
@@ -10,8 +11,8 @@
 
 static bool has_success(const struct wire_added_list *results)
 {
-    for (size_t i = 0; i < results->count; i++) {
-        if (results->items[i].result > 0)
+    ARRAY_EACH(result, results->items, results->count) {
+        if (result->result > 0)
             return true;
     }
     return false;

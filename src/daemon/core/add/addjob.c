@@ -2,9 +2,11 @@
 /* Builds the items of a job from host names, and its results from the items. */
 #include "core/add/addjob.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "base/report.h"
 #include "core/add/add_progress.h"
+#include "wire/arch.h"
 
 #include <string.h>
 
@@ -60,9 +62,9 @@ void addjob_destroy(struct node *node, struct add_job *job)
     if (job->is_begun)
         add_progress_keep(node, job);
     list_remove(&job->link);
-    for (size_t i = 0; i < job->count; i++) {
-        timer_stop(node, &job->items[i].timer);
-        host_spec_fini(&job->items[i].spec);
+    ARRAY_EACH(item, job->items, job->count) {
+        timer_stop(node, &item->timer);
+        host_spec_fini(&item->spec);
     }
     mem_free(job->items);
     arena_fini(&job->arena);
@@ -99,8 +101,8 @@ bool addjob_name_is_taken(const struct node *node, const char *name)
 
 static bool job_has_name(const struct add_job *job, const char *name)
 {
-    for (size_t i = 0; i < job->count; i++) {
-        if (str_equal(job->items[i].name, name))
+    ARRAY_EACH(item, job->items, job->count) {
+        if (str_equal(item->name, name))
             return true;
     }
     return false;
@@ -139,8 +141,19 @@ static int add_one(struct node *node, struct add_job *job, const struct host_spe
             return -1;
     }
     const bool is_taken = addjob_name_is_taken(node, item->spec.name);
+    const struct host *present = host_by_name(&node->hosts, item->spec.name);
     str_copy(item->name, sizeof(item->name), item->spec.name);
-    if (is_taken && job->kind == ADD_HOSTFILE)
+    if (spec->nodes && present &&
+        (present->slurm_hash ? present->slurm_hash != host_spec_slurm_hash(spec)
+                             : !strstr(present->info.arch, ARCH_SUFFIX_MPP)))
+        add_item_fail(node, item, STATUS_BAD_PARAM, HOST_LACKS_NODES);
+    else if (spec->nodes && host_spec_token_life_s(spec))
+        add_item_fail(node, item, STATUS_BAD_PARAM, "slurm= needs a login; leave out so=tk");
+    else if (!spec->nodes && (spec->partition || spec->account || spec->time || spec->salloc))
+        add_item_fail(node, item, STATUS_BAD_PARAM,
+                      "partition=, account=, time= and salloc= need slurm=N; add it, or leave them "
+                      "out for this host");
+    else if (is_taken && job->kind == ADD_HOSTFILE)
         item->state = ADD_DONE;
     else if (is_taken)
         add_item_fail(node, item, STATUS_DUP_HOST, "this name is in the virtual machine already");

@@ -2,6 +2,7 @@
 /* Writes SM_STHOST and reads SM_STHOSTACK. */
 #include "core/add/hoster.h"
 
+#include "base/each.h"
 #include "core/add/add.h"
 #include "core/add/addjob.h"
 #include "core/tables/answer.h"
@@ -51,8 +52,7 @@ static bool is_to_be_asked(const struct add_item *item)
 static bool is_complete(const struct add_job *job, size_t *count)
 {
     *count = 0;
-    for (size_t i = 0; i < job->count; i++) {
-        const struct add_item *item = &job->items[i];
+    ARRAY_EACH(item, job->items, job->count) {
         const bool waits = item->state == ADD_STARTING && item->hoster && !item->command;
         if (item->state == ADD_NEW || item->state == ADD_RESOLVING || waits)
             return false;
@@ -84,8 +84,7 @@ static void ask(struct node *node, struct add_job *job, size_t count)
     uint32_t number = hosts_free_number(&node->hosts, node->hosts.last_number);
     struct wr wr = {0};
     pack_int(&wr, (int32_t)count);
-    for (size_t i = 0; i < job->count; i++) {
-        struct add_item *item = &job->items[i];
+    ARRAY_EACH(item, job->items, job->count) {
         if (!is_to_be_asked(item))
             continue;
         item->host_tid = tid_of_host(number);

@@ -2,6 +2,7 @@
 /* Splits a hostfile into lines, and handles defaults and repeated hosts. */
 #include "core/hostfile/hostfile.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "base/str.h"
 
@@ -25,8 +26,8 @@ void hostfile_init(struct hostfile *hostfile)
 
 void hostfile_fini(struct hostfile *hostfile)
 {
-    for (size_t i = 0; i < hostfile->count; i++)
-        host_spec_fini(&hostfile->specs[i]);
+    ARRAY_EACH(spec, hostfile->specs, hostfile->count)
+        host_spec_fini(spec);
     mem_free(hostfile->specs);
     host_spec_fini(&hostfile->defaults);
     hostfile_init(hostfile);
@@ -136,9 +137,9 @@ int hostfile_read(struct hostfile *hostfile, const char *name, const char *text,
 
 const struct host_spec *hostfile_find(const struct hostfile *hostfile, const char *name)
 {
-    for (size_t i = 0; i < hostfile->count; i++) {
-        if (str_equal(hostfile->specs[i].name, name))
-            return &hostfile->specs[i];
+    ARRAY_EACH(spec, hostfile->specs, hostfile->count) {
+        if (str_equal(spec->name, name))
+            return spec;
     }
     return NULL;
 }

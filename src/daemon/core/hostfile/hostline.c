@@ -2,6 +2,7 @@
 /* The parser for one line of host names and options. */
 #include "core/hostfile/hostline.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "base/str.h"
 
@@ -147,8 +148,10 @@ static int refuse_option(struct reader *reader)
             return refuse(reader, "unknown option \"%.64s\": write %s%.64s", word, meant[i][1],
                           value);
     }
-    return refuse(reader, "unknown option \"%.64s\": known are lo= dx= ep= wd= sp= bx= so= ip= id= "
-                          "port= via= slots= gpus=", word);
+    return refuse(reader,
+                  "unknown option \"%.64s\": known are lo= dx= ep= wd= sp= bx= so= ip= id= "
+                  "port= via= slots= gpus= slurm= partition= account= time= salloc=",
+                  word);
 }
 
 /* Stores an address without its brackets. */
@@ -200,6 +203,14 @@ static int take_option(struct reader *reader)
     if (place == &reader->common.gpus && !is_count(value, 0, HOST_GPUS_MAX))
         return refuse(reader, "\"%.64s\": gpus= counts the GPUs, from 0 to %d", word,
                       HOST_GPUS_MAX);
+    if (place == &reader->common.nodes && !is_count(value, 1, HOST_NODES_MAX))
+        return refuse(reader, "\"%.64s\": slurm= counts the nodes, from 1 to %d", word,
+                      HOST_NODES_MAX);
+    if (place == &reader->common.time && (!*value || value[strspn(value, "0123456789:-")]))
+        return refuse(reader,
+                      "\"%.64s\": write time= as for Slurm: minutes as in 90, or 4:00:00, "
+                      "or days and hours as in 2-12",
+                      word);
     if (keep_first(reader, place, value, strlen(value)) < 0)
         return -1;
     if (str_has_prefix(word, "so=tk:") && !host_spec_token_life_s(&reader->common))
@@ -358,8 +369,8 @@ int host_line_parse(const char *text, struct host_line *line, char *error, size_
 
 void host_line_fini(struct host_line *line)
 {
-    for (size_t i = 0; i < line->count; i++)
-        host_spec_fini(&line->specs[i]);
+    ARRAY_EACH(spec, line->specs, line->count)
+        host_spec_fini(spec);
     mem_free(line->specs);
     *line = (struct host_line){0};
 }

@@ -2,6 +2,7 @@
 /* Copies, compares and interprets host options (HF-1, HF-2). */
 #include "core/hostfile/hostspec.h"
 
+#include "base/hash.h"
 #include "base/mem.h"
 #include "base/str.h"
 
@@ -12,13 +13,20 @@ static const struct {
     const char *prefix;
     size_t offset;
 } text_options[] = {
-    {"lo=", offsetof(struct host_spec, login)},     {"dx=", offsetof(struct host_spec, daemon)},
-    {"ep=", offsetof(struct host_spec, path)},      {"wd=", offsetof(struct host_spec, directory)},
-    {"bx=", offsetof(struct host_spec, debugger)},  {"so=", offsetof(struct host_spec, options)},
-    {"ip=", offsetof(struct host_spec, address)},   {"id=", offsetof(struct host_spec, vmid)},
-    {"port=", offsetof(struct host_spec, port)},    {"via=", offsetof(struct host_spec, via)},
-    {"slots=", offsetof(struct host_spec, slots)},  {"gpus=", offsetof(struct host_spec, gpus)},
+#define AT(member) offsetof(struct host_spec, member)
+    {"lo=", AT(login)},        {"dx=", AT(daemon)},
+    {"ep=", AT(path)},         {"wd=", AT(directory)},
+    {"bx=", AT(debugger)},     {"so=", AT(options)},
+    {"ip=", AT(address)},      {"id=", AT(vmid)},
+    {"port=", AT(port)},       {"via=", AT(via)},
+    {"slots=", AT(slots)},     {"gpus=", AT(gpus)},
+    {"slurm=", AT(nodes)},     {"partition=", AT(partition)},
+    {"account=", AT(account)}, {"time=", AT(time)},
+    {"salloc=", AT(salloc)},
+#undef AT
 };
+
+#define TEXTS_EACH(index) for (size_t index = 0; index < ARRAY_LEN(text_options); index++)
 
 static char **host_spec_text(const struct host_spec *spec, size_t option)
 {
@@ -33,7 +41,7 @@ void host_spec_init(struct host_spec *spec)
 void host_spec_fini(struct host_spec *spec)
 {
     mem_free(spec->name);
-    for (size_t i = 0; i < ARRAY_LEN(text_options); i++)
+    TEXTS_EACH(i)
         mem_free(*host_spec_text(spec, i));
     host_spec_init(spec);
 }
@@ -42,7 +50,7 @@ int host_spec_copy(struct host_spec *copy, const struct host_spec *spec)
 {
     *copy = *spec;
     copy->name = NULL;
-    for (size_t i = 0; i < ARRAY_LEN(text_options); i++)
+    TEXTS_EACH(i)
         *host_spec_text(copy, i) = NULL;
     const bool failed = (spec->name && !(copy->name = mem_strdup(spec->name))) ||
                         host_spec_inherit(copy, spec) < 0;
@@ -57,7 +65,7 @@ const struct host_spec *host_spec_keep(struct arena *arena, const struct host_sp
     if (!copy)
         return NULL;
     *copy = *spec;
-    for (size_t i = 0; i < ARRAY_LEN(text_options); i++) {
+    TEXTS_EACH(i) {
         char **text = host_spec_text(copy, i);
         if (*text && !(*text = arena_strdup(arena, *text)))
             return NULL;
@@ -68,7 +76,7 @@ const struct host_spec *host_spec_keep(struct arena *arena, const struct host_sp
 
 int host_spec_inherit(struct host_spec *spec, const struct host_spec *from)
 {
-    for (size_t i = 0; i < ARRAY_LEN(text_options); i++) {
+    TEXTS_EACH(i) {
         char **text = host_spec_text(spec, i);
         const char *inherited = *host_spec_text(from, i);
         if (!*text && inherited && !(*text = mem_strdup(inherited)))
@@ -107,9 +115,18 @@ enum host_starter host_spec_starter(const struct host_spec *spec)
     return HOST_STARTER_SSH;
 }
 
+uint64_t host_spec_slurm_hash(const struct host_spec *spec)
+{
+    const char *texts[] = {spec->nodes, spec->partition, spec->account, spec->time, spec->salloc};
+    uint64_t hash = HASH_BEGIN;
+    for (size_t i = 0; i < ARRAY_LEN(texts); i++)
+        hash = hash_word(hash, texts[i] ? texts[i] : "");
+    return hash;
+}
+
 bool host_spec_equal(const struct host_spec *a, const struct host_spec *b)
 {
-    for (size_t i = 0; i < ARRAY_LEN(text_options); i++) {
+    TEXTS_EACH(i) {
         const char *of_a = *host_spec_text(a, i);
         const char *of_b = *host_spec_text(b, i);
         if (of_a && of_b ? !str_equal(of_a, of_b) : of_a != of_b)
@@ -121,7 +138,7 @@ bool host_spec_equal(const struct host_spec *a, const struct host_spec *b)
 
 char **host_spec_option(struct host_spec *spec, const char *word)
 {
-    for (size_t i = 0; i < ARRAY_LEN(text_options); i++) {
+    TEXTS_EACH(i) {
         if (str_has_prefix(word, text_options[i].prefix))
             return host_spec_text(spec, i);
     }

@@ -13,11 +13,12 @@ enum {
     HOST_LINE_BYTES_MAX = 4096,
     HOST_WORDS_MAX = 64,
     HOST_NAME_BYTES_MAX = 255,
-    HOST_LOCAL_MAX = 4094,   /* N of local:N */
+    HOST_LOCAL_MAX = 4094, /* N of local:N */
     HOST_SLOTS_MAX = 4096,
     HOST_GPUS_MAX = 64,
     HOST_TOKEN_LIFE_S = 300, /* of so=tk */
-    HOST_SLURM_LIFE_S = 90,  /* longest wait for Slurm to grant a node */
+    HOST_NODES_MAX = 16384,
+    HOST_SLURM_LIFE_S = 30 * 86400, /* longest wait for Slurm to grant a node */
     HOST_TOKEN_LIFE_MAX_S = 86400
 };
 
@@ -46,6 +47,8 @@ struct host_spec {
     char *port;           /* port=: of ssh */
     char *via;            /* via=: the gateways from which ssh is run, between commas */
     char *slots, *gpus;   /* slots=, gpus=: decimal numbers */
+    char *nodes;          /* slurm=: a decimal number */
+    char *partition, *account, *time, *salloc; /* for the requests of these nodes */
     uint32_t line;        /* in its hostfile, 0 = in none */
     int32_t speed;        /* sp=, 1000 by default */
     bool speed_given;
@@ -64,6 +67,8 @@ int host_spec_copy(struct host_spec *copy, const struct host_spec *spec);
 const struct host_spec *host_spec_keep(struct arena *arena, const struct host_spec *spec);
 /* Copies the options that |spec| lacks from |from|. Returns 0, or -1 without memory. */
 int host_spec_inherit(struct host_spec *spec, const struct host_spec *from);
+/* Over slurm= and the options beside it. */
+uint64_t host_spec_slurm_hash(const struct host_spec *spec);
 /* The same name and the same options. */
 bool host_spec_equal(const struct host_spec *a, const struct host_spec *b);
 /* The field for the option in |word|, such as "lo=me"; NULL unless it is a string option. */

@@ -77,7 +77,8 @@ enum effect_kind {
     EFFECT_CHILD_FIND, /* ticket, child.file: search the path; EVENT_CHILD_FOUND */
     EFFECT_POOL_OPEN,  /* list the compute nodes; EVENT_POOL_OPENED */
     /* ticket, count, text = names of the nodes wanted ("" = any); flag = accept fewer;
-     * may_queue = wait without a limit; EVENT_POOL_ALLOCATED */
+     * may_queue = wait without a limit; text2 = for parts of nodes, the processors of a spawn or
+     * the words JOBS to MINUTES of wire/demand.h; EVENT_POOL_ALLOCATED */
     EFFECT_POOL_ALLOCATE,
     EFFECT_POOL_FREE, /* ticket: of the allocation; flag = it was not answered yet */
     /* ticket, text = topic, count = limit, pid: answer an inquiry that needs system calls

@@ -17,19 +17,19 @@
 #include "wire/level.h"
 
 enum event_kind {
-    EVENT_START,          /* exactly once, before all others */
-    EVENT_PEER_UP,        /* peer: the link is established */
-    EVENT_PEER_DOWN,      /* peer, text: the link timed out or the peer closed it */
-    EVENT_PEER_MESSAGE,   /* peer, bytes: one control message */
+    EVENT_START,        /* exactly once, before all others */
+    EVENT_PEER_UP,      /* peer: the link is established */
+    EVENT_PEER_DOWN,    /* peer, text: the link timed out or the peer closed it */
+    EVENT_PEER_MESSAGE, /* peer, bytes: one control message */
     /* peer, frame with .raw set: from the flow (frame.source, frame.destination). The node later
      * returns the raw length as credit by EFFECT_PEER_CONSUME */
     EVENT_PEER_FRAME,
-    EVENT_PEER_ACKED,     /* peer, source, destination, count: bytes acknowledged; extra_bytes */
-    EVENT_PEER_RESET,     /* peer, source, destination: the peer refuses this flow */
-    EVENT_PEER_NOTE,      /* peer, bytes: one note, see EFFECT_PEER_NOTE */
+    EVENT_PEER_ACKED,        /* peer, source, destination, count: bytes acknowledged; extra_bytes */
+    EVENT_PEER_RESET,        /* peer, source, destination: the peer refuses this flow */
+    EVENT_PEER_NOTE,         /* peer, bytes: one note, see EFFECT_PEER_NOTE */
     EVENT_PEER_DEATH_NOTICE, /* peer: its watchdog reports that it is dead */
-    EVENT_PEER_SESSION,   /* peer: new session keys; our death notice must be sealed again */
-    EVENT_CONN_OPENED,    /* conn, pid, is_far: a process connected; the shell checked its user */
+    EVENT_PEER_SESSION,      /* peer: new session keys; our death notice must be sealed again */
+    EVENT_CONN_OPENED, /* conn, pid, is_far: a process connected; the shell checked its user */
     /* conn, frame: from the task. fds: how many descriptors of shared memory came with it; the
      * shell has checked and stored them. pid: the shell may learn it only from TM_ENROL */
     EVENT_CONN_FRAME,
@@ -46,23 +46,24 @@ enum event_kind {
     /* ticket, answer.public_key of the token, text = its file. With a token, EVENT_HOST_STARTED
      * reports only failure */
     EVENT_HOST_TOKEN,
-    EVENT_DEADLINE,       /* node_deadline() has passed */
-    EVENT_STOP,           /* signal: the user wants this daemon to end (SIGTERM, SIGINT) */
-    EVENT_CHILD_FOUND,    /* ticket, text = path; failure comes as EVENT_CHILD_STARTED */
-    EVENT_HOST_COMMAND,   /* ticket, text = the command line for a hoster */
-    EVENT_LOOKED,         /* ticket; text, or status and text */
+    EVENT_DEADLINE,     /* node_deadline() has passed */
+    EVENT_STOP,         /* signal: the user wants this daemon to end (SIGTERM, SIGINT) */
+    EVENT_CHILD_FOUND,  /* ticket, text = path; failure comes as EVENT_CHILD_STARTED */
+    EVENT_HOST_COMMAND, /* ticket, text = the command line for a hoster */
+    EVENT_LOOKED,       /* ticket; text, or status and text */
     /* count of compute nodes, text = their names separated by blanks, or ""; or status and text */
     EVENT_POOL_OPENED,
     EVENT_POOL_ALLOCATED, /* ticket, count; text = their names, "" = the ones asked for; capacities;
                              or status and text */
     EVENT_POOL_LOST,      /* ticket, text = the dead node; "" = the whole allocation */
-    EVENT_POOL_QUEUED,    /* ticket, text = its place in the scheduler's queue, for the user */
+    EVENT_POOL_QUEUED,    /* ticket, text = its place in the scheduler's queue, for the user; or
+                             count = the jobs of a demand for which it has asked */
     EVENT_JOB_ENDED,      /* the Slurm job that this daemon runs in is over */
     /* ticket: the start advances, so its time limit begins anew. text: its words in a wait */
     EVENT_HOST_PROGRESS,
-    EVENT_SWEPT,          /* no process of a task runs on this machine any more */
-    EVENT_CHILD_DRAINED,  /* ticket: answers EFFECT_CHILD_DRAIN, behind that output */
-    EVENT_CHILD_FED,      /* ticket: its pipe has taken one EFFECT_CHILD_INPUT */
+    EVENT_SWEPT,         /* no process of a task runs on this machine any more */
+    EVENT_CHILD_DRAINED, /* ticket: answers EFFECT_CHILD_DRAIN, behind that output */
+    EVENT_CHILD_FED,     /* ticket: its pipe has taken one EFFECT_CHILD_INPUT */
     /* Slurm sends SIGTERM to tasks of that job. With signal: also to this daemon; is_missed */
     EVENT_JOB_ENDING,
     EVENT_DISOWNED, /* the starter of this virtual machine has started another in its place */

@@ -17,6 +17,7 @@ struct host {
     struct arena arena;    /* holds the strings and addresses of |info| */
     struct wire_host info;
     uint64_t hash;         /* over |info| */
+    uint64_t slurm_hash;   /* host_spec_slurm_hash(), if this master has added it; else 0 */
     struct list added;     /* in hosts_change.added */
 };
 

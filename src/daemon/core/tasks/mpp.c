@@ -2,6 +2,7 @@
 /* Requests compute nodes for spawns, gives their tasks places and tids, and returns the nodes. */
 #include "core/tasks/mpp.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "base/report.h"
 #include "core/state/reason.h"
@@ -10,7 +11,11 @@
 #include "core/tables/place.h"
 #include "core/tasks/start.h"
 #include "core/state/wait.h"
+#include "pool/slurm.h"
+#include "wire/arch.h"
+#include "wire/demand.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #define RETRY_NS (60 * NS_PER_S)
@@ -29,14 +34,17 @@ static char *take_word(const char **at)
 }
 
 /* A node without a name of its own is called by its number. */
-static char *name_of(const struct mpp *mpp, uint32_t number, const char **names)
+static void name_node(struct node *node, uint32_t number, const char **names)
 {
     char digits[16];
-    char *word = take_word(names);
+    struct mpp_node *named = &node->mpp.nodes[number];
     str_format(digits, sizeof(digits), "n%u", number);
-    if (word)
-        return word;
-    return mem_strdup(mpp->nodes[number].listed ? mpp->nodes[number].listed : digits);
+    mem_free(named->name);
+    named->name = take_word(names);
+    if (!named->name)
+        named->name = mem_strdup(named->listed ? named->listed : digits);
+    if (!named->name)
+        node_fatal(node, "no memory for names of compute nodes");
 }
 
 /* ---- asking the shell ---- */
@@ -58,6 +66,8 @@ static void request_nodes(struct node *node, bool by_name)
     effect->count = want->count;
     effect->flag = mpp->pool.config.policy->returns == POOL_RETURNS_IDLE;
     effect->text = node_text(node, strbuf_text(&names));
+    if (want->cpus)
+        effect->text2 = node_text(node, arena_format(&node->scratch, "%u", want->cpus));
     effect->may_queue = mpp->may_queue;
     mpp->is_named = names.length > 0;
     if (names.failed)
@@ -74,8 +84,8 @@ static void give_back(struct node *node, uint64_t allocation)
 /* An allocation without a living node is returned under every policy. */
 static bool is_dead(const struct pool *pool, uint64_t allocation)
 {
-    for (uint32_t i = 0; i < pool->count; i++) {
-        if (pool->nodes[i].allocation == allocation && pool->nodes[i].state == POOL_NODE_HELD)
+    POOL_NODES_EACH(each, pool) {
+        if (each->allocation == allocation && each->state == POOL_NODE_HELD)
             return false;
     }
     return true;
@@ -88,6 +98,191 @@ static void give_back_idle(struct node *node, enum pool_return returns)
         if (pool->config.policy->returns == returns || is_dead(pool, at))
             give_back(node, at);
     }
+}
+
+/* ---- demands ---- */
+
+/* Under the policy `parts`, a run states its demand (wire/demand.h) about twice a second. Each
+ * allocation for it lies on one node, so that it can be returned alone, and all of them wait in the
+ * queue side by side. Requests are made until they cover the jobs, or the pool has no node left. A
+ * request of which the jobs would use at most half is withdrawn. A node is returned when it has no
+ * task and the others cover the jobs. A demand that is not stated again has no jobs.
+ *
+ * A refusal is final if Slurm has never queued or granted a request of the demand. Else the request
+ * is repeated each minute, ten times, and after a passing error without end. */
+
+enum { LAPSE_S = 60, RETRY_S = 60, RETRIES = 10 };
+enum word { JOBS, MOST, CPUS, GPU_PARTS, MIB, MINUTES, IS_SHARED, WORDS };
+
+struct demand {
+    uint32_t key, words[WORDS];
+    uint32_t life_s;
+    int tries_left; /* below 0 = |refusal| is final */
+    uint64_t lapses_at_ns, retry_at_ns;
+    char queue[256], refusal[1024];
+};
+
+/* The nodes of a demand, also those that it waits for. */
+#define NODES_EACH(each, node, owner)                                                              \
+    POOL_NODES_EACH(each, &(node)->mpp.pool)                                                       \
+        if (each->demand == (owner)->key && each->state != POOL_NODE_LOST)
+
+/* Until Slurm has the request, it stands for all |jobs|. So each request sees what the one before
+ * has left free. */
+static void request_node(struct node *node, const struct demand *demand, struct pool_node *away,
+                         uint32_t jobs)
+{
+    const uint32_t *words = demand->words;
+    struct effect *effect = node_effect(node, EFFECT_POOL_ALLOCATE);
+    *away = (struct pool_node){POOL_NODE_ASKED, node_ticket(node), demand->key, .jobs = jobs};
+    effect->ticket = away->allocation;
+    effect->count = 1;
+    effect->may_queue = true;
+    effect->text = "";
+    effect->text2 = node_text(node, arena_format(&node->scratch, "%u %u %u %u %u %u", jobs,
+                                                 words[MOST], words[CPUS], words[GPU_PARTS],
+                                                 words[MIB], words[MINUTES]));
+}
+
+/* Returns how many jobs its nodes take. */
+static uint32_t return_spare_nodes(struct node *node, const struct demand *demand)
+{
+    for (;;) {
+        struct pool_node *spare = NULL;
+        uint32_t covered = 0;
+        NODES_EACH(each, node, demand)
+            covered += each->jobs;
+        NODES_EACH(each, node, demand) {
+            const bool waits = each->state == POOL_NODE_ASKED;
+            const uint32_t rest = covered - (waits ? (each->jobs + 1) / 2 : each->jobs);
+            const bool is_spare = rest >= demand->words[JOBS] || (!waits && !each->places);
+            if (is_spare && !each->tasks && (!spare || each->allocation > spare->allocation))
+                spare = each;
+        }
+        if (!spare)
+            return covered;
+        give_back(node, spare->allocation);
+    }
+}
+
+/* Requests and returns nodes. It sets mpp.review to be called again. */
+static void demands_review(struct node *node)
+{
+    struct mpp *mpp = &node->mpp;
+    MAP_EACH_BACKWARDS(struct demand, demand, &mpp->demands) {
+        const bool has_lapsed = node->now_ns >= demand->lapses_at_ns;
+        const uint32_t jobs = demand->words[JOBS] = has_lapsed ? 0 : demand->words[JOBS];
+        const uint32_t covered = return_spare_nodes(node, demand);
+        if (has_lapsed && !covered) {
+            mem_free(map_remove(&mpp->demands, demand->key));
+            continue;
+        }
+        timer_set(node, &mpp->review, node->now_ns + NS_PER_S);
+        POOL_NODES_EACH(each, &mpp->pool) {
+            if (each->state == POOL_NODE_AWAY && covered < jobs && !mpp->ticket &&
+                demand->tries_left >= 0 && node->now_ns >= demand->retry_at_ns) {
+                request_node(node, demand, each, jobs - covered);
+                break;
+            }
+        }
+    }
+}
+
+void mpp_state_demand(struct node *node, const char *words, uint32_t seconds, struct strbuf *report)
+{
+    char *at;
+    uint32_t places = 0, free = 0;
+    bool waits = false;
+    const uint32_t key = (uint32_t)strtoul(words, &at, 10);
+    struct demand *demand = map_get(&node->mpp.demands, key);
+    if (!demand && key && node->mpp.state == MPP_READY)
+        demand = map_make(&node->mpp.demands, key, sizeof(*demand));
+    if (!demand) {
+        report_text(report, "refusal", "it has no compute nodes; `pvm log` says why");
+        return;
+    }
+    demand->key = key;
+    demand->lapses_at_ns = node->now_ns + (seconds ? seconds : LAPSE_S) * NS_PER_S;
+    if (!demand->words[JOBS]) /* the first jobs may be only the beginning */
+        demand->retry_at_ns = MAX_OF(demand->retry_at_ns, node->now_ns + NS_PER_S / 4);
+    for (int i = 0; i < WORDS && !seconds; i++)
+        demand->words[i] = (uint32_t)strtoul(at, &at, 10);
+    demands_review(node);
+    const bool is_crowded_out = demand->words[JOBS] && node->now_ns >= demand->retry_at_ns &&
+                                !*demand->refusal;
+    const char *text = is_crowded_out ? "other work has all the nodes that slurm= allows"
+                                      : demand->refusal;
+    NODES_EACH(each, node, demand) {
+        places += each->places;
+        free += each->places - MIN_OF(each->tasks, each->places);
+        waits |= each->state == POOL_NODE_ASKED;
+        text = waits ? demand->queue : "";
+    }
+    report_number(report, "places", places);
+    report_number(report, "free", free);
+    report_number(report, "life", demand->life_s);
+    report_text(report, demand->tries_left < 0 ? "refusal" : "queue", text);
+}
+
+static void take_refusal(struct node *node, struct demand *demand, const char *text)
+{
+    bool may_pass = slurm_error_passes(text);
+    node_log(node, LOG_LEVEL_INFO, "did not get a compute node: %s", text);
+    str_copy(demand->refusal, sizeof(demand->refusal), text);
+    demand->retry_at_ns = node->now_ns + RETRY_S * NS_PER_S;
+    NODES_EACH(each, node, demand)
+        may_pass = true;
+    demand->tries_left -= !may_pass;
+}
+
+/* Slurm may grant more processors than were asked for, but no more memory or GPUs. */
+static void take_grant(struct node *node, struct demand *demand, struct pool_node *granted,
+                       const struct event *event)
+{
+    struct pool *pool = &node->mpp.pool;
+    const uint32_t *words = demand->words, number = (uint32_t)(granted - pool->nodes);
+    const char *names = event->text;
+    const struct pool_capacity capacity = *event->capacities;
+    if (!words[GPU_PARTS] && !words[MIB])
+        granted->jobs = MAX_OF(capacity.cpus / MAX_OF(words[CPUS], 1u), 1u);
+    pool_set_capacity(pool, number, capacity);
+    granted->state = POOL_NODE_HELD;
+    granted->slots = 0; /* other spawns come here only if they get no nodes of their own */
+    granted->places = words[IS_SHARED] ? 1 : MIN_OF(granted->jobs, granted->limit);
+    granted->cpus = granted->jobs * words[CPUS];
+    granted->is_single_use = words[MINUTES];
+    name_node(node, number, &names);
+    demand->life_s = capacity.life_s;
+    demand->tries_left = RETRIES;
+    *demand->queue = *demand->refusal = '\0';
+}
+
+/* Does nothing if the event's ticket is not a demand's. */
+static void demands_take(struct node *node, const struct event *event)
+{
+    bool is_oldest = true;
+    struct pool_node *asked = NULL;
+    POOL_NODES_EACH(each, &node->mpp.pool) {
+        if (each->state == POOL_NODE_ASKED && each->allocation == event->ticket)
+            asked = each;
+    }
+    if (!asked)
+        return;
+    struct demand *demand = map_get(&node->mpp.demands, asked->demand);
+    NODES_EACH(each, node, demand)
+        is_oldest &= each->state != POOL_NODE_ASKED || each->allocation >= event->ticket;
+    if (event->status < 0) {
+        pool_freed(&node->mpp.pool, event->ticket);
+        take_refusal(node, demand, event->text);
+    } else if (event->kind == EVENT_POOL_ALLOCATED) {
+        take_grant(node, demand, asked, event);
+    } else if (event->count) {
+        asked->jobs = (uint32_t)event->count;
+    } else if (is_oldest) {
+        str_copy(demand->queue, sizeof(demand->queue), event->text);
+        demand->tries_left = RETRIES;
+    }
+    demands_review(node);
 }
 
 /* ---- spawns that wait ---- */
@@ -145,6 +340,11 @@ static void explain_shortage(struct node *node, const struct wait *wait, uint32_
                          pool_tasks(pool), pool->count, node->config.mpp.policy->rule);
 }
 
+static const char *demand_of(const struct wait *wait)
+{
+    return start_find_variable(&wait->request.dm_spawn.environment, DEMAND_VARIABLE "=");
+}
+
 /* Starts the tasks of |wait| or, unless there was a |refusal|, requests nodes for them. */
 static void serve_spawn(struct node *node, struct wait *wait, const struct refusal *refusal)
 {
@@ -153,11 +353,14 @@ static void serve_spawn(struct node *node, struct wait *wait, const struct refus
     struct pool_place *places = arena_calloc(&node->scratch, count, sizeof(*places));
     struct pool_place *sorted = arena_calloc(&node->scratch, count, sizeof(*sorted));
     uint32_t placed = 0;
-    if (places && sorted && mpp->state == MPP_READY) {
+    if (places && sorted && demand_of(wait)) {
+        placed = pool_place_demanded(&mpp->pool, (uint32_t)strtoul(demand_of(wait), NULL, 10),
+                                     count, places);
+    } else if (places && sorted && mpp->state == MPP_READY) {
         const bool has_room = pool_has_room(&mpp->pool, count, places);
         const bool may_ask = !refusal && (!has_room || node->now_ns >= mpp->retry_at_ns);
         if (pool_place(&mpp->pool, count, may_ask, places, &placed, &mpp->want) == POOL_ASKS) {
-            mpp->may_queue = !has_room && pool_tasks(&mpp->pool) == 0;
+            mpp->may_queue = mpp->want.cpus || (!has_room && pool_tasks(&mpp->pool) == 0);
             request_nodes(node, mpp->want.first != POOL_ANY);
             return;
         }
@@ -189,6 +392,8 @@ void mpp_start(struct node *node, struct wait *wait)
     timer_init(&wait->timer, TIMER_CANCELLED); /* a WAIT_START has no other use for it */
     if (node->mpp.state == MPP_BROKEN)
         mpp_begin(node);
+    else if (demand_of(wait))
+        serve_spawn(node, wait, NULL);
     serve_waiting(node);
 }
 
@@ -228,7 +433,9 @@ void mpp_leave(struct node *node, struct pool_place place)
 /* A waiting spawn counts on the idle nodes. The timer is set again when its wait ends. */
 void mpp_timer(struct node *node, struct timer *timer)
 {
-    if (!first_waiting(node))
+    if (timer == &node->mpp.review)
+        demands_review(node);
+    else if (!first_waiting(node))
         give_back_idle(node, POOL_RETURNS_IDLE);
 }
 
@@ -236,8 +443,7 @@ const struct child *mpp_child(const struct node *node, uint32_t pid)
 {
     if (node->mpp.state != MPP_READY || !pid)
         return NULL;
-    for (size_t i = 0; i < node->children.count; i++) {
-        const struct child *child = node->children.entries[i].value;
+    MAP_EACH(const struct child, child, &node->children) {
         if (child->pid == pid)
             return child->is_on_node ? child : NULL;
     }
@@ -296,6 +502,7 @@ void mpp_opened(struct node *node, const struct event *event)
     for (uint32_t i = 0; i < count; i++)
         mpp->nodes[i].listed = take_word(&names);
     mpp->state = MPP_READY;
+    timer_init(&mpp->review, TIMER_MPP);
     node_log(node, LOG_LEVEL_INFO, "%u compute nodes, policy \"%s\"", count, config->policy->name);
     mpp->want = (struct pool_want){.first = POOL_ANY, .count = count};
     mpp->may_queue = true;
@@ -307,6 +514,7 @@ void mpp_opened(struct node *node, const struct event *event)
 
 void mpp_queued(struct node *node, const struct event *event)
 {
+    demands_take(node, event);
     if (!node->mpp.ticket || event->ticket != node->mpp.ticket || !event->text)
         return;
     node_log(node, LOG_LEVEL_INFO, "%s", event->text);
@@ -340,21 +548,18 @@ static void take_granted(struct node *node, const struct event *event, uint32_t 
     const uint32_t used =
         numbers ? pool_granted(&mpp->pool, &mpp->want, event->ticket, count, numbers) : 0;
     for (uint32_t i = 0; i < used; i++) {
-        char *name = name_of(mpp, numbers[i], &names);
-        if (!name)
-            node_fatal(node, "no memory for names of compute nodes");
-        mem_free(mpp->nodes[numbers[i]].name);
-        mpp->nodes[numbers[i]].name = name;
+        name_node(node, numbers[i], &names);
         if (event->capacities)
             pool_set_capacity(&mpp->pool, numbers[i], event->capacities[i]);
     }
-    mpp->retry_at_ns = count < mpp->want.count ? node->now_ns + RETRY_NS : 0;
+    mpp->retry_at_ns = count < mpp->want.count && !mpp->want.cpus ? node->now_ns + RETRY_NS : 0;
 }
 
 void mpp_allocated(struct node *node, const struct event *event)
 {
     struct mpp *mpp = &node->mpp;
     const char *text = event->text ? event->text : "";
+    demands_take(node, event);
     if (!mpp->ticket || event->ticket != mpp->ticket)
         return;
     const uint32_t count = (uint32_t)MIN_OF(event->count, (uint64_t)mpp->want.count);
@@ -430,13 +635,13 @@ void mpp_cancel_message(struct node *node, uint64_t peer, const struct message *
 static void abandon_spawn(struct node *node, const struct wait *wait)
 {
     const struct message cancel = {.type = DM_SPAWN_CANCEL, .dm_spawn_cancel = {wait->number}};
-    for (size_t i = 0; i < wait->part_count; i++) {
-        const struct host *host = host_by_epoch(&node->hosts, wait->parts[i].host);
-        if (wait->parts[i].is_done || !host)
+    ARRAY_EACH(part, wait->parts, wait->part_count) {
+        const struct host *host = host_by_epoch(&node->hosts, part->host);
+        if (part->is_done || !host)
             continue;
         if (host->info.epoch == node->config.epoch)
             mpp_cancel(node, host->info.epoch, wait->number);
-        else if (strstr(host->info.arch, "MPP"))
+        else if (strstr(host->info.arch, ARCH_SUFFIX_MPP))
             node_send(node, host->info.epoch, &cancel);
     }
 }
@@ -463,6 +668,9 @@ void mpp_fini(struct node *node)
 {
     struct mpp *mpp = &node->mpp;
     timer_stop(node, &mpp->idle);
+    if (mpp->state == MPP_READY)
+        timer_stop(node, &mpp->review);
+    map_free_values(&mpp->demands);
     for (uint32_t i = 0; mpp->nodes && i < mpp->pool.count; i++) {
         mem_free(mpp->nodes[i].listed);
         mem_free(mpp->nodes[i].name);
@@ -486,8 +694,7 @@ void mpp_report(const struct node *node, struct strbuf *report)
 static void report_tasks(const struct node *node, uint32_t number, struct strbuf *report)
 {
     struct strbuf tids = {0};
-    for (size_t i = 0; i < node->children.count; i++) {
-        const struct child *child = node->children.entries[i].value;
+    MAP_EACH(const struct child, child, &node->children) {
         if (child->is_on_node && child->place.node == number)
             strbuf_addf(&tids, "%st%x", tids.length ? " " : "", child->tid);
     }
@@ -505,7 +712,7 @@ void mpp_report_nodes(const struct node *node, struct strbuf *report)
 {
     const struct mpp *mpp = &node->mpp;
     for (uint32_t i = 0; i < mpp->pool.count; i++) {
-        if (mpp->pool.nodes[i].state == POOL_NODE_AWAY)
+        if (mpp->pool.nodes[i].state < POOL_NODE_HELD)
             continue;
         report_text(report, "host", node->config.name);
         report_number(report, "node", i);

@@ -4,10 +4,12 @@
  * nodes from the shell, lets spawns wait for them in order of arrival, and returns nodes.
  *
  * A spawn waits in the scheduler's queue only if it cannot start otherwise and no task runs on the
- * nodes. Else the request is brief, and the spawn then makes do with the nodes already held. */
+ * nodes. Else the request is brief, and the spawn then makes do with the nodes already held. Under
+ * the policy `parts` it always waits, since the nodes held are no larger than their tasks need. */
 #ifndef CORE_TASKS_MPP_H
 #define CORE_TASKS_MPP_H
 
+#include "base/map.h"
 #include "core/state/timer.h"
 #include "pool/pool.h"
 
@@ -43,6 +45,8 @@ struct mpp {
     bool may_queue;         /* it may wait without a limit */
     uint64_t retry_at_ns;   /* until then only spawns that lack room ask the scheduler again */
     struct timer idle;
+    struct map demands; /* by key: wire/demand.h */
+    struct timer review;
 };
 
 /* Called when the daemon has become a host. */
@@ -69,6 +73,10 @@ const char *mpp_node_name(const struct node *node, struct pool_place place);
 /* Add lines about the pool to the report of this host, or a record for each node held. */
 void mpp_report(const struct node *node, struct strbuf *report);
 void mpp_report_nodes(const struct node *node, struct strbuf *report);
+
+/* Answers the |words| of wire/demand.h. With |seconds| the demand only lapses that soon. */
+void mpp_state_demand(struct node *node, const char *words, uint32_t seconds,
+                      struct strbuf *report);
 
 /* Events, and DM_SPAWN_CANCEL. */
 void mpp_opened(struct node *node, const struct event *event);

@@ -11,6 +11,7 @@
 #include "core/tables/place.h"
 #include "core/tasks/programs.h"
 #include "core/tasks/spawn.h"
+#include "wire/demand.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -29,7 +30,7 @@ static const char *const defaults[] = {("PVMTMASK=" TRACE_MASK_NONE), "PVMTRCBUF
  * and then posts that message's buffer to it again (1.17 to 2.4; libfabric's issue 11828). */
 static const char *const node_defaults[] = {"FI_OFI_RXM_EAGER_LIMIT=131072",
                                             "FI_OFI_RXM_ENABLE_PASSTHRU=1", "FI_OFI_RXM_USE_SRX=1"};
-enum { OWN_VARIABLES_MAX = ARRAY_LEN(defaults) + ARRAY_LEN(node_defaults) + 9 };
+enum { OWN_VARIABLES_MAX = ARRAY_LEN(defaults) + ARRAY_LEN(node_defaults) + 10 };
 
 const char *start_find_variable(const struct wire_texts *environment, const char *prefix)
 {
@@ -76,6 +77,7 @@ static const char *const *make_environment(struct node *node, const struct wire_
         if (str_has_prefix(variable, "PVM_TID=")) /* pvm_export(3) */
             items[count++] = arena_format(arena, "PVM_TID=%u", child->task->tid);
         else if (!str_has_prefix(variable, OWNER_FIRST "=") &&
+                 !str_has_prefix(variable, DEMAND_VARIABLE "=") &&
                  !str_has_prefix(variable, PROGRAM_CALLER))
             items[count++] = node_text(node, variable);
     }
@@ -91,6 +93,9 @@ static const char *const *make_environment(struct node *node, const struct wire_
     if (*spawn->directory)
         items[count++] = arena_format(arena, "PVMSPAWNWD=%s", spawn->directory);
     if (child->is_on_node) {
+        const uint32_t cpus = node->mpp.pool.nodes[child->place.node].cpus;
+        if (cpus)
+            items[count++] = arena_format(arena, "PVM_HOST_SLOTS=%u", cpus);
         items[count++] = arena_format(arena, "PVM_NODE=%u", child->place.node);
         items[count++] = arena_format(arena, "PVM_ARCH=%s", node->config.arch);
         for (size_t i = 0; i < ARRAY_LEN(node_defaults); i++) {

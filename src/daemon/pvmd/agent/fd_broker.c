@@ -2,6 +2,7 @@
 /* Stores the descriptors of tasks and passes them to other tasks of their node. */
 #include "pvmd/agent/fd_broker.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "base/str.h"
 #include "os/dir.h"
@@ -46,9 +47,9 @@ static void send_fds(const struct broker *broker, uint32_t tid, int to)
     uint8_t byte = 0;
     struct iovec vector = {&byte, 1};
     struct msghdr message = {.msg_iov = &vector, .msg_iovlen = 1};
-    for (size_t i = 0; i < broker->clients_max; i++) {
-        if (broker->clients[i].left && broker->clients[i].tid == tid) {
-            fds_send(to, &message, broker->clients[i].left);
+    ARRAY_EACH(client, broker->clients, broker->clients_max) {
+        if (client->left && client->tid == tid) {
+            fds_send(to, &message, client->left);
             return;
         }
     }
@@ -140,8 +141,8 @@ void broker_close(struct broker *broker)
 {
     if (!broker)
         return;
-    for (size_t i = 0; i < broker->clients_max; i++)
-        client_close(&broker->clients[i]);
+    ARRAY_EACH(client, broker->clients, broker->clients_max)
+        client_close(client);
     stop_listening(broker);
     mem_free(broker);
 }

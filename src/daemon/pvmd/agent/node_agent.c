@@ -83,11 +83,6 @@ static struct {
     bool is_orphan;  /* the daemon is gone */
 } agent = {.dir = {.lock_fd = -1}};
 
-static struct agent_task *task_at(size_t index)
-{
-    return agent.tasks.entries[index].value;
-}
-
 /* ---- the connections of a task ---- */
 
 static void task_tunnel_ended(void *context, struct tunnel *tunnel, int error)
@@ -137,9 +132,9 @@ static int restore_names(void *context)
 {
     char error[DIR_ERROR_BYTES];
     int result = dir_restore(&agent.dir, error);
-    for (size_t i = 0; result >= 0 && i < agent.tasks.count; i++) {
-        if (dir_lacks(&agent.dir, task_at(i)->socket_name))
-            result = task_listen(task_at(i), error) < 0 ? -1 : 1;
+    MAP_EACH(struct agent_task, task, &agent.tasks) {
+        if (result >= 0 && dir_lacks(&agent.dir, task->socket_name))
+            result = task_listen(task, error) < 0 ? -1 : 1;
     }
     if (result >= 0 && agent.broker && dir_lacks(&agent.dir, "shelf"))
         result = broker_listen(agent.broker, agent.dir.path) < 0 ? -1 : 1;
@@ -278,8 +273,7 @@ static void task_exited(void *context, uint64_t ticket, const struct child_end *
 static void report_exits(void *context)
 {
     uint64_t next_ns = UINT64_MAX;
-    for (size_t i = agent.tasks.count; i-- > 0;) {
-        struct agent_task *task = task_at(i);
+    MAP_EACH_BACKWARDS(struct agent_task, task, &agent.tasks) {
         if (task->pid || task->is_starting)
             continue;
         if (task->tunnels && task->report_at_ns > clock_now_ns()) {
@@ -299,14 +293,15 @@ static void report_exits(void *context)
 static void enforce_lease(void *context)
 {
     static _Atomic int32_t pids[POOL_PLACES_MAX];
-    const size_t count = MIN_OF(agent.tasks.count, ARRAY_LEN(pids));
+    size_t count = 0;
     if (clock_now_ns() < agent.lease_until_ns) {
         freezer_release(agent.freezer, SIGCONT);
         loop_timer_set(agent.lease_timer, agent.lease_until_ns);
         return;
     }
-    for (size_t i = 0; i < count; i++)
-        pids[i] = (int32_t)task_at(i)->pid;
+    MAP_EACH(struct agent_task, task, &agent.tasks)
+        if (count < ARRAY_LEN(pids))
+            pids[count++] = (int32_t)task->pid;
     freezer_stop(agent.freezer, pids, count, (const char *const[]){agent.mark, "PVMEPID="});
 }
 
@@ -383,8 +378,9 @@ static void close_channel(void *context)
 
 static void channel_drained(void *context)
 {
-    for (size_t i = 0; agent.is_congested && i < agent.tasks.count; i++)
-        child_pause(agent.children, task_at(i)->ticket, task_at(i)->is_paused);
+    if (agent.is_congested)
+        MAP_EACH(struct agent_task, task, &agent.tasks)
+            child_pause(agent.children, task->ticket, task->is_paused);
     agent.is_congested = false;
     if (agent.is_ending && agent.tasks.count == 0)
         close_channel(context);
@@ -401,8 +397,8 @@ static void outlive_daemon(void)
 {
     agent.is_orphan = true;
     close_channel(NULL);
-    for (size_t i = 0; i < agent.tasks.count; i++)
-        child_pause(agent.children, task_at(i)->ticket, false);
+    MAP_EACH(struct agent_task, task, &agent.tasks)
+        child_pause(agent.children, task->ticket, false);
     got_lease(agent.is_ending ? UINT64_MAX : 0);
     loop_timer_set(agent.orphan_timer, agent.is_ending ? UINT64_MAX : clock_now_ns() + SAME_END_NS);
 }
@@ -458,10 +454,9 @@ static int open_loop(void)
     agent.lease_timer = loop_timer_open(agent.loop, enforce_lease, NULL);
     agent.orphan_timer = loop_timer_open(agent.loop, stop_loop, NULL);
     agent.signal_probe = signal_probe_open(agent.loop, agent.pids, pass_signal_on, NULL);
-    if (!agent.orphan_timer || !agent.signal_probe)
-        return -1;
     agent.freezer = calloc(1, sizeof(*agent.freezer)); /* pages are touched only when used */
-    return agent.report_timer && agent.lease_timer && agent.freezer ? 0 : -1;
+    const bool has_timers = agent.report_timer && agent.lease_timer && agent.orphan_timer;
+    return has_timers && agent.signal_probe && agent.freezer ? 0 : -1;
 }
 
 /* Uses <vmid>.nodes, so that a program that looks for a daemon does not find a node agent. The job
@@ -526,10 +521,10 @@ int agent_main(void)
     dir_watch_stop(&agent.dir_watch);
     if (agent.children)
         children_signal_all(agent.children, SIGKILL);
-    while (agent.tasks.count > 0) {
-        if (children_have_pid(agent.children, task_at(0)->pid))
-            kill(-(pid_t)task_at(0)->pid, SIGKILL);
-        task_destroy(task_at(0));
+    MAP_EACH_BACKWARDS(struct agent_task, task, &agent.tasks) {
+        if (children_have_pid(agent.children, task->pid))
+            kill(-(pid_t)task->pid, SIGKILL);
+        task_destroy(task);
     }
     if (agent.freezer)
         freezer_release(agent.freezer, SIGKILL);
@@ -539,5 +534,8 @@ int agent_main(void)
         dir_remove(&agent.dir, false);
         dir_close(&agent.dir);
     }
+    /* The holder may have died with the daemon, as in a reboot. */
+    if (agent.is_welcome && getenv(NODE_FREES_JOB) && getenv("SLURM_JOB_ID"))
+        execlp("scancel", "scancel", "-Q", getenv("SLURM_JOB_ID"), (char *)NULL);
     return why ? EXIT_CANNOT : 0;
 }

@@ -15,6 +15,9 @@
 /* |is_on| of NM_PAUSE. The agent answers the last with the same message, behind the output. */
 enum node_output { NODE_OUTPUT_RESUME, NODE_OUTPUT_PAUSE, NODE_OUTPUT_DRAIN };
 
+/* An agent with this variable cancels its Slurm job when it has lost the daemon. */
+#define NODE_FREES_JOB "PVMNODEFREES"
+
 struct node_channel;
 
 struct node_channel_handler {

@@ -2,6 +2,7 @@
 /* Finds the parts of a bundle, and joins them. */
 #include "pvmd/hosts/bundle_make.h"
 
+#include "base/each.h"
 #include "base/elf.h"
 #include "base/program.h"
 #include "deploy/portable.h"
@@ -124,8 +125,8 @@ static bool add_console(struct making *making)
     bool can_travel = find_own(making, BUNDLE_CONSOLE, path) &&
                       file_read(path, BUNDLE_BYTES_MAX, &console) == 0 &&
                       !portable_add_needs(&alone, console.text, console.length);
-    for (size_t i = 0; i < alone.need_count; i++)
-        can_travel &= library_path(alone.needs[i].name) != NULL;
+    ARRAY_EACH(need, alone.needs, alone.need_count)
+        can_travel &= library_path(need->name) != NULL;
     strbuf_fini(&console);
     return !can_travel || add_blocks(making, path, &making->bundle.member_bytes[BUNDLE_CONSOLE]);
 }

@@ -8,6 +8,7 @@
  * Each step is reported as progress, or the core would give up a host on a slow line. */
 #include "pvmd/hosts/deploy.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "deploy/dialog.h"
 #include "deploy/scripts.h"
@@ -19,7 +20,6 @@
 #include "system/rand.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 #define LIST_TICKET UINT64_MAX
 #define NO_MEMORY "no memory to start a daemon"
@@ -101,7 +101,7 @@ static int start_search(struct daemon *daemon, const struct deploy *deploy)
      * checks. */
     shell_quote(&arguments, bundle_cache_is_entered() ? "" : daemon->own_path);
     strbuf_addf(&arguments, " '");
-    for (const struct bundle *at = bundles->items; at < bundles->items + bundles->count; at++)
+    ARRAY_EACH(at, bundles->items, bundles->count)
         strbuf_addf(&arguments, "%s/%s/%zu ", at->processor, at->hash, bundle_bytes(at));
     strbuf_addf(&arguments, "'");
     /* A later login searches in the same way, and so also finds a daemon that was copied. */

@@ -64,6 +64,12 @@ static void explain_duplicate(const struct daemon *daemon, const char *line, str
     event->is_occupied = true;
 }
 
+static void got_wait(void *context, uint64_t ticket, const char *line)
+{
+    daemon_event(context,
+                 &(struct event){.kind = EVENT_HOST_PROGRESS, .ticket = ticket, .text = line});
+}
+
 /* True when |line| was the answer of a new daemon, good or bad. */
 static bool got_line(void *context, uint64_t ticket, const char *line)
 {
@@ -72,8 +78,7 @@ static bool got_line(void *context, uint64_t ticket, const char *line)
     char words[STARTER_WORDS_BYTES];
     struct event event = {.kind = EVENT_HOST_STARTED, .ticket = ticket};
     if (str_has_prefix(line, START_WARNING))
-        daemon_event(context,
-                     &(struct event){.kind = EVENT_HOST_PROGRESS, .ticket = ticket, .text = line});
+        got_wait(context, ticket, line);
     switch (answer_parse(line, &event.answer, addresses, ips, &event.status)) {
     case 0:
         logins_answered(context, ticket, &event.answer);
@@ -99,12 +104,6 @@ static void got_no_answer(void *context, uint64_t ticket, const char *how)
     if (failure)
         report_failure(context, ticket, failure);
     strbuf_fini(&words);
-}
-
-static void got_wait(void *context, uint64_t ticket, const char *line)
-{
-    daemon_event(context,
-                 &(struct event){.kind = EVENT_HOST_PROGRESS, .ticket = ticket, .text = line});
 }
 
 static void got_typed_line(void *context, uint64_t ticket, const char *line)
@@ -138,7 +137,7 @@ int hosts_start(struct daemon *daemon)
 
 void hosts_destroy(struct daemon *daemon)
 {
-    batches_forget(daemon);
+    batch_cancel(daemon, 0);
     logins_cancel_all(daemon);
     lookups_destroy(daemon);
     deploys_destroy(daemon);
@@ -151,23 +150,6 @@ void hosts_destroy(struct daemon *daemon)
 
 /* ---- starting ---- */
 
-/* Appends the words of |text|, from join_args_write(), each quoted for the remote shell. */
-static void quote_words(struct strbuf *arguments, const char *text)
-{
-    while (*text) {
-        char word[1024];
-        text += strspn(text, " ");
-        size_t length = strcspn(text, " ");
-        if (length == 0)
-            return;
-        str_format(word, sizeof(word), "%.*s", (int)length, text);
-        arguments->failed |= length >= sizeof(word);
-        strbuf_add(arguments, " ", 1);
-        shell_quote(arguments, word);
-        text += length;
-    }
-}
-
 /* A host that is started outside of our Slurm job still belongs to its virtual machine. */
 static const char *vmid_of(const struct config *config, const struct host_start *start)
 {
@@ -179,7 +161,7 @@ static const char *vmid_of(const struct config *config, const struct host_start 
 
 static void add_option(struct strbuf *arguments, const char *option, const char *value)
 {
-    char word[1024];
+    char word[HOST_LINE_BYTES_MAX];
     if (!value)
         return;
     str_format(word, sizeof(word), "%s%s", option, value);
@@ -192,6 +174,7 @@ static void write_arguments(const struct daemon *daemon, const struct host_start
                             struct strbuf *arguments)
 {
     const struct config *config = daemon->config;
+    const struct host_spec *spec = start->spec;
     struct strbuf join = {0};
     struct facing facing;
     struct host_start told = *start;
@@ -205,7 +188,7 @@ static void write_arguments(const struct daemon *daemon, const struct host_start
     strbuf_addf(arguments, is_ours ? " -w" : "");
     if (config->debug_mask)
         strbuf_addf(arguments, " -d0x%x", config->debug_mask);
-    add_option(arguments, "-n", start->spec->name);
+    add_option(arguments, "-n", spec->name);
     add_option(arguments, "-v", vmid_of(config, start));
     add_option(arguments, "-e", config->seal_name);
     add_option(arguments, "-P", config->ports_text);
@@ -216,13 +199,19 @@ static void write_arguments(const struct daemon *daemon, const struct host_start
     if (config->starter)
         strbuf_addf(arguments, " " CONFIG_STARTER "%" PRIx64 ".%" PRIx64, config->starter,
                     config->starters_machine);
-    if (start->starter == HOST_STARTER_SSH && !logins_know_host(daemon, start->spec->name))
+    if (start->starter == HOST_STARTER_SSH && !logins_know_host(daemon, spec->name))
         add_option(arguments, CONFIG_ADDER, daemon->name);
-    char seconds[32];
-    str_format(seconds, sizeof(seconds), "%g", old_master_dead_after_s(config));
-    add_option(arguments, "-a", seconds);
+    if (spec->nodes) { /* an older daemon refuses the policy, and so runs no task on a login host */
+        strbuf_addf(arguments, " --slurm %s -policy parts", spec->nodes);
+        add_option(arguments, "-s:SALLOC_PARTITION=", spec->partition);
+        add_option(arguments, "-s:SALLOC_ACCOUNT=", spec->account);
+        add_option(arguments, "-s:SALLOC_TIMELIMIT=", spec->time);
+        add_option(arguments, "-s:PVM_SALLOC=", spec->salloc);
+    }
+    strbuf_addf(arguments, " -a%g", old_master_dead_after_s(config));
     join_args_write(&join, &told);
-    quote_words(arguments, strbuf_text(&join));
+    for (char *word, *rest = join.text; (word = strsep(&rest, " "));)
+        add_option(arguments, "", *word ? word : NULL);
     arguments->failed |= join.failed;
     strbuf_fini(&join);
 }
@@ -372,7 +361,7 @@ static int start_daemon(struct daemon *daemon, const struct effect *effect, cons
 
 void perform_host_start(struct daemon *daemon, struct effect *effect)
 {
-    struct strbuf arguments;
+    struct strbuf arguments = {0};
     const char *refusal = crypto_openssl_refusal();
     if (refusal) {
         report_failure(daemon, effect->ticket, refusal);
@@ -382,7 +371,6 @@ void perform_host_start(struct daemon *daemon, struct effect *effect)
         make_token(daemon, effect);
         return;
     }
-    strbuf_init(&arguments);
     write_arguments(daemon, &effect->start, &arguments);
     int result = arguments.failed ? -1 : start_daemon(daemon, effect, strbuf_text(&arguments));
     strbuf_fini(&arguments);

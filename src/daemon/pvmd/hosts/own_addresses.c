@@ -2,6 +2,7 @@
 /* Orders this computer's addresses by its routes and by the login of ssh. */
 #include "pvmd/hosts/own_addresses.h"
 
+#include "base/each.h"
 #include "pvmd/common/address.h"
 
 #include <stdio.h>
@@ -20,8 +21,8 @@ static void offer(struct choice *choice, const struct net_address *address)
 {
     if (choice->count >= ANSWER_ADDRESSES_MAX - (net_address_is_loopback(address) ? 0U : 1U))
         return;
-    for (size_t i = 0; i < choice->count; i++) {
-        if (memcmp(choice->addresses[i].ip, address->ip, sizeof(address->ip)) == 0)
+    ARRAY_EACH(known, choice->addresses, choice->count) {
+        if (memcmp(known->ip, address->ip, sizeof(address->ip)) == 0)
             return;
     }
     choice->addresses[choice->count++] = *address;
@@ -77,9 +78,9 @@ size_t own_addresses(const struct config *config, const char *name,
     const size_t count = netif_list(all, ARRAY_LEN(all));
     if (!config->loopback_only && count == ARRAY_LEN(all))
         offer_default_route(&choice);
-    for (size_t i = 0; i < count; i++) {
-        if (!config->loopback_only || net_address_is_loopback(&all[i]))
-            offer(&choice, &all[i]);
+    ARRAY_EACH(address, all, count) {
+        if (!config->loopback_only || net_address_is_loopback(address))
+            offer(&choice, address);
     }
     return choice.count;
 }

@@ -2,7 +2,6 @@
 /* Sends a new daemon's answer to the master over a temporary link. */
 #include "pvmd/hosts/token_join.h"
 
-#include "base/str.h"
 #include "crypto/crypto.h"
 #include "link/mesh.h"
 #include "os/clock.h"
@@ -25,12 +24,10 @@ struct attempt {
     char *error;
 };
 
-static void end(struct attempt *attempt, const char *words)
+static void end(struct attempt *attempt, int result)
 {
     attempt->is_ended = true;
-    attempt->result = words ? -1 : 0;
-    if (words)
-        str_copy(attempt->error, CONFIG_ERROR_BYTES, words);
+    attempt->result = result;
     loop_stop(attempt->loop);
 }
 
@@ -38,36 +35,33 @@ static void nobody_answered(struct attempt *attempt, const char *what)
 {
     const uint64_t expires_s = attempt->config->token.expires_s;
     const uint64_t now_s = clock_wall_us() / 1000000;
-    char words[CONFIG_ERROR_BYTES];
     if (now_s > expires_s)
-        str_format(words, sizeof(words), "%s: the token expired %llu s ago by this computer's "
-                                         "clock",
-                   what, (unsigned long long)(now_s - expires_s));
+        config_fail(attempt->error, "%s: the token expired %llu s ago by this computer's clock",
+                    what, (unsigned long long)(now_s - expires_s));
     else
-        str_format(words, sizeof(words),
-                   "%s: is the token used, expired or damaged, or the master gone or unreachable? "
-                   "A firewall must let UDP through: see PVM_PORTS in pvmd(8)",
-                   what);
-    end(attempt, words);
+        config_fail(attempt->error,
+                    "%s: is the token used, expired or damaged, or the master gone or unreachable? "
+                    "A firewall must let UDP through: see PVM_PORTS in pvmd(8)",
+                    what);
+    end(attempt, -1);
+}
+
+static int judge_answer(const struct attempt *attempt, const struct wire_dm_rejoined *answer)
+{
+    if (memcmp(answer->public_key.bytes, attempt->answer->public_key, WIRE_KEY_BYTES) != 0)
+        return config_fail(attempt->error, "the token was used by another daemon");
+    if (answer->status < 0)
+        return config_fail(attempt->error, "the master refuses this host: %s", answer->error);
+    return 0;
 }
 
 static void got_message(struct attempt *attempt, const struct slice *bytes)
 {
     struct arena arena = {0};
     struct message message;
-    char words[CONFIG_ERROR_BYTES];
     if (message_decode(bytes->data, bytes->length, &arena, &message) == 0 &&
-        message.type == DM_REJOINED) {
-        const struct wire_dm_rejoined *answer = &message.dm_rejoined;
-        if (memcmp(answer->public_key.bytes, attempt->answer->public_key, WIRE_KEY_BYTES) != 0) {
-            end(attempt, "the token was used by another daemon");
-        } else if (answer->status < 0) {
-            str_format(words, sizeof(words), "the master refuses this host: %s", answer->error);
-            end(attempt, words);
-        } else {
-            end(attempt, NULL);
-        }
-    }
+        message.type == DM_REJOINED)
+        end(attempt, judge_answer(attempt, &message.dm_rejoined));
     arena_fini(&arena);
 }
 
@@ -197,18 +191,15 @@ static int begin(struct attempt *attempt, const struct log_sink *log)
         .context = attempt, .datagram = got_datagram, .unreachable = got_unreachable};
     attempt->loop = loop_create();
     attempt->timer = attempt->loop ? loop_timer_open(attempt->loop, timer_ready, attempt) : NULL;
-    if (!attempt->timer) {
-        str_copy(attempt->error, CONFIG_ERROR_BYTES, "cannot create an event loop");
-        return -1;
-    }
+    if (!attempt->timer)
+        return config_fail(attempt->error, "cannot create an event loop");
     attempt->udp = udp_open(&config, attempt->error, CONFIG_ERROR_BYTES);
     if (!attempt->udp)
         return -1;
     if (udp_start(attempt->udp, attempt->loop, &handler, socket_turned) == 0 &&
         make_link(attempt, log) == 0)
         return 0;
-    str_copy(attempt->error, CONFIG_ERROR_BYTES, "no memory for a link to the master");
-    return -1;
+    return config_fail(attempt->error, "no memory for a link to the master");
 }
 
 int token_join(const struct config *config, const struct host_answer *answer,

@@ -5,6 +5,7 @@
  * daemon does not enrol itself, because a halt sends all tasks SIGTERM. */
 #include "pvmd/hosts/visit.h"
 
+#include "base/each.h"
 #include "base/facts.h"
 #include "base/time_units.h"
 #include "os/clock.h"
@@ -143,9 +144,9 @@ static bool learn_hosts(struct visit *visit, struct occupant *occupant)
     if (!exchange_request(visit, (struct message){.type = TM_CONFIG}, TM_HOSTS, OWN_HOST_NS))
         return false;
     const struct wire_host_list hosts = visit->answer.tm_hosts.hosts;
-    for (size_t i = 0; i < hosts.count; i++) {
-        occupant->has_lost_founder &= hosts.items[i].number != FOUNDER;
-        occupant->knows_adder |= str_equal(hosts.items[i].name, visit->adder);
+    ARRAY_EACH(host, hosts.items, hosts.count) {
+        occupant->has_lost_founder &= host->number != FOUNDER;
+        occupant->knows_adder |= str_equal(host->name, visit->adder);
     }
     return hosts.count > 0;
 }
@@ -158,8 +159,7 @@ static bool learn_tasks(struct visit *visit, uint32_t where, struct occupant *oc
     if (!exchange_request(visit, request, TM_TASKLIST, where ? OWN_HOST_NS : ALL_HOSTS_NS) ||
         list->status < 0)
         return false;
-    for (size_t i = 0; i < list->tasks.count; i++) {
-        const struct wire_task *task = &list->tasks.items[i];
+    ARRAY_EACH(task, list->tasks.items, list->tasks.count) {
         if (!tid_is_task(task->tid) || str_equal(task->name, TASK_NAME))
             continue;
         occupant->has_tasks = true;

@@ -10,10 +10,9 @@
 #include "base/mem.h"
 #include "os/clock.h"
 #include "os/fds.h"
-#include "os/spawn.h"
 #include "pvmd/nodes/scheduler.h"
 
-#include <fcntl.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -79,6 +78,12 @@ static void holder_printed(void *context, enum command_stream stream, const char
         pool_check_within(pool, NS_PER_S); /* many jobs start before that */
     } else if (str_equal(line, SCHEDULER_BOOTING)) {
         allocation_enter(allocation, ALLOCATION_BOOTING, POOL_READY_LIMIT_NS);
+    } else if (str_has_prefix(line, SCHEDULER_JOBS_ASKED)) {
+        const struct event asked = {
+            .kind = EVENT_POOL_QUEUED,
+            .ticket = allocation->ticket,
+            .count = strtoul(line + strlen(SCHEDULER_JOBS_ASKED), NULL, 10)};
+        daemon_event(pool->daemon, &asked);
     } else if (str_has_prefix(line, SCHEDULER_LEFT)) {
         allocation->ends_at_ns = pool_deadline_ns(slurm_duration_s(line + strlen(SCHEDULER_LEFT)));
     } else if (str_equal(line, SCHEDULER_GRANTED)) {
@@ -103,17 +108,8 @@ static void holder_ended(void *context, int wait_status, bool timed_out)
 static void start_holder(struct allocation *allocation, const struct effect *effect)
 {
     const struct command_handler handler = {allocation, holder_printed, holder_ended};
-    int input;
-    const int failure = spawn_pipe(&input, &allocation->hold);
-    if (failure) {
-        allocation_fail(allocation, "cannot ask the scheduler: %s", strerror(failure));
-        return;
-    }
-    fcntl(input, F_SETFL, 0);
-    allocation->holder = scheduler_hold(allocation->pool->daemon,
-                                        effect->flag ? 1 : allocation->count, allocation->count,
-                                        effect->text, input, &handler, allocation->why);
-    close(input);
+    allocation->holder = scheduler_hold(allocation->pool->daemon, effect, &allocation->hold,
+                                        &handler, allocation->why);
     allocation_enter(allocation, allocation->holder ? ALLOCATION_ASKING : ALLOCATION_FAILED,
                      SCHEDULER_LIMIT_NS);
 }
@@ -136,6 +132,7 @@ struct allocation *allocation_create(struct node_pool *pool, const struct effect
     *allocation = (struct allocation){.pool = pool,
                                       .ticket = effect->ticket,
                                       .count = (uint32_t)effect->count,
+                                      .is_of_demand = effect->text2 && strchr(effect->text2, ' '),
                                       .patience_ns = patience_ns(settings, effect),
                                       .ends_at_ns = UINT64_MAX,
                                       .hold = -1,

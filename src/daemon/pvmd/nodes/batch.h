@@ -9,9 +9,7 @@
 
 /* Submits a job for the token at |path|. EVENT_HOST_STARTED comes only when that fails. */
 void batch_submit(struct daemon *daemon, uint64_t ticket, const char *name, const char *path);
-/* Cancels the job of |ticket| if it is still pending. */
+/* Cancels the job of |ticket|, or with 0 all jobs, if they are still pending. */
 void batch_cancel(struct daemon *daemon, uint64_t ticket);
-/* Frees the records of all jobs. Running jobs continue. */
-void batches_forget(struct daemon *daemon);
 
 #endif

@@ -5,12 +5,10 @@
 #include "base/mem.h"
 #include "os/clock.h"
 #include "os/fds.h"
-#include "os/spawn.h"
+#include "pvmd/common/node_channel.h"
 #include "pvmd/common/tunnel.h"
 
-#include <fcntl.h>
 #include <signal.h>
-#include <unistd.h>
 
 enum { NAMES_BYTES_MAX = 100000 /* Linux takes 128 KiB in one argument */ };
 /* After its agents, a command needs a moment to tell the scheduler. */
@@ -152,21 +150,19 @@ static int make_tokens(const struct launcher *launcher,
 static void run(struct launcher *launcher, const char *names, char error[SCHEDULER_ERROR_BYTES])
 {
     char token[LISTENER_VARIABLES][LISTENER_VARIABLE_BYTES];
+    struct daemon *daemon = launcher->launchers->daemon;
+    const bool owns_jobs = scheduler_is_slurm(daemon) && daemon->config->pool.policy->takes_parts;
     const struct command_handler handler = {launcher, printed, ended};
     struct scheduler_step step = {
         .id = launcher->id,
         .names = names,
         .count = launcher->count,
         .component = LAUNCH_OF(list_first(&launcher->launches))->plan->component,
-        .variables = (const char *const[]){token[0], token[1], token[2], NULL},
-        .leash = -1};
-    if (make_tokens(launcher, token) < 0 ||
-        (step.count > 1 && spawn_pipe(&step.leash, &launcher->leash) != 0))
-        return;
-    if (step.leash >= 0)
-        fcntl(step.leash, F_SETFL, 0);
-    launcher->command = scheduler_load(launcher->launchers->daemon, &step, &handler, error);
-    fd_close(&step.leash);
+        .variables = (const char *const[]){token[0], token[1], token[2],
+                                           owns_jobs ? NODE_FREES_JOB "=1" : NULL, NULL},
+        .leash = launcher->count > 1 ? &launcher->leash : NULL};
+    if (make_tokens(launcher, token) == 0)
+        launcher->command = scheduler_load(daemon, &step, &handler, error);
 }
 
 /* Takes launches from the front of |from| as long as one command can serve them. */

@@ -20,6 +20,11 @@
 #include <string.h>
 
 enum { DEFAULT_NODES = 4 /* if neither the user nor the scheduler gives a number */ };
+/* Without a majority the tasks are stopped, so the policy `parts` returns their nodes. */
+#define CUT_OFF_NS (120 * NS_PER_S)
+/* Slurm ends the processes of a job one by one, so a script could seem to fail, or to succeed
+ * without its program. The node of a demand is therefore given up before its time limit. */
+#define EARLY_NS (2 * NS_PER_S)
 
 bool pool_is_far(const struct daemon *daemon)
 {
@@ -187,11 +192,13 @@ static void offer_nodes(struct allocation *allocation)
     struct event event = {
         .kind = EVENT_POOL_ALLOCATED, .ticket = allocation->ticket, .capacities = capacities};
     struct strbuf names = {0};
+    const uint32_t life_s = (uint32_t)MIN_OF((allocation->ends_at_ns - clock_now_ns()) / NS_PER_S,
+                                             UINT32_MAX);
     LIST_EACH_ENTRY(struct remote_node, node, &pool->nodes, link) {
         if (!capacities || !is_in(node, allocation->ticket, REMOTE_UP))
             continue;
         node->is_offered = true;
-        capacities[event.count++] = (struct pool_capacity){node->cpus, node->plan.tasks};
+        capacities[event.count++] = (struct pool_capacity){node->cpus, node->plan.tasks, life_s};
         strbuf_addf(&names, "%s ", node->plan.name);
     }
     event.text = strbuf_text(&names);
@@ -207,7 +214,15 @@ static void offer_nodes(struct allocation *allocation)
 
 static void step_allocation(struct allocation *allocation, uint64_t now_ns)
 {
+    const struct daemon *daemon = allocation->pool->daemon;
     const bool is_late = allocation->limit_at_ns <= now_ns;
+    if (daemon->config->pool.policy->takes_parts && allocation->state == ALLOCATION_HELD) {
+        allocation->limit_at_ns = now_ns + NS_PER_S; /* the next look */
+        if (now_ns - MIN_OF(daemon->lease_until_ns, now_ns) > CUT_OFF_NS ||
+            (allocation->is_of_demand && now_ns + EARLY_NS > allocation->ends_at_ns))
+            allocation_release(allocation);
+        return;
+    }
     switch (allocation->state) {
     case ALLOCATION_GRANTED:
         load_agents(allocation);
@@ -268,7 +283,7 @@ void perform_pool_open(struct daemon *daemon, struct effect *effect)
         report_opened(daemon, NULL, "the daemon cannot listen for nodes; `pvm log` says why");
     else if (settings->is_given)
         open_own_job(daemon->pool);
-    else if (is_far && scheduler_is_slurm(daemon))
+    else if (is_far && scheduler_is_slurm(daemon) && !settings->policy->takes_parts)
         scheduler_ask(daemon, &daemon->pool->listing, SCHEDULER_NODES, "");
     else
         daemon_event(daemon, &unnamed);

@@ -27,7 +27,7 @@ static const struct slurm_job *own_job(const struct node_pool *pool)
 
 static void check_queued(struct allocation *allocation, const struct slurm_status *status)
 {
-    char text[SCHEDULER_ERROR_BYTES];
+    char *text = allocation->queue_place;
     const struct event event = {
         .kind = EVENT_POOL_QUEUED, .ticket = allocation->ticket, .text = text};
     if (slurm_reason_is_final(status->reason)) {
@@ -36,7 +36,7 @@ static void check_queued(struct allocation *allocation, const struct slurm_statu
         return;
     }
     str_copy(allocation->queue_reason, sizeof(allocation->queue_reason), status->reason);
-    str_format(text, sizeof(text),
+    str_format(text, sizeof(allocation->queue_place),
                "Slurm job %s is number %u in the queue of \"%s\" (%s), expected start: %s",
                allocation->id, status->place, status->partition, status->reason,
                *status->start ? status->start : "not known yet");
@@ -155,15 +155,19 @@ bool pool_report(struct daemon *daemon, uint64_t ticket, struct strbuf *report, 
     pool->look_again = again;
     if (job && !pool->has_answered && map_put(&pool->looks, ticket, pool) == 0)
         return false;
-    const char *id = job ? job->id : NULL;
+    const char *id = job ? job->id : NULL, *queue = "";
     const uint64_t now_ns = clock_now_ns();
     uint64_t ends_at_ns = pool->job_ends_at_ns;
     LIST_EACH_ENTRY(const struct allocation, allocation, &pool->allocations, link) {
+        if (allocation->state == ALLOCATION_QUEUED && !*queue)
+            queue = allocation->queue_place;
         if (allocation->state == ALLOCATION_HELD && allocation->ends_at_ns < ends_at_ns) {
             ends_at_ns = allocation->ends_at_ns;
             id = allocation->id;
         }
     }
+    if (*queue)
+        report_text(report, "queue", queue);
     if (id)
         report_text(report, "job", id);
     if (job)

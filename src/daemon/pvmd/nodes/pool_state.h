@@ -29,6 +29,7 @@ struct allocation {
     enum allocation_state state;
     uint64_t ticket;
     uint32_t count;         /* of nodes, at most */
+    bool is_of_demand;      /* wire/demand.h */
     uint64_t patience_ns;   /* in the queue */
     uint64_t limit_at_ns;   /* of the present state */
     uint64_t ends_at_ns;    /* its time limit; UINT64_MAX = none */
@@ -37,6 +38,7 @@ struct allocation {
     char id[SCHEDULER_ID_BYTES];
     struct strbuf names; /* each followed by a space */
     char queue_reason[SLURM_NAME_BYTES];
+    char queue_place[SCHEDULER_ERROR_BYTES]; /* in words */
     char why[SCHEDULER_ERROR_BYTES];
 };
 

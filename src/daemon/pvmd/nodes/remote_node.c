@@ -327,8 +327,8 @@ void remotes_send_lease(struct remotes *remotes)
     if (!remotes || remotes->nodes.count == 0)
         return;
     const uint64_t percent_ns = remotes->daemon->config->dead_after_ns / 100;
-    for (size_t i = 0; i < remotes->nodes.count; i++)
-        send_lease(remotes->nodes.entries[i].value);
+    MAP_EACH(const struct remote_node, node, &remotes->nodes)
+        send_lease(node);
     loop_timer_set(remotes->renewal, clock_now_ns() + RENEWAL_PERCENT * percent_ns);
 }
 
@@ -411,8 +411,7 @@ void remote_node_close(struct remote_node *node)
     node_listener_cut(remotes->listener, node);
     node_channel_close(node->channel);
     node->channel = NULL;
-    for (size_t i = remotes->by_ticket.count; i-- > 0;) {
-        struct remote_task *task = remotes->by_ticket.entries[i].value;
+    MAP_EACH_BACKWARDS(struct remote_task, task, &remotes->by_ticket) {
         if (task->node == node)
             task_lost(task);
     }

@@ -51,15 +51,16 @@ void scheduler_cancel(struct scheduler_query *query);
 
 /* ---- allocations ---- */
 
-/* Starts the process that requests and holds |least| to |most| nodes; |names| may name them,
- * separated by spaces. It prints the allocation's id, then nodes and the marks below, a line each.
+/* Starts the process that requests and holds the nodes of an EFFECT_POOL_ALLOCATE. It prints the
+ * allocation's id, then nodes and the marks below, a line each.
  *
- * It frees the allocation when |input| ends, which also happens when the daemon is killed. If there
- * is no id by then, it waits five more minutes for one. The input line SCHEDULER_LOST ends it
- * without freeing. */
-struct command *scheduler_hold(struct daemon *daemon, uint32_t least, uint32_t most,
-                               const char *names, int input, const struct command_handler *handler,
+ * It frees the allocation when its input *|input| is closed, which also happens when the daemon is
+ * killed. If there is no id by then, it waits five more minutes for one. The input line
+ * SCHEDULER_LOST ends it without freeing. */
+struct command *scheduler_hold(struct daemon *daemon, const struct effect *effect, int *input,
+                               const struct command_handler *handler,
                                char error[SCHEDULER_ERROR_BYTES]);
+#define SCHEDULER_JOBS_ASKED ":jobs " /* and how many jobs of a demand the request is for */
 #define SCHEDULER_QUEUED ":queued"
 #define SCHEDULER_BOOTING ":booting" /* it has left the queue */
 #define SCHEDULER_LEFT ":left "      /* and the time, as slurm_duration_s() reads it */
@@ -72,7 +73,7 @@ struct scheduler_step {
     size_t count;
     int component; /* as in struct slurm_node */
     const char *const *variables;
-    int leash; /* the command gets SIGCONT when this input ends; -1 = none */
+    int *leash; /* gets the command's input, at whose end the command gets SIGCONT; may be NULL */
 };
 
 /* Runs a node agent on each node of |step|. The command ends with the last. */

@@ -12,7 +12,6 @@
 #include "wire/holders.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -92,7 +91,7 @@ static int take_setting(struct config *config, enum setting setting, const char 
     return 0;
 }
 
-/* Takes a word -s:NAME=VALUE. Two of them become variables, so that local hosts inherit them. */
+/* Takes a word -s:NAME=VALUE. Some of them become variables, so that local hosts inherit them. */
 static void take_inherited(struct config *config, const char *word)
 {
     char *end;
@@ -100,6 +99,8 @@ static void take_inherited(struct config *config, const char *word)
         setenv("PVM_COPY", "0", 1);
     } else if (str_equal(word, CONFIG_NO_CARRY)) {
         setenv("PVM_CARRY", "0", 1);
+    } else if (str_has_prefix(word, "-s:SALLOC_") || str_has_prefix(word, "-s:PVM_SALLOC=")) {
+        putenv((char *)word + strlen("-s:"));
     } else if (str_has_prefix(word, CONFIG_ADDER)) {
         config->adder = word + strlen(CONFIG_ADDER);
     } else if (str_has_prefix(word, CONFIG_STARTER)) {
@@ -123,8 +124,7 @@ static int parse_option(struct words *words, struct config *config, char *error)
         return 0;
     case 'S': /* by hand (DMN-2): a person can wait for the join, a script needs the answer first */
         config->is_held |= isatty(STDOUT_FILENO) == 1;
-        config->is_by_hand = true;
-        config->is_new_host = true;
+        config->is_by_hand = config->is_new_host = true;
         return 0;
     case 's':
         config->is_new_host = true;
@@ -156,13 +156,11 @@ static int parse_option(struct words *words, struct config *config, char *error)
         words->m = value = option_value(words);
         break;
     default:
-        str_format(error, CONFIG_ERROR_BYTES, "%s: unknown option; %s", word, usage);
-        return -1;
+        return config_fail(error, "%s: unknown option; %s", word, usage);
     }
     if (value && *value)
         return 0;
-    str_format(error, CONFIG_ERROR_BYTES, "%s: a value is missing; %s", word, usage);
-    return -1;
+    return config_fail(error, "%s: a value is missing; %s", word, usage);
 }
 
 struct token_reader {
@@ -176,10 +174,8 @@ static int take_token_option(void *context, char *line)
     struct token_reader *reader = context;
     char *argv[] = {NULL, line};
     struct words one = {.argc = 2, .argv = argv, .at = 1};
-    if (!line[1] || !strchr("Pnveadjm", line[1])) {
-        str_copy(reader->error, CONFIG_ERROR_BYTES, "join token: it is damaged");
-        return -1;
-    }
+    if (!line[1] || !strchr("Pnveadjm", line[1]))
+        return config_fail(reader->error, "join token: it is damaged");
     int result = parse_option(&one, reader->config, reader->error);
     if (one.j)
         reader->words->j = one.j;
@@ -190,24 +186,16 @@ static int take_token_option(void *context, char *line)
 
 static int read_token(struct words *words, struct config *config, char *error)
 {
-    struct token_reader reader = {.config = config, .words = words, .error = error};
-    char reason[TOKEN_ERROR_BYTES] = "";
-    if (config->is_new_host || config->is_held || words->j || words->m || config->name) {
-        str_copy(error, CONFIG_ERROR_BYTES, "-J FILE cannot be combined with -s, -w, -n, -j or -m");
-        return -1;
-    }
+    struct token_reader reader = {config, words, error};
+    if (config->is_new_host || config->is_held || words->j || words->m || config->name)
+        return config_fail(error, "-J FILE cannot be combined with -s, -w, -n, -j or -m");
     config->is_new_host = true;
     config->token_text = mem_alloc(TOKEN_BYTES_MAX + 1);
-    if (!config->token_text) {
-        str_copy(error, CONFIG_ERROR_BYTES, "no memory");
+    if (!config->token_text)
+        return config_fail(error, "no memory");
+    if (token_load(words->token, config->token_text, error) < 0)
         return -1;
-    }
-    if (token_load(words->token, config->token_text, reason) == 0 &&
-        token_parse(config->token_text, &config->token, take_token_option, &reader, reason) == 0)
-        return 0;
-    if (reason[0])
-        str_copy(error, CONFIG_ERROR_BYTES, reason);
-    return -1;
+    return token_parse(config->token_text, &config->token, take_token_option, &reader, error);
 }
 
 static int parse_arguments(struct config *config, int argc, char **argv, char *error)
@@ -223,9 +211,7 @@ static int parse_arguments(struct config *config, int argc, char **argv, char *e
             if (parse_option(&words, config, error) < 0)
                 return -1;
         } else if (config->hostfile_name) {
-            str_format(error, CONFIG_ERROR_BYTES, "%s: only one hostfile can be read; %s", word,
-                       usage);
-            return -1;
+            return config_fail(error, "%s: only one hostfile can be read; %s", word, usage);
         } else {
             config->hostfile_name = word;
         }
@@ -235,16 +221,13 @@ static int parse_arguments(struct config *config, int argc, char **argv, char *e
     config->is_held |= words.token != NULL;
     if (!config->is_new_host)
         return 0;
-    if (!words.j || !words.m || !config->name || config->hostfile_name) {
-        str_copy(error, CONFIG_ERROR_BYTES,
-                 "-s is for the start of a new host by a master and needs -n, -j and -m");
-        return -1;
-    }
+    if (!words.j || !words.m || !config->name || config->hostfile_name)
+        return config_fail(error,
+                           "-s is for the start of a new host by a master and needs -n, -j and -m");
     char reason[512];
     if (join_args_parse(words.j, words.m, &config->join, reason, sizeof(reason)) == 0)
         return 0;
-    str_format(error, CONFIG_ERROR_BYTES, "-j %s -m %s: %s", words.j, words.m, reason);
-    return -1;
+    return config_fail(error, "-j %s -m %s: %s", words.j, words.m, reason);
 }
 
 static int read_environment(struct config *config, char *error)
@@ -290,9 +273,7 @@ static int read_hostfile(struct config *config, char *error)
                                                       : hostfile_fault(text.text, text.length);
     if (problem) {
         strbuf_fini(&text);
-        str_format(error, CONFIG_ERROR_BYTES, "hostfile \"%s\": %s", config->hostfile_name,
-                   problem);
-        return -1;
+        return config_fail(error, "hostfile \"%s\": %s", config->hostfile_name, problem);
     }
     config->hostfile_text = text.text;
     return 0;
@@ -301,9 +282,8 @@ static int read_hostfile(struct config *config, char *error)
 int config_read(struct config *config, int argc, char **argv, char error[CONFIG_ERROR_BYTES])
 {
     *config = (struct config){0};
-    if (read_environment(config, error) < 0 || parse_arguments(config, argc, argv, error) < 0)
-        return -1;
-    if (poolconf_finish(&config->pool, config->is_new_host, error) < 0)
+    if (read_environment(config, error) < 0 || parse_arguments(config, argc, argv, error) < 0 ||
+        poolconf_finish(&config->pool, config->is_new_host, error) < 0)
         return -1;
     read_services(config);
     if (setting_parse(SETTING_PVM_VMID, config->vmid).is_bad) {
@@ -317,18 +297,15 @@ int config_read(struct config *config, int argc, char **argv, char error[CONFIG_
         return 0;
     if (!config->hostfile_name)
         config->hostfile_name = settings_text(SETTING_PVMHOSTFILE);
-    if (!config->hostfile_name || !*config->hostfile_name)
-        return 0;
-    return read_hostfile(config, error);
+    return config->hostfile_name && *config->hostfile_name ? read_hostfile(config, error) : 0;
 }
 
 void config_fini(struct config *config)
 {
     slurm_job_fini(&config->pool.job);
     mem_free(config->hostfile_text);
-    config->hostfile_text = NULL;
     mem_free(config->token_text);
-    config->token_text = NULL;
+    config->hostfile_text = config->token_text = NULL;
 }
 
 enum log_level config_log_level(const struct config *config)

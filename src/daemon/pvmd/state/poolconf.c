@@ -2,17 +2,23 @@
 /* Reads the pool's settings from options and environment variables. */
 #include "pvmd/state/poolconf.h"
 
-#include "base/str.h"
-#include "os/spawn.h"
 #include "settings/daemon_option.h"
 #include "settings/settings.h"
+#include "system/capture.h"
 
 #include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
 
 /* In the order of settings.def. */
 static const char *const providers[] = {"local", "slurm", "command", "none"};
+
+int config_fail(char *error, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    str_format_args(error, CONFIG_ERROR_BYTES, format, args);
+    va_end(args);
+    return -1;
+}
 
 /* ---- options and variables ---- */
 
@@ -54,12 +60,13 @@ int poolconf_option(struct pool_settings *settings, const char *word, const char
                     char error[CONFIG_ERROR_BYTES])
 {
     const struct daemon_option *option = daemon_option_find(word);
-    if (option->pool)
+    if (option->pool) {
         settings->provider = option->pool;
+        settings->needs_slurm = true;
+    }
     if (value && *value)
         return take_setting(settings, option->setting, word, value, error);
-    str_format(error, CONFIG_ERROR_BYTES, "%s: a value is missing", word);
-    return -1;
+    return config_fail(error, "%s: a value is missing", word);
 }
 
 /* True if an option or a newer variable has been given in place of the variable |setting|. */
@@ -94,22 +101,18 @@ static const char *get_variable(const char *name)
     return value && *value ? value : NULL;
 }
 
-/* Slurm's commands alone are no cluster: a configuration must be there, too. */
-static bool has_slurm(void)
+/* Slurm's commands alone are no cluster: a configuration must be there, too. A site may publish it
+ * in the DNS, where sinfo looks. That can take long, so it is asked only if Slurm |is_needed|. */
+static bool has_slurm(bool is_needed)
 {
-    static const char *const files[] = {"/etc/slurm/slurm.conf", "/etc/slurm-llnl/slurm.conf",
-                                        "/run/slurm/conf/slurm.conf", "../etc/slurm.conf",
-                                        "../etc/slurm/slurm.conf"};
-    char path[4096];
-    if (!get_variable("PATH") || spawn_find("salloc", get_variable("PATH"), path, sizeof(path)) < 0)
-        return false;
-    const size_t folder = strlen(path) - strlen("salloc");
-    for (size_t i = 0; i < ARRAY_LEN(files); i++) {
-        str_copy(path + folder, sizeof(path) - folder, files[i]);
-        if (access(files[i][0] == '/' ? files[i] : path, F_OK) == 0)
-            return true;
-    }
-    return get_variable("SLURM_CONF") || get_variable("SLURM_CONF_SERVER");
+    static const char script[] =
+        "env | grep -q ^PATH= && top=$(command -v salloc) || exit; top=${top%/*}/..\n"
+        "for file in /etc/slurm /etc/slurm-llnl /run/slurm/conf \"$top/etc\" \"$top/etc/slurm\"\n"
+        "do [ -e \"$file/slurm.conf\" ] && exit; done\n"
+        "[ \"$SLURM_CONF$SLURM_CONF_SERVER\" ] || { [ \"$0\" ] && sinfo --version > /dev/null; }";
+    const char *const argv[] = {"/bin/sh", "-c", script, is_needed ? "needed" : "", NULL};
+    struct capture probe = {(char *const *)argv, true, .output = &(struct strbuf){0}};
+    return capture_run(&probe) == 0 && probe.wait_status == 0;
 }
 
 static void choose_provider(struct pool_settings *settings)
@@ -121,7 +124,7 @@ static void choose_provider(struct pool_settings *settings)
     if (settings->partition || (settings->job.count && !is_only_node))
         settings->provider = "slurm";
     else if (settings->policy || settings->size)
-        settings->provider = !get_variable("SLURM_JOB_ID") && has_slurm() ? "slurm" : "local";
+        settings->provider = !get_variable("SLURM_JOB_ID") && has_slurm(false) ? "slurm" : "local";
     else
         settings->is_only_node = is_only_node;
 }
@@ -144,10 +147,9 @@ static int check_options(const struct pool_settings *settings, char *error)
         idle = "-policy";
     else
         return 0;
-    str_format(error, CONFIG_ERROR_BYTES,
-               "%s cannot take effect with the pool \"%s\" (-pool, PVM_POOL); leave one out", idle,
-               provider);
-    return -1;
+    return config_fail(
+        error, "%s cannot take effect with the pool \"%s\" (-pool, PVM_POOL); leave one out", idle,
+        provider);
 }
 
 int poolconf_finish(struct pool_settings *settings, bool is_new_host,
@@ -155,22 +157,29 @@ int poolconf_finish(struct pool_settings *settings, bool is_new_host,
 {
     if (check_options(settings, error) < 0 || read_variables(settings, error) < 0)
         return -1;
+    if (settings->needs_slurm && !has_slurm(true))
+        return config_fail(
+            error, is_new_host
+                       ? "slurm= finds no Slurm on this host; name the cluster's login host, "
+                         "or add Slurm's commands to PATH in ~/.pvmprofile there"
+                       : "--slurm: this computer has no Slurm; name the cluster's login host "
+                         "instead, as in -S 'login slurm=8', or add Slurm's commands to PATH");
     /* A host added inside a job runs on one of its nodes and must not claim the others. */
-    if (!is_new_host && slurm_job_read(&settings->job, getenv) < 0) {
-        str_format(error, CONFIG_ERROR_BYTES,
-                   "SLURM_JOB_NODELIST is not a list of at most %d nodes such as n[1-4],m7; leave "
-                   "it as Slurm sets it", POOL_NODES_MAX);
-        return -1;
-    }
+    if (!is_new_host && slurm_job_read(&settings->job, getenv) < 0)
+        return config_fail(
+            error,
+            "SLURM_JOB_NODELIST is not a list of at most %d nodes such as n[1-4],m7; leave "
+            "it as Slurm sets it",
+            POOL_NODES_MAX);
     if (!settings->provider)
         choose_provider(settings);
     if (!settings->provider || str_equal(settings->provider, "none")) {
         settings->provider = NULL;
         return 0;
     }
-    settings->is_given = str_equal(settings->provider, "slurm") && settings->job.count &&
-                         !settings->partition;
     if (!settings->policy)
         settings->policy = pool_policy_find("nodes");
+    settings->is_given = str_equal(settings->provider, "slurm") && settings->job.count &&
+                         !settings->partition && !settings->policy->takes_parts;
     return take_setting(settings, SETTING_PVM_FABRIC, NULL, NULL, error);
 }

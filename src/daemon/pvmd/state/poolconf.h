@@ -5,6 +5,7 @@
 #ifndef PVMD_POOLCONF_H
 #define PVMD_POOLCONF_H
 
+#include "base/str.h"
 #include "pool/pool.h"
 #include "pool/slurm.h"
 
@@ -16,6 +17,7 @@ struct pool_settings {
     const struct pool_policy *policy;
     uint32_t size;         /* -sz; 0 = not set */
     const char *partition; /* -pn; NULL = the machine's default */
+    bool needs_slurm;      /* --slurm */
     bool is_given;         /* use the nodes of the job that this daemon runs in */
     bool is_only_node;     /* that job has just this computer, which is an ordinary host */
     struct slurm_job job;  /* owned; empty for a host that another one has started */
@@ -34,5 +36,7 @@ int poolconf_option(struct pool_settings *settings, const char *word, const char
 /* Fills the remaining settings from the environment and chooses the provider. */
 int poolconf_finish(struct pool_settings *settings, bool is_new_host,
                     char error[CONFIG_ERROR_BYTES]);
+/* Writes the message into |error|, and returns -1. */
+int config_fail(char *error, const char *format, ...) PRINTF_LIKE(2, 3);
 
 #endif

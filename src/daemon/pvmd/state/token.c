@@ -36,14 +36,8 @@ static void write_join(struct strbuf *text, const struct host_start *start)
 {
     struct strbuf join = {0};
     join_args_write(&join, start);
-    for (const char *at = strbuf_text(&join); *at;) {
-        at += strspn(at, " ");
-        size_t length = strcspn(at, " ");
-        strbuf_add(text, at, length);
-        if (*at != '-')
-            strbuf_add(text, "\n", 1);
-        at += length;
-    }
+    for (char *word, *rest = join.text; (word = strsep(&rest, " "));)
+        strbuf_addf(text, *word && *word != '-' ? "%s\n" : "%s", word);
     text->failed |= join.failed;
     strbuf_fini(&join);
 }

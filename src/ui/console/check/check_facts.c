@@ -6,6 +6,7 @@
  * when the patience has run out. */
 #include "console/check/check_facts.h"
 
+#include "base/each.h"
 #include "base/facts.h"
 #include "base/mem.h"
 #include "console/common/console.h"
@@ -80,9 +81,8 @@ static void spawn_probe(struct subject *subject, const char *private_name, const
 static int ask_probes(struct examination *examination)
 {
     int status = 0;
-    for (int i = 0; i < examination->count && status >= 0; i++) {
-        struct subject *subject = &examination->subjects[i];
-        if (subject->is_done || subject->asked_at > 0)
+    ARRAY_EACH(subject, examination->subjects, examination->count) {
+        if (status < 0 || subject->is_done || subject->asked_at > 0)
             continue;
         subject->rounds++;
         if (!subject->probe)
@@ -121,8 +121,7 @@ static void take_message(struct examination *examination, int message)
     if (pvm_bufinfo(message, &bytes, &tag, &source) < 0 ||
         (tag == PROBE_GONE_TAG && pvm_upkint(&source, 1, 1) < 0))
         return;
-    for (int i = 0; i < examination->count; i++) {
-        struct subject *subject = &examination->subjects[i];
+    ARRAY_EACH(subject, examination->subjects, examination->count) {
         if (subject->probe != source)
             continue;
         if (tag == PROBE_TAG) {
@@ -192,9 +191,8 @@ static int settle_subjects(struct examination *examination)
     const int own = pvm_tidtohost(pvm_mytid());
     char *addresses = mem_strdup(inquire_quietly("addresses", own));
     const int status = pvm_inquire("paths", own, 0, &paths);
-    for (int i = 0; i < examination->count && status >= 0; i++) {
-        struct subject *subject = &examination->subjects[i];
-        if (subject->is_done)
+    ARRAY_EACH(subject, examination->subjects, examination->count) {
+        if (status < 0 || subject->is_done)
             continue;
         const bool is_listed = find_path(subject, paths, &examination->facts);
         const bool is_best = !is_listed && (subject->is_direct || !subject->probe);
@@ -227,8 +225,8 @@ static int examine_subjects(struct examination *examination, const char *private
                             const char *usual_name)
 {
     int status = list_subjects(examination);
-    for (int i = 0; i < examination->count; i++)
-        spawn_probe(&examination->subjects[i], private_name, usual_name);
+    ARRAY_EACH(subject, examination->subjects, examination->count)
+        spawn_probe(subject, private_name, usual_name);
     for (int left = examination->count; left > 0 && status >= 0;) {
         status = ask_probes(examination);
         if (status >= 0)
@@ -248,10 +246,10 @@ int check_facts_gather(const char *private_name, const char *usual_name, FILE *o
         status = copy_topic(output, "versions");
     if (status >= 0)
         status = examine_subjects(&examination, private_name, usual_name);
-    for (int i = 0; i < examination.count; i++) {
-        strbuf_fini(&examination.subjects[i].name);
-        strbuf_fini(&examination.subjects[i].unprobed);
-        strbuf_fini(&examination.subjects[i].answer);
+    ARRAY_EACH(subject, examination.subjects, examination.count) {
+        strbuf_fini(&subject->name);
+        strbuf_fini(&subject->unprobed);
+        strbuf_fini(&subject->answer);
     }
     mem_free(examination.subjects);
     facts_fini(&examination.facts);

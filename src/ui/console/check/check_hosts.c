@@ -49,15 +49,16 @@ static volatile sig_atomic_t interruption;
 
 /* ---- in the children ---- */
 
-/* Each line of |text| is one problem. */
-static void add_problems(struct strbuf *report, const char *text)
+/* Each line of the text is one problem. */
+static PRINTF_LIKE(2, 3) void add_problems(struct strbuf *report, const char *format, ...)
 {
-    while (*text) {
-        char line[CHUNK_BYTES];
-        const size_t length = strcspn(text, "\n");
-        str_format(line, sizeof(line), "%.*s", (int)length, text);
-        text += text[length] ? length + 1 : length;
-        if (length == 0 || strstr(line, "\" was not added: ")) /* its own record says so */
+    static char text[16 * CHUNK_BYTES];
+    va_list arguments;
+    va_start(arguments, format);
+    str_format_args(text, sizeof(text), format, arguments);
+    va_end(arguments);
+    for (char *line, *rest = text; (line = strsep(&rest, "\n"));) {
+        if (!*line || strstr(line, "\" was not added: ")) /* its own record says so */
             continue;
         report_text(report, "problem", line);
         report_end(report);
@@ -67,10 +68,9 @@ static void add_problems(struct strbuf *report, const char *text)
 static void write_problems(FILE *output, const char *subject, int status, const char *reasons)
 {
     struct strbuf report = {0};
-    char line[CHUNK_BYTES];
-    str_format(line, sizeof(line), "%s: %s", subject, pvm_text(status));
-    add_problems(&report, status < 0 ? line : "");
-    add_problems(&report, reasons);
+    if (status < 0)
+        add_problems(&report, "%s: %s", subject, pvm_text(status));
+    add_problems(&report, "%s", reasons);
     fputs(strbuf_text(&report), output);
     fflush(output);
     strbuf_fini(&report);
@@ -212,10 +212,7 @@ static void catch_signals(struct sigaction before[ARRAY_LEN(ending_signals)])
 
 static void add_start_failure(const struct check_hosts *check)
 {
-    char line[CHUNK_BYTES];
-    str_format(line, sizeof(line), "no process can be started: %s; see `ulimit -a`",
-               strerror(errno));
-    add_problems(check->report, line);
+    add_problems(check->report, "no process can be started: %s; see `ulimit -a`", strerror(errno));
 }
 
 static struct child start_child(const struct check_hosts *check,
@@ -292,18 +289,15 @@ static void try_hosts(const struct check_hosts *check)
 
 static void run_machine(const struct check_hosts *check)
 {
-    char line[CHUNK_BYTES];
     const struct child holder = start_child(check, holder_main);
     if (await_child(check, holder, UNTIL_READY, START_S))
         try_hosts(check);
     close(check->lifeline[0]);
     close(check->lifeline[1]);
-    str_format(line, sizeof(line),
-               "the private virtual machine has not ended; "
-               "try `PVM_VMID=%s pvm halt`",
-               check->private_name);
     if (holder.pid && !await_child(check, holder, UNTIL_GONE, HALT_S))
-        add_problems(check->report, line);
+        add_problems(check->report,
+                     "the private virtual machine has not ended; try `PVM_VMID=%s pvm halt`",
+                     check->private_name);
     end_child(holder);
 }
 

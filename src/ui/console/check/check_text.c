@@ -5,6 +5,7 @@
 #include "console/check/check_facts.h"
 #include "console/common/inquire.h"
 #include "console/common/out.h"
+#include "pool/slurm.h"
 
 #include <string.h>
 
@@ -210,6 +211,18 @@ static void judge_probe(const struct check_text *text)
         print_step(text, steps[i], RESULT_NOTE, "not tried either");
 }
 
+/* Slurm gives its verdict in the last line. */
+static bool judge_slurm(const struct check_text *text)
+{
+    const char *line = text_of(text, "slurm");
+    const bool takes = number_of(text, "slurm_takes") > 0;
+    for (const char *end; (end = strchr(line, '\n')) && end[1];)
+        line = end + 1;
+    return !*line || print_step(text, "slurm", takes ? RESULT_OK : RESULT_FAILED, "%.*s%s",
+                                (int)strcspn(line, "\n"), line,
+                                takes ? " (a trial; nothing was submitted)" : slurm_advice(line));
+}
+
 bool check_text_print(const struct check_text *text)
 {
     if (has_value(text, "step", "known"))
@@ -217,5 +230,5 @@ bool check_text_print(const struct check_text *text)
     if (!judge_name(text) || !judge_login(text) || !judge_daemon(text) || !judge_link(text))
         return false;
     judge_probe(text);
-    return true;
+    return judge_slurm(text);
 }

@@ -106,8 +106,11 @@ int host_words_join(struct strbuf *host, int count, char **words)
 {
     int taken = 1;
     strbuf_addf(host, "%s", words[0]);
-    for (; taken < count && words[taken][strcspn(words[taken], "= \t")] == '='; taken++)
-        strbuf_addf(host, " %s", words[taken]);
+    for (; taken < count && words[taken][strcspn(words[taken], "= \t")] == '='; taken++) {
+        const char *word = words[taken];
+        const bool needs_quotes = str_has_prefix(word, "salloc=") && !strpbrk(word, "'\"");
+        strbuf_addf(host, needs_quotes ? " '%s'" : " %s", word);
+    }
     return taken;
 }
 

@@ -114,6 +114,9 @@ static void show_slurm_jobs(const char *report)
     FACTS_EACH(facts, report) {
         const char *job = facts_text(&facts, "job", NULL);
         const double left_s = facts_number(&facts, "time_left", -1);
+        const char *queue = facts_text(&facts, "queue", NULL);
+        if (queue)
+            out_head("%s: %s\n", facts_text(&facts, "host", ""), queue);
         if (job && left_s >= 0)
             out_head(TIME_LEFT_FORMAT, duration_text(left_s, left), job);
     }

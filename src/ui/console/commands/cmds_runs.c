@@ -353,6 +353,8 @@ static int act_on_one(struct runs_call *call)
     if (!can_ask || (verb && is_detached(call->name)))
         return act_without_report(call, can_ask, needs_detached);
     const int status = viewer_look(call->viewer, false, 0);
+    if (status == PvmSysErr) /* the daemon of a laptop that has just woken may be joining anew */
+        return act_without_report(call, false, needs_detached);
     if (status < 0)
         return explain_failure(status);
     call->run = viewer_find(call->viewer, call->name);

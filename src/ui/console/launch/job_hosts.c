@@ -44,7 +44,9 @@ bool job_hosts_are_named(const struct job_hosts *hosts)
 
 static void print_complaint(void *context, const char *line)
 {
-    ((struct job_hosts *)context)->has_complained = true;
+    struct job_hosts *hosts = context;
+    hosts->has_complained = true;
+    hosts->is_refused |= strstr(line, HOST_LACKS_NODES) != NULL;
     out_explain("%s", line);
 }
 
@@ -95,8 +97,8 @@ bool job_hosts_check(const struct job_hosts *hosts)
     struct pvmhostinfo *present;
     int count = 0;
     bool wants_any = false;
-    if (!hosts->has_complained || pvm_config(&count, NULL, &present) < 0)
-        return true;
+    if (!hosts->has_complained || hosts->is_refused || pvm_config(&count, NULL, &present) < 0)
+        return !hosts->is_refused;
     const int own = pvm_tidtohost(pvm_mytid());
     for (size_t i = 0; i < hosts->list.count; i++) {
         const struct listed_host *host = &hosts->list.hosts[i];

@@ -16,6 +16,7 @@ struct job_hosts {
     struct named_hosts named;
     bool no_local;       /* --no-local */
     bool has_complained; /* of a host or a line */
+    bool is_refused;
 };
 
 /* Reads -H or -S at the start of the NULL-terminated |words|. Returns the number of words taken, or

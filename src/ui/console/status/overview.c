@@ -2,6 +2,7 @@
 /* Asks hosts, tasks and runs for what the rules of src/ui/health need. */
 #include "console/status/overview.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "console/common/console.h"
 #include "console/common/inquire.h"
@@ -9,6 +10,7 @@
 #include "console/status/reach.h"
 #include "health/waits.h"
 #include "health/words.h"
+#include "publish/host_table.h"
 #include "settings/settings.h"
 #include "system/clock.h"
 
@@ -37,7 +39,7 @@ static double now_s(void)
 
 static char *keep_text(struct gathering *gathering, const char *text)
 {
-    char *copy = arena_strndup(&gathering->overview->arena, text, strlen(text));
+    char *copy = arena_strdup(&gathering->overview->arena, text);
     gathering->has_failed |= !copy;
     return copy;
 }
@@ -99,10 +101,10 @@ static void take_tasks(struct gathering *gathering, int host_tid, char *host)
     int count;
     if (pvm_tasks(host_tid, &count, &infos) < 0)
         return;
-    for (int i = 0; i < count; i++) {
-        if (infos[i].ti_tid <= 0 || infos[i].ti_tid == gathering->own_tid)
+    ARRAY_EACH(info, infos, count) {
+        if (info->ti_tid <= 0 || info->ti_tid == gathering->own_tid)
             continue;
-        struct overview_task *task = add_task(gathering, infos[i].ti_tid, infos[i].ti_a_out, host);
+        struct overview_task *task = add_task(gathering, info->ti_tid, info->ti_a_out, host);
         if (task)
             task->spawned_as = task->seen.name;
     }
@@ -115,8 +117,8 @@ static void take_tasks(struct gathering *gathering, int host_tid, char *host)
 static void add_host(struct gathering *gathering, struct seen_host host)
 {
     struct overview *overview = gathering->overview;
-    if (host.name && mem_grow((void **)&overview->hosts, &gathering->host_capacity,
-                              overview->host_count + 1, sizeof(host)) == 0)
+    if (host.name &&
+        MEM_GROW(&overview->hosts, &gathering->host_capacity, overview->host_count + 1) == 0)
         overview->hosts[overview->host_count++] = host;
     else
         gathering->has_failed = true;
@@ -134,13 +136,9 @@ static void take_lost_hosts(struct gathering *gathering)
 
 static void take_silent_hosts(struct gathering *gathering, const char *report)
 {
-    struct pvmhostinfo *infos;
-    int count;
-    if (pvm_config(&count, NULL, &infos) < 0)
-        return;
-    for (int i = 0; i < count; i++)
-        if (!reach_lists(report, infos[i].hi_name))
-            add_host(gathering, (struct seen_host){.name = keep_text(gathering, infos[i].hi_name),
+    HOST_TABLE_EACH(host)
+        if (!reach_lists(report, host->hi_name))
+            add_host(gathering, (struct seen_host){.name = keep_text(gathering, host->hi_name),
                                                    .state = HOST_SILENT});
 }
 
@@ -177,9 +175,8 @@ static bool is_due(const struct overview_task *task)
 static size_t count_due(const struct map *tasks)
 {
     size_t count = 0;
-    for (size_t i = 0; i < tasks->count; i++)
-        if (is_due(tasks->entries[i].value))
-            count++;
+    MAP_EACH(const struct overview_task, task, tasks)
+        count += is_due(task);
     return count;
 }
 
@@ -289,8 +286,7 @@ void overview_fini(struct overview *overview)
 {
     problems_fini(&overview->problems);
     viewer_close(&overview->viewer);
-    for (size_t i = 0; i < overview->tasks.count; i++) {
-        struct overview_task *task = overview->tasks.entries[i].value;
+    MAP_EACH(struct overview_task, task, &overview->tasks) {
         mem_free(task->report);
         mem_free(task->seen.tallies);
     }

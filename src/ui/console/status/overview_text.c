@@ -2,6 +2,7 @@
 /* Prints an overview (console/status/overview.h). */
 #include "console/status/overview.h"
 
+#include "base/each.h"
 #include "base/hash.h"
 #include "base/json.h"
 #include "base/mem.h"
@@ -69,8 +70,7 @@ static size_t sort_into_kinds(const struct map *tasks, struct kind *kinds)
 {
     struct map index = {0};
     size_t count = 0;
-    for (size_t i = 0; i < tasks->count; i++) {
-        const struct overview_task *task = tasks->entries[i].value;
+    MAP_EACH(const struct overview_task, task, tasks) {
         char doing[DOING_BYTES];
         if (task->seen.failure || task->seen.wait.is_deadlocked)
             continue;
@@ -110,8 +110,7 @@ static void print_kinds(const struct map *tasks)
 static void print_waits(const struct map *tasks)
 {
     out_list("tasks");
-    for (size_t i = 0; i < tasks->count; i++) {
-        const struct overview_task *task = tasks->entries[i].value;
+    MAP_EACH(const struct overview_task, task, tasks) {
         FACTS_EACH(facts, task->report)
             out_facts(&facts);
     }
@@ -134,8 +133,7 @@ static void print_problems(const struct overview *overview, bool is_why)
 {
     const size_t rows_max = is_why ? WHY_PROBLEMS_MAX : STATUS_PROBLEMS_MAX;
     size_t rows = 0;
-    for (size_t i = 0; i < overview->problems.count; i++) {
-        const struct problem *problem = &overview->problems.items[i];
+    ARRAY_EACH(problem, overview->problems.items, overview->problems.count) {
         if ((!is_why && problem->kind == PROBLEM_FAILED_TASKS) || ++rows > rows_max)
             continue;
         out_head("Problem: %s. %s\n", strbuf_text(&problem->title), strbuf_text(&problem->text));

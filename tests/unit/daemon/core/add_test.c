@@ -294,6 +294,19 @@ static void test_token_not_used(void)
     fake_destroy(fake);
 }
 
+static void test_batch_jobs_wait(void)
+{
+    struct fake *fake = fake_create("");
+    struct fake_task *a = fake_task(fake, 0, 0, 0);
+    ask_by_token(fake, a, "slurm:2");
+    fake_advance(fake, 200 * second);
+    EQUAL(fake_answer(fake, a).type, MESSAGE_NONE, "batch jobs wait in the queue");
+    arrive(fake, 2, fake->token, fake->nodes[2].epoch);
+    fake_advance(fake, 91 * second);
+    EQUAL(node_host_count(fake->nodes[0].node), 2, "one that has come waits 90 s for the others");
+    fake_destroy(fake);
+}
+
 static void test_progress_renews_limit(void)
 {
     struct fake *fake = fake_create("");
@@ -377,6 +390,7 @@ int main(void)
 {
     TEST(test_by_token);
     TEST(test_token_not_used);
+    TEST(test_batch_jobs_wait);
     TEST(test_progress_renews_limit);
     TEST(test_by_ssh);
     TEST(test_duplicates);

@@ -251,7 +251,7 @@ static void perform_host_start(struct fake *fake, int index, const struct effect
         if (node && fake->hosts_are_silent)
             node->is_cut = true;
     }
-    const bool by_token = start->starter == HOST_STARTER_TOKEN && node;
+    const bool by_token = start->token && node;
     struct fake_item *item = fake_push(fake, index, by_token ? EVENT_HOST_TOKEN
                                                              : EVENT_HOST_STARTED);
     if (by_token)

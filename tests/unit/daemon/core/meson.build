@@ -10,7 +10,7 @@ foreach name : ['answer', 'hostfile', 'host', 'place', 'task', 'sender', 'enrol'
                 'join', 'machine', 'memory', 'share', 'mbox', 'command', 'mailbox',
                 'voters', 'lost', 'leave', 'group', 'pending_barrier', 'groups', 'context',
                 'service', 'tracing', 'inquiry', 'negotiate', 'holders', 'owner', 'node_state',
-                'laptop', 'addresses', 'occupant', 'team', 'sources']
+                'laptop', 'addresses', 'occupant', 'team', 'sources', 'demands']
   if fs.exists(name + '_test.c')
     test('core_' + name, executable('core_' + name + '_test', name + '_test.c',
          include_directories: [tap_inc, probe_inc], link_with: core_fake,

@@ -47,7 +47,9 @@ static void test_who_has_nodes(void)
     SAME_TEXT(provider(false), "slurm", "partitions are Slurm's");
     clear();
     poolconf_option(&settings, "--slurm", "8", error);
-    SAME_TEXT(provider(false), "slurm", "--slurm 8");
+    setenv("PATH", "/nowhere", 1);
+    OK(strstr(provider(false), "slurm=8"), "--slurm without Slurm names the host option");
+    SAME_TEXT(settings.provider, "slurm", "--slurm 8");
     EQUAL(settings.size, 8, "says both");
 }
 
@@ -96,7 +98,7 @@ static void test_refusals(void)
     EQUAL(poolconf_option(&settings, "-pool", "pbs", error), -1, "an unknown scheduler");
     OK(strstr(error, "local, slurm, command or none"), "with those that there are");
     EQUAL(poolconf_option(&settings, "-policy", "torus", error), -1, "an unknown policy");
-    OK(strstr(error, "nodes, default, partition or cube"), "the same");
+    OK(strstr(error, "nodes, default, partition, cube or parts"), "the same");
     EQUAL(poolconf_option(&settings, "-pn", NULL, error), -1, "a value is missing");
     OK(!poolconf_is_option("-s") && poolconf_is_option("-sz"), "options are whole words");
     clear();

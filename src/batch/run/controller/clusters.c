@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Counts the jobs for each host with slurm=, and watches its workers. */
+#include "run/controller/clusters.h"
+
+#include "base/facts.h"
+#include "os/clock.h"
+#include "wire/tid.h"
+
+#include <string.h>
+
+enum {
+    IDLE_US = 3 * US_PER_S,
+    PAUSE_US = 60 * US_PER_S, /* a run that is paused for less keeps its nodes and its requests */
+    SLACK_US = 6 * US_PER_S,  /* of the times that we take */
+    START_S = 10,             /* of a worker, beside --needs-time */
+    BLOCKS_AHEAD = 64,        /* each takes room in TMPDIR */
+    SPARE_TRIES = 10          /* useless nodes in a row, after a useful one */
+};
+
+struct cluster {
+    uint64_t active_until_us;
+    int spare_tries;
+    bool is_given_up, has_told_wait;
+    char queue[2048];
+};
+
+static struct cluster *cluster_of(struct dispatch *dispatch, uint64_t tid)
+{
+    return entry_make(&dispatch->clusters.by_host, tid_host_number((uint32_t)tid),
+                      sizeof(struct cluster));
+}
+
+/* Returns how many jobs the workers of |host| have. */
+static size_t watch_workers(struct dispatch *dispatch, uint32_t host, uint32_t life_s,
+                            bool has_waiting, struct strbuf *out)
+{
+    struct cluster *cluster = cluster_of(dispatch, host);
+    const uint64_t now = clock_wall_us();
+    size_t total = 0;
+    MAP_EACH(struct remote, remote, &dispatch->workers) {
+        if (tid_host_number((uint32_t)remote->id) != tid_host_number(host) || remote->is_dismissed)
+            continue;
+        const size_t jobs = pvmjobs_worker_jobs(dispatch->queue, remote->id, NULL, 0);
+        const bool is_unfit = remote->state == UNFIT;
+        total += jobs;
+        if (!remote->seen_us) {
+            remote->seen_us = remote->busy_us = now;
+            remote->life_s = life_s;
+        }
+        if (jobs > 0 && !remote->started_us) {
+            remote->started_us = now;
+            cluster->spare_tries = SPARE_TRIES;
+        }
+        if (jobs > 0 || (has_waiting && !is_unfit))
+            remote->busy_us = now;
+        if (is_unfit && !remote->started_us && !remote->receipt.count)
+            cluster->is_given_up |= cluster->spare_tries-- <= 0;
+        if (jobs == 0 && (is_unfit || now > remote->busy_us + IDLE_US)) {
+            remote->is_dismissed = true;
+            dispatch_retire(dispatch, remote);
+            record_put(out, RECORD_WORKER_END, remote->id, NULL, 0);
+        }
+    }
+    return total;
+}
+
+static size_t count_waiting(const struct dispatch *dispatch, struct cluster *cluster)
+{
+    const struct pvmjobs_counts counts = pvmjobs_count(dispatch->queue);
+    const size_t most = dispatch->pacing.limits.max_running;
+    if (!dispatch->is_paused)
+        cluster->active_until_us = now_us() + PAUSE_US;
+    if (now_us() > cluster->active_until_us)
+        return 0;
+    return most ? MIN_OF(counts.waiting, most - MIN_OF(counts.running, most)) : counts.waiting;
+}
+
+static void write_demand(const struct dispatch *dispatch, size_t jobs, struct strbuf *words)
+{
+    const struct options *options = dispatch->options;
+    const struct needs *needs = &options->needs;
+    const uint64_t needed_s = options->needed_us ? options->needed_us / US_PER_S + START_S : 0;
+    text_addf(words, "%zu %u %u %u %u %u 1", jobs,
+              limits_slots(&dispatch->pacing.limits, options, SLOTS_MAX), MAX_OF(needs->cpus, 1),
+              needs->gpu_parts, (unsigned)((needs->memory_bytes + 0xfffff) >> 20),
+              (unsigned)((needed_s + 59) / 60));
+}
+
+void clusters_answer(struct dispatch *dispatch, struct record *record, struct strbuf *out)
+{
+    const uint32_t host = rd_u32(&record->body);
+    struct cluster *cluster = cluster_of(dispatch, host);
+    cluster->is_given_up |= rd_u8(&record->body);
+    struct strbuf text = record_text(record), words = {0};
+    const char *name = text.text, *report = name + strlen(name) + 1;
+    struct facts facts = {0};
+    const bool has_answer = facts_next(&facts, &report);
+    const char *refusal = facts_text(&facts, "refusal", NULL);
+    const char *queue = facts_text(&facts, "queue", "");
+    const size_t waiting = count_waiting(dispatch, cluster);
+    const size_t running = watch_workers(dispatch, host, (uint32_t)facts_number(&facts, "life", 0),
+                                         waiting > 0, out);
+    str_format(cluster->queue, sizeof(cluster->queue), *queue ? "waiting for %s: %s" : "", name,
+               queue);
+    if (refusal && !cluster->is_given_up)
+        display_say(dispatch->display, "%s gets no jobs: %s", name, refusal);
+    else if (*queue && !running && !cluster->has_told_wait)
+        display_say(dispatch->display, "%s", cluster->queue);
+    dispatch->clusters.lookahead = options_have_blocks(dispatch->options) ? BLOCKS_AHEAD
+                                                                          : SLOTS_MAX;
+    cluster->has_told_wait |= *queue && !running;
+    cluster->is_given_up |= refusal != NULL;
+    dispatch->clusters.is_under_way |= *queue || running || (has_answer && !waiting);
+    host_states_went(&dispatch->host_states,
+                     host_states_came(&dispatch->host_states, name, false, false),
+                     !cluster->is_given_up);
+    if (!cluster->is_given_up || running)
+        write_demand(dispatch, waiting && !cluster->is_given_up ? waiting + running : 0, &words);
+    record_put(out, RECORD_CLUSTER, record->number, words.text, words.length);
+    facts_fini(&facts);
+    strbuf_fini(&text);
+    strbuf_fini(&words);
+}
+
+void clusters_take_end(struct dispatch *dispatch, uint64_t id)
+{
+    static uint64_t ids[2 * SLOTS_MAX];
+    struct remote *remote = map_get(&dispatch->workers, id);
+    const uint64_t now = clock_wall_us();
+    const uint64_t life_us = remote ? (uint64_t)remote->life_s * US_PER_S : 0;
+    if (!life_us || remote->is_dismissed || now + SLACK_US < remote->seen_us + life_us)
+        return;
+    remote->is_dismissed = true;
+    const size_t count = pvmjobs_worker_jobs(dispatch->queue, remote->id, ids, ARRAY_LEN(ids));
+    for (size_t i = 0; i < MIN_OF(count, ARRAY_LEN(ids)); i++) {
+        const struct pvmjobs_status *status = pvmjobs_find(dispatch->queue, ids[i]);
+        const uint64_t start_us = ((const struct job *)status->job.data)->result.start_us;
+        if (status->state != PVMJOBS_RUNNING ||
+            (start_us > remote->started_us + US_PER_S && start_us + life_us > now))
+            continue;
+        dispatch_cancel(dispatch, ids[i],
+                        "it needs longer than an allocation lasts; raise time= of its host");
+        cluster_of(dispatch, remote->id)->is_given_up |= !pvmjobs_count(dispatch->queue).succeeded;
+    }
+}
+
+const char *clusters_explain(const struct dispatch *dispatch)
+{
+    MAP_EACH(const struct cluster, cluster, &dispatch->clusters.by_host)
+        if (dispatch->clusters.is_any && *cluster->queue)
+            return cluster->queue;
+    return NULL;
+}

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* How a run asks a host with slurm= for nodes, without waiting in a spawn (core/tasks/mpp.c).
+ *
+ * It makes the inquiry "demand KEY JOBS MOST CPUS GPU_PARTS MIB MINUTES IS_SHARED". The KEY is any
+ * positive number that tells it from other runs. JOBS counts the jobs that wait and those that run
+ * on that host, or is 0 if none waits. At MOST so many share a node. Each job needs CPUS, and the
+ * next three unless they are 0. With IS_SHARED one task runs all jobs of a node, else each job has
+ * a task.
+ *
+ * The answer has `places` for tasks on the nodes that were granted, how many of them are `free`,
+ * the `life` in seconds of the latest allocation, and maybe `queue` or a final `refusal` in words.
+ * A spawn with the KEY in DEMAND_VARIABLE takes free places, and never waits. */
+#ifndef WIRE_DEMAND_H
+#define WIRE_DEMAND_H
+
+#define DEMAND_TOPIC "demand "
+#define DEMAND_VARIABLE "PVMDEMAND"
+
+#endif

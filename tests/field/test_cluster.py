@@ -1,0 +1,217 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Hosts with slurm=, against tests/lib/fakeslurm.sh. test_cluster_slurm.py has the real Slurm."""
+import os
+import re
+
+import pytest
+
+import fakeslurm
+import pvmtest
+from pvmtest import wait_until
+
+WHERE = "--shell 'echo $SLURMD_NODENAME # {}'"
+
+
+class Slurm:
+    """It has two nodes of four processors."""
+
+    def __init__(self, vm, home):
+        self.top = home / "slurm"
+        fakeslurm.install(self.top, 2)
+        for path in [self.top, *self.top.glob("*")]:
+            pvmtest.give(path)
+        self.variables = {"PATH": f"{self.top}/bin:{vm.env['PATH']}", "FAKE_SLURM": str(self.top),
+                          "SLURM_CONF": str(self.top / "nodes")}
+
+    def write(self, name, text):
+        (self.top / name).write_text(text + "\n")
+
+    def fill(self):
+        for node in "c1", "c2":
+            self.write(f"busy/{node}", fakeslurm.OTHERS)
+
+    def jobs(self):
+        return [path.name for path in (self.top / "jobs").iterdir()]
+
+    def requests(self):
+        """The options of each salloc that give its size."""
+        return re.findall(r"^salloc .*--no-kill (.*) -J", (self.top / "trace").read_text(), re.M)
+
+    def await_empty(self):
+        wait_until(lambda: not self.jobs(), "Slurm has no job left")
+
+
+@pytest.fixture
+def slurm(vm):
+    """Slurm on the user's own computer, for `local slurm=N`."""
+    made = Slurm(vm, vm.home)
+    vm.env.update(made.variables)
+    return made
+
+
+@pytest.fixture
+def login(vm, hosts):
+    """Slurm on the host `gate` alone."""
+    host = hosts.make("gate")
+    made = Slurm(vm, host.home)
+    for name, value in made.variables.items():
+        host.at_login(f"export {name}={value}")
+    return made
+
+
+def test_a_detached_run_waits_in_the_queue_and_brings_its_files_home(vm, login):
+    login.fill()
+    vm.write("job", "#!/bin/sh\necho $SLURMD_NODENAME $(nice) >$1.out\n")
+    vm.start()
+    started = vm.sh("nice -n 1 pvm run --detach -S 'gate slurm=2' --no-local --cpus 2 ./job "
+                    "::: 1 2 3")
+    place = r'gate: Slurm job \d+ is number 1 in the queue of "all" .* start: 2030-01-02'
+    assert re.search(place, started.err)
+    assert re.search(place, vm.sh("pvm runs").out) and re.search(place, vm.sh("pvm status").out)
+    wait_until(lambda: len(login.jobs()) == 2, "both requests wait side by side")
+    assert login.requests()[-2:] == ["-n 1 -c 4", "-n 1 -c 2"]
+    (login.top / "busy/c2").unlink()
+    vm.sh("pvm runs job wait")
+    assert [vm.read(f"{number}.out") for number in (1, 2, 3)] == [
+        f"c2 {min(os.nice(0) + 1, 19)}\n"] * 3
+    login.await_empty()
+
+
+@pytest.mark.parametrize("options, inputs, size", [
+    ("", 1, "-c 1"),
+    ("--needs-memory 100M", 9, "-c 3 --mem=300M"),
+    ("--gpus 0.5 --cpus 2", 9, "-c 4 --gres=gpu:1"),
+    pytest.param("", 99, "-c 6", marks=pytest.mark.full),
+    pytest.param("-j 2", 9, "-c 2", marks=pytest.mark.full),
+    pytest.param("--max-running 3", 9, "-c 3", marks=pytest.mark.full),
+    pytest.param("--cpus 8", 9, "-c 16", marks=pytest.mark.full),
+    pytest.param("--needs-time 9m", 99, "-c 6 --time-min=10 -t 90", marks=pytest.mark.full)])
+def test_the_request_is_the_largest_free_part_that_the_jobs_can_use(vm, slurm, options, inputs,
+                                                                    size):
+    slurm.write("parts", "all* mix 10/6/0/16 900 550 1:30:00 gpu:a:2(S:0),gpu:b:1 gpu:2(IDX:0-1)\n"
+                         "all* drain 0/16/0/16 900 0 1:30:00 gpu:3 gpu:0\n"
+                         "big idle 0/64/0/64 9000 0 infinite gpu:8 gpu:0")
+    slurm.write("hooks/submit", "fail 'error: not today'")
+    done = vm.sh(f"pvm run -S 'local slurm=1' --no-local {options} true ::: $(seq {inputs})", 255)
+    assert "not today" in done.err
+    assert slurm.requests() == [f"-n 1 {size}"]
+
+
+@pytest.mark.parametrize("free, size", [("1/0/64 900 0", 16), ("32/0/64 900 900", 64)])
+def test_a_stranded_processor_makes_no_small_request(vm, slurm, free, size):
+    slurm.write("parts", f"all* mix 32/{free} 1:30:00 (null) (null)")
+    slurm.write("hooks/submit", "fail 'error: not today'")
+    vm.sh("pvm run -S 'local slurm=1' --no-local true ::: $(seq 99)", 255)
+    assert slurm.requests() == [f"-n 1 -c {size}"]
+
+
+@pytest.mark.full
+@pytest.mark.faults
+def test_a_passing_error_of_slurm_is_waited_out(vm, slurm):
+    slurm.write("hooks/submit", "fail 'error: Socket timed out on send/recv'")
+    done = vm.sh("timeout 6 pvm run -S 'local slurm=1' --no-local true ::: 1", 124)
+    assert re.search("waiting for .*timed out", done.err)
+
+
+@pytest.mark.faults
+def test_a_host_that_has_other_options_is_refused(vm, login):
+    vm.start()
+    vm.sh("pvm add gate slurm=1 account=ours")
+    vm.write("theirs", "gate slurm=1 account=theirs\n")
+    for line in ["run -H theirs true ::: 1", "run -S 'gate slurm=1' true ::: 1",
+                 "-np 2 -H theirs true"]:
+        done = vm.sh(f"pvm {line}", None)
+        assert done.status and "other options for Slurm" in done.err, done
+    assert "other options for Slurm" in vm.python(
+        "import pvm; pvm.Executor(hosts=['gate slurm=2']).submit(int).result()", status=1).err
+    vm.sh("pvm run -S 'gate slurm=1 account=ours' --no-local true ::: 1")
+    assert len(login.requests()) == 1
+
+
+def test_a_request_is_halved_until_slurm_would_take_it(vm, slurm):
+    slurm.write("hooks/trial", "[ $cpus -le 2 ] || fail QOSMaxCpuPerJobLimit")
+    assert vm.sh(f"pvm run -S 'local slurm=1' --no-local {WHERE} ::: 1 2 3 4").out == "c1\n" * 4
+    assert slurm.requests() == ["-n 1 -c 2"]
+    slurm.await_empty()
+
+
+def test_a_node_of_no_use_is_not_asked_for_again(vm, slurm):
+    done = vm.sh("pvm run -S 'local slurm=1' --no-local no-such-program ::: 1 2", 255)
+    assert "there is no program" in done.err and len(slurm.requests()) == 1
+
+
+@pytest.mark.full
+@pytest.mark.faults
+def test_the_time_limit_uses_no_retry_but_refuses_a_job_that_had_all_of_it(vm, slurm):
+    slurm.write("hooks/prolog", "echo 0:12 >left.$$")
+    vm.sh("pvm run -S 'local slurm=1' --no-local -j1 sleep ::: 6 6")
+    assert len(slurm.requests()) == 2
+    done = vm.sh("pvm run -S 'local slurm=1' --no-local -j1 sleep ::: 99 99 99", 255)
+    assert done.err.count("needs longer than an allocation lasts") == 1
+    assert len(slurm.requests()) == 3
+    slurm.await_empty()
+
+
+@pytest.mark.full
+def test_an_idle_node_is_returned_while_the_run_goes_on(vm, slurm):
+    vm.write("job", "#!/bin/sh\nuntil [ -e $1 ]; do sleep 0.1; done\n")
+    run = vm.begin("pvm run -S 'local slurm=2' --no-local --cpus 2 -j1 ./job ::: a b")
+    wait_until(lambda: len(slurm.jobs()) == 2, "each job has a node")
+    vm.write("a", "")
+    wait_until(lambda: len(slurm.jobs()) == 1, "one node is returned")
+    vm.write("b", "")
+    assert run.wait() == 0
+    slurm.await_empty()
+
+
+def test_a_pool_has_a_worker_for_each_processor_granted(vm, slurm):
+    slurm.write("parts", "all* mix 1/3/0/4 512 0 1:00:00 (null) (null)")
+    done = vm.python("""
+        import os, time, pvm
+
+        def meet(_):
+            open(f"{os.getpid()}.here", "w").close()
+            while sum(name.endswith(".here") for name in os.listdir()) < 3:
+                time.sleep(0.05)
+            return os.environ["SLURMD_NODENAME"], os.getpid()
+
+        with pvm.Executor(hosts=["local slurm=1"]) as pool:
+            calls = [pool.options(host=pvm.hosts()[1].name).submit(meet, n) for n in range(9)]
+            print(*[node for node, _ in {call.result() for call in calls}])
+    """)
+    assert done.out == "c1 c1 c1\n" and slurm.requests() == ["-n 1 -c 3"]
+    slurm.await_empty()
+
+
+def test_tasks_get_a_processor_each(vm, slurm):
+    done = vm.sh("pvm -np 6 -S 'local slurm=1' sh -c 'echo ${SLURMD_NODENAME:-here}'")
+    assert sorted(done.out.split()) == ["c1"] * 3 + ["here"] * 3
+    assert slurm.requests() == ["-n 3 --use-min-nodes"]
+
+
+def test_check_gives_the_reason_of_slurm_and_submits_nothing(vm, slurm):
+    assert "nothing was submitted" in vm.sh("pvm check local slurm=2 account=ours").out
+    assert re.search("FAILED.*Invalid account.*account=",
+                     vm.sh("pvm check local slurm=2 account=theirs", 1).out)
+    assert not slurm.requests()
+
+
+@pytest.mark.faults
+def test_no_job_runs_on_a_login_host_by_mistake(vm, login):
+    for line, words in [("run -S gate --slurm 2 --no-local touch ::: ran", "'login slurm=8'"),
+                        ("run -S 'gate account=ours' --no-local touch ::: ran", "need slurm=N"),
+                        ("add gate slurm=0", "counts the nodes"),
+                        ("add gate slurm=1 time=2h", "4:00:00"),
+                        ("add local slurm=1", "finds no Slurm"),
+                        ("add gate", "1 successful"),
+                        ("add gate slurm=2", "cannot take effect"),
+                        ("run -S 'gate slurm=2' touch ::: ran", "cannot take effect"),
+                        ("-np 2 -S 'gate slurm=2' touch ran", "cannot take effect")]:
+        done = vm.sh(f"pvm {line}", None)
+        assert words in done.out + done.err and bool(done.status) != (line == "add gate"), done
+    assert not [*vm.home.rglob("ran")]
+
+
+def test_nice_sets_the_niceness_of_jobs(vm):
+    done = vm.sh("pvm run --nice 19 --shell 'nice; env | grep -c NICE; : {}' ::: 1")
+    assert done.out == "19\n0\n"
