@@ -261,7 +261,7 @@ static bool is_debt(const struct msg *fence)
 
 static void take_body(struct client *client, struct msg *fence)
 {
-    uint8_t bytes[CIRCLE_MAX * 8];
+    uint8_t bytes[CIRCLE_MAX * 8] = {0};
     struct rd rd = rd_init(bytes, MIN_OF(fence->length, sizeof(bytes)));
     msg_read(fence, bytes, rd_left(&rd));
     if (is_debt(fence))
