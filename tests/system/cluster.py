@@ -53,7 +53,7 @@ def needs_time(site):
     assert (outcome.status, outcome.out, outcome.err) == (0, "a\n", ""), outcome
     assert len(site.trace("squeue")) == 1
     outcome = pvm(site, "run", "--needs-time", "2h", "echo", ":::", "a", env=env)
-    assert outcome.status and not outcome.out and "no host can run" in outcome.err, outcome
+    assert outcome.status == 255 and not outcome.out and "no host can run" in outcome.err, outcome
     assert re.search(r"c2 gets no jobs: its Slurm job 11 ends in (1 h|5\d min).*, and "
                      r"--needs-time is 2 h", outcome.err), outcome
 
@@ -68,7 +68,8 @@ def time_runs_out(site):
     assert outcome.out.split() == ["1:00:00", "30:00"] and "ends in 30 min" in outcome.err, outcome
     outcome = pvm(site, "run", "--needs-time", "1", "echo", ":::", "a",
                   env=dict(env, SLURM_JOB_ID="12"))
-    assert outcome.status and "does not tell there when its Slurm job 12" in outcome.err, outcome
+    assert outcome.status == 255, outcome
+    assert "does not tell there when its Slurm job 12" in outcome.err, outcome
 
 
 @story
@@ -225,7 +226,7 @@ def refusals(site):
                                ("SALLOC_TIMELIMIT", "999", "(PartitionTimeLimit); `sinfo`"),
                                ("PVM_QUEUE_WAIT", "1", "did not start within 1 s")):
         outcome = pvm(site, "--slurm", 2, "spawn", "/bin/true", env={**site.env, name: value})
-        assert outcome.status and "Out of resources" in outcome.out, outcome
+        assert outcome.status == 1 and "Out of resources" in outcome.out, outcome
         assert words in outcome.err, outcome
         wait_until(lambda: not site.jobs(), "no job is left")
         pvm(site, "halt")

@@ -79,7 +79,7 @@ def builds(tap, site):
         write_script(script, "edited")
         os.kill(job.pids[1], signal.SIGKILL)
         ended = job.end()
-        assert ended.status and "edited" not in ended.out, ended
+        assert ended.status == 137 and "edited" not in ended.out, ended
         assert "start.sh is not the build with which the team has started" in ended.err, ended
     with tap.story("a host that ran its own equal script passes it to a stale host after an edit"):
         for host in "south", "east":

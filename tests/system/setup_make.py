@@ -102,13 +102,13 @@ def removing(tap, machine, source):
     with tap.story("uninstall removes nothing where another installation is named"):
         for words in ["PREFIX=/opt/x", "DESTDIR=~/staging"], ["DESTDIR=~/staging"], ["PREFIX=/x"]:
             outcome = make("uninstall", *words)
-            assert outcome.status and "nothing was removed" in outcome.err, outcome
+            assert outcome.status == 2 and "nothing was removed" in outcome.err, outcome
         assert header.exists()
     with tap.story("uninstall fails if a file stays, and then finishes"):
         header.parent.rename(machine.tmp / "x/aside")
         header.parent.symlink_to("include")  # a loop, which even root cannot follow
         outcome = make("uninstall")
-        assert outcome.status and "files stay" in outcome.err, outcome
+        assert outcome.status == 2 and "files stay" in outcome.err, outcome
         header.parent.unlink(missing_ok=True)
         os.renames(machine.tmp / "x/aside", header.parent)
         assert make("uninstall", "PREFIX=/x", "DESTDIR=~/x").status == 0 and not header.exists()
