@@ -67,36 +67,17 @@ void bufs_release(struct client *client, struct msg *msg)
     msg_destroy(msg);
 }
 
-/* Maps PvmDataDefault and the others to the encoding that a buffer carries (CST-4). */
-static int bufs_encoding(const struct client *client, int encoding, uint32_t *wire)
-{
-    switch (encoding) {
-    case 0:
-        *wire = ENCODING_XDR;
-        return 0;
-    case 1:
-        *wire = client->config.signature;
-        return 0;
-    case 2:
-        *wire = ENCODING_IN_PLACE;
-        return 0;
-    case 4:
-        *wire = ENCODING_TRACE;
-        return 0;
-    default:
-        return CLIENT_PvmBadParam;
-    }
-}
-
 struct msg *bufs_make(struct client *client, int encoding, int *error)
 {
-    uint32_t wire;
-    *error = bufs_encoding(client, encoding, &wire);
-    if (*error < 0) {
-        refuse_encoding(client, encoding);
+    /* What a buffer carries for PvmDataDefault and the others (CST-4); 3 is none. */
+    const uint32_t carried[] = {ENCODING_XDR, client->config.signature, ENCODING_IN_PLACE, 0,
+                                ENCODING_TRACE};
+    *error = 0;
+    if ((size_t)encoding >= ARRAY_LEN(carried) || encoding == 3) {
+        *error = refuse_encoding(client, encoding);
         return NULL;
     }
-    struct msg *msg = msg_create(&client->pool, wire);
+    struct msg *msg = msg_create(&client->pool, carried[encoding]);
     if (!msg) {
         *error = CLIENT_PvmNoMem;
         return NULL;

@@ -107,13 +107,13 @@ void client_want_direct(struct client *client, int tid)
 
 enum direct_reason client_direct_reason(const struct client *client, int tid)
 {
-    const struct peer *peer = map_get(&client->peers, (uint32_t)tid);
+    const struct peer *peer = peer_find(client, tid);
     return peer ? peer->direct_reason : DIRECT_ASKED;
 }
 
 int client_set_direct(struct client *client, int tid, struct client_route *route)
 {
-    struct peer *peer = route ? peer_get(client, tid) : map_get(&client->peers, (uint32_t)tid);
+    struct peer *peer = route ? peer_get(client, tid) : peer_find(client, tid);
     if (!peer)
         return route ? CLIENT_PvmNoMem : 0;
     if (!route && !*peer_direct(peer) && peer->direct_reason == DIRECT_OFTEN &&
@@ -193,7 +193,7 @@ static void cancel_watches(struct client *client, const struct route_watch *want
 
 bool direct_is_open(const struct client *client, int tid)
 {
-    struct peer *peer = map_get(&client->peers, (uint32_t)tid);
+    struct peer *peer = peer_find(client, tid);
     return peer && *peer_direct(peer);
 }
 

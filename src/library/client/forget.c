@@ -7,18 +7,13 @@
 #include "client/request.h"
 #include "client/seq.h"
 
-static struct peer *peer_find(const struct client *client, uint32_t tid)
-{
-    return map_get(&client->peers, tid);
-}
-
 /* Keeps the record of each peer that has unread |messages|, unless |is_urgent|: a receive that
  * names the tid's next holder would take them. Returns true if there are such messages. */
 static bool keep_unread(const struct client *client, const struct list *messages, bool is_urgent)
 {
     bool has_unread = false;
     LIST_EACH_ENTRY(struct msg, msg, messages, link) {
-        struct peer *peer = peer_find(client, (uint32_t)msg->source);
+        struct peer *peer = peer_find(client, msg->source);
         if (!peer || !peer->is_to_go)
             continue;
         has_unread = true;
@@ -41,7 +36,7 @@ static void warn_of_unread(struct client *client)
 static bool forget_peer(struct client *client, uint32_t tid)
 {
     const struct client_routes *routes = &client->config.routes;
-    struct peer *peer = peer_find(client, tid);
+    struct peer *peer = peer_find(client, (int)tid);
     if (peer && peer->has_direct_input) { /* messages may still come by that route */
         peer->is_to_go = false;
         if (routes->ending)
@@ -67,7 +62,7 @@ int forget_peers(struct client *client, const struct wire_tm_forget *request)
     if (!sorted)
         return CLIENT_PvmNoMem;
     for (size_t i = 0; i < tids->count; i++) {
-        struct peer *peer = peer_find(client, tids->items[i]);
+        struct peer *peer = peer_find(client, (int)tids->items[i]);
         if (peer)
             peer->is_to_go = !parts_retire(client, (int)tids->items[i]) || request->is_urgent;
     }

@@ -88,7 +88,7 @@ static void restage_unseen(struct client *client)
     if (client->handlers.is_overtaken)
         return;
     for (struct msg *msg; (msg = queue_take_back(&client->queue));)
-        list_insert_between(&msg->link, staged, staged->next);
+        list_push_front(staged, &msg->link);
     client->handlers.is_unsorted = true;
 }
 
@@ -209,8 +209,7 @@ static int run_handler(struct client *client, struct msg *msg, client_handler_f 
     const struct client_thread before = *thread;
     struct list still_here; /* becomes empty if the handler frees the message */
     list_init(&still_here);
-    list_remove(&msg->link);
-    list_push_back(&still_here, &msg->link);
+    list_move_back(&still_here, &msg->link);
     thread->send_mid = 0;
     thread->receive_mid = mid;
     thread->context = msg->context;
@@ -219,9 +218,7 @@ static int run_handler(struct client *client, struct msg *msg, client_handler_f 
     queue_see_all(&client->queue); /* the queued messages came before |msg| */
     call(function, mid, msg->context);
     client->thread = thread;
-    struct msg *left = bufs_find(client, thread->send_mid);
-    if (left)
-        bufs_release(client, left);
+    client_freebuf(client, thread->send_mid);
     if (!list_is_empty(&still_here))
         bufs_release(client, msg);
     thread->context = before.context;

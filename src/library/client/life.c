@@ -129,8 +129,7 @@ void client_destroy(struct client *client)
         return;
     client_leave(client);
     for (size_t mid = 1; mid < client->mid_capacity; mid++)
-        if (client->mids[mid])
-            bufs_release(client, client->mids[mid]);
+        client_freebuf(client, (int)mid);
     msg_pool_clear(&client->pool);
     strbuf_fini(&client->main_thread.reasons.lines);
     mem_free(client->mids);
@@ -138,9 +137,6 @@ void client_destroy(struct client *client)
     mem_free(client->out.items);
     mem_free(client->host_name);
     client_clear_handlers(client);
-    map_fini(&client->peers);
-    map_fini(&client->requests);
-    map_fini(&client->lost_hosts);
     mem_free(client);
 }
 

@@ -14,8 +14,8 @@
 
 void match_clear(struct client *client)
 {
-    LIST_EACH(node, following, &client->queue.messages)
-    bufs_release(client, LIST_ENTRY(node, struct msg, link));
+    LIST_EACH_ENTRY(struct msg, msg, &client->queue.messages, link)
+        bufs_release(client, msg);
     queue_see_all(&client->queue);
 }
 
@@ -76,9 +76,7 @@ static bool hook_takes(struct client *client, struct msg *msg)
     client->thread->receive_mid = mid;
     msg->is_reading = true;
     const bool taken = client->hook(client->hook_argument, mid, msg->tag);
-    struct msg *left = bufs_find(client, client->thread->send_mid);
-    if (left)
-        bufs_release(client, left);
+    client_freebuf(client, client->thread->send_mid);
     client->thread->send_mid = send_mid;
     client->thread->receive_mid = receive_mid;
     if (taken)
@@ -154,9 +152,7 @@ static struct msg *find_ranked(struct client *client, int tid, int tag, bool is_
     bool may_see_more = true;
     struct msg *best = NULL;
     int best_rank = 0;
-    LIST_EACH(node, following, &queue->messages)
-    {
-        struct msg *msg = LIST_ENTRY(node, struct msg, link);
+    LIST_EACH_ENTRY(struct msg, msg, &queue->messages, link) {
         const bool is_seen = queue_is_seen(queue, msg);
         if (msg->arrival <= refused || msg->time > fenced_time ||
             (!is_seen && (best || !may_see_more)))
@@ -325,8 +321,7 @@ struct wire_tm_unread client_unread(const struct client *client, struct wire_unr
 {
     uint32_t total = 0;
     size_t used = 0;
-    LIST_EACH(node, following, &client->queue.messages) {
-        const struct msg *msg = LIST_ENTRY(node, struct msg, link);
+    LIST_EACH_ENTRY(const struct msg, msg, &client->queue.messages, link) {
         const uint32_t context = (uint32_t)msg->context;
         size_t i = 0;
         if (msg->tag < 0 || msg->context == TID_CONTEXT_CONTROL)
@@ -394,7 +389,7 @@ int client_precv(struct client *client, int tid, int tag, void *items, int count
 
 bool client_is_next(struct client *client, int tid, int tag, const struct msg_desc *desc)
 {
-    const struct peer *peer = map_get(&client->peers, (uint32_t)tid);
+    const struct peer *peer = peer_find(client, tid);
     const int context = client->thread->context;
     return peer && desc->sequence == peer->next && list_is_empty(&peer->pending) &&
            (int)desc->context == context && (desc->tag == tag || tag == -1) &&

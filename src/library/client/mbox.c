@@ -26,9 +26,8 @@ static uint8_t *info_write(const struct client *client, const struct msg *msg, s
     uint8_t *bytes = mem_alloc(*length);
     if (!bytes)
         return NULL;
-    const bool in_place = msg->encoding == ENCODING_IN_PLACE;
     const struct message_head head = {
-        .encoding = in_place ? client->config.signature : msg->encoding,
+        .encoding = pack_sent_encoding(client, msg->encoding),
         .tag = msg->tag,
         .context = (uint32_t)msg->context,
         .wait_id = (uint32_t)msg->wait_id,
@@ -52,9 +51,7 @@ static struct msg *info_read(struct client *client, const struct wire_bytes *byt
     *error = CLIENT_PvmBadMsg;
     if (!rd_ok(&rd) || message_head_read(&rd, &head) < 0 || head.length != rd_left(&rd))
         return NULL;
-    const uint32_t encoding =
-        head.encoding == ENCODING_IN_PLACE ? client->config.signature : head.encoding;
-    struct msg *msg = msg_create(&client->pool, encoding);
+    struct msg *msg = msg_create(&client->pool, pack_sent_encoding(client, head.encoding));
     *error = CLIENT_PvmNoMem;
     if (!msg)
         return NULL;

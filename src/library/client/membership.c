@@ -5,7 +5,7 @@
 #include "base/mem.h"
 #include "client/bufs.h"
 #include "client/match.h"
-#include "client/state.h"
+#include "client/seq.h"
 #include "client/view.h"
 
 enum { IS_MEMBER = 1, IS_COUNTED = 2 };
@@ -36,7 +36,7 @@ const struct wire_team *membership_team(const struct client *client)
 int membership_first_partner(const struct client *client, const int *tids, int count)
 {
     for (int i = 0; i < count; i++) {
-        const struct peer *peer = map_get(&client->peers, (uint32_t)tids[i]);
+        const struct peer *peer = peer_find(client, tids[i]);
         if (peer && tids[i] != client->identity.tid &&
             (peer->sent > 0 || (peer->next > 1 && peer->next != SEQUENCE_CUT)))
             return i;

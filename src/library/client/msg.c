@@ -90,8 +90,8 @@ static struct fragment *fragment_add(struct msg *msg)
             fragments[0] = msg->first;
             msg->fragments = fragments;
             msg->fragment_capacity = 8;
-        } else if (mem_grow((void **)&msg->fragments, &msg->fragment_capacity,
-                            msg->fragment_count + 1, sizeof(struct fragment)) < 0) {
+        } else if (MEM_GROW(&msg->fragments, &msg->fragment_capacity, msg->fragment_count + 1) <
+                   0) {
             return NULL;
         }
     }

@@ -16,6 +16,9 @@ enum option_rule {
     RULE_NONE
 };
 
+enum { SINK_OUTPUT, SINK_TRACE };
+enum { PART_TID, PART_CONTEXT, PART_CODE };
+
 enum option {
 #define OPTION_NUMBER(name, number, initial, rule, low, high) OPTION_##name = number,
     OPTION_TABLE(OPTION_NUMBER)
@@ -36,35 +39,15 @@ static const struct {
 };
 _Static_assert(OPTION_MAX <= ARRAY_LEN(((struct client *)0)->options), "room for every option");
 
-enum { SINK_OUTPUT, SINK_TRACE };
-
 /* Which sink, and which part of it, an option is about. */
 struct sink_part {
     int sink;
-    enum { PART_TID, PART_CONTEXT, PART_CODE } part;
+    int part;
 };
 
 static struct sink_part sink_part_of(int option)
 {
-    switch (option) {
-    case OPTION_OUTPUT_TID:
-    case OPTION_SELF_OUTPUT_TID:
-        return (struct sink_part){SINK_OUTPUT, PART_TID};
-    case OPTION_OUTPUT_CODE:
-    case OPTION_SELF_OUTPUT_CODE:
-        return (struct sink_part){SINK_OUTPUT, PART_CODE};
-    case OPTION_OUTPUT_CONTEXT:
-    case OPTION_SELF_OUTPUT_CONTEXT:
-        return (struct sink_part){SINK_OUTPUT, PART_CONTEXT};
-    case OPTION_TRACE_TID:
-    case OPTION_SELF_TRACE_TID:
-        return (struct sink_part){SINK_TRACE, PART_TID};
-    case OPTION_TRACE_CODE:
-    case OPTION_SELF_TRACE_CODE:
-        return (struct sink_part){SINK_TRACE, PART_CODE};
-    default:
-        return (struct sink_part){SINK_TRACE, PART_CONTEXT};
-    }
+    return (struct sink_part){rules[option].low, rules[option].high};
 }
 
 static struct wire_sink *self_sink(struct client *client, int sink)
@@ -172,7 +155,6 @@ int client_setopt(struct client *client, int option, int value, bool *tell_daemo
         *tell_daemon = false;
     if (option <= 0 || option >= OPTION_MAX)
         return CLIENT_PvmBadParam;
-    int status = 0;
     switch (rules[option].rule) {
     case RULE_UNKNOWN:
         return CLIENT_PvmBadParam;
@@ -180,22 +162,20 @@ int client_setopt(struct client *client, int option, int value, bool *tell_daemo
     case RULE_READ:
         return CLIENT_PvmNotImpl;
     case RULE_CHILD:
-        status = child_set(client, sink_part_of(option), value);
-        break;
+        return child_set(client, sink_part_of(option), value);
     case RULE_SELF:
         if (self_set(client, sink_part_of(option), value) && tell_daemon)
             *tell_daemon = true;
-        break;
+        return 0;
     case RULE_RANGE:
         if (value < rules[option].low || value > rules[option].high)
             return CLIENT_PvmBadParam;
-        client->options[option] = value;
         break;
     case RULE_ANY:
-        client->options[option] = value;
         break;
     }
-    return status;
+    client->options[option] = value;
+    return 0;
 }
 
 void client_child_sinks(const struct client *client, struct wire_sink sinks[2])
@@ -214,7 +194,5 @@ void client_redirect(struct client *client, const struct wire_sink sinks[2])
     }
     struct message request = {.type = TM_SETSINKS,
                               .tm_setsinks = {.sinks = {.count = 2, .items = own}}};
-    const int wait = client_request(client, &request);
-    if (wait > 0)
-        client_forget(client, wait);
+    client_forget(client, client_request(client, &request));
 }

@@ -518,21 +518,26 @@ static int pkmesg_body(struct client *client, struct msg *msg, const struct msg 
     return 0;
 }
 
-int client_pkmesg(struct client *client, int mid)
+/* Returns 0 if the message |mid| may go into the send buffer, else an error. */
+static int check_inner(const struct client *client, int mid)
 {
     if (client->thread->send_mid == 0)
         return CLIENT_PvmNoBuf;
     if (mid <= 0 || mid == client->thread->send_mid)
         return CLIENT_PvmBadParam;
+    return bufs_find(client, mid) ? 0 : CLIENT_PvmNoSuchBuf;
+}
+
+int client_pkmesg(struct client *client, int mid)
+{
+    const int refusal = check_inner(client, mid);
+    if (refusal < 0)
+        return refusal;
     const struct msg *inner = bufs_find(client, mid);
-    if (!inner)
-        return CLIENT_PvmNoSuchBuf;
     struct msg *msg = bufs_find(client, client->thread->send_mid);
     if (msg->encoding == ENCODING_IN_PLACE)
         return CLIENT_PvmNotImpl;
-    /* In-place data is copied here and becomes raw. */
-    const int encoding = inner->encoding == ENCODING_IN_PLACE ? (int)client->config.signature
-                                                              : (int)inner->encoding;
+    const int encoding = (int)pack_sent_encoding(client, inner->encoding);
     const int fields[PKMESG_FIELDS] = {(int)inner->length, inner->context,    inner->tag,
                                        inner->wait_id,     encoding,          inner->crc,
                                        inner->source,      inner->destination};
@@ -565,13 +570,10 @@ static int joint_encoding(struct client *client, const struct msg *msg, const st
 
 int client_pkmesgbody(struct client *client, int mid)
 {
-    if (client->thread->send_mid == 0)
-        return CLIENT_PvmNoBuf;
-    if (mid <= 0 || mid == client->thread->send_mid)
-        return CLIENT_PvmBadParam;
+    const int refusal = check_inner(client, mid);
+    if (refusal < 0)
+        return refusal;
     const struct msg *inner = bufs_find(client, mid);
-    if (!inner)
-        return CLIENT_PvmNoSuchBuf;
     struct msg *msg = bufs_find(client, client->thread->send_mid);
     uint32_t encoding;
     if (joint_encoding(client, msg, inner, &encoding) < 0)

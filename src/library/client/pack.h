@@ -14,4 +14,10 @@ size_t pack_native_size(enum client_type type);
 /* CST-10 to our types; -1 = unknown, CLIENT_TYPES = PVM_STR. */
 int pack_type_of(int public_type);
 
+/* In-place data becomes raw when it is copied. */
+static inline uint32_t pack_sent_encoding(const struct client *client, uint32_t encoding)
+{
+    return encoding == ENCODING_IN_PLACE ? client->config.signature : encoding;
+}
+
 #endif

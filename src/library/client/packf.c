@@ -20,40 +20,32 @@ struct packf_args {
     va_list list;
 };
 
-static int number_at(const char **at, struct packf_args *args, bool *given)
+/* Reads a number or a star, and advances *at. Returns 1 if there is neither. */
+static int number_at(const char **at, struct packf_args *args)
 {
+    const char *start = *at;
     if (**at == '*') {
         (*at)++;
-        *given = true;
         return va_arg(args->list, int);
     }
     int value = 0;
     while (**at >= '0' && **at <= '9') {
         const int digit = *(*at)++ - '0';
         value = value > (INT32_MAX - digit) / 10 ? INT32_MAX : value * 10 + digit;
-        *given = true;
     }
-    return value;
+    return *at == start ? 1 : value;
 }
 
 /* Parses the item after '%' and advances *at. */
 static struct packf_item item_read(const char **at, struct packf_args *args)
 {
-    struct packf_item item = {.count = 1, .stride = 1, .is_value = true};
-    bool given = false;
-    const int count = number_at(at, args, &given);
-    if (given) {
-        item.count = count;
-        item.is_value = false;
-    }
+    const char *start = *at;
+    struct packf_item item = {.count = number_at(at, args), .stride = 1};
     if (**at == '.') {
         (*at)++;
-        given = false;
-        const int stride = number_at(at, args, &given);
-        if (given)
-            item.stride = stride;
-        item.is_value = false;
+        item.stride = number_at(at, args);
     }
+    item.is_value = *at == start;
     for (;; (*at)++) {
         if (**at == 'h')
             item.is_short = true;
@@ -94,34 +86,27 @@ static enum client_type item_type(const struct packf_item *item)
 /* Packs an argument passed by value, which C has promoted. */
 static int pack_value(struct client *client, enum client_type type, struct packf_args *args)
 {
-    switch (type) {
-    case CLIENT_BYTE: {
-        const char value = (char)va_arg(args->list, int);
-        return client_pack(client, type, &value, 1, 1);
-    }
-    case CLIENT_SHORT:
-    case CLIENT_USHORT: {
-        const short value = (short)va_arg(args->list, int);
-        return client_pack(client, type, &value, 1, 1);
-    }
-    case CLIENT_LONG:
-    case CLIENT_ULONG: {
-        const long value = va_arg(args->list, long);
-        return client_pack(client, type, &value, 1, 1);
-    }
-    case CLIENT_FLOAT: {
-        const float value = (float)va_arg(args->list, double);
-        return client_pack(client, type, &value, 1, 1);
-    }
-    case CLIENT_DOUBLE: {
-        const double value = va_arg(args->list, double);
-        return client_pack(client, type, &value, 1, 1);
-    }
-    default: {
-        const int value = va_arg(args->list, int);
-        return client_pack(client, type, &value, 1, 1);
-    }
-    }
+    union {
+        char of_char;
+        short of_short;
+        int of_int;
+        long of_long;
+        float of_float;
+        double of_double;
+    } value;
+    if (type == CLIENT_BYTE)
+        value.of_char = (char)va_arg(args->list, int);
+    else if (type == CLIENT_SHORT || type == CLIENT_USHORT)
+        value.of_short = (short)va_arg(args->list, int);
+    else if (type == CLIENT_LONG || type == CLIENT_ULONG)
+        value.of_long = va_arg(args->list, long);
+    else if (type == CLIENT_FLOAT)
+        value.of_float = (float)va_arg(args->list, double);
+    else if (type == CLIENT_DOUBLE)
+        value.of_double = va_arg(args->list, double);
+    else
+        value.of_int = va_arg(args->list, int);
+    return client_pack(client, type, &value, 1, 1);
 }
 
 static bool in_place_is_active(const struct client *client)

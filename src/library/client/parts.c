@@ -141,7 +141,7 @@ bool parts_arrive(struct client *client, struct msg *msg)
 {
     if (msg->wait_id & PART_REFUSAL)
         return false;
-    struct peer *peer = map_get(&client->peers, (uint32_t)msg->source);
+    struct peer *peer = peer_find(client, msg->source);
     if (peer)
         msg->wait_id = (int)peer_take_stamp(peer, (uint32_t)msg->wait_id);
     return client->parts.channels.count == 0 || !is_unwanted(client, msg);
@@ -246,8 +246,7 @@ bool parts_forgo(struct client *client, struct part_id *part, bool is_hidden)
 static int tag_among(const struct client *client, const struct list *messages,
                      const struct part_id *wanted)
 {
-    LIST_EACH(node, following, messages) {
-        const struct msg *msg = LIST_ENTRY(node, struct msg, link);
+    LIST_EACH_ENTRY(const struct msg, msg, messages, link) {
         if (msg->tag < 0 || !queue_matches(msg, wanted->tid, wanted->tag, TID_CONTEXT_GROUPS))
             continue;
         const struct part_id id = id_of(client, msg);
@@ -275,9 +274,8 @@ int parts_find_tag(struct client *client, int tid, int tag, int group)
     const struct part_id wanted = {tid, tag, group, 0};
     int found = -1;
     drop_forgone(client, tid, false);
-    for (size_t i = 0; i < client->parts.channels.count && found < 0; i++) {
-        const struct channel *channel = client->parts.channels.entries[i].value;
-        if (channel->id.tid == tid)
+    MAP_EACH(const struct channel, channel, &client->parts.channels) {
+        if (found < 0 && channel->id.tid == tid)
             found = tag_among(client, &channel->aside, &wanted);
     }
     if (found < 0)
@@ -293,7 +291,7 @@ bool parts_have_rest(const struct client *client)
 
 bool parts_are_stamped(const struct client *client, int tid)
 {
-    const struct peer *peer = map_get(&client->peers, (uint32_t)tid);
+    const struct peer *peer = peer_find(client, tid);
     return peer && peer->stamp_in != 0;
 }
 
@@ -332,8 +330,8 @@ bool parts_retire(struct client *client, int tid)
 void parts_clear(struct client *client)
 {
     MAP_EACH(struct channel, channel, &client->parts.channels) {
-        LIST_EACH(node, following, &channel->aside)
-            bufs_release(client, LIST_ENTRY(node, struct msg, link));
+        LIST_EACH_ENTRY(struct msg, msg, &channel->aside, link)
+            bufs_release(client, msg);
     }
     map_free_values(&client->parts.channels);
     client->parts = (struct parts){0};

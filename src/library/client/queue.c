@@ -45,8 +45,7 @@ void queue_sort_list(struct list *messages)
         list_init(&runs[i]);
     for (struct list *node; (node = list_first(messages));) {
         size_t i = 0;
-        list_remove(node);
-        list_push_back(&run, node);
+        list_move_back(&run, node);
         for (; !list_is_empty(&runs[i]); i++) {
             merge_lists(&runs[i], &run);
             list_splice_back(&run, &runs[i]);
@@ -88,8 +87,7 @@ void queue_sort(struct queue *queue)
     }
     queue_sort_list(&end);
     for (struct list *node; (node = list_first(&end));) {
-        list_remove(node);
-        list_push_back(&queue->messages, node);
+        list_move_back(&queue->messages, node);
         if (msg_of(node)->arrival > queue->seen)
             msg_of(node)->arrival = ++number;
         add_to_index(queue, msg_of(node));
@@ -148,7 +146,7 @@ static void give_number(struct queue *queue, struct msg *msg)
 {
     msg->arrival = ++queue->arrivals;
     for (struct list *node = queue->messages.prev; node != &msg->link; node = node->prev) {
-        struct msg *other = LIST_ENTRY(node, struct msg, link);
+        struct msg *other = msg_of(node);
         if (other->arrival > queue->seen)
             msg->arrival = other->arrival++;
     }
@@ -178,7 +176,7 @@ struct msg *queue_take_back(struct queue *queue)
     if (list_is_empty(&queue->messages))
         return NULL;
     queue_sort(queue);
-    struct msg *last = LIST_ENTRY(queue->messages.prev, struct msg, link);
+    struct msg *last = msg_of(queue->messages.prev);
     if (queue_is_seen(queue, last))
         return NULL;
     queue->arrivals = last->arrival - 1;
@@ -191,7 +189,7 @@ static struct list *first_overtaker(const struct queue *queue, const struct msg 
 {
     struct list *found = NULL;
     for (struct list *node = queue->messages.prev; node != &queue->messages; node = node->prev) {
-        const struct msg *other = LIST_ENTRY(node, struct msg, link);
+        const struct msg *other = msg_of(node);
         if (other->source == msg->source && other->sequence <= msg->sequence)
             break;
         if (other->source == msg->source || other->source == (int)TID_DAEMON)
@@ -242,7 +240,7 @@ struct msg *queue_find_behind(struct queue *queue, int source, int tag, int cont
         if (walked++ == walk_max && find_in_index(queue, source, tag, context, &found) == 0)
             return found;
         queue->steps++;
-        found = LIST_ENTRY(node, struct msg, link);
+        found = msg_of(node);
         if (queue_matches(found, source, tag, context))
             return found;
     }

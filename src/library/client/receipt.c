@@ -6,7 +6,7 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "client/send.h"
-#include "client/state.h"
+#include "client/seq.h"
 #include "wire/receipts.h"
 
 #define LOOK_NS (RECEIPTS_PATIENCE_NS / 4)
@@ -29,7 +29,7 @@ void receipt_drop(struct receipts *receipts, const struct receipt *receipt)
 
 static struct receipt *receipt_of(const struct client *client, int tid)
 {
-    struct peer *peer = map_get(&client->peers, (uint32_t)tid);
+    struct peer *peer = peer_find(client, tid);
     return peer ? &peer->receipt : NULL;
 }
 
@@ -61,7 +61,7 @@ bool receipts_are_due(const struct client *client)
 
 uint64_t receipt_claim(struct client *client, int tid)
 {
-    struct peer *peer = map_get(&client->peers, (uint32_t)tid);
+    struct peer *peer = peer_find(client, tid);
     if (!peer || !(peer->receipt.is_due || peer->receipt.awaited))
         return 0;
     if (peer->receipt.is_due)
@@ -81,7 +81,7 @@ void receipt_give_back(struct client *client, int tid)
 
 bool receipt_is_met(const struct client *client, int source, uint64_t sequence)
 {
-    const struct peer *peer = map_get(&client->peers, (uint32_t)source);
+    const struct peer *peer = peer_find(client, source);
     return peer && peer->next > sequence;
 }
 

@@ -90,12 +90,31 @@ int request_queue(struct client *client, const struct message *message)
 /* Messages without an answer have no wait number. */
 static bool has_answer(enum message_type type)
 {
-    return type != TM_SIGNAL && type != TM_NOTIFY && type != TM_ENROL && type != TM_ATTACH &&
-           type != TM_PEER && type != TM_GONE && type != TM_WAKE && type != TM_SERVICES &&
-           type != TM_SUSPENDED && type != TM_AGENT && type != TM_NOTE &&
-           type != TM_ASK && type != TM_WANTS && type != TM_ALL_HERE && type != TM_BROKER &&
-           type != TM_ROLL_SETTLED && type != TM_UNREAD && type != TM_ROUNDS_READY &&
-           type != TM_TEAM_STATE && type != TM_TALLIES;
+    switch (type) {
+    case TM_SIGNAL:
+    case TM_NOTIFY:
+    case TM_ENROL:
+    case TM_ATTACH:
+    case TM_PEER:
+    case TM_GONE:
+    case TM_WAKE:
+    case TM_SERVICES:
+    case TM_SUSPENDED:
+    case TM_AGENT:
+    case TM_NOTE:
+    case TM_ASK:
+    case TM_WANTS:
+    case TM_ALL_HERE:
+    case TM_BROKER:
+    case TM_ROLL_SETTLED:
+    case TM_UNREAD:
+    case TM_ROUNDS_READY:
+    case TM_TEAM_STATE:
+    case TM_TALLIES:
+        return false;
+    default:
+        return true;
+    }
 }
 
 static void request_destroy(struct request *request)
@@ -409,36 +428,29 @@ int client_spawn(struct client *client, const char *file, char *const *argv, int
     return client_request(client, &message);
 }
 
-static int hosts_check(char *const *names, int count)
+static int request_hosts(struct client *client, enum message_type type, char *const *names,
+                         int count)
 {
     if (count < 1 || count > HOSTS_MAX || !names)
         return CLIENT_PvmBadParam;
     for (int i = 0; i < count; i++)
         if (!names[i])
             return CLIENT_PvmBadParam;
-    return 0;
+    struct message message = {.type = type};
+    struct wire_texts *hosts = type == TM_ADDHOSTS ? &message.tm_addhosts.hosts
+                                                   : &message.tm_delhosts.hosts;
+    *hosts = (struct wire_texts){(size_t)count, (const char *const *)names};
+    return client_request(client, &message);
 }
 
 int client_addhosts(struct client *client, char *const *names, int count)
 {
-    if (hosts_check(names, count) < 0)
-        return CLIENT_PvmBadParam;
-    struct message message = {
-        .type = TM_ADDHOSTS,
-        .tm_addhosts = {.hosts = {.count = (size_t)count, .items = (const char *const *)names}},
-    };
-    return client_request(client, &message);
+    return request_hosts(client, TM_ADDHOSTS, names, count);
 }
 
 int client_delhosts(struct client *client, char *const *names, int count)
 {
-    if (hosts_check(names, count) < 0)
-        return CLIENT_PvmBadParam;
-    struct message message = {
-        .type = TM_DELHOSTS,
-        .tm_delhosts = {.hosts = {.count = (size_t)count, .items = (const char *const *)names}},
-    };
-    return client_request(client, &message);
+    return request_hosts(client, TM_DELHOSTS, names, count);
 }
 
 int client_register(struct client *client, int service, const struct client_tracer *tracer)

@@ -366,9 +366,7 @@ int roll_leave(struct client *client, const char *name)
 void roll_leave_all(struct client *client)
 {
     LIST_EACH_ENTRY(struct giving, giving, &client->roll.givings, link) {
-        const int wait = leave_as_giver(client, giving, true);
-        if (wait > 0)
-            client_forget(client, wait);
+        client_forget(client, leave_as_giver(client, giving, true));
     }
 }
 

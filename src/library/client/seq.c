@@ -8,6 +8,7 @@
 #include "client/bufs.h"
 #include "client/fence.h"
 #include "client/match.h"
+#include "client/pack.h"
 #include "client/refuse.h"
 #include "client/request.h"
 #include "wire/tally.h"
@@ -19,27 +20,18 @@
  * outage in which nothing could arrive. */
 #define LOOK_GAP_MAX_NS UINT64_C(5000000000)
 
-static struct peer *peer_create(struct client *client, int tid)
-{
-    struct peer *peer = mem_calloc(1, sizeof(*peer));
-    if (!peer)
-        return NULL;
-    peer->next = 1;
-    list_init(&peer->pending);
-    list_init(&peer->notices);
-    list_init(&peer->lacking);
-    if (map_put(&client->peers, (uint32_t)tid, peer) < 0) {
-        mem_free(peer);
-        return NULL;
-    }
-    return peer;
-}
-
 NOINLINE struct peer *peer_lookup(struct client *client, int tid)
 {
-    struct peer *peer = map_get(&client->peers, (uint32_t)tid);
-    if (!peer && !(peer = peer_create(client, tid)))
-        return NULL;
+    struct peer *peer = peer_find(client, tid);
+    if (!peer) {
+        peer = map_make(&client->peers, (uint32_t)tid, sizeof(*peer));
+        if (!peer)
+            return NULL;
+        peer->next = 1;
+        list_init(&peer->pending);
+        list_init(&peer->notices);
+        list_init(&peer->lacking);
+    }
     client->recent_tid = tid;
     client->recent = peer;
     return peer;
@@ -47,8 +39,8 @@ NOINLINE struct peer *peer_lookup(struct client *client, int tid)
 
 static void list_destroy(struct list *head)
 {
-    LIST_EACH(node, following, head)
-    msg_destroy(LIST_ENTRY(node, struct msg, link));
+    LIST_EACH_ENTRY(struct msg, msg, head, link)
+        msg_destroy(msg);
 }
 
 void peers_clear(struct client *client)
@@ -80,7 +72,7 @@ static void pending_remove(struct client *client, struct msg *msg)
 
 void peer_ended(struct client *client, int tid)
 {
-    struct peer *peer = map_get(&client->peers, (uint32_t)tid);
+    struct peer *peer = peer_find(client, tid);
     if (!peer)
         return;
     peer->sent = peer->stamp_out = 0;
@@ -99,7 +91,7 @@ void peer_ended(struct client *client, int tid)
 
 bool peer_is_over(const struct client *client, int tid)
 {
-    const struct peer *peer = map_get(&client->peers, (uint32_t)tid);
+    const struct peer *peer = peer_find(client, tid);
     return peer && peer->is_over;
 }
 
@@ -136,7 +128,7 @@ int client_watch(struct client *client, int tid)
 
 int client_end(struct client *client, int tid, bool again)
 {
-    struct peer *peer = map_get(&client->peers, (uint32_t)tid);
+    struct peer *peer = peer_find(client, tid);
     if (!peer || !(again ? peer->was_told : peer->has_ended))
         return 0;
     peer->has_ended = false;
@@ -214,9 +206,7 @@ static int pending_add(struct client *client, struct peer *peer, struct msg *msg
 
 static void pending_drop(struct client *client, struct peer *peer)
 {
-    LIST_EACH(node, following, &peer->pending)
-    {
-        struct msg *msg = LIST_ENTRY(node, struct msg, link);
+    LIST_EACH_ENTRY(struct msg, msg, &peer->pending, link) {
         client->stats.messages_torn++;
         pending_remove(client, msg);
         msg_destroy(msg);
@@ -333,9 +323,7 @@ static uint64_t silence_ns(const struct client *client, const struct peer *peer)
 bool client_give_up_missing(struct client *client, uint64_t now_ns)
 {
     bool has_given_up = false;
-    LIST_EACH(node, following, &client->lacking)
-    {
-        struct peer *peer = LIST_ENTRY(node, struct peer, lacking);
+    LIST_EACH_ENTRY(struct peer, peer, &client->lacking, lacking) {
         const uint64_t gap_ns = MIN_OF(now_ns - peer->looked_ns, LOOK_GAP_MAX_NS);
         peer->silent_ns = peer->looked_ns ? peer->silent_ns + gap_ns : 0;
         peer->looked_ns = now_ns;
@@ -361,27 +349,29 @@ static int body_append(struct msg *msg, struct slice body)
 }
 
 /* Reserves a mid for a control message now: the hook needs one, and a delivery cannot fail. */
-static struct msg *msg_arriving(struct client *client, uint32_t encoding, uint32_t context)
+static struct msg *msg_arriving(struct client *client, int source, uint32_t encoding,
+                                uint32_t context)
 {
     if (context == TID_CONTEXT_CONTROL && !bufs_reserve_mid(client))
         return NULL;
-    return msg_create(&client->pool, encoding);
+    /* In place is invalid on the wire: the body would be treated as the program's own memory. */
+    struct msg *msg = msg_create(&client->pool, pack_sent_encoding(client, encoding));
+    if (!msg)
+        return NULL;
+    msg->context = (int)context;
+    msg->source = source;
+    msg->destination = client->identity.tid;
+    return msg;
 }
 
 static struct msg *msg_from_head(struct client *client, const struct message_head *head, int source)
 {
-    struct msg *msg = msg_arriving(client, head->encoding, head->context);
+    struct msg *msg = msg_arriving(client, source, head->encoding, head->context);
     if (!msg)
         return NULL;
-    /* Invalid on the wire: the body would be treated as the program's own memory. */
-    if (msg->encoding == ENCODING_IN_PLACE)
-        msg->encoding = client->config.signature;
     msg->tag = head->tag;
-    msg->context = (int)head->context;
     msg->wait_id = (int)head->wait_id;
     msg->length_due = (uint32_t)head->length;
-    msg->source = source;
-    msg->destination = client->identity.tid;
     return msg;
 }
 
@@ -500,17 +490,11 @@ static int input_data(struct client *client, const struct frame *frame)
 
 struct msg *msg_from_desc(struct client *client, int source, const struct msg_desc *desc)
 {
-    /* As in msg_from_head(). */
-    const uint32_t encoding = desc->encoding == ENCODING_IN_PLACE ? client->config.signature
-                                                                    : desc->encoding;
-    struct msg *msg = msg_arriving(client, encoding, desc->context);
+    struct msg *msg = msg_arriving(client, source, desc->encoding, desc->context);
     if (!msg)
         return NULL;
     msg->tag = desc->tag;
-    msg->context = (int)desc->context;
     msg->wait_id = (int)desc->wait_id;
-    msg->source = source;
-    msg->destination = client->identity.tid;
     msg->sequence = desc->sequence;
     msg->time = desc->time;
     msg->is_complete = true;
@@ -559,7 +543,7 @@ int client_input_desc(struct client *client, int source, const struct msg_desc *
 
 void peer_discard(struct client *client, int tid)
 {
-    struct peer *peer = map_get(&client->peers, (uint32_t)tid);
+    struct peer *peer = peer_find(client, tid);
     peer->has_direct_input = false;
     peer_cut(client, peer);
     peer_advance(client, peer);
@@ -655,7 +639,7 @@ int client_direct_opened(struct client *client, int tid)
 
 void client_direct_closed(struct client *client, int tid, bool is_torn)
 {
-    struct peer *peer = map_get(&client->peers, (uint32_t)tid);
+    struct peer *peer = peer_find(client, tid);
     if (!peer)
         return;
     peer->has_direct_input = false;

@@ -17,6 +17,12 @@ bool peer_is_over(const struct client *client, int tid);
 /* A complete message with the head and body of |desc|; NULL without memory. */
 struct msg *msg_from_desc(struct client *client, int source, const struct msg_desc *desc);
 
+/* The record of |tid|, or NULL. */
+static inline struct peer *peer_find(const struct client *client, int tid)
+{
+    return map_get(&client->peers, (uint32_t)tid);
+}
+
 static inline struct peer *peer_get(struct client *client, int tid)
 {
     return client->recent && tid == client->recent_tid ? client->recent : peer_lookup(client, tid);

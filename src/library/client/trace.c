@@ -4,15 +4,14 @@
 
 #include "client/bufs.h"
 #include "client/send.h"
-#include "client/state.h"
+#include "client/seq.h"
 #include "wire/packed.h"
 
 /* Sends |msg| in the sink's context and restores the program's. A tracer needs the events of all
  * tasks in one order, so they take no route of their own. */
 static int send_to_sink(struct client *client, struct msg *msg, const struct wire_sink *sink)
 {
-    const int context = client->thread->context;
-    client->thread->context = (int)sink->context;
+    const int context = client_setcontext(client, (int)sink->context);
     const int status = send_by_daemon(client, msg, sink->tid, sink->tag);
     client->thread->context = context;
     return status;
@@ -62,13 +61,13 @@ int client_trace_begin(struct client *client, int mid, int64_t time_us)
 
 uint64_t client_sent_sequence(const struct client *client, int tid)
 {
-    const struct peer *peer = map_get(&client->peers, (uint32_t)tid);
+    const struct peer *peer = peer_find(client, tid);
     return peer ? peer->sent : 0;
 }
 
 uint64_t client_received_sequence(struct client *client, int tid, int mid)
 {
-    const struct peer *peer = map_get(&client->peers, (uint32_t)tid);
+    const struct peer *peer = peer_find(client, tid);
     const struct msg *msg = mid > 0 ? bufs_find(client, mid) : NULL;
     const uint64_t queued = msg ? msg->sequence : client->precv_sequence;
     client->precv_sequence = 0;
