@@ -30,6 +30,7 @@ struct family {
 struct planner {
     struct plan *plan;
     struct plan_task task;
+    int members; /* of its line */
     bool has_failed;
     bool is_spread;               /* each member is a station */
     bool is_flat;                 /* positions follow the instances, whatever the sites */
@@ -104,7 +105,7 @@ static int instance_at(const struct planner *planner, int position)
 /* Lays out parts of |counts| in |buffer|, by instance or in the order of the line. */
 static void lay_out_parts(struct planner *planner, enum plan_buffer buffer, const int *counts)
 {
-    const int members = planner->task.line->members;
+    const int members = planner->members;
     size_t *starts = planner->starts[buffer] = mem_calloc((size_t)members + 1, sizeof(*starts));
     planner->has_failed |= !starts;
     for (int i = 0; starts && i < members; i++)
@@ -422,7 +423,7 @@ static void receive_subtrees(struct planner *planner, enum plan_buffer buffer)
 /* Copies all parts from the order of the line into that of the instances. */
 static void sort_into_result(struct planner *planner)
 {
-    for (int i = 0; i < planner->task.line->members; i++)
+    for (int i = 0; i < planner->members; i++)
         add_copy(planner, part_at(planner, PLAN_RESULT, instance_at(planner, i)),
                  part_at(planner, PLAN_WORK, i), items_of(planner, PLAN_WORK, i, i + 1));
 }
@@ -475,7 +476,7 @@ static void plan_allgather(struct planner *planner)
 {
     const enum plan_buffer buffer = is_by_instance(planner->task.line) ? PLAN_RESULT : PLAN_WORK;
     collect_parts(planner, buffer, PLAN_DATA);
-    hand_down(planner, buffer, items_of(planner, buffer, 0, planner->task.line->members));
+    hand_down(planner, buffer, items_of(planner, buffer, 0, planner->members));
     if (buffer == PLAN_WORK)
         sort_into_result(planner);
 }
@@ -495,7 +496,7 @@ static struct plan_place part_of_rank(const struct planner *planner, int rank)
 /* Combines all parts in this member, in the order that they would have if each were a station. */
 static void combine_collected(struct planner *planner)
 {
-    const int members = planner->task.line->members;
+    const int members = planner->members;
     int core = 1;
     while (2 * core <= members)
         core *= 2;
@@ -546,7 +547,7 @@ static void plan_allreduce(struct planner *planner)
 /* The position that is |distance| behind this member's, in a circle. */
 static int position_behind(const struct planner *planner, int distance)
 {
-    const int members = planner->task.line->members;
+    const int members = planner->members;
     return (planner->task.position + members + distance) % members;
 }
 
@@ -565,7 +566,7 @@ static size_t count_of(const struct planner *planner, enum plan_buffer buffer, i
 /* An empty part is sent too, since its receiver may expect more. */
 static void send_each_to_each(struct planner *planner)
 {
-    const int members = planner->task.line->members;
+    const int members = planner->members;
     for (int i = 1; i < members; i++)
         add_send(planner, position_behind(planner, i), part_of(planner, PLAN_DATA, i),
                  count_of(planner, PLAN_DATA, i));
@@ -580,7 +581,7 @@ static void send_each_to_each(struct planner *planner)
  * items of the bundle. */
 static size_t copy_slots(struct planner *planner, int bit, bool is_back)
 {
-    const int members = planner->task.line->members;
+    const int members = planner->members;
     int end = members;
     for (int first = bit; first < members; first += 2 * bit) {
         const int slots = MIN_OF(bit, members - first);
@@ -596,7 +597,7 @@ static size_t copy_slots(struct planner *planner, int bit, bool is_back)
 /* Slot i has the part that must travel i positions. It does so by one jump for each bit of i. */
 static void exchange_by_bruck(struct planner *planner)
 {
-    const int members = planner->task.line->members;
+    const int members = planner->members;
     const size_t count = planner->task.count;
     const struct plan_place bundle = part_at(planner, PLAN_WORK, members);
     for (int i = 0; i < members; i++)
@@ -613,7 +614,7 @@ static void exchange_by_bruck(struct planner *planner)
 
 static void plan_alltoall(struct planner *planner)
 {
-    const bool are_many = planner->task.line->members > PLAN_FEW_MEMBERS;
+    const bool are_many = planner->members > PLAN_FEW_MEMBERS;
     if (are_many)
         plan_nothing(planner);
     if (are_many && !is_longer(planner, BRUCK_BYTES_MAX))
@@ -624,7 +625,7 @@ static void plan_alltoall(struct planner *planner)
 
 static void plan_alltoallv(struct planner *planner)
 {
-    if (planner->task.line->members > PLAN_FEW_MEMBERS)
+    if (planner->members > PLAN_FEW_MEMBERS)
         plan_nothing(planner);
     send_each_to_each(planner);
     plan_nothing(planner);
@@ -649,7 +650,8 @@ static struct plan_range find_written_last(const struct plan *plan)
 
 bool plan_make(struct plan *plan, const struct plan_task *task)
 {
-    struct planner planner = {.plan = plan, .task = *task, .stations = task->line->sites};
+    struct planner planner = {
+        .plan = plan, .task = *task, .members = task->line->members, .stations = task->line->sites};
     plan->steps = plan->few;
     plan->capacity = ARRAY_LEN(plan->few);
     plan->count = plan->work_items = 0;

@@ -245,55 +245,34 @@ static int message_fields(int bufid, int *len, int *ctx, int *tag, int *wid, int
 }
 
 /* Types are numbered as in C. A CHARACTER is packed as plain bytes, without length or NUL. */
-static int pack(int type, void *items, int count, int stride)
-{
-    switch (type) {
-    case PVM_STR:
-    case PVM_BYTE:
-        return pvm_pkbyte(items, count, stride);
-    case PVM_SHORT:
-        return pvm_pkshort(items, count, stride);
-    case PVM_INT:
-        return pvm_pkint(items, count, stride);
-    case PVM_FLOAT:
-        return pvm_pkfloat(items, count, stride);
-    case PVM_CPLX:
-        return pvm_pkcplx(items, count, stride);
-    case PVM_DOUBLE:
-        return pvm_pkdouble(items, count, stride);
-    case PVM_DCPLX:
-        return pvm_pkdcplx(items, count, stride);
-    case PVM_LONG:
-        return pvm_pklong(items, count, stride);
-    default:
-        return PvmBadParam;
+#define DEFINE_BY_TYPE(name, call)                                                                 \
+    static int name(int type, void *items, int count, int stride)                                  \
+    {                                                                                              \
+        switch (type) {                                                                            \
+        case PVM_STR:                                                                              \
+        case PVM_BYTE:                                                                             \
+            return call##byte(items, count, stride);                                               \
+        case PVM_SHORT:                                                                            \
+            return call##short(items, count, stride);                                              \
+        case PVM_INT:                                                                              \
+            return call##int(items, count, stride);                                                \
+        case PVM_FLOAT:                                                                            \
+            return call##float(items, count, stride);                                              \
+        case PVM_CPLX:                                                                             \
+            return call##cplx(items, count, stride);                                               \
+        case PVM_DOUBLE:                                                                           \
+            return call##double(items, count, stride);                                             \
+        case PVM_DCPLX:                                                                            \
+            return call##dcplx(items, count, stride);                                              \
+        case PVM_LONG:                                                                             \
+            return call##long(items, count, stride);                                               \
+        default:                                                                                   \
+            return PvmBadParam;                                                                    \
+        }                                                                                          \
     }
-}
 
-static int unpack(int type, void *items, int count, int stride)
-{
-    switch (type) {
-    case PVM_STR:
-    case PVM_BYTE:
-        return pvm_upkbyte(items, count, stride);
-    case PVM_SHORT:
-        return pvm_upkshort(items, count, stride);
-    case PVM_INT:
-        return pvm_upkint(items, count, stride);
-    case PVM_FLOAT:
-        return pvm_upkfloat(items, count, stride);
-    case PVM_CPLX:
-        return pvm_upkcplx(items, count, stride);
-    case PVM_DOUBLE:
-        return pvm_upkdouble(items, count, stride);
-    case PVM_DCPLX:
-        return pvm_upkdcplx(items, count, stride);
-    case PVM_LONG:
-        return pvm_upklong(items, count, stride);
-    default:
-        return PvmBadParam;
-    }
-}
+DEFINE_BY_TYPE(pack, pvm_pk)
+DEFINE_BY_TYPE(unpack, pvm_upk)
 
 #define FORTRAN ROUTINE
 #define FORTRAN_GROUP(...)

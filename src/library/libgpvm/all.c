@@ -62,21 +62,16 @@ static struct series **find_series(const char *name)
     return link;
 }
 
-static struct series *create_series(const char *name)
-{
-    const size_t name_bytes = strlen(name) + 1;
-    struct series *series = calloc(1, sizeof(*series) + name_bytes);
-    if (series)
-        memcpy(series->name, name, name_bytes);
-    return series;
-}
-
 /* Needs the lock. Returns NULL without memory. */
 static struct series *get_series(const char *name)
 {
     struct series **link = find_series(name);
-    if (!*link)
-        *link = create_series(name);
+    if (*link)
+        return *link;
+    const size_t name_bytes = strlen(name) + 1;
+    *link = calloc(1, sizeof(**link) + name_bytes);
+    if (*link)
+        memcpy((*link)->name, name, name_bytes);
     return *link;
 }
 

@@ -34,31 +34,33 @@ struct double_pair {
             statement;                                                                             \
     } while (0)
 
+#define CHOOSE(type, b_wins) EACH(type, a[i] = (b_wins) ? b[i] : a[i])
+
 #define COMPARE(op)                                                                                \
     switch (*type) {                                                                               \
     case PVM_BYTE:                                                                                 \
-        EACH(signed char, a[i] = b[i] op a[i] ? b[i] : a[i]);                                      \
+        CHOOSE(signed char, b[i] op a[i]);                                                         \
         break;                                                                                     \
     case PVM_SHORT:                                                                                \
-        EACH(short, a[i] = b[i] op a[i] ? b[i] : a[i]);                                            \
+        CHOOSE(short, b[i] op a[i]);                                                               \
         break;                                                                                     \
     case PVM_INT:                                                                                  \
-        EACH(int, a[i] = b[i] op a[i] ? b[i] : a[i]);                                              \
+        CHOOSE(int, b[i] op a[i]);                                                                 \
         break;                                                                                     \
     case PVM_LONG:                                                                                 \
-        EACH(long, a[i] = b[i] op a[i] ? b[i] : a[i]);                                             \
+        CHOOSE(long, b[i] op a[i]);                                                                \
         break;                                                                                     \
     case PVM_FLOAT:                                                                                \
-        EACH(float, a[i] = REAL_WINS(op) ? b[i] : a[i]);                                           \
+        CHOOSE(float, REAL_WINS(op));                                                              \
         break;                                                                                     \
     case PVM_DOUBLE:                                                                               \
-        EACH(double, a[i] = REAL_WINS(op) ? b[i] : a[i]);                                          \
+        CHOOSE(double, REAL_WINS(op));                                                             \
         break;                                                                                     \
     case PVM_CPLX:                                                                                 \
-        EACH(struct float_pair, a[i] = PAIR_WINS(op) ? b[i] : a[i]);                               \
+        CHOOSE(struct float_pair, PAIR_WINS(op));                                                  \
         break;                                                                                     \
     case PVM_DCPLX:                                                                                \
-        EACH(struct double_pair, a[i] = PAIR_WINS(op) ? b[i] : a[i]);                              \
+        CHOOSE(struct double_pair, PAIR_WINS(op));                                                 \
         break;                                                                                     \
     default:                                                                                       \
         *info = PvmBadParam;                                                                       \
@@ -76,67 +78,45 @@ void PvmMin(int *type, void *x, void *y, int *count, int *info)
     COMPARE(<);
 }
 
-#define ADD_PAIRS (a[i].re += b[i].re, a[i].im += b[i].im)
+#define ADD_PAIRS(pair) (a[i].re += b[i].re, a[i].im += b[i].im)
 #define MULTIPLY_PAIRS(pair)                                                                       \
     (a[i] = (pair){a[i].re * b[i].re - a[i].im * b[i].im, a[i].re * b[i].im + a[i].im * b[i].re})
 
 /* Integers wrap around. Unsigned arithmetic makes that defined behaviour. */
+#define CALCULATE(op, pairs)                                                                       \
+    *info = PvmOk;                                                                                 \
+    switch (*type) {                                                                               \
+    case PVM_SHORT:                                                                                \
+        EACH(unsigned short, a[i] = (unsigned short)((unsigned)a[i] op b[i]));                     \
+        break;                                                                                     \
+    case PVM_INT:                                                                                  \
+        EACH(unsigned, a[i] = a[i] op b[i]);                                                       \
+        break;                                                                                     \
+    case PVM_LONG:                                                                                 \
+        EACH(unsigned long, a[i] = a[i] op b[i]);                                                  \
+        break;                                                                                     \
+    case PVM_FLOAT:                                                                                \
+        EACH(float, a[i] = a[i] op b[i]);                                                          \
+        break;                                                                                     \
+    case PVM_DOUBLE:                                                                               \
+        EACH(double, a[i] = a[i] op b[i]);                                                         \
+        break;                                                                                     \
+    case PVM_CPLX:                                                                                 \
+        EACH(struct float_pair, pairs(struct float_pair));                                         \
+        break;                                                                                     \
+    case PVM_DCPLX:                                                                                \
+        EACH(struct double_pair, pairs(struct double_pair));                                       \
+        break;                                                                                     \
+    default:                                                                                       \
+        *info = PvmBadParam;                                                                       \
+    }
+
 void PvmSum(int *type, void *x, void *y, int *count, int *info)
 {
-    *info = PvmOk;
-    switch (*type) {
-    case PVM_SHORT:
-        EACH(unsigned short, a[i] = (unsigned short)(a[i] + b[i]));
-        break;
-    case PVM_INT:
-        EACH(unsigned, a[i] += b[i]);
-        break;
-    case PVM_LONG:
-        EACH(unsigned long, a[i] += b[i]);
-        break;
-    case PVM_FLOAT:
-        EACH(float, a[i] += b[i]);
-        break;
-    case PVM_DOUBLE:
-        EACH(double, a[i] += b[i]);
-        break;
-    case PVM_CPLX:
-        EACH(struct float_pair, ADD_PAIRS);
-        break;
-    case PVM_DCPLX:
-        EACH(struct double_pair, ADD_PAIRS);
-        break;
-    default:
-        *info = PvmBadParam;
-    }
+    CALCULATE(+, ADD_PAIRS)
 }
 
 void PvmProduct(int *type, void *x, void *y, int *count, int *info)
 {
-    *info = PvmOk;
-    switch (*type) {
-    case PVM_SHORT:
-        EACH(unsigned short, a[i] = (unsigned short)(1u * a[i] * b[i]));
-        break;
-    case PVM_INT:
-        EACH(unsigned, a[i] *= b[i]);
-        break;
-    case PVM_LONG:
-        EACH(unsigned long, a[i] *= b[i]);
-        break;
-    case PVM_FLOAT:
-        EACH(float, a[i] *= b[i]);
-        break;
-    case PVM_DOUBLE:
-        EACH(double, a[i] *= b[i]);
-        break;
-    case PVM_CPLX:
-        EACH(struct float_pair, MULTIPLY_PAIRS(struct float_pair));
-        break;
-    case PVM_DCPLX:
-        EACH(struct double_pair, MULTIPLY_PAIRS(struct double_pair));
-        break;
-    default:
-        *info = PvmBadParam;
-    }
+    CALCULATE(*, MULTIPLY_PAIRS)
 }

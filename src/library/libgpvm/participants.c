@@ -192,31 +192,31 @@ static bool explain_tag(const struct participants *participants, const char *nam
 COLD void explain_failure(const struct participants *participants, const char *name, int tag,
                           const struct failure *failure, int status)
 {
+    const int tid = failure->tid;
     if (failure->status != status ||
-        (status == PvmNoTask && explain_tag(participants, name, tag, failure->tid)))
+        (status == PvmNoTask && explain_tag(participants, name, tag, tid)))
         return;
     if (status == PvmNoTask || status == PvmHostFail)
-        explain_member(status, failure->tid, name, "was lost or has ended before its turn",
-                       remedy_for_loss(participants, failure->tid));
+        explain_member(status, tid, name, "was lost or has ended before its turn",
+                       remedy_for_loss(participants, tid));
     else if (status == PvmNoData)
-        explain_member(status, failure->tid, name, "sent a part that is too short",
+        explain_member(status, tid, name, "sent a part that is too short",
                        "all members must pass the same type and count");
     else if (status == PvmMismatch)
-        explain_member(status, failure->tid, name, "has passed another type or made another call",
+        explain_member(status, tid, name, "has passed another type or made another call",
                        "all members must make the same call, with the same type, count and "
                        "function");
-    else if (status == PvmNoMem && failure->tid)
-        explain_member(status, failure->tid, name,
-                       "had no memory for the call, or its partner had none",
+    else if (status == PvmNoMem && tid)
+        explain_member(status, tid, name, "had no memory for the call, or its partner had none",
                        "the call counts as made, so either all members or no member must repeat "
                        "it");
     else if (status == PvmOverflow)
-        explain_member(status, failure->tid, name,
+        explain_member(status, tid, name,
                        "has an integer that does not fit the "
                        "receiver's type",
                        "pass the same type in all members, and note that a long may have 32 bits");
     else if (status == PvmNoInst)
-        explain_member(status, failure->tid, name, "has gone, and the root has found a gap",
+        explain_member(status, tid, name, "has gone, and the root has found a gap",
                        "let another task join in its place");
 }
 

@@ -185,7 +185,7 @@ static int open_team(const char *name)
                              NAME_SHOWN, team.name);
     if (team.name)
         return 0;
-    team.name = mem_dup(name, strlen(name) + 1);
+    team.name = mem_strdup(name);
     team.member = member_create(&port, NULL);
     if (team.name && team.member)
         return 0;

@@ -10,6 +10,8 @@
 UNTRACED(mytid);
 UNTRACED(bcast);
 
+#define CALL_FIELDS TEXT(GN, group) INT(MC, tag)
+
 TRACED(joingroup, joingroup, (char *group), (group), TEXT(GN, group), INT(CC, result))
 TRACED(lvgroup, lvgroup, (char *group), (group), TEXT(GN, group), INT(CC, result))
 TRACED(barrier, barrier, (char *group, int count), (group, count), TEXT(GN, group) INT(GBC, count),
@@ -22,14 +24,13 @@ TRACED(getinst, getinst, (char *group, int tid), (group, tid), TEXT(GN, group) I
 TRACED(reduce, reduce,
        (void (*function)(int *, void *, void *, int *, int *), void *data, int count, int type,
         int tag, char *group, int root),
-       (function, data, count, type, tag, group, root), TEXT(GN, group) INT(MC, tag),
-       INT(CC, result))
+       (function, data, count, type, tag, group, root), CALL_FIELDS, INT(CC, result))
 TRACED(gather, gather,
        (void *whole, void *data, int count, int type, int tag, char *group, int root),
-       (whole, data, count, type, tag, group, root), TEXT(GN, group) INT(MC, tag), INT(CC, result))
+       (whole, data, count, type, tag, group, root), CALL_FIELDS, INT(CC, result))
 TRACED(scatter, scatter,
        (void *whole, void *data, int count, int type, int tag, char *group, int root),
-       (whole, data, count, type, tag, group, root), TEXT(GN, group) INT(MC, tag), INT(CC, result))
+       (whole, data, count, type, tag, group, root), CALL_FIELDS, INT(CC, result))
 
 /* Tracers index their tables by the events of PVM 3.4, so the later calls appear as their nearest
  * kin. They are weak, because an old program may have its own function of such a name. */
@@ -41,20 +42,18 @@ TRACED(scatter, scatter,
 TRACED(allreduce, reduce,
        (void (*function)(int *, void *, void *, int *, int *), void *data, int count, int type,
         int tag, char *group),
-       (function, data, count, type, tag, group), TEXT(GN, group) INT(MC, tag), INT(CC, result))
+       (function, data, count, type, tag, group), CALL_FIELDS, INT(CC, result))
 TRACED(allgather, gather, (void *whole, void *data, int count, int type, int tag, char *group),
-       (whole, data, count, type, tag, group), TEXT(GN, group) INT(MC, tag), INT(CC, result))
+       (whole, data, count, type, tag, group), CALL_FIELDS, INT(CC, result))
 TRACED(alltoall, scatter, (void *whole, void *data, int count, int type, int tag, char *group),
-       (whole, data, count, type, tag, group), TEXT(GN, group) INT(MC, tag), INT(CC, result))
+       (whole, data, count, type, tag, group), CALL_FIELDS, INT(CC, result))
 TRACED(allgatherv, gather,
        (void *whole, const int *counts, void *data, int count, int type, int tag, char *group),
-       (whole, counts, data, count, type, tag, group), TEXT(GN, group) INT(MC, tag),
-       INT(CC, result))
+       (whole, counts, data, count, type, tag, group), CALL_FIELDS, INT(CC, result))
 TRACED(alltoallv, scatter,
        (void *whole, const int *counts, void *data, const int *data_counts, int type, int tag,
         char *group),
-       (whole, counts, data, data_counts, type, tag, group), TEXT(GN, group) INT(MC, tag),
-       INT(CC, result))
+       (whole, counts, data, data_counts, type, tag, group), CALL_FIELDS, INT(CC, result))
 
 /* Lists the other members of |name| in *tids, which the caller frees. Returns their number, or 0 on
  * failure. */
@@ -74,7 +73,7 @@ int pvm_bcast(char *group, int tag)
 {
     if (trace_is_off(TRACE_bcast))
         return pvmi_bcast(group, tag);
-    const struct trace_field before[] = {TEXT(GN, group) INT(MC, tag){0}};
+    const struct trace_field before[] = {CALL_FIELDS{0}};
     struct trace_call traced;
     pvmi_trace_enter(&traced, TRACE_bcast, before);
     const int result = pvmi_bcast(group, tag);
