@@ -42,8 +42,6 @@ static struct source *source_get(int tid)
 
 static void source_destroy(struct source *source)
 {
-    if (!source)
-        return;
     strbuf_fini(&source->line);
     mem_free(source);
 }
@@ -73,13 +71,6 @@ static void write_line(struct source *source)
     fwrite(strbuf_text(&source->line), 1, source->line.length, output.file);
     fputc('\n', output.file);
     strbuf_fini(&source->line);
-}
-
-static void source_begin(struct source *source)
-{
-    if (!source->has_begun)
-        write_mark(source, "BEGIN");
-    source->has_begun = true;
 }
 
 /* A source ends after both its EOF and the spawn report, which arrive in any order. */
@@ -148,7 +139,9 @@ void output_message(struct client *client)
             write_line(source);
         source->has_ended = true;
     } else {
-        source_begin(source);
+        if (!source->has_begun)
+            write_mark(source, "BEGIN");
+        source->has_begun = true;
         if (head[1] == OUTPUT_SPAWNED)
             source->is_spawned = true;
     }

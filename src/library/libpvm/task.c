@@ -602,10 +602,8 @@ static COLD int enrol_process(void)
     task_calls = (struct task_calls){task_wait_for, task_flush, task_at_exit};
     routes_begin();
     control_start(client);
-    if (!task.is_fork_watched) {
-        arena_init(&task.answers);
+    if (!task.is_fork_watched)
         task.is_fork_watched = pthread_atfork(NULL, NULL, forget_in_child) == 0;
-    }
     const int status = connect_and_enrol();
     if (status < 0) {
         close_connection();

@@ -66,8 +66,8 @@ void direct_out_fini(struct direct_out *out)
     if (!out->bytes)
         return;
     drop_kept(out);
-    LIST_EACH(pos, following, &out->unacked)
-        unacked_drop(out, LIST_ENTRY(pos, struct unacked, link));
+    LIST_EACH_ENTRY(struct unacked, unacked, &out->unacked, link)
+        unacked_drop(out, unacked);
     record_seal_fini(&out->seal);
     mem_free(out->bytes);
     out->bytes = NULL;
@@ -106,8 +106,8 @@ void direct_out_copy(struct direct_out *out)
 {
     drop_kept(out);
     out->zero_copy = NULL;
-    LIST_EACH(pos, following, &out->unacked)
-    unacked_copy(LIST_ENTRY(pos, struct unacked, link));
+    LIST_EACH_ENTRY(struct unacked, unacked, &out->unacked, link)
+        unacked_copy(unacked);
 }
 
 /* ---- sealing ---- */
@@ -390,9 +390,7 @@ int direct_out_divert(struct direct_out *out, bool all, direct_divert_f give, vo
 {
     drop_kept(out);
     replace_zero_copy(out, NULL);
-    LIST_EACH(pos, following, &out->unacked)
-    {
-        struct unacked *unacked = LIST_ENTRY(pos, struct unacked, link);
+    LIST_EACH_ENTRY(struct unacked, unacked, &out->unacked, link) {
         if (unacked->was_diverted || (!all && is_sent(out, unacked)))
             continue;
         const int status =

@@ -10,9 +10,7 @@
 
 void cells_add(struct cells *cells, uint32_t cell)
 {
-    void *at = cells->at;
-    need_memory(mem_grow(&at, &cells->capacity, cells->count + 2, sizeof(cell)) == 0);
-    cells->at = at;
+    need_memory(MEM_GROW(&cells->at, &cells->capacity, cells->count + 2) == 0);
     cells->at[cells->count++] = cell;
     cells->at[cells->count] = 0;
 }

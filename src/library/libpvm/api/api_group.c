@@ -2,6 +2,7 @@
 /* Allocates contexts (API-59), and makes the group requests for libgpvm3 (private.h). */
 #include "libpvm/api/api_group.h"
 
+#include "client/pack.h"
 #include "client/parts.h"
 #include "client/receipt.h"
 #include "client/roll.h"
@@ -621,8 +622,7 @@ int pvmi_group_find_exited(const char *name)
     if (status == 0)
         status = roll_find_exited(task_client(), &roll);
     roll_end(&roll);
-    lock_leave();
-    return status;
+    return api_unlock(status);
 }
 
 int pvmi_group_former_root(const char *name, int instance, int tag)
@@ -709,13 +709,9 @@ void pvmi_group_warn(const char *text)
 
 static int unpack_typed(void *items, int count, int type)
 {
-    static const enum client_type types[] = {
-        [PVM_STR] = CLIENT_BYTE,      [PVM_BYTE] = CLIENT_BYTE,   [PVM_SHORT] = CLIENT_SHORT,
-        [PVM_INT] = CLIENT_INT,       [PVM_FLOAT] = CLIENT_FLOAT, [PVM_CPLX] = CLIENT_CPLX,
-        [PVM_DOUBLE] = CLIENT_DOUBLE, [PVM_DCPLX] = CLIENT_DCPLX, [PVM_LONG] = CLIENT_LONG,
-        [PVM_USHORT] = CLIENT_USHORT, [PVM_UINT] = CLIENT_UINT,   [PVM_ULONG] = CLIENT_ULONG};
+    const enum client_type packed = (enum client_type)pack_type_of(MAX_OF(type, PVM_BYTE));
     struct client *client = task_client();
-    return client ? client_unpack(client, types[type], items, count, 1) : PvmNoMem;
+    return client ? client_unpack(client, packed, items, count, 1) : PvmNoMem;
 }
 
 int pvmi_group_unpack(void *items, int count, int type)
@@ -738,8 +734,7 @@ int pvmi_part_unpack(void *items, int count, int type)
     int status = unpack_typed(items, count, type);
     if (status == 0)
         status = parts_have_rest(task_client());
-    lock_leave();
-    return status;
+    return api_unlock(status);
 }
 
 int pvmi_part_find_tag(int tid, int group)

@@ -31,14 +31,15 @@ int pvmdisplaymhfinfo(char *where, char *words, int tid)
 {
     lock_enter();
     const struct client *client = task_client();
-    printf("%s t%x: message handlers\n%s t%x: %s\n", where ? where : "", (unsigned)tid,
-           where ? where : "", (unsigned)tid, words ? words : "");
+    const char *label = where ? where : "";
+    printf("%s t%x: message handlers\n%s t%x: %s\n", label, (unsigned)tid, label, (unsigned)tid,
+           words ? words : "");
     int source, tag, context, status = 0;
     for (int handler = 0; client && status >= 0; handler++) {
         status = client_handler_fields(client, handler, &source, &tag, &context);
         if (status > 0)
-            printf("%s t%x: handler %d: source t%x tag %d context %d\n", where ? where : "",
-                   (unsigned)tid, handler, (unsigned)source, tag, context);
+            printf("%s t%x: handler %d: source t%x tag %d context %d\n", label, (unsigned)tid,
+                   handler, (unsigned)source, tag, context);
     }
     lock_leave();
     return 0;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Adds and deletes hosts, and halts the virtual machine (API-10, API-11, API-16). */
-#include "base/mem.h"
+#include "base/word_list.h"
 #include "libpvm/api/api.h"
 
 #include "pvm3.h"
@@ -12,10 +12,7 @@
 
 /* The daemon's error text for each host of the last pvm_addhosts(). A code cannot say why ssh
  * failed. */
-static struct {
-    char **texts;
-    size_t count;
-} host_errors;
+static struct word_list host_errors;
 
 /* Exported, but not in pvm3.h. Returns why host |index| of the last pvm_addhosts() failed, or "".
  * The text is valid until the next pvm_addhosts(). */
@@ -23,29 +20,16 @@ const char *pvmhosterror(int index);
 
 const char *pvmhosterror(int index)
 {
-    if (index < 0 || (size_t)index >= host_errors.count || !host_errors.texts[index])
-        return "";
-    return host_errors.texts[index];
-}
-
-static void host_errors_forget(void)
-{
-    for (size_t i = 0; i < host_errors.count; i++)
-        mem_free(host_errors.texts[i]);
-    mem_free(host_errors.texts);
-    host_errors.texts = NULL;
-    host_errors.count = 0;
+    return index >= 0 && index < host_errors.count ? host_errors.words[index] : "";
 }
 
 /* Without memory some texts are missing. */
 static void host_errors_keep(const struct wire_added_list *hosts)
 {
-    host_errors.texts = mem_calloc(hosts->count, sizeof(*host_errors.texts));
-    if (!host_errors.texts)
-        return;
-    host_errors.count = hosts->count;
+    word_list_fini(&host_errors);
     for (size_t i = 0; i < hosts->count; i++)
-        host_errors.texts[i] = mem_strdup(hosts->items[i].error);
+        if (word_list_add(&host_errors, hosts->items[i].error) < 0)
+            return;
 }
 
 static void explain_host(const char *name, const char *reason)
@@ -71,7 +55,7 @@ static int add_hosts(char **names, int count, int *results)
     int status = task_enrol();
     if (status < 0)
         return status;
-    host_errors_forget();
+    word_list_fini(&host_errors);
     send_agent_socket();
     struct message answer;
     status = api_success(client_addhosts(task_client(), names, count), TM_ADDED, &answer);

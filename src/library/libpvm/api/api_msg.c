@@ -29,6 +29,11 @@ static int poll_for_handlers(int status)
     return status;
 }
 
+static int end_send(int status)
+{
+    return status < 0 ? guard_unsent(status) : poll_for_handlers(task_flush());
+}
+
 static int send_message(int tid, int tag)
 {
     int status = guard_send(tid);
@@ -36,7 +41,7 @@ static int send_message(int tid, int tag)
         status = tid == PVM_TRACE_TID && tag == PVM_TRACE_CODE
                      ? trace_user()
                      : client_send(task_client(), tid, tag);
-    return status < 0 ? guard_unsent(status) : poll_for_handlers(task_flush());
+    return end_send(status);
 }
 
 FLATTEN int pvm_send(int tid, int tag)
@@ -50,7 +55,7 @@ static int send_multicast(int *tids, int count, int tag)
     int status = guard_is_open() ? 0 : guard_multicast(tids, count);
     if (status == 0)
         status = client_mcast(task_client(), tids, count, tag);
-    return status < 0 ? guard_unsent(status) : poll_for_handlers(task_flush());
+    return end_send(status);
 }
 
 int pvm_mcast(int *tids, int count, int tag)
@@ -64,7 +69,7 @@ static int send_items(int tid, int tag, void *items, int count, int type)
     int status = guard_send(tid);
     if (status == 0)
         status = client_psend(task_client(), tid, tag, items, count, type);
-    return status < 0 ? guard_unsent(status) : poll_for_handlers(task_flush());
+    return end_send(status);
 }
 
 /* As in PVM 3.4, the |inner| call reports an error first, unless the error is an invalid type. That
@@ -104,8 +109,7 @@ int pvmi_psend_marked(int tid, int tag, void *bytes, int length, int wait_id)
     if (status == 0)
         status =
             client_psend_marked(task_client(), tid, tag, bytes, (size_t)length, (uint32_t)wait_id);
-    return api_leave("pvm_psend",
-                     status < 0 ? guard_unsent(status) : poll_for_handlers(task_flush()));
+    return api_leave("pvm_psend", end_send(status));
 }
 
 void pvmi_skip_fences(int is_on)
@@ -451,9 +455,7 @@ int api_receive_own(int tid, int tag, int context, void *bytes, size_t room)
 int pvmi_group_is_near(int tid)
 {
     lock_enter();
-    const bool is_near = task_tid() && client_is_near(task_client(), tid);
-    lock_leave();
-    return is_near;
+    return api_unlock(task_tid() && client_is_near(task_client(), tid));
 }
 
 void pvmi_group_want_route(int tid)

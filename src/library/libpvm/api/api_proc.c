@@ -261,9 +261,7 @@ static int caller_add(struct arena *arena, char **list, size_t *count, const cha
 static char **environment_make(struct arena *arena, const char *file, char **more)
 {
     const char *names = export_list();
-    size_t count = 0, room = 11;
-    for (char **next = more; next && *next; next++)
-        room++;
+    size_t count = 0, room = 11 + str_list_length((const char *const *)more);
     for (const char *at = names; *at; at++)
         if (*at == ':')
             room++;
@@ -366,11 +364,9 @@ static int spawn_tasks(const char *file, char **argv, int flags, const char *whe
         return status;
     struct message answer;
     const int wait = spawn_request(file, argv, flags, where, count, variables);
-    status = api_answer(wait, TM_SPAWNED, &answer);
+    status = api_success(wait, TM_SPAWNED, &answer);
     if (status < 0)
         return status;
-    if (answer.tm_spawned.status < 0)
-        return answer.tm_spawned.status;
     const struct wire_i32s *results = &answer.tm_spawned.tids;
     const int started = sort_results(results, count, tids);
     if (siblings_tell(results) == PvmNoMem)
@@ -381,8 +377,7 @@ static int spawn_tasks(const char *file, char **argv, int flags, const char *whe
 
 int pvm_spawn(char *file, char **argv, int flags, char *where, int count, int *tids)
 {
-    lock_enter();
-    return api_leave_parts("pvm_spawn", spawn_tasks(file, argv, flags, where, count, tids, NULL));
+    return pvmi_spawn_with(file, argv, flags, where, count, tids, NULL);
 }
 
 int pvmi_spawn_with(char *file, char **argv, int flags, char *where, int count, int *tids,
@@ -396,10 +391,8 @@ int pvmi_spawn_with(char *file, char **argv, int flags, char *where, int count, 
 int pvmi_has_programs(void)
 {
     lock_enter();
-    const bool has_programs =
-        task_enrol() == 0 && client_identity(task_client())->protocol >= PROTOCOL_TASK_PROGRAMS;
-    lock_leave();
-    return has_programs;
+    return api_unlock(task_enrol() == 0 &&
+                      client_identity(task_client())->protocol >= PROTOCOL_TASK_PROGRAMS);
 }
 
 static int ask_for_program(struct pvmi_program *program, const char *file, int origin,

@@ -65,8 +65,6 @@ static struct lock_thread *thread_register(void)
     do
         other_thread.id = (atomic_fetch_add(&last_id, 1) + 1) & LATCH_OWNER_MAX;
     while (other_thread.id <= MAIN_ID);
-    for (size_t i = 0; i < LOCK_RESULTS; i++)
-        arena_init(&other_thread.results[i]);
     if (lock.has_leaving) /* else the thread's active buffers stay until the task ends */
         pthread_setspecific(lock.leaving, &other_thread);
     return this_thread;
@@ -165,7 +163,7 @@ static unsigned leave_library(void)
     return depth;
 }
 
-static void reenter_library(unsigned depth)
+void lock_take(unsigned depth)
 {
     if (LOCK_ALONE)
         lock_inside.depth = depth;
@@ -190,11 +188,6 @@ unsigned lock_drop(void)
         wake_all();
     }
     return leave_library();
-}
-
-void lock_take(unsigned depth)
-{
-    reenter_library(depth);
 }
 
 void lock_hold(void)
@@ -317,7 +310,7 @@ bool lock_wait_begin(struct lock_wait *wait, int64_t deadline_ns, bool must_poll
 
 void lock_wait_end(struct lock_wait *wait)
 {
-    reenter_library(wait->depth);
+    lock_take(wait->depth);
     lock_thread()->polls--;
     if (--lock.polling == 0)
         kick_clear();
@@ -416,8 +409,6 @@ __attribute__((constructor)) static void lock_start(void)
 {
     this_thread = &main_thread;
     latch_init(&lock.latch);
-    for (size_t i = 0; i < LOCK_RESULTS; i++)
-        arena_init(&main_thread.results[i]);
     lock.has_leaving = pthread_key_create(&lock.leaving, thread_leave) == 0;
     pthread_atfork(lock_fork_prepare, lock_fork_parent, lock_forked);
 }

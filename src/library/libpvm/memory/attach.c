@@ -35,7 +35,7 @@ static void fds_close(int *fds)
  * Returns 0 or PvmNoMem. */
 static int leave_fds_with_broker(void)
 {
-    const uint32_t tid = (uint32_t)client_identity(routes.client)->tid;
+    const uint32_t tid = (uint32_t)task_tid();
     struct message broker = {.type = TM_BROKER, .tm_broker = {.tid = tid, .path = broker_path()}};
     if (pairs.fds_sent || pairs.has_socket_flag || broker_put(tid, pairs.own.fds) < 0)
         return 0;
@@ -189,7 +189,7 @@ static void accept_peer(const struct wire_tm_peer *peer, int *fds)
         shm_ready_remove(&pairs.ready, peer->index); /* the peer cannot have joined yet */
         pair_set_due(pair);
     }
-    shm_doorbell_ring(pair->peer.inbox, pair->peer.header, pairs.index);
+    pair_set_bit(pair);
     if (is_daemon) {
         pair_use(pair); /* on failure, pairs_receive() tries again */
         shm_ready_add(&pairs.ready, peer->index);
@@ -202,7 +202,7 @@ static void drop_unknown_bits(void)
 {
     if (!pairs_are_open() || !shm_ready_collect(&pairs.ready))
         return;
-    for (int i = shm_ready_next(&pairs.ready, 0); i >= 0; i = shm_ready_next(&pairs.ready, i + 1))
+    READY_EACH(i)
         if (!pair_of_index(i))
             shm_ready_remove(&pairs.ready, (uint32_t)i);
 }

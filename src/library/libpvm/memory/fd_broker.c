@@ -6,6 +6,7 @@
 #include "libpvm/common/scm.h"
 #include "libpvm/common/xport.h"
 #include "settings/settings.h"
+#include "system/descriptors.h"
 #include "wire/rw.h"
 
 #include <errno.h>
@@ -65,9 +66,7 @@ int broker_put(uint32_t tid, const int fds[SHARE_FDS])
 
 void broker_clear(void)
 {
-    if (visit >= 0)
-        close(visit);
-    visit = -1;
+    fd_close(&visit);
 }
 
 void broker_set_peer(const char *path)

@@ -17,7 +17,12 @@
 #include <string.h>
 #include <unistd.h>
 
-struct pairs pairs = {.own = {.fds = {-1, -1, -1}, .doorbell = -1}};
+#define NO_SEGMENT                                                                                 \
+    {                                                                                              \
+        .fds = {-1, -1, -1}, .doorbell = -1                                                        \
+    }
+
+struct pairs pairs = {.own = NO_SEGMENT};
 
 /* ---- the table ---- */
 
@@ -228,7 +233,7 @@ static void pairs_leave(void)
     map_fini(&pairs.by_tid);
     mem_free(pairs.by_index);
     mem_free(pairs.wants);
-    pairs = (struct pairs){.own = {.fds = {-1, -1, -1}, .doorbell = -1}};
+    pairs = (struct pairs){.own = NO_SEGMENT};
 }
 
 void pairs_close(void)
@@ -245,7 +250,7 @@ void pairs_forked(void)
         fd_close(&pair->peer.doorbell);
     if (pairs.own.heap)
         share_own_forget(&pairs.own);
-    pairs = (struct pairs){.own = {.fds = {-1, -1, -1}, .doorbell = -1}};
+    pairs = (struct pairs){.own = NO_SEGMENT};
 }
 
 void pairs_watch_begin(void)
@@ -325,6 +330,6 @@ static NOINLINE void wake_peer(struct pair *pair)
 
 void pair_ring(struct pair *pair)
 {
-    if (shm_doorbell_ring(pair->peer.inbox, pair->peer.header, pairs.index))
+    if (pair_set_bit(pair))
         wake_peer(pair);
 }

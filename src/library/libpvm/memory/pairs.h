@@ -162,6 +162,17 @@ void pairs_consider_moving(void);
 void pairs_close(void);
 void pairs_forked(void);
 
+/* Sets this task's bit in the peer's inbox. Returns as shm_doorbell_ring(), and wakes nobody. */
+static inline bool pair_set_bit(const struct pair *pair)
+{
+    return shm_doorbell_ring(pair->peer.inbox, pair->peer.header, pairs.index);
+}
+
+/* Declares |index| for each member of the ready set. */
+#define READY_EACH(index)                                                                          \
+    for (int index = shm_ready_next(&pairs.ready, 0); index >= 0;                                  \
+         index = shm_ready_next(&pairs.ready, index + 1))
+
 #pragma GCC visibility pop
 
 #endif

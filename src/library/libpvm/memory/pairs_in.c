@@ -142,7 +142,7 @@ HOT void pairs_cool(void)
 {
     if (!pairs.ready.hot_words)
         return;
-    for (int i = shm_ready_next(&pairs.ready, 0); i >= 0; i = shm_ready_next(&pairs.ready, i + 1)) {
+    READY_EACH(i) {
         struct pair *pair = pair_of_index(i);
         if (pair && pair->has_route && shm_pair_lent_bytes(pair->shm) == 0)
             cool_pair(pair);
@@ -154,7 +154,7 @@ HOT int pairs_receive(int most)
     int taken = 0;
     if (!shm_ready_collect(&pairs.ready))
         return 0;
-    for (int i = shm_ready_next(&pairs.ready, 0); i >= 0; i = shm_ready_next(&pairs.ready, i + 1)) {
+    READY_EACH(i) {
         struct pair *pair = pair_of_index(i);
         if (!pair) {
             drop_unknown(i);
@@ -216,7 +216,7 @@ static bool has_any_input(void)
 {
     if (!shm_ready_collect(&pairs.ready))
         return false;
-    for (int i = shm_ready_next(&pairs.ready, 0); i >= 0; i = shm_ready_next(&pairs.ready, i + 1)) {
+    READY_EACH(i) {
         const struct pair *pair = pair_of_index(i);
         if (pair && !pair->is_bad && (has_input(pair) || !pair->has_route))
             return true;
@@ -227,7 +227,7 @@ static bool has_any_input(void)
 NOINLINE bool pair_has_rival(const struct pair *pair)
 {
     shm_ready_collect(&pairs.ready);
-    for (int i = shm_ready_next(&pairs.ready, 0); i >= 0; i = shm_ready_next(&pairs.ready, i + 1)) {
+    READY_EACH(i) {
         struct pair *other = pair_of_index(i);
         if (other == pair)
             continue;
@@ -322,7 +322,7 @@ int pairs_sweep(uint64_t *horizon)
     bool came = false;
     *horizon = MIN_OF(until, of_daemon);
     shm_ready_collect(&pairs.ready);
-    for (int i = shm_ready_next(&pairs.ready, 0); i >= 0; i = shm_ready_next(&pairs.ready, i + 1)) {
+    READY_EACH(i) {
         struct pair *pair = pair_of_index(i);
         const int taken = pair ? sweep_pair(pair, until, horizon) : 0;
         if (taken < 0)
@@ -345,7 +345,7 @@ static void return_loans(struct pair *pair)
 {
     if (!pair->is_bad && shm_pair_release(pair->shm) == SHM_OK &&
         (!task_conn.is_leaving || pair == pairs.daemon))
-        shm_doorbell_ring(pair->peer.inbox, pair->peer.header, pairs.index);
+        pair_set_bit(pair);
     pair->is_unsettled = !shm_pair_is_settled(pair->shm);
     if (!pair->is_unsettled)
         list_remove(&pair->unsettled_link);
@@ -401,8 +401,7 @@ void pairs_idle(void)
         /* Wake the peer once, so that it does not hold gigabytes of returned loans in its sleep. */
         pair->owes = false;
         shm_pair_release(pair->shm);
-        if (shm_doorbell_ring(pair->peer.inbox, pair->peer.header, pairs.index) &&
-            pair->peer.doorbell >= 0)
+        if (pair_set_bit(pair) && pair->peer.doorbell >= 0)
             doorbell_ring(pair->peer.doorbell);
     }
     if (has_trimmable() && !shm_heap_trim(pairs.own.heap))

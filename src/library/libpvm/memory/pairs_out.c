@@ -50,8 +50,7 @@ static void route_wanted(void *context, int tid)
 {
     if (!pairs.index || pairs.is_refused)
         return;
-    if (mem_grow((void **)&pairs.wants, &pairs.want_capacity, pairs.want_count + 1, sizeof(int)) <
-        0)
+    if (MEM_GROW(&pairs.wants, &pairs.want_capacity, pairs.want_count + 1) < 0)
         return;
     pairs.wants[pairs.want_count++] = tid;
     route_set_busy(ROUTE_SHM, true);
@@ -129,7 +128,7 @@ static void promise_message(struct client_route *route, uint64_t time)
 {
     struct pair *pair = CONTAINER_OF(route, struct pair, route);
     shm_pair_promise(pair->shm, time);
-    shm_doorbell_ring(pair->peer.inbox, pair->peer.header, pairs.index);
+    pair_set_bit(pair);
     if (time == 0) /* the peer may be asleep, waiting for the message */
         pair_signal(pair);
 }
@@ -158,7 +157,7 @@ HOT FLATTEN int pair_send(struct client_route *route, const struct msg_desc *des
     if (LIKELY(desc->sequence))
         pair_ring(pair);
     else /* a closing fence wakes nobody */
-        shm_doorbell_ring(pair->peer.inbox, pair->peer.header, pairs.index);
+        pair_set_bit(pair);
     pair_unsettle(pair);
     pairs.recent = pair;
     routes.sent_bytes = desc->length;

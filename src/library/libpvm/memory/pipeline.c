@@ -107,7 +107,7 @@ NOINLINE void pipeline_reclaim(void)
 static bool add_blocks(struct slice **pieces, size_t *count, size_t length)
 {
     for (size_t capacity = *count; length > 0; length -= (*pieces)[(*count)++].length) {
-        if (mem_grow((void **)pieces, &capacity, *count + 1, sizeof(**pieces)) < 0)
+        if (MEM_GROW(pieces, &capacity, *count + 1) < 0)
             return false;
         struct buf *buf = shm_heap_get(pairs.own.heap, shm_heap_block_for(length));
         if (!buf)

@@ -40,8 +40,7 @@ static struct direct *route_create(int tid)
         return NULL;
     }
     route->tid = tid;
-    route->carrier = tids_are_nodes(tid, client_identity(routes.client)->tid) ? &by_network
-                                                                             : &by_stream;
+    route->carrier = tids_are_nodes(tid, task_tid()) ? &by_network : &by_stream;
     route->base.send = route->carrier->send;
     route->reading.fd = route->writing.fd = -1;
     list_init(&route->attempts);
@@ -55,8 +54,7 @@ static bool has_room(const struct direct *route, enum direct_reason reason)
     if (!route->carrier->has_sockets || route->state != LIFE_NONE)
         return true;
     size_t count = 0;
-    for (size_t i = 0; i < directs.by_tid.count; i++) {
-        const struct direct *other = directs.by_tid.entries[i].value;
+    MAP_EACH(const struct direct, other, &directs.by_tid) {
         if (other->carrier->has_sockets && other->state != LIFE_NONE)
             count++;
     }
@@ -106,14 +104,13 @@ static enum direct_reason unpack_reason(struct client *client)
 void direct_message(struct client *client, int source)
 {
     int length, bytes;
-    struct arena arena;
+    struct arena arena = {0};
     struct message message;
     if (client_bufinfo(client, client_getrbuf(client), &bytes, NULL, NULL) < 0 ||
         client_unpack(client, CLIENT_INT, &length, 1, 1) < 0 || length < 1 || length > bytes)
         return;
     uint8_t *body = mem_alloc((size_t)length);
     struct invitation *invitation = mem_calloc(1, sizeof(*invitation));
-    arena_init(&arena);
     if (body && invitation && client_unpack(client, CLIENT_BYTE, body, length, 1) >= 0 &&
         message_decode(body, (size_t)length, &arena, &message) == 0 &&
         (message.type == TM_INVITE || message.type == TM_DECLINE)) {
@@ -154,9 +151,8 @@ static bool is_home_known(void)
         directs.reach_wait = MAX_OF(client_request(routes.client, &request), 0);
         return false;
     }
-    struct arena arena;
+    struct arena arena = {0};
     struct message answer;
-    arena_init(&arena);
     const int status = client_answer(routes.client, directs.reach_wait, &arena, &answer);
     if (status != 0)
         directs.reach_wait = 0;
@@ -181,7 +177,7 @@ static bool is_home_known(void)
 static bool is_crossed(const struct direct *route, const struct invitation *invitation)
 {
     const bool has_invited = route->side == DIRECT_CALLED && route->state != LIFE_NONE;
-    const bool is_higher = client_identity(routes.client)->tid > invitation->tid;
+    const bool is_higher = task_tid() > invitation->tid;
     return has_invited && !invitation->is_back && invitation->seen != route->secret.id &&
            (is_higher || route->state != LIFE_INVITING);
 }
@@ -209,10 +205,8 @@ static void handle_invitation(const struct invitation *invitation)
 
 static void handle_invitations(void)
 {
-    LIST_EACH(pos, following, &directs.invitations)
-    {
-        struct invitation *invitation = LIST_ENTRY(pos, struct invitation, link);
-        list_remove(pos);
+    LIST_EACH_ENTRY(struct invitation, invitation, &directs.invitations, link) {
+        list_remove(&invitation->link);
         handle_invitation(invitation);
         mem_free(invitation);
     }
@@ -260,8 +254,7 @@ static void take_ended(void)
 
 static void take_lost(void)
 {
-    for (size_t i = directs.by_tid.count; i > 0; i--) {
-        struct direct *route = directs.by_tid.entries[i - 1].value;
+    MAP_EACH_BACKWARDS(struct direct, route, &directs.by_tid) {
         if (route->is_out_lost)
             direct_on_event(route, LIFE_OUT_LOST, NULL);
     }
@@ -271,8 +264,7 @@ static void take_lost(void)
  * route stays open until its BYE or for QUIET_NS. */
 static void take_quiet(void)
 {
-    for (size_t i = directs.by_tid.count; i > 0; i--) {
-        struct direct *route = directs.by_tid.entries[i - 1].value;
+    MAP_EACH_BACKWARDS(struct direct, route, &directs.by_tid) {
         if (route->quiet_at_ns == 0)
             continue;
         if (route->got_bye || task_now_ns() >= route->quiet_at_ns)
@@ -344,7 +336,7 @@ void direct_reclaim(void)
 
 static void note_tid(int **tids, size_t *count, size_t *capacity, int tid)
 {
-    if (mem_grow((void **)tids, capacity, *count + 1, sizeof(int)) < 0)
+    if (MEM_GROW(tids, capacity, *count + 1) < 0)
         return;
     (*tids)[(*count)++] = tid;
     route_set_busy(ROUTES_DIRECT, true);
@@ -422,8 +414,7 @@ void direct_callbacks(struct client_routes *callbacks)
 
 void direct_host_gone(int host)
 {
-    for (size_t i = directs.by_tid.count; i > 0; i--) {
-        struct direct *route = directs.by_tid.entries[i - 1].value;
+    MAP_EACH_BACKWARDS(struct direct, route, &directs.by_tid) {
         if (((route->tid ^ host) & (int)TID_HOST) != 0)
             continue;
         route->carrier->read(route);
@@ -445,6 +436,13 @@ static void hand_over_to_daemons(struct direct *route)
     direct_decline(route->tid, route->secret.id, true);
 }
 
+static void empty_table(void)
+{
+    directs = (struct direct_table){0};
+    list_init(&directs.dead);
+    list_init(&directs.invitations);
+}
+
 static void close_all(bool must_resend)
 {
     while (directs.by_tid.count > 0) {
@@ -458,13 +456,12 @@ static void close_all(bool must_resend)
     direct_free_dead();
     connect_leave();
     network_leave();
-    LIST_EACH(pos, following, &directs.invitations)
-    mem_free(LIST_ENTRY(pos, struct invitation, link));
+    LIST_EACH_ENTRY(struct invitation, invitation, &directs.invitations, link)
+        mem_free(invitation);
     map_fini(&directs.by_tid);
     mem_free(directs.wants);
     mem_free(directs.ended);
-    directs = (struct direct_table){.dead = {&directs.dead, &directs.dead},
-                                    .invitations = {&directs.invitations, &directs.invitations}};
+    empty_table();
     route_set_busy(ROUTES_DIRECT, false);
     routes.posted = NULL;
 }
@@ -478,16 +475,14 @@ static void direct_forked(void)
 {
     sockets_forked();
     connect_forked();
-    directs = (struct direct_table){.dead = {&directs.dead, &directs.dead},
-                                    .invitations = {&directs.invitations, &directs.invitations}};
+    empty_table();
 }
 
 int direct_descriptors(int *fds, int max)
 {
     int count = 0;
     directs.program_has_fds = true;
-    for (size_t i = 0; i < directs.by_tid.count; i++) {
-        struct direct *route = directs.by_tid.entries[i].value;
+    MAP_EACH(struct direct, route, &directs.by_tid) {
         exchange_drop_peeked(route);
         if (route->is_used && route->reading.fd >= 0 && count < max)
             fds[count++] = route->reading.fd;
@@ -500,8 +495,7 @@ int direct_descriptors(int *fds, int max)
 static int64_t direct_arm(void)
 {
     exchange_settle();
-    for (size_t i = 0; i < directs.by_tid.count; i++) {
-        const struct direct *route = directs.by_tid.entries[i].value;
+    MAP_EACH(const struct direct, route, &directs.by_tid) {
         if (route->quiet_at_ns || route->carrier->owes_ack(route))
             return ROUTE_IDLE_NS;
     }
@@ -510,8 +504,7 @@ static int64_t direct_arm(void)
 
 static void direct_idle(void)
 {
-    for (size_t i = 0; i < directs.by_tid.count; i++) {
-        struct direct *route = directs.by_tid.entries[i].value;
+    MAP_EACH(struct direct, route, &directs.by_tid) {
         if (route->carrier->owes_ack(route))
             route->carrier->ack(route);
     }
@@ -521,8 +514,7 @@ static void direct_idle(void)
 static bool say_bye(void)
 {
     bool is_due = false;
-    for (size_t i = 0; i < directs.by_tid.count; i++) {
-        struct direct *route = directs.by_tid.entries[i].value;
+    MAP_EACH(struct direct, route, &directs.by_tid) {
         is_due |= route->is_used && !route->is_out_lost && route->carrier->send_bye(route);
     }
     return is_due;
@@ -531,21 +523,19 @@ static bool say_bye(void)
 /* Sends all unsent messages through the daemon. */
 static int divert_unsent(void)
 {
-    int status = 0;
-    for (size_t i = 0; i < directs.by_tid.count && status == 0; i++) {
-        struct direct *route = directs.by_tid.entries[i].value;
-        if (route->is_unsent)
-            status = route->carrier->resend(route, false);
+    MAP_EACH(struct direct, route, &directs.by_tid) {
+        const int status = route->is_unsent ? route->carrier->resend(route, false) : 0;
+        if (status != 0)
+            return status;
     }
-    return status;
+    return 0;
 }
 
 /* A full socket takes a round trip to accept more, however promptly the peer reads. */
 static int64_t send_patience_ns(void)
 {
     int64_t longest_ns = 0;
-    for (size_t i = 0; i < directs.by_tid.count; i++) {
-        const struct direct *route = directs.by_tid.entries[i].value;
+    MAP_EACH(const struct direct, route, &directs.by_tid) {
         if (route->is_unsent && route->writing.fd >= 0) {
             const int64_t trip_ns = tcp_round_trip_ns(route->writing.fd);
             longest_ns = MAX_OF(longest_ns, trip_ns);
@@ -564,8 +554,7 @@ static int wait_until(int64_t deadline_ns)
 /* The send returns with an error, and the program may then change its memory. */
 static COLD void copy_unsent(void)
 {
-    for (size_t i = 0; i < directs.by_tid.count; i++) {
-        struct direct *route = directs.by_tid.entries[i].value;
+    MAP_EACH(struct direct, route, &directs.by_tid) {
         if (route->out.bytes)
             direct_out_copy(&route->out);
     }
@@ -573,8 +562,7 @@ static COLD void copy_unsent(void)
 
 static void finish_sends(void)
 {
-    for (size_t i = 0; i < directs.by_tid.count; i++) {
-        struct direct *route = directs.by_tid.entries[i].value;
+    MAP_EACH(struct direct, route, &directs.by_tid) {
         if (route->is_unsent)
             stream_finish_send(route);
     }

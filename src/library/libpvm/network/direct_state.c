@@ -32,8 +32,7 @@ void direct_free_dead(void)
 
 struct direct *direct_inviting(uint64_t id)
 {
-    for (size_t i = 0; i < directs.by_tid.count; i++) {
-        struct direct *route = directs.by_tid.entries[i].value;
+    MAP_EACH(struct direct, route, &directs.by_tid) {
         if (route->state == LIFE_INVITING && route->secret.id == id)
             return route;
     }
@@ -99,7 +98,6 @@ static int pack_letter(struct client *client, void *argument)
 static void invitation_send(int tid, const struct message *message, enum direct_reason reason)
 {
     struct letter letter = {.reason = (int)reason};
-    wr_init(&letter.wr);
     message_encode(&letter.wr, message);
     if (!letter.wr.bad)
         internal_send(&tid, 1, TAG_CONTROL_DIRECT, pack_letter, &letter);

@@ -62,8 +62,7 @@ static void lost(struct direct *route)
 
 static void all_lost(void)
 {
-    for (size_t i = directs.by_tid.count; i > 0; i--) {
-        struct direct *route = directs.by_tid.entries[i - 1].value;
+    MAP_EACH_BACKWARDS(struct direct, route, &directs.by_tid) {
         if (route->peer)
             lost(route);
     }
@@ -158,7 +157,7 @@ static bool network_open(void)
     }
     const struct fabric_config config = {
         .endpoint = endpoint,
-        .tid = (uint32_t)client_identity(routes.client)->tid,
+        .tid = (uint32_t)task_tid(),
         .tag = network.tag,
         .sends_max = (unsigned)settings_get(SETTING_PVM_FABRIC_SENDS).number,
         .receives = (unsigned)settings_get(SETTING_PVM_FABRIC_RECEIVES).number,
@@ -342,8 +341,7 @@ static bool network_may_sleep(bool *must_poll)
 /* As on the CM-5, the groups of a partition talk to each other through the daemon. */
 static bool is_other_group(int tid)
 {
-    return ((tid ^ client_identity(routes.client)->tid) & (int)TID_PLACE) &&
-           settings_text(SETTING_PVMPROXIED);
+    return ((tid ^ task_tid()) & (int)TID_PLACE) && settings_text(SETTING_PVMPROXIED);
 }
 
 static int network_invite(struct direct *route, struct wire_tm_invite *invite)
@@ -435,7 +433,7 @@ static void network_close(struct direct *route)
 
 static void network_close_out(struct direct *route)
 {
-    (void)route; /* the fabric has no half-closed state */
+    /* the fabric has no half-closed state */
 }
 
 static bool network_owes_ack(const struct direct *route)

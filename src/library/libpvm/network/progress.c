@@ -6,6 +6,7 @@
 
 #include "libpvm/common/lock.h"
 #include "settings/settings.h"
+#include "system/descriptors.h"
 #include "system/doorbell.h"
 
 #include <poll.h>
@@ -24,14 +25,11 @@ struct progress {
     progress_turn_f turn;
 };
 
-static struct {
-    struct progress *current;
-} moving;
+static struct progress *current;
 
 static void progress_free(struct progress *progress)
 {
-    if (progress->network >= 0)
-        close(progress->network);
+    fd_close(&progress->network);
     doorbell_close(progress->end);
     free(progress);
 }
@@ -40,7 +38,7 @@ static void progress_free(struct progress *progress)
 static bool move(const struct progress *progress, bool *is_busy)
 {
     lock_enter();
-    const bool is_open = moving.current == progress;
+    const bool is_open = current == progress;
     if (is_open)
         *is_busy = progress->turn(*is_busy);
     lock_leave();
@@ -88,22 +86,22 @@ void progress_start(int network, progress_turn_f turn)
         return;
     *progress = (struct progress){.network = network < 0 ? -1 : dup(network), .turn = turn};
     if (doorbell_open(progress->end) == 0 && start(progress))
-        moving.current = progress;
+        current = progress;
     else
         progress_free(progress);
 }
 
 void progress_end(void)
 {
-    if (moving.current)
-        doorbell_ring(moving.current->end[1]);
-    moving.current = NULL;
+    if (current)
+        doorbell_ring(current->end[1]);
+    current = NULL;
 }
 
 /* The child has no such thread. */
 void progress_forked(void)
 {
-    if (moving.current)
-        progress_free(moving.current);
-    moving.current = NULL;
+    if (current)
+        progress_free(current);
+    current = NULL;
 }

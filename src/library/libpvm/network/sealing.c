@@ -9,20 +9,14 @@
 
 typedef const struct seal_crypto *(*module_f)(const char *cipher_name);
 
-static module_f load(void)
-{
-    module_f function = NULL;
-    void *symbol = module_symbol("libpvm3seal.so", "pvm_seal_crypto");
-    memcpy(&function, &symbol, sizeof(function)); /* ISO C forbids the cast */
-    return function;
-}
-
 const struct seal_crypto *sealing(const char *cipher_name)
 {
     static module_f module;
     static bool was_tried;
-    if (!was_tried)
-        module = load();
+    if (!was_tried) {
+        void *symbol = module_symbol("libpvm3seal.so", "pvm_seal_crypto");
+        memcpy(&module, &symbol, sizeof(module)); /* ISO C forbids the cast */
+    }
     was_tried = true;
     return module ? module(cipher_name) : NULL;
 }

@@ -114,9 +114,10 @@ static void prepare(int fd)
     fcntl(fd, F_SETFL, O_NONBLOCK);
 }
 
-static void set_options(int fd)
+static void prepare_connection(int fd)
 {
     const int on = 1;
+    prepare(fd);
     setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
     tcp_date_input(fd);
     tcp_keep_alive(fd, KEEPALIVE_IDLE_S, KEEPALIVE_EVERY_S, KEEPALIVE_COUNT);
@@ -170,10 +171,8 @@ int tcp_listen(bool is_local, struct ports ports, uint16_t *port)
 int tcp_accept(int listener)
 {
     const int fd = accept(listener, NULL, NULL);
-    if (fd < 0)
-        return -1;
-    prepare(fd);
-    set_options(fd);
+    if (fd >= 0)
+        prepare_connection(fd);
     return fd;
 }
 
@@ -196,8 +195,7 @@ int tcp_connect(const struct wire_address *address, uint16_t port)
     const int fd = socket(to.any.sa_family, SOCK_STREAM, 0);
     if (fd < 0)
         return -1;
-    prepare(fd);
-    set_options(fd);
+    prepare_connection(fd);
     if (connect(fd, &to.any, is_four ? sizeof(to.in) : sizeof(to.in6)) == 0 || errno == EINPROGRESS)
         return fd;
     close(fd);

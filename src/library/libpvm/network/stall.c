@@ -44,8 +44,7 @@ static void timer_ready(struct socket *timer)
 {
     const int64_t now_ns = task_now_ns();
     bool runs = false;
-    for (size_t i = 0; i < directs.by_tid.count; i++) {
-        struct direct *route = directs.by_tid.entries[i].value;
+    MAP_EACH(struct direct, route, &directs.by_tid) {
         if (route->progress.since_ns)
             check_progress(route, now_ns);
         runs |= route->progress.since_ns != 0;
