@@ -69,7 +69,7 @@ void bufs_release(struct client *client, struct msg *msg)
 
 struct msg *bufs_make(struct client *client, int encoding, int *error)
 {
-    /* What a buffer carries for PvmDataDefault and the others (CST-4); 3 is none. */
+    /* The encoding in a buffer for PvmDataDefault and the others (CST-4); 3 is invalid. */
     const uint32_t carried[] = {ENCODING_XDR, client->config.signature, ENCODING_IN_PLACE, 0,
                                 ENCODING_TRACE};
     *error = 0;
