@@ -70,9 +70,13 @@ static void read_line(struct logind *logind, char *line, bool shows_defaults)
 static bool read_file(struct logind *logind, const char *path, bool shows_defaults)
 {
     char line[LINE_BYTES];
-    FILE *file = fopen(path, "re");
-    if (!file)
+    const int fd = open(path, O_RDONLY | O_CLOEXEC);
+    FILE *file = fd < 0 ? NULL : fdopen(fd, "r");
+    if (!file) {
+        if (fd >= 0)
+            close(fd);
         return false;
+    }
     while (fgets(line, sizeof(line), file))
         read_line(logind, line, shows_defaults);
     fclose(file);
