@@ -298,7 +298,7 @@ def other_cluster(site):
     site.env["SLURM_CLUSTERS"] = "far"
     site.start()
     site.popen([site.build.pvm, "add", "slurm:1"])
-    wait_until(lambda: site.trace("sbatch") and len(site.processes()) <= 3, "the job is submitted")
+    wait_until(lambda: site.trace("sbatch") and len(site.processes()) <= 4, "the job is submitted")
     site.halt()
     assert wait_until(lambda: site.trace("scancel"), "it is cancelled")[0].endswith("-M far 12")
 

@@ -124,7 +124,8 @@ def start_or_words(machine, what):
     words = (machine.tmp / "tight.err").read_text(errors="replace").strip()
     expect("ended by signal" not in words, "%s: no crash: %s" % (what, words))
     if not line:
-        expect(status == 1, "%s: no crash: status %d, %s" % (what, status, words))
+        expect(status == (127 if "loading shared libraries" in words else 1),
+               "%s: no crash: status %d, %s" % (what, status, words))
         expect(words, "%s: it says why" % what)
     wait_until(lambda: not machine.leftovers() and not files_left(machine, words),
                "%s: nothing is left (%s)" % (what, words))

@@ -55,6 +55,9 @@ SPECIAL = [
     (r"run --retry-failed", "run --log done --retry-failed"),
     (r"^pvmd (-l|--label|-K0?|--kill-on-bad-exit.*|--copy|(-[HS]|--host|--checkpoint).*)$",
      r"pvm \1 {program}"),
+    (r"^pvmd (--no-?local)$", r"pvm -S local \1 -np 1 {program}"),
+    (r"^(pvmd|pvm --checkpoint \S+) --restart.*", "pvm --checkpoint out --restart -np 1 {program}"),
+    (r"local (partition|account|time|salloc)=", r"local slurm=1 \1="),
     # outside of a job
     (r"^pvm (-l |--label |-K0? |--kill\S+ |--copy |(?:-[HS]|--host\w+|--checkp\w+) \S+ )?"
      r"\{program\}",
@@ -184,6 +187,8 @@ class Stage(pvmtest.Machine):
         assert daemon.wait(pvmtest.STEP_LIMIT_S) == 0, first_line
 
     def try_line(self, line, form):
+        if re.search("--slurm|slurm=", line):
+            self.env["SLURM_CONF"] = "/dev/null"
         if re.match(r"pvm [a-z<]|pvmweb|tracer|trcsort|pvm_gstat|pvmgroups|pvmd -J", line):
             if not self.master:
                 self.start()
@@ -262,7 +267,7 @@ def text_of(patterns, folder=SOURCE):
 def options_in(source):
     letters = re.findall(r"case '(\w)':", source) + re.findall(r'getopt\(.*?"(.*?)"', source)
     return (set("".join(letters).replace(":", ""))
-            | set(re.findall(r'(?:"|= )-(-?[a-z][a-z-]*)=?(?:"| \])', source)))
+            | set(re.findall(r'(?:(?<!sh", )"|= )-(-?[a-z][a-z-]*)=?(?:"| \])', source)))
 
 
 def options_on(pages):
