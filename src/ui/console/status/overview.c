@@ -176,7 +176,7 @@ static size_t count_due(const struct map *tasks)
 {
     size_t count = 0;
     MAP_EACH(const struct overview_task, task, tasks)
-        count += is_due(task);
+        count += is_due(task) ? 1 : 0;
     return count;
 }
 
