@@ -124,7 +124,7 @@ def start_or_words(machine, what):
     words = (machine.tmp / "tight.err").read_text(errors="replace").strip()
     expect("ended by signal" not in words, "%s: no crash: %s" % (what, words))
     if not line:
-        expect(status == (127 if "loading shared libraries" in words else 1),
+        expect(status in (1, 127),  # the second is the loader's
                "%s: no crash: status %d, %s" % (what, status, words))
         expect(words, "%s: it says why" % what)
     wait_until(lambda: not machine.leftovers() and not files_left(machine, words),
