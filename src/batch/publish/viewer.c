@@ -52,10 +52,9 @@ static char *mailbox_of(const struct viewer *viewer)
 
 static struct watched *add_watched(struct viewer *viewer)
 {
-    struct watched *run = MEM_GROW(&viewer->runs, &viewer->capacity, viewer->count + 1) == 0
-                              ? mem_calloc(1, sizeof(*run))
-                              : NULL;
-
+    const int status = mem_grow((void **)&viewer->runs, &viewer->capacity, viewer->count + 1,
+                                sizeof(struct seen_run *));
+    struct watched *run = status == 0 ? mem_calloc(1, sizeof(*run)) : NULL;
     if (!run)
         return NULL;
     run->seen = (struct seen_run){.name = run->name, .contact = CONTACT_GONE, .report = no_report};

@@ -51,8 +51,10 @@ static uint64_t digest_of(const struct stored_run *run)
     const struct run_report *report = &run->report;
     const uint64_t facts[] = {report->phase, run->is_fetched, report->done, report->failed,
                               report->total};
-
-    return hash_bytes(HASH_BEGIN, facts, sizeof(facts)) | 1;
+    uint64_t hash = HASH_BEGIN;
+    for (size_t i = 0; i < ARRAY_LEN(facts); i++)
+        hash = hash_number(hash, facts[i]);
+    return hash | 1;
 }
 
 /* Releases the lock meanwhile. */
