@@ -46,7 +46,7 @@ def play_script(player: Any, measure: Measure, scale: Scale) -> dict[str, float]
 
 
 def play_nodes(player: Any, measure: Measure, scale: Scale) -> dict[str, float]:
-    """Sends to a task on another compute node that sleeps, as `post` in tests/system/node.c."""
+    """Sends to a task on another compute node that sleeps, as `post` of the tests' node.c."""
     with mppbed.Multiprocessor(player.build, "far", size=2) as machine:
         tids = machine.leader.spawn(2)
 

@@ -12,6 +12,8 @@ test_env = environment({
 # The system's first: one in the caller's home may be closed to the user of a test.
 python = find_program('/usr/bin/python3', version: '>=3.10', required: false)
 python = python.found() ? python : find_program('python3')
+# Before a folder: tools/check.py makes a test of each test_*.py in it.
+pytest = ['-m', 'pytest']
 # With a folder and an ending: the names there that end so, without it. So new tests are found.
 names_in = [python, '-c', '''import pathlib, sys
 print(*sorted(p.stem for p in pathlib.Path(sys.argv[1]).glob("*" + sys.argv[2])))''']

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Runs the tests of a build folder in one pool, longest first, and counts them and their points.
 
-The last line is `N passed, N failed, N skipped`, counted in TAP points. Logs and results.json are
-in BUILD/check. runner/__init__.py names the parts."""
+The last line is `N passed, N failed, N skipped`, counted in cases of pytest and points of TAP.
+Logs and results.json are in BUILD/check. runner/__init__.py names the parts."""
 import argparse
 import contextlib
 import os
@@ -74,6 +74,13 @@ def is_chosen(test: Test, options: argparse.Namespace) -> bool:
             or not test.tags.union([test.suite]).isdisjoint(options.suite))
 
 
+def chosen_cases(options: argparse.Namespace) -> str:
+    """pytest's expression for the markers of single cases."""
+    if options.night:
+        return ""
+    return "not night" if options.all else "not night and not full"
+
+
 def choose(options: argparse.Namespace) -> list[Test]:
     listed = listing.read(options.build)
     parts = dict.fromkeys(test.part for test in listed)
@@ -110,8 +117,10 @@ class Check:
         self.stored = self.logs / "results.json"
         self.expected_skips = skips.read(options.skips) if options.skips else None
         environment = dict(os.environ, PVM_TEST_FULL=str(int(options.all)),
-                           PVM_TEST_NIGHT=str(int(options.night)))
-        self.starter = process.Starter(options.build, self.logs, environment, options.patience)
+                           PVM_TEST_NIGHT=str(int(options.night)),
+                           PYTEST_DISABLE_PLUGIN_AUTOLOAD="1")
+        self.starter = process.Starter(options.build, self.logs, environment, options.patience,
+                                       ["-q", "-m", chosen_cases(options)])
         journal = self.logs / ("night.jsonl" if options.night else "all.jsonl")
         self.progress = Progress(journal, process.SOURCE) if options.all else None
         self.results = self.progress.passed(tests) if self.progress and options.resume else []

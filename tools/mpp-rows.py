@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Keeps tests/system/nodes_rows.md, which names the tests for each sentence of the PVM book.
+"""Keeps tests/system/nodes/nodes_rows.md, which names the tests for each sentence of the PVM book.
 
     mpp-rows.py           checks that the table has every row, and names tests that exist: TAP
     mpp-rows.py LOG...    writes the table, with results, from what the tests printed; each log is
@@ -13,8 +13,8 @@ import sys
 from points import Points
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-PAGE = ROOT / "tests" / "system" / "nodes_rows.md"
-ROWS = ROOT / "tests" / "system" / "nodes_rows.txt"
+PAGE = ROOT / "tests" / "system" / "nodes" / "nodes_rows.md"
+ROWS = ROOT / "tests" / "system" / "nodes" / "nodes_rows.txt"
 TESTS = [ROOT / "tests" / name for name in ("system/nodes.py", "system/nodes_slurm.py",
                                             "system/native.py",
                                             "unit/transport/fabric/fabric_test.c")]

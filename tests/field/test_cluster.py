@@ -92,7 +92,7 @@ def test_the_request_is_the_largest_free_part_that_the_jobs_can_use(vm, slurm, o
                          "all* drain 0/16/0/16 900 0 1:30:00 gpu:3 gpu:0\n"
                          "big idle 0/64/0/64 9000 0 infinite gpu:8 gpu:0")
     slurm.write("hooks/submit", "fail 'error: not today'")
-    done = vm.sh(f"pvm run -S 'local slurm=1' --no-local {options} true ::: $(seq {inputs})", 255)
+    done = vm.sh(f"pvm run -S 'local slurm=1' --no-local {options} true ::: $(seq {inputs})", status=255)
     assert "not today" in done.err
     assert slurm.requests() == [f"-n 1 {size}"]
 
@@ -101,7 +101,7 @@ def test_the_request_is_the_largest_free_part_that_the_jobs_can_use(vm, slurm, o
 def test_a_stranded_processor_makes_no_small_request(vm, slurm, free, size):
     slurm.write("parts", f"all* mix 32/{free} 1:30:00 (null) (null)")
     slurm.write("hooks/submit", "fail 'error: not today'")
-    vm.sh("pvm run -S 'local slurm=1' --no-local true ::: $(seq 99)", 255)
+    vm.sh("pvm run -S 'local slurm=1' --no-local true ::: $(seq 99)", status=255)
     assert slurm.requests() == [f"-n 1 -c {size}"]
 
 
@@ -109,7 +109,7 @@ def test_a_stranded_processor_makes_no_small_request(vm, slurm, free, size):
 @pytest.mark.faults
 def test_a_passing_error_of_slurm_is_waited_out(vm, slurm):
     slurm.write("hooks/submit", "fail 'error: Socket timed out on send/recv'")
-    done = vm.sh("timeout 6 pvm run -S 'local slurm=1' --no-local true ::: 1", 124)
+    done = vm.sh("timeout 6 pvm run -S 'local slurm=1' --no-local true ::: 1", status=124)
     assert re.search("waiting for .*timed out", done.err)
 
 
@@ -120,7 +120,7 @@ def test_a_host_that_has_other_options_is_refused(vm, login):
     vm.write("theirs", "gate slurm=1 account=theirs\n")
     for line in ["run -H theirs true ::: 1", "run -S 'gate slurm=1' true ::: 1",
                  "-np 2 -H theirs true"]:
-        done = vm.sh(f"pvm {line}", None)
+        done = vm.sh(f"pvm {line}", status=None)
         assert done.status and "other options for Slurm" in done.err, done
     assert "other options for Slurm" in vm.python(
         "import pvm; pvm.Executor(hosts=['gate slurm=2']).submit(int).result()", status=1).err
@@ -136,7 +136,7 @@ def test_a_request_is_halved_until_slurm_would_take_it(vm, slurm):
 
 
 def test_a_node_of_no_use_is_not_asked_for_again(vm, slurm):
-    done = vm.sh("pvm run -S 'local slurm=1' --no-local no-such-program ::: 1 2", 255)
+    done = vm.sh("pvm run -S 'local slurm=1' --no-local no-such-program ::: 1 2", status=255)
     assert "there is no program" in done.err and len(slurm.requests()) == 1
 
 
@@ -146,7 +146,7 @@ def test_the_time_limit_uses_no_retry_but_refuses_a_job_that_had_all_of_it(vm, s
     slurm.write("hooks/prolog", "echo 0:12 >left.$$")
     vm.sh("pvm run -S 'local slurm=1' --no-local -j1 sleep ::: 6 6")
     assert len(slurm.requests()) == 2
-    done = vm.sh("pvm run -S 'local slurm=1' --no-local -j1 sleep ::: 99 99 99", 255)
+    done = vm.sh("pvm run -S 'local slurm=1' --no-local -j1 sleep ::: 99 99 99", status=255)
     assert done.err.count("needs longer than an allocation lasts") == 1
     assert len(slurm.requests()) == 3
     slurm.await_empty()
@@ -192,7 +192,7 @@ def test_tasks_get_a_processor_each(vm, slurm):
 def test_check_gives_the_reason_of_slurm_and_submits_nothing(vm, slurm):
     assert "nothing was submitted" in vm.sh("pvm check local slurm=2 account=ours").out
     assert re.search("FAILED.*Invalid account.*account=",
-                     vm.sh("pvm check local slurm=2 account=theirs", 1).out)
+                     vm.sh("pvm check local slurm=2 account=theirs", status=1).out)
     assert not slurm.requests()
 
 
@@ -207,7 +207,7 @@ def test_no_job_runs_on_a_login_host_by_mistake(vm, login):
                         ("add gate slurm=2", "cannot take effect"),
                         ("run -S 'gate slurm=2' touch ::: ran", "cannot take effect"),
                         ("-np 2 -S 'gate slurm=2' touch ran", "cannot take effect")]:
-        done = vm.sh(f"pvm {line}", None)
+        done = vm.sh(f"pvm {line}", status=None)
         assert words in done.out + done.err and bool(done.status) != (line == "add gate"), done
     assert not [*vm.home.rglob("ran")]
 

@@ -12,6 +12,8 @@ import sshbed
 from computers import write
 from pvmtest import wait_until
 
+pytestmark = [pytest.mark.full, pytest.mark.root]
+
 RUN = "pvm run --no-local -H cluster.txt"
 JOB = "--shell 'sleep %d; echo {} >{}.out'"
 

@@ -67,7 +67,7 @@ def test_add_keeps_the_copy_beside_large_results(vm):
     vm.sh(f"echo 10 >factor; {RUN} --detach --name a 'cat factor >{{}}' ::: 1 && pvm runs a wait")
     done = vm.sh("truncate -s 201M large; echo 20 >factor; pvm runs a add 2 && pvm runs a wait")
     assert vm.read("2") == "20\n" and "lacks 1, large" in done.err.replace("large, 1", "1, large")
-    assert "above the limit" in vm.sh("truncate -s 201M factor; pvm runs a add 3", 255).err
+    assert "above the limit" in vm.sh("truncate -s 201M factor; pvm runs a add 3", status=255).err
     vm.sh("pvm runs a remove")
 
 
@@ -84,7 +84,7 @@ def test_a_place_outside_the_folder_is_named(vm):
 
 
 def test_a_missing_conda_environment_is_refused(vm):
-    done = vm.sh(f"CONDA_PREFIX=$PWD/../conda {RUN} python3 -c pass ::: 1", 255)
+    done = vm.sh(f"CONDA_PREFIX=$PWD/../conda {RUN} python3 -c pass ::: 1", status=255)
     assert "lacks your conda environment" in done.err
 
 

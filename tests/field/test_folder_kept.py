@@ -191,7 +191,7 @@ def test_a_cancelled_detached_run_keeps_the_files_and_resumes_the_job(vm, north)
     vm.write("job", CHECKPOINTS)
     vm.sh(f"{RUN} --detach --name a ./job ::: 1")
     pvmtest.wait_until((north.home / "started").exists, "the job has its checkpoint")
-    assert "1 job left: it was cancelled" in vm.sh("pvm runs a cancel; pvm runs a wait", 255).err
+    assert "1 job left: it was cancelled" in vm.sh("pvm runs a cancel; pvm runs a wait", status=255).err
     assert vm.read("checkpoint.1.failed1") == "work\n"
     north.write("again", "")
     vm.sh("pvm runs a resume && pvm runs a wait && pvm runs a remove")
@@ -223,7 +223,7 @@ def test_a_job_whose_files_a_cleaner_took_is_repeated(vm, north, files):
                    " cat data >{}; :' ::: copy", stderr=subprocess.PIPE, text=True)
     pvmtest.wait_until((north.home / "started").exists, "the job runs")
     scratch, = north.tmp.glob("pvm-run.*")
-    assert vm.sh(f"flock -n {scratch} true", None).status == 1, "systemd-tmpfiles leaves it"
+    assert vm.sh(f"flock -n {scratch} true", status=None).status == 1, "systemd-tmpfiles leaves it"
     cleaned = vm.sh(f"find {scratch} -type f -mtime +7 -print -delete").out.split()
     assert cleaned[0].endswith("decoy")
     north.write("go", "")

@@ -14,6 +14,8 @@ import pvmtest
 from computers import write
 from planting import CRASH, accepts, load, planted
 
+pytestmark = pytest.mark.full
+
 ERROR = "libpvm [t40002]: pvm_send(): Bad parameter\n"
 
 

@@ -12,6 +12,8 @@ import pytest
 import pvmtest
 from planting import CRASH, TESTS, accepts, load, planted
 
+pytestmark = pytest.mark.full
+
 LIMIT_S = 180  # chaos.c waits a minute for an echo
 # It passes on eight words, which is enough for each call. The first two calls go well.
 SABOTEUR = """
@@ -90,7 +92,7 @@ def test_program_complains(vm, name):
     vm.begin(f"exec >out 2>&1; {vm.build.helpers}/{line}")
 
     def said():
-        return vm.sh("cat out status*", None).out + vm.log()
+        return vm.sh("cat out status*", status=None).out + vm.log()
 
     pvmtest.wait_until(lambda: re.search(complaint, said(), re.M), complaint, LIMIT_S, 0.3)
 

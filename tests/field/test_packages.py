@@ -33,6 +33,8 @@ places, backend = [pool, pool], "loky"
 """
 OURS = """
 import pvm
+
+pytestmark = [pytest.mark.full, pytest.mark.seconds(30)]
 pool = pvm.Executor(2, hosts=["north"])
 places, backend = [pool.options(host=host) for host in ("h0", "north")], "pvm"
 """

@@ -15,6 +15,8 @@ import sites
 from computers import SYSTEM_PATH, VirtualMachine
 from tool_cases import ALWAYS, CASES, CLEANED, GATED
 
+pytestmark = pytest.mark.seconds(30)
+
 LIMIT_S = 120
 BY_NAME = {case.name: case for case in CASES}
 # A job says that it has come, and waits. So both computers take part, and a cleaner finds a job.
@@ -52,7 +54,7 @@ def rounds(vm, case, run):
         vm.sh("set -e\n" + step, limit_s=LIMIT_S)
         done = run()
         tree = judge.tree_of(vm.folder, case.varying)
-        read = vm.sh(case.reader, None)
+        read = vm.sh(case.reader, status=None)
         yield judge.Result(done.status, f"{done.out}the reader {read}", done.err, tree)
 
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A laptop and two servers behind a false ssh, whose cgroups, logind and boot id are files of the
-test (system/false_root.c)."""
+test (system/daemon/false_root.c)."""
 import os
 
 import fakessh

@@ -2,7 +2,7 @@
 """Faults for a private virtual machine: daemons killed and stopped, and a network that loses,
 delays, copies, spoils and cuts.
 
-Net is the relay between any number of daemons of one machine (tests/system/relay.c), with which
+Net is the relay between any number of daemons of one machine (system/faults/relay.c), with which
 each of them registers at its start through falseport.c; no privileges are needed. Injector makes
 faults, and knows which of them may cost a host its place and which must not.
 """
@@ -94,7 +94,7 @@ def network(build, seed):
 
 
 class Job:
-    """The program tests/system/injection.c, which looks from inside, and what it says of itself."""
+    """The program system/faults/injection.c, which looks from inside, and what it says of itself."""
 
     def __init__(self, machine, per_host, folder=None, slowness=1):
         self.per_host = per_host

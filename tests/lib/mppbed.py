@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""A virtual machine with compute nodes, and a task that the test controls (tests/system/node.c).
+"""A virtual machine with compute nodes, and a task that the test controls (system/nodes/node.c).
 
 The nodes are `local`, or `far`: three scripts act as a scheduler, log their calls, and start tasks
 that connect through the node listener. Points are named "row N: ..." after nodes_rows.txt."""

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Builds what a power cut may leave of a folder, from the trace of system/disk_trace.c.
+"""Builds what a power cut may leave of a folder, from the trace of system/detached/disk_trace.c.
 
 The model is that of docs/dev/disk.md. Of a file that was not synchronised, the size and each sector
 are as at some moment since, independently, and a sector that did not exist then has zeros. A folder

@@ -199,6 +199,12 @@ def end_pid(pid, number=signal.SIGKILL):
         pass
 
 
+def await_sleep(pids):
+    """A process that spins counts no wake-ups, but it is never seen asleep."""
+    for pid in pids:
+        wait_until(lambda: is_asleep(pid), "%s sleeps" % words_of(pid))
+
+
 def await_end(*pids, limit_s=STEP_LIMIT_S):
     """Waits until each is dead or only waits to be collected."""
     for pid in pids:

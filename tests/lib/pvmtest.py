@@ -18,16 +18,19 @@ import tempfile
 import time
 
 import logs
-from processes import (Peaks, await_end, can_run, children_of, count_descriptors,  # noqa: F401
-                       cpu_ticks, descendants_of, end_pid, executable_of, has_signal, is_alive,
-                       is_asleep, is_stopped, number_of, open_files, own_bytes, parent_of, pids,
-                       program_of, proportional_bytes, read_proc, snapshot, threads_of,
-                       variables_of, wakes, words_of)
+from processes import (Peaks, await_end, await_sleep, can_run, children_of,  # noqa: F401
+                       count_descriptors, cpu_ticks, descendants_of, end_pid, executable_of,
+                       has_signal, is_alive, is_asleep, is_stopped, number_of, open_files,
+                       own_bytes, parent_of, pids, program_of, proportional_bytes, read_proc,
+                       snapshot, threads_of, variables_of, wakes, words_of)
 from waiting import STEP_LIMIT_S, Failure, eventually, wait_until  # noqa: F401
 
 FOLDER_DEPTH_MAX = 2  # of a host's own PVM_TMP, below that of its Machine
 FULL = os.environ.get("PVM_TEST_FULL") == "1"
 NIGHT = os.environ.get("PVM_TEST_NIGHT") == "1"  # FULL holds then, too
+# A PVM_DEAD_AFTER that outlasts every deadline: a host that goes was not removed for silence.
+NEVER_SILENT = {"PVM_DEAD_AFTER": "3600"}
+VOTERS_MAX = 7
 PATIENCE = 20  # so no run is silent on a busy computer; a test of such a deadline sets 1
 # The user who runs the product. A test with the tag `root` puts AS_USER before each command that is
 # not meant for root; Machine does so itself. In `unshare --map-root-user` uid 0 is that user.
@@ -43,6 +46,25 @@ def size(short, full, night=None):
     if NIGHT and night is not None:
         return night
     return full if FULL else short
+
+
+def setting(name, default):
+    """The variable PVM_TEST_|name| as a value of the type of |default|, by which a benchmark or a
+    long run changes the size of a test."""
+    return type(default)(os.environ.get("PVM_TEST_" + name, default))
+
+
+def seeds(short, full, night=None):
+    """The first seeds, as many as size() says; or those of PVM_TEST_SEEDS=FIRST-LAST."""
+    if chosen := setting("SEEDS", ""):
+        first, _, last = chosen.partition("-")
+        return range(int(first), int(last or first) + 1)
+    return range(size(short, full, night))
+
+
+def figure(name, value):
+    """Prints a measured value. Only bench/faults.py judges it."""
+    print("\n# figure %s %g" % (name, value), flush=True)
 
 
 def give(*paths):
@@ -198,7 +220,7 @@ class Outcome:
         self.out = out
         self.err = err
 
-    def __str__(self):
+    def __repr__(self):
         return "ended with %s\n%s%s" % (self.status, self.out, self.err)
 
 
@@ -417,6 +439,11 @@ class Machine:
         heads = [i for i, line in enumerate(lines) if re.search(r"\bHOST\s+DTID\b", line)]
         rows = [line.split() for line in lines[heads[-1] + 1:]] if heads else []
         return [row[0] for row in rows if len(row) >= 4 and re.fullmatch(r"[0-9a-f]+", row[1])]
+
+    def await_voters(self, hosts):
+        """A new host votes a moment after it was added. `status` calls one voter the master."""
+        wait_until(lambda: len(re.findall(r"\bvoter\b", self.console("status").out)) >=
+                   min(hosts, VOTERS_MAX) - 1, "the hosts vote", step_s=0.1)
 
     def halt(self, limit_s=STEP_LIMIT_S):
         """Halts by the console and waits until the master is gone."""

@@ -82,7 +82,7 @@ def direct_routes(tree):
             ("libpvm3.a", "cc", f"-I{tree}/include -L{tree}/lib/LINUX64 -lpvm3",
              {"PVM_ROOT": str(tree)}, f"{tree}/lib/pvm3/libpvm3seal.so")):
         with tap.story(f"a program with {name} has a direct route"), machine_of(tree) as machine:
-            sh(f"{compiler} -o echoes {SOURCE}/tests/system/echoes.c {flags}")
+            sh(f"{compiler} -o echoes {SOURCE}/tests/system/messages/echoes.c {flags}")
             machine.env.update(variables)
             machine.start().add("local:1")
             echoes = Echoes(machine, "h0-1", "direct")

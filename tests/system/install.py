@@ -71,7 +71,8 @@ def other_builds(tap, machine, root, libraries):
         tap.skip(name, "cmake or c++ is not installed")
         return
     with tap.story(name):
-        succeeds(machine, "cmake", "-S", machine.build.source / "tests/system/cmake", "-B", "cmake",
+        succeeds(machine, "cmake", "-S", machine.build.source / "tests/system/install/cmake",
+                 "-B", "cmake",
                  "-DCMAKE_PREFIX_PATH=%s" % root)
         succeeds(machine, "cmake", "--build", "cmake")
         assert succeeds(machine, "cmake/literals") == "instance 0\n"

@@ -30,7 +30,7 @@ def sanitized(build, folder):
     """The program with the address sanitizer in it, the library as it is; None = cannot be."""
     program = folder / "sanitized"
     done = subprocess.run(["cc", "-g", "-O1", "-fsanitize=address", "-o", str(program),
-                           str(build.source / "tests/system/wordsize.c"),
+                           str(build.source / "tests/system/releases/wordsize.c"),
                            "-I%s" % build.include, "-L%s" % build.lib, "-lpvm3"],
                           capture_output=True, check=False)
     return program if done.returncode == 0 else None

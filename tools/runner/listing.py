@@ -22,14 +22,23 @@ These arguments of test() in a meson.build mean something to the runner:
     is_parallel  With false the test runs alone, after the others. Only the suite `builds` is later.
     depends      The programs of the tests that it needs besides its own. The builds with
                  sanitizers make no others.
+
+The command `python -m pytest FOLDER` stands for one test for each test_*.py below that folder, so
+system/run/test_resume.py is system/run/resume. The markers in the file's `pytestmark` add tags, and
+set the priority and is_parallel. tests/pytest.ini lists them.
 """
 import json
 import pathlib
-from dataclasses import dataclass
+import re
+from dataclasses import dataclass, replace
 
 DEADLINE_S_MIN = 300
 QUICK_SUITES = {"lint", "unit", "sim"}
 NOT_THE_PRODUCT = {"tests", "sim", "bench"}
+PYTEST = ["-m", "pytest"]
+# A statement and its indented lines. To ask pytest would cost an import of every test.
+PYTESTMARK = re.compile(r"^pytestmark = .*(?:\n .*)*", re.M)
+MARK = re.compile(r"pytest\.mark\.(\w+)(?:\((\d+)\))?")
 
 
 @dataclass(frozen=True)
@@ -60,26 +69,47 @@ class Test:
         return self.suite == "builds"
 
     @property
+    def is_pytest(self) -> bool:
+        return self.command[1:3] == PYTEST
+
+    @property
     def is_quick(self) -> bool:
         return self.suite in QUICK_SUITES and not self.usual_s
 
     @property
     def program(self) -> str:
         """The name of the file that is run."""
+        if self.is_pytest:
+            return pathlib.Path(self.command[3]).name
         return next((pathlib.Path(word).name for word in self.command[:2]
                      if word.endswith(".py") or "/tests/" in word), self.name)
+
+
+def files_of(entry: Test) -> list[Test]:
+    """The tests that an entry for pytest stands for."""
+    python, _, _, top = entry.command
+    tests = []
+    for path in sorted(pathlib.Path(top).rglob("test_*.py")):
+        marks = dict(MARK.findall("".join(PYTESTMARK.findall(path.read_text()))))
+        name = path.relative_to(top).with_name(path.stem.removeprefix("test_"))
+        tests.append(replace(
+            entry, name=name.as_posix(), command=[python, *PYTEST, str(path)],
+            tags=entry.tags.union("all" if mark == "full" else mark for mark in marks),
+            usual_s=int(marks.get("seconds", entry.usual_s)), is_alone="alone" in marks))
+    return tests
 
 
 def read(build: pathlib.Path) -> list[Test]:
     tests = []
     for entry in json.loads((build / "meson-info" / "intro-tests.json").read_text()):
         suite, *tags = (word.split(":")[-1] for word in entry["suite"])
-        tests.append(Test(
+        test = Test(
             suite=suite, name=entry["name"], tags=frozenset(tags), command=entry["cmd"],
             environment=entry["env"], folder=pathlib.Path(entry["workdir"] or build),
             is_tap=entry["protocol"] == "tap", usual_s=entry["priority"],
             deadline_s=max(entry["timeout"], DEADLINE_S_MIN), is_alone=not entry["is_parallel"],
-            depends=entry["depends"]))
+            depends=entry["depends"])
+        tests += files_of(test) if test.is_pytest else [test]
     return tests
 
 

@@ -14,6 +14,7 @@ import resource
 import signal
 import subprocess
 import sys
+import tempfile
 import time
 
 from runner import account
@@ -106,11 +107,12 @@ class Starter:
     """Runs the tests of |build|. Their output goes to files in |logs|."""
 
     def __init__(self, build: pathlib.Path, logs: pathlib.Path, environment: dict[str, str],
-                 patience: float) -> None:
+                 patience: float, pytest_options: list[str]) -> None:
         self.trees = [SOURCE, build, pathlib.Path(sys.base_prefix).resolve()]
         self.logs = logs
         self.environment = environment
         self.patience = patience
+        self.pytest_options = pytest_options
 
     def run(self, test: Test) -> Result:
         result = Result(test, self.logs / (re.sub(r"[^\w.-]", "-", test.title) + ".log"))
@@ -133,7 +135,7 @@ class Starter:
         return result
 
     def _run_as(self, user: account.Account | None, result: Result) -> None:
-        test, cache = result.test, self.logs / "cache" / result.log.stem
+        test, cache = result.test, result.cache
         environment = user.environment(self.environment) if user else self.environment
 
         def prepare() -> None:
@@ -142,9 +144,14 @@ class Starter:
                 user.become()
 
         cache.mkdir(parents=True, exist_ok=True)
-        with result.log.open("wb") as log, account.lent([result.log, cache], user):
+        result.report.unlink(missing_ok=True)
+        with (result.log.open("wb") as log,
+              tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as scratch,
+              account.lent([result.log, cache, pathlib.Path(scratch)], user)):
+            options = [*self.pytest_options, f"--junitxml={result.report}",
+                       f"--basetemp={scratch}/tmp"] if test.is_pytest else []
             self._watch(Family(subprocess.Popen(
-                test.command, cwd=test.folder, stdin=subprocess.DEVNULL, stdout=log,
+                test.command + options, cwd=test.folder, stdin=subprocess.DEVNULL, stdout=log,
                 stderr=subprocess.STDOUT, start_new_session=True, preexec_fn=prepare,
                 env={**environment, **test.environment, "PVM_TEST_CACHE": str(cache)})), result)
 

@@ -8,6 +8,7 @@ import pathlib
 import re
 from dataclasses import dataclass, field
 from typing import Any
+from xml.etree import ElementTree
 
 from runner.listing import Test
 
@@ -16,6 +17,7 @@ POINT = re.compile(r"(not )?ok\b\s*\d*\s*(?:- )?(.*?)(?:\s*#\s*(SKIP|TODO)\b\s*(
 NOTE = "# note: "  # begins a line of TAP that the summary repeats
 NO_REASON = "no reason given"
 STATUS_SKIPPED = 77
+PYTEST_RAN_NO_CASE = 5
 
 
 @dataclass
@@ -30,10 +32,23 @@ class Result:
     skipped: list[tuple[str, str]] = field(default_factory=list)  # point, reason
     notes: list[str] = field(default_factory=list)
 
+    @property
+    def cache(self) -> pathlib.Path:
+        return self.log.parent / "cache" / self.log.stem
+
+    @property
+    def report(self) -> pathlib.Path:
+        """pytest's, in the format of JUnit."""
+        return self.cache / "report.xml"
+
     def judge(self, status: int) -> None:
-        """Counts the points in the log. A test without TAP is one point."""
+        """Counts pytest's cases, or the TAP in the log. Any other test is one point."""
         lines = self.log.read_text(errors="replace").splitlines()
-        if self.test.is_tap:
+        if self.test.is_pytest:
+            self._count_cases()
+            if status not in (0, PYTEST_RAN_NO_CASE) and not self.failed:
+                self.failed.append(f"pytest ended with {status}")
+        elif self.test.is_tap:
             self._count_tap(lines)
             if status not in (0, STATUS_SKIPPED) and not self.failed:
                 self.failed.append(f"all points good, yet it ended with {status}")
@@ -43,6 +58,22 @@ class Result:
             self.passed.append(self.test.name)
         else:
             self.failed.append(f"ended with {status}")
+
+    def _count_cases(self) -> None:
+        try:
+            report = ElementTree.parse(self.report)
+        except (OSError, ElementTree.ParseError):
+            self.failed.append("no report of pytest: it ended before its time")
+            return
+        for case in report.iterfind(".//testcase[@name]"):  # an interrupted case has no name
+            name, skip = case.attrib["name"], case.find("skipped")
+            if case.find("failure") is not None or case.find("error") is not None:
+                self.failed.append(name)
+            elif skip is None:
+                self.passed.append(name)
+            else:  # the reason for a whole file stands only in the text
+                of_file = re.search(r"Skipped: (.*).\)$", skip.text or "")
+                self.skipped.append((name, of_file[1] if of_file else skip.attrib["message"]))
 
     def _count_tap(self, lines: list[str]) -> None:
         points, plan = 0, None

@@ -12,7 +12,7 @@
  * The program starts the others itself. It prints "name number" lines for the script to judge, and
  * "ok" or what was wrong. Needs the library of tests/nodes.
  */
-#include "../nodes/counts.h"
+#include "../../nodes/counts.h"
 
 #include <pvm3.h>
 

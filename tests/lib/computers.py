@@ -12,6 +12,7 @@ import fakessh
 import logs
 import pvmtest
 
+LINE_LIMIT_S = 180
 SYSTEM_PATH = "/usr/local/bin:/usr/bin:/bin"
 # A login gets none of the caller's variables, but for these, which make the test's surroundings.
 OF_THE_TEST = "PVM", "HOME", "USER", "LOGNAME", "LD_", "PYTHON", "ASAN_", "UBSAN_", "TSAN_"
@@ -27,24 +28,31 @@ def write(path, text):
     return path
 
 
-def checked(outcome, status):
+def checked(outcome, out=None, status=0, err=None):
+    """|out| is the whole output, and |err| a part of the messages, or "" for none. None allows
+    anything."""
     __tracebackhide__ = True
-    assert status is None or outcome.status == status, f"expected {status}, but it {outcome}"
+    assert status in (None, outcome.status), f"expected {status}, but it {outcome}"
+    assert out in (None, outcome.out), f"expected the output {out!r}, but it {outcome}"
+    if err is not None:
+        is_told = err in outcome.err if err else not outcome.err
+        assert is_told, f"expected the message {err!r}, but it {outcome}"
     return outcome
 
 
 class VirtualMachine(pvmtest.Machine):
     """The host h0. Commands run in |folder|, which is ~/project, and find `pvm` in PATH."""
 
-    def __init__(self, build, **options):
+    def __init__(self, build, environment=None, folder="project", **options):
         super().__init__(build, **options)
         self.ordinary = []  # patterns of further lines that the daemons may log
         self.home = self.tmp
-        self.folder = self.home / "project"
-        self.folder.mkdir()
+        self.folder = self.home / folder
+        self.folder.mkdir(exist_ok=True)
         pvmtest.give(self.folder)
         self.env.update(PATH=f"{build.bin}:{SYSTEM_PATH}", PYTHONPATH=str(build.folder / "python"),
                         OPENBLAS_NUM_THREADS="1")
+        self.env.update(environment or {})
 
     def popen(self, command, **options):
         return super().popen(command, **{"cwd": self.folder, **options})
@@ -60,14 +68,20 @@ class VirtualMachine(pvmtest.Machine):
     def read(self, name):
         return (self.folder / name).read_text()
 
-    def sh(self, line, status=0, **options):
-        """Runs a line of bash, and returns its Outcome. The |status| None allows any."""
+    def sh(self, line, out=None, status=0, err=None, limit_s=LINE_LIMIT_S, **options):
+        """Runs a line of bash, and returns its Outcome, which must pass checked()."""
         __tracebackhide__ = True
-        return checked(self.run(["bash", "-c", line], **options), status)
+        return checked(self.run(["bash", "-c", line], limit_s, **options), out, status, err)
 
     def begin(self, line, **options):
         """Starts a line of bash, and returns its Popen."""
         return self.popen(["bash", "-c", line], **options)
+
+    def end(self, child, out=None, status=0, err=None):
+        """Waits for a Popen, and returns its Outcome, which must pass checked()."""
+        __tracebackhide__ = True
+        texts = (text.decode(errors="replace") for text in child.communicate(timeout=LINE_LIMIT_S))
+        return checked(pvmtest.Outcome(child.returncode, *texts), out, status, err)
 
     def python(self, text, status=0, interpreter=sys.executable, **options):
         """Runs the text as the script main.py, which can import pvm."""
@@ -75,7 +89,7 @@ class VirtualMachine(pvmtest.Machine):
         if not (self.build.folder / "python/pvm/_core.abi3.so").exists():
             pytest.skip("the Python package needs Python's headers and a build without sanitizers")
         self.write("main.py", text)
-        return checked(self.run([interpreter, "main.py"], **options), status)
+        return checked(self.run([interpreter, "main.py"], **options), status=status)
 
 
 class Host:
@@ -96,7 +110,7 @@ class Host:
     def sh(self, line, status=0):
         """Runs a line of sh in a login there."""
         __tracebackhide__ = True
-        return checked(self.vm.run([self.vm.env["PVM_RSH"], self.name, line]), status)
+        return checked(self.vm.run([self.vm.env["PVM_RSH"], self.name, line]), status=status)
 
     def at_login(self, line):
         """Each later login begins with this line of sh, which may set variables, print or exit."""

@@ -7,7 +7,7 @@
  * The program starts itself on HOST. It prints "name number" lines for the script to judge, and
  * "ok" or what was wrong.
  */
-#include "../nodes/counts.h"
+#include "../../nodes/counts.h"
 #include "repeats.h"
 
 #include <pvm3.h>

@@ -1,12 +1,21 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The fixtures `vm` and `hosts`. README.md shows their use, and computers.py has their methods."""
+"""The fixtures `build`, `vm` and `hosts`. README.md shows their use, and lib/computers.py has their
+methods."""
+import pathlib
 import signal
+import sys
 
 import pytest
 
 import fakessh
 import pvmtest
 from computers import Hosts, VirtualMachine
+
+# The asserts of the tests' other modules show their values too.
+TESTS = pathlib.Path(__file__).parent
+pytest.register_assert_rewrite(*(
+    path.stem for pattern in ("*/*.py", "system/*/*.py") for path in TESTS.glob(pattern)
+    if path.stem not in sys.modules))
 
 
 def pytest_configure():
