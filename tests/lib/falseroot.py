@@ -3,6 +3,8 @@
 test (system/daemon/false_root.c)."""
 import os
 
+import pytest
+
 import fakessh
 import pvmtest
 
@@ -14,7 +16,7 @@ BOOT = "/proc/sys/kernel/random/boot_id"
 
 def require(build):
     if not build.is_linux():
-        pvmtest.skip_all("it preloads a library into the build for Linux")
+        pytest.skip("it preloads a library into the build for Linux")
 
 
 class Site:

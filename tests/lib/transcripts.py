@@ -17,8 +17,9 @@ import re
 import shlex
 import socket
 import subprocess
-import sys
 from typing import NamedTuple
+
+import pytest
 
 import fakessh
 import pvmtest
@@ -116,6 +117,7 @@ class Reader:
     def __init__(self, machine, folder):
         self.machine = machine
         self.files = {}
+        self.obstacles = set()  # the reasons for which blocks were left out
         self.bash = machine.popen(["bash", "-o", "pipefail"], bufsize=0, stdin=subprocess.PIPE,
                                   stderr=subprocess.STDOUT)
         self.lines = pvmtest.Lines(self.bash)
@@ -157,33 +159,36 @@ class Reader:
             self.run(cause)
         typed = re.sub(r"\blaptop\b", socket.gethostname(), command)
         printed = [self.in_words_of_page(line) for line in self.run(typed, given.status)]
-        assert is_shown(printed, shown), "\n".join(["it prints:", *printed, "and not:", *shown])
+        assert is_shown(printed, shown), "\n".join([command, *printed, "and not:", *shown])
 
-    def follow(self, tap, page, givens=None):
-        """|givens| has a Given for some commands of the page, without their comments."""
-        path, pending = page.partition("#")[0], dict(givens or {})
+    def follow(self, page, givens=None, test=None):
+        """|givens| has a Given for some commands of the page, without their comments. |test| is the
+        caller's file, if the page has blocks for it alone. End with skip_if_incomplete()."""
+        pending = dict(givens or {})
         for block in blocks_of(page):
-            title = "%s: %s" % (path, block.text.partition("\n")[0].replace("#", "")[:60])
+            print(page + ":", block.text.partition("\n")[0])
             if block.mark == "not run":
-                print("# %s is not run: %s" % (title, block.reason))
-            elif block.mark and not (SOURCE / block.mark.split()[-1]).samefile(sys.argv[0]):
-                print("# %s is %s: %s" % (title, block.mark, block.reason))
+                print("    is not run:", block.reason)
+            elif block.mark and not (SOURCE / block.mark.split()[-1]).samefile(test or SOURCE):
+                print(f"    is {block.mark}:", block.reason)
             elif block.file_name():
                 self.save(block.file_name(), block.text)
             elif not block.steps():
-                tap.ok(block.language == "c" and is_from_examples(block.text),
-                       title + " is a part of an example", __doc__)
+                assert block.language == "c" and is_from_examples(block.text), __doc__
             elif DEAR & set(self.needs(block)) and not pvmtest.FULL:
-                print("# %s is left to `make check-all`" % title)
+                print("    is left to `make check-all`")
             elif missing := self.lacks(block):
-                tap.skip(title, "install " + " and ".join(missing))
+                self.obstacles.add("install " + " and ".join(missing))
             elif obstacle := "".join(pending.get(command, Given()).obstacle
                                      for command, _ in block.steps()):
-                tap.skip(title, obstacle)
+                self.obstacles.add(obstacle)
             else:
                 for command, shown in block.steps():
-                    with tap.story("%s: %s" % (path, command)):
-                        self.follow_step(command, shown, pending.pop(command, Given()))
+                    self.follow_step(command, shown, pending.pop(command, Given()))
+
+    def skip_if_incomplete(self):
+        if self.obstacles:
+            pytest.skip("; ".join(sorted(self.obstacles)))
 
     def expect_nothing_left(self):
         self.bash.stdin.close()
