@@ -40,3 +40,14 @@ def accepts(judge, *arguments):
     except REFUSAL:
         return False
     return True
+
+
+def ends(line):
+    """Parameters |outcome| and |is_right|: the end of a program that prints this line, and wrong
+    ends."""
+    cases = {"right": (0, line), "crash_at_the_end": (CRASH, line), "unexpected_error": (1, line),
+             "lost_line": (0, ""), "repeated_line": (0, line * 2),
+             "complaint": (0, "failed: 1 wrong\n")}
+    return pytest.mark.parametrize("outcome, is_right", [
+        pytest.param(pvmtest.Outcome(status, out, ""), name == "right", id=name)
+        for name, (status, out) in cases.items()])

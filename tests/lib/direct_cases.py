@@ -1,0 +1,11 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Judges a case of direct.c, or of another program that prints lines "name number", then "ok"."""
+import re
+
+
+def check(outcome, numbers):
+    """|numbers| has for some names what the number must at least and at most be."""
+    assert outcome.status == 0 and outcome.out.strip().endswith("ok"), outcome
+    for name, (least, most) in numbers.items():
+        found = re.search(rf"^{name} (\d+)$", outcome.out, re.MULTILINE)
+        assert found and least <= int(found[1]) <= most, outcome
