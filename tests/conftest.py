@@ -11,11 +11,11 @@ import fakessh
 import pvmtest
 from computers import Hosts, VirtualMachine
 
-# The asserts of the tests' other modules show their values too.
+# The asserts of the tests' other modules show their values too. Those of python/ travel to workers.
 TESTS = pathlib.Path(__file__).parent
 pytest.register_assert_rewrite(*(
     path.stem for pattern in ("*/*.py", "system/*/*.py") for path in TESTS.glob(pattern)
-    if path.stem not in sys.modules))
+    if path.stem not in sys.modules and path.parent.name != "python"))
 
 
 def pytest_configure():

@@ -63,7 +63,7 @@ def draw(machine, picture):
 
 
 def demo(build, picture):
-    kind = pvmtest.Machine if sys.platform == "linux" else anywhere.Machine
+    kind = pvmtest.Machine if sys.platform == "linux" else anywhere.MachineWithoutProc
     with kind(build, name="host1", prefix="pvm-demo-") as machine:
         say("A virtual machine: one daemon, and three more hosts on this computer")
         machine.start()

@@ -98,7 +98,7 @@ clang)
     command -v clang >/dev/null || { echo "clang is not installed"; exit 77; }
     CC=clang setup -Dwerror=true -Doptimization=0 # its warnings do not depend on the optimiser
     tools/compile.py "$plain" sim/pvmsim
-    PVM_TEST_FULL=1 tests/scenario/same_runs.py "$plain/sim/pvmsim" "$build/sim/pvmsim" ;;
+    PVM_TEST_OTHER_BUILD=$(realpath "$plain") tools/check.py "$build" --all sim/runs_alike ;;
 fuzz)
     CC=clang setup -Dfuzz=true -Db_sanitize=address,undefined -Db_lundef=false
     found=0

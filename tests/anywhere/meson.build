@@ -1,6 +1,6 @@
 # The tests that need nothing of Linux.
-test('use', python, args: files('use.py'), suite: 'anywhere', protocol: 'tap', env: test_env,
-     priority: 10)
+test('pytest', python, args: pytest + meson.current_source_dir(), suite: 'anywhere',
+     env: test_env)
 if platform != 'generic'
   test('system', executable('system_test', 'system_test.c', c_args: os_args,
                             include_directories: tap_inc, dependencies: system_dep),

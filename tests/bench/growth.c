@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Runs jobs of a given size through the cores of two daemons, and prints the name of each job when
- * it is done. growth.py counts their instructions.
+ * it is done. test_core_growth.py counts their instructions.
  *
  *   growth SIZE
  */

@@ -15,5 +15,4 @@ test('cross', python, protocol: 'tap', env: test_env, kwargs: part,
             'netbsd'])
 test('gvisor', python, args: files('../conformance/gvisor.py'), protocol: 'tap', env: test_env,
      kwargs: part)
-test('pythons', python, args: files('../python/versions.py'), protocol: 'tap', env: test_env,
-     kwargs: part)
+test('pytest', python, args: pytest + meson.current_source_dir(), env: test_env, kwargs: part)

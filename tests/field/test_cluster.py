@@ -92,7 +92,8 @@ def test_the_request_is_the_largest_free_part_that_the_jobs_can_use(vm, slurm, o
                          "all* drain 0/16/0/16 900 0 1:30:00 gpu:3 gpu:0\n"
                          "big idle 0/64/0/64 9000 0 infinite gpu:8 gpu:0")
     slurm.write("hooks/submit", "fail 'error: not today'")
-    done = vm.sh(f"pvm run -S 'local slurm=1' --no-local {options} true ::: $(seq {inputs})", status=255)
+    done = vm.sh(f"pvm run -S 'local slurm=1' --no-local {options} true ::: $(seq {inputs})",
+                 status=255)
     assert "not today" in done.err
     assert slurm.requests() == [f"-n 1 {size}"]
 

@@ -182,7 +182,7 @@ def test_pvmignore_agrees_with_git(vm):
                           draw.choice(["", "", "/", " "])]) for _ in range(draw.randint(1, 4))]
         vm.write(".pvmignore", "\n".join(lines))
         ignored = vm.sh("git -c core.excludesFile=.pvmignore check-ignore -z --stdin <~/names",
-                        None).out.split("\0")
+                        status=None).out.split("\0")
         listed = vm.sh("pvm run --dry-run -S north true ::: 1").err
         copied = set(re.findall(r"^pvm run:   (.*?)/?$", listed, re.MULTILINE))
         assert copied - {".pvmignore"} == set(names) - set(ignored), lines

@@ -191,7 +191,7 @@ def test_a_cancelled_detached_run_keeps_the_files_and_resumes_the_job(vm, north)
     vm.write("job", CHECKPOINTS)
     vm.sh(f"{RUN} --detach --name a ./job ::: 1")
     pvmtest.wait_until((north.home / "started").exists, "the job has its checkpoint")
-    assert "1 job left: it was cancelled" in vm.sh("pvm runs a cancel; pvm runs a wait", status=255).err
+    vm.sh("pvm runs a cancel; pvm runs a wait", status=255, err="1 job left: it was cancelled")
     assert vm.read("checkpoint.1.failed1") == "work\n"
     north.write("again", "")
     vm.sh("pvm runs a resume && pvm runs a wait && pvm runs a remove")

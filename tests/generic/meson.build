@@ -11,7 +11,5 @@ faults = executable('pvm_faults', 'faults_test.c', c_args: os_args,
                     include_directories: tap_inc, dependencies: [os_dep, libpvm_dep])
 test('faults', faults, suite: 'generic', protocol: 'tap', env: {'LD_PRELOAD': shim.full_path()},
      depends: shim)
-foreach name : ['both_builds', 'confined', 'symbols']
-  test(name, python, args: files(name + '.py'), suite: 'generic', protocol: 'tap', env: test_env,
-       depends: system_programs)
-endforeach
+test('pytest', python, args: pytest + meson.current_source_dir(), suite: 'generic',
+     env: test_env, depends: system_programs)

@@ -7,7 +7,7 @@ import subprocess
 import pvmtest
 
 
-class Machine(pvmtest.Machine):
+class MachineWithoutProc(pvmtest.Machine):
     def table(self):
         """{pid: (parent, text)} of its living processes. The text has arguments and environment,
         in an order that depends on the system."""

@@ -94,7 +94,7 @@ def network(build, seed):
 
 
 class Job:
-    """The program system/faults/injection.c, which looks from inside, and what it says of itself."""
+    """The program system/faults/injection.c, which looks from inside, and what it says."""
 
     def __init__(self, machine, per_host, folder=None, slowness=1):
         self.per_host = per_host

@@ -6,6 +6,7 @@ signalled. Tap prints points, and Build locates the files of a build folder. Tes
 names of processes.py and waiting.py from here."""
 import contextlib
 import glob
+import json
 import os
 import pathlib
 import re
@@ -104,6 +105,12 @@ class Build:
         needs = subprocess.run(["ldd", str(self.lib / "libpvm3.so.3")], capture_output=True,
                                check=False).stdout
         return b"libasan" in needs or b"libtsan" in needs
+
+    def is_plain(self):
+        """Neither sanitizers, coverage nor LTO: a test can link against the archives."""
+        options = json.loads((self.folder / "meson-info/intro-buildoptions.json").read_text())
+        return all(option["value"] in ("none", [], False) for option in options
+                   if option["name"] in ("b_sanitize", "b_coverage", "b_lto"))
 
     def is_linux(self):
         """False for a build without src/common/system/linux."""

@@ -23,12 +23,7 @@ endforeach
 test('plain', python, suite: lint, protocol: 'tap', env: test_env, timeout: 900,
      args: [files('../../tools/check-plain.py'), meson.project_build_root()])
 # The checks themselves find what they should.
-foreach name, seconds : {'check': 5, 'linters': 10, 'portable': 0, 'rooms': 0, 'settings': 0,
-                         'words': 0, 'pages': 0, 'plain': 0}
-  test('tool-' + name, python, args: files(name + '.py'), suite: lint, protocol: 'tap',
-       env: test_env, priority: seconds)
-endforeach
-test('thresholds', python, args: files('thresholds_table.py'), suite: lint, protocol: 'tap',
+test('pytest', python, args: pytest + meson.current_source_dir(), suite: lint,
      env: test_env)
 
 pure_archives = []

@@ -8,7 +8,7 @@
  * leases and death notices are covered. With PREVOTE members use pre-votes and keep a live leader.
  *
  * -DSET=n chooses the change of voters, -DTERMS=n and -DLENGTH=n the bounds. Each -DBREAK_...
- * removes one rule, and spin must then find a violation (log_model.py). */
+ * removes one rule, and spin must then find a violation (test_log_model.py). */
 
 /* Bit masks of members, and who holds the tie, before and after. */
 #if SET == 1 /* two become three */

@@ -7,9 +7,8 @@ foreach name : ['barrier', 'promise', 'ring', 'waiter']
   test('model_' + name, model, suite: 'model', protocol: 'tap', timeout: 900)
 endforeach
 
-# Elections and changes of voters of the log, by spin, where there is one.
-test('model_log', python, suite: 'model', protocol: 'tap', timeout: 1800,
-     args: [files('log_model.py')])
+test('pytest', python, args: pytest + meson.current_source_dir(), suite: 'model',
+     env: test_env, timeout: 1800)
 
 # The real code with marked points, for tests that interrupt it there.
 shm_points_lib = static_library('shm_points', shm_sources, c_args: '-DSHM_POINTS',
@@ -19,8 +18,4 @@ if platform == 'linux'
                       c_args: os_args + ['-DSHM_POINTS'], include_directories: [src_inc, tap_inc],
                       link_with: shm_points_lib, dependencies: base_dep)
   test('orders_pair', orders, suite: 'model', protocol: 'tap', timeout: 300)
-  if get_option('b_sanitize') == 'none' and not get_option('b_coverage')
-    test('orders_mutations', python, suite: ['model', 'all'], protocol: 'tap', timeout: 900,
-         args: [files('mutations.py'), meson.project_source_root()])
-  endif
 endif

@@ -1,19 +1,37 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Gives each test its own PVM_TMP and current folder, and fails it if it leaves a process."""
+"""Gives each test its own PVM_TMP and current folder, and fails it if it leaves a process.
+
+The package is that of the build, or the one in the folder PVM_TEST_PACKAGE."""
 import contextlib
 import faulthandler
+import importlib.util
 import os
 import sys
 from unittest import mock
 
 import pytest
 
-import pvm
 import pvmtest
-from helpers import Sandbox
-from pvm._base import _lifetime, _session
+from helpers import SOURCE, Sandbox
 
 LIMIT_S = int(os.environ.get("PVM_TEST_LIMIT_S", 300))
+NEEDED = "cloudpickle", "numpy"
+PACKAGE = pvmtest.setting("PACKAGE", pvmtest.Build().folder / "python")
+sys.path.insert(0, str(PACKAGE))
+os.environ.update(PVM_TEST_BUILD=str(pvmtest.Build().folder), OPENBLAS_NUM_THREADS="1",
+                  PYTHONPATH=f"{PACKAGE}:{SOURCE / 'tests/lib'}")
+
+
+class WithoutPackage(pytest.Module):
+    def collect(self):
+        pytest.skip("the Python package needs a build without sanitizers, and Python 3.11 with its "
+                    "headers, cloudpickle and numpy")
+
+
+def pytest_pycollect_makemodule(module_path, parent):
+    if any(PACKAGE.glob("pvm/_core.*so")) and all(map(importlib.util.find_spec, NEEDED)):
+        return None
+    return WithoutPackage.from_parent(parent, path=module_path)
 
 
 def pytest_addoption(parser):
@@ -28,6 +46,8 @@ def pytest_configure(config):
 
 @pytest.fixture(autouse=True)
 def box(pytestconfig):
+    import pvm
+    from pvm._base import _lifetime, _session
     faulthandler.dump_traceback_later(LIMIT_S, exit=True, file=pytestconfig.real_stderr)
     with (Sandbox(pvmtest.Build()) as box, mock.patch.dict(os.environ, box.env, clear=True),
           contextlib.chdir(box.tmp)):
@@ -55,6 +75,7 @@ def vm(box):
 
 @pytest.fixture
 def ex(vm):
+    import pvm
     executor = pvm.Executor(2)
     yield executor
     executor._abort()

@@ -10,6 +10,8 @@ import pytest
 import pvm
 import pvmtest
 
+pytestmark = pytest.mark.root
+
 NOBODY = "65534"  # the only other account whose number stays in the namespace of a node
 
 

@@ -14,6 +14,8 @@ import work
 from pvm._pool import _actor
 from pvmtest import wait_until
 
+pytestmark = [pytest.mark.generic, pytest.mark.newer]
+
 
 def test_an_actor_keeps_its_object_and_the_order(ex):
     gate = concurrent.futures.Future()

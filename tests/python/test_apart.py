@@ -8,6 +8,8 @@ import fakessh
 import pvmtest
 from helpers import need
 
+pytestmark = pytest.mark.full
+
 
 @pytest.fixture
 def apart(box):

@@ -13,6 +13,8 @@ import pvm
 from helpers import REFUSAL, need
 from pvm.__main__ import read_items, write_line
 
+pytestmark = pytest.mark.newer
+
 SCRIPT = """
     def items():
         yield from (1, 0, 4)

@@ -7,6 +7,7 @@ import shutil
 import sys
 
 import numpy as np
+import pytest
 
 import pvm
 import work
@@ -15,6 +16,8 @@ from generated.specialities import SPECIALITIES
 from helpers import HERE, only_in_full
 from pvm._serialize import _sharing
 from pvmtest import wait_until
+
+pytestmark = pytest.mark.newer
 
 
 def test_calls_have_their_own_copies(ex, monkeypatch, caplog):

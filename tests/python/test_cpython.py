@@ -15,6 +15,8 @@ import work
 from helpers import only_in_full
 from pvmtest import size, wait_until
 
+pytestmark = [pytest.mark.generic, pytest.mark.newer]
+
 try:
     suite = importlib.import_module("test.test_concurrent_futures")
 except ImportError:

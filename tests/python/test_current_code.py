@@ -14,6 +14,8 @@ from helpers import HERE, need, only_in_full
 from pvm._base import _logs
 from pvm._serialize import _modules, _sources
 
+pytestmark = pytest.mark.newer
+
 HEAD = """
     import importlib, logging, os, sys, pvm
     logging.basicConfig(stream=sys.stdout, format="%(message)s")

@@ -18,6 +18,8 @@ from helpers import only_in_full
 from pvm._objects import _object_server
 from pvmtest import wait_until
 
+pytestmark = [pytest.mark.generic, pytest.mark.newer]
+
 
 def memory_files(pids):
     """The inodes of the shared data that these processes have open or mapped."""

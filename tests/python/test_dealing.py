@@ -11,6 +11,8 @@ import work
 from helpers import only_in_full
 from pvmtest import size, wait_until
 
+pytestmark = pytest.mark.newer
+
 
 @pytest.fixture
 def install(vm):

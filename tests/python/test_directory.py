@@ -16,6 +16,8 @@ from pvm import _core
 from pvm._base import _blob, _memory, _regions
 from pvm._objects._directory import FETCHES_PER_SOURCE, Directory
 
+pytestmark = pytest.mark.newer
+
 
 class World:
     """The effects of a directory, and the caches that answer them."""

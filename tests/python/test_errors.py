@@ -15,6 +15,8 @@ import pvm
 import work
 from helpers import REFUSAL
 
+pytestmark = pytest.mark.newer
+
 
 @contextlib.contextmanager
 def refused(kind, words):

@@ -15,6 +15,8 @@ import pvm
 from pvm._api._failure import exception_of
 from pvm._serialize._to_client import failure_of
 
+pytestmark = pytest.mark.newer
+
 
 class Stalled(Exception):
     def __init__(self, step, *, residual):

@@ -22,6 +22,8 @@ from helpers import need, only_in_full
 from pvm._base import _locks
 from pvmtest import await_end, size, wait_until
 
+pytestmark = [pytest.mark.generic, pytest.mark.newer]
+
 
 def pid_in(name):
     wait_until(lambda: work.runs(name), f"{name} runs")

@@ -3,9 +3,12 @@
 import pickle
 
 import numpy
+import pytest
 
 from helpers import need
 from pvm._objects._fingerprint import fingerprint_of
+
+pytestmark = pytest.mark.newer
 
 DRAW = numpy.random.default_rng(1)
 LEFT, RIGHT = DRAW.standard_normal((2, 150, 150))

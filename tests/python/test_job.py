@@ -15,6 +15,8 @@ from pvm._base import _launch, _session
 from pvm._job import _leader, _store
 from pvmtest import end_pid, size, wait_until
 
+pytestmark = pytest.mark.generic
+
 SCRIPT = """
     import dataclasses, pvm
     @dataclasses.dataclass

@@ -8,8 +8,12 @@ import random
 import time
 from typing import NamedTuple
 
+import pytest
+
 import pvm
 from pvmtest import end_pid, size, wait_until
+
+pytestmark = pytest.mark.generic
 
 COUNT = 300
 CLIENT = """

@@ -11,6 +11,8 @@ import pvm
 from helpers import SOURCE
 from pvm import lib
 
+pytestmark = [pytest.mark.generic, pytest.mark.newer]
+
 HEADER = re.sub(r"(?s)/\*.*?\*/", "", (SOURCE / "include/pvm3.h").read_text() +
                 (SOURCE / "include/pvmall.h").read_text())
 

@@ -18,6 +18,8 @@ from helpers import need
 from pvm._objects import _object_server
 from pvm._pool import _lineage
 
+pytestmark = [pytest.mark.generic, pytest.mark.newer]
+
 SAFE = "hold the future of that call, without keep=True"
 
 

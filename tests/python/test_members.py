@@ -9,6 +9,8 @@ import pytest
 import pvm
 from pvmtest import size
 
+pytestmark = pytest.mark.newer
+
 
 def member(name, step, fails):
     import pvm

@@ -16,6 +16,8 @@ from helpers import only_in_full
 from pvm import lib
 from pvmtest import wait_until
 
+pytestmark = [pytest.mark.generic, pytest.mark.newer]
+
 ECHO = """
     import pvm
     while True:

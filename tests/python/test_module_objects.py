@@ -5,6 +5,8 @@ import pytest
 import pvm
 from helpers import need, only_in_full
 
+pytestmark = pytest.mark.newer
+
 SETTINGS = """
     import array, collections, random, threading, numpy
     class Model:

@@ -15,6 +15,8 @@ import work
 from helpers import only_in_full
 from pvmtest import size, wait_until
 
+pytestmark = pytest.mark.newer
+
 DATA = """
     import importlib.resources, pathlib
     def read():

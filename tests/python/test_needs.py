@@ -15,6 +15,8 @@ from helpers import only_in_full
 from pvm._pool import _actor
 from pvmtest import can_run, wait_until
 
+pytestmark = pytest.mark.generic
+
 
 @pytest.fixture
 def gpus(box):

@@ -4,9 +4,13 @@ import concurrent.futures
 import os
 import signal
 
+import pytest
+
 import work
 from helpers import need
 from pvmtest import wait_until
+
+pytestmark = pytest.mark.full
 
 CELLS = {
     "start": "import os, time, pvm, work\nex = pvm.Executor(2)\nwork.hold('kernel', '.')",

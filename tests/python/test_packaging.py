@@ -2,7 +2,7 @@
 """Builds the distributions, installs them in fresh environments, and runs the gallery there.
 
 Under root the gallery runs as nobody. The complete wheel bundles the programs of the build folder,
-unless --compile is given. Only `make check-all` builds packages (PVM_TEST_FULL=1).
+unless --compile is given.
 """
 import base64
 import hashlib
@@ -20,8 +20,9 @@ import cloudpickle
 import pytest
 
 import pvm
-import pvmtest
 from helpers import GALLERY, SOURCE
+
+pytestmark = pytest.mark.full
 
 NOBODY = "65534"
 MISSING = [*(name for name in ("mesonpy", "build", "pip") if not importlib.util.find_spec(name)),
@@ -29,7 +30,6 @@ MISSING = [*(name for name in ("mesonpy", "build", "pip") if not importlib.util.
 
 
 def builds_packages(test):
-    test.__test__ = pvmtest.FULL
     return pytest.mark.skipif(bool(MISSING), reason=f"{' '.join(MISSING)}: not installed")(test)
 
 

@@ -15,6 +15,8 @@ import pvmtest
 import work
 from helpers import SOURCE, need
 
+pytestmark = pytest.mark.generic
+
 REASONS = {"1": "job=", "2": "unexpected keyword", "3": "reads all results"}
 WAYS = "map", "joblib", "dask", "actor"
 SETTINGS = dict(job=dict(job="j"), max_tasks=dict(max_tasks_per_child=1), cpus=dict(cpus=1),

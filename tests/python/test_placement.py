@@ -2,8 +2,12 @@
 """The rules for calls with large arguments, and for the memory of their recipes."""
 import math
 
+import pytest
+
 from pvm._pool._lineage import Lineage
 from pvm._pool._placement import BYTES_PER_S, PATIENCE_S, Claim, Placement
+
+pytestmark = pytest.mark.newer
 
 HOSTS = "a", "b", "c"
 

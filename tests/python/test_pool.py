@@ -5,9 +5,13 @@ import itertools
 import random
 import types
 
+import pytest
+
 import pvmtest
 from pvm._pool._placement import PATIENCE_S, Claim
 from pvm._pool._pool import Pool
+
+pytestmark = pytest.mark.newer
 
 NAMES = "a", "b", "c"
 

@@ -15,6 +15,8 @@ import pvm
 import work
 from pvmtest import await_end, is_alive, wait_until, words_of
 
+pytestmark = pytest.mark.newer
+
 SECRET = os.urandom(8).hex()
 COMPARISON = """
     import atexit, concurrent.futures, locale, logging, multiprocessing as mp, os, resource, sys

@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """scikit-learn and emcee on three hosts that share no home and no /tmp, of which one dies.
 
-versions.py runs this, with the oldest Python and both packages.
+builds/test_pythons.py runs this, with the oldest Python and both packages.
 """
 import pytest
 
 from helpers import need
+
+pytestmark = pytest.mark.night
 
 WITNESS = """
     import itertools, os, pvm

@@ -7,6 +7,8 @@ import pytest
 import sshbed
 from bare_hosts import HIDDEN, make_venv, ship
 
+pytestmark = [pytest.mark.full, pytest.mark.root]
+
 
 def test_two_hosts_with_only_sshd_and_python(box):
     if reason := sshbed.reason_not():

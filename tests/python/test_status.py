@@ -11,6 +11,8 @@ from helpers import need, only_in_full
 from pvmtest import Lines, wait_until
 from work import fussy, held
 
+pytestmark = pytest.mark.generic
+
 
 def runs(box, *words):
     return box.run([box.build.pvm, "runs", *words])

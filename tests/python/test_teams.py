@@ -5,8 +5,11 @@ import shutil
 import sys
 
 import numpy
+import pytest
 
 from helpers import SOURCE
+
+pytestmark = pytest.mark.generic
 
 SCRIPT = """
 import array, dataclasses, os, pickle, signal, sys

@@ -14,6 +14,8 @@ import pvm
 import pvmtest
 from pvmtest import wait_until
 
+pytestmark = pytest.mark.generic
+
 JOB = ': >{0}.on; until [ -e {0}.go ]; do sleep 0.02; done; echo done'
 SCRIPT = """import subprocess, sys, pvm
 with pvm.Executor(1, hosts=sys.argv[2:]) as ex:

@@ -2,8 +2,12 @@
 """The examples of the documents pass `mypy --strict`, and mistakes do not."""
 import sys
 
+import pytest
+
 from helpers import need
 from transcripts import blocks_of
+
+pytestmark = pytest.mark.full
 
 # Under --strict an ignore that is not needed is an error too.
 USES = """import pvm

@@ -18,6 +18,8 @@ from pvm._objects import _object_server
 from pvm._pool import _engine, _results
 from pvmtest import wait_until
 
+pytestmark = [pytest.mark.generic, pytest.mark.newer]
+
 
 @pytest.fixture
 def travels(monkeypatch):

@@ -21,12 +21,6 @@ if is_variable('pvmsim')
       done = ends[step[0]]
     endforeach
   endforeach
-  test('rounds', python, suite: 'sim', protocol: 'tap', timeout: 900,
-       args: [files('rounds.py'), pvmsim])
-  test('team_rounds', python, suite: 'sim', protocol: 'tap', timeout: 900,
-       args: [files('team_rounds.py'), pvmsim])
-  test('collective_costs', python, suite: 'sim', protocol: 'tap', timeout: 120,
-       args: [files('collective_costs.py'), pvmsim])
   test('seeds_repeat', pvmsim, args: ['seeds', '1001', '4', '--twice'], suite: 'sim',
        protocol: 'tap', timeout: 60)
   test('most_seeds_repeat', pvmsim, args: ['seeds', '1005', '6', '--twice'],
@@ -43,16 +37,6 @@ if is_variable('pvmsim')
     test('seed_walls_' + seed, pvmsim, args: ['seeds', seed, '1', '--scenario', 'walls'],
          suite: 'sim', protocol: 'tap')
   endforeach
-  test('same_runs', python, suite: 'sim', protocol: 'tap',
-       args: [files('same_runs.py'), pvmsim, pvmsim])
-  test('reasons', python, suite: 'sim', protocol: 'tap', timeout: 60,
-       args: [files('reasons.py'), pvmsim])
-  test('growth', python, suite: 'sim', protocol: 'tap', priority: 4,
-       args: [files('growth.py'), pvmsim])
-  # The checkers bite: the program broken on purpose is found out. Links against plain archives.
-  if get_option('b_sanitize') == 'none' and not get_option('b_coverage') and not get_option('b_lto')
-    test('mutations', python, suite: ['sim', 'all'], protocol: 'tap', timeout: 1800,
-         args: [files('mutations.py'), meson.project_source_root(), meson.project_build_root()],
-         depends: pvmsim)
-  endif
+  test('pytest', python, args: pytest + meson.current_source_dir(), suite: 'sim',
+       env: test_env, timeout: 1800, depends: pvmsim)
 endif

@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The mutations of mutations.py: each breaks one place of the program.
+"""The mutations of test_mutants.py: each breaks one place of the program.
 
-`seed` is one that catches it, found by `mutations.py --find`, so that the check need not search.
-`before` is put before the function that is changed. A `rare` one is caught by the tests of its
-layer and by too few seeds for every check: --rare tries those. One with a `story` must change that
-story of this folder instead.
+`seed` is one that catches it, so that the check need not search. `before` is put before the
+function that is changed. A `rare` one is caught by the tests of its layer and by too few seeds for
+every check. One with a `story` must change that story of this folder instead.
 """
 from dataclasses import dataclass
 

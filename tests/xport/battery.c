@@ -2,7 +2,7 @@
 /*
  * The behaviour that every row of libpvm/route.h must have, tested between this task and a child.
  *
- *   battery ROW HOST    prints TAP; battery.py sets up a virtual machine in which ROW is chosen
+ *   battery ROW HOST    prints TAP; test_battery.py lets the tasks choose the route ROW
  */
 #include "client/seq.h"
 #include "client/state.h"

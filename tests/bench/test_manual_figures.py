@@ -1,0 +1,131 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""`bench/run --write-docs` writes all figures of the manual from one quiet run, or none. The
+samples are made up; `make check-all` also runs the real measures in a short form."""
+import os
+import re
+import shutil
+import subprocess
+import sys
+import xml.etree.ElementTree
+
+import pytest
+
+import figures
+import goals
+import nodes
+import pools
+import pvmtest
+import reach
+import report
+
+pytestmark = pytest.mark.root
+
+SOURCE = pvmtest.Build().source
+PAGES = sorted({name for name, _ in figures.TABLES})
+SECTION = r"(?s)<!-- [\w ]+: begin -->.*?<!-- [\w ]+: end -->"
+UNDER_LOAD = ("import os, runpy, sys; os.getloadavg = lambda: (1.1, 0, 0); del sys.argv[0]; "
+              "runpy.run_path(sys.argv[0], run_name='__main__')")
+
+
+def made_up(load=0.4, **changes):
+    """The ratios of the rounds are 1/2, 3/4 and 1/3; that of the medians would be 3/4."""
+    samples = {}
+    for goal in figures.ROWS:
+        metrics = samples.setdefault(goal.key, {})
+        metrics[goal.metric] = {goals.OURS: [10, 30, 40],
+                                **{peer: [20, 40, 120] for peer in goal.peers()}}
+        if isinstance(goal.against, goals.Base):
+            metrics.setdefault(goal.against.metric, {goals.OURS: [20, 40, 120]})
+    return {"when": "2000-01-01", "commit": "abc1234", "quick": False, "is_page": True,
+            "machine": {"cores": 2, "processor": "any", "kernel": "6.1", "load": load},
+            "is_whole": True, "contestants": [goals.OURS, *goals.MPIS], "samples": samples,
+            "medians": report.medians_of(samples), **changes}
+
+
+@pytest.fixture
+def root(tmp_path):
+    """A copy of the manual."""
+    (tmp_path / "docs").mkdir()
+    for name in PAGES:
+        shutil.copy(SOURCE / name, tmp_path / name)
+    return tmp_path
+
+
+def texts(root):
+    return {name: (root / name).read_text(encoding="utf-8") for name in PAGES}
+
+
+def test_one_run_renews_every_table_and_both_plots_and_nothing_else(root):
+    assert len({measure.key for measure in figures.MEASURES}) == len(figures.MEASURES)
+    figures.write(made_up(), root)
+    written = texts(root)
+    for name, text in texts(SOURCE).items():
+        assert re.sub(SECTION, "", text) == re.sub(SECTION, "", written[name]), name
+    sections = "".join(re.findall(SECTION, "".join(written.values())))
+    assert set(re.findall(r"commit (\w+)", sections)) == {"abc1234"}
+    row = f"| {figures.SMALL.title} | **10 µs** | 20 µs, Open MPI |"
+    assert row + "\n" in written["README.md"]
+    assert row + " 0.50 | 0.33 to 0.75 |\n" in sections
+    assert "| 10 calls/s | **20 calls/s**, ProcessPool |" in sections
+    pictures = re.findall(r"!\[.*\]\((.*)\)", sections)
+    assert len(pictures) == 2
+    for name in pictures:
+        xml.etree.ElementTree.parse(root / "docs" / name)
+
+
+def test_no_figure_is_bold_if_the_rounds_disagree():
+    samples = {"psend": {"p50_us": {goals.OURS: [1, 1, 3], "MPICH": [2, 2, 2]}}}
+    assert figures.cells(figures.SMALL, samples)[1:3] == ["1 µs", "2 µs, MPICH"]
+
+
+def test_a_loaded_machine_or_a_partial_run_writes_nothing(root):
+    without_peer = made_up()
+    del without_peer["samples"]["cg@8"]["us"]["Open MPI"]
+    for results, words in ((made_up(load=1.1), "the load is 1.1"), (without_peer, "cg@8"),
+                           (made_up(commit="abc1234-dirty"), "no commit"),
+                           (made_up(quick=True), "no whole run"),
+                           (made_up(is_whole=False), "no whole run"),
+                           (made_up(is_page=False), "no whole run")):
+        with pytest.raises(SystemExit, match=words):
+            figures.write(results, root)
+        assert texts(root) == texts(SOURCE) and not list(root.rglob("*.svg")), words
+
+
+def test_the_load_is_refused_before_anything_is_measured():
+    run = subprocess.run([sys.executable, "-c", UNDER_LOAD, SOURCE / "bench" / "run", "absent",
+                          "--write-docs"], capture_output=True, text=True, timeout=60)
+    assert run.returncode == 1 and run.stderr.startswith("--write-docs: the load is 1.1")
+
+
+def test_readme_repeats_figures_of_the_manual():
+    """The time after the loss of the master may be that of the longer series."""
+    pages = texts(SOURCE)
+    known = pages["docs/performance.md"] + (SOURCE / "docs" / "reliability.md").read_text()
+    repeated = re.findall(r"\| \**(\d[\d,.]* [\w/]+)", re.search(SECTION, pages["README.md"])[0])
+    assert repeated, "README.md has no figures"
+    for figure in repeated:
+        assert re.search(r"\| \**" + re.escape(figure), known), figure
+
+
+def lacking():
+    programs = [name for name in ("mpicc.openmpi", "NPpvm", "NPopenmpi", "parallel")
+                if not shutil.which(name)]
+    if subprocess.call(["/usr/bin/python3", "-c", "import mpi4py"], stderr=subprocess.DEVNULL):
+        programs.append("mpi4py")
+    return (f"no {programs[0]}" if programs else
+            pvmtest.Build().missing() or reach.absent() or nodes.slurmbed.reason_not())
+
+
+@pytest.mark.full
+def test_every_row_has_its_figures(build, tmp_path):
+    if lacking():
+        pytest.skip(lacking())
+    run = subprocess.run([sys.executable, SOURCE / "bench" / "run", build.folder, "--page",
+                          "--quick", "--out", tmp_path], capture_output=True, text=True,
+                         env=dict(os.environ, PVM_TEST_UID="0"))  # as --write-docs, by root
+    assert run.returncode == 0, run.stderr[-3000:]
+    lines = run.stdout.splitlines()
+    if all(map(pools.absent, pools.PEERS)):  # the checks install neither Ray nor Dask
+        titles = [goal.title for goal in figures.ROWS if goal.against == pools.PEERS]
+        lines = [line for line in lines if not any(title in line for title in titles)]
+    assert figures.TAKEOVER.title in run.stdout and "not measured" not in str(lines)

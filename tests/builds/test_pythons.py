@@ -1,0 +1,140 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The Python package on the oldest, the newest and the free-threaded Python of conda-forge.
+
+Each builds a wheel, with the programs of the build folder. The oldest and the newest then swap
+theirs. The newest runs most of tests/python, at the size of `make check`. The others run those
+of the extension; the oldest, which is Debian 12's too, also those of today's libraries, and the
+free-threaded one those of objects' lifetimes. The environments stay in BUILD/pythons for a week.
+"""
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import time
+import zipfile
+
+import pytest
+
+import pvmtest
+
+TESTS = pathlib.Path(__file__).resolve().parents[1] / "python"
+OF_THE_EXTENSION = ["lib", "messages"]
+OF_LIBRARIES = ["libraries", "science"]
+OF_LIFETIMES = ["actors", "executor", "values",
+                "data::test_data_travel_once_to_each_host_and_go_with_the_last_reference",
+                "data::test_a_host_without_room_says_so_and_a_killed_client_leaves_nothing"]
+NOT_FOR_THE_NEWEST = [
+    *OF_LIBRARIES, "cpython", "notebook", "types",  # it lacks their packages
+    "packaging", "status", "temporary",  # they depend little on the interpreter
+    "bare", "ship", "sshd"]  # their hosts hide the package's folder, where a wheel has the daemon
+OF_THE_NEWEST = [name for path in sorted(TESTS.glob("test_*.py"))
+                 if (name := path.stem.removeprefix("test_")) not in NOT_FOR_THE_NEWEST]
+CASES = {"oldest": OF_THE_EXTENSION + OF_LIBRARIES, "newest": OF_THE_NEWEST,
+         "free-threaded": OF_THE_EXTENSION + OF_LIFETIMES}
+AT_FULL_SIZE = "test_copies.py", "test_libraries.py"  # their rarer cases depend on versions
+PACKAGES = ["pip", "meson-python", "cloudpickle", "numpy", "pytest", "joblib"]
+KEEP_S = 7 * 24 * 3600
+# Where None is mortal, each call that returns it without a reference brings its end nearer.
+NONE_IS_KEPT = """import sys, pvm._core
+before = sys.getrefcount(None)
+for _ in range(1000):
+    pvm._core.register()
+assert sys.getrefcount(None) > before - 100"""
+
+
+def output_of(*command, status=0, **more):
+    done = subprocess.run(list(map(str, command)), stdin=subprocess.DEVNULL, text=True,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, **more)
+    assert done.returncode == status, done.stdout[-8000:]
+    return done.stdout
+
+
+def newest(package):
+    """As a requirement. Left to itself, the solver may prefer an older Python."""
+    found = output_of("micromamba", "search", "--override-channels", "-c", "conda-forge", package)
+    version = re.search(r"(?m)^\s*Version\s+(3\.\d+)", found)
+    assert version, found
+    return f"{package}={version[1]}"
+
+
+class Python:
+    """An environment, with the wheel that it builds and the one that it has installed."""
+
+    def __init__(self, build, name):
+        self.build = build
+        self.folder = build.folder / "pythons" / name
+        self.program = self.folder / "bin/python"
+        self.work = self.folder / "work"
+        self.wheel = None
+        self.env = dict(os.environ, PATH=f"{self.folder}/bin:{os.environ['PATH']}",
+                        PYTHONPATH=f"{self.work}/site", PVM_TEST_PACKAGE=f"{self.work}/site",
+                        PVM_TEST_BUILD=str(build.folder), PYTEST_DISABLE_PLUGIN_AUTOLOAD="1")
+
+    def run(self, *words, status=0, **variables):
+        return output_of(self.program, *words, status=status, cwd=TESTS,
+                         env=dict(self.env, **variables))
+
+    def create(self, requirements):
+        stamp = self.folder / "made"
+        if not stamp.exists() or time.time() - stamp.stat().st_mtime > KEEP_S:
+            shutil.rmtree(self.folder, ignore_errors=True)
+            output_of("micromamba", "create", "-qy", "-p", self.folder, "--override-channels",
+                      "-c", "conda-forge", *requirements(), *PACKAGES)
+            stamp.touch()
+
+    def build_wheel(self):
+        """Returns its tag, without the platform."""
+        shutil.rmtree(self.work, ignore_errors=True)
+        options = ["-Druntime=bundled", f"-Dprebuilt={self.build.folder}", "-Dwerror=true",
+                   "-Dwarning_level=3", "-Dc_args=-Wno-unused-parameter"]
+        self.run("-m", "pip", "wheel", "--no-index", "--no-deps", "--no-build-isolation",
+                 "--no-cache-dir", "-w", self.work, self.build.source / "python",
+                 f"-Cbuild-dir={self.work}/build", *(f"-Csetup-args={o}" for o in options))
+        self.wheel, = self.work.glob("*.whl")
+        _, version, tag = self.wheel.stem.split("-", 2)
+        with zipfile.ZipFile(self.wheel) as archive:
+            assert f"Tag: {tag}" in archive.read(f"pvm-{version}.dist-info/WHEEL").decode()
+        return tag.rsplit("-", 1)[0]
+
+    def install(self, builder):
+        self.run("-m", "pip", "install", "--no-index", "--no-deps", "--target", self.work / "site",
+                 builder.wheel)
+        self.run("-c", NONE_IS_KEPT)
+
+
+@pytest.fixture(scope="module")
+def pythons(build):
+    """Each has built a wheel without warnings, and has installed one."""
+    for tool in "micromamba", "patchelf":
+        if not shutil.which(tool):
+            pytest.skip(f"{tool} is not installed")
+    if build.is_sanitized():
+        pytest.skip("the Python package needs a build without sanitizers")
+    old, new, free = (Python(build, name) for name in CASES)
+    for python, requirements, tag in (
+            (old, lambda: ["python=3.11", "scikit-learn", "emcee", "dask-core"], r"cp311-abi3"),
+            (new, lambda: [newest("python")], r"cp311-abi3"),
+            (free, lambda: [newest("python-freethreading")], r"cp(3\d+)-cp\1t")):
+        python.create(requirements)
+        assert re.fullmatch(tag, python.build_wheel())
+    for python, builder in (old, new), (new, old), (free, free):
+        python.install(builder)
+    return dict(zip(CASES, (old, new, free)))
+
+
+@pytest.mark.parametrize("python, name", [(key, name) for key in CASES for name in CASES[key]])
+def test_it_passes(pythons, python, name):
+    selection = "test_%s.py%s%s" % name.partition("::")
+    is_full = pvmtest.NIGHT or selection.startswith(AT_FULL_SIZE)
+    pythons[python].run("-m", "pytest", "-q", selection, PVM_TEST_FULL=str(int(is_full)))
+
+
+def test_the_free_threaded_python_turns_its_gil_on_in_silence(pythons):
+    line = "import sys; print(sys._is_gil_enabled()); import pvm; print(sys._is_gil_enabled())"
+    assert pythons["free-threaded"].run("-c", line) == "False\nTrue\n"
+
+
+def test_the_import_fails_where_the_gil_is_forced_off(pythons):
+    said = pythons["free-threaded"].run("-c", "import pvm", status=1, PYTHON_GIL="0")
+    assert "needs the GIL" in said
