@@ -87,33 +87,17 @@ int request_queue(struct client *client, const struct message *message)
     return status;
 }
 
-/* Messages without an answer have no wait number. */
+/* A request and its answer begin with the field |wait|. The compiler compares the names. */
 static bool has_answer(enum message_type type)
 {
+#define FIELD_NAME(kind, name) #name " "
+#define BEGINS_WITH_WAIT(TYPE, message, number)                                                    \
+    case TYPE:                                                                                     \
+        return strncmp("" MSG_##message(FIELD_NAME), "wait ", 5) == 0;
     switch (type) {
-    case TM_SIGNAL:
-    case TM_NOTIFY:
-    case TM_ENROL:
-    case TM_ATTACH:
-    case TM_PEER:
-    case TM_GONE:
-    case TM_WAKE:
-    case TM_SERVICES:
-    case TM_SUSPENDED:
-    case TM_AGENT:
-    case TM_NOTE:
-    case TM_ASK:
-    case TM_WANTS:
-    case TM_ALL_HERE:
-    case TM_BROKER:
-    case TM_ROLL_SETTLED:
-    case TM_UNREAD:
-    case TM_ROUNDS_READY:
-    case TM_TEAM_STATE:
-    case TM_TALLIES:
-        return false;
+        MSG_TABLE(BEGINS_WITH_WAIT)
     default:
-        return true;
+        return false;
     }
 }
 

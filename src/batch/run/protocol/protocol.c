@@ -132,7 +132,8 @@ void setup_put(struct strbuf *batch, const struct setup *setup)
         wr_u8(&wr, *flags[i]);
     wr_u64(&wr, setup->needs.gpu_kind.memory_bytes);
     wr_bytes(&wr, setup->needs.gpu_kind.models, GPU_MODEL_BYTES - 1);
-    wr_u8(&wr, setup->returns_in_place);
+#define PUT(type, member) wr_##type(&wr, setup->member);
+    SETUP_ADDITIONS(PUT)
     record_put_written(batch, RECORD_SETUP, 0, &wr);
 }
 
@@ -168,7 +169,8 @@ bool setup_read(struct rd body, struct setup *setup)
     for (size_t i = 0; i < ARRAY_LEN(flags); i++)
         *flags[i] = rd_u8(&body);
     read_gpu_kind(&body, &setup->needs.gpu_kind);
-    setup->returns_in_place = rd_left(&body) > 0 && rd_u8(&body);
+#define READ(type, member) setup->member = rd_left(&body) > 0 ? rd_##type(&body) : 0;
+    SETUP_ADDITIONS(READ)
     return rd_ok(&body) && setup->slots > 0 && setup->slots <= SLOTS_MAX &&
            needs_are_valid(&setup->needs) &&
            (setup->template.is_shell || setup->template.words.length > 0);

@@ -163,6 +163,11 @@ struct setup {
     bool returns_in_place; /* also files that are where they belong, for a journal */
 };
 
+/* Released workers read the setup, so the fields that protocol.c lists never change. A new one gets
+ * the last row here, as X(type on the wire, member). It is 0 in the setup of an older controller.
+ * An older worker passes it over; if its jobs would then be wrong, add to enum ability too. */
+#define SETUP_ADDITIONS(X) X(u8, returns_in_place)
+
 struct worker_limits {
     uint32_t slots;
     int32_t priority;
