@@ -6,6 +6,8 @@ import subprocess
 
 import pytest
 
+from computers import write
+
 TREE = {
     "tools/rooms.txt": """
 src/a: low left left/gate
@@ -82,10 +84,10 @@ def test_it_refuses(run_tool, name, line, words):
 def test_it_counts_a_call_upwards_that_has_no_include(run_tool, tmp_path, bound, status):
     files = {"src/b/low/a.c": "int b(void); int a(void) { return b(); }",
              "src/b/b.c": "int b(void) { return 0; }"}
-    commands = [{"file": name, "output": f"{number}.o"} for number, name in enumerate(files)]
-    for command in commands:
-        subprocess.run(["cc", "-xc", "-c", "-", "-o", tmp_path / command["output"]], text=True,
-                       input=files[command["file"]], check=True)
-    files.update({"tools/rooms.txt": f"calls: src/b {bound} low .",
-                  "compile_commands.json": json.dumps(commands)})
+    commands = [{"file": name, "output": name + ".o"} for name in files]
+    for name, text in files.items():
+        write(tmp_path / name, text)
+        subprocess.run(["cc", "-c", name, "-o", name + ".o"], cwd=tmp_path, check=True)
+    files = {"tools/rooms.txt": f"calls: src/b {bound} low .",
+             "compile_commands.json": json.dumps(commands)}
     assert run_tool("check-rooms.py", files, "--build", tmp_path).returncode == status
