@@ -15,6 +15,7 @@ import signal
 import pvmtest
 import sshbed
 
+LIMIT_S = 150
 WALL = """
 table inet wall {
     chain arrive {
@@ -28,14 +29,13 @@ table inet wall {
 SSH_PASSES = "tcp dport 22 accept; meta l4proto tcp ct state established accept"
 
 
-def require():
-    """Ends the test with a skip if there can be no such hosts here."""
+def require(tools=("nft", "tc")):
+    """Skips the test if there can be no such hosts here."""
+    import pytest  # the benchmark does without
     os.environ["PATH"] += ":/usr/sbin:/sbin"
-    reason = sshbed.reason_not()
-    for tool in ("nft", "tc"):
-        reason = reason or (None if shutil.which(tool) else tool + " is not installed")
-    if reason:
-        pvmtest.skip_all(reason)
+    missing = [tool + " is not installed" for tool in tools if not shutil.which(tool)]
+    if reason := sshbed.reason_not() or ", ".join(missing):
+        pytest.skip(reason)
 
 
 class Site:
@@ -101,6 +101,17 @@ class Site:
         outcome = self.machine.add(*hosts, limit_s=90)
         assert "%d successful" % len(hosts) in outcome.out, "%s\n%s" % (outcome, self.log())
 
+    def delete(self, name, host=None):
+        """No process may stay on |host|, which by default has that name."""
+        outcome = self.pvm("delete", name)
+        assert outcome.status == 0 and "1 successful" in outcome.out, outcome
+        self.expect_empty(host or name)
+
+    def pvm(self, *words, **variables):
+        """The Outcome of the command `pvm`."""
+        return self.machine.run([self.machine.build.pvm, *words], LIMIT_S,
+                                env=dict(self.machine.env, **variables))
+
     def expect_hosts(self, hosts):
         try:
             pvmtest.eventually(lambda: sorted(self.machine.host_names()), sorted(hosts),
@@ -144,7 +155,6 @@ class Site:
 def site(hosts, environment=None, *, shared=(), shares_product=not pvmtest.FULL):
     """Gives a Site whose master is not started yet. Each story has one, so a copy of the daemon for
     each host would cost `make check` too much."""
-    build = pvmtest.require_build()
-    with pvmtest.Machine(build, environment, name=hosts[0]) as machine:
+    with pvmtest.Machine(pvmtest.Build(), environment, name=hosts[0]) as machine:
         with sshbed.Bed(hosts, machine, shared=shared, shares_product=shares_product) as bed:
             yield Site(machine, bed)
