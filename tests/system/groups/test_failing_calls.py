@@ -1,31 +1,37 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """One call of the C library fails, in a member or in a daemon. Each run of failing_members.c must
 end with the right result or an error; none may hang, crash, lose a message or give a wrong value.
 
 Runs without a failure record the sites: the calls with their innermost callers. A point is one call
 of a site, in one process of one scene, with one errno. `make night` draws a point for each site and
-errno, and the checks a sample of these."""
-import argparse
+errno, and the checks a sample of these.
+
+PVM_TEST_SAMPLE=0 tries each site once, PVM_TEST_EACH=0 then every call, and PVM_TEST_SEED draws
+others."""
 import collections
 import contextlib
 import ctypes
 import errno
 import mmap
 import os
-import pathlib
 import random
 import re
 import select
 import shutil
 import signal
 import subprocess
-import sys
 import time
+from types import SimpleNamespace as Stub
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-import pvmtest  # noqa: E402
+import pytest
 
+import pvmtest
+from planting import planted
+
+pytestmark = [pytest.mark.newer, pytest.mark.generic, pytest.mark.seconds(15)]
+
+SAMPLE, EACH = pvmtest.setting("SAMPLE", pvmtest.size(60, 300, 0)), pvmtest.setting("EACH", 1)
+DEPTH = 3  # the callers that tell sites apart
 SCENES = ("near", "far", "direct", "spawn", "root", "root-frozen", "all", "all-frozen")
 MEMBERS, ROLES, FRAMES, SITES, NAME_BYTES = 4, 6, 24, 8192, 24  # failing.h
 OFF, RECORD, FAIL = range(3)
@@ -79,16 +85,12 @@ Point = collections.namedtuple("Point", "scene site nth error is_first")
 class Stage(pvmtest.Machine):
     """Two hosts, and the process that forks the members."""
 
-    def __init__(self, build, depth):
-        super().__init__(build)
-        self.depth = depth
-
     def __enter__(self):
         path = self.tmp / "board"
         with open(path, "w+b") as file:
             file.truncate(ctypes.sizeof(Board))
             self.board = Board.from_buffer(mmap.mmap(file.fileno(), 0))
-        self.board.depth = self.depth
+        self.board.depth = DEPTH
         pvmtest.give(path)
         preloaded = [self.build.helpers / "libfailing.so", *os.getenv("LD_PRELOAD", "").split()]
         self.env.update(FAILING_BOARD=str(path), LD_PRELOAD=" ".join(map(str, preloaded)),
@@ -147,7 +149,7 @@ class Stage(pvmtest.Machine):
     def record(self, scene):
         ctypes.memset(self.board.sites, 0, ctypes.sizeof(self.board.sites))
         outcome = self.play(scene, RECORD)
-        assert outcome == "right", "%s without a failure: %s" % (scene, self.describe(outcome))
+        assert outcome == "right", f"{scene} without a failure: {self.describe(outcome)}"
         return {site.key: Site.from_buffer_copy(site) for site in self.board.sites if site.calls}
 
     def fail(self, point):
@@ -172,12 +174,12 @@ class Stage(pvmtest.Machine):
         return "\n".join(lines + pvmtest.logs.complaints(self.logs.follow())[-4:])
 
 
-def find_points(build, options):
-    """Draws |options.each| points for each site and errno, or all. Each comes in a list with some
+def find_points(build, draw):
+    """Draws EACH points for each site and errno, or all. Each comes in a list with some
     to try instead, because the timing decides which calls a process makes."""
     classes = collections.defaultdict(list)
-    for scene in options.scenes:
-        with Stage(build, options.depth) as stage:
+    for scene in SCENES:
+        with Stage(build) as stage:
             first, later = stage.record(scene), stage.record(scene)
         for key, site in sorted({**first, **later}.items()):
             is_first = site.role >= MEMBERS and key not in later
@@ -186,11 +188,11 @@ def find_points(build, options):
                     Point(scene, site, nth + 1, error, is_first) for nth in range(site.calls)]
     points = []
     for _, members in sorted(classes.items()):
-        options.random.shuffle(members)
+        draw.shuffle(members)
         members.sort(key=lambda point: point.is_first)  # the others need no new machine
         spares = [point for point in members if point.nth == 1][:SPARES]
-        points += [[point, *spares] for point in members[:options.each or None]]
-    print("# %d calls of %d sites" % (sum(map(len, classes.values())), len(classes)))
+        points += [[point, *spares] for point in members[:EACH or None]]
+    print(sum(map(len, classes.values())), "calls of", len(classes), "sites")
     return points
 
 
@@ -211,70 +213,55 @@ def callers(names, site):
     return " < ".join(name for frame in site.frames for name in names[frame])
 
 
-def draw_sample(build, points, options):
-    """Those of MENDED, and |options.sample| others, of which a daemon has few: it often stops."""
+def draw_sample(build, points, draw):
+    """Those of MENDED, and SAMPLE others, of which a daemon has few: it often stops."""
     of_members = [choices for choices in points if choices[0].site.role < MEMBERS]
     of_daemons = [choices for choices in points if choices[0].site.role >= MEMBERS]
     frames = [frame for choices in of_members for frame in choices[0].site.frames]
     names = name_frames(build, frames)
     sample = [choices for choices in of_members if MENDED.search(callers(names, choices[0].site))]
-    for some, count in ((of_members, options.sample), (of_daemons, options.sample // 5)):
-        sample += options.random.sample(some, min(count, len(some)))
+    for some, count in (of_members, SAMPLE), (of_daemons, SAMPLE // 5):
+        sample += draw.sample(some, min(count, len(some)))
     return sample
 
 
-def sweep(build, points, depth):
-    """Yields each point with its outcome, and with words about one that must not be."""
+def sweep(build, points):
+    """Yields the outcome of each point. One that must not be comes with words about it."""
     with contextlib.ExitStack() as stack:
         outcome = None
         for choices in points:
             for point in choices:
                 if outcome not in ("right", "error", MISSED) or point.is_first:
                     stack.close()
-                    stage = stack.enter_context(Stage(build, depth))
+                    stage = stack.enter_context(Stage(build))
                 outcome = stage.fail(point)
                 if outcome != MISSED:
                     break
             site = stage.board.target
-            yield point, outcome, None if outcome in GOOD else "call %d of %s\n%s" % (
-                point.nth, callers(name_frames(build, site.frames), site), stage.describe(outcome))
+            who = f"member {site.role}" if site.role < MEMBERS else f"daemon {site.role - MEMBERS}"
+            yield outcome if outcome in GOOD else (
+                f"{point.scene}: {site.function.decode()} gives {errno.errorcode[point.error]} in "
+                f"{who}, call {point.nth} of {callers(name_frames(build, site.frames), site)}\n"
+                + stage.describe(outcome))
 
 
-def parse_options():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("scenes", nargs="*", default=SCENES)
-    parser.add_argument("--seed", type=int, default=1)
-    parser.add_argument("--depth", type=int, default=3, help="callers that tell sites apart")
-    parser.add_argument("--each", type=int, default=1, help="points of a site; 0 = all")
-    parser.add_argument("--sample", type=int, default=pvmtest.size(60, 300, 0), help="0 = all")
-    parser.add_argument("--only", choices=("members", "daemons"))
-    options = parser.parse_args()
-    options.random = random.Random(options.seed)
-    return options
-
-
-def main():
-    build, tap, options = pvmtest.require_build(), pvmtest.Tap(), parse_options()
+def test_each_run_ends_with_the_right_result_or_an_error(build):
     if not (build.helpers / "libfailing.so").exists():
-        pvmtest.skip_all("it needs Linux and the GNU C library")
-    pvmtest.end_on_signals()
-    points = [choices for choices in find_points(build, options)
-              if options.only != ("members" if choices[0].site.role >= MEMBERS else "daemons")]
-    if options.sample:
-        points = draw_sample(build, points, options)
-    outcomes = collections.Counter()
-    for point, outcome, words in sweep(build, points, options.depth):
-        outcomes[outcome] += 1
-        if words:
-            role = point.site.role
-            tap.ok(False, "%s: %s gives %s in %s" % (
-                point.scene, point.site.function.decode(), errno.errorcode[point.error],
-                "member %d" % role if role < MEMBERS else "daemon %d" % (role - MEMBERS)), words)
-    print("# " + ", ".join("%s: %d" % pair for pair in outcomes.most_common()))
-    tap.ok(outcomes["right"] and outcomes[MISSED] < len(points) / 2,
-           "most of the %d points are reached" % len(points))
-    return tap.done()
+        pytest.skip("it needs Linux and the GNU C library")
+    draw = random.Random(pvmtest.setting("SEED", 1))
+    points = find_points(build, draw)
+    if SAMPLE:
+        points = draw_sample(build, points, draw)
+    outcomes = collections.Counter(sweep(build, points))
+    print(*(f"{count}: {outcome}" for outcome, count in outcomes.most_common()), sep="\n")
+    assert outcomes.keys() <= set(GOOD)
+    assert outcomes["right"] and outcomes[MISSED] < len(points) / 2
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+@planted(wrong_value={"is_wrong": 1}, hang={"statuses": None}, lost_message={"error": NO_TASK},
+         crash={"statuses": [0, signal.SIGSEGV]})
+def test_judge(change, is_right):
+    role = Stub(error=change.get("error", 0), is_wrong=change.get("is_wrong", 0))
+    stage = Stub(board=Board(), forker=Stub(stdin=Stub(write=id)), logs=Stub(follow=list),
+                 members=lambda: [role], await_members=lambda: change.get("statuses", [0, 0]))
+    assert (Stage.play(stage, "near", FAIL) in GOOD) == is_right
