@@ -1,9 +1,8 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Teams on four hosts end with the bits, output and files of the undisturbed run, while members are
 killed and hosts are lost at drawn moments.
 
-    team_losses.py [FIRST END]     these seeds; `0 200` is the long run
+PVM_TEST_SEEDS=0-199 is the long run.
 
 The hosts share only the folder of the results. Only the host of `pvm` has the program, or its
 wrapper, and that file is replaced once the team runs. A fault waits until the team has recovered
@@ -15,19 +14,22 @@ of its `pvm`, the same command is given on another host."""
 import collections
 import contextlib
 import os
-import pathlib
 import random
 import re
 import shutil
 import signal
-import sys
 import threading
 import time
+from types import SimpleNamespace as Stub
 
-# In place of this folder, whose token.py hides the standard module.
-sys.path[0] = str(pathlib.Path(__file__).resolve().parent.parent / "lib")
-import fakessh  # noqa: E402
-import pvmtest  # noqa: E402
+import pytest
+
+import fakessh
+import pvmtest
+from computers import write
+from planting import CRASH, accepts, planted
+
+pytestmark = [pytest.mark.sanitize, pytest.mark.generic]
 
 MASTER, OTHERS = "west", ["north", "south", "east"]
 PROGRAM, SIZE, PERIOD = "team_losses", 4, 3
@@ -48,7 +50,7 @@ def steps_of(lines):
     found, repeated = collections.defaultdict(list), set()
     for line, count in collections.Counter(lines).items():
         match = re.fullmatch(r"(\d) (\d+) ([^;]+);", line)
-        assert match, "a garbled line: %r" % line[:200]
+        assert match, f"a garbled line: {line[:200]!r}"
         found[match[1]].append((int(match[2]), match[3]))
         if count > 1:
             repeated.add((int(match[2]) - 1) // PERIOD)
@@ -103,14 +105,12 @@ class Run:
         for name in "series", "members":
             (self.folder / name).touch()
         pvmtest.give(self.folder)
-        (tmp / "rsh").write_text(fakessh.script(shared=[self.folder]))
-        (tmp / "rsh").chmod(0o755)
-        (tmp / "hosts").write_text(fakessh.host_lines(OTHERS))
+        write(tmp / "rsh", fakessh.script(shared=[self.folder]))
         self.machine.env.update(PVM_RSH=str(tmp / "rsh"), PVM_PATH="", PVM_RECOVERIES="20",
                                 PVM_COPIES=str(2 + ("two" in self.faults)))
         if "power" in str(self.faults):
             self.machine.env["PVM_DEAD_AFTER"] = str(SILENT_S)
-        self.machine.start(tmp / "hosts")
+        self.machine.start(write(tmp / "hosts", fakessh.host_lines(OTHERS)))
         pvmtest.wait_until(lambda: len(self.machine.host_names()) == SIZE, "all hosts are there")
         self.start_job()
 
@@ -133,8 +133,7 @@ class Run:
         self.reader.start()
         pvmtest.wait_until(self.is_whole, "the team has formed")
         own.unlink()
-        own.write_text("#!/bin/sh\necho another build\n")
-        own.chmod(0o755)
+        write(own, "#!/bin/sh\necho another build\n")
 
     def read_output(self):
         for line in self.job.stdout:
@@ -249,13 +248,13 @@ class Run:
         if self.restarts:
             return Run.check_restarts(self, status, calm, written)
         if self.home == self.first_home:
-            assert status == 0 and "has recovered" in self.errors(), "status %d" % status
+            assert status == 0 and "has recovered" in self.errors()
             complete["the output"] = self.lines
         else:  # the output breaks off, perhaps within a line
             if "power " + self.first_home in self.faults:
-                assert status == -signal.SIGKILL, "status %d" % status
+                assert status == -signal.SIGKILL
             else:
-                assert status == 1 and "the daemon is lost" in self.errors(), "status %d" % status
+                assert status == 1 and "the daemon is lost" in self.errors()
             for member, steps in steps_of(filter(lambda x: ";" in x, self.lines))[0].items():
                 assert steps == calm[member][:len(steps)], "the output of member " + member
         for name, lines in complete.items():
@@ -267,7 +266,7 @@ class Run:
     def check_restarts(self, status, calm, written):
         starts = re.findall(r"the job (\w+) from (?:commit (\d+)|the beginning)", self.errors())
         commits = [int(commit or 0) for _, commit in starts]
-        assert status == 0 and len(commits) > 1, "status %d" % status
+        assert status == 0 and len(commits) > 1
         assert steps_of(written)[0] == calm, "the file"
         judge_repeats(written, commits[1:])
         first = max(index for index, (verb, _) in enumerate(starts) if verb != "restarts")
@@ -278,24 +277,52 @@ class Run:
         judge_repeats(self.lines, commits[first + 1:])
 
 
-def main():
-    build = pvmtest.require_build()
-    pvmtest.end_on_signals()
-    tap = pvmtest.Tap()
-    seeds = range(*map(int, sys.argv[1:] or [pvmtest.size(2, 8, 21)]))
-    for seed in seeds:
-        with pvmtest.Machine(build, name=MASTER) as machine:
-            run = Run(machine, seed, may_wait=bool(sys.argv[1:]) or pvmtest.size(False, True))
-            with tap.story("seed %d, %s" % (seed, run)):
-                run.start()
-                try:
-                    run.suffer()
-                    run.check()
-                except (pvmtest.Failure, AssertionError) as failure:
-                    raise pvmtest.Failure("%s\n%s%s" % (failure, run.errors(),
-                                                        run.pvm("status"))) from None
-    return tap.done()
+@pytest.mark.faults
+@pytest.mark.parametrize("seed", pvmtest.seeds(2, 8, 21))
+def test_team_ends_as_the_undisturbed_one(vm, seed):
+    vm.name = MASTER
+    run = Run(vm, seed, may_wait=pvmtest.FULL or bool(pvmtest.setting("SEEDS", "")))
+    print(run)
+    run.start()
+    try:
+        run.suffer()
+        run.check()
+    except Exception:
+        print(run.errors(), run.pvm("status"))
+        raise
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+# ---- the judge ----
+
+STEPS = [f"{member} {step} {step * 7};" for step in range(1, 8) for member in range(4)]
+CUT_OFF = {"home": "south", "errors": "the connection to the daemon is lost"}
+RESTARTED = "the job starts from the beginning\nthe job restarts from commit 1"
+WRONG_RUNS = dict(lost_line={"lines": STEPS[1:]}, lost_line_of_file={"series": STEPS[1:]},
+                  stale={"series": [*STEPS[:-1], "3 7 42;"]}, error={"status": 1})
+
+
+def is_accepted(folder, change, restarts=False):
+    files = {"series": "\n".join(change.get("series", STEPS)),
+             "members": "member 0 pid 1\nmember 0 pid 2\n" + "finished\n" * 4}
+    return accepts(Run.check, Stub(
+        folder=folder, read=files.get, reader=Stub(join=int), kib=0, faults=[],
+        job=Stub(wait=lambda _: change.get("status", 0)), pvm=lambda *_: "\n".join(STEPS),
+        machine=Stub(build=Stub(helpers=folder)), lines=change.get("lines", STEPS),
+        errors=lambda: change.get("errors", "has recovered"), first_home="north",
+        home=change.get("home", "north"), restarts=restarts))
+
+
+@planted(**WRONG_RUNS, joined_lines={"lines": ["0 1 0 1 7;", *STEPS]},
+         repeated_commit={"lines": STEPS * 2}, crash={"status": CRASH},
+         crash_with_its_host={**CUT_OFF, "status": CRASH}, silent_loss={**CUT_OFF, "status": 0},
+         unexpected_error={**CUT_OFF, "status": 1, "errors": "out of memory"})
+def test_judge(tmp_path, change, is_right):
+    assert is_accepted(tmp_path, change) == is_right
+
+
+@planted(**WRONG_RUNS, repeated_checkpoint={"lines": STEPS + STEPS[8:]},
+         twice={"series": STEPS + STEPS[12:] * 2},
+         no_restart={"errors": "the job starts from the beginning", "lines": STEPS})
+def test_judge_of_restarts(tmp_path, change, is_right):
+    right = {"errors": RESTARTED, "lines": STEPS + STEPS[12:]}
+    assert is_accepted(tmp_path, right | change, restarts=True) == is_right
