@@ -1,9 +1,6 @@
-# The part `guests` of `make check-all`. Each script here is a test, on lib/guestbed.py.
-found = run_command(names_in, meson.current_source_dir(), '.py', check: true)
-foreach name : found.stdout().split()
-  test(name, python, args: files(name + '.py'), suite: ['guests', 'all', 'root'], protocol: 'tap',
-       env: test_env, priority: 300, timeout: 3600)
-endforeach
+# The part `guests` of `make check-all`, on lib/guestbed.py.
+test('pytest', python, args: pytest + meson.current_source_dir(), suite: ['guests', 'all', 'root'],
+     env: test_env, timeout: 3600, priority: 300)
 if have_fabric
   executable('leaving', 'leaving.c', dependencies: [pvm3_dep, o0])
 endif

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Computers with their own kernel, systemd and disk, under QEMU, for the tests in tests/guests.
 
-    build = guestbed.require()               # or the test is skipped
     with guestbed.Bed(build, 2) as (g1, g2):
         g1.user("pvm run -S g2 echo ::: a")  # a script for bash; returns its output, or fails
         g1.login("pvm run --detach ...")     # likewise in a session of logind, which then ends
@@ -35,7 +34,6 @@ import time
 import uuid
 
 import guestimage
-import pvmtest
 from guestimage import HOME, NETWORK, PLAIN_PORT, USER, command
 from pvmtest import Failure, Outcome, wait_until
 
@@ -66,20 +64,19 @@ for folder in /home /tmp /var/tmp /srv; do mount --bind /mnt$folder $folder; don
 """
 
 
-def require():
-    """The build, or the end of the program with the reason why there can be no guests."""
+def reason_not():
+    """Why there can be no guests, or None."""
     if os.geteuid() != 0:
-        pvmtest.skip_all("needs root")
+        return "needs root"
     if platform.machine() != "x86_64" or not guestimage.release():
-        pvmtest.skip_all("the guests need Debian on x86-64")
+        return "the guests need Debian on x86-64"
     for program, package in TOOLS.items():
         if not guestimage.tool(program):
-            pvmtest.skip_all(package + " is not installed")
+            return package + " is not installed"
     if not os.path.exists("/dev/net/tun") or subprocess.run(
             ["unshare", "--net", "--mount", "--pid", "--fork", "true"], check=False).returncode:
-        pvmtest.skip_all("the kernel has no namespaces or no tap devices here")
-    pvmtest.end_on_signals()
-    return pvmtest.require_build()
+        return "the kernel has no namespaces or no tap devices here"
+    return None
 
 
 def end_with_parent():

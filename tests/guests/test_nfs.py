@@ -1,15 +1,13 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """g2 has its home, and in it its daemon, from g1 by NFS with the default options."""
-import pathlib
 import re
 import subprocess
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-import guestbed  # noqa: E402
-import pvmtest  # noqa: E402
-from guestimage import HOME, NETWORK  # noqa: E402
+import pytest
+
+import guestbed
+import pvmtest
+from guestimage import HOME, NETWORK
 
 OUTAGE_S = 30  # a silent host is removed after 20
 SERVE = f"""set -e
@@ -39,21 +37,34 @@ CHANGES = {
     "the folder of a Python script": ("renew", f"cd work; {PYTHON}")}
 
 
-def try_change(g1, change, use):
-    said = g1.user(f"{SAVE}cd $(mktemp -d -p ~); for v in old new; do {change} $v; ({use}); "
-                   "echo ---; done 2>&1")
+@pytest.fixture(scope="module")
+def guests(build):
+    with guestbed.Bed(build, 2) as (g1, g2):
+        g1.root(SERVE)
+        g2.root("mount -t nfs4 g1:/ /home")
+        g1.user("mkdir pvm; cp -a /usr/local/bin pvm; ln -s /usr/local/lib pvm; "
+                f"pvm add 'g2 dx={HOME}/pvm/bin/pvmd'")
+        yield g1, g2
+
+
+@pytest.mark.parametrize("what", CHANGES)
+def test_replacement_is_seen(guests, what):
+    change, use = CHANGES[what]
+    said = guests[0].user(f"{SAVE}cd $(mktemp -d -p ~); for v in old new; do {change} $v; ({use}); "
+                          "echo ---; done 2>&1")
     before, after, _ = said.split("---\n")
     assert "is-old" in before and "is-new" in after and "is-old" not in after, said
-    assert "differs" not in said, said
+    assert "differs" not in said
 
 
 def stalled_s(g1):
     report = g1.user("pvm status --json")
-    assert "silent host" not in report and "lost host" not in report, report
+    assert "silent host" not in report and "lost host" not in report
     return float((re.findall(r'"stalled_for": *([\d.]+)', report) or [0])[0])
 
 
-def try_outage(g1, g2):
+def test_outage_holds_up_a_spawn_and_neither_its_host_nor_a_job_there(guests):
+    g1, g2 = guests
     g2.user("mkfifo /tmp/gate")
     g1.user(f"{SAVE}save program served")
     command = "touch begun; read <gate; echo $PVM_ATTEMPT {}"
@@ -65,29 +76,10 @@ def try_outage(g1, g2):
         pvmtest.wait_until(lambda: stalled_s(g1) > OUTAGE_S, "the spawn waits", guestbed.LIMIT_S,
                            step_s=8)
         said = g1.user("pvm status", check=False).out
-        assert re.search(f"host g2 waits for a file system.* for {HOME}/program", said), said
+        assert re.search(f"host g2 waits for a file system.* for {HOME}/program", said)
         assert "goes on" in g1.user("pvm spawn '->' -g2 /bin/echo goes on")
     finally:
         g2.root("nft delete table inet away")
     g2.user("echo >/tmp/gate")
     assert job.communicate(timeout=guestbed.LIMIT_S)[0] == b"1 x\n"
     assert b"is-served" in spawn.communicate(timeout=guestbed.LIMIT_S)[0]
-
-
-def main():
-    build, tap = guestbed.require(), pvmtest.Tap()
-    with guestbed.Bed(build, 2) as (g1, g2):
-        g1.root(SERVE)
-        g2.root("mount -t nfs4 g1:/ /home")
-        g1.user("mkdir pvm; cp -a /usr/local/bin pvm; ln -s /usr/local/lib pvm; "
-                f"pvm add 'g2 dx={HOME}/pvm/bin/pvmd'")
-        for name, (change, use) in CHANGES.items():
-            with tap.story(f"{name} is replaced"):
-                try_change(g1, change, use)
-        with tap.story("an outage holds up a spawn, and neither its host nor a job there"):
-            try_outage(g1, g2)
-    return tap.done()
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,14 +1,11 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """The fabric over libfabric's provider verbs, between two guests that are compute nodes. The card
 is the kernel's software RoCE."""
-import pathlib
-import sys
+import pytest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-import guestbed  # noqa: E402
-import guestimage  # noqa: E402
-import pvmtest  # noqa: E402
+import guestbed
+import guestimage
+import pvmtest
 
 CARD = """set -e
 modprobe -a rdma_rxe rdma_ucm
@@ -54,29 +51,33 @@ def over_verbs(guests, words):
     return outcome.out
 
 
-def main():
-    build, tap = guestbed.require(), pvmtest.Tap()
+@pytest.fixture(scope="module")
+def guests(build):
     programs = [build.folder / "tests" / name for name in (
         "guests/leaving", "xport/battery", "system/libno_kallsyms.so")]
     if not programs[0].exists():
-        pvmtest.skip_all("built without libfabric")
-    with guestbed.Bed(build, 2, programs=programs) as guests:
-        for guest in guests:
+        pytest.skip("built without libfabric")
+    with guestbed.Bed(build, 2, programs=programs) as made:
+        for guest in made:
             guest.root(CARD)
-        guests[0].user("cat >load; chmod +x load", text=LOAD)
-        with tap.story("with the usual limit of locked memory tasks name it, and use the daemon"):
-            outcome = guests[0].user(SETTINGS + "pvm -np 2 leaving", check=False)
-            assert outcome.status == 0 and outcome.out == "left\n" * 2, outcome
-            assert "128 MiB of locked memory, and `ulimit -l` allows 8)" in outcome.err, outcome
-        lock_at_most(guests, 128)
-        with tap.story("with as much as they ask for, the battery of routes passes"):
-            said = over_verbs(guests, "-np 1 /usr/local/bin/battery fabric g1")
-            assert "not ok" not in said and "\n1.." in said, said
-        with tap.story("tasks that leave with messages on their way end with 0"):
-            for _ in range(DEPARTURES):
-                assert over_verbs(guests, "-np 2 leaving") == "left\n" * 2
-    return tap.done()
+        made[0].user("cat >load; chmod +x load", text=LOAD)
+        yield made
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+def test_with_the_usual_limit_of_locked_memory_tasks_name_it_and_use_the_daemon(guests):
+    lock_at_most(guests, 8)
+    outcome = guests[0].user(SETTINGS + "pvm -np 2 leaving", check=False)
+    assert (outcome.status, outcome.out) == (0, "left\n" * 2), outcome
+    assert "128 MiB of locked memory, and `ulimit -l` allows 8)" in outcome.err
+
+
+def test_with_as_much_as_they_ask_for_the_battery_of_routes_passes(guests):
+    lock_at_most(guests, 128)
+    said = over_verbs(guests, "-np 1 /usr/local/bin/battery fabric g1")
+    assert "not ok" not in said and "\n1.." in said
+
+
+def test_tasks_that_leave_with_messages_on_their_way_end_with_0(guests):
+    lock_at_most(guests, 128)
+    for _ in range(DEPARTURES):
+        assert over_verbs(guests, "-np 2 leaving") == "left\n" * 2

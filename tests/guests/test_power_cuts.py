@@ -1,22 +1,20 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""power_cuts.py [SEED [SERIES]]: a computer loses power at drawn moments, under five runs at once.
-After each boot the user types the same commands. After the last they must end with 0, and have
-given each result whole and once.
+"""A computer loses power at drawn moments, under five runs at once. After each boot the user types
+the same commands. After the last they must end with 0, and have given each result whole and once.
+PVM_TEST_SEEDS=0-19 has twenty such series.
 
 Linux may write any file at any time, and so in any order. Here it is asked to, for drawn files."""
 import csv
 import io
-import pathlib
 import random
 import shlex
 import subprocess
-import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-import guestbed  # noqa: E402
-import pvmtest  # noqa: E402
+import pytest
+
+import guestbed
+import pvmtest
 
 SERIES, CUTS = 4, 5  # of each series
 JOBS = 40
@@ -116,7 +114,7 @@ class Series:
         said = {name: run.communicate() for name, run in runs.items()}
         self.is_detached |= "detached" in said["detached"][0].splitlines()
         self.guest.boot()
-        print(f"# {self.name}: at work in the cut: {' '.join(at_work)}", flush=True)
+        print(f"{self.name}: at work in the cut: {' '.join(at_work)}", flush=True)
         assert not failed, [(name, said[name][1]) for name in failed]
 
     def finish(self):
@@ -149,24 +147,17 @@ class Series:
                       [(number, "0", "0") for number in NUMBERS], name + ".log")
 
 
-def main():
-    build, tap = guestbed.require(), pvmtest.Tap()
-    first = int(sys.argv[1]) if sys.argv[1:] else 1
-    count = int(sys.argv[2]) if sys.argv[2:] else SERIES
+@pytest.fixture
+def guest(build):
     if not (build.folder / "python" / "pvm").exists():
-        pvmtest.skip_all("built without the Python package")
-    with guestbed.Bed(build) as (guest,):
-        for seed in range(first, first + count):
-            if seed != first:
-                guest.cut_power()
-                guest.boot()
-            with tap.story(f"seed {seed}: each result whole and once after {CUTS} cuts"):
-                series = Series(guest, f"series{seed}", random.Random(seed))
-                for _ in range(CUTS):
-                    series.cut()
-                series.check(series.finish())
-    return tap.done()
+        pytest.skip("built without the Python package")
+    with guestbed.Bed(build) as (made,):
+        yield made
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+@pytest.mark.parametrize("seed", pvmtest.seeds(SERIES, SERIES))
+def test_each_result_is_whole_and_once_after_the_cuts(guest, seed):
+    series = Series(guest, f"series{seed}", random.Random(seed))
+    for _ in range(CUTS):
+        series.cut()
+    series.check(series.finish())
