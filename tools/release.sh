@@ -25,7 +25,7 @@ fetch_openssl() {
 # shellcheck disable=SC2046 # lists of packages
 step_fetch() {
     fetch_openssl
-    $root make archive $(cat packaging/archive/packages.txt)
+    $root make archive python3-pytest $(cat packaging/archive/packages.txt)
     $root fetch -b "$PWD/packaging/archive:/src" archive /src/prepare.sh
     $root make forms xz-utils $(cat packaging/packages.txt)
     cmp -s packaging/archive/compilers.txt "$compilers/compilers.txt" && return
@@ -91,11 +91,16 @@ step_sign() {
     ssh-keygen -Y verify -f allowed_signers -I pvm -n file -s SHA256SUMS.sig <SHA256SUMS
 }
 
-step_portable() { in_source archive tests/packaging/portable.py /dist; }
+step_portable() {
+    in_source archive env PVM_TEST_DIST=/dist python3 -B -m pytest -rpfE \
+        tests/packaging/test_portable.py
+}
 
-step_install() { tests/packaging/run.py "$dist" "$($root path base)"; }
+step_install() {
+    PVM_TEST_DIST=$dist /usr/bin/python3 -B -m pytest -rpfE tests/packaging/test_forms.py
+}
 
-# A step counts as one test, besides the lines of TAP that it prints. Later steps run after a
+# A step counts as one test, besides the cases that pytest lists. Later steps run after a
 # failure too, since most forms do not depend on each other.
 run_step() {
     log=$work/$1.log start_s=$(date +%s)
@@ -106,7 +111,7 @@ run_step() {
     ) >"$log" 2>&1
     status=$?
     set -e
-    grep -aE '^(not )?ok ' "$log" || true
+    sed -En 's/^PASSED /ok - /p; s/^(FAILED|ERROR) tests/not ok - tests/p' "$log"
     [ $status = 0 ] || tail -n 20 "$log" | sed 's/^/# /'
     [ $status = 0 ] || printf 'not '
     echo "ok - step $1, $(($(date +%s) - start_s)) s, ${log#"$PWD"/}"

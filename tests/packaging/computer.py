@@ -46,7 +46,7 @@ def finish(process, pattern=""):
 
 
 def set_up():
-    assert os.uname().nodename == "fresh" and DIST.is_dir(), "this changes the system: use run.py"
+    assert os.uname().nodename == "fresh" and DIST.is_dir(), "only test_forms.py may run this"
     root(f"useradd -m -u {UID} user; install -d -o user {WORK}; "
          "echo 'APT::Get::Assume-Yes true;' >/etc/apt/apt.conf.d/yes")
     user(f"mkdir -p ~/pvm3/bin; ln -s {WORK} ~/pvm3/bin/LINUX64")

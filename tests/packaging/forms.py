@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Installs, uses and removes one form in a root that has Debian's PVM 3.4.6, and prints TAP."""
+"""forms.py FORM: installs, uses and removes it in a root that has Debian's PVM 3.4.6 and no pytest.
+It prints each step, and fails at the first wrong one. test_forms.py makes the root."""
 import json
 import os
 import pathlib
@@ -22,9 +23,18 @@ TOOLS = {"deb": "gfortran", "rpm": "rpm", "image": "bubblewrap skopeo umoci",
 WHEEL_LIBRARIES = {"libbsd": "libbsd0", "libcrypto": "libssl3", "libedit": "libedit2",
                    "libmd": "libmd0", "libmicrohttpd": "libmicrohttpd12", "libtinfo": "libtinfo6",
                    "libuv": "libuv1"}  # and their packages
+OPENSSL_WITH_VAES = 3, 1
 # Folders that all programs of a user share.
 HOME_FOLDERS = rf"{HOME}/\.local(/bin|/share)? d"
-tap = pvmtest.Tap()
+
+
+def step(words):
+    print(words, flush=True)
+
+
+def openssl_in(text):
+    """The version that `pvmd -t` has printed."""
+    return tuple(map(int, re.search(r"OpenSSL (\d+)\.(\d+)", text).groups()))
 
 
 def use_prefix(prefix):
@@ -43,7 +53,8 @@ def draw():
 
 
 def serve_page():
-    with tap.story("pvm web serves its page and the hosts"), virtual_machine():
+    step("pvm web serves its page and the hosts")
+    with virtual_machine():
         server = user.start("exec pvm web --no-browser --relay")  # root is the client
         lines = pvmtest.Lines(server)
         try:
@@ -61,42 +72,45 @@ def serve_page():
 def run_debians_programs(prefix, lib, pvmd):
     # The root has no X server. In /usr our console and tracer have replaced the original's.
     without = "window console tracer" if prefix == "/usr" else "window"
-    with tap.story("tablix2, slang-pvm, netpipe-pvm and pvm-examples run on 3 hosts"):
-        said = user(f"{SOURCE}/tests/debian/run.py --hosts 3 --include {prefix}/include "
-                    f"--lib {prefix}/{lib} --pvmd {pvmd} --without {without}", ", 0 failed")
-        assert "SKIP" not in said, said
+    step("tablix2, slang-pvm, netpipe-pvm and pvm-examples run on 3 hosts")
+    said = user(f"{SOURCE}/tests/debian/run.py --hosts 3 --include {prefix}/include "
+                f"--lib {prefix}/{lib} --pvmd {pvmd} --without {without}", ", 0 failed")
+    assert "SKIP" not in said, said
 
 
 def run_programs(prefix, lib, installed_by):
-    with tap.story("the demo's program compiles, and draws on 3 hosts"), virtual_machine():
+    step("the demo's program compiles, and draws on 3 hosts")
+    with virtual_machine():
         compile_picture(prefix)
         draw()
-    with tap.story("pvm run works, and pvm version names the form"), virtual_machine():
+    step("pvm run works, and pvm version names the form")
+    with virtual_machine():
         user("pvm run -k echo job {} ::: 1 2", "job 1\njob 2\n")
         user("pvm version", installed_by)
     run_debians_programs(prefix, lib, f"{prefix}/bin/pvmd")
 
 
 def run_service(unit):
-    with tap.story("the commands of the user service start and stop a virtual machine"):
-        text = pathlib.Path(unit).read_text().replace("%i", "default").replace("%h", str(HOME))
-        keys = dict(re.findall(r"(?m)^(\w+)=(.*)", text.replace('="-', '="')))
-        daemon = user.start("{Environment} {ExecStart}".format_map(keys))
-        daemon.stdout.readline()
-        user("pvm add local; pvm conf", "2 hosts")
-        user("{Environment} {ExecStop}".format_map(keys))
-        finish(daemon)
-        computer.expect_no_process()
+    step("the commands of the user service start and stop a virtual machine")
+    text = pathlib.Path(unit).read_text().replace("%i", "default").replace("%h", str(HOME))
+    keys = dict(re.findall(r"(?m)^(\w+)=(.*)", text.replace('="-', '="')))
+    daemon = user.start("{Environment} {ExecStart}".format_map(keys))
+    daemon.stdout.readline()
+    user("pvm add local; pvm conf", "2 hosts")
+    user("{Environment} {ExecStop}".format_map(keys))
+    finish(daemon)
+    computer.expect_no_process()
 
 
 def run_system_programs(lib, installed_by):
     run_programs("/usr", lib, installed_by)
     serve_page()
-    with tap.story("tablix2 needs no variable"), virtual_machine():
+    step("tablix2 needs no variable")
+    with virtual_machine():
         user(f"tablix2 -n 3 {SOURCE}/tests/debian/helpers/school.xml; test -s result0.xml")
-    with tap.story("no link is broken, and the agents are there"):
-        user("find /usr/lib*/pvm3 -xtype l", r"\A\Z")
-        user(f"/usr/lib/pvm3/agent/pvmd-{MACHINE} -t")
+    step("no link is broken, and the agents are there")
+    user("find /usr/lib*/pvm3 -xtype l", r"\A\Z")
+    user(f"/usr/lib/pvm3/agent/pvmd-{MACHINE} -t")
     run_service("/usr/lib/systemd/user/pvm@.service")
 
 
@@ -114,19 +128,19 @@ def download():
 def archive():
     before, prefix = files(), HOME / ".local/share/pvm"
     download()
-    with tap.story("the documented lines verify and install it, as an ordinary user"):
-        user(documented("docs/install.md", "verify") + documented("docs/install.md", "install.sh"),
-             r"(?s)Good .*tar.gz: OK")
-    with tap.story("a changed archive fails the verification"):
-        user(f"echo >>$(ls *.tar.gz); ! ({documented('docs/install.md', 'verify')})", "FAILED")
+    step("the documented lines verify and install it, as an ordinary user")
+    user(documented("docs/install.md", "verify") + documented("docs/install.md", "install.sh"),
+         r"(?s)Good .*tar.gz: OK")
+    step("a changed archive fails the verification")
+    user(f"echo >>$(ls *.tar.gz); ! ({documented('docs/install.md', 'verify')})", "FAILED")
     user("rm -r pvm-*")
     user.env.update(PATH=f"{HOME}/.local/bin:/usr/bin", PKG_CONFIG_PATH=f"{prefix}/lib/pkgconfig")
     run_programs(prefix, "lib", "archive")
     user(documented("docs/install.md", "pvm@.service"))
     run_service(HOME / ".config/systemd/user/pvm@.service")
-    with tap.story("removing it leaves no file"):
-        user(f"rm -r ~/.config; {prefix}/install.sh --uninstall")
-        expect_files(before, HOME_FOLDERS)
+    step("removing it leaves no file")
+    user(f"rm -r ~/.config; {prefix}/install.sh --uninstall")
+    expect_files(before, HOME_FOLDERS)
 
 
 def upgrade_under_job():
@@ -151,51 +165,52 @@ def upgrade_under_job():
 
 def deb():
     before = files()
-    with tap.story("apt installs it over Debian's version"):
-        root("apt-get install ./*.deb; apt-get check", "3 upgraded, .* 0 to remove")
+    step("apt installs it over Debian's version")
+    root("apt-get install ./*.deb; apt-get check", "3 upgraded, .* 0 to remove")
     run_system_programs(f"lib/{MACHINE}-linux-gnu", "Debian package")
-    with tap.story("users have their manual pages without pvm-dev"):
-        for page in "pvm-faults pvm-mpp pvm-parallel pvm-python pvm-settings pvm_fabric".split():
-            root(f"dpkg -S /usr/share/man/man7/{page}.7.gz", r"\Apvm: ")
-    with tap.story("pkg-config serves Fortran"):
-        user(f"gfortran {SOURCE}/examples/hello.f90 $(pkg-config --cflags --libs fpvm3)")
-    with tap.story("a job outlives an upgrade, and a new host joins after it"), virtual_machine():
+    step("users have their manual pages without pvm-dev")
+    for page in "pvm-faults pvm-mpp pvm-parallel pvm-python pvm-settings pvm_fabric".split():
+        root(f"dpkg -S /usr/share/man/man7/{page}.7.gz", r"\Apvm: ")
+    step("pkg-config serves Fortran")
+    user(f"gfortran {SOURCE}/examples/hello.f90 $(pkg-config --cflags --libs fpvm3)")
+    step("a job outlives an upgrade, and a new host joins after it")
+    with virtual_machine():
         upgrade_under_job()
-    with tap.story("going back to Debian's version leaves no file"):
-        root(documented("docs/install.md", "--allow-downgrades"), "3 downgraded")
-        root("apt-get autopurge")
-        expect_files(before)
+    step("going back to Debian's version leaves no file")
+    root(documented("docs/install.md", "--allow-downgrades"), "3 downgraded")
+    root("apt-get autopurge")
+    expect_files(before)
 
 
 def rpm():
     root(f"dpkg --purge --force-depends {DEBIANS}; echo /usr/lib64 >/etc/ld.so.conf.d/rpm.conf; "
          "ldconfig")
     before = files()
-    with tap.story("it provides the library, and needs only glibc 2.17"):
-        root("rpm -qp --provides *.rpm", re.escape("libpvm3.so.3()(64bit)"))
-        needs = root("rpm -qp --requires *.rpm")
-        assert max(map(int, re.findall(r"GLIBC_2\.(\d+)", needs))) <= 17, needs
-        assert not re.search(r"(?m)^lib(?!(c|m|dl|rt|pthread|[fg]?pvm3)\.so)", needs), needs
-    with tap.story("rpm installs it"):  # its database knows none of Debian's packages
-        root("rpm -U --nodeps *.rpm; rpm -V --nodeps pvm")
+    step("it provides the library, and needs only glibc 2.17")
+    root("rpm -qp --provides *.rpm", re.escape("libpvm3.so.3()(64bit)"))
+    needs = root("rpm -qp --requires *.rpm")
+    assert max(map(int, re.findall(r"GLIBC_2\.(\d+)", needs))) <= 17, needs
+    assert not re.search(r"(?m)^lib(?!(c|m|dl|rt|pthread|[fg]?pvm3)\.so)", needs), needs
+    step("rpm installs it")  # its database knows none of Debian's packages
+    root("rpm -U --nodeps *.rpm; rpm -V --nodeps pvm")
     user.env["PKG_CONFIG_PATH"] = "/usr/lib64/pkgconfig"
     run_system_programs("lib64", "RPM package")
-    with tap.story("removing it leaves no file"):
-        root("rpm -e pvm")
-        expect_files(before)
+    step("removing it leaves no file")
+    root("rpm -e pvm")
+    expect_files(before)
     root(f"apt-get install {DEBIANS}")
 
 
 def conda():
     before, prefix = files(), "/opt/conda/env"
     micromamba = f"/opt/conda/micromamba --offline -y -r /srv/mamba -p {prefix}"
-    with tap.story("micromamba installs it"):
-        root(f"{micromamba} install ./pvm-*.conda")
+    step("micromamba installs it")
+    root(f"{micromamba} install ./pvm-*.conda")
     use_prefix(prefix)
     run_programs(prefix, "lib", "conda package")
-    with tap.story("removing it leaves no file"):
-        root(f"{micromamba} remove --force pvm")
-        expect_files(before, f"{prefix}/conda-meta/history ")
+    step("removing it leaves no file")
+    root(f"{micromamba} remove --force pvm")
+    expect_files(before, f"{prefix}/conda-meta/history ")
 
 
 def start_container(name):
@@ -219,60 +234,60 @@ def image():
     before, prefix = files(), WORK / "master"
     user(f"mkdir {prefix}; tar xf {ARCHIVE} -C {prefix} --strip-components=1")
     use_prefix(prefix)
-    with tap.story("skopeo converts it, and umoci unpacks it"):
-        root(f"cd {WORK}; skopeo copy oci-archive:$(ls {DIST}/*-image-*) docker-archive:image.tar; "
-             "skopeo copy docker-archive:image.tar oci:oci:pvm; "
-             "umoci unpack --image oci:pvm bundle; chmod 755 bundle")
-    with tap.story("two containers join by token, draw with the master, and end at halt"):
-        compile_picture(prefix, "-static")
-        with virtual_machine("conf"):
-            containers = [start_container(name) for name in ("box1", "box2")]
-            draw()
-        for container in containers:
-            finish(container)
+    step("skopeo converts it, and umoci unpacks it")
+    root(f"cd {WORK}; skopeo copy oci-archive:$(ls {DIST}/*-image-*) docker-archive:image.tar; "
+         "skopeo copy docker-archive:image.tar oci:oci:pvm; "
+         "umoci unpack --image oci:pvm bundle; chmod 755 bundle")
+    step("two containers join by token, draw with the master, and end at halt")
+    compile_picture(prefix, "-static")
+    with virtual_machine("conf"):
+        containers = [start_container(name) for name in ("box1", "box2")]
+        draw()
+    for container in containers:
+        finish(container)
     run_debians_programs(prefix, "lib", WORK / "bundle/rootfs/usr/bin/pvmd")  # as by COPY --from
-    with tap.story("it leaves no file"):
-        expect_files(before)
+    step("it leaves no file")
+    expect_files(before)
 
 
 def source():
     before = files()
-    with tap.story("an ordinary user compiles and installs it"):
-        user(f"tar xf {DIST}/pvm-*.tar.xz; "
-             "make -C pvm-*/ install PREFIX=~/.local OFFLINE=1 MESON_OPTIONS=--buildtype=plain")
+    step("an ordinary user compiles and installs it")
+    user(f"tar xf {DIST}/pvm-*.tar.xz; "
+         "make -C pvm-*/ install PREFIX=~/.local OFFLINE=1 MESON_OPTIONS=--buildtype=plain")
     use_prefix(HOME / ".local")
     run_programs(HOME / ".local", "lib", "source")
     run_service(HOME / ".local/share/systemd/user/pvm@.service")
-    with tap.story("removing it leaves no file"):
-        user("make -C pvm-*/ uninstall")
-        expect_files(before, HOME_FOLDERS)
+    step("removing it leaves no file")
+    user("make -C pvm-*/ uninstall")
+    expect_files(before, HOME_FOLDERS)
 
 
 def wheel():
     user("python3 -m venv --system-site-packages ~/env")
     before = files()
-    with tap.story("pip installs it, and an executor works on 3 hosts"):
-        user(f"~/env/bin/pip install --no-index --no-cache-dir {DIST}/*.whl")
-        user("~/env/bin/python -c 'import pvm\nwith pvm.Executor(hosts=[\"local:2\"]) as ex: "
-             "print(sum(ex.map(lambda x: x * x, range(10))))'", "285")
-        computer.expect_no_process()
+    step("pip installs it, and an executor works on 3 hosts")
+    user(f"~/env/bin/pip install --no-index --no-cache-dir {DIST}/*.whl")
+    user("~/env/bin/python -c 'import pvm\nwith pvm.Executor(hosts=[\"local:2\"]) as ex: "
+         "print(sum(ex.map(lambda x: x * x, range(10))))'", "285")
+    computer.expect_no_process()
     use_prefix(HOME / "env")
-    with tap.story("pvm version names the form"):
-        user("pvm version", "Python wheel")
+    step("pvm version names the form")
+    user("pvm version", "Python wheel")
     serve_page()
-    with tap.story("it brings only the libraries that it must, each with its licence"):
-        runtime, = HOME.glob("env/lib/*/site-packages/pvm/_runtime")
-        brought = {path.name.partition("-pvm")[0] for path in runtime.glob("lib/*-pvm.so*")}
-        assert brought == set(WHEEL_LIBRARIES), brought
-        user(f"{runtime}/bin/pvmd -t", r"OpenSSL 3\.[1-9]")  # it uses VAES
-        for name in *WHEEL_LIBRARIES.values(), "Apache-2.0", "LGPL-2.1":
-            assert (runtime / f"licenses/{name}.txt").stat().st_size
-        metadata, = runtime.parents[1].glob("pvm-*.dist-info/METADATA")
-        assert "LGPL-2.1-or-later" in metadata.read_text()
-        assert "LicenseRef" not in metadata.read_text()
-    with tap.story("removing it leaves no file"):
-        user("~/env/bin/pip uninstall -y pvm")
-        expect_files(before)
+    step("it brings only the libraries that it must, each with its licence")
+    runtime, = HOME.glob("env/lib/*/site-packages/pvm/_runtime")
+    brought = {path.name.partition("-pvm")[0] for path in runtime.glob("lib/*-pvm.so*")}
+    assert brought == set(WHEEL_LIBRARIES), brought
+    assert openssl_in(user(f"{runtime}/bin/pvmd -t")) >= OPENSSL_WITH_VAES
+    for name in *WHEEL_LIBRARIES.values(), "Apache-2.0", "LGPL-2.1":
+        assert (runtime / f"licenses/{name}.txt").stat().st_size
+    metadata, = runtime.parents[1].glob("pvm-*.dist-info/METADATA")
+    assert "LGPL-2.1-or-later" in metadata.read_text()
+    assert "LicenseRef" not in metadata.read_text()
+    step("removing it leaves no file")
+    user("~/env/bin/pip uninstall -y pvm")
+    expect_files(before)
 
 
 FORMS = {form.__name__: form for form in (archive, deb, rpm, conda, image, source, wheel)}
@@ -283,10 +298,9 @@ def main(name):
     root("apt-get install " + TOOLS.get(name, ""))
     FORMS[name]()
     use_prefix("/usr")
-    with tap.story("Debian's version is intact, and works again"):
-        root(f"dpkg --verify {DEBIANS}", r"\A\Z")
-        user(f"{SOURCE}/tests/debian/run.py --original hello", "\nok . - original, 1 host: hello\n")
-    tap.done()
+    step("Debian's version is intact, and works again")
+    root(f"dpkg --verify {DEBIANS}", r"\A\Z")
+    user(f"{SOURCE}/tests/debian/run.py --original hello", "\nok . - original, 1 host: hello\n")
 
 
 if __name__ == "__main__":
