@@ -6,6 +6,7 @@ Net is the relay between any number of daemons of one machine (system/faults/rel
 each of them registers at its start through falseport.c; no privileges are needed. Injector makes
 faults, and knows which of them may cost a host its place and which must not.
 """
+import collections
 import contextlib
 import json
 import pathlib
@@ -27,6 +28,7 @@ HARMLESS_S, LONG_S = 3.0, DEAD_AFTER_S + 2
 UNTIL_OUT = float("inf")  # in place of seconds: until the victims have been removed
 # Of a Job that has to outlast long faults, and need not be in a hurry when they begin.
 SLOW = 10
+Status = collections.namedtuple("Status", "rounds hosts members messages ended", defaults=[0] * 5)
 
 
 class Net:
@@ -38,8 +40,7 @@ class Net:
         self.process = subprocess.Popen([str(build.helpers / "relay"), str(self.socket)],
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
                                         bufsize=1)
-        if self.process.stdout.readline().strip() != "ready":
-            raise pvmtest.Failure("the relay does not start")
+        assert self.process.stdout.readline() == "ready\n"
         self.tell("seed %d" % seed)
 
     def close(self):
@@ -62,8 +63,7 @@ class Net:
     def tell(self, line):
         self.process.stdin.write(line + "\n")
         answer = self.process.stdout.readline().strip()
-        if answer == "what?":
-            raise pvmtest.Failure("the relay does not understand " + line)
+        assert answer != "what?", line
         return answer
 
     def face(self, pid):
@@ -94,7 +94,7 @@ def network(build, seed):
 
 
 class Job:
-    """The program system/faults/injection.c, which looks from inside, and what it says."""
+    """system/faults/injection.c, which looks from inside, and what it says of itself."""
 
     def __init__(self, machine, per_host, folder=None, slowness=1):
         self.per_host = per_host
@@ -104,21 +104,18 @@ class Job:
         self.process = machine.popen([program, self.file, self.stop_file, per_host, slowness])
 
     def status(self):
-        """(rounds, hosts, members, messages, ended)"""
         try:
-            return tuple(int(word) for word in self.file.read_text().split()[:5])
+            return Status(*map(int, self.file.read_text().split()[:5]))
         except (OSError, ValueError):
-            return (0, 0, 0, 0, 0)
+            return Status()
 
     def wrongs(self):
         path = self.file.with_suffix(".wrong")
         return path.read_text() if path.exists() else ""
 
     def expect_good(self):
-        if self.wrongs():
-            raise pvmtest.Failure(self.wrongs())
-        if self.process.poll() is not None:
-            raise pvmtest.Failure("the job ended with %d" % self.process.returncode)
+        assert not self.wrongs(), self.wrongs()
+        assert self.process.poll() is None, "the job has ended"
 
     def is_steady(self, hosts, since):
         """With so many hosts, all members answered in two rounds after round |since|."""
@@ -146,8 +143,25 @@ class Job:
         """Lets it compare what was sent and written with what there is."""
         self.stop_file.write_text("")
         pvmtest.wait_until(lambda: self.process.poll() is not None, "the job ends", 120)
-        if self.wrongs() or self.process.returncode != 0:
-            raise pvmtest.Failure(self.wrongs() or "ended with %d" % self.process.returncode)
+        assert not self.wrongs(), self.wrongs()
+        assert self.process.returncode == 0
+
+
+def start_hosts(machine, hosts, *arguments):
+    """Starts the master with |arguments|, and so many local hosts in all."""
+    outcome = machine.start(*arguments).add(f"local:{hosts - 1}")
+    assert f"{hosts - 1} successful" in outcome.out, outcome
+    return machine
+
+
+def socket_of(machine, host):
+    return str(machine.host_folder(host) / "sock")
+
+
+def finish(machine):
+    """A halt leaves nothing, whichever host is master by now."""
+    machine.console("halt")
+    machine.expect_nothing_left()
 
 
 def table(machine):
@@ -155,6 +169,11 @@ def table(machine):
     rows = [line.split() for line in machine.console("conf").out.splitlines()]
     return {row[0]: row[1] for row in rows
             if len(row) >= 4 and re.fullmatch(r"[0-9a-f]+", row[1]) and row[0] != "HOST"}
+
+
+def lost_since(machine, earlier):
+    """The names of an |earlier| table() that have lost their place, even if they have a new one."""
+    return {name for name, _ in earlier.items() - table(machine).items()}
 
 
 def master_of(machine):
@@ -174,7 +193,7 @@ def print_logs(machine, lines):
     for path in sorted(machine.host_folder("x").parent.glob("*/log")):
         if not path.parent.is_symlink():
             for line in path.read_text(errors="replace").splitlines()[-lines:]:
-                print("# %s: %s" % (path.parent.name, line))
+                print("%s: %s" % (path.parent.name, line))
 
 
 class Fault:

@@ -14,11 +14,6 @@ TEAM_SIZE = 4
 LATE_ACTS_MAX = 1
 
 
-def expect(condition, words):
-    if not condition:
-        raise Failure(words)
-
-
 def part(turn, instance):
     return int(turn) << 8 | 1 << int(instance)
 
@@ -59,7 +54,7 @@ class Checker:
             self.counts[word] += 1
             try:
                 getattr(self, "on_" + word)(tid, *arguments)
-            except Failure as problem:
+            except AssertionError as problem:
                 raise Failure('line %d of the journal, "%s": %s' % (
                     sum(self.counts.values()), line.decode(), problem)) from None
 
@@ -76,15 +71,15 @@ class Checker:
         self.check_runs(team)
 
     def check_runs(self, team):
-        expect(self.runs[team] <= self.runs_max.get(team, TEAM_SIZE),
-               "more tasks ran than the spawn reported")
+        assert self.runs[team] <= self.runs_max.get(team, TEAM_SIZE), \
+            "more tasks ran than the spawn reported"
 
     def on_spawned(self, _, child):
         self.fresh.add(child)
 
     def on_born(self, tid, pid, host, role):
         task = self.tasks[tid]
-        expect(task.pid is None, "two processes have this tid")
+        assert task.pid is None, "two processes have this tid"
         task.pid, task.host, task.role = int(pid), host, role
         self.fresh.add(tid)
 
@@ -92,7 +87,7 @@ class Checker:
         task = self.tasks[tid]
         if task.end:
             task.late_acts += 1
-            expect(task.late_acts <= LATE_ACTS_MAX, "it acts after " + task.end)
+            assert task.late_acts <= LATE_ACTS_MAX, "it acts after " + task.end
         elif tid in self.claimants:
             if self.holder:
                 self.tasks[self.holder].end = "its lock went to " + tid
@@ -105,7 +100,7 @@ class Checker:
     def on_told(self, tid, other):
         """The notice of the other's end."""
         task = self.tasks[tid]
-        expect(other in task.watched, "a second notice, or one that was not asked for")
+        assert other in task.watched, "a second notice, or one that was not asked for"
         task.watched.remove(other)
         task.told.add(other)
         self.tasks[other].end = "its end was told to " + tid
@@ -121,10 +116,10 @@ class Checker:
 
     def on_got(self, tid, sender, number, epoch, state):
         task = self.tasks[tid]
-        expect(sender not in task.told, "a message after the notice of its sender's end")
-        expect(int(number) == task.got[sender] + 1, "it follows message %d" % task.got[sender])
-        expect(int(number) <= self.tasks[sender].sent[tid], "it was never sent")
-        expect(state == "intact", "its bytes were changed")
+        assert sender not in task.told, "a message after the notice of its sender's end"
+        assert int(number) == task.got[sender] + 1, "it follows message %d" % task.got[sender]
+        assert int(number) <= self.tasks[sender].sent[tid], "it was never sent"
+        assert state == "intact", "its bytes were changed"
         task.got[sender] += 1
         task.epochs[sender] = int(epoch)
 
@@ -141,14 +136,13 @@ class Checker:
     # ---- collective operations ----
 
     def on_reduce(self, _, turn, total):
-        expect(int(total) == sum(part(turn, i) for i in range(TEAM_SIZE)), "the sum is wrong")
+        assert int(total) == sum(part(turn, i) for i in range(TEAM_SIZE)), "the sum is wrong"
 
     def on_gather(self, _, turn, *parts):
-        expect(list(map(int, parts)) == [part(turn, i) for i in range(TEAM_SIZE)],
-               "a part is wrong")
+        assert list(map(int, parts)) == [part(turn, i) for i in range(TEAM_SIZE)], "a part is wrong"
 
     def on_scatter(self, _, turn, instance, value):
-        expect(int(value) == part(turn, instance), "the part is wrong")
+        assert int(value) == part(turn, instance), "the part is wrong"
 
     # ---- the rest ----
 
@@ -198,5 +192,4 @@ def host_of(tid):
 
 
 def check_growth(name, first_bytes, now_bytes, allowed_bytes):
-    expect(now_bytes - first_bytes <= allowed_bytes,
-           "%s has grown from %d to %d KiB" % (name, first_bytes >> 10, now_bytes >> 10))
+    assert now_bytes - first_bytes <= allowed_bytes, name + " has grown"

@@ -1,36 +1,32 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """A workload that checks itself, on five hosts in network namespaces, under faults.
 
-    workload.py [--seconds S] [--seed N] [--faults KIND,KIND...|none] [--keep FOLDER]
+The tasks (workload.c) write what they do into a journal, and workload_journal.py checks it. The
+first round has no faults, and the daemons must not complain in it. Each further round harms two
+hosts, the master like any other. Then lost hosts and tasks are replaced, and all must catch up.
 
-The tasks (workload.c) write what they do into a journal, and workload_lib.py checks it. The first
-round has no faults, and the daemons must not complain in it. Each further round harms two hosts,
-the master like any other. Then lost hosts and tasks are replaced, and all must catch up.
-
-Without options the rounds follow SCRIPT, and the full form then draws more. With options all are
-drawn. The seed fixes the faults, but not how they meet the tasks.
+PVM_TEST_SEEDS fixes the drawn faults, but not how they meet the tasks. No such round begins after
+PVM_TEST_SECONDS, once each kind had its turn. PVM_TEST_KEEP names a folder for journal and logs.
 """
-import argparse
-import contextlib
 import json
-import os
 import pathlib
+import random
 import re
 import shutil
 import signal
-import sys
 import time
 
-os.environ.setdefault("PVM_TEST_NAMESPACE_COUNT", "5")
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-import injection  # noqa: E402
-import injection_links  # noqa: E402
-import namespaces  # noqa: E402
-import pvmtest  # noqa: E402
-from namespaces import HOSTS, command  # noqa: E402
-from pvmtest import Failure, wait_until  # noqa: E402
-from workload_lib import Checker, check_growth, expect, host_of  # noqa: E402
+import pytest
+
+import injection
+import logs
+import netbed
+import pvmtest
+from cables import HOSTS, Cables, socket_of
+from pvmtest import Failure, wait_until
+from workload_journal import Checker, check_growth, host_of
+
+pytestmark = pytest.mark.seconds(80)
 
 PER_HOST = 2
 WHOLE_LIMIT_S = 240
@@ -50,14 +46,14 @@ SCRIPT = ((True, injection.UNTIL_OUT, ("power", MASTER), ("silence", OTHER)),
 NEVER_LOGGED = re.compile(r"invalid|wrong|internal error|no memory|giving up|gave up|stopping:")
 
 
-class Faults(injection_links.Cables):
+class Faults(Cables):
     """Each of KINDS begins a fault of a host. heal() ends them all."""
     KINDS = ("kill", "power", "stop", "delete", "one_way", "two_way", "loss", "kill_task")
     FATAL = ("kill", "power", "delete")
 
     def __init__(self, run, loss_share=0.1):
-        super().__init__(run.network, run.chance)
-        self.run = run
+        super().__init__(run.network)
+        self.run, self.chance = run, run.chance
         self.loss_share = loss_share
 
     def kill(self, host):
@@ -97,49 +93,23 @@ class Faults(injection_links.Cables):
         self.undo.insert(0, lambda: console.communicate(timeout=WHOLE_LIMIT_S))
 
     def one_way(self, host):
-        self.chance.choice((self.silence, self.deaf))(host)
-
-    def silence(self, host):
-        for other in set(HOSTS) - {host}:
-            self.deafen(host, other)
-
-    def deaf(self, host):
-        for other in set(HOSTS) - {host}:
-            self.deafen(other, host)
+        self.chance.choice((self.silence, self.deafen))(host)
 
     def two_way(self, host):
         self.pull(host)
 
-    def deafen(self, speaker, listener):
-        with contextlib.suppress(KeyError):  # two faults may cut the same path
-            self.run.paths.remove((speaker, listener))
-            super().deafen(speaker, listener)
-
     def loss(self, host):
-        """A classic BPF program drops a packet if a random number is below a limit."""
-        limit = int(self.loss_share * 2 ** 32)
-        program = "4,32 0 0 4294963256,53 1 0 %d,6 0 0 2,6 0 0 0" % limit
-        self.add_qdisc([], "v-" + host, "clsact")
-        for way in "ingress", "egress":
-            command("tc", "filter", "add", "dev", "v-" + host, way, "bpf", "da", "bytecode",
-                    program)
+        super().loss(host, self.loss_share)
 
     def kill_task(self, host):
         pvmtest.end_pid(self.run.checker.tasks[self.run.members_of(host)[0]].pid)
 
-    def slow(self, host):
-        """The host's packets pile up, so that a fault finds messages under way."""
-        self.add_qdisc(self.network.enter(host), "eth0", "root", "tbf", "rate", "1mbit", "burst",
-                       "20k", "limit", "50k")
-
-    def add_qdisc(self, enter, device, place, *words):
-        command(*enter, "tc", "qdisc", "add", "dev", device, place, *words)
-        self.undo.append(lambda: command(*enter, "tc", "qdisc", "del", "dev", device, place))
-
 
 class Run:
-    def __init__(self, build, network, machine, chance):
-        self.build, self.network, self.machine, self.chance = build, network, machine, chance
+    def __init__(self, machine, network, seed):
+        self.build, self.network, self.machine = machine.build, network, machine
+        self.chance = random.Random(seed)
+        self.has_loss = can_lose_packets(network)
         self.folder = machine.tmp / "work"
         self.folder.mkdir()
         self.journal = open(self.folder / "journal", "wb+", buffering=0)
@@ -150,7 +120,6 @@ class Run:
         self.hosts = {}  # tids
         self.master = None
         self.sizes = {}  # of each daemon, after each round
-        self.paths = set()  # that are not cut
         self.members, self.listed = [], []
         self.victims, self.deck, self.spared = [], [], None
         self.epoch = self.rounds = self.faults = self.started = 0
@@ -165,8 +134,7 @@ class Run:
 
     def console_environment(self):
         host = next(host for host in HOSTS if host not in self.victims)
-        folder = self.machine.tmp / host / ("pvm-%d" % pvmtest.UID) / self.machine.vmid / host
-        return dict(self.machine.env, PVMSOCK=str(folder / "sock"))
+        return dict(self.machine.env, PVMSOCK=socket_of(self.machine, host))
 
     def pvm(self, *words):
         return self.machine.run([self.build.pvm, *words], WHOLE_LIMIT_S,
@@ -179,7 +147,7 @@ class Run:
         self.checker.read(self.journal.read())
         self.logs.follow()
         for host, pid in self.daemons.items():
-            expect(pvmtest.is_alive(pid), "the daemon of %s has ended by itself" % host)
+            assert pvmtest.is_alive(pid), "the daemon of %s has ended by itself" % host
 
     def watch(self, seconds):
         for _ in range(seconds):
@@ -210,7 +178,7 @@ class Run:
         rows = {row["host"]: row for row in status.get("hosts", [])}
         for host in HOSTS:
             if rows and host not in rows and not self.processes(host):
-                self.pvm("add", "%s ip=%s" % (host, namespaces.address_of(host)))
+                self.pvm("add", "%s ip=%s" % (host, netbed.address_of(host)))
         self.hosts = {host: row["tid"][1:] for host, row in rows.items()}
         self.master = next((host for host in rows if rows[host].get("role") == "master"), None)
         self.daemons.update({host: row["pid"] for host, row in rows.items()
@@ -228,7 +196,7 @@ class Run:
                 self.started += 1
                 said = self.pvm("spawn", "-" + host, self.build.helpers / "workload", "member",
                                 self.folder, self.started)
-                expect(self.faults or "1 successful" in said, "no member starts: " + said)
+                assert self.faults or "1 successful" in said, "no member starts: " + said
                 self.members += re.findall(r"^t([0-9a-f]+)$", said, re.M)
         if self.members != self.listed:
             self.write_roster()
@@ -256,16 +224,14 @@ class Run:
             sizes = self.sizes.setdefault((host, pid), [])
             sizes.append(pvmtest.own_bytes(pid))
             check_growth("the daemon of " + host, sizes[0], sizes[-1], GROWTH_BYTES_MAX)
-        wrong = [line for line in self.logs.lines if NEVER_LOGGED.search(line)]
-        expect(not wrong, "\n".join(wrong[:10]))
+        assert not list(filter(NEVER_LOGGED.search, self.logs.lines))
 
     # ---- rounds ----
 
     def start(self):
         home = self.machine.tmp / HOSTS[0]
         home.mkdir(mode=0o700)
-        self.machine.env.update(self.network.environment(), PVM_TMP=str(home))
-        self.machine.env[namespaces.FOLDER] = str(self.machine.tmp)
+        self.machine.env.update({"PVM_TMP": str(home), netbed.FOLDER: str(self.machine.tmp)})
         self.machine.start()
         self.machine.env["PVM_TMP"] = str(self.machine.tmp)
         self.become_whole()
@@ -276,7 +242,7 @@ class Run:
         self.members.remove(self.chance.choice(self.members))
         self.become_whole()
         counts = self.checker.counts
-        expect(counts["alone"] or not counts["failed"], "a call failed without a fault")
+        assert counts["alone"] or not counts["failed"], "a call failed without a fault"
         self.machine.expect_no_complaint()
 
     def draw(self, kinds):
@@ -293,25 +259,24 @@ class Run:
             self.spared = self.chance.choice(HOSTS[1:])
         drawn = [self.draw(kinds), self.draw(kinds)]
         self.round(Faults(self, self.chance.choice((0.02, 0.1, 0.3))), drawn,
-                   self.chance.random() < 0.5 and "loss" in kinds,
+                   self.chance.random() < 0.5 and self.has_loss,
                    self.chance.choice((1, 3, injection.LONG_S, injection.LONG_S)))
 
-    def scripted_round(self, has_loss, is_slow, seconds, *pairs):
+    def scripted_round(self, is_slow, seconds, *pairs):
         others = [host for host in HOSTS if host != self.master]
         chosen = [(kind, self.master if role == MASTER else others.pop()) for kind, role in pairs
-                  if has_loss or kind != "loss"]
+                  if self.has_loss or kind != "loss"]
         self.victims = [host for _, host in chosen]
-        self.round(Faults(self), chosen, is_slow and has_loss, seconds)
+        self.round(Faults(self), chosen, is_slow and self.has_loss, seconds)
 
     def round(self, faults, chosen, is_slow, seconds):
         self.rounds += 1
-        print("# round %d, %s: %s%s %s" % (
+        print("round %d, %s: %s%s %s" % (
             self.rounds, time.strftime("%T"), "slow links, then " * is_slow,
             " and ".join("%s of %s" % fault for fault in chosen), injection.how_long(seconds)),
             flush=True)
         self.faults += len(chosen)
         self.write_roster()
-        self.paths = {(one, other) for one in HOSTS for other in HOSTS}
         try:
             for host in self.victims if is_slow else ():
                 faults.slow(host)
@@ -326,100 +291,129 @@ class Run:
             faults.heal()
         self.become_whole()
 
-    def expect_variety(self):
+    def finish(self):
         has_routes = (self.build.lib / "libpvm3seal.so").exists()
         for word in ["got", "told", "sleep", "lock", "reduce", "left"] + ["route"] * has_routes:
-            expect(self.checker.counts[word], "the journal has no line with " + word)
-
-    def finish(self):
+            assert self.checker.counts[word], "the journal has no line with " + word
         self.pvm("halt")
         self.daemons = {}
         self.machine.expect_nothing_left()
         self.look()
-        if not self.faults:
-            self.machine.expect_no_complaint()
+        if not self.has_loss:
+            pytest.skip("tc or the kernel lacks tbf, clsact or the classifier bpf")
 
     def report(self):
-        print("# %d faults; lines of the journal: %s" % (self.faults, ", ".join(
-            "%d %s" % (count, word) for word, count in sorted(self.checker.counts.items()))))
+        print(self.faults, "faults; lines of the journal:", dict(self.checker.counts))
         for (host, _), sizes in sorted(self.sizes.items(), key=lambda item: -len(item[1]))[:3]:
-            print("# KiB of a daemon of %s in %d rounds: %s" % (host, len(sizes), " ".join(
-                str(size >> 10) for size in sizes[::len(sizes) // 10 + 1])))
+            print(f"KiB of a daemon of {host} in {len(sizes)} rounds:",
+                  *(size >> 10 for size in sizes[::len(sizes) // 10 + 1]))
+        if folder := pvmtest.setting("KEEP", ""):
+            pathlib.Path(folder).mkdir(parents=True, exist_ok=True)
+            shutil.copy(self.journal.name, folder)
+            pathlib.Path(folder, "logs").write_text("\n".join(self.logs.follow()) + "\n")
 
-    def keep(self, folder):
-        folder.mkdir(parents=True, exist_ok=True)
-        shutil.copy(self.journal.name, folder)
-        (folder / "logs").write_text("\n".join(self.logs.follow()) + "\n")
 
-
-def lacks_for_loss(network):
-    """Why this computer cannot slow a link and lose packets, or None."""
-    faults = Faults(argparse.Namespace(network=network, chance=injection.seeded(0)[1]))
+def can_lose_packets(network):
+    """And slow a link. Otherwise the test does all else, and counts as skipped."""
+    cables = Cables(network)
     try:
-        faults.slow(HOSTS[0])
-        faults.loss(HOSTS[0])
+        cables.slow(HOSTS[0])
+        cables.loss(HOSTS[0])
     except (Failure, OSError):
-        return "tc or the kernel lacks tbf, clsact or the classifier bpf"
+        return False
     finally:
-        faults.heal()
-    return None
+        cables.heal()
+    return True
 
 
-def stories(tap, run, kinds, options):
-    end_s = time.monotonic() + options.seconds
-    with tap.story("without faults every promise holds, and no daemon complains"):
-        run.start()
-        run.calm_round()
-        while not kinds and time.monotonic() < end_s:
-            run.calm_round()
-    if kinds and not tap.failed:
-        with tap.story("under faults every promise holds, and all catch up after each"):
-            for row in () if sys.argv[1:] else SCRIPT:
-                run.scripted_round("loss" in kinds, *row)
-            while (sys.argv[1:] or pvmtest.FULL) and (run.faults < len(kinds) or
-                                                      time.monotonic() < end_s):
-                run.drawn_round(kinds)
-            run.expect_variety()
-    if not tap.failed:
-        with tap.story("a halt leaves nothing"):
-            run.finish()
-    run.report()
-    for line in run.logs.follow()[-60:] if tap.failed else ():
-        print("# " + line)
-    if options.keep:
-        run.keep(options.keep)
+@pytest.fixture
+def run(cabled, network, seed):
+    run = Run(cabled, network, seed)
+    with run.journal:
+        yield run
+        run.report()
 
 
-def main():
-    pvmtest.end_on_signals()
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--seconds", type=float, default=pvmtest.size(240, 120, 240),
-                        help="after which no round begins, once each kind had its turn")
-    parser.add_argument("--seed", type=int)
-    parser.add_argument("--faults", default=",".join(Faults.KINDS),
-                        help="none, or some of %(default)s")
-    parser.add_argument("--keep", type=pathlib.Path, help="a folder for the journal and the logs")
-    options = parser.parse_args()
-    kinds = [] if options.faults == "none" else options.faults.split(",")
-    if not set(kinds) <= set(Faults.KINDS):
-        parser.error("no such fault")
-    namespaces.go_inside()
-    build, tap = pvmtest.require_build(), pvmtest.Tap()
-    seed, chance = injection.seeded(options.seed)
-    print("# seed %d" % seed)
-    with contextlib.ExitStack() as stack:
-        try:
-            network = stack.enter_context(namespaces.Network())
-        except (Failure, OSError) as problem:
-            pvmtest.skip_all("no network of our own: %s" % problem)
-        if "loss" in kinds and (reason := lacks_for_loss(network)):
-            tap.skip("lost packets and slow links", reason)
-            kinds.remove("loss")
-        machine = stack.enter_context(
-            pvmtest.Machine(build, injection.SETTINGS, wrap=network.enter(HOSTS[0])))
-        stories(tap, Run(build, network, machine, chance), kinds, options)
-    return tap.done()
+@pytest.mark.parametrize("seed", [0])
+def test_every_promise_holds_under_scripted_faults(run):
+    run.start()
+    run.calm_round()
+    for row in SCRIPT:
+        run.scripted_round(*row)
+    run.finish()
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+@pytest.mark.full
+@pytest.mark.parametrize("seed", pvmtest.seeds(1, 1))
+def test_every_promise_holds_under_drawn_faults(run):
+    end_s = time.monotonic() + pvmtest.setting("SECONDS", pvmtest.size(40, 40, 160))
+    kinds = [kind for kind in Faults.KINDS if run.has_loss or kind != "loss"]
+    run.start()
+    run.calm_round()
+    while run.faults < len(kinds) or time.monotonic() < end_s:
+        run.drawn_round(kinds)
+    run.finish()
+
+
+# ---- each check can fail: a journal that is right, with one thing wrong at a time ----
+
+# A and B are members that live. L is lost while it holds the lock. M is a mate.
+TIDS = {"A": "40001", "B": "80001", "L": "c0001", "M": "80002"}
+RIGHT = """A born 1 40000 member; B born 2 80000 member; L born 3 c0000 member; A watch L
+L lock; L act; L send A 1; L send A 2; L send A 3; A got L 1 1 intact; A got L 2 1 intact
+A told L; L act; B lock; B act; B unlock; A lock; A act; B act; B act
+0 ran t; A spawned M; A team t 1 0; M born 4 80000 mate; M send A 1; A got M 1 1 intact; M left
+M reduce 3 3087; M gather 1 257 258 260 264; M scatter 2 3 520
+A send B 1; B send A 1; B got A 1 2 intact; A got B 1 2 intact""".replace("\n", "; ")
+# The fault, the right lines, those in their place, and the checker's words.
+WRONG = (
+    ("a hole", "A got L 2 1", "A got L 3 1", "follows message 1"),
+    ("a message that comes twice", "A got L 2 1", "A got L 1 1", "follows message 1"),
+    ("a message that nobody sent", "M send A 1; ", "", "never sent"),
+    ("a changed message", "L 2 1 intact", "L 2 1 changed", "changed"),
+    ("a message behind the notice", "A told L", "A told L; A got L 3 1 intact", "after the notice"),
+    ("a second notice", "A told L", "A told L; A told L", "second notice"),
+    ("an act after the notice", "A told L", "A told L; L act", "after its end was told"),
+    ("two holders of the lock", "B unlock; ", "", "after its lock went"),
+    ("a sum without a member", "3087", "2311", "sum is wrong"),
+    ("a gather without a member", "260", "0", "part is wrong"),
+    ("a scatter of another part", "520", "516", "part is wrong"),
+    ("a task that runs twice", "0 ran t", "0 ran t; 0 ran t", "more tasks ran"),
+    ("a task that runs again later", "M left", "M left; 0 ran t", "more tasks ran"),
+    ("one tid for two processes", "M left", "M born 5 80000 mate", "two processes"),
+    ("a reported task that never runs", "M born 4 80000 mate; ", "", "has not run"),
+    ("an error of a call", "M left", "A error send -10", "got -10 from send"),
+    ("a lost message between members", "; A got B 1 2 intact", "", "lacks messages of 80001"),
+    ("a lost last message", "A got M 1 1 intact; ", "", "left in order"),
+    ("a notice that never comes", "A told L; L act; ", "", "was not told"),
+    ("a mate that hangs", "M born 4", "M born 2", "has not ended"))
+
+
+def verdict(journal):
+    checker = Checker(is_alive=lambda pid: pid <= 2)
+    try:
+        for line in journal.split("; "):
+            checker.read(" ".join(TIDS.get(word, word) for word in line.split()).encode() + b"\n")
+    except pvmtest.Failure as problem:
+        return str(problem).partition("\n")[0]  # pytest adds the values
+    return "\n".join(checker.debts([TIDS["A"], TIDS["B"]], 2, checker.fresh))
+
+
+def test_a_journal_that_is_right_passes():
+    assert not verdict(RIGHT)
+
+
+@pytest.mark.parametrize("right, wrong, words", [row[1:] for row in WRONG],
+                         ids=[row[0] for row in WRONG])
+def test_a_fault_is_found(right, wrong, words):
+    assert words in verdict(RIGHT.replace(right, wrong))
+
+
+def test_growth_is_found():
+    with pytest.raises(AssertionError, match="a daemon has grown"):
+        check_growth("a daemon", 1 << 20, 3 << 20, 1 << 20)
+
+
+def test_a_complaint_is_found():
+    lines = ['[t80040000] 01/02 03:04:05 host "h1": ' + words for words in ("ready", "failed")]
+    assert logs.complaints(lines) == lines[1:]
