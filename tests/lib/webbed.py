@@ -33,14 +33,6 @@ NEXT_TEXT = """const [selector, known, answer] = arguments;
                                 characterData: true});"""
 
 
-def require_build():
-    build = pvmtest.require_build()
-    if not (build.bin / "pvmweb").exists():
-        pvmtest.skip_all("pvmweb is not built: it needs libmicrohttpd")
-    pvmtest.end_on_signals()
-    return build
-
-
 def browser_path():
     """The shell has the same engine, but none of the browser's own windows, which cost more."""
     return shutil.which("chromium-headless-shell") or shutil.which("chromium")
@@ -214,5 +206,7 @@ class Browser(pvmtest.Machine):
         return [entry["message"] for entry in self.call("/se/log", type="browser")
                 if entry["level"] == "SEVERE" and entry.get("source") != "network"]
 
-    def screenshot(self, path):
+    def screenshot(self, name):
+        path = self.build.cache() / f"web-{name}.png"
         path.write_bytes(base64.b64decode(self.call("/screenshot", "GET")))
+        return path

@@ -1,15 +1,19 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Detached runs in `pvm web`, without a browser. run_ledger.py compares their ends."""
-import sys
+"""Detached runs in `pvm web`, without a browser. detached/test_ledger.py compares their ends."""
+import pytest
 
-from detach_lib import expect_no_process, kill_controller
-from run_lib import pvmtest
-from web_lib import WebDesk
+from detached_runs import expect_no_process, kill_controller
+from webdesk import WebDesk
 
-import webbed
+pytestmark = [pytest.mark.sanitize, pytest.mark.threads, pytest.mark.generic]
 
 JOB = "case $1 in 2) [ -e mended ] || exit 3;; 3) ./hold 3;; esac; echo $1"
+
+
+@pytest.fixture
+def desk(build):
+    with WebDesk(build) as machine:
+        yield machine
 
 
 def jobs_of(kept):
@@ -21,8 +25,7 @@ def changes_of(kept):
     return list(dict.fromkeys(controller["why"] for controller in kept["controllers"]))
 
 
-def night(desk):
-    """the timeline outlives controller and machine; an ended run is fetched and retried"""
+def test_a_run_outlives_controller_and_machine_and_is_fetched_and_retried(desk):
     desk.sh("pvm web", status=1, err="pvm web")
     desk.script("job", JOB)
     desk.sh("pvm run --detach --name s -S local -j2 --results out ./job ::: 1 2 3")
@@ -31,9 +34,9 @@ def night(desk):
     desk.run_until("s", lambda kept: jobs_of(kept) == ended, "two jobs")
     kill_controller(desk, "s")
     kept = desk.run_until("s", lambda kept: kept["controllers"] and not kept["stored"], "the mark")
-    assert jobs_of(kept) == ended and changes_of(kept) == ["took over"], kept
+    assert jobs_of(kept) == ended and changes_of(kept) == ["took over"]
     first_end = min(job["start"] + job["seconds"] for job in kept["jobs"])
-    assert kept["controllers"][0]["start"] > first_end, kept
+    assert kept["controllers"][0]["start"] > first_end
     desk.go()
     desk.run_until("s", lambda kept: kept["stored"] and kept["journal"]["arrived"] and
                    kept["run"]["state"] == "finished", "its end")
@@ -43,48 +46,36 @@ def night(desk):
     desk.sh("rm -r out/1/3")
     desk.serve()
     now, kept = desk.json("/now"), desk.look_again("s")
-    assert not now["joined"] and now["failed_jobs"] == 1, now
-    assert jobs_of(kept) == ended | {(3, "succeeded")} and changes_of(kept) == ["took over"], kept
-    assert "missing" in kept["journal"]["delivery"] and kept["journal"]["can_fetch"], kept
+    assert not now["joined"] and now["failed_jobs"] == 1
+    assert jobs_of(kept) == ended | {(3, "succeeded")} and changes_of(kept) == ["took over"]
+    assert "missing" in kept["journal"]["delivery"] and kept["journal"]["can_fetch"]
     assert desk.ask("POST", "/do", {"argv": ["halt"]})[0] == 409
     desk.json("/do", {"argv": ["runs", "s", "fetch", "--all"]})
     kept = desk.run_until("s", lambda kept: kept["journal"]["arrived"], "the results")
-    assert kept["journal"]["delivery"] == "All results have arrived in %s/out." % desk.tmp, kept
+    assert kept["journal"]["delivery"] == "All results have arrived in %s/out." % desk.tmp
     desk.sh("touch mended")
     desk.json("/do", {"argv": ["runs", "s", "retry"]})
     kept = desk.run_until("s", lambda kept: kept["stored"] and (2, "succeeded") in jobs_of(kept) and
                           kept["run"]["state"] == "finished", "the retry")
-    assert changes_of(kept) == ["took over", "started again"] and not kept["run"]["failed"], kept
+    assert changes_of(kept) == ["took over", "started again"] and not kept["run"]["failed"]
     desk.sh("pvm runs s wait && pvm runs s remove")
     desk.until(lambda now: not now["runs"], "the run goes")
     desk.stop_serving()
     assert not list(desk.tmp.glob("pvm-web.*"))
 
 
-def interrupted(desk):
-    """a run without a controller needs a look; the page joins the machine that resumes it"""
+def test_an_interrupted_run_needs_a_look_and_the_page_joins_its_new_machine(desk):
     desk.sh("pvm run --detach --name s ./hold ::: a")
     desk.wait_for("a.on")
     desk.end_all()
     desk.serve()
     problems = desk.until(lambda now: now["problems"], "the problem")
-    assert [each["title"] for each in problems] == ["run s is interrupted"], problems
+    assert [each["title"] for each in problems] == ["run s is interrupted"]
     desk.json("/do", {"argv": ["runs", "s", "resume"]})
     desk.run_until("s", lambda kept: kept["run"].get("running_jobs"), "its job")
     desk.go()
     kept = desk.run_until("s", lambda kept: "waits on" in kept["journal"]["delivery"] and
                           kept["stored"] and kept["run"]["state"] == "finished", "its end")
-    assert not kept["journal"]["arrived"] and not kept["journal"]["can_fetch"], kept
+    assert not kept["journal"]["arrived"] and not kept["journal"]["can_fetch"]
     desk.sh("pvm runs s fetch", "a\n")
     desk.run_until("s", lambda kept: kept["journal"]["arrived"], "the fetch")
-
-
-def main():
-    build, tap = webbed.require_build(), pvmtest.Tap()
-    for story in [globals()[name] for name in sys.argv[1:]] or [night, interrupted]:
-        with tap.story(story.__doc__), WebDesk(build) as desk:
-            story(desk)
-    return tap.done()
-
-
-sys.exit(main())

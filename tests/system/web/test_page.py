@@ -1,26 +1,21 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The page of `pvm web` in Chromium. Arguments choose stories by name.
-
-Some run only if named or in `make check-all`. Of those `night` writes its screenshots into
-`Build.cache()`. `pictures` and `run_pictures` run only if named, and do the same; the second
-renews docs/web-run.png. Times are measured by bench/web.py."""
+"""The page of `pvm web` in Chromium. Times are measured by bench/web.py."""
 import json
 import os
-import pathlib
-import shutil
 import signal
 import subprocess
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-import pvmtest  # noqa: E402
-import webbed  # noqa: E402
-from webbed import END, ENTER, ESCAPE, RIGHT  # noqa: E402
+import pytest
+
+import pvmtest
+from computers import write
+from webbed import END, ENTER, ESCAPE, RIGHT
+
+pytestmark = [pytest.mark.generic, pytest.mark.seconds(45)]
 
 
-def deadlock(web, page):
-    """a deadlock is named, inspected and killed by keyboard alone"""
+def test_a_deadlock_is_named_inspected_and_killed_by_keyboard(web, page):
     tid = web.spawn("waits", "pair")[0]
     page.open(web)
     assert "#" not in page.call("/url", "GET")
@@ -39,14 +34,12 @@ def deadlock(web, page):
 
 
 def start_run(web, name, script, *words):
-    (web.tmp / "simulate").write_text("#!/bin/sh\n" + script)
-    (web.tmp / "simulate").chmod(0o700)
+    write(web.tmp / "simulate", "#!/bin/sh\n" + script)
     return web.popen([web.build.pvm, "run", "--name", name, *words], stdout=subprocess.DEVNULL,
                      stderr=subprocess.DEVNULL)
 
 
-def run(web, page):
-    """a run shows its progress; a failed job is inspected and retried, and another is cancelled"""
+def test_a_run_shows_its_progress_and_its_jobs_are_retried_and_cancelled(web, page):
     web.add("local")
     process = start_run(web, "sweep", """case $1 in
         2) [ -e mended ] || { printf 'step 1\\n<b>no model</b>\\n' >&2; exit 3; } ;;
@@ -58,7 +51,7 @@ def run(web, page):
     page.see("#problems", 'In run sweep: 1 on h0.* with exit status 3 .*printed "<b>no model</b>"')
     assert page.call("/title", "GET").endswith("1 job failed")
     jobs = {job["job"]: job for job in web.json("/now")["runs"][0]["jobs"]}
-    assert sorted(jobs) == [1, 2, 3, 4, 6] and jobs[2]["outcome"] == "failed", jobs
+    assert sorted(jobs) == [1, 2, 3, 4, 6] and jobs[2]["outcome"] == "failed"
     page.tab_to("./simulate 2")
     page.press(ENTER)
     page.see("#job", r"simulate 2.*exit status 3.*Host: h0.*step 1\n<b>no model</b>")
@@ -90,8 +83,8 @@ def run(web, page):
     page.see("#runs", r"\A\Z")
 
 
-def run_ends(web, page):
-    """a run is paused and cancelled from the page, and a killed one is lost"""
+@pytest.mark.full
+def test_a_run_is_paused_and_cancelled_and_a_killed_one_is_lost(web, page):
     def start(name):
         process = start_run(web, name, "exec sleep 3600", "-j1", "./simulate", "{}", ":::", 1, 2)
         page.see("#runs", f"^{name}\\s+running.*0 of 2 .*1 running")
@@ -109,11 +102,11 @@ def run_ends(web, page):
     page.see("h1", "run second is lost")
 
 
-def other_runs(web, page):
-    """a detached run shows its home, and an executor its wait for that run's GPU and its failure"""
+@pytest.mark.full
+def test_an_executor_waits_for_the_gpu_of_a_detached_run(web, page):
     package = web.build.folder / "python"
     if not list(package.glob("pvm/_core*.so")):
-        return
+        pytest.skip("the Python package needs Python's headers and a build without sanitizers")
     web.add("'local gpus=1'")
     page.open(web)
     web.pvm("run", "--detach", "--name", "hog", "--gpus", "1", "sleep", ":::", "3600")
@@ -133,21 +126,17 @@ def other_runs(web, page):
     assert "task" not in page.text("#problems")
 
 
-def night(web, page):
-    """a detached run loses its controller and then its user, who looks after a reboot"""
-    def shoot(name):
-        page.screenshot(web.build.cache() / f"web-{name}.png")
-
-    def gate(name):
-        (web.tmp / name).touch()
-    (web.tmp / "simulate").write_text("""#!/bin/sh
+@pytest.mark.full
+def test_a_detached_run_loses_its_controller_and_then_its_user(web, browser):
+    """She looks after a reboot. The screenshots go into Build.cache()."""
+    page = browser
+    write(web.tmp / "simulate", """#!/bin/sh
         await() { until [ -e $1 ]; do sleep 0.2; done; }
         [ $1 -le 18 ] || await lost
         [ $1 -le 36 ] || await night
         sleep 0.$(($1 * 37 % 6 + 4))
         [ $(($1 % 20)) != 7 -o -e mended ] || { echo "<b>no mesh</b> $1" >&2; exit 2; }
         echo $1""")
-    (web.tmp / "simulate").chmod(0o755)
     detach = "run", "--detach", "-S", "local:2", "-j2"
     web.pvm(*detach, "--name", "sweep", "--results", "out", "./simulate", ":::", *range(1, 51))
     web.pvm(*detach, "--name", "plot", "--after-any", "sweep", "echo", ":::", "done")
@@ -156,18 +145,18 @@ def night(web, page):
     page.open(web)
     page.see("#runs", r"plot\s+waiting.*until sweep.*sweep.*18 of 50.*Its results go to \S+/out")
     page.see("#hosts", r"2 jobs\s+sweep: ./simulate \d+.*controls")
-    shoot("during")
+    page.screenshot("during")
     host = web.run_until("sweep", bool, "the run")["run"]["host"]
     for pid in web.processes():
         if (pvmtest.words_of(pid)[1:3] in (["--controller", "sweep"], ["--standby", "sweep"]) and
                 f"/{host}/sock" in str(pvmtest.variables_of(pid))):
             pvmtest.end_pid(pid)
-    gate("lost")
+    (web.tmp / "lost").touch()
     page.see("#runs", r"36 of 50.*new controller: \S+ took over")
-    shoot("takeover")
+    page.screenshot("takeover")
     web.stop_serving()
     pvmtest.end_pid(web.daemons()[web.name])
-    gate("night")
+    (web.tmp / "night").touch()
     pvmtest.wait_until(lambda: "finished" in web.pvm("runs", "plot"), "the end", 180, 1)
     web.end_all()
     web.serve()
@@ -175,20 +164,19 @@ def night(web, page):
     page.see("h1", "no daemon on this host · 3 jobs failed")
     page.see("#runs", r"plot\s+finished.*printed output waits.*sweep\s+finished.*50 of 50"
                       r".*\d+ of 50 results have arrived.*took over.*<b>no mesh</b>")
-    shoot("morning")
+    page.screenshot("morning")
     page.click("fetch results")
     page.see("#runs", "All results have arrived")
     page.press(ESCAPE)
-    gate("mended")
+    (web.tmp / "mended").touch()
     page.click("retry failed")
     page.see("#dialog", "3 jobs run again")
     page.press(ESCAPE)
     page.see("#runs", r"sweep\s+finished.*50 of 50 jobs ended\s+0 of them.*All results have")
-    shoot("retried")
+    page.screenshot("retried")
 
 
-def usual_case(web, page):
-    """four hosts show their resources; chart, log and Time tell what they should"""
+def test_hosts_show_their_resources_with_chart_log_and_time(web, page):
     web.add("local:2", "'local gpus=2'")
     tid = web.spawn("waits", "pair")[0]
     page.open(web)
@@ -208,10 +196,11 @@ def usual_case(web, page):
     page.click("Log")
     page.press("/link")
     page.see("#log-daemons", "FRESH -> UP")
+    if not memory:
+        pytest.skip("POSIX does not tell the size or use of memory; all else has passed")
 
 
-def states(web, page):
-    """the accessibility tree tells the state of each task"""
+def test_the_accessibility_tree_tells_the_state_of_each_task(web, page):
     def untold():
         nodes = page.devtools("Accessibility.getFullAXTree")["nodes"]
         text = " ".join(node["name"]["value"] for node in nodes
@@ -227,8 +216,7 @@ def states(web, page):
     pvmtest.wait_until(lambda: not untold(), "all states", step_s=0.3)
 
 
-def failure(web, page):
-    """a failed task's output outlives its host, the machine and pvmweb"""
+def test_output_of_a_failed_task_outlives_host_machine_and_pvmweb(web, page):
     web.add("local")
     host = web.host_names()[1]
     web.spawn("--host=" + host, "/bin/sh", "-c", "echo matrix is singular; exit 3")
@@ -249,8 +237,7 @@ def failure(web, page):
     page.see("#panel", "matrix is singular")
 
 
-def lost_host(web, page):
-    """a host falls silent and is killed under the page; its dismissal outlasts a reload"""
+def test_a_host_is_silent_then_lost_and_its_dismissal_outlasts_a_reload(web, page):
     web.add("local:2")
     host = web.host_names()[2]
     web.spawn("-3", "waits")
@@ -267,8 +254,9 @@ def lost_host(web, page):
     assert host not in page.text("#hosts")
 
 
-def many_tasks(web, page):
-    """10,000 copies of a task's record can be scrolled and filtered; one more turns into counts"""
+@pytest.mark.full
+def test_ten_thousand_tasks_are_scrolled_and_filtered(web, page):
+    """They are copies of one record. With that one they are too many, and turn into counts."""
     web.spawn("waits")
     page.open(web)
     page.see("h1", "1 task ")
@@ -287,21 +275,18 @@ def many_tasks(web, page):
     page.see("#tasks", "^16 tasks.*t51230")
 
 
-def long_queue(web, page):
-    """a host that reports more than 100 MB queued needs a look"""
-    page.open(web)
-    page.see("h1", "all well")
+def test_a_host_with_100_mb_queued_needs_a_look(web, browser):
+    web.env.update(PVM_SHM_LIMIT="0", PVM_DEAD_AFTER="600")  # messages wait in the daemon
+    web.start().serve()
+    browser.open(web)
+    browser.see("h1", "all well")
     web.spawn(web.load, "flood", *web.spawn("/bin/sleep", 3600))
-    page.see("h1", r"1\d\d MB are queued on h0")
+    browser.see("h1", r"1\d\d MB are queued on h0")
 
 
-def text(web, page):
-    """markup, control characters and a broken byte are shown as text"""
-    name = "<img src=x onerror=alert(1)>"
-    program = web.tmp / (name + os.fsdecode(b"\xff"))
-    program.write_text("#!/bin/sh\nprintf '<b>x</b>\\033[1m\\n'; exit 1\n")
-    program.chmod(0o700)
-    web.spawn(program)
+def test_markup_control_characters_and_a_broken_byte_are_text(web, page):
+    name = os.fsdecode(b"<img src=x onerror=alert(1)>\xff")
+    web.spawn(write(web.tmp / name, "#!/bin/sh\nprintf '<b>x</b>\\033[1m\\n'; exit 1\n"))
     page.open(web)
     page.see("#problems", r"<img src=x onerror=alert\(1\)>\ufffd")
     page.click("output")
@@ -312,8 +297,7 @@ def text(web, page):
     assert page.script("return document.querySelectorAll('img, b').length") == 0
 
 
-def views(web, page):
-    """a program spawned from the page appears in Time, Traffic and Log; Save writes run.json"""
+def test_a_spawned_program_is_in_time_traffic_log_and_the_saved_file(web, page):
     web.add("local")
     page.open(web)
     page.click("Spawn")
@@ -335,8 +319,8 @@ def views(web, page):
     page.see("#log-output", "No line matches")
 
 
-def seven_tabs(web, page):
-    """the seventh tab works like the first"""
+@pytest.mark.full
+def test_the_seventh_tab_works_like_the_first(web, page):
     tabs = [page.call("/window", "GET")]
     tabs += [page.call("/window/new", type="tab")["handle"] for _ in range(6)]
     for tab in tabs:
@@ -349,112 +333,7 @@ def seven_tabs(web, page):
         page.call("/window", handle=tab)
         page.see("h1", "1 task ")
         assert page.script("return seen") == []
-
-
-def pictures(web, page):
-    """screenshots of every view"""
-    def shoot(name):
-        page.screenshot(web.build.cache() / f"web-{name}.png")
-    web.add("local:15")
-    (web.tmp / "ring").symlink_to(web.load)
-    (web.tmp / "solve").symlink_to(web.build.helpers / "waits")
-    web.spawn(web.tmp / "ring", "ring", 8, 20000)
-    web.spawn("-2989", web.tmp / "solve")
-    page.open(web)
-    for how in ("spin", "abort", "pair"):
-        web.spawn(web.tmp / "solve", how)
-    page.see("h1", "each other")
-    shoot("deadlock")
-    os.kill(web.daemons()[web.host_names()[13]], signal.SIGKILL)
-    page.see("h1", "lost")
-    for theme, width in (("light", 1400), ("dark", 699)):
-        page.resize(width, 800 if theme == "light" else 1100)
-        for view, words, sign in (("Machine", "\ue003", "CPU"), ("Tasks", "\ue003", "ended"),
-                                  ("Traffic", "\ue003", "B/s"), ("Log", "\ue003", "ready.*ready"),
-                                  ("Time", "ring", r"[4-9]\d messages")):
-            page.press("/" + words)
-            page.click(view)
-            page.see("main", sign)
-            shoot(f"{view.lower()}-{theme}")
-        page.click("Dark")
-    page.resize(1400, 800)
-    page.press("/ ")
-    for label in ("Machine", "Dark", "output"):
-        page.click(label)
-    page.see("#panel", "ready")
-    shoot("panel")
-    page.click("why")
-    page.see("#dialog-output", "tag")
-    shoot("dialog")
-
-
-def run_pictures(web, page):
-    """screenshots of one run on four hosts with some failures"""
-    def shoot(name):
-        page.screenshot(web.build.cache() / f"web-{name}.png")
-    web.add("'local gpus=2'", "'local gpus=4'", "local")
-    page.open(web)
-    (web.tmp / "solve").symlink_to(web.build.helpers / "waits")
-    web.spawn("-10", web.tmp / "solve")
-    web.spawn(web.tmp / "solve", "pair")
-    page.see("h1", "each other")
-    shoot("hosts")
-    page.click("Time")
-    page.script("document.querySelector('#time details').open = true")
-    page.see("#time-table", "tag 7")
-    shoot("blocked")
-    page.click("Machine")
-    web.pvm("reset")
-    page.see("h1", "0 tasks · 1[12] tasks failed")  # one of the pair may notice the other's end
-    page.click("dismiss")
-    process = start_run(web, "sweep", """sleep 1.$(($2 * 37 % 10))
-        echo "reading model $2" >&2
-        case $2 in
-        *3) echo "error: mesh-$2.dat: No such file or directory" >&2; exit 2 ;;
-        *77) echo "solver diverged at step 412" >&2; exit 1 ;;
-        esac""", "-j2", "./simulate", "--model", "{}", ":::", *range(1, 201))
-    page.see("#runs", r"1[2-9]\d of 200")
-    page.see("#problems", "No such file.*solver diverged")
-    shoot("light")
-    page.click("Dark")
-    page.click("last failure")
-    shoot("dark")
-    page.press(ESCAPE)
-    page.resize(420, 1100)
-    page.click("Dark")
-    shoot("narrow")
-    page.resize(1400, 800)
-    process.wait(pvmtest.STEP_LIMIT_S)
-    page.see("#runs", "finished")
-    shoot("ended")
-    shutil.copy(web.build.cache() / "web-light.png",
-                pathlib.Path(__file__).resolve().parents[2] / "docs/web-run.png")
-
-
-def main():
-    build, tap = webbed.require_build(), pvmtest.Tap()
-    if not webbed.has_browser():
-        pvmtest.skip_all("needs chromium and chromedriver")
-    stories = [globals()[name] for name in sys.argv[1:]] or [
-        deadlock, run, usual_case, states, failure, lost_host, long_queue, text, views
-    ] + pvmtest.size([], [run_ends, other_runs, many_tasks, seven_tabs, night])
-    with webbed.Browser(build) as page:
-        page.begin()
-        for story in stories:
-            with tap.story(story.__doc__), webbed.Web(build) as web:
-                web.env["PVM_VMID"] = web.vmid = "default"
-                if story is long_queue:
-                    web.env["PVM_SHM_LIMIT"] = "0"  # so that messages wait in the daemon
-                if story is not night:
-                    web.env["PVM_DEAD_AFTER"] = "600"  # a stopped host is silent until it is killed
-                    web.start().serve()
-                story(web, page)
-                errors = page.script_errors()
-                assert not errors, errors
-            if story is usual_case and not build.is_linux():
-                tap.skip("hosts show their memory", "POSIX does not tell its size or use")
-    return tap.done()
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+    for tab in tabs[1:]:
+        page.call("/window", handle=tab)
+        page.call("/window", "DELETE")
+    page.call("/window", handle=tabs[0])

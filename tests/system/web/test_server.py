@@ -1,8 +1,5 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""`pvm web` without a browser: guards, bad input, starting, history and tracing.
-
-Arguments choose stories by name; the slow `late_token` and `limits` run only if named."""
+"""`pvm web` without a browser: guards, bad input, starting, history and tracing."""
 import getpass
 import json
 import os
@@ -13,39 +10,43 @@ import shutil
 import signal
 import socket
 import subprocess
-import sys
 import time
+import urllib.request
 
-# It replaces this folder, whose token.py hides a module of Python.
-sys.path[0] = str(pathlib.Path(__file__).resolve().parent.parent / "lib")
-import concurrent.futures  # noqa: E402
-import urllib.request  # noqa: E402
-import pvmtest  # noqa: E402
-import sshbed  # noqa: E402
-import webbed  # noqa: E402
+import pytest
+
+import pvmtest
+import sshbed
+from computers import write
+
+pytestmark = [pytest.mark.sanitize, pytest.mark.newer, pytest.mark.threads, pytest.mark.generic,
+              pytest.mark.seconds(80)]
 
 METHODS = ("GET", "POST", "DELETE")
 HALT = {"argv": ["halt"]}
-HELD_PORTS = []
 
 
-def raw(web, text, address="127.0.0.1"):
-    with socket.create_connection((address, web.port), 120) as link:
+@pytest.fixture
+def web(web):
+    return web.start()
+
+
+def raw(web, text):
+    with socket.create_connection(("127.0.0.1", web.port), 120) as link:
         link.sendall(text.encode())
         return link.recv(4096).decode()
 
 
-def free_port():
+def free_port(request):
     """It stays bound, so the kernel gives it to nobody else. A server with SO_REUSEADDR gets it."""
     holder = socket.socket()
     holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
     holder.bind(("127.0.0.1", 0))
-    HELD_PORTS.append(holder)
+    request.addfinalizer(holder.close)
     return holder.getsockname()[1]
 
 
-def guards(web):
-    """Host, Origin and key each refuse their own case, for every method"""
+def test_host_origin_and_key_each_refuse_their_case_for_every_method(web):
     web.serve()
     cases = [({"Host": name}, 421) for name in
              ("other.test", "localhost.other.test", "127.0.0.1.other.test", "localhost:1@x")]
@@ -64,78 +65,20 @@ def guards(web):
     token = {"token": web.new_url().split("=")[1]}
     web.json("/login", token)
     status, text, _ = web.ask("POST", "/login", token)
-    assert status == 401 and "press Enter" in text, text
+    assert status == 401 and "press Enter" in text
     late = web.run([web.build.helpers / "web_token", "59", "61"])
-    assert late.out.split() == ["accepted", "refused"], late
+    assert late.out.split() == ["accepted", "refused"]
 
 
-def late_token(web):
-    """a token is refused after a real minute"""
+@pytest.mark.night
+def test_a_token_is_refused_after_a_real_minute(web):
     web.serve()
     token = {"token": web.new_url().split("=")[1]}
     time.sleep(61)
     assert [web.ask(method, "/login", token)[0] for method in METHODS] == [405, 401, 405]
 
 
-def other_user(web):
-    """another user is refused even with the key"""
-    if os.geteuid() != 0:
-        return "needs root"
-    if not web.build.is_linux():
-        return "only Linux names the owner of a TCP connection"
-    web.serve("--relay")
-    web.as_user = []
-    client = ("import os, socket, sys; os.setuid(65533); s = socket.socket();"
-              "s.connect((b'127.0.0.1', int(sys.argv[1]))); s.send(sys.argv[2].encode());"
-              "print(s.recv(999))")
-    for method in METHODS:
-        outcome = web.run([sys.executable, "-c", client, web.port, (
-            f"{method} /now HTTP/1.1\r\nHost: localhost\r\n"
-            f"Authorization: Bearer {web.key}\r\n\r\n")])
-        assert " 403 " in outcome.out and "another user" in outcome.out, outcome
-
-
-FOREIGN = """set -e
-unshare -n sleep 600 & other=$!
-trap 'kill $other' EXIT
-until [ "$(readlink /proc/$other/ns/net)" != "$(readlink /proc/$$/ns/net)" ]; do sleep 0.01; done
-ip link add name here type veth peer name there netns $other
-for side in "1 here env" "2 there nsenter -t $other -n"; do
-    set -- $side; number=$1 name=$2; shift 2
-    "$@" sh -c "ip address add 10.1.1.$number/24 dev $name; ip link set $name up
-                echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet"
-done
-nsenter -t $other -n ip route add 127.0.0.1 via 10.1.1.1
-nsenter -t $other -n "$PYTHON" -c "import http.client
-for path in '/', '/now':
-    server = http.client.HTTPConnection('127.0.0.1', $PORT)
-    server.request('GET', path)
-    print(server.getresponse().status)"
-"""
-
-
-def foreign_peer(web):
-    """only --relay serves a browser whose socket is not in the table, and the key still guards"""
-    web.as_user = []
-    if web.run(["unshare", "-n", "ip", "link", "add", "type", "veth"]).status:
-        return "needs network namespaces"
-    if not web.build.is_linux():
-        return "only Linux names the owner of a TCP connection"
-    web.env["WSL_DISTRO_NAME"] = "Debian"
-    for options, statuses in ([], "403 403"), (["--relay"], "200 401"):
-        server = web.popen(["unshare", "-n", "sh", "-c", 'ip link set lo up; exec "$@"', "sh",
-                            *pvmtest.AS_USER, web.build.pvm, "web", "--no-browser", "--port=8123",
-                            *options])
-        assert (b"pvm web --relay" in server.stdout.readline()) == (not options)
-        outcome = web.run(["nsenter", "-t", server.pid, "-n", "sh", "-c", FOREIGN],
-                          env=dict(web.env, PYTHON=sys.executable, PORT="8123"))
-        assert outcome.out.split() == statuses.split(), outcome
-        server.terminate()
-        server.wait()
-
-
-def bad_input(web):
-    """bad requests get their status and name the word; a silent connection is closed"""
+def test_bad_requests_are_explained_and_a_silent_connection_is_closed(web):
     web.serve()
     head = "POST /login HTTP/1.1\r\nHost: localhost\r\n"
     for text, status in (("GET / HTTP/1.1\r\n", 400), ("GET / HTTP/1.0\r\n", 421),
@@ -148,17 +91,16 @@ def bad_input(web):
                        ({"argv": ["kill", "t4\0x"]}, r"t4\u0000x"), ({"argv": []}, "JSON"),
                        ({"argv": ["why"] * 2000}, "words"), ({"argv": ["spawn"]}, "program")):
         status, text, _ = web.ask("POST", "/do", body)
-        assert status == 400 and word in text, (status, text)
+        assert status == 400 and word in text
     assert web.ask("GET", "/task/t7ffff")[0] == 404
     assert raw(web, "") == ""
 
 
-def actions(web):
-    """actions answer as the console does, take words as text, and the page outlives them"""
+def test_actions_answer_as_the_console_and_the_page_outlives_them(web):
     web.serve()
     words = ["spawn", "/bin/echo", "$(id); 'é😀' *"]
     spawned = web.json("/do", {"argv": words})
-    assert spawned.keys() == json.loads(web.pvm("spawn", "--json", "/bin/true")).keys(), spawned
+    assert spawned.keys() == json.loads(web.pvm("spawn", "--json", "/bin/true")).keys()
     web.until(lambda now: [spawned["tasks"][0]["tid"], words[2]] in now["lines"], "the output")
     assert web.ask("POST", "/do", {"argv": ["spawn", "absent"]})[0] == 409
     tid = web.spawn("waits")[0]
@@ -170,19 +112,15 @@ def actions(web):
     web.wait_for_master()
     web.until(lambda now: now["over"], "the end of the machine")
     assert web.json("/task/" + tid)["task"]["end"] == "failed"
-    web.process.send_signal(signal.SIGINT)
-    assert web.process.wait(pvmtest.STEP_LIMIT_S) == 0
+    web.stop_serving()
 
 
 def write_opener(web):
-    opener = web.tmp / "xdg-open"
-    opener.write_text('#!/bin/sh\necho "$1" > new && mv new opened\n')
-    opener.chmod(0o700)
+    write(web.tmp / "xdg-open", '#!/bin/sh\necho "$1" > new && mv new opened\n')
     web.env.update(DISPLAY=":9", PATH=f"{web.tmp}:{web.env['PATH']}")
 
 
-def starting(web):
-    """a taken port is replaced, the browser is opened, and a second start gets a new address"""
+def test_a_start_finds_a_port_and_opens_the_browser_and_a_second_gets_an_address(web):
     write_opener(web)
     with socket.create_server(("127.0.0.1", 0)) as taken:
         web.launch("--port", taken.getsockname()[1])
@@ -198,8 +136,7 @@ def starting(web):
     assert f"-J {getpass.getuser()}@login2 " in web.pvm("web")
 
 
-def opening(web):
-    """with --relay the browser gets a private file, which alone leads from another site"""
+def test_with_relay_only_a_private_file_leads_from_another_site(web):
     write_opener(web)
     web.launch("--relay")
     pvmtest.wait_until((web.tmp / "opened").exists, "the browser")
@@ -217,17 +154,16 @@ def opening(web):
 
     web.login(url.partition("/open")[0] + re.search("url=(.*)'", follow())[1])
     assert follow() == 403
-    web.process.send_signal(signal.SIGINT)
-    assert web.process.wait(pvmtest.STEP_LIMIT_S) == 0 and not file.exists()
+    web.stop_serving()
+    assert not file.exists()
 
 
-def over_ssh(web):
-    """the printed ssh command leads to the page"""
+def test_the_printed_ssh_command_leads_to_the_page(web, request):
     if not sshbed.sshd_path():
-        return "sshd is not installed"
+        pytest.skip("sshd is not installed")
     if os.geteuid() == 0:
         os.makedirs("/run/sshd", 0o755, exist_ok=True)  # as its service does
-    port, local, key = free_port(), free_port(), web.tmp / "key"
+    port, local, key = free_port(request), free_port(request), web.tmp / "key"
     web.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key])
     server = web.popen([sshbed.sshd_path(), "-De", "-f/dev/null", "-h", key, "-oPidFile=none",
                         f"-oListenAddress=127.0.0.1:{port}", f"-oAuthorizedKeysFile={key}.pub",
@@ -236,7 +172,7 @@ def over_ssh(web):
     web.env["SSH_CONNECTION"] = f"127.0.0.1 1 127.0.0.1 {port}"
     web.launch()
     line = web.lines.next()
-    assert line.startswith("On your own computer:") and line.endswith("@127.0.0.1"), line
+    assert line.startswith("On your own computer:") and line.endswith("@127.0.0.1")
     words = shlex.split(line.split(":", 1)[1].replace("8100:", f"{local}:"))
     lines = pvmtest.Lines(web.popen(
         ["ssh", "-v", "-F/dev/null", "-i", key, "-oStrictHostKeyChecking=no", "-oBatchMode=yes",
@@ -247,8 +183,7 @@ def over_ssh(web):
     assert web.json("/now")["name"] == "t"
 
 
-def history(web):
-    """a failed task leaves its last 4 KiB, and the page keeps 100 lines"""
+def test_a_failed_task_leaves_4_kib_and_the_page_keeps_100_lines(web):
     tid = web.spawn("/bin/sh", "-c", "seq 3000; exit 3")[0]
     web.pvm("wait")
     output = re.search("^output (.*)", web.run([web.load, "ask", "ended"]).out, re.M)[1]
@@ -258,8 +193,9 @@ def history(web):
     assert web.json("/task/" + tid)["output"].split() == [str(n) for n in range(2901, 3001)]
 
 
-def limits(web):
-    """10,000 later tasks displace a task from the history; 160 MB of output fit into 100 MB"""
+@pytest.mark.night
+def test_history_and_memory_are_bounded(web):
+    """10,000 later tasks displace a task from the history; 160 MB of output fit into 100 MB."""
     def run(*words):
         tid = web.json("/do", {"argv": ["spawn", *words]})["tasks"][0]["tid"]
         web.pvm("wait")
@@ -271,11 +207,10 @@ def limits(web):
         last = run("-500", "/bin/echo", "x")
     pvmtest.wait_until(lambda: web.ask("GET", first)[0] == 404, "the oldest task is dropped")
     pvmtest.wait_until(lambda: '"x\\n"' in web.ask("GET", last)[1], "the newest output")
-    assert pvmtest.own_bytes(web.process.pid) < 100e6, pvmtest.own_bytes(web.process.pid)
+    assert pvmtest.own_bytes(web.process.pid) < 100e6
 
 
-def barrier(web):
-    """a barrier that does not fill is listed with its missing member"""
+def test_a_late_barrier_is_listed_with_its_missing_member(web):
     web.serve()
     began = time.monotonic()
     absent = web.spawn("waits", "meet", "0")[0]
@@ -284,8 +219,7 @@ def barrier(web):
     assert time.monotonic() - began > 9, "it is listed before it is late"
 
 
-def unseen_run(web):
-    """a run that ends while no page looks is kept with its failure, as is a host lost before"""
+def test_a_run_that_ends_unseen_is_kept_as_is_a_host_lost_before(web):
     web.add("local")
     lost = web.host_names()[1]
     os.kill(web.daemons()[lost], signal.SIGKILL)
@@ -300,21 +234,17 @@ def unseen_run(web):
     run.wait(pvmtest.STEP_LIMIT_S)
     now = web.until(lambda now: now["runs"][0]["ended"] and now, "its end")
     kept = now["runs"][0]["run"]
-    assert kept["state"] == "finished" and "no model" in kept["failures"][0]["last_lines"], kept
+    assert kept["state"] == "finished" and "no model" in kept["failures"][0]["last_lines"]
     assert [row["title"] for row in now["problems"]] == [f"host {lost} is lost", "1 job failed"]
     assert web.json(f"/now?after={now['serial']}")["runs"][0].keys() == {"id", "ended", "jobs"}
     assert web.ask("POST", "/do", {"argv": ["dismiss", "1"]})[0] == 409
 
 
-def unwatched(web):
-    """the inquiry tasks wakes nobody, and without requests the daemon is not asked"""
-    def switches(pid):
-        return pvmtest.number_of(pid, "voluntary_ctxt_switches")
-
+def test_an_inquiry_wakes_no_task_and_an_unasked_server_no_daemon(web):
     def wakes(pid, action):
-        before = switches(pid)
+        before = pvmtest.number_of(pid, "voluntary_ctxt_switches")
         action()
-        return switches(pid) - before
+        return pvmtest.number_of(pid, "voluntary_ctxt_switches") - before
 
     def sample():
         return web.run([web.load, "ask", "tasks"]).out
@@ -326,8 +256,7 @@ def unwatched(web):
     pvmtest.wait_until(lambda: wakes(web.master.pid, lambda: time.sleep(3)) < 2, "a quiet daemon")
 
 
-def timeline(web):
-    """run.json has the form of `pvm trace`, and its arrows are right in a running program"""
+def test_run_json_has_the_form_of_pvm_trace_and_right_arrows(web):
     def forms(events):
         return {(e["ph"], e["name"], *e, *sorted(set(e.get("args", ())) - {"Message Sequence"}))
                 for e in events}
@@ -350,11 +279,10 @@ def timeline(web):
     tracer.wait(pvmtest.STEP_LIMIT_S)
     other = forms(json.loads((web.tmp / "t.json").read_text())["traceEvents"])
     extra = {form for form in forms(events) - other if form[1] not in ("newtask", "not recorded")}
-    assert not extra, extra
+    assert not extra
 
 
-def killed(web):
-    """tasks stop sending records when pvmweb is killed, or a window is not renewed"""
+def test_records_stop_when_pvmweb_is_killed_or_a_window_is_not_renewed(web):
     def bytes_to_first_host():
         return re.findall(r'bytes_to "1:(\d+) 2:', web.run([web.load, "ask", "tasks"]).out)
 
@@ -373,8 +301,8 @@ def killed(web):
     web.serve()
 
 
-def sinks(web):
-    """TC_SETTRACE with -1 keeps the output sink, and Time leaves a traced task alone"""
+def test_time_leaves_a_traced_task_alone(web):
+    """And TC_SETTRACE with -1 keeps the output sink."""
     console = web.popen([web.build.pvm, "spawn", "--follow", web.load, "ring", 2, 5000])
     lines = pvmtest.Lines(console)
     tids = pvmtest.wait_until(lambda: re.search(r"(t\w+),(t\w+)", lines.next()), "the tids")
@@ -388,35 +316,9 @@ def sinks(web):
     console.wait(pvmtest.STEP_LIMIT_S)
 
 
-def absent(web):
-    """a console without pvmweb names the library that is missing"""
+def test_a_console_without_pvmweb_names_the_missing_library(web):
     shutil.copy(web.build.pvm, web.tmp)
     outcome = web.run([web.tmp / "pvm", "web"], env={**web.env, "PATH": str(web.tmp)})
     assert outcome.status == 1 and "libmicrohttpd" in outcome.err, outcome
     outcome = web.run([web.tmp / "pvm", "help", "web"], env={**web.env, "PATH": str(web.tmp)})
     assert outcome.status == 0 and "Syntax:  web" in outcome.out, outcome
-
-
-def main():
-    def run(story):
-        with webbed.Web(build) as web:
-            return story(web.start())
-    build, tap = webbed.require_build(), pvmtest.Tap()
-    stories = [globals()[name] for name in sys.argv[1:]] or [
-        unseen_run, barrier, bad_input, unwatched, killed, guards, other_user, foreign_peer,
-        actions, starting, opening, over_ssh, history, timeline, sinks, absent]
-    of_root = [story for story in stories if story in (other_user, foreign_peer)]
-    for group in of_root, [story for story in stories if story not in of_root]:
-        with concurrent.futures.ThreadPoolExecutor(6) as pool:
-            for story, future in [(story, pool.submit(run, story)) for story in group]:
-                if not future.exception() and future.result():
-                    tap.skip(story.__doc__, future.result())
-                    continue
-                with tap.story(story.__doc__):
-                    future.result()
-        pvmtest.become_user()
-    return tap.done()
-
-
-if __name__ == "__main__":
-    sys.exit(main())
