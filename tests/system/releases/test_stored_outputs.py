@@ -1,18 +1,22 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Output for programs keeps each field that a release has written, with its meaning, and the tables
 of a release are resumed.
 
-stored/cb905f9f-outputs has what that release made of the LINES. `stored_outputs.py --record PREFIX`
-writes it anew from an installation."""
+stored/cb905f9f-outputs has what that release made of the LINES. With PVM_TEST_RELEASE=PREFIX that
+installation writes it anew."""
 import csv
 import json
 import os
 import pathlib
 import shutil
-import sys
 
-from run_lib import Desk, pvmtest
+import pytest
+
+import pvmtest
+from desk import Desk
+from planting import planted
+
+pytestmark = pytest.mark.generic
 
 STORED = pathlib.Path(__file__).resolve().parent / "stored/cb905f9f-outputs"
 JOB = "-j1 -k 'echo {}; echo é, >&2; test {} != b' :::"
@@ -83,19 +87,6 @@ def events_of(path):
             if (names[event["tid"]], event["name"]) != ("hello_other", "endtask")}
 
 
-def expect_same(desk, name, read=rows_of):
-    found = list(differences(read(STORED / name), read(desk.tmp / name)))
-    assert not found, found
-
-
-def resumed(desk, kind):
-    table = desk.tmp / f"old/table.{kind}"
-    desk.sh(f"cd old; pvm run --resume --log {kind}.log --results {table.name} {JOB} a b c")
-    assert table.read_bytes().startswith((STORED / table.name).read_bytes())
-    first, _, last = rows_of(table)
-    assert list(last) == list(first) and last["Stdout"] == "c\n", last
-
-
 def record(desk, prefix):
     desk.env.update(PATH=f"{prefix}/bin:{desk.env['PATH']}", LD_LIBRARY_PATH=f"{prefix}/lib",
                     PVM_DPATH=f"{prefix}/bin/pvmd")
@@ -107,27 +98,42 @@ def record(desk, prefix):
             (STORED / path.name).write_bytes(content)
 
 
-def main():
-    pvmtest.end_on_signals()
-    tap = pvmtest.Tap()
-    with Desk(pvmtest.require_build()) as desk:
-        if sys.argv[1:2] == ["--record"]:
-            return record(desk, sys.argv[2])
-        desk.start()
-        desk.sh("; ".join(LINES))
-        for path in sorted([*STORED.glob("*.jsonl"), *STORED.glob("table.*")]):
-            with tap.story(path.name + " has the fields of the release"):
-                expect_same(desk, path.name)
-        with tap.story("so has a timeline"):
-            expect_same(desk, "timeline.json", events_of)
+@pytest.fixture(scope="module")
+def desk(build):
+    """After the LINES."""
+    with Desk(build) as desk:
+        if prefix := pvmtest.setting("RELEASE", ""):
+            record(desk, prefix)
+            pytest.exit("the samples are written", 0)
+        desk.start().sh("; ".join(LINES))
         shutil.copytree(STORED, desk.tmp / "old")
-        pvmtest.give(desk.tmp / "old", *(desk.tmp / "old").iterdir())
-        for kind in TABLES:
-            with tap.story(f"its table.{kind} gets the rows of further jobs"):
-                resumed(desk, kind)
+        pvmtest.give(desk.tmp / "old")
+        yield desk
         desk.sh("pvm halt")
-    return tap.done()
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+@pytest.mark.parametrize("name", sorted(path.name for path in STORED.iterdir()
+                                        if path.suffix != ".log"))
+def test_output_has_the_fields_of_the_release(desk, name):
+    read = events_of if name == "timeline.json" else rows_of
+    assert not list(differences(read(STORED / name), read(desk.tmp / name)))
+
+
+@pytest.mark.parametrize("kind", TABLES)
+def test_its_table_gets_the_rows_of_further_jobs(desk, kind):
+    table = desk.tmp / f"old/table.{kind}"
+    desk.sh(f"cd old; pvm run --resume --log {kind}.log --results {table.name} {JOB} a b c")
+    assert table.read_bytes().startswith((STORED / table.name).read_bytes())
+    first, _, last = rows_of(table)
+    assert list(last) == list(first) and last["Stdout"] == "c\n"
+
+
+ROW = {"seq": 1, "out": "a", "start": 1.7e9, "seconds": 0.5}
+
+
+@planted(lost_row={"rows": []}, lost_field={"rows": [{"seq": 1, "out": "a", "start": 1.7e9}]},
+         stale={"rows": [{**ROW, "out": "b"}]}, other_type={"rows": [{**ROW, "seconds": "1"}]},
+         other_unit={"rows": [{**ROW, "start": 1.7e12}]})
+def test_the_judge(change, is_right):
+    rows = change.get("rows", [{**ROW, "start": 1.8e9, "seconds": 2, "more": 1}])
+    assert (not list(differences([ROW], rows))) == is_right

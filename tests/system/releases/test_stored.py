@@ -15,7 +15,7 @@ import pytest
 
 import fakessh
 from computers import write
-from planting import load
+from test_stored_outputs import differences
 
 SAMPLE = pathlib.Path(__file__).with_name("stored") / "a97ca6ee.tar.gz"
 RELEASE = os.environ.get("PVM_TEST_RELEASE")
@@ -127,4 +127,4 @@ def test_removed_output_stays(ada):
 
 def test_json_of_runs_keeps_its_fields(ada):
     stored = json.loads((ada.tmp / "answers.json").read_text())
-    assert not list(load("system/stored_outputs").differences(stored, ada.answers()))
+    assert not list(differences(stored, ada.answers()))

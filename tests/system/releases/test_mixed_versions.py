@@ -1,0 +1,379 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""This release and the unchanged daemons, consoles and libraries of an earlier one.
+
+PVM_TEST_RELEASES chooses other commits of lib/releases.py.
+"""
+import functools
+import json
+import pathlib
+import re
+import signal
+import subprocess
+
+import pytest
+
+import installing
+import pvmtest
+import releases
+from computers import write
+from echoes import stopped
+from farm_client import Farm
+
+pytestmark = [pytest.mark.full, pytest.mark.generic, pytest.mark.seconds(300)]
+
+HERE = pathlib.Path(__file__).resolve().parent
+MIB = 1 << 20
+NO_MEM = -10
+LIMIT_S = 90
+PROMISED = ("7c5368b", "ad275017", "cb905f9f", "f62fb806", "a97ca6ee")
+BETWEEN = ("94cf1c89", "22b44357", "7f6cdc14")  # the simulator has their levels, too
+USUAL = pvmtest.size(PROMISED, PROMISED, PROMISED + BETWEEN)
+CHOSEN = [releases.RELEASES[commit]
+          for commit in pvmtest.setting("RELEASES", ",".join(USUAL)).split(",")]
+PROGRAMS_LEVEL = 10
+PVMALL_LEVEL = 9  # the first with that header
+# As with ssh, the daemon is no child of its master.
+RSH = '#!/bin/sh\nshift\nsh -c "$*"\nexit $?\n'
+
+
+def link(old, program, suffix, *flags, source="releases.c"):
+    releases.run(["cc", HERE / source, "-I", old.include, "-o", program,
+                  old.lib / ("libgpvm3" + suffix), old.lib / ("libpvm3" + suffix),
+                  "-lm", "-pthread", "-ldl", *flags])
+
+
+@functools.cache
+class Sides:
+    """Both builds, and the test program linked with each."""
+
+    def __init__(self, new, release):
+        self.new, self.release = new, release
+        self.old = old = releases.make(new, release)
+        self.program = new.helpers / "releases"
+        self.shared, self.static = old.folder / "releases-shared", old.folder / "releases-static"
+        for program, suffix in (self.shared, ".so"), (self.static, ".a"):
+            link(old, program, suffix, "-Wl,-rpath,%s" % old.lib)
+        header = (new.source / "src/common/wire/msgs.h").read_text()
+        self.level = int(re.search(r"PROTOCOL_DAEMON_VERSION = (\d+)", header)[1])
+        self.name = releases.run([new.pvmd, "--version"]).decode().split()[1].rstrip(",")
+
+
+class Machine(pvmtest.Machine):
+    """Hosts named old* and new* run that release; the founder is old0 or new0."""
+
+    def __init__(self, sides, founder):
+        super().__init__(getattr(sides, founder), name=founder + "0")
+        self.sides = sides
+        del self.env["LD_LIBRARY_PATH"]  # each program finds the libraries of its own build
+        self.env["PVM_RSH"] = str(write(self.tmp / "rsh", RSH))
+        if (sides.new.lib / "libpvm3seal.so").exists():
+            self.env["RELEASES_DIRECT"] = "1"
+
+    def begin(self, *hosts):
+        lines = ["&$%s%d ip=127.0.0.1 dx=%s" % (side, number, getattr(self.sides, side).pvmd)
+                 for side in ("old", "new") for number in range(1, 4)]
+        (self.tmp / "hosts").write_text("\n".join(lines) + "\n&oldtk so=tk\n&newtk so=tk\n")
+        self.start(str(self.tmp / "hosts"))
+        self.build = self.sides.new
+        for host in hosts:
+            self.pvm(self.name, "add", host)
+
+    def on(self, host, *command, status=0):
+        socket = str(self.host_folder(host) / "sock")
+        outcome = self.run(command, LIMIT_S, env=dict(self.env, PVMSOCK=socket))
+        assert status in (None, outcome.status), "%s: %s%s" % (command, outcome, self.log(host))
+        return outcome
+
+    def pvm(self, host, *words, **more):
+        return self.on(host, self.sides.new.pvm, *words, **more)
+
+    def status(self, host):
+        """{name: its record}; empty while |host| is no member."""
+        report = json.loads(self.pvm(host, "status", "--json", status=None).out or "{}")
+        return {row["host"]: row for row in report.get("hosts", [])}
+
+    def settle(self, *hosts):
+        """Waits until exactly these hosts vote, at the level of the oldest."""
+        has_old = any(host.startswith("old") for host in hosts)
+        level = self.sides.release.protocol if has_old else self.sides.level
+
+        def is_settled():
+            rows = self.status(hosts[0])
+            roles = [row["role"] for row in rows.values()]
+            return (set(rows) == set(hosts) and "master" in roles and
+                    roles.count("voter") >= min(len(hosts), 3) - 1 and
+                    all(row.get("level", level) == level for row in rows.values()))
+        pvmtest.wait_until(is_settled, "%s at level %d" % (hosts, level), LIMIT_S, 0.1)
+
+    def talk(self, host, *programs):
+        count = len(programs) * len(self.status(host))
+        out = self.on(host, programs[0], "talk", *programs).out
+        assert out.count("member done") == count
+
+    def put(self, host, name, size, result=0):
+        outcome = self.on(host, self.sides.program, "put", name, size)
+        assert int(outcome.out) == result, outcome
+        return outcome.err
+
+    def finish(self, host):
+        self.pvm(host, "halt")
+        self.expect_nothing_left(LIMIT_S)
+
+
+def for_releases(condition):
+    return pytest.mark.parametrize("release", list(filter(condition, CHOSEN)),
+                                   ids=lambda release: release.commit)
+
+
+@pytest.fixture(params=CHOSEN, ids=lambda release: release.commit)
+def release(request):
+    return request.param
+
+
+@pytest.fixture
+def sides(build, release):
+    if reason := releases.missing(build, release):
+        pytest.skip(reason)
+    return Sides(build, release)
+
+
+@pytest.fixture(params=["old", "new"])
+def own(request):
+    """The release of the founder."""
+    return request.param
+
+
+@pytest.fixture
+def other(own):
+    return "new" if own == "old" else "old"
+
+
+@pytest.fixture
+def machine(sides, own):
+    with Machine(sides, own) as machine:
+        yield machine
+
+
+def test_programs_talk_by_daemons_memory_direct_routes_and_groups(machine, sides, own, other):
+    machine.begin(other + "1")
+    machine.talk(other + "1", sides.shared, sides.static, sides.program)
+    machine.finish(other + "1")
+
+
+@pytest.mark.parametrize("own", ["new"])
+def test_a_program_that_an_old_host_cannot_compare_gets_one_warning(machine, sides):
+    machine.begin("old1")
+    script = write(machine.tmp / "script", "#!/bin/sh\n")
+    expected = 1 if sides.release.protocol < PROGRAMS_LEVEL else 0
+    for words in ("spawn", "-4", script), ("run", script, ":::", "1", "2"):
+        said = machine.pvm("new0", *words).err
+        assert said.count("neither compared nor copied") == expected
+    assert "compared" not in machine.pvm("new0", "spawn", "-4", "/bin/true").err
+    machine.finish("new0")
+
+
+@for_releases(lambda release: release.name == "4.0.0")
+def test_seventy_members_reduce(sides, own):
+    """Static old programs, new ones, and both in one group. Those of 4.0.0 shared more memory."""
+    old = sides.old.folder / own / "large_group"
+    old.parent.mkdir(exist_ok=True)
+    new = sides.new.helpers / "large_group"
+    link(sides.old, old, ".a", source="../groups/large_group.c")
+    for members in (old, old, new), (old, old) if own == "new" else (new, new):
+        with Machine(sides, own) as machine:
+            machine.begin()
+            assert "all is well" in machine.on(own + "0", *members).out
+            machine.finish(own + "0")
+
+
+@for_releases(lambda release: release.protocol >= PVMALL_LEVEL)
+@pytest.mark.parametrize("own", ["new"])
+def test_static_old_and_new_programs_make_the_calls_of_pvmall_in_one_group(machine, sides):
+    old, new = sides.old.folder / "old_members", sides.new.helpers / "old_members"
+    link(sides.old, old, ".a", "-DIS_OLD", source="old_members.c")
+    machine.begin()
+
+    def play(*members):
+        out = machine.on("new0", *members).out
+        assert out.count("is well") == len(members) - 1
+
+    play(old, new, new, new, new)
+    play(new, old, *[new] * 17)
+    machine.pvm("new0", "add", "new1", "new2", "new3")
+    play(old, new, new, new, new)  # long parts take direct routes
+    machine.finish("new0")
+
+
+def test_consoles_work_on_both_daemons_and_show_versions_that_differ(machine, sides, own, other):
+    differ = sides.name != sides.release.name
+    machine.begin()
+    for command in "conf", "status":
+        assert "VERSION" not in machine.pvm(own + "0", command).out
+    machine.on(own + "0", sides.old.pvm, "add", other + "1")
+    for host in own + "0", other + "1":
+        is_too_old = "old" in host and sides.release.protocol < 7
+        assert ("too old" in machine.pvm(host, "settings").err) == is_too_old
+        for command in "conf", "status":
+            out = machine.pvm(host, command).out
+            assert ("VERSION" in out) == differ
+            for role, name in ("new", sides.name), ("old", sides.release.name):
+                assert not differ or re.search(r"%s\d .* %s\n" % (role, name), out)
+        for side in sides.old, sides.new:
+            out = machine.on(host, side.pvm, "spawn", "->", "-2", "/bin/echo", "hi").out
+            assert out.count("hi\n") == 2
+        version = machine.pvm(host, "version")
+        assert version.out == "3.4.6\n" and str(sides.new.pvm) in version.err
+        of_old = "both work" if differ else str(sides.old.pvmd)
+        assert (of_old if "old" in host else str(sides.new.pvmd)) in version.err
+
+
+def test_mailboxes_cross_in_snapshots_and_entries_with_the_same_limits(machine, sides, own, other):
+    machine.begin()
+    machine.put(own + "0", "before", 2 * MIB - 100)
+    machine.pvm(own + "0", "add", other + "1")
+    hosts = own + "0", other + "1"
+    is_small = sides.release.protocol == 3
+    for host in hosts:
+        machine.put(host, host, 2 * MIB - 100)
+    for host in hosts:
+        reason = machine.put(host, "long" + host, 3 * MIB, NO_MEM * is_small)
+        assert is_small == ("needs a newer PVM" in reason)
+        machine.put(host, "full" + host, 2 * MIB - 100, NO_MEM * is_small)
+        for name in ("before",) + hosts:
+            machine.on(host, sides.static, "get", name, 2 * MIB - 100)
+        said = machine.pvm(host, machine.tmp / "hosts").err
+        assert ("needs a newer PVM" if is_small and host != "new0" else "0 hosts") in said
+
+
+def test_a_daemon_of_the_other_release_joins_by_token(machine, sides, own, other):
+    machine.begin()
+    console = machine.popen([sides.new.pvm, "add", other + "tk"])
+    files = pvmtest.wait_until(lambda: [path for path in machine.tmp.glob("pvm-*/t/*/join-*")
+                                        if path.read_text()], "a token")
+    machine.on(own + "0", getattr(sides, other).pvmd, "-J", files[0])
+    assert console.wait(LIMIT_S) == 0, machine.log()
+    machine.settle(own + "0", other + "tk")
+
+
+def test_the_other_release_follows_a_killed_master_and_adds_a_host(machine, sides, own, other):
+    if sides.release.protocol == 4:  # pvm-releases(7): it cannot be inferred here
+        machine.env["PVM_MASTER_PROTOCOL"] = "4"
+    machine.begin(other + "1", other + "2")
+    machine.settle(own + "0", other + "1", other + "2")
+    machine.put(own + "0", "kept", 1000)
+    machine.master.kill()
+    machine.settle(other + "1", other + "2")
+    machine.pvm(other + "1", "add", own + "1")
+    machine.on(own + "1", sides.program, "get", "kept", 1000)
+    machine.talk(own + "1", sides.program)
+    machine.finish(own + "1")
+
+
+def test_a_silent_host_runs_no_task_after_its_removal_and_rejoins(machine, sides, own, other):
+    machine.env.update(PVM_DEAD_AFTER="8", PVM_MASTER_PROTOCOL=str(sides.release.protocol))
+    hosts = own + "0", own + "1", other + "1"
+    machine.begin(*hosts[1:])
+    machine.settle(*hosts)
+    machine.pvm(hosts[0], "spawn", "-" + hosts[2], "/bin/sleep", "600")
+    task, = pvmtest.wait_until(lambda: machine.spawned("sleep"), "the task runs")
+    with stopped(machine.daemons()[hosts[2]]):
+        machine.settle(*hosts[:2])
+        pvmtest.wait_until(lambda: pvmtest.is_stopped(task) or not pvmtest.is_alive(task),
+                           "the watchdog holds the task to the lease")
+    machine.settle(*hosts)
+    assert not pvmtest.can_run(task)
+
+
+def test_a_local_host_joins_whatever_dead_after_is(machine, sides, own, other):
+    machine.env.update(PVM_DEAD_AFTER=str(5 + 15 * (sides.release.protocol == 3)))
+    machine.begin("local dx=%s" % getattr(sides, other).pvmd)
+    assert len(machine.status(own + "0")) == 2
+
+
+@pytest.mark.parametrize("own", ["new"])
+def test_a_temporary_machine_halts_after_its_last_holder_but_not_under_a_console(machine, sides):
+    machine.env["PVM_DPATH"] = str(sides.old.pvmd)
+    line = [sides.new.pvm, "-np", "1", "sh", "-c"]
+    holder = machine.popen(line + ["echo; until [ -e go ]; do sleep 0.02; done"])
+    holder.stdout.readline()
+    assert machine.run(line + ["echo a"]).out == "a\n" and machine.daemons()
+    (machine.tmp / "go").touch()
+    assert holder.wait(LIMIT_S) == 0
+    machine.expect_nothing_left(LIMIT_S)
+    holder = machine.popen(line + ["echo; until [ -e end ]; do sleep 0.02; done"])
+    holder.stdout.readline()
+    console = machine.popen([sides.old.pvm], stdin=subprocess.PIPE)
+    console.stdout.readline()
+    pvmtest.wait_until(lambda: "(not spawned)  x 2" in machine.run(
+        [sides.new.pvm, "status"]).out, "the console is a task")
+    (machine.tmp / "end").touch()
+    assert holder.wait(LIMIT_S) == 0 and machine.daemons()
+    console.communicate(b"halt\n", LIMIT_S)
+    machine.expect_nothing_left(LIMIT_S)
+
+
+@pytest.mark.parametrize("own", ["old"])
+def test_a_farm_loses_nothing_in_an_upgrade(machine, sides):
+    """Its program and its three hosts are replaced, and the level rises."""
+    program = machine.tmp / "farm"
+    program.symlink_to(sides.old.examples / "farm" / "farm")
+    machine.env["PVM_PATH"] = str(machine.tmp)
+    hosts = ["old0", "old1", "old2"]
+    machine.begin(*hosts[1:])
+    machine.settle(*hosts)
+    run = Farm(machine, items=1200, ms=20, workers=6)
+    machine.popen([program, "-n", 1200, "-t", 20, "-w", 6])
+    pvmtest.wait_until(lambda: "farm.farm.page" in machine.pvm("old0", "names").out,
+                       "the old program has written to the ledger")
+    (machine.tmp / "next").symlink_to(sides.new.examples / "farm" / "farm")
+    (machine.tmp / "next").rename(program)
+    for new in "new1", "new2", "new3":
+        for pid in workers(machine, hosts[0]):  # they take unfinished items with them
+            pvmtest.end_pid(pid, signal.SIGSTOP)
+        print("%s goes, %d tasks of the farm run" % (hosts[0], len(machine.spawned("farm"))))
+        machine.pvm(hosts[1], "delete", hosts[0])
+        machine.pvm(hosts[1], "add", new)
+        hosts = hosts[1:] + [new]
+        machine.settle(*hosts)
+    pvmtest.wait_until(run.step, "the farm is done", LIMIT_S, 0.1)
+    assert "going on with" in run.said
+    assert "VERSION" not in machine.pvm("new1", "conf").out
+    machine.put("new2", "long", 3 * MIB)
+    machine.finish("new3")
+
+
+def workers(machine, host):
+    return [pid for pid in machine.spawned("farm", host) if "-worker" in pvmtest.words_of(pid)]
+
+
+@pytest.mark.parametrize("own", ["old"])
+def test_a_trace_file_of_the_earlier_release_opens(machine, sides):
+    machine.begin()
+    path = machine.tmp / "trace"
+    tracer = machine.popen([sides.old.bin / "tracer", "-T", path],
+                           stdin=subprocess.PIPE)
+    pvmtest.wait_until(lambda: "TRACER" in machine.pvm("old0", "names").out, "it registers")
+    machine.talk("old0", sides.shared, sides.static)
+    pvmtest.wait_until(lambda: "releases-shared" in path.read_text(), "its spawn is written")
+    tracer.terminate()
+    tracer.communicate(timeout=LIMIT_S)
+    out = machine.on("old0", sides.new.bin / "trcsort", path).out
+    assert "releases-shared" in out
+
+
+@pytest.mark.parametrize("own", ["new"])
+def test_old_programs_have_all_routes_where_this_release_replaced_theirs(machine, sides):
+    old = sides.old
+    installing.install(sides.new, machine.tmp / "root")
+    library, = (machine.tmp / "root").glob("**/libpvm3.so.3")
+    old.prefix.mkdir(exist_ok=True)
+    (old.prefix / "lib").unlink(missing_ok=True)
+    (old.prefix / "lib").symlink_to(library.parent)
+    shared, static = machine.tmp / "shared", machine.tmp / "static"
+    link(old, shared, ".so", "-Wl,-rpath,%s" % (old.prefix / "lib"))
+    link(old, static, ".a")
+    machine.begin("old1", "new1")
+    for program in static, shared:
+        machine.talk("new0", program)
+    machine.talk("old1", shared, static, sides.program)
+    machine.finish("new0")
