@@ -14,18 +14,20 @@ import os
 import pathlib
 import subprocess
 import sys
+import unittest
 
 import pvmtest
 
 TESTS = pathlib.Path(__file__).resolve().parent.parent
-USERS = ["system/run_generated.py", "system/run_pipe.py gnu_parallel", "system/run_resume.py",
-         "python/run.py test_generated.py::test_programs_agree"]
+USERS = ["system/run/test_drawn.py", "system/run/test_resume.py",
+         "system/run/test_pipe.py::test_gnu_parallel_cuts_streams_and_files_at_the_same_places",
+         "python/test_generated.py::test_programs_agree"]
 IS_RECORDING = os.environ.get("PVM_TEST_RECORD") == "1"
 BRIEF_CHARACTERS = 48
 
 
-class Absent(Exception):
-    """The tool must be asked, and is not installed. The words name its package."""
+class Absent(unittest.SkipTest):
+    """The tool must be asked, and is not installed. pytest skips the test with these words."""
 
 
 def _text(value):
@@ -88,8 +90,8 @@ class Recording:
 def main():
     environment = dict(os.environ, PVM_TEST_RECORD="1", PVM_TEST_FULL="0",
                        PYTHONDONTWRITEBYTECODE="1")
-    return any([subprocess.call([sys.executable, TESTS / test, *words], env=environment)
-                for test, *words in map(str.split, USERS)])
+    return any([subprocess.call([sys.executable, "-m", "pytest", TESTS / test], env=environment)
+                for test in USERS])
 
 
 if __name__ == "__main__":

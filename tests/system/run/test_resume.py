@@ -1,19 +1,24 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """The log and the results of `pvm run`: resuming, and the files that GNU parallel writes."""
 import csv
 import json
-import os
 import re
 import sys
 
-from run_lib import Desk, oracle, pvmtest
+import pytest
+
+import pvmtest
+from run_lines import gnu_recording, table
+
+pytestmark = pytest.mark.generic
 
 # R resumes by the log l. `log NUMBER STATUS COMMAND ...` adds lines to it, with printf's escapes.
-PRELUDE = r"""mkdir -p %d; cd %d
-R() { pvm run -k -q --log l --resume "$@"; }
-log() { printf '%%s\th0\t1.000\t     0.001\t0\t0\t%%s\t0\t%%b\n' "$@" >>l; }
+PRELUDE = r"""R() { pvm run -k -q --log l --resume "$@"; }
+log() { printf '%s\th0\t1.000\t     0.001\t0\t0\t%s\t0\t%b\n' "$@" >>l; }
 """
+PEAK = sys.executable + """ -Sc 'import os, sys
+_, status, usage = os.wait4(os.spawnvp(os.P_NOWAIT, "pvm", sys.argv[1:]), 0)
+print(usage.ru_maxrss, file=open("kib", "w")); sys.exit(status != 0)'"""
 # (what, line, output, part of the messages)
 OWN = [
     ("a new first line", "log 1 0 'echo a' 2 0 'echo b'; R echo ::: x a b c; R echo ::: x a b c",
@@ -91,6 +96,9 @@ OWN = [
      "R echo ::: a b c >o; cat o", "c\n", ">> keeps that"),
     ("and a returned file that is gone", "f() { R --return {}.o touch {}.o ::: 1 2; }; f; f 2>&1;"
      "rm 2.o; f", "", "1 of the files that skipped jobs returned cannot be found, first 2.o"),
+    ("a row that a stopped run has not logged is not repeated", "f() { R --results t.csv seq ::: "
+     "$@; }; f 1; (ulimit -f 20; f 1 9999); f 1 9999; grep -c seq t.csv", "2\n",
+     "cannot write t.csv"),
     ("a table needs a log", "pvm run --resume --results t.csv true ::: a", "", "add --log"),
 ]
 # Both programs must leave the same: (line with RUN for the program, what shows it).
@@ -119,62 +127,47 @@ SHARED = [
 ]
 
 
-class Folders:
-    """Runs each line in a new folder of one desk."""
-
-    def __init__(self, desk):
-        self.desk, self.count = desk, 0
-
-    def sh(self, line, out=None, err=None):
-        self.count += 1
-        return self.again(line, out, err)
-
-    def again(self, line, out=None, err=None):
-        """In the folder of the last line."""
-        return self.desk.sh(PRELUDE % (self.count, self.count) + line + "\n:", out, 0, err)
+def sh(desk, line, out=None, err=None):
+    return desk.sh(PRELUDE + line + "\n:", out, 0, err).out
 
 
-def tables(folders):
-    """output of any size and kind stands in a table as it was"""
+@table("what, line, out, err", OWN)
+def test_resuming(corner, what, line, out, err):
+    sh(corner, line, out, err)
+
+
+def test_output_of_any_size_and_kind_stands_in_a_table_as_it_was(corner):
     job = r"""sh -c 'yes "\"ä," | head -n 40000; echo $0 >&2' ::: 'a b'"""
-    folders.sh("for name in t.csv t.json; do pvm run -q --results ../$name %s; done" % job, "", "")
+    sh(corner, "for name in t.csv t.json; do pvm run -q --results $name %s; done" % job, "", "")
     csv.field_size_limit(1 << 20)
-    with open(folders.desk.tmp / "t.csv", newline="", encoding="utf-8") as file:
+    with open(corner.folder / "t.csv", newline="", encoding="utf-8") as file:
         row, = csv.DictReader(file)
-    other = json.loads((folders.desk.tmp / "t.json").read_bytes())
+    other = json.loads((corner.folder / "t.json").read_bytes())
     assert row["Stdout"] == other["Stdout"] == '"ä,\n' * 40000
     assert [row["V1"], row["Stderr"], other["V"], other["Exitval"]] == ["a b", "a b\n", ["a b"], 0]
 
 
-def killed_in_a_row(folders):
-    """a row that a stopped run wrote without logging it is not there twice afterwards"""
-    folders.sh("R --results t.csv seq ::: 1; (ulimit -f 20; R --results t.csv seq ::: 1 9999);"
-               "R --results t.csv seq ::: 1 9999; grep -c seq t.csv", "2\n", "cannot write t.csv")
-
-
-def large_log(folders):
-    """a long log takes little memory, also when all its jobs have moved"""
-    desk, count = folders.desk, pvmtest.size(200_000, 1_000_000)
-    with open(desk.tmp / "long", "w") as log:
+def test_a_long_log_takes_little_memory_also_when_all_its_jobs_have_moved(corner):
+    count = pvmtest.size(200_000, 1_000_000)
+    with open(corner.folder / "long", "w") as log:
         log.writelines("%d\th0\t1\t1\t0\t0\t0\t0\techo %d\n" % (n, n) for n in range(1, count))
-    run = desk.begin("pvm run --dry-run --log long --resume echo < <(seq 2 %d)" % count)
-    assert run.stdout.read() == b"echo %d\n" % count
-    kib = os.wait4(run.pid, 0)[2].ru_maxrss
-    assert kib < 30_000 + count * 50 // 1024 or desk.build.is_sanitized(), kib
+    # The peak of a child of pytest would begin at pytest's own size.
+    corner.sh("seq 2 %d | %s pvm run --dry-run --log long --resume echo" % (count, PEAK),
+              "echo %d\n" % count)
+    assert int(corner.read("kib")) < 30_000 + count * 50 // 1024 or corner.build.is_sanitized()
 
 
-def without_times(table):
-    return [row[:1] + row[4:] for row in csv.reader(table.splitlines(keepends=True))]
-
-
-def same_files(folders, recording, line, shown):
+@table("line, shown", COMMON)
+def test_gnu_parallel_leaves_the_same_files(corner, line, shown):
     def leaves(program):
-        text = folders.sh("%s; %s" % (line.replace("RUN", program), shown or ":"))
-        return text if shown else without_times(text)
+        text = sh(corner, "cd $(mktemp -dp .); %s; %s" % (line.replace("RUN", program),
+                                                          shown or ":"))
+        return text if shown else [row[:1] + row[4:]  # without host and times
+                                   for row in csv.reader(text.splitlines(keepends=True))]
 
     ours = leaves("pvm run -k")
-    theirs = recording.answer([line, shown], lambda: leaves("parallel -k"))
-    assert ours and ours == theirs, (ours, theirs)
+    recording = gnu_recording(corner, "run_resume")
+    assert ours and ours == recording.answer([line, shown], lambda: leaves("parallel -k"))
 
 
 def steady(log):
@@ -183,56 +176,22 @@ def steady(log):
     return re.sub(r"\t\d+\.\d{3}\t[ \d]{6}\.\d{3}\t", "\t1700000000.000\t     0.001\t", text)
 
 
-def turn_of_gnu(folders, recording, lines):
+def turn_of_gnu(desk, lines):
     """The output of the last of |lines|, whose log is then in the folder."""
     def ask():
         log.unlink(missing_ok=True)
         if before:
             log.write_text(before)
-        return folders.again(lines[-1]), steady(log)
+        return sh(desk, lines[-1]), steady(log)
 
-    log = folders.desk.tmp / str(folders.count) / "l"
+    log = desk.folder / "l"
     before = steady(log)
-    out, after = recording.answer([lines, before], ask)
+    out, after = gnu_recording(desk, "run_resume").answer([lines, before], ask)
     log.write_text(after)
     return out
 
 
-def take_turns(folders, recording, lines, expected):
-    out = folders.sh(lines[0])
-    for number in range(1, len(lines)):
-        out += (turn_of_gnu(folders, recording, lines[:number + 1]) if number % 2 else
-                folders.again(lines[number]))
-    assert out == expected, out
-
-
-def beside_parallel(tap, folders):
-    recording = folders.desk.gnu_recording("run_resume")
-    for line, shown in COMMON:
-        with tap.story("as GNU parallel: " + line.replace("#", "N")):
-            same_files(folders, recording, line, shown)
-    for lines, out in SHARED:
-        with tap.story("; ".join(lines)):
-            take_turns(folders, recording, lines, out)
-
-
-def main():
-    pvmtest.end_on_signals()
-    tap = pvmtest.Tap()
-    with Desk(pvmtest.require_build()) as desk:
-        folders = Folders(desk.start())
-        for what, *case in OWN:
-            with tap.story(what):
-                folders.sh(*case)
-        for story in (tables, killed_in_a_row, large_log):
-            with tap.story(story.__doc__):
-                story(folders)
-        try:
-            beside_parallel(tap, folders)
-        except oracle.Absent as reason:
-            tap.skip("GNU parallel writes the same files", reason)
-    return tap.done()
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+@pytest.mark.parametrize("lines, out", SHARED, ids=[lines[1] for lines, _ in SHARED])
+def test_one_program_ends_the_run_that_the_other_began(corner, lines, out):
+    assert out == "".join(turn_of_gnu(corner, lines[:turn + 1]) if turn % 2 else sh(corner, line)
+                          for turn, line in enumerate(lines))

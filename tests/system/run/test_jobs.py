@@ -1,11 +1,14 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """The jobs of `pvm run` on this computer: their end, folders, variables, and hosts."""
 import shutil
 import signal
 import sys
 
-from run_lib import Desk, pvmtest, skips_line, tell
+import pytest
+
+from run_lines import ours, table
+
+pytestmark = [pytest.mark.newer, pytest.mark.generic]
 
 # Goes on when the first process of its job has gone.
 LATE = "while kill -0 $$ 2>/dev/null; do sleep 0.01; done; sleep 0.1"
@@ -14,7 +17,7 @@ data = b"x" * (30 << 20)
 children = [os.fork() or os._exit(time.sleep(0.5) or 0) for _ in range(4)]
 for child in children:
     os.wait()"""
-# (line, output, status, part of the messages); each begins in an empty folder.
+# (line, output, status, part of the messages)
 LINES = [
     ("RUN --linger 1h ::: '(%s; echo b) & echo a'" % LATE, "a\nb\n", 0, ""),
     ("RUN --linger 1h ::: '(%s; echo b >f) &>/dev/null &'; cat f" % LATE, "b\n", 0, ""),
@@ -32,6 +35,9 @@ LINES = [
     ("mkdir -p r/s; ln -s r/s l; cd l; RUN --wd d printenv ::: PWD | grep -c /l/d$", "1\n", 0, ""),
     ("RUN --term-seq TERM,soon echo ::: 1", "", 255, "--term-seq takes signals"),
     ("RUN -j2 --timeout 200% sleep ::: 600 0", "", 1, "of --timeout"),
+    ("RUN --delay 0.01 echo ::: 1 2 3", "1\n2\n3\n", 0, None),
+    ("pvm run -j2 --delay 1h --halt now,success=1 ::: 'sleep 0.2' '>second'; ls second",
+     None, 2, None),
     ("RUN -j0 ::: ': >$PARALLEL_SEQ; until [ -e 12 ]; do sleep .05; done # '{1..12}", "", 0, ""),
     ("RUN -j1 ::: 'echo $PARALLEL_SEQ $PARALLEL_JOBSLOT $PARALLEL_SSHLOGIN $PARALLEL_SSHHOST'{,} "
      "'cat /proc/$PARALLEL_PID/comm'", "1 1 : :\n2 1 : :\npvm-run\n", 0, ""),
@@ -71,19 +77,12 @@ LINES = [
 ]
 
 
-def lines(tap):
-    with Desk(pvmtest.require_build()) as desk:
-        desk.start()
-        for number, (line, *expected) in enumerate([] if sys.argv[1:] else LINES):
-            if skips_line(tap, desk, line):
-                continue
-            with tap.story(line.replace("#", "N")):
-                desk.sh("mkdir {0}; cd {0}; ".format(number) + line.replace("RUN", "pvm run -k"),
-                        *expected)
+@table("line, out, status, err", LINES)
+def test_line(corner, line, out, status, err):
+    ours(corner, line, out, status, err)
 
 
-def limits(desk):
-    """--term-seq lets a job's child save its state, and --delay spaces starts"""
+def test_term_seq_lets_the_child_of_a_job_save_its_state(desk):
     desk.start()
     desk.script("saver", "(trap 'sleep 1.1; seq 30000; : >saved; exit' USR1; : >a.on\n"
                          "while :; do sleep 0.02; done) & wait")
@@ -94,21 +93,16 @@ def limits(desk):
     desk.sh("rm saved a.on")
     desk.sh("pvm run -j2 --timeout 100% --term-seq USR1,3600000 ::: ./saver "
             "'until [ -e a.on ]; do sleep 0.02; done' | tail -n1", "30000\n", 0, "of --timeout")
-    desk.sh("pvm run -j2 --delay 1h --halt now,success=1 ::: 'sleep 0.2' '>second'; ls second",
-            status=2)
-    desk.sh("pvm run -k --delay 0.01 echo ::: 1 2 3", "1\n2\n3\n")
 
 
-def shared_pages(desk):
-    """pages that the processes of a job share count once, or the failure says that they do not"""
+def test_pages_that_a_job_shares_count_once_or_the_failure_says_that_they_do_not(desk):
     is_exact = desk.build.is_linux()
     sharer = SHARER if is_exact else SHARER.replace("0.5", "600")
     run = desk.popen(["pvm", "run", "--memory", "100M", sys.executable, "-c", ":::", sharer])
     desk.end(run, "", *(0, None) if is_exact else (1, "a shared page for each process"))
 
 
-def hosts(desk):
-    """a broken host is rested, bad inputs keep their result, and --nonall takes the named hosts"""
+def test_a_broken_host_is_rested_and_nonall_takes_the_named_hosts(desk):
     desk.start().add("local")
     desk.script("job", """[ $PARALLEL_SSHHOST = $1 ] || : >began
         until [ -e began ]; do sleep 0.02; done
@@ -123,21 +117,9 @@ def hosts(desk):
             "the host is missing")
 
 
-def old_worker(desk):
-    """a worker of another release is named and left out"""
+def test_a_worker_of_another_release_is_named_and_left_out(desk):
     (desk.tmp / "old").mkdir()
     shutil.copy(desk.build.pvmd, desk.tmp / "old")
     (desk.tmp / "old" / "pvm-run").symlink_to(desk.build.helpers / "run_old_worker")
     desk.sh("echo local dx=$PWD/old/pvmd >h; pvm run --no-local -H h echo ::: 1", "", 255,
             "its pvm-run runs another release")
-
-
-def main():
-    pvmtest.end_on_signals()
-    tap = pvmtest.Tap()
-    lines(tap)
-    return tell([limits, shared_pages, hosts, old_worker], tap)
-
-
-if __name__ == "__main__":
-    sys.exit(main())

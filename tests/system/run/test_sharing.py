@@ -1,20 +1,23 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Two runs and an executor on three computers with 0, 2 and 4 false GPUs, while hosts are killed.
 
 A job runs until this test ends it. It begins by logging what it has, and which other jobs it finds
 alive on its computer. After each step the test waits until nothing idles, and logs a mark. At the
 end check() reads the log alone. `make check` ends the oldest job each time and kills one daemon in
-each story; `make check-all` draws the jobs, and kills both daemons ten times.
+each case; `make check-all` draws the jobs, and kills both daemons ten times.
 """
 import collections
-import contextlib
 import fractions
 import random
 import sys
 
-from run_lib import Skip, pvmtest, tell
-from run_needs import CPUS, need_binding
+import pytest
+
+import pvmtest
+from planting import accepts, planted
+from test_resources import CPUS, need_binding
+
+pytestmark = [pytest.mark.generic, pytest.mark.seconds(20)]
 
 GPUS = {"none": 0, "two": 2, "four": 4}
 SLOTS = 2
@@ -39,8 +42,8 @@ def used(jobs, needs):
     parts = collections.Counter()
     for job in jobs:
         own = needs[job.run]
-        assert not own.cpus or job.cpus.isdigit(), job
-        assert not own.gpus or len(job.gpus) == max(own.gpus, 1), job
+        assert not own.cpus or job.cpus.isdigit()
+        assert not own.gpus or len(job.gpus) == max(own.gpus, 1)
         parts.update({("cpu", job.cpus): 1} if own.cpus else {})
         parts.update({("gpu", int(gpu)): min(own.gpus, 1) for gpu in job.gpus if own.gpus})
     return parts
@@ -166,12 +169,15 @@ class Bed:
         raise pvmtest.Failure("no progress: %s" % missing)
 
 
-def share(desk, needs, may_reserve, victim):
-    package = desk.build.folder / "python"
-    if not (package / "pvm/_core.abi3.so").exists() or sys.version_info < (3, 11):
-        raise Skip("the Python package needs Python's headers and a build without sanitizers")
+@pytest.mark.parametrize("needs, may_reserve, victim", [
+    ({"first": Needs(0, 1), "second": Needs(1, 0), "executor": Needs(0, 1)}, False, "two"),
+    ({"first": Needs(0, 2), "second": Needs(1, fractions.Fraction(1, 2)), "executor": Needs(1, 0)},
+     True, "four")], ids=["single units", "pairs and halves"])
+def test_nothing_is_given_twice_or_idles_and_all_runs_go_on(desk, needs, may_reserve, victim):
+    """With pairs and halves of GPUs, one is kept free only for a run that has less."""
+    if not (desk.build.folder / "python/pvm/_core.abi3.so").exists():
+        pytest.skip("the Python package needs Python's headers and a build without sanitizers")
     need_binding(desk)
-    desk.env["PYTHONPATH"] = str(package)
     bed = Bed(desk, needs, may_reserve)
     choose = pvmtest.size(lambda jobs: jobs[0], random.Random(1).choice)
     own = needs["executor"]
@@ -185,33 +191,13 @@ def share(desk, needs, may_reserve, victim):
         bed.kill(computer, alive)
         alive = bed.take_turns(choose)
     assert all(client.poll() is None for client in clients)
-    lines = bed.lines()
-    check(lines, needs, may_reserve)
-    print("# %d jobs, %d marks" % (len(read(lines)[0]), sum("mark" in line for line in lines)))
+    check(bed.lines(), needs, may_reserve)
 
 
-def single_units(desk):
-    """Jobs of one GPU or processor: none is given twice, none ever idles, and all runs go on."""
-    share(desk, {"first": Needs(0, 1), "second": Needs(1, 0), "executor": Needs(0, 1)}, False,
-          "two")
-
-
-def large_and_small(desk):
-    """With pairs and halves of GPUs, one is kept free only for a run that has less."""
-    share(desk, {"first": Needs(0, 2), "second": Needs(1, fractions.Fraction(1, 2)),
-                 "executor": Needs(1, 0)}, True, "four")
-
-
-def checker(desk):
-    """The checker finds a GPU or processor that is given twice, and one that idles."""
-    needs = {"a": Needs(1, 1)}
-    first = "begin 1 a two 0 0 1"
-    check([first, "begin 2 a two 1 1 1,2", "mark two 1 2"], needs, True)
-    for line in "begin 2 a two 1 0 1,2", "begin 2 a two 0 1 1,2", "mark two 1":
-        with contextlib.suppress(AssertionError):
-            check([first, line], needs, True)
-            raise pvmtest.Failure("it accepts " + line)
-
-
-if __name__ == "__main__":
-    sys.exit(tell([checker, single_units, large_and_small]))
+@pytest.mark.parametrize("may_reserve", [False, True])
+@planted(gpu_twice={"begin": "1 0 1,2"}, cpu_twice={"begin": "0 1 1,2"}, idle={"mark": "1"},
+         absent_gpu={"begin": "1 2 1,2"}, two_for_one={"begin": "1 0,1 2"})
+def test_the_judge(may_reserve, change, is_right):
+    lines = ["begin 1 a two 0 0 1", "begin 2 a two " + change.get("begin", "1 1 1,2"),
+             "mark two " + change.get("mark", "1 2")]
+    assert accepts(check, lines, {"a": Needs(1, 1)}, may_reserve) == is_right

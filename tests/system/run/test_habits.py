@@ -1,11 +1,12 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """`pvm run` on the lines of GNU parallel and xargs: the same result, or a word on what differs."""
-import sys
+import pytest
 
-from run_lib import Desk, pvmtest, skips_line
+from run_lines import ours, table, theirs
 
-# (line with RUN for the program, output); `make check-all` asks GNU parallel too.
+pytestmark = pytest.mark.sanitize
+
+# (line with RUN for the program, output)
 SAME = [
     ("RUN 'echo {} | tr a b' ::: 'a  c'", "b  c\n"),
     ("f() { echo \"f$1\"; }; export -f f; RUN f {} '|' tr a b ::: 'a c'", "fb c\n"),
@@ -141,26 +142,17 @@ TOLD = [
 ]
 
 
-def main():
-    pvmtest.end_on_signals()
-    tap = pvmtest.Tap()
-    with Desk(pvmtest.require_build()) as desk:
-        desk.start()
-        asks_gnu = pvmtest.FULL and desk.gnu_version()
-        for line, output in SAME:
-            with tap.story(line.replace("#", "N")):
-                desk.sh(line.replace("RUN", "pvm run -k"), output, 0, "")
-                if asks_gnu:
-                    # Otherwise it takes the shell of some ancestor.
-                    desk.sh("export PARALLEL_SHELL=bash; " + line.replace("RUN", "parallel -k"),
-                            output)
-        for line, *expected in TOLD:
-            if skips_line(tap, desk, line):
-                continue
-            with tap.story(line.replace("#", "N")):
-                desk.sh(line.replace("RUN", "pvm run -k"), *expected)
-    return tap.done()
+@table("line, out", SAME)
+def test_the_result_is_the_same(corner, line, out):
+    ours(corner, line, out, 0, "")
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+@pytest.mark.full
+@table("line, out", SAME)
+def test_gnu_parallel_gives_that_result(corner, line, out):
+    theirs(corner, "export PARALLEL_SHELL=bash; " + line, out)  # or it takes an ancestor's shell
+
+
+@table("line, out, status, err", TOLD)
+def test_a_difference_is_told(corner, line, out, status, err):
+    ours(corner, line, out, status, err)

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """`pvm run` when nothing dies: inputs, output, limits, messages, and GNU parallel beside it."""
 import json
@@ -8,11 +7,15 @@ import re
 import select
 import shutil
 import signal
-import sys
 
-from run_lib import Desk, Skip, pvmtest, skips_line, tell
+import pytest
 
-# (line with RUN for the program, output, status); `make check-all` asks GNU parallel too.
+import pvmtest
+from run_lines import ours, table, theirs
+
+pytestmark = [pytest.mark.sanitize, pytest.mark.generic]
+
+# (line with RUN for the program, output, status)
 COMMON = [
     ("RUN echo {#}:{} ::: a b", "1:a\n2:b\n", 0),
     ("RUN echo {.},{/},{//},{/.} ::: a.b/c a/.rc a/b/ /a x.t.gz",
@@ -29,9 +32,9 @@ COMMON = [
     ("RUN --dry-run echo ::: \"a b'c\"", "echo 'a b'\"'\"'c'\n", 0),
     ("RUN sh -c ::: 'exit 3' : 'kill -PIPE $$'", "", 2),
     ("RUN -j1 --halt soon,fail=1 sh -c ::: 'echo a' 'exit 7' 'echo b'", "a\n", 7),
-    (">n; RUN --retries 3 sh -c ::: 'echo x >>n; echo a; false'; wc -l <n", "a\n3\n", 0),
-    ("rm -rf r; RUN --results r echo ::: a/b; cat 'r/1/a\\_b/'{seq,stdout,stderr}", "1a/b\n", 0),
-    ("rm -rf r; RUN --results r/{} echo ::: a; ls r", "a\na.err\na.seq\n", 0),
+    ("RUN --retries 3 sh -c ::: 'echo x >>n; echo a; false'; wc -l <n", "a\n3\n", 0),
+    ("RUN --results r echo ::: a/b; cat 'r/1/a\\_b/'{seq,stdout,stderr}", "1a/b\n", 0),
+    ("RUN --results r/{} echo ::: a; ls r", "a\na.err\na.seq\n", 0),
     ("RUN --joblog l --timeout 0.1 sleep ::: 600; cut -f 1,5- l",
      "Seq\tSend\tReceive\tExitval\tSignal\tCommand\n1\t0\t0\t-1\t15\tsleep 600\n", 0),
     ("RUN --joblog l echo ::: a; pvm run --log l --resume echo ::: a b 2>&1;"
@@ -62,8 +65,8 @@ OWN = [
      "y d 0027\n", 0, ""),
     ("f() { echo f$1; }; export -f f; RUN --shell f ::: 1", "f1\n", 0, ""),
     ("echo 'echo $1' >s; RUN ./s ::: 1", "", 255, "chmod +x"),
-    ("chmod +x s; RUN ./s ::: 1; RUN s ::: 1", "1\n", 255, "write ./s"),
-    (r"printf '#!/bin/sh\r\n' >s; RUN ./s ::: 1", "", 255, "DOS line end"),
+    ("echo 'echo $1' >s; chmod +x s; RUN ./s ::: 1; RUN s ::: 1", "1\n", 255, "write ./s"),
+    (r"printf '#!/bin/sh\r\n' >s; chmod +x s; RUN ./s ::: 1", "", 255, "DOS line end"),
     ("RUN nosuch ::: 1", "", 255, "h0 gets no jobs: there is no program nosuch"),
     ("RUN {} ::: nosuch echo", "\n", 1, "not found"),
     ("RUN ./{} ::: nosuch", "", 1, "cannot start"),
@@ -74,14 +77,6 @@ OWN = [
     ("RUN --slurm 2 --dry-run nosuch ::: 1", "", 255, "Slurm is not asked"),
     ("RUN --no-local echo ::: 1", "", 255, "add one with -H"),
     ("RUN --resume echo ::: 1", "", 255, "add --log"),
-    ("echo mine >m; RUN --log m echo ::: 1; cat m", "mine\n", 0, "not from a job log"),
-    ("RUN --log l ls ::: m z; >z; RUN --log l --resume ls ::: m z", "m\n", 0, "--resume-failed"),
-    ("RUN --log l --resume-failed ls ::: m z", "z\n", 0, ""),
-    ("RUN --log l --resume ls ::: z m", "", 0, "the inputs have changed"),
-    ("truncate -s -3 l; RUN --log l --resume-failed ls ::: m z; wc -l <l", "z\n4\n", 0, ""),
-    ("RUN --results v echo ::: .. . '' $(printf %0300d 1 2); ls v/1 | wc -l", "4\n", 0, ""),
-    ("RUN --results v --resume echo new ::: .. a; cat v/1/*/stdout | grep new", "new a\n", 0,
-     "whatever command made them"),
     ("RUN --log k --results w echo ::: a; >w/1/a/stdout;"
      "RUN --log k --results w --resume echo ::: a; cat w/1/a/stdout", "a\n", 0, ""),
     ("RUN echo ::: 1 >/dev/full", "", 255, "No space left on device; make room"),
@@ -96,16 +91,40 @@ OWN = [
 ]
 
 
-def gnu_parallel(desk):
-    """GNU parallel agrees on the common lines, and the two resume each other's logs"""
-    if not desk.gnu_version():
-        raise Skip("GNU parallel is not installed")
-    for line, *expected in COMMON:
-        desk.sh(line.replace("RUN", "parallel -k"), *expected)
+@table("line, out, status", COMMON)
+def test_common_line(corner, line, out, status):
+    ours(corner, line, out, status)
 
 
-def odd_values(desk):
-    """values reach the program as they are, also through a shell and inside its quotes"""
+@pytest.mark.full
+@table("line, out, status", COMMON)
+def test_gnu_parallel_agrees(corner, line, out, status):
+    theirs(corner, line, out, status)
+
+
+@table("line, out, status, err", OWN)
+def test_own_line(corner, line, out, status, err):
+    ours(corner, line, out, status, err)
+
+
+def test_a_log_is_resumed_after_a_failure_a_new_order_and_a_cut(corner):
+    ours(corner, "echo mine >m; RUN --log m echo ::: 1; cat m", "mine\n", 0, "not from a job log")
+    ours(corner, "RUN --log l ls ::: m z; >z; RUN --log l --resume ls ::: m z", "m\n", 0,
+         "--resume-failed")
+    ours(corner, "RUN --log l --resume-failed ls ::: m z", "z\n", 0, "")
+    ours(corner, "RUN --log l --resume ls ::: z m", "", 0, "the inputs have changed")
+    ours(corner, "truncate -s -3 l; RUN --log l --resume-failed ls ::: m z; wc -l <l", "z\n4\n",
+         0, "")
+
+
+def test_a_folder_with_odd_names_is_resumed(corner):
+    ours(corner, "RUN --results v echo ::: .. . '' $(printf %0300d 1 2); ls v/1 | wc -l", "4\n",
+         0, "")
+    ours(corner, "RUN --results v --resume echo new ::: .. a; cat v/1/*/stdout | grep new",
+         "new a\n", 0, "whatever command made them")
+
+
+def test_values_reach_the_program_as_they_are_also_inside_the_quotes_of_a_shell(desk):
     values = ["a  b", "it's", '"', "Größe", "-n", "--", "", "*", "$(echo x)", "`echo x`", "\\",
               "a\nb", "{}", ";", "~"]
     for command in (["printf", "%s."], *(["--shell", "printf %s. " + form] for form in (
@@ -115,25 +134,23 @@ def odd_values(desk):
     desk.expect_nothing_left()
 
 
-def events(desk):
-    """--json tells of hosts, retries, results and the end"""
+def test_json_tells_of_hosts_retries_results_and_the_end(desk):
     desk.script("job", r"printf '\0'; yes ä€ | head -n 30000; echo e >&2; exit 4")
-    lines = desk.sh("pvm run --json --quiet --retries 2 ./job ::: x", status=1, err="")
+    lines = desk.sh("pvm run --json --quiet --retries 2 ./job ::: x", status=1, err="").out
     host, retry, done, end = map(json.loads, lines.splitlines())
-    assert host["slots"] > 0 and retry["event"] == "retry" and end["failed"] == 1, lines[:500]
+    assert host["slots"] > 0 and retry["event"] == "retry" and end["failed"] == 1
     assert [done[key] for key in ("input", "exit", "stdout", "stderr")] == [
         ["x"], 4, "\0" + "ä€\n" * 30000, "e\n"]
 
 
-def progress(desk):
-    """a terminal shows the progress, and the first Ctrl-C waits for the running job"""
-    ours, theirs = pty.openpty()
-    run = desk.begin("pvm run -j1 ::: : './hold a' './hold b' 2>&%d" % theirs, pass_fds=[theirs],
-                     env=dict(desk.env, TERM="xterm"))
+def test_a_terminal_shows_the_progress_and_the_first_ctrl_c_waits_for_the_running_job(desk):
+    terminal, its_end = pty.openpty()
+    run = desk.begin("pvm run -j1 ::: : './hold a' './hold b' 2>&%d" % its_end,
+                     pass_fds=[its_end], env=dict(desk.env, TERM="xterm"))
     screen = bytearray()
 
     def shows(pattern):
-        screen.extend(os.read(ours, 4096) if select.select([ours], [], [], 0)[0] else b"")
+        screen.extend(os.read(terminal, 4096) if select.select([terminal], [], [], 0)[0] else b"")
         return re.search(pattern, screen)
     pvmtest.wait_until(lambda: shows(rb"\r1/3 done, 1 running, 0 failed, 0 lost, .* left, 1 host"),
                        screen)
@@ -141,13 +158,12 @@ def progress(desk):
     os.killpg(run.pid, signal.SIGINT)
     pvmtest.wait_until(lambda: shows(b"Ctrl-C again(?s:.*)done"), screen)
     # This answer passes the gateway behind the recall of the job that waits at the worker.
-    pvmtest.wait_until(lambda: " stopping " in desk.sh("pvm runs"), "the run is stopping")
+    pvmtest.wait_until(lambda: " stopping " in desk.sh("pvm runs").out, "the run is stopping")
     desk.go()
     desk.end(run, "a\n", -signal.SIGINT)
 
 
-def copies(desk):
-    """copies are siblings that know their index, on hosts and on compute nodes"""
+def test_copies_are_siblings_that_know_their_index_on_hosts_and_on_compute_nodes(desk):
     for start in ("pvm run -S local:2", "pvm -pool local -sz 3 run"):
         desk.sh("%s -k -n 5 %s" % (start, desk.build.helpers / "run_copy"), "40123", err="")
     run = desk.begin("pvm run -n 1 --tag --shell 'echo early; ./hold a'")
@@ -157,16 +173,14 @@ def copies(desk):
     desk.expect_nothing_left()
 
 
-def nodes(desk):
-    """each compute node gets a worker"""
+def test_each_compute_node_gets_a_worker(desk):
     run = desk.begin("pvm -pool local -sz 3 run -j1 sh -c './hold $PVM_NODE' ::: a b c")
     desk.wait_for("0.on", "1.on", "2.on")
     desk.go()
     desk.end(run, err="")
 
 
-def several_runs(desk):
-    """runs share a virtual machine and the last halts it; a user's own stays as it was"""
+def test_runs_share_a_virtual_machine_which_the_last_halts_unless_it_is_the_users(desk):
     desk.sh("seq 3 | pvm run -k echo | pvm run -k echo", "1\n2\n3\n", err="")
     desk.sh("for i in {1..8}; do pvm run echo ::: a & done; wait", "a\n" * 8, err="")
     desk.expect_nothing_left()
@@ -174,28 +188,9 @@ def several_runs(desk):
     assert desk.host_names() == ["h0"]
 
 
-def fish(desk):
-    """fish completes options and files"""
+def test_fish_completes_options_and_files(desk):
     if not shutil.which("fish"):
-        raise Skip("fish is not installed")
+        pytest.skip("fish is not installed")
     desk.sh("""fish -N -c 'source %s/src/ui/console/pvm.fish; complete -C "pvm run --ke"
             complete -C "pvm run ./ho"'""" % desk.build.source,
             "--keep-empty\n--keep-order\n./hold\n")
-
-
-def main():
-    pvmtest.end_on_signals()
-    tap = pvmtest.Tap()
-    with Desk(pvmtest.require_build()) as desk:
-        desk.start()
-        for line, *expected in [] if sys.argv[1:] else COMMON + OWN:
-            if skips_line(tap, desk, line):
-                continue
-            with tap.story(line.replace("#", "N")):
-                desk.sh(line.replace("RUN", "pvm run -k"), *expected)
-    return tell([gnu_parallel] * pvmtest.FULL +
-                [odd_values, events, progress, copies, nodes, several_runs, fish], tap)
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,22 +1,23 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """`pvm run` while its processes, daemons and hosts come and go.
 
-`make check` has each pair of fault and victim once, at a point that the story chooses. The story
-`drawn_kills` draws them, for `make check-all`; PVM_TEST_SEED chooses other ones.
-"""
+`make check` has each pair of fault and victim once, at a point that the test chooses.
+`make check-all` draws them too; PVM_TEST_SEED chooses other ones."""
 import fcntl
 import itertools
 import os
 import random
 import signal
 import subprocess
-import sys
 import time
 
-from run_lib import Skip, pvmtest, tell
+import pytest
+
+import pvmtest
 import slurmbed
 import sshbed
+
+pytestmark = [pytest.mark.root, pytest.mark.generic, pytest.mark.seconds(25)]
 
 VICTIMS = ["run", "job", "worker", "daemon", "master"]
 # Children in the job's process group, in another group, in another session, without environment.
@@ -34,31 +35,32 @@ def begin_family(desk, options=""):
     return run
 
 
-def gateway_of(desk, run):
+def gateway_of(run):
     return [pid for pid in pvmtest.children_of(run.pid) if pvmtest.program_of(pid) == "pvm-run"]
 
 
-def losses(desk):
-    """job, worker, gateway or the only daemon is killed: one result, and no child is left"""
-    for options, victims in (
-            ("--retries 2", lambda: desk.spawned("sh")), ("", desk.workers),
-            ("", lambda: gateway_of(desk, run)), ("", lambda: list(desk.daemons().values()))):
-        run = begin_family(desk, options)
-        os.kill(victims()[0], signal.SIGKILL)
-        desk.end(run, "again\n")
-        desk.expect_nothing_left()
+@pytest.mark.parametrize("victim", ["job", "worker", "gateway", "only daemon"])
+def test_a_kill_leaves_one_result_and_no_child(desk, victim):
+    run = begin_family(desk, "--retries 2" * (victim == "job"))
+    pids = {"job": desk.spawned("sh"), "worker": desk.workers(), "gateway": gateway_of(run),
+            "only daemon": list(desk.daemons().values())}
+    os.kill(pids[victim][0], signal.SIGKILL)
+    desk.end(run, "again\n")
+    desk.expect_nothing_left()
 
 
-def ends(desk):
-    """however a run is ended, its jobs, their children and its virtual machine end too"""
-    for number in (signal.SIGKILL, signal.SIGTERM, signal.SIGINT):
-        run = begin_family(desk)
+@pytest.mark.parametrize("number", [signal.SIGKILL, signal.SIGTERM, signal.SIGINT])
+def test_a_signal_ends_the_jobs_their_children_and_the_virtual_machine(desk, number):
+    run = begin_family(desk)
+    os.killpg(run.pid, number)
+    if number == signal.SIGINT:
+        assert b"Ctrl-C again" in run.stderr.readline()
         os.killpg(run.pid, number)
-        if number == signal.SIGINT:
-            assert b"Ctrl-C again" in run.stderr.readline()
-            os.killpg(run.pid, number)
-        desk.end(run, "", -number)
-        desk.expect_nothing_left()
+    desk.end(run, "", -number)
+    desk.expect_nothing_left()
+
+
+def test_a_halt_a_kill_of_run_and_gateway_or_a_timeout_leaves_nothing(desk):
     run = begin_family(desk, "--log l")
     desk.sh("pvm run --log l --resume echo ::: 1", "", 255, "another pvm run is writing l")
     desk.sh("pvm halt")
@@ -66,15 +68,14 @@ def ends(desk):
     desk.expect_nothing_left()
     run = begin_family(desk)
     run.send_signal(signal.SIGSTOP)
-    os.kill(gateway_of(desk, run)[0], signal.SIGKILL)
+    os.kill(gateway_of(run)[0], signal.SIGKILL)
     run.kill()
     desk.expect_nothing_left()
     desk.sh("""pvm run --timeout 0.2 ::: "trap '' TERM; sleep 600; :" """, "", 1, "of --timeout")
     desk.expect_nothing_left()
 
 
-def slow_start(desk):
-    """Ctrl-C while a host does not answer leaves no daemon"""
+def test_ctrl_c_while_a_host_does_not_answer_leaves_no_daemon(desk):
     desk.script("hang", ": >%s/hang.on; exec sleep 600" % desk.tmp)
     (desk.tmp / "hosts").write_text("local dx=%s/hang\n" % desk.tmp)
     run = desk.begin("pvm run -H hosts echo ::: 1")
@@ -84,8 +85,7 @@ def slow_start(desk):
     desk.expect_nothing_left()
 
 
-def new_host(desk):
-    """a host that joins gets work, even from another's backlog; a deleted one gives it back"""
+def test_a_new_host_gets_work_from_a_backlog_and_a_deleted_one_gives_it_back(desk):
     run = desk.start().begin("pvm run -k -j1 ::: :\\ {1..20} './hold a' './hold b'")
     desk.wait_for("a.on")
     desk.add("local")
@@ -96,11 +96,10 @@ def new_host(desk):
     desk.end(run, "a\nb\n")
 
 
-def full_disk(desk):
-    """a disk that fills stops the run with the cause, and --resume completes it"""
+def test_a_full_disk_stops_the_run_with_the_cause_and_resume_completes_it(desk):
     desk.as_user = []
     if os.geteuid() != 0 or desk.run(["unshare", "-m", "true"]).status != 0:
-        raise Skip("needs root, for a small file system")
+        pytest.skip("needs root, for a small file system")
     for target, files in ((">>d/out", "d/out"), ("--results d", "d/1/*/stdout")):
         desk.script("sweep", "pvm run -k --log d/log --resume %s seq ::: `seq 3000 3020`" % target)
         desk.script("fill", """mkdir -p d; mount -t tmpfs -o size=64k none d
@@ -110,8 +109,7 @@ def full_disk(desk):
             "%d\n" % (i + 1) for n in range(3000, 3021) for i in range(n)), err="make room")
 
 
-def killed_while_printing(desk):
-    """output that a killed run printed without logging it is not there twice afterwards"""
+def test_output_that_a_killed_run_printed_without_logging_it_is_not_repeated(desk):
     desk.script("job", "echo $1; head -c 2000000 /dev/zero >&2")
     line = "pvm run --log l --resume ./job ::: a >>out"
     run = desk.begin(line)
@@ -140,8 +138,8 @@ class Sweep:
         self.given = upto
 
     def logged(self):
-        assert self.run.poll() in (None, 0), (self.desk.tmp / "err").read_text()
-        return (self.desk.tmp / "log").read_text().splitlines()[1:]
+        assert self.run.poll() in (None, 0), self.desk.read("err")
+        return self.desk.read("log").splitlines()[1:]
 
     def targets(self, kind):
         """The processes among which a kill of this kind chooses; for jobs, their parents."""
@@ -149,7 +147,7 @@ class Sweep:
             return [self.run.pid]
         if kind in ("job", "worker"):
             return self.desk.workers()
-        rows = [row.split() for row in self.desk.sh("pvm status").splitlines()]
+        rows = [row.split() for row in self.desk.sh("pvm status").out.splitlines()]
         hosts = self.desk.host_names()  # the watchdog of a killed daemon may still be there
         return [pid for name, pid in sorted(self.desk.daemons().items()) if name in hosts and
                 any(name in row and "master" in row for row in rows) == (kind == "master")]
@@ -179,17 +177,13 @@ class Sweep:
     def expect_results(self):
         self.desk.end(self.run)
         numbers = list(range(1, self.given + 1))
-        assert (self.desk.tmp / "out").read_text() == "".join(
-            "result %d\n" % number for number in numbers), "the output differs"
+        assert self.desk.read("out") == "".join("result %d\n" % number for number in numbers)
         assert [int(line.split()[0]) for line in self.logged()] == numbers
-        messages = (self.desk.tmp / "err").read_text()
-        losses = [messages.count(words) for words in ("back in the queue", "connecting again")]
-        print("# %d busy workers and %d connections were lost" % tuple(losses))
-        assert all(losses), messages
+        messages = self.desk.read("err")
+        assert "back in the queue" in messages and "connecting again" in messages
 
 
-def five_kills(desk):
-    """run, job, worker, a daemon and the master are killed while all hosts have jobs"""
+def test_each_victim_is_killed_while_all_hosts_have_jobs(desk):
     portion = 40
     with open(desk.tmp / "gate", "w") as gate:
         sweep = Sweep(desk, "flock -s gate echo")
@@ -209,15 +203,15 @@ def five_kills(desk):
         sweep.expect_results()
 
 
-def drawn_kills(desk):
-    """200 short jobs for each of many drawn kills: each result once and in order"""
-    chance = random.Random(os.environ.get("PVM_TEST_SEED", "1"))
+@pytest.mark.full
+def test_under_drawn_kills_each_result_comes_once_and_in_order(desk):
+    chance = random.Random(pvmtest.setting("SEED", "1"))
     kinds, portion = VICTIMS * pvmtest.size(2, 2, 10), 200
     chance.shuffle(kinds)
     sweep = Sweep(desk, "echo")
     # Jobs are so short that all those kills may find their workers idle.
     until_busy = ("worker" for _ in range(50)
-                  if "back in the queue" not in (desk.tmp / "err").read_text())
+                  if "back in the queue" not in desk.read("err"))
     for index, kind in enumerate(itertools.chain(kinds, until_busy)):
         sweep.advance(index * portion + 1, index * portion + 1)
         targets = pvmtest.wait_until(lambda: sweep.targets(kind), "a " + kind)
@@ -249,10 +243,9 @@ def lose_this_computer(desk, bed):
     bed.await_empty("north")
 
 
-def ssh_hosts(desk):
-    """hosts by ssh with disks of their own: files travel, and the own daemon may be lost"""
+def test_files_travel_to_hosts_by_ssh_and_the_own_daemon_may_be_lost(desk):
     if sshbed.reason_not():
-        raise Skip(sshbed.reason_not())
+        pytest.skip(sshbed.reason_not())
     # Each of its machines would prepare a copy of the daemon; separate_hosts.py does that once.
     with sshbed.Bed(["north", "south", "east"], desk, shares_product=not pvmtest.FULL) as bed:
         desk.sh("""cd; echo south,east >hosts; pvm hosts; echo a-z A-Z >rule; mkdir in
@@ -286,10 +279,10 @@ def ssh_hosts(desk):
         lose_this_computer(desk, bed)
 
 
-def slurm(desk):
-    """--slurm runs jobs and copies on the nodes, survives scancel, and gives the nodes back"""
+@pytest.mark.full
+def test_slurm_runs_jobs_and_copies_survives_scancel_and_gets_its_nodes_back(desk):
     if slurmbed.reason_not():
-        raise Skip(slurmbed.reason_not())
+        pytest.skip(slurmbed.reason_not())
     with slurmbed.Cluster("s0", ["n1", "n2"], [], shared=[desk.tmp]) as bed:
         desk.wrap = bed.enter("s0") + ["env", "-C", str(desk.tmp)]
         # Slurm ends a shell's child first, so the shell must not pass its failure over.
@@ -306,8 +299,3 @@ def slurm(desk):
         desk.sh("SALLOC_TIMELIMIT=10 pvm run --slurm 2 --needs-time 1h echo ::: a", "", 255,
                 "and --needs-time is 1 h")
         pvmtest.wait_until(lambda: not bed.jobs(), "Slurm has no job left", step_s=0.2)
-
-
-if __name__ == "__main__":
-    sys.exit(tell([losses, ends, slow_start, new_host, full_disk, killed_while_printing,
-                   five_kills, ssh_hosts] + pvmtest.size([], [drawn_kills, slurm])))

@@ -1,10 +1,13 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """`pvm run` with a shell: a value reaches the program exactly, or it is refused."""
 import shlex
-import sys
 
-from run_lib import Desk, pvmtest
+import pytest
+
+import pvmtest
+from run_lines import table
+
+pytestmark = [pytest.mark.sanitize, pytest.mark.newer]
 
 LINE = ["a  b", "it's", '"', "k=1", "", "*", "$(touch ran)", "`touch ran`", "\\", "x\\", "#", "7",
         ";touch ran", "')\"}", "ä", "$HOME"]
@@ -83,7 +86,9 @@ COMMANDS = [
 
 
 def run(desk, words, *expected):
-    return desk.end(desk.popen(["pvm", "run", "-k", *words]), *expected)
+    out = desk.end(desk.popen(["pvm", "run", "-k", *words]), *expected).out
+    assert not (desk.folder / "ran").exists(), "a value has run as code"
+    return out
 
 
 def prints(desk, script, values):
@@ -91,34 +96,25 @@ def prints(desk, script, values):
     run(desk, ["--shell", script, ":::", *values], expected, 0, "")
 
 
-def shows(desk, script):
+@pytest.mark.parametrize("script", EXACT + [
+    pytest.param(script, marks=pytest.mark.full) if number % 3 else script
+    for number, script in enumerate(NESTED)])
+def test_a_value_arrives_exactly(corner, script):
     """The lines of --dry-run do the same, unless they have to show a line break."""
-    values = pvmtest.size(["".join(LINE)], LINE)
-    lines = run(desk, ["--dry-run", "--shell", script, ":::", *values])
-    desk.sh(lines, "".join("<%s>" % value for value in values), 0, "")
+    prints(corner, script, pvmtest.size(["".join(LINE) + "\nEND\n.", "7"], VALUES))
+    if "\n" not in script:
+        values = pvmtest.size(["".join(LINE)], LINE)
+        lines = run(corner, ["--dry-run", "--shell", script, ":::", *values])
+        corner.sh(lines, "".join("<%s>" % value for value in values), 0, "")
+        assert not (corner.folder / "ran").exists()
 
 
-def main():
-    pvmtest.end_on_signals()
-    tap = pvmtest.Tap()
-    with Desk(pvmtest.require_build()) as desk:
-        desk.start()
-        for script in EXACT + pvmtest.size(NESTED[::3], NESTED):
-            with tap.story(ascii(script).replace("#", "N")):
-                prints(desk, script, pvmtest.size(["".join(LINE) + "\nEND\n.", "7"], VALUES))
-                if "\n" not in script:
-                    shows(desk, script)
-        for script, values, refused, reason in LIMITED:
-            with tap.story(ascii(script)):
-                prints(desk, script, values)
-                run(desk, ["--shell", script, ":::", refused], "", 255, reason)
-        for words, output in COMMANDS:
-            with tap.story(" ".join(words)):
-                run(desk, words, output, 0, "")
-        with tap.story("no value has run as code"):
-            assert not (desk.tmp / "ran").exists()
-    return tap.done()
+@table("script, values, refused, reason", LIMITED)
+def test_a_value_that_could_be_code_is_refused(corner, script, values, refused, reason):
+    prints(corner, script, values)
+    run(corner, ["--shell", script, ":::", refused], "", 255, reason)
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+@pytest.mark.parametrize("words, out", COMMANDS, ids=[" ".join(words) for words, _ in COMMANDS])
+def test_a_value_that_is_meant_as_code_runs(corner, words, out):
+    run(corner, words, out, 0, "")

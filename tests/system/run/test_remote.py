@@ -1,17 +1,21 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """`pvm run` on hosts by ssh with disks of their own: files, variables, and hosts that go."""
 import signal
-import sys
 import tempfile
 
-from run_lib import Desk, pvmtest
+import pytest
+
+import pvmtest
 import sshbed
+from desk import Desk
+from run_lines import table
+
+pytestmark = [pytest.mark.root, pytest.mark.generic]
 
 HOSTS = ["north", "south", "east"]
 OWN = "south: jobs run in the host's own folder"
 EDIT = """edit() { sleep .02; for f; do t=$(stat -c %y $f)
-        printf X | dd of=$f conv=notrunc status=none; touch -d "$t" $f; done; }; export -f edit; """
+        printf X | dd of=$f conv=notrunc status=none; touch -d "$t" $f; done; }; export -f edit;"""
 # (line, output, status, part of the messages); each begins in an empty folder that only north has.
 LINES = [
     ("""echo 'cd "${0%/*}"; mkdir -p d e; echo $1 >d/$1; echo $1 >all; echo x >same >../up' >sim
@@ -45,10 +49,10 @@ LINES = [
         RUN --tf a --tf b --tf d --bf e --bf g 'mkdir s; mv a s; ln b b2; mv d d2; mv e e2; :' ::: 1
         cat s/a b2 d2/c e2; ls""", "a\nb\nd/c\ne\na\nb\nb2\nd\nd2\ne\ne2\ng\ns\n", 0, "or renamed"),
     ("echo a >f; RUN -j1 --transfer rm ::: f f 2>&1 | grep -c 'copy of f'; ls", "1\nf\n", 0, ""),
-    (EDIT + """echo a >f; echo a >g; seq 9999 | tee big >big2
+    ("""EDIT echo a >f; echo a >g; seq 9999 | tee big >big2
         RUN -j1 --tf f --bf 'big*' --bf g 'test {} != 2 || edit f g big' ::: 1 2 3
         head -qn1 *""", "X\n1\nX\nX\n", 0, ""),
-    (EDIT + "echo a >f; RUN --transfer edit ::: $PWD/f; ssh south cat $PWD/f", "X\n", 0, "f stays"),
+    ("EDIT echo a >f; RUN --transfer edit ::: $PWD/f; ssh south cat $PWD/f", "X\n", 0, "f stays"),
     # One name for several jobs.
     ("echo old >all; RUN --return all 'echo {} >>all' ::: a b b; cat all*", "a\nb\nb\n", 0,
      "written before in this run, so it is stored as all.job3"),
@@ -83,28 +87,45 @@ LINES = [
 ]
 
 
-def files_and_variables(desk, shared, tap):
-    desk.sh("ssh south 'echo export B=host >.pvmprofile'; pvm add south")
-    for number, (line, *expected) in enumerate(LINES):
-        with tap.story(line.replace(EDIT, "").splitlines()[0]):
-            line = line.replace("SHARED", shared)
-            desk.sh("mkdir -p ~/w/{0}; cd ~/w/{0}; ".format(number) +
-                    line.replace("RUN", "pvm run -k --no-local"), *expected)
-    desk.sh("pvm halt")
+@pytest.fixture(scope="module")
+def bed(build):
+    if reason := sshbed.reason_not():
+        pytest.skip(reason)
+    # One line shows that a file in a shared folder is not sent back. The copy of the daemon costs
+    # more than all lines, and test_separate_hosts.py has it.
+    with (Desk(build) as desk, tempfile.TemporaryDirectory(prefix="pvmt-") as shared,
+          sshbed.Bed(HOSTS, desk, shared=[shared], shares_product=not pvmtest.FULL) as bed):
+        pvmtest.give(shared)
+        yield bed
 
 
-def two_runs(desk, bed):
-    """a run waits for a host that another is adding"""
+@pytest.fixture(scope="module")
+def desk(bed):
+    return bed.machine
+
+
+class TestWithSouthAdded:
+    @pytest.fixture(scope="class", autouse=True)
+    def south(self, desk):
+        desk.sh("ssh south 'echo export B=host >.pvmprofile'; pvm add south; mkdir -p ~/w")
+        yield
+        desk.sh("pvm halt")
+
+    @table("line, out, status, err", LINES)
+    def test_line(self, desk, bed, line, out, status, err):
+        line = line.replace("SHARED", bed.shared[0]).replace("RUN", "pvm run -k --no-local")
+        desk.sh("cd $(mktemp -d ~/w/XXXXXX); " + line.replace("EDIT", EDIT), out, status, err)
+
+
+def test_a_run_waits_for_a_host_that_another_is_adding(desk, bed):
     bed.await_empty(*HOSTS)
     slow = desk.tmp / "slow"
-    slow.write_text('#!/bin/sh\n: >{0}.on; until [ -e {0}.go ]; do sleep 0.02; done\n'
-                    'exec ssh "$@"'.format(slow))
-    slow.chmod(0o755)
+    desk.script(slow, f': >{slow}.on; until [ -e {slow}.go ]; do sleep 0.02; done; exec ssh "$@"')
     line = "cd; PVM_RSH=%s pvm run --no-local -S south echo ::: " % slow
     first = desk.popen(["bash", "-c", line + "a"])
     desk.wait_for(desk.tmp / "slow.on")
     second = desk.popen(["bash", "-c", line + "b"])
-    pvmtest.wait_until(lambda: desk.sh("pvm ps -a").count("pvm run") == 2, "both have joined")
+    pvmtest.wait_until(lambda: desk.sh("pvm ps -a").out.count("pvm run") == 2, "both have joined")
     (desk.tmp / "slow.go").touch()
     desk.end(first, "a\n")
     desk.end(second, "b\n", err=OWN)
@@ -132,8 +153,7 @@ def await_line(run, text):
     assert any(text.encode() in line for line in run.stderr), "the run has ended"
 
 
-def reboot(desk, bed):
-    """the only host is waited for and taken again after it shuts down, but not after a deletion"""
+def test_the_only_host_is_taken_again_after_it_shuts_down_but_not_after_a_deletion(desk, bed):
     run = begin_jobs(desk, bed, ["south"], 20)
     (bed.home("south") / "on").unlink()
     signal_all(bed, ["south"], signal.SIGTERM)
@@ -143,8 +163,7 @@ def reboot(desk, bed):
     desk.end(run, "", 255, "no host can run the jobs; fix the problems of the named hosts")
 
 
-def refused_login(desk, bed):
-    """a lost host that refuses the login is left alone, until the user adds it"""
+def test_a_lost_host_that_refuses_the_login_is_left_alone_until_the_user_adds_it(desk, bed):
     run = begin_jobs(desk, bed, ["south"], 20)
     keys = bed.home("south") / ".ssh/authorized_keys"
     aside = keys.rename(keys.with_name("aside"))
@@ -158,31 +177,9 @@ def refused_login(desk, bed):
     desk.end(run, "a\nb\n")
 
 
-def power_failure(desk, bed):
-    """when most hosts die without a word, the run takes them into a new virtual machine"""
+def test_when_most_hosts_die_silently_the_run_takes_them_into_a_new_machine(desk, bed):
     run = begin_jobs(desk, bed, ["south", "east"], 2)
     signal_all(bed, ["south", "east"], signal.SIGSTOP, signal.SIGKILL)
     for host in HOSTS:
         (bed.home(host) / "go").touch()
     desk.end(run, "a\nb\n")
-
-
-def main():
-    pvmtest.end_on_signals()
-    if sshbed.reason_not():
-        pvmtest.skip_all(sshbed.reason_not())
-    build, tap = pvmtest.require_build(), pvmtest.Tap()
-    # One line shows that a file in a shared folder is not sent back. The copy of the daemon costs
-    # more than all lines, and separate_hosts.py has it.
-    with (Desk(build) as desk, tempfile.TemporaryDirectory(prefix="pvmt-") as shared,
-          sshbed.Bed(HOSTS, desk, shared=[shared], shares_product=not pvmtest.FULL) as bed):
-        pvmtest.give(shared)
-        files_and_variables(desk, shared, tap)
-        for story in two_runs, reboot, refused_login, power_failure:
-            with tap.story(story.__doc__):
-                story(desk, bed)
-    return tap.done()
-
-
-if __name__ == "__main__":
-    sys.exit(main())

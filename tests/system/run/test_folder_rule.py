@@ -1,14 +1,14 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The rule for the folder of `pvm run` (pvm-run(1), "Hosts and files"), in single cases.
+"""The rule for the folder of `pvm run` (pvm-run(1), "Hosts and files"), in single cases."""
+import pytest
 
-`run_copies.py WORD` runs only the lines that have this word."""
-import sys
-
-from run_lib import Desk, pvmtest
 import fakessh
+from computers import Hosts
+from desk import Desk
+from run_lines import table
 
-HOSTS = ["north", "south"]
+pytestmark = [pytest.mark.generic, pytest.mark.seconds(15)]
+
 COPY = "north: jobs run in a copy of this folder"
 # (line, output, status, part of the messages). Each begins in an empty folder that only this
 # computer has; $THERE is north's folder of that name.
@@ -115,30 +115,23 @@ LINES = [
         pvm runs a remove --force >/dev/null""", "0\n", 0, None),
     ("pvm run -n 3 true", "", 0, "th: jobs run in a copy of this folder (0 files"),
 ]
-PRELUDE = """script() { printf '#!/bin/sh\\n%%s\\n' "$2" >"$1"; chmod +x "$1"; }
-mkdir -p ~/w%d/p; cd $_; THERE=~/north$PWD; """
+PRELUDE = """script() { printf '#!/bin/sh\\n%s\\n' "$2" >"$1"; chmod +x "$1"; }
+mkdir p; cd p; THERE=~/north$PWD; """
 
 
-def main():
-    pvmtest.end_on_signals()
-    build, tap = pvmtest.require_build(), pvmtest.Tap()
+@pytest.fixture(scope="module")
+def common_desk(build):
     if not fakessh.has_namespaces():
-        pvmtest.skip_all("no user namespaces")
+        pytest.skip("no user namespaces")
     with Desk(build) as desk:
-        desk.script("ssh", fakessh.script().split("\n", 1)[1])
-        desk.env.update(PVM_RSH=str(desk.tmp / "ssh"), PVMHOSTFILE=str(desk.tmp / "addresses"),
-                        LC_ALL="C")
-        (desk.tmp / "addresses").write_text(fakessh.host_lines(HOSTS, "&"))
-        desk.start()
-        desk.sh("pvm add " + " ".join(HOSTS))
-        for number, (line, *expected) in enumerate(LINES):
-            if all(word in line for word in sys.argv[1:]):
-                with tap.story(line.splitlines()[0]):
-                    desk.sh(PRELUDE % number +
-                            line.replace("RUN", "pvm run -kj1 --only-hosts -S north"), *expected)
+        hosts = Hosts(desk)
+        for name in "north", "south":
+            hosts.make(name)
+        desk.start().sh("pvm add north south")
+        yield desk
         desk.sh("pvm halt")
-    return tap.done()
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+@table("line, out, status, err", LINES)
+def test_line(corner, line, out, status, err):
+    corner.sh(PRELUDE + line.replace("RUN", "pvm run -kj1 --only-hosts -S north"), out, status, err)

@@ -1,14 +1,17 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """`pvm run --pipe` and `--pipepart`. PVM_TEST_SEED chooses other streams for GNU parallel."""
 import os
 import random
 import shlex
 import signal
-import sys
 
-from run_lib import Desk, Skip, pvmtest, skips_line, tell
+import pytest
+
 import fakessh
+import pvmtest
+from run_lines import gnu_recording, ours, table
+
+pytestmark = pytest.mark.generic
 
 # (line, output, status, part of the messages); the file n has the numbers up to 400,000.
 LINES = [
@@ -43,6 +46,11 @@ LINES = [
 RECORDED = 5  # of the drawn cases; none has --csv, for which GNU parallel needs a further package
 
 
+@table("line, out, status, err", LINES)
+def test_line(corner, line, out, status, err):
+    ours(corner, "seq 400000 >n; " + line, out, status, err)
+
+
 def random_case(rng, csv):
     """Returns options and a stream of few different bytes, in which separators overlap."""
     options = ["--block", str(rng.randint(3, 40))]
@@ -61,54 +69,49 @@ def random_case(rng, csv):
     return (["--pipepart", "-a", "in"] if is_part else ["--pipe"]) + options, stream
 
 
-def gnu_parallel(desk):
-    """GNU parallel cuts streams and files at the same places"""
+def test_gnu_parallel_cuts_streams_and_files_at_the_same_places(desk):
     def cut(*program):
-        return desk.end(desk.popen(["bash", "-c", '"$@" <in', "-", *program, *words]))
+        return desk.end(desk.popen(["bash", "-c", '"$@" <in', "-", *program, *words])).out
 
-    recording = desk.start().gnu_recording("run_pipe")
-    rng = random.Random(os.environ.get("PVM_TEST_SEED", "1"))
-    csv = desk.sh("perl -MText::CSV -e 1 && echo --csv; :").split() if pvmtest.FULL else []
+    recording = gnu_recording(desk.start(), "run_pipe")
+    rng = random.Random(pvmtest.setting("SEED", "1"))
+    csv = desk.sh("perl -MText::CSV -e 1 && echo --csv; :").out.split() if pvmtest.FULL else []
     for number in range(pvmtest.size(RECORDED, RECORDED + 20, 150)):
         options, stream = random_case(rng, csv if number >= RECORDED else [])
         words = ["-k", *options, "cat; echo '|'"]
         (desk.tmp / "in").write_bytes(stream)
-        ours = cut("pvm", "run")
         theirs = recording.answer([words, stream.decode()], lambda: cut("parallel"))
-        assert ours == theirs, (options, stream, ours, theirs)
+        assert cut("pvm", "run") == theirs, (options, stream)
 
 
 def begin_far(desk):
     """Returns the start of a command whose jobs run on what their worker takes for another
     computer. That has its own empty folder `data`."""
     if not fakessh.has_namespaces():
-        raise Skip("no user namespaces")
+        pytest.skip("no user namespaces")
     far = fakessh.in_namespaces("mu", "hostname far; mount -t tmpfs none %s/data" % desk.tmp)
     desk.script("far", 'exec %s %s "$@"' % (shlex.join(far), desk.build.pvmd))
     desk.sh("mkdir data; seq 400000 >data/n; echo local dx=$PWD/far >hosts")
     return "pvm run -k -H hosts --no-local "
 
 
-def far_host(desk):
-    """a host without the file gets its blocks, also jobs that read only a part"""
+def test_a_host_without_the_file_gets_its_blocks_also_for_jobs_that_read_a_part(desk):
     run = begin_far(desk)
     desk.sh(run + "--pipepart -a data/n --block 1500k 'ls data; cat' | cmp - data/n", "", err="")
     desk.sh(run + "--pipe --header : head -n2 <data/n | xargs", "1 2 1 165670 1 315466\n", err="")
 
 
-def lost_host(desk):
-    """a host is lost in the middle of a block, and another repeats it"""
+def test_another_host_repeats_the_block_in_which_one_is_lost(desk):
     run = begin_far(desk).replace("--no-local", "-j1 --pipe --block 2M")
     desk.script("job", 'head -c 99999; ./hold $(hostname) >/dev/null; cat')
     run = desk.begin(run + "./job <data/n")
     desk.wait_for("far.on")
     os.kill(next(pid for name, pid in desk.daemons().items() if name != "h0"), signal.SIGKILL)
     desk.go()
-    desk.end(run, (desk.tmp / "data/n").read_text(), err="back in the queue")
+    desk.end(run, desk.read("data/n"), err="back in the queue")
 
 
-def lost_worker(desk):
-    """the block of a job whose worker is lost is given again"""
+def test_the_block_of_a_lost_worker_is_given_again(desk):
     desk.script("job", "head -c 99999; ./hold a >/dev/null; cat")
     run = desk.begin("pvm run -k -j1 --pipe ./job < <(seq 400000)")
     desk.wait_for("a.on")
@@ -117,42 +120,23 @@ def lost_worker(desk):
     desk.end(run, "".join("%d\n" % n for n in range(1, 400001)), err="back in the queue")
 
 
-def flat_memory(desk):
-    """no process holds a whole block"""
+def test_no_process_holds_a_whole_block(desk):
     desk.script("job", "head -c 100M >/dev/null; ./hold a; wc -c")
     run = desk.begin("pvm run --pipe --block 1G ./job < <(yes $(seq 99) | head -c 101M)")
     desk.wait_for("a.on")
     for pid in [run.pid, *pvmtest.children_of(run.pid), *desk.spawned("pvm-run")]:
         peak = pvmtest.number_of(pid, "VmHWM")
         assert peak or pid != run.pid
-        assert peak < 20_000 or desk.build.is_sanitized(), peak
+        assert peak < 20_000 or desk.build.is_sanitized()
     desk.go()
     desk.end(run, "a\n1048576\n")
 
 
-def slow_block(desk):
-    """blocks whose results wait behind a slow one take no room"""
+def test_blocks_whose_results_wait_behind_a_slow_one_take_no_room(desk):
     desk.script("job", "case $PVM_JOB in 1|200) ./hold $PVM_JOB; esac")
     run = desk.begin("pvm run -k -j2 --pipe --block 100k ./job < <(yes | head -c 20M)")
     desk.wait_for("200.on")
     sizes = [file.st_size for _, file in pvmtest.open_files(run.pid)]
-    assert max(sizes) < 2_000_000, sizes
+    assert max(sizes) < 2_000_000
     desk.go()
     desk.end(run, "1\n200\n")
-
-
-def main():
-    pvmtest.end_on_signals()
-    tap = pvmtest.Tap()
-    with Desk(pvmtest.require_build()) as desk:
-        desk.start().sh("seq 400000 >n")
-        for line, *expected in [] if sys.argv[1:] else LINES:
-            if skips_line(tap, desk, line):
-                continue
-            with tap.story(line.replace("#", "N")):
-                desk.sh(line.replace("RUN", "pvm run -k"), *expected)
-    return tell([gnu_parallel, far_host, lost_host, lost_worker, flat_memory, slow_block], tap)
-
-
-if __name__ == "__main__":
-    sys.exit(main())

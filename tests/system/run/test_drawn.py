@@ -1,9 +1,8 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Drawn command lines run with GNU parallel and with `pvm run`, here and on a second host.
 
 Status, output, files and log must agree, or the manual must state the difference. Any other line is
-shrunk and printed. `run_generated.py FIRST COUNT` runs those seeds; with one seed it shows both
+shrunk and printed. PVM_TEST_SEEDS=1-20000 runs those seeds; with one seed `pytest -s` shows both
 results. For the lines of `make check`, GNU parallel's results are recorded (lib/oracle.py).
 """
 import collections
@@ -17,12 +16,19 @@ import re
 import shlex
 import shutil
 import subprocess
-import sys
 
-from run_draw_lib import SHELL_WORDS, TOOLS, VARIABLES, Piece, draw, same
-from run_lib import Desk, oracle, pvmtest
+import pytest
+
+import oracle
+import pvmtest
 import sshbed
+from desk import Desk
+from drawn_lines import SHELL_WORDS, TOOLS, VARIABLES, Piece, draw, same
+from run_lines import gnu_recording
 
+pytestmark = [pytest.mark.root, pytest.mark.seconds(40)]
+
+SEEDS = [seed for seed in pvmtest.seeds(51, 101, 501) if seed]  # the recording begins with 1
 AGREEING_SHARE = 0.8  # of all lines; refusals and warnings must stay the exception
 VARYING = {"Host", "Starttime", "JobRuntime", "Send", "Receive"}  # columns of logs and tables
 MESSAGE = re.compile(r"^pvm run: (.*)", re.M)
@@ -229,12 +235,14 @@ class GnuPlace(Place):
 
 class Judge:
     def __init__(self, desk, bed):
-        self.desk, self.recording = desk, desk.gnu_recording("run_generated")
+        self.desk, self.recording = desk, gnu_recording(desk, "run_generated")
+        self.verdicts = {}  # by seed, so that no line runs twice
         self.here = self.there = Place(desk, desk.tmp / "case", ["pvm", "run"])
         if bed:
             self.there = Place(bed.machine, bed.home("north") / "case",
                                ["env", "-C", "case", "pvm", "run", "--no-local"])
             bed.sh("south", "mkdir case")
+            bed.machine.sh("pvm add south")
 
     @functools.cached_property
     def gnu(self):
@@ -294,60 +302,47 @@ class Judge:
                               for these, those in ((one, other), (other, one)))
             if one != other:
                 told += ["%s of parallel: %r" % (name, one), "%s of pvm run:  %r" % (name, other)]
-        return [ascii(text)[1:-1][:700] if not text.isprintable() else text[:700] for text in told]
+        return "\n".join((text if text.isprintable() else ascii(text)[1:-1])[:700] for text in told)
 
 
-def compare(tap, judge, seeds):
-    counts, examples = collections.Counter(), {}
-    for seed in seeds:
-        line = draw(seed)
-        verdict = judge.verdict(line)
-        counts[verdict] += 1
-        examples.setdefault(verdict, seed)
-        if verdict == "WRONG" or len(seeds) == 1:
-            tap.ok(verdict != "WRONG", "seed %d" % seed)
-            shown = (judge.shrink() if verdict == "WRONG" else
-                     (line, judge.theirs(line), *judge.ours(line)))
-            print("".join("# %s\n" % text for text in judge.describe(*shown)), end="")
-        if counts.total() % 1000 == 0:
-            print("# %d lines are done" % counts.total(), flush=True)
-    for kind, count in counts.most_common():
-        print("# %5d, as seed %d: %s" % (count, examples[kind], kind))
-    tap.ok(not counts["WRONG"], "none of %d lines differs against the manual" % len(seeds))
-    tap.ok(counts["agree"] >= int(AGREEING_SHARE * len(seeds)), "most give the same result")
-
-
-def main():
-    pvmtest.end_on_signals()
-    build, tap = pvmtest.require_build(), pvmtest.Tap()
-    first, count = map(int, sys.argv[1:] or (1, pvmtest.size(50, 100, 500)))
-    with Desk(build) as desk, contextlib.ExitStack() as stack:
-        manual = (build.source / "docs/reference/pvm-parallel.7.md").read_text()
-        tap.ok(all(entry in manual for entry in [*REFUSALS, *WARNINGS, PAIRS_ENTRY, *DOCUMENTED]),
-               "the manual has the known differences")
-        (desk.tmp / "bin").mkdir()
+@pytest.fixture(scope="module")
+def judge(build):
+    with Desk(build) as desk, Desk(build) as north:
         for name, text in TOOLS.items():
             desk.script("bin/" + name, text)
-        desk.env.update(VARIABLES, PATH="%s:%s" % (desk.tmp / "bin", desk.env["PATH"]))
+        for each in desk, north:
+            each.env.update(VARIABLES, PATH="%s:%s" % (desk.tmp / "bin", each.env["PATH"]))
         desk.start()
-        bed = None
-        if reason := sshbed.reason_not():
-            tap.skip("lines on a second host", reason)
-        else:
-            north = stack.enter_context(Desk(build))
-            north.env.update(VARIABLES, PATH=desk.env["PATH"])
-            # Both hosts need the lines' tools.
-            bed = stack.enter_context(sshbed.Bed(["north", "south"], north,
-                                                 shared=[desk.tmp / "bin"]))
-            outcome = north.run(["pvm", "add", "south"])
-            assert outcome.status == 0, outcome
-        try:
-            with tap.story("GNU parallel's results are known"):
-                compare(tap, Judge(desk, bed), range(first, first + count))
-        except oracle.Absent as reason:
-            tap.skip("lines without a recorded result", reason)
-    return tap.done()
+        # Both hosts need the lines' tools.
+        with (contextlib.nullcontext() if sshbed.reason_not() else
+              sshbed.Bed(["north", "south"], north, shared=[desk.tmp / "bin"])) as bed:
+            yield Judge(desk, bed)
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+def test_the_manual_has_the_known_differences(build):
+    manual = (build.source / "docs/reference/pvm-parallel.7.md").read_text()
+    for entry in *REFUSALS, *WARNINGS, PAIRS_ENTRY, *DOCUMENTED:
+        assert entry in manual
+
+
+def test_the_second_host_is_there(judge):
+    """Without it, the lines for it run here."""
+    if reason := sshbed.reason_not():
+        pytest.skip(reason)
+    assert "south" in judge.there.desk.host_names()
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_a_line_differs_only_as_the_manual_says(judge, seed):
+    line = draw(seed)
+    judge.verdicts[seed] = judge.verdict(line)
+    assert judge.verdicts[seed] != "WRONG", judge.describe(*judge.shrink())
+    if len(SEEDS) == 1:
+        print(judge.describe(line, judge.theirs(line), *judge.ours(line)))
+
+
+def test_most_lines_give_the_same_result(judge):
+    counts = collections.Counter(judge.verdicts.get(seed) or judge.verdict(draw(seed))
+                                 for seed in SEEDS)
+    print(counts)
+    assert counts["agree"] >= int(AGREEING_SHARE * len(SEEDS))
