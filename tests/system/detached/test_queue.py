@@ -1,13 +1,15 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Runs share the processors, take turns by priority, obey limits that change, and serve Make."""
+"""Runs share the processors, take turns by priority, obey limits that change, and serve Make and
+Snakemake."""
 import json
 import shutil
-import sys
 
-from detach_lib import kill_controller
-from run_lib import Skip, tell
-import transcripts  # run_lib has put its folder into the path
+import pytest
+
+import transcripts
+from detached_runs import kill_controller
+
+pytestmark = [pytest.mark.sanitize, pytest.mark.generic]
 
 TWO = "pvm run --hosts 2/: "  # whatever this computer has
 
@@ -21,7 +23,7 @@ def prepare(desk, *names):
 
 def starts(desk):
     """The jobs in the order of their starts, and the most that ran at a time."""
-    events = (desk.tmp / "events").read_text().split()
+    events = desk.read("events").split()
     counts = [sum(1 if event[0] == "+" else -1 for event in events[:end + 1])
               for end in range(len(events))]
     return "".join(event[1:] for event in events if event[0] == "+"), max(counts)
@@ -41,8 +43,7 @@ def pass_on(desk, *pairs):
         desk.wait_for(begun + ".on")
 
 
-def sharing(desk):
-    """three runs have two jobs on two processors; priority decides, then who has least"""
+def test_three_runs_share_two_processors_by_priority_and_then_by_who_has_least(desk):
     prepare(desk, *"abcdef")
     runs = [desk.begin(TWO + "./job ::: a b c")]
     desk.wait_for("a.on", "b.on")
@@ -54,11 +55,10 @@ def sharing(desk):
     for run in runs:
         desk.end(run)
     order, most = starts(desk)
-    assert (order[2:], most) == ("efdc", 2), (order, most)
+    assert (order[2:], most) == ("efdc", 2)
 
 
-def no_deadlock(desk):
-    """a run neither waits for the job that has started it, nor for a run whose output it reads"""
+def test_a_run_waits_neither_for_the_job_that_started_it_nor_for_a_run_whose_output_it_reads(desk):
     desk.script("inner", TWO + '-k echo ::: "$1" "$1$1"')
     desk.sh(TWO + "-k ./inner ::: a b", "a\naa\nb\nbb\n")
     desk.env["PVM_PATIENCE"] = "1"
@@ -66,8 +66,7 @@ def no_deadlock(desk):
             "tail -1 | tail -1", "900000\n")
 
 
-def limits(desk):
-    """--max-running holds over all hosts, and set changes it and -j while the run goes on"""
+def test_max_running_holds_over_all_hosts_and_set_changes_it_and_j_while_the_run_goes_on(desk):
     prepare(desk, *"abcde")
     run = desk.begin("pvm run --name r -S local -j1 --max-running 1 ./job ::: a b c d e")
     desk.wait_for("a.on")
@@ -83,12 +82,11 @@ def limits(desk):
     pass_on(desk, "cd", "de")
     desk.go("e")
     desk.end(run)
-    events = (desk.tmp / "events").read_text().split()
-    assert events[-4:] == ["+d", "-d", "+e", "-e"] and starts(desk)[1] == 3, events
+    events = desk.read("events").split()
+    assert events[-4:] == ["+d", "-d", "+e", "-e"] and starts(desk)[1] == 3
 
 
-def limits_are_kept(desk):
-    """the limits of a detached run are in its journal, for the next controller"""
+def test_the_limits_of_a_detached_run_are_in_its_journal_for_the_next_controller(desk):
     prepare(desk, *"abc")
     desk.sh("pvm run --detach --name r -S local --no-local -j1 ./job ::: a b c")
     desk.wait_for("a.on")
@@ -101,8 +99,13 @@ def limits_are_kept(desk):
     desk.sh("pvm runs r set 3", status=255, err="set takes -j N")
 
 
-def drives(desk, command, name, failure_status):
-    """|command| reads the file |name| of the guide."""
+@pytest.mark.parametrize("command, name, failure_status", [
+    ("make -j 50", "Makefile", 2),
+    pytest.param("snakemake --cores 50", "Snakefile", 1, marks=pytest.mark.full)])
+def test_the_guides_file_stops_at_a_failed_job_and_goes_on(desk, command, name, failure_status):
+    if not shutil.which(tool := command.split()[0], path=desk.env["PATH"]):
+        pytest.skip("install " + tool)
+    command = "env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL " + command
     (desk.tmp / name).write_text(transcripts.file_of("docs/run.md", name))
     desk.script("simulate", 'test -n "$PVM_WORKER" && test ! -e "bad$2" && echo "seed $2"')
     (desk.tmp / "bad2").touch()
@@ -110,17 +113,4 @@ def drives(desk, command, name, failure_status):
     assert not (desk.tmp / "2.out").exists() and not (desk.tmp / "all.txt").exists()
     (desk.tmp / "bad2").unlink()
     desk.sh(command)
-    assert (desk.tmp / "all.txt").read_text() == "seed 1\nseed 2\nseed 3\n"
-
-
-def make(desk):
-    """the guide's Makefile stops at a job that fails, and then goes on"""
-    if not shutil.which("make"):
-        raise Skip("install make")
-    for name in "MAKEFLAGS", "MFLAGS", "MAKELEVEL":
-        desk.env.pop(name, None)
-    drives(desk, "make -j 50", "Makefile", 2)
-
-
-if __name__ == "__main__":
-    sys.exit(tell([sharing, no_deadlock, limits, limits_are_kept, make]))
+    assert desk.read("all.txt") == "seed 1\nseed 2\nseed 3\n"

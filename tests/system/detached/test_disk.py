@@ -1,37 +1,37 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Runs on disks that fail, lose files or have coarse times. run_power_cut.py draws whole cuts."""
+"""Runs on disks that fail, lose files or have coarse times. test_power_cut.py draws whole cuts,
+and test_lost_writes.py has a real disk."""
 import signal
 import struct
-import sys
 
-from detach_lib import journals, lines
-from run_lib import Skip, pvmtest, tell
+import pytest
 
+import pvmtest
+from detached_runs import journals, lines
 from powercut import NO_RECORDER, recorder
+
+pytestmark = [pytest.mark.sanitize, pytest.mark.generic]
 
 DETACH = "pvm run --detach --name s "
 
 
 def preloading(desk):
     if not recorder(desk.build):
-        raise Skip(NO_RECORDER)
+        pytest.skip(NO_RECORDER)
     return "LD_PRELOAD=%s " % recorder(desk.build)
 
 
-def killed(desk):
-    """a run that is killed has logged all that it has printed, though the disk was not due"""
+def test_a_killed_run_has_logged_all_that_it_has_printed_though_the_disk_was_not_due(desk):
     line = "pvm run -j1 --log l --resume 'test {} != 4 || ./hold {} >&2; echo {}' ::: 1 2 3 4"
     run = desk.begin(line)
     assert [run.stdout.readline() for _ in range(3)] == [b"1\n", b"2\n", b"3\n"]
     run.kill()
     run.wait()
     desk.go()
-    assert desk.sh(line) in ("4\n", "3\n4\n")  # the kill may come between output and line
+    assert desk.sh(line).out in ("4\n", "3\n4\n")  # the kill may come between output and line
 
 
-def appended_since(desk):
-    """lines that were appended to the output after a sudden end are kept aside, and that is told"""
+def test_lines_appended_to_the_output_after_a_sudden_end_are_kept_aside_aloud(desk):
     line = "pvm run -j1 --log l --resume '[ {} = 1 ] || ./hold {} >&2; echo {}' ::: 1 2 >>out"
     run = desk.begin(line)
     pvmtest.wait_until(lambda: len(lines(desk, "l")) == 2, "the first job is logged")
@@ -44,8 +44,7 @@ def appended_since(desk):
     desk.sh(line.replace("log l", "log l1 --line-buffer"), err="it may have incomplete lines")
 
 
-def old_checkpoint(desk):
-    """the LOG.pending of earlier releases is read"""
+def test_the_pending_file_of_earlier_releases_is_read(desk):
     line = "pvm run --log l --resume echo >>out ::: a"
     desk.sh(line + "; echo b >>out")
     (desk.tmp / "l.pending").write_bytes(struct.pack(
@@ -53,14 +52,12 @@ def old_checkpoint(desk):
     desk.sh(line + " b; cat out; ls l*", "a\nb\nl\n", err="")
 
 
-def coarse_times(desk):
-    """where files have times in whole seconds, no returned file replaces that of another job"""
+def test_with_times_in_whole_seconds_no_returned_file_replaces_that_of_another_job(desk):
     desk.sh("DISK_COARSE=1 " + preloading(desk) + "pvm run -j1 --workdir ... --return out "
             "'echo {} >out' ::: a b c; cat out*", "a\nb\nc\n", err="stored as out.job3")
 
 
-def sync_fails(desk):
-    """records that a failed fsync has lost are written again"""
+def test_records_that_a_failed_fsync_has_lost_are_written_again(desk):
     desk.sh("DISK_FAULT=$PWD/fault " + preloading(desk) + DETACH + "./hold ::: a b")
     desk.wait_for("a.on")
     desk.sh(">fault")
@@ -70,8 +67,7 @@ def sync_fails(desk):
     desk.sh("pvm runs s fetch | sort", "a\nb\n", err="2 of 2 jobs have ended")
 
 
-def whose_error(desk):
-    """a disk's error stops a run only for a file of the run or of a job; see also lost_writes.py"""
+def test_an_error_of_the_disk_stops_a_run_only_for_a_file_of_the_run_or_of_a_job(desk):
     line = preloading(desk) + "pvm run --log l --results out 'echo {} >own' ::: a"
     desk.sh("DISK_LOST=theirs %s && cat out/1/a/seq" % line, "1", err="no loss was found")
     for name in "own", "stdout":
@@ -79,8 +75,7 @@ def whose_error(desk):
         assert len(lines(desk, "l")) == 1 and not (desk.tmp / "out/1/a/seq").exists()
 
 
-def torn_journal(desk):
-    """zeros at the end of a journal are told as a power cut, not as a bad disk"""
+def test_zeros_at_the_end_of_a_journal_are_told_as_a_power_cut(desk):
     desk.sh(DETACH + "./hold ::: a")
     desk.end_all()
     with open(journals(desk)[0], "ab") as journal:
@@ -89,8 +84,7 @@ def torn_journal(desk):
     desk.sh("pvm runs s resume", err="as after a power cut")
 
 
-def before_controller(desk):
-    """a run goes on that lost power before its first controller had named the journal"""
+def test_a_run_goes_on_that_lost_power_before_its_first_controller_had_named_the_journal(desk):
     desk.sh(DETACH + "./hold ::: a")
     desk.end_all()
     path, = journals(desk)
@@ -99,8 +93,7 @@ def before_controller(desk):
     desk.sh("pvm runs s resume >/dev/null && pvm runs s wait && pvm runs s fetch", "a\n")
 
 
-def results_gone(desk):
-    """remove refuses while fetched results are missing or short, and fetch --all brings them"""
+def test_remove_refuses_while_fetched_results_are_missing_or_short_and_fetch_all_brings_them(desk):
     desk.sh(DETACH + "-j1 --results out 'echo {} $PVM_JOB' ::: a a b c d"
             " && pvm runs s wait && >out/1/b/stdout && rm -r out/1/c && echo note >>out/1/d/stdout")
     desk.sh("pvm runs s remove", status=255, err="missing or cut short in %s;" % desk.tmp)
@@ -111,7 +104,3 @@ def results_gone(desk):
     desk.sh(DETACH + "--results t.csv echo ::: a && pvm runs s wait && >t.csv")
     desk.sh("pvm runs s remove", status=255, err="missing or cut short")
     desk.sh("pvm runs s fetch --all && pvm runs s remove && wc -l <t.csv", "3\n")
-
-
-sys.exit(tell([killed, appended_since, old_checkpoint, coarse_times, sync_fails, whose_error,
-               torn_journal, before_controller, results_gone]))

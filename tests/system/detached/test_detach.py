@@ -1,35 +1,40 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """pvm run --detach and its verbs, on hosts of this computer."""
 import json
 import os
 import resource
 import shutil
-import sys
 
-from detach_lib import (ROLES, expect_no_process, journals, kill_controller, lines, places,
-                        stories, with_role)
-from run_lib import Skip, pvmtest, tell
+import pytest
 
 import fakessh
+import pvmtest
+from detached_runs import (ROLES, expect_no_process, journals, kill_controller, lines, places,
+                           prepare, with_role)
+
+pytestmark = [pytest.mark.generic, pytest.mark.seconds(30)]
 
 DETACH = "pvm run --detach --name s "
 THREE = DETACH + "-S local:2 "
 
 
+@pytest.fixture
+def desk(desk):
+    return prepare(desk)
+
+
 def as_json(desk, name=""):
     """The run called |name|, or the only one in the list."""
-    answer = json.loads(desk.sh("pvm runs %s --json" % name))
+    answer = json.loads(desk.sh("pvm runs %s --json" % name).out)
     run, = [answer["run"]] if name else answer["runs"]
     return run
 
 
-def one_host(desk):
-    """on one host the run outlives its terminal, delivers, and is listed until it is removed"""
+def test_on_one_host_the_run_outlives_its_terminal_delivers_and_is_listed_until_removed(desk):
     desk.sh(DETACH + "-j2 --results out --log log ./mark ::: a b c", err="not this computer")
     desk.wait_for("a.on", "b.on")
-    assert "s " in desk.sh("pvm runs") and journals(desk)[0].parent.stat().st_mode & 0o77 == 0
-    assert ", detached runs (s)\n" in (status := desk.sh("pvm status")), status
+    assert "s " in desk.sh("pvm runs").out and journals(desk)[0].parent.stat().st_mode & 0o77 == 0
+    assert ", detached runs (s)\n" in desk.sh("pvm status").out
     live = as_json(desk)
     desk.sh(DETACH + "echo ::: a", status=255, err="there is a detached run \"s\" already")
     desk.sh("pvm runs s remove", status=255, err="still runs")
@@ -37,9 +42,9 @@ def one_host(desk):
     desk.wait_for("out/1/c/seq")
     expect_no_process(desk)
     assert lines(desk, "out/1/b/stdout") == ["begin b", "b"] and len(lines(desk, "log")) == 4
-    assert "finished" in desk.sh("pvm runs") and "3 of 3 done" in desk.sh("pvm runs s")
+    assert "finished" in desk.sh("pvm runs").out and "3 of 3 done" in desk.sh("pvm runs s").out
     ended = as_json(desk)
-    assert list(ended) == list(live) and ended["id"] == live["id"], (live, ended)
+    assert list(ended) == list(live) and ended["id"] == live["id"]
     assert [ended[key] for key in ("name", "state", "done", "total")] == ["s", "finished", 3, 3]
     shutil.rmtree(desk.tmp / "out")
     desk.sh("pvm runs s fetch; pvm runs s wait; test ! -e out", "", err="fetch --all` brings them")
@@ -51,12 +56,11 @@ def one_host(desk):
     desk.sh("pvm runs s", status=1, err="no daemon")
 
 
-def printed(desk):
-    """printed output is kept until it is fetched, in order with -k; wait counts the failures"""
+def test_printed_output_is_kept_in_order_until_it_is_fetched_and_wait_counts_the_failures(desk):
     desk.sh(DETACH + "-k 'sleep 0.{}; echo {}; echo no >&2; test {} != 1' ::: 2 1 0")
     for said in "fetch` brings them", "1 of 3 jobs failed", "job 2 failed on":
         desk.sh("pvm runs s wait", "", 1, said)
-    assert "job 2 failed on" in (shown := desk.sh("pvm runs s")) and "    no\n" in shown
+    assert "job 2 failed on" in (shown := desk.sh("pvm runs s").out) and "    no\n" in shown
     desk.sh("pvm runs s remove", status=255, err="not fetched")
     desk.sh("pvm runs s fetch", "2\n1\n0\n", err="1 failed")
     expect_no_process(desk)
@@ -70,18 +74,16 @@ def printed(desk):
     assert as_json(desk, "s") == run and as_json(desk)["failed"] == 1
 
 
-def control_bytes(desk):
-    """an ended run shows control characters in commands and output as a live one does"""
+def test_an_ended_run_shows_control_characters_as_a_live_one_does(desk):
     desk.script("red", r'''printf '\033[31m\377\n' >&2; exit 1''')
     desk.sh(DETACH + r"./red $'\a' ::: $'\e[2J'; pvm runs s wait", status=1, err=r"\x1b[2J")
-    shown = desk.sh("pvm runs s")
-    assert r"\x1b[31m\xff" in shown and shown.replace("\n", "").isprintable(), shown
+    shown = desk.sh("pvm runs s").out
+    assert r"\x1b[31m\xff" in shown and shown.replace("\n", "").isprintable()
     desk.sh("pvm runs s fetch")
     expect_no_process(desk)
 
 
-def fetched_again(desk):
-    """log and table are not touched by a later fetch, so they can be read; --all undoes changes"""
+def test_a_later_fetch_leaves_log_and_table_untouched_but_all_undoes_changes(desk):
     desk.sh(DETACH + "--log log --results out.csv seq ::: 1 30000 2 && pvm runs s wait")
     expect_no_process(desk)
     files = {path: path.read_bytes() for path in (desk.tmp / "log", desk.tmp / "out.csv")}
@@ -99,8 +101,7 @@ def fetched_again(desk):
         assert {path: path.read_bytes() for path in files} == files
 
 
-def follows(desk):
-    """follow shows a progress line that ends with CR while the job runs, each with its tag"""
+def test_follow_shows_each_progress_line_with_its_tag_while_the_job_runs(desk):
     desk.sh(DETACH + "--tag --results out 'printf \"1%%\\r2%%\\r\"; ./hold {}' ::: a")
     follower = desk.begin("pvm runs s follow")
     assert follower.stdout.read(10) == b"a\t1%\ra\t2%\r"
@@ -109,8 +110,7 @@ def follows(desk):
     assert (desk.tmp / "out/1/a/stdout").read_bytes() == b"1%\r2%\ra\n"
 
 
-def watches_attached(desk):
-    """with --watch an attached run prints what it stores, progress lines too"""
+def test_with_watch_an_attached_run_prints_what_it_stores_and_progress_lines_too(desk):
     run = desk.begin("pvm run --watch --results out 'printf \"1%%\\r\"; ./hold {}; printf z' ::: a")
     assert run.stdout.read(3) == b"1%\r"
     desk.go()
@@ -118,12 +118,10 @@ def watches_attached(desk):
     assert (desk.tmp / "out/1/a/stdout").read_bytes() == b"1%\ra\nz"
 
 
-def jobs_go_on(desk):
-    """the jobs of other hosts go on through the loss of controllers, standbys and their hosts"""
+def test_jobs_of_other_hosts_go_on_through_the_loss_of_controllers_standbys_and_their_hosts(desk):
     desk.sh(THREE + "-j1 --results out ./mark ::: a b c")
     desk.wait_for("a.on", "b.on", "c.on")
     kill_controller(desk, "s")
-    places(desk, "s")
     for pid in with_role(desk, *ROLES).values():
         pvmtest.end_pid(pid)
     pvmtest.wait_until(lambda: len(with_role(desk, *ROLES)) == 2, "a worker starts a controller")
@@ -137,10 +135,8 @@ def jobs_go_on(desk):
     expect_no_process(desk)
 
 
-def unnamed_hosts(desk):
-    """a new controller adopts the jobs on hosts that the machine had before the run"""
-    desk.start()
-    desk.sh("pvm add local:2")
+def test_a_new_controller_adopts_the_jobs_on_hosts_that_the_machine_had_before_the_run(desk):
+    desk.start().sh("pvm add local:2")
     desk.sh("pvm run --detach --name s -j1 ./mark ::: a b c")
     desk.wait_for("a.on", "b.on", "c.on")
     kill_controller(desk, "s")
@@ -149,8 +145,7 @@ def unnamed_hosts(desk):
     assert sorted(lines(desk, "starts")) == list("abc")
 
 
-def resources(desk):
-    """a new controller goes on with the grants of --cpus"""
+def test_a_new_controller_goes_on_with_the_grants_of_cpus(desk):
     desk.sh(THREE + "--cpus 1 --results out ./mark ::: a b c d e")
     desk.wait_for("a.on")
     kill_controller(desk, "s")
@@ -159,8 +154,7 @@ def resources(desk):
     assert sorted(lines(desk, "starts")) == list("abcde")
 
 
-def much_output(desk):
-    """output beyond the window is whole and single after a change of controller"""
+def test_output_beyond_the_window_is_whole_and_single_after_a_change_of_controller(desk):
     desk.sh(THREE + "'seq 400000; ./hold {}; seq 400000' ::: a")
     desk.wait_for("a.on")
     desk.go()
@@ -169,17 +163,16 @@ def much_output(desk):
     desk.sh("pvm runs s wait; pvm runs s fetch", half + "a\n" + half)
 
 
-def orders(desk):
-    """pause, cancel, retry and add outlast the controller that took them"""
+def test_pause_cancel_retry_and_add_outlast_the_controller_that_took_them(desk):
     desk.sh(THREE + "--no-local -j1 --log log ./mark ::: a b c d")
     desk.wait_for("a.on", "b.on")
     desk.sh("pvm runs s pause && pvm runs s cancel 1 4 && pvm runs s add e")
     kill_controller(desk, "s")
     pvmtest.wait_until(lambda: len(lines(desk, "log")) == 3, "the cancelled jobs fail")
     kill_controller(desk, "s")
-    shown = pvmtest.wait_until(lambda: "paused" in (text := desk.sh("pvm runs s")) and text,
+    shown = pvmtest.wait_until(lambda: "paused" in (text := desk.sh("pvm runs s").out) and text,
                                "the new controller says that it is paused")
-    assert "./mark d" in shown and "cancelled" in shown, shown
+    assert "./mark d" in shown and "cancelled" in shown
     desk.sh("pvm runs s retry 4")
     desk.go()
     pvmtest.wait_until(lambda: len(lines(desk, "log")) == 4, "the running job ends")
@@ -191,8 +184,7 @@ def orders(desk):
     assert waiter.wait() == 1 and sorted(lines(desk, "starts")) == list("abcde")
 
 
-def again(desk):
-    """a run that has ended takes retry and add; cancel ends its jobs, and resume goes on"""
+def test_an_ended_run_takes_retry_and_add_and_a_cancelled_one_is_resumed(desk):
     desk.sh(DETACH + "--results out 'test -e {} && ./mark {}' ::: a")
     desk.sh("pvm runs s wait", status=1)
     expect_no_process(desk)
@@ -209,8 +201,7 @@ def again(desk):
     desk.sh("pvm runs s follow 7", status=255, err="has no job 7")
 
 
-def halts(desk):
-    """--halt-on-error stops the run, with the status of an attached one"""
+def test_halt_on_error_stops_the_run_with_the_status_of_an_attached_one(desk):
     desk.sh(DETACH + "-j1 --halt-on-error 'echo {} >>starts; test {} != 2' ::: 1 2 3")
     desk.sh("pvm runs s wait", status=1, err="--halt-on-error has stopped it")
     assert lines(desk, "starts") == ["1", "2"]
@@ -219,8 +210,7 @@ def halts(desk):
     desk.sh("pvm runs s wait", err="with 1 job left")
 
 
-def reboot(desk):
-    """after a halt, and after the end of everything with a torn record, resume runs the rest"""
+def test_resume_runs_the_rest_after_a_halt_and_after_a_sudden_end_with_a_torn_record(desk):
     desk.sh(THREE + "-j1 --results out.csv 'test {} = a || ./mark {}' ::: a b")
     pvmtest.wait_until(lambda: len(lines(desk, "out.csv")) == 2, "the first result is there")
     desk.wait_for("b.on")
@@ -233,15 +223,14 @@ def reboot(desk):
     desk.end_all()
     for path in journals(desk):
         path.write_bytes(path.read_bytes()[:-3])
-    assert "interrupted: 1 of 2 done" in desk.sh("pvm runs s")
+    assert "interrupted: 1 of 2 done" in desk.sh("pvm runs s").out
     assert as_json(desk, "s")["state"] == "interrupted"
     desk.go()
     desk.sh("pvm runs s resume && pvm runs s wait")
     assert [row[0] for row in lines(desk, "out.csv") if "test " in row] == ["1", "2"]
 
 
-def other_version(desk):
-    """a journal of another version is refused by name, and a damaged one goes on aloud"""
+def test_a_journal_of_another_version_is_refused_and_a_damaged_one_goes_on_aloud(desk):
     desk.sh(DETACH + "-j1 --results out 'test {} = 1 || ./hold {}' ::: 1 2")
     desk.wait_for("2.on", "out/1/1/seq")
     desk.end_all()
@@ -259,14 +248,13 @@ def fill_disk(pid, size):
     resource.prlimit(pid, resource.RLIMIT_FSIZE, (size, resource.RLIM_INFINITY))
 
 
-def full_disk(desk):
-    """a controller with a full disk waits for room, or hands the run to its standby"""
+def test_a_controller_with_a_full_disk_waits_for_room_or_hands_the_run_to_its_standby(desk):
     desk.sh(DETACH + "--results out './hold {}; seq 9999' ::: a")
     desk.wait_for("a.on")
     pid, = with_role(desk, *ROLES).values()
     fill_disk(pid, journals(desk)[0].stat().st_size + 99)
     desk.go()
-    pvmtest.wait_until(lambda: "the jobs wait, because" in desk.sh("pvm runs s"), "it says so")
+    pvmtest.wait_until(lambda: "the jobs wait, because" in desk.sh("pvm runs s").out, "it says so")
     desk.sh("pvm runs s add b", status=255, err="the request is not stored yet")
     desk.sh("pvm runs s remove --force", status=255, err="pvm halt")
     fill_disk(pid, resource.RLIM_INFINITY)
@@ -281,8 +269,7 @@ def full_disk(desk):
         assert len(lines(desk, "out/1/%d/stdout" % role)) == 10000
 
 
-def files(desk):
-    """the program and the inputs travel in the journal, and the jobs' files come back"""
+def test_program_and_inputs_travel_in_the_journal_and_the_files_of_jobs_come_back(desk):
     desk.script("work", desk.passing("go") + '; cat base "$1" >"$1.out"')
     desk.sh("echo 0 >base; echo 1 >a; echo 2 >b; " + THREE +
             "--workdir ... --copy --basefile base --trc {}.out ./work ::: a")
@@ -293,17 +280,15 @@ def files(desk):
     assert lines(desk, "a.out") + lines(desk, "b.out") == ["0", "1", "0", "2"]
 
 
-def files_unasked(desk):
-    """files from a host without the folder come back without an option, and before a later run"""
+def test_files_come_back_unasked_from_a_host_without_the_folder_and_before_a_later_run(desk):
     if not fakessh.has_namespaces():
-        raise Skip("no user namespaces")
+        pytest.skip("no user namespaces")
     desk.script("rsh", fakessh.script())
     desk.env.update(PVM_RSH=str(desk.tmp / "rsh"), PVMHOSTFILE=str(desk.tmp / "hosts"))
     (desk.tmp / "hosts").write_text(fakessh.host_lines(["north"], "&"))
     desk.sh("mkdir work")
     desk.script("work/sim", 'echo $1 >$1.txt; [ $1 != loud ] || echo $1')
-    desk.start()
-    desk.sh("pvm add north")
+    desk.start().sh("pvm add north")
     start = "cd work; pvm run --detach --no-local -S north --name "
     desk.sh(start + "s ./sim ::: a b")
     desk.wait_for("work/a.txt", "work/b.txt")
@@ -320,8 +305,7 @@ def files_unasked(desk):
     desk.sh("pvm runs s fetch && pvm runs s remove && cat work/loud.txt", "loud\nloud\n")
 
 
-def lost_files(desk):
-    """returned files that have gone or shrunk keep a run from removal; only --all brings them"""
+def test_returned_files_that_have_gone_or_shrunk_forbid_removal_and_only_all_brings_them(desk):
     desk.sh(DETACH + "-j1 --return 'd/*' 'echo {} >d/{}' ::: one two three && pvm runs s wait")
     assert sum(journals(desk)[0].read_bytes().count(b"d/" + name)
                for name in (b"one", b"two", b"three")) == 3, "each file is there once"
@@ -332,16 +316,14 @@ def lost_files(desk):
             "one\nt\nthree\nmore\n")
 
 
-def one_name(desk):
-    """jobs that overwrite one returned name in this folder each keep their file"""
+def test_jobs_that_overwrite_one_returned_name_here_each_keep_their_file(desk):
     desk.sh(DETACH + "-j1 --max-running 1 --return same 'echo {} >same' ::: 1 2 3")
     desk.sh("pvm runs s wait && tail -q same*", "3\n1\n2\n3\n", err="stored as same.job1")
     desk.sh("rm same*; pvm runs s fetch --all >&2 && cat same.*", "1\n2\n3\n")
     assert lines(desk, "same") == ["1"]
 
 
-def mended(desk):
-    """retry, add and resume send what has changed, also to workers that have the old files"""
+def test_retry_add_and_resume_send_what_has_changed_also_to_workers_with_the_old_files(desk):
     def version(word):
         desk.script("work", 'test $1 != held || (cd %s; ./hold $1 >/dev/null); '
                     'echo %s $(cat base $1); ! grep -q bad $1' % (desk.tmp, word))
@@ -373,16 +355,14 @@ def mended(desk):
     assert lines(desk, "out/1/held/stdout") == ["three three h"]
 
 
-def warnings(desk):
-    """a warning about a job's files reaches the user of each verb"""
+def test_a_warning_about_the_files_of_a_job_reaches_the_user_of_each_verb(desk):
     desk.script("work", "echo new >$1.one; echo >$1.two")
     desk.sh("echo old >a.one; " + DETACH + "--workdir ... --copy --return {}.one ./work ::: a")
     for verb in "wait", "fetch", "follow", "":
-        assert "a.two" in desk.sh("pvm runs s %s 2>&1" % verb), verb
+        assert "a.two" in desk.sh("pvm runs s %s 2>&1" % verb).out
 
 
-def refusals(desk):
-    """an option that cannot work detached is refused with its remedy, and leaves nothing"""
+def test_an_option_that_cannot_work_detached_is_refused_with_its_remedy_and_leaves_nothing(desk):
     for words, remedy in (("--pipe cat", "split(1)"), ("-n 2 true", "pvm spawn"),
                           ("--nonall true", "without --detach"), ("--slurm 2 true", "pvm --slurm"),
                           ("--log x --resume true", "runs NAME resume"),
@@ -397,9 +377,3 @@ def refusals(desk):
     desk.sh(DETACH + "./hold ::: a && pvm runs s remove --force")
     expect_no_process(desk)
     assert not journals(desk)
-
-
-sys.exit(tell(stories(one_host, printed, control_bytes, fetched_again, follows, watches_attached,
-                      jobs_go_on, unnamed_hosts, resources, much_output, orders, again, halts,
-                      reboot, other_version, files_unasked,
-                      full_disk, files, lost_files, one_name, mended, warnings, refusals)))

@@ -1,29 +1,33 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """All views of a run tell what its jobs have written into a ledger of their own.
 
-    run_ledger.py [FIRST_SEED [COUNT]]
-
 A seed draws a line: options, hosts, the habits of the jobs, and faults. It runs attached and
 detached, and again for its failed jobs after their cause is mended. Each attempt has a token, which
-it puts into the ledger, its output and its file.
+it puts into the ledger, its output and its file. PVM_TEST_SEEDS=0-99 chooses the seeds.
 
-A view is a function in VIEWS. It returns None if the run does not have it, and else claims: under
-a job's number some fields of its last attempt, and under a word one of Run.truth()'s totals.
+A view is a function in VIEWS, or in DETACHED_VIEWS. It returns None if the run does not have it,
+and else claims: under a job's number some fields of its last attempt, and under a word one of
+Run.truth()'s totals.
 """
 import csv
 import json
 import random
 import re
-import sys
+from types import SimpleNamespace as Stub
 
-from detach_lib import ROLES
-from run_lib import pvmtest
-from web_lib import WebDesk
+import pytest
 
 import fakessh
+import pvmtest
+from computers import checked, write
+from detached_runs import ROLES
+from planting import CRASH, accepts, planted
+from webdesk import WebDesk
 
-SEEDS = 4, 15  # faults and retries with a table; a halt with printed output
+pytestmark = pytest.mark.generic
+
+# 4 has faults and retries with a table, and 15 a halt with printed output.
+SEEDS = pvmtest.seeds(0, 0) or [4, 15, *random.sample(range(1 << 30), pvmtest.size(0, 3, 12))]
 JOB = r"""ledger=$LEDGER/$1 host=${PVMSOCK%%/*} status=0
 host=${host##*/} token=$1-$$-$PVM_ATTEMPT
 [ -e "$ledger" ] && habit=$2-again || habit=$2
@@ -60,11 +64,6 @@ class Line:
         self.options += ["--results " + self.results] * bool(self.results)
         self.options += ["--retries 2"] * (not self.halts and draw.random() < 0.6)
 
-    def __str__(self):
-        return "%s, %d servers%s: %s" % (" ".join(self.options), len(self.servers),
-                                         ", a lost controller" * self.kills_controller,
-                                         " ".join(self.habits))
-
 
 class Run:
     def __init__(self, desk, line, is_detached):
@@ -86,9 +85,7 @@ class Run:
                 "STATUS=%d" % self.line.status, "bash", "-c", line]
 
     def sh(self, line, status=0):
-        outcome = self.desk.run(self.words(line), 180)
-        assert status in (None, outcome.status), (line, outcome)
-        return outcome
+        return checked(self.desk.run(self.words(line), 180), status=status)
 
     def attempts(self, job):
         """Those that have ended."""
@@ -131,7 +128,7 @@ def printed(run):
     tokens = re.findall(r"begin (\S+)\nend \1\n", text)
     assert text == "".join("begin %s\nend %s\n" % (token, token) for token in tokens), text
     jobs = [job_of(token) for token in tokens]
-    assert jobs == sorted(jobs) or not run.line.keeps_order, jobs
+    assert jobs == sorted(jobs) or not run.line.keeps_order
     claims = {job_of(token): {"token": token} for token in tokens}
     return {**claims, "ended": sorted(jobs)} if run.is_detached or not run.repeated else claims
 
@@ -143,7 +140,7 @@ def rows_of(run, path, **form):
     claims = {int(row["Seq"]): {"host": row["Host"], "status": int(row["Exitval"]),
                                 **({"token": row["Stdout"].split()[1]} if "Stdout" in row else {})}
               for row in rows}
-    assert len(rows) == len(claims) + len(run.repeated), rows
+    assert len(rows) == len(claims) + len(run.repeated)
     return {**claims, "ended": sorted(claims)}
 
 
@@ -172,8 +169,6 @@ def returned(run, folder=None):
 
 def elsewhere(view):
     def fetched(run):
-        if not run.is_detached:
-            return None
         run.sh("pvm runs far fetch ../there")
         return view(run, run.desk.tmp / "there")
     fetched.__name__ = view.__name__ + " in another folder"
@@ -190,16 +185,12 @@ def totals_of(report):
 
 
 def as_json(run):
-    if not run.is_detached:
-        return None
     report = json.loads(run.sh("pvm runs far --json").out)["run"]
     return {**failures_of(report), **totals_of(report),
             "failures": [job["job"] for job in report["failures"]]}
 
 
 def as_text(run):
-    if not run.is_detached:
-        return None
     text = run.sh("pvm runs far").out
     state, *counts = re.search(r"(?m)^(\w+).*: (\d+) of (\d+) done, (\d+) failed", text).groups()
     return {"state": state, **dict(zip(("done", "total", "failed"), map(int, counts))),
@@ -207,15 +198,11 @@ def as_text(run):
 
 
 def in_list(run):
-    if not run.is_detached:
-        return None
     report, = json.loads(run.sh("pvm runs --json").out)["runs"]
     return totals_of(report)
 
 
 def job_by_job(run):
-    if not run.is_detached:
-        return None
     claims = {job["job"]: {"host": job["host"], "status": job["exit"]}
               for job in json.loads(run.sh("pvm runs far jobs --json").out)["jobs"]
               if job["state"] in ("succeeded", "failed")}
@@ -223,8 +210,6 @@ def job_by_job(run):
 
 
 def words_of_fetch(run):
-    if not run.is_detached:
-        return None
     counts = re.search(r"(\d+) of (\d+) jobs have ended, (\d+) failed",
                        run.sh("pvm runs far fetch").err).groups()
     return dict(zip(("done", "total", "failed"), map(int, counts)))
@@ -254,14 +239,14 @@ def on_page(run):
             "failures": sorted(job["job"] for job in report["failures"])}
 
 
-VIEWS = [exit_status, terminal, log, results, returned, printed, words_of_fetch, in_list, as_json,
-         as_text, job_by_job, on_page,
-         elsewhere(log), elsewhere(results), elsewhere(returned)]
+VIEWS = [exit_status, terminal, log, results, returned, printed]
+DETACHED_VIEWS = [words_of_fetch, in_list, as_json, as_text, job_by_job, on_page,
+                  elsewhere(log), elsewhere(results), elsewhere(returned)]
 
 
 def compare(run):
     truth = run.truth()
-    for view in VIEWS:
+    for view in VIEWS + (DETACHED_VIEWS if run.is_detached else [on_page]):
         for key, claim in (view(run) or {}).items():
             fact = truth.get(key)
             if fact and isinstance(claim, dict):
@@ -277,8 +262,8 @@ def look_while_it_runs(run):
     ended = [job for job in run.jobs() if run.attempts(job)]
     if "failures" in report:
         failures = failures_of(report)
-        assert report["failed"] == len(report["failures"]) == len(failures), report
-        assert report["failed"] <= report["done"] <= len(ended), (report, ended)
+        assert report["failed"] == len(report["failures"]) == len(failures)
+        assert report["failed"] <= report["done"] <= len(ended)
         assert all(failures[job] in run.attempts(job) for job in failures), report
     return "failures" in report and len(ended) == len(run.jobs()) - 1
 
@@ -323,30 +308,43 @@ def play(run):
         run.command.replace("run", "run --resume-failed", 1))))
 
 
-def main():
-    pvmtest.end_on_signals()
-    build, tap = pvmtest.require_build(), pvmtest.Tap()
-    if not fakessh.has_namespaces():
-        pvmtest.skip_all("no user namespaces")
-    first = int(sys.argv[1]) if sys.argv[1:] else random.randrange(1 << 30)
-    count = int(sys.argv[2]) if sys.argv[2:] else 1 if sys.argv[1:] else pvmtest.size(0, 3, 12)
-    drawn = range(first, first + count)
-    for seed in drawn if sys.argv[1:] else [*SEEDS, *drawn]:
-        line = Line(seed)
-        for is_detached in False, True:
-            with tap.story("seed %d, %s: %s" % (seed, ("attached", "detached")[is_detached], line)):
-                with WebDesk(build) as desk:
-                    desk.sh("mkdir shared .shared")  # the second for its gate
-                    desk.script("rsh", fakessh.script(shared=desk.tmp.glob("*shared"))
-                                .replace("$HOME\n", "%s\n" % desk.tmp, 1))
-                    desk.env["PVM_RSH"] = str(desk.tmp / "rsh")
-                    desk.script("shared/job", JOB % desk.passing("shared/go"))
-                    (desk.tmp / "hosts").write_text(fakessh.host_lines(line.servers))
-                    if is_detached:  # a machine that stays, since no verb can add a host with $
-                        desk.sh("pvm </dev/null")
-                    play(Run(desk, line, is_detached))
-    return tap.done()
+@pytest.mark.skipif(not fakessh.has_namespaces(), reason="no user namespaces")
+@pytest.mark.parametrize("is_detached", [False, True], ids=["attached", "detached"])
+@pytest.mark.parametrize("seed", SEEDS)
+def test_all_views_agree_with_the_ledger(build, seed, is_detached):
+    line = Line(seed)
+    print(vars(line))
+    with WebDesk(build) as desk:
+        desk.sh("mkdir shared .shared")  # the second for its gate
+        login = fakessh.script(shared=desk.tmp.glob("*shared"))
+        desk.env["PVM_RSH"] = str(desk.write("rsh", login.replace("$HOME\n", f"{desk.tmp}\n", 1)))
+        desk.script("shared/job", JOB % desk.passing("shared/go"))
+        desk.write("hosts", fakessh.host_lines(line.servers))
+        if is_detached:  # a machine that stays, since no verb can add a host with $
+            desk.sh("pvm </dev/null")
+        play(Run(desk, line, is_detached))
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+LOG = "Seq\tHost\tExitval\n1\th0\t0\n2\th0\t7\n"
+PRINTED = "begin 1-b\nend 1-b\nbegin 2-a\nend 2-a\n"
+
+
+@planted(lost_file={"r1.dat": None}, stale={"r1.dat": "1-a"}, crash={"status": CRASH},
+         no_failure={"status": 0}, untold_failure={"err": ""},
+         unexpected_error={"err": "job 1 failed on h0 (exit status 9)"},
+         repeated_row={"log": LOG + "2\th0\t7\n"}, other_host={"log": LOG.replace("h0", "h1")},
+         repeated_line={"printed": PRINTED + "begin 2-a\nend 2-a\n"},
+         stale_line={"printed": PRINTED.replace("1-b", "1-a")})
+def test_the_judge(tmp_path, change, is_right):
+    files = {"log": LOG, "r1.dat": "1-b",
+             "1": "end 1-a h0 7\nend 1-b h0 0\n", "2": "end 2-a h0 7\n"}
+    for name in files:
+        if text := change.get(name, files[name]):
+            write(tmp_path / name, text)
+    run = Run.__new__(Run)
+    vars(run).update(
+        name="near", is_detached=False, folder=tmp_path, ledger=tmp_path, repeated=[], status=1,
+        desk=Stub(process=None), printed=PRINTED, err="job 2 failed on h0 (exit status 7)",
+        line=Stub(habits=["flaky", "bad"], halts=False, results="", keeps_order=True))
+    vars(run).update(change)
+    assert accepts(compare, run) == is_right

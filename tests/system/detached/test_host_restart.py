@@ -1,21 +1,26 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """A detached run goes on when a verb finds that its hosts have restarted, and no verb waits
 without a reason."""
-import collections
 import fcntl
-import pathlib
 import signal
 import subprocess
-import sys
 
-sys.path[0] = str(pathlib.Path(__file__).resolve().parent.parent / "lib")
-import falseroot  # noqa: E402
-import pvmtest  # noqa: E402
-from falseroot import BOOT, LIMIT_S  # noqa: E402
-from processes import read_proc  # noqa: E402
+import pytest
+
+import falseroot
+import pvmtest
+from falseroot import BOOT, LIMIT_S
+
+pytestmark = [pytest.mark.sanitize, pytest.mark.generic]
 
 JOB = "touch ~/on; until [ -e ~/go ]; do sleep 0.25; done; echo $1\n"
+
+
+@pytest.fixture
+def site(build):
+    falseroot.require(build)
+    with pvmtest.Machine(build, {"PVM_DEAD_AFTER": "6"}) as machine:
+        yield falseroot.Site(machine)
 
 
 def begin(site, options):
@@ -28,7 +33,7 @@ def lose_power(site, *hosts):
     """No process gets to tell of another's end."""
     marks = [b"PVM_TMP=%s\0" % bytes(site.tmp / host.replace("laptop", "")) for host in hosts]
     pids = [pid for pid in site.machine.processes()
-            if any(mark in read_proc(pid, "environ") for mark in marks)]
+            if any(mark in pvmtest.read_proc(pid, "environ") for mark in marks)]
     for number in signal.SIGSTOP, signal.SIGKILL:
         for pid in pids:
             pvmtest.end_pid(pid, number)
@@ -43,11 +48,9 @@ def start(site, verb):
 
 def read_until(lines, words):
     seen = []
-    try:
-        while not seen or words not in seen[-1]:
-            seen.append(lines.next(LIMIT_S))
-    except pvmtest.Failure as failure:
-        raise pvmtest.Failure("%s; before it: %s" % (failure, seen)) from None
+    while not seen or words not in seen[-1]:
+        seen.append(lines.next(LIMIT_S))
+        print(seen[-1])
     return seen
 
 
@@ -55,8 +58,7 @@ def expect_results(site):
     assert [(site.tmp / "out/1" / word / "stdout").read_text() for word in "ab"] == ["a\n", "b\n"]
 
 
-def servers(site):
-    """wait says why it waits while the servers are down, and goes on when they are back"""
+def test_wait_says_why_it_waits_while_the_servers_are_down_and_goes_on_when_they_are_back(site):
     begin(site, "-S north,south --no-local")
     gate = site.write("north.env", "exit 255\n" + (site.tmp / "north.env").read_text())
     lose_power(site, "north", "south")
@@ -66,12 +68,11 @@ def servers(site):
     gate.write_text(gate.read_text().replace("exit 255", ""))
     seen += read_until(lines, "resuming it from")
     assert waiter.wait(LIMIT_S) == 0
-    assert max(collections.Counter(seen).values()) == 1 and "by a reboot" in seen[-2], seen
+    assert len(set(seen)) == len(seen) and "by a reboot" in seen[-2]
     expect_results(site)
 
 
-def everything(site):
-    """after a reboot of all, but not after a mere kill, cancel stops the run and wait goes on"""
+def test_after_a_reboot_of_all_but_not_after_a_kill_cancel_stops_the_run_and_wait_goes_on(site):
     for boot, verb in enumerate(["cancel", "wait"]):
         site.put("laptop", BOOT, "boot %d\n" % boot)
         if verb == "cancel":
@@ -91,8 +92,7 @@ def everything(site):
     expect_results(site)
 
 
-def chain(site):
-    """after a reboot, waiting for a run also takes up the one that it comes after"""
+def test_after_a_reboot_waiting_for_a_run_also_takes_up_the_one_that_it_comes_after(site):
     site.put("laptop", BOOT, "boot\n")
     begin(site, "")
     site.sh("pvm run --detach --name s --after r --once 'cat out/1/b/stdout >last'")
@@ -103,8 +103,7 @@ def chain(site):
     assert (site.tmp / "last").read_text() == "b\n"
 
 
-def holders(site):
-    """a machine that has gone on without both journals gets their hosts back"""
+def test_a_machine_that_has_gone_on_without_both_journals_gets_their_hosts_back(site):
     site.sh("pvm -nh0 add local local")
     begin(site, "-S north,south")
     lose_power(site, "north", "south")
@@ -115,8 +114,7 @@ def holders(site):
     expect_results(site)
 
 
-def beside(site):
-    """the daemon that is halted is the run's, also if another one waits under the usual name"""
+def test_the_daemon_of_the_run_is_halted_also_if_another_waits_under_the_usual_name(site):
     site.sh("pvm -nh0 add north && pvm run --detach --name old --no-local sleep ::: 600")
     other = site.machine.daemons()["north"]
     lose_power(site, "laptop")
@@ -130,8 +128,7 @@ def beside(site):
     expect_results(site)
 
 
-def locked(site):
-    """a fetch names the process for which it waits"""
+def test_a_fetch_names_the_process_for_which_it_waits(site):
     site.write("go", "")
     begin(site, "")
     site.sh("pvm runs r wait")
@@ -143,17 +140,3 @@ def locked(site):
         waiter, lines = start(site, "wait")
         read_until(lines, "waiting for process")
     assert waiter.wait(LIMIT_S) == 0
-
-
-def main():
-    build = pvmtest.require_build()
-    falseroot.require(build)
-    tap = pvmtest.Tap()
-    for story in servers, everything, chain, holders, beside, locked:
-        with tap.story(story.__doc__), pvmtest.Machine(build, {"PVM_DEAD_AFTER": "6"}) as machine:
-            story(falseroot.Site(machine))
-            machine.end_all()
-    return tap.done()
-
-
-sys.exit(main())

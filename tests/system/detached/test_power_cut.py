@@ -1,19 +1,25 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Records the file operations of runs, builds the states that a power cut may leave at drawn
 points (lib/powercut.py), goes on from each as a user would, and compares with the undisturbed
-result. Arguments: how many times the states of `make check`, a seed, and names of cases."""
+result. PVM_TEST_SEED=N draws other states."""
 import csv
 import random
 import re
 import sys
-from typing import Callable, NamedTuple
+from types import SimpleNamespace as Stub
+from typing import NamedTuple
 
-from detach_lib import expect_no_process
-from run_lib import Desk, pvmtest
+import pytest
 
+import pvmtest
+from detached_runs import expect_no_process
+from planting import CRASH, planted
 from powercut import NO_RECORDER, Recording, difference, frozen, read_tree, recorder
 
+pytestmark = [pytest.mark.sanitize, pytest.mark.newer, pytest.mark.generic, pytest.mark.seconds(30)]
+
+FACTOR = pvmtest.size(1, 2, 8)  # times the states of `make check`
+SEED = pvmtest.setting("SEED", pvmtest.size(1, random.randrange(1 << 30)))
 INPUTS = " ::: 1 2 3 4 5 6"
 # While it is recorded, job 5 lets a commit pass. The output of a job is longer than a sector.
 JOB = """[ $1 = 5 ] && [ "$DISK_TRACE" ] && sleep 1.1
@@ -70,22 +76,16 @@ CASES = {
 }
 
 
-class Omission(NamedTuple):
-    what: str
-    case: str
-    is_omitted: Callable
-
-
-OMISSIONS = [
-    Omission("of the results before their numbers", "folder", lambda step: step.kind == "syncfs"),
-    Omission("of the checkpoint", "printed", lambda step: step.path.endswith("log.pending")),
-    Omission("of the log", "table", lambda step: step.path.endswith("/log")),
-    Omission("of the results before the cursor", "fetched", lambda step: step.kind == "syncfs"),
-    Omission("of the journal", "detached", lambda step: step.path.endswith(".journal")),
-    Omission("of the new journal before its name", "dropped",
-             lambda step: step.path.endswith(".journal-new")),
-    Omission("of the pages of a store", "python", lambda step: "/draft." in step.path),
-]
+# By case, a sync without which the test must find a wrong state.
+OMISSIONS = {
+    "folder": lambda step: step.kind == "syncfs",  # of the results before their numbers
+    "printed": lambda step: step.path.endswith("log.pending"),
+    "table": lambda step: step.path.endswith("/log"),
+    "fetched": lambda step: step.kind == "syncfs",  # of the results before the cursor
+    "detached": lambda step: step.path.endswith(".journal"),
+    "dropped": lambda step: step.path.endswith(".journal-new"),  # before it gets its name
+    "python": lambda step: "/draft." in step.path,  # the pages of a store
+}
 
 
 def results_in(tree):
@@ -110,8 +110,7 @@ class Trial:
         (desk.tmp / "script.py").write_text(PYTHON)
         (desk.tmp / "trace").touch()
         desk.env.update(HOME=str(self.root), JOB=str(desk.tmp / "job"), PYTHON=sys.executable,
-                        SCRIPT=str(desk.tmp / "script.py"), XDG_CACHE_HOME=str(desk.tmp / "cache"),
-                        PYTHONPATH=str(desk.build.folder / "python"))
+                        SCRIPT=str(desk.tmp / "script.py"), XDG_CACHE_HOME=str(desk.tmp / "cache"))
         if not case.is_detached:
             desk.start()
         self.run(case.before)
@@ -181,36 +180,26 @@ class Trial:
         return ""
 
 
-def main():
-    pvmtest.end_on_signals()
-    build, tap = pvmtest.require_build(), pvmtest.Tap()
-    if not recorder(build):
-        pvmtest.skip_all(NO_RECORDER)
-    factor = int(sys.argv[1]) if sys.argv[1:] else pvmtest.size(1, 2, 8)
-    seed = int(sys.argv[2]) if sys.argv[2:] else pvmtest.size(1, random.randrange(1 << 30))
-    total = 0
-    for name in sys.argv[3:] or CASES:
-        case, draw = CASES[name], random.Random(seed)
-        if name == "python" and not (build.folder / "python/pvm").is_dir():
-            tap.skip(case.what, "the Python package is not built")
-            continue
-        with Desk(build) as desk:
-            trial = None
-            with tap.story(case.what + ": each result is there, whole and once"):
-                trial = Trial(desk, case)
-                fault = trial.find_fault(case.weight * factor, draw)
-                assert not fault, fault
-                total += len(trial.tried)
-                print("# %d states at %d points" % (len(trial.tried), len(trial.recording.steps)))
-            for omission in OMISSIONS if factor > 1 else OMISSIONS[:1]:
-                if trial and omission.case == name:
-                    with tap.story("without the sync %s, a state is wrong" % omission.what):
-                        fault = trial.find_fault(500, draw, omission.is_omitted)
-                        assert fault
-                        print("# " + fault[:200].replace("\n", " "))
-    print("# %d crash states were right; seed %d" % (total, seed))
-    return tap.done()
+@pytest.mark.parametrize("name", CASES)
+def test_each_result_is_there_whole_and_once(desk, name):
+    if not recorder(desk.build):
+        pytest.skip(NO_RECORDER)
+    if name == "python" and not (desk.build.folder / "python/pvm").is_dir():
+        pytest.skip("the Python package is not built")
+    print(CASES[name].what, "with seed", SEED)
+    trial, draw = Trial(desk, CASES[name]), random.Random(SEED)
+    assert trial.find_fault(CASES[name].weight * FACTOR, draw) == ""
+    if name in OMISSIONS and (FACTOR > 1 or name == "folder"):
+        assert trial.find_fault(500, draw, OMISSIONS[name]), "the omitted sync is not noticed"
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+@planted(lost_file={"out": {}}, stale={"out": {"1": b"0"}}, crash={"status": CRASH},
+         unexpected_error={"status": 255}, repeated_row={"log": b"1\ta\tb\tc\t0\n" * 2})
+def test_the_judge(monkeypatch, change, is_right):
+    tree = {"out": {"1": b"1"}, "log": b"1\ta\tb\tc\t0\n"}
+    found = {key: change.get(key, tree[key]) for key in tree}
+    monkeypatch.setitem(globals(), "read_tree", lambda _: found)
+    trial = Stub(recording=Stub(point_of=lambda _: 9, restore=id), root="", case=CASES["table"],
+                 run=lambda *_, **__: pvmtest.Outcome(change.get("status", 1), "", ""),
+                 results=results_in, expected=results_in(tree))
+    assert (not Trial.judge(trial, 1, None)) == is_right

@@ -1,33 +1,30 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """A detached run under kills gives each result once.
 
-    run_detach_kills.py [SEED]
-
 The jobs wait at gates, of which one opens before each kill. So the kills are spread over the run
 however fast it is, and strike while results are under way. `make check` kills each of the KINDS
-once, when the first job has passed the gate. With a seed, and in `make check-all`, order, daemons
-and moments are drawn.
+once, when the first job has passed the gate. In `make check-all`, and with PVM_TEST_SEED=N, order,
+daemons and moments are drawn.
 """
 import random
 import re
-import sys
 import time
 from collections import Counter
 from itertools import zip_longest
 
-from detach_lib import ROLES, expect_no_process, lines, places, prepare, stored, with_role
-from run_lib import Desk, pvmtest
+import pytest
+
+import pvmtest
+from detached_runs import ROLES, expect_no_process, lines, places, stored, with_role
+from planting import accepts, planted
+
+pytestmark = [pytest.mark.sanitize, pytest.mark.newer, pytest.mark.generic, pytest.mark.seconds(20)]
 
 KINDS = "job", "controller", "standby", "both", "computer", "daemon", "master"
 JOBS, KILLS = pvmtest.size((240, len(KINDS)), (1500, 14), (10000, 50))
 HOSTS = 4
 JOB = """gate=go$((($1 * %d - 1) / %d)); %%s; : >"$gate.passed"
 echo "begin $1"; echo "end $1" """ % (KILLS + 1, JOBS)
-
-
-def done_count(desk):
-    return stored(desk, "s")[-1]
 
 
 def master_of(desk):
@@ -64,10 +61,8 @@ def fill_up(desk):
     pvmtest.wait_until(is_full, "the hosts are replaced", 120, 0.05)
 
 
-def expect_each_once(where, found, expected):
-    found, expected = Counter(found), Counter(expected)
-    assert found == expected, "%s lacks %s, and has %s too often" % (
-        where, list(expected - found), list(found - expected))
+def expect_each_once(found, expected):
+    assert Counter(found) == Counter(expected)
 
 
 def strike(desk, pids, gate, kind, draw):
@@ -85,15 +80,17 @@ def strike(desk, pids, gate, kind, draw):
     pvmtest.await_end(*pids, *watchdogs)
 
 
-def story(desk, draw):
+def test_each_job_gives_one_result(desk):
+    seed = pvmtest.setting("SEED", pvmtest.size(0, random.randrange(1, 1 << 30)))
+    print("seed", seed)
+    draw = seed and random.Random(seed)
     kinds = [KINDS[i % len(KINDS)] for i in range(KILLS)]
     if draw:
         draw.shuffle(kinds)
     desk.script("job", JOB % desk.passing("$gate"))
     for number in range(KILLS + 1):
         desk.shut("go%d" % number)
-    desk.start()
-    fill_up(desk)
+    fill_up(desk.start())
     desk.sh("seq %d | pvm run --detach --name s -j2 --retries 9 --log log ./job" % JOBS)
     user = None
     for number, kind in enumerate(kinds):
@@ -101,31 +98,19 @@ def story(desk, draw):
             user = desk.begin("pvm-run --runs s follow >followed")
         strike(desk, choose(desk, kind, draw, user), "go%d" % number, kind, draw)
         fill_up(desk)
-        pvmtest.wait_until(lambda: done_count(desk) >= JOBS * number // (KILLS + 1),
+        pvmtest.wait_until(lambda: stored(desk, "s")[-1] >= JOBS * number // (KILLS + 1),
                            "the run goes on after kill %d, of the %s" % (number, kind), 300, 0.1)
     desk.go("go%d" % KILLS)
     desk.sh("pvm runs s wait")
-    output = desk.sh("pvm runs s fetch", err="%d of %d jobs have ended, 0 failed" % (JOBS, JOBS))
-    printed, jobs = output.splitlines(), range(1, JOBS + 1)
-    expect_each_once("the output", zip_longest(printed[::2], printed[1::2]),
+    said, jobs = f"{JOBS} of {JOBS} jobs have ended, 0 failed", range(1, JOBS + 1)
+    printed = desk.sh("pvm runs s fetch", err=said).out.splitlines()
+    expect_each_once(zip_longest(printed[::2], printed[1::2]),
                      [("begin %d" % job, "end %d" % job) for job in jobs])
-    expect_each_once("the log", [int(line.split()[0]) for line in lines(desk, "log")[1:]], jobs)
+    expect_each_once([int(line.split()[0]) for line in lines(desk, "log")[1:]], jobs)
     desk.sh("pvm halt")
     expect_no_process(desk)
 
 
-def main():
-    pvmtest.end_on_signals()
-    tap, draw = pvmtest.Tap(), None
-    if sys.argv[1:] or pvmtest.FULL:
-        seed = int(sys.argv[1]) if sys.argv[1:] else random.randrange(1 << 30)
-        print("# seed %d" % seed, flush=True)
-        draw = random.Random(seed)
-    with tap.story("%d jobs give one result each under %d kills" % (JOBS, KILLS)):
-        with Desk(pvmtest.require_build()) as desk:
-            story(prepare(desk), draw)
-    return tap.done()
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+@planted(lost={"found": [1]}, repeated={"found": [1, 2, 2]}, other={"found": [1, 3]})
+def test_the_judge(change, is_right):
+    assert accepts(expect_each_once, change.get("found", [2, 1]), [1, 2]) == is_right

@@ -1,16 +1,16 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""--after and --after-any. run_restart.py has them across a reboot."""
-import sys
+"""--after and --after-any. test_host_restart.py has them across a reboot."""
+import pytest
 
-from detach_lib import kill_controller, lines, places
-from run_lib import pvmtest, tell
+import pvmtest
+from detached_runs import kill_controller, lines, places
+
+pytestmark = [pytest.mark.sanitize, pytest.mark.generic]
 
 DETACH = "pvm run --detach -j1 --name "
 
 
-def attached(desk):
-    """a run says for what it waits, and finds that run's files; an unknown or failed one is loud"""
+def test_a_run_says_for_what_it_waits_and_an_unknown_or_failed_one_is_loud(desk):
     for name, said in ("''", "the name of a detached run"), ("a", 'no detached run "a"'):
         desk.sh("pvm run --after %s --once touch ran" % name, status=255, err=said)
     desk.sh(DETACH + "a --results out './hold {}; test {} = x' ::: x y")
@@ -25,11 +25,10 @@ def attached(desk):
     assert not (desk.tmp / "ran").exists()
 
 
-def failure(desk):
-    """a failure stops the run that waits, until a retry and a resume; removing is safe at once"""
+def test_a_failure_stops_the_waiting_run_until_retry_and_resume_and_removing_is_safe_at_once(desk):
     desk.sh(DETACH + "a --results out './hold {}; test -e mended' ::: x")
     desk.sh(DETACH + "b --after a --once 'cat out/1/x/stdout >>ran'", err="until a has succeeded")
-    assert "until a has succeeded" in desk.sh("pvm runs b")
+    assert "until a has succeeded" in desk.sh("pvm runs b").out
     for option in "--transfer", "--basefile hold", "--basefile unmade":
         desk.sh(DETACH + "c --after a %s cat ::: hold" % option, status=255,
                 err="start this run after `pvm runs a wait`")
@@ -42,12 +41,12 @@ def failure(desk):
     desk.go()
     desk.sh("pvm runs a wait && pvm runs a remove && pvm runs b wait")
     assert lines(desk, "ran") == ["x"]
-    assert "wait until" not in desk.sh("pvm runs b wait 2>&1 && pvm runs b")
+    assert "wait until" not in desk.sh("pvm runs b wait 2>&1 && pvm runs b").out
     desk.sh(DETACH + "c --after b --transfer cat ::: ran && pvm runs c follow | grep -x x")
 
 
-def cancelled_and_removed(desk):
-    """a run that is cancelled or removed stops those after it, but for --after-any or --no-after"""
+@pytest.mark.full
+def test_a_cancelled_or_removed_run_stops_those_after_it_but_for_after_any_or_no_after(desk):
     desk.sh(DETACH + "a ./hold ::: x")
     desk.script("mark", "touch b.ran")
     desk.sh(DETACH + "b --after a --copy --once ./mark", err="mark is sent as it is now")
@@ -60,8 +59,8 @@ def cancelled_and_removed(desk):
     desk.sh("pvm runs b set --no-after && pvm runs b resume && pvm runs b wait && test -e b.ran")
 
 
-def without_the_user(desk):
-    """a run starts after another while the user's host is gone, and under a new controller"""
+@pytest.mark.full
+def test_a_run_starts_after_another_without_the_users_host_and_under_a_new_controller(desk):
     desk.sh(DETACH + "a -S local:2 --no-local ./hold ::: x")
     desk.sh(DETACH + "b -S %s,%s --no-local --after a --once touch ran" % places(desk, "a"))
     kill_controller(desk, "b")
@@ -69,8 +68,3 @@ def without_the_user(desk):
     assert not (desk.tmp / "ran").exists()
     desk.go()
     desk.wait_for("ran")
-
-
-if __name__ == "__main__":
-    sys.exit(tell([attached, failure] +
-                  pvmtest.size([], [cancelled_and_removed, without_the_user])))

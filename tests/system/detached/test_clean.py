@@ -1,20 +1,20 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""`pvm clean`, `pvm runs -H` and the places of detached runs. run_detach_ssh.py has them with
+"""`pvm clean`, `pvm runs -H` and the places of detached runs. test_detach_ssh.py has them with
 copied daemons and a real sshd."""
 import fcntl
 import json
 import os
 import pathlib
 import shutil
-import sys
 
-from detach_lib import expect_no_process, stories
-from run_lib import tell
+import pytest
 
 import fakessh
+from detached_runs import expect_no_process
 
-STORED = pathlib.Path(__file__).resolve().parent / "stored"
+pytestmark = [pytest.mark.sanitize, pytest.mark.generic]
+
+STORED = pathlib.Path(__file__).parent.parent / "releases/stored"
 USER = "pvm-%d" % os.getuid()
 
 
@@ -25,25 +25,20 @@ def make(desk, *names):
     desk.sh("chmod -R go= .")
 
 
-def clean(desk, words="", status=0, err=""):
+def clean(desk, words=""):
     """The state of each thing by its path below the desk, with the reason if there is one."""
-    files = json.loads(desk.sh("TMPDIR=$PWD/tmp pvm clean --json " + words, None, status, err))
+    files = json.loads(desk.sh("TMPDIR=$PWD/tmp pvm clean --json " + words, err="").out)
     return {os.path.relpath(file["path"], desk.tmp): file["reason"] or file["state"]
             for file in files["files"]}
 
 
-def runs(desk, words="", **more):
+def runs(desk, words=""):
     """The same by the names of runs."""
     return {os.path.basename(path).split(".")[0]: state
-            for path, state in clean(desk, words, **more).items() if "/runs/" in path}
+            for path, state in clean(desk, words).items() if "/runs/" in path}
 
 
-def everything(desk):
-    return sorted(desk.tmp.rglob("*"))
-
-
-def leftovers(desk):
-    """it removes what is unused in every place, and nothing that is held, new or unmarked"""
+def test_it_removes_what_is_unused_in_every_place_and_nothing_held_new_or_unmarked(desk):
     a, b, c, d, e = (letter * 16 for letter in "abcde")
     desk.env["XDG_CACHE_HOME"] = str(desk.tmp / "big")
     unused = [f"big/pvm/{a}/used", f".cache/pvm/{a}/used", f"{USER}/agent/{a}/used",
@@ -75,55 +70,53 @@ def leftovers(desk):
             (unmarked, "has no mark of PVM; remove it unless it is yours")) for name in names}
         return {**states, f"{USER}/gone/@failed.log": state, f"{USER}/t/h0": "its daemon runs"}
 
-    before = everything(desk)
-    assert (seen := clean(desk, "-n")) == expected("unused"), seen
-    assert "MB would be freed" in desk.sh("TMPDIR=$PWD/tmp pvm clean --dry-run")
-    assert everything(desk) == before
-    assert (seen := clean(desk)) == expected("removed"), seen
+    before = sorted(desk.tmp.rglob("*"))
+    assert clean(desk, "-n") == expected("unused")
+    assert "MB would be freed" in desk.sh("TMPDIR=$PWD/tmp pvm clean --dry-run").out
+    assert sorted(desk.tmp.rglob("*")) == before
+    assert clean(desk) == expected("removed")
     assert not any((desk.tmp / name).parent.exists() for name in unused)
     assert all((desk.tmp / name).exists() for name in held + fresh + foreign + unmarked)
     assert not (desk.tmp / USER / "gone").exists()
     desk.sh("pvm conf && pvm halt")
 
 
-def ended_runs(desk):
-    """a run goes only when all its jobs have succeeded and are fetched"""
+def test_a_run_goes_only_when_all_its_jobs_have_succeeded_and_are_fetched(desk):
     shutil.copytree(STORED / "cb905f9f", desk.tmp / ".local/state/pvm/runs")
     desk.sh("pvm run --detach --name bad false ::: 1; pvm runs bad wait", status=1)
     desk.sh("pvm run --detach --name good ./hold ::: a")
-    assert (seen := runs(desk))["good"] == "still runs", seen
-    assert "jobs left" in seen["s"] and "failed jobs" in seen["bad"], seen
+    seen = runs(desk)
+    assert seen["good"] == "still runs"
+    assert "jobs left" in seen["s"] and "failed jobs" in seen["bad"]
     desk.go()
     desk.sh("pvm runs good wait && pvm halt")
     expect_no_process(desk)
-    assert "not fetched" in (seen := runs(desk))["good"], seen
+    assert "not fetched" in runs(desk)["good"]
     desk.sh("pvm runs good fetch", "a\n")
-    assert runs(desk)["good"] == "removed" and "good" not in desk.sh("pvm runs")
+    assert runs(desk)["good"] == "removed" and "good" not in desk.sh("pvm runs").out
 
 
-def state_places(desk):
-    """XDG_STATE_HOME counts, also under a daemon that lacks it, and a home may be of no use"""
+def test_xdg_state_home_counts_also_under_a_daemon_without_it_and_a_home_may_be_useless(desk):
     state, xdg = desk.tmp / ".local/state/pvm", "export XDG_STATE_HOME=$PWD/big; umask 0; "
     desk.sh(xdg + "pvm run --detach --name a echo ::: 1 && pvm runs a wait && pvm runs a fetch")
     assert not state.exists() and (desk.tmp / "big/pvm/runs").stat().st_mode & 0o777 == 0o700
     expect_no_process(desk)
     desk.start()
     desk.sh(xdg + "pvm run --detach --name b --results out echo ::: 2 && pvm runs b wait")
-    assert (desk.tmp / "out/1/2/stdout").read_text() == "2\n"
+    assert desk.read("out/1/2/stdout") == "2\n"
     desk.sh("pvm runs b remove")
     assert [path.name[0] for path in desk.tmp.glob("big/pvm/runs/*")] == ["a"]
     desk.sh("rm -r .local && : >.local && pvm run --detach --name c echo ::: 3", err="may clear")
-    assert desk.sh("pvm runs c wait && pvm runs c fetch && pvm halt") == "3\n"
+    desk.sh("pvm runs c wait && pvm runs c fetch && pvm halt", "3\n")
 
 
-def other_computer(desk):
-    """-H finds and cleans a run from another home, and a run is found in any machine"""
+def test_a_run_is_found_from_any_machine_and_cleaned_from_another_home(desk):
     desk.script("rsh", fakessh.script().replace("$HOME\n", "$TOP\n", 1))
     desk.env.update(PVM_RSH=str(desk.tmp / "rsh"), TOP=str(desk.tmp))
     (desk.tmp / "hosts").write_text(fakessh.host_lines(["north"]) + "localhost\nlocal\n")
     (desk.tmp / "more").write_text(fakessh.host_lines(["lost"]))
     desk.sh("mkdir new && pvm run --detach --name near echo ::: a && pvm runs near wait")
-    assert "near" in desk.sh("HOME=$PWD/new PVM_VMID=other pvm runs")
+    assert "near" in desk.sh("HOME=$PWD/new PVM_VMID=other pvm runs").out
     desk.sh("HOME=$PWD/new PVM_VMID=other pvm runs near fetch", "a\n")
     expect_no_process(desk)
     desk.sh("head -1 hosts | pvm run --detach --name far -H - --no-local --wd / true ::: a b && "
@@ -131,15 +124,12 @@ def other_computer(desk):
     expect_no_process(desk)
     desk.env["HOME"] = str(desk.tmp / "new")
     desk.sh("pvm runs far", status=1)
-    assert "2/2" in desk.sh("pvm runs -H hosts", err="")
+    assert "2/2" in desk.sh("pvm runs -H hosts", err="").out
     desk.sh("echo 'exit 255' >lost.env; pvm runs -H more", status=1, err='runs: more:1: host')
-    assert "is on north too" in (seen := runs(desk))["far"], seen
-    assert (seen := runs(desk, "-H hosts"))["far"] == "removed", seen
+    assert "is on north too" in runs(desk)["far"]
+    assert runs(desk, "-H hosts")["far"] == "removed"
     assert not list(desk.tmp.glob("north/home/.local/state/*"))
     desk.sh("pvm runs -H hosts", "no runs\n")
     desk.sh("pvm clean -H", status=1, err="-H needs hosts")
     desk.sh("pvm clean -H absent.txt", "", 1, "No such file")
     expect_no_process(desk)
-
-
-sys.exit(tell(stories(leftovers, ended_runs, state_places, other_computer)))

@@ -1,16 +1,18 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """A detached run from a laptop on servers with real sshd and homes of their own. Only the laptop
-has the user's key, and nothing but ssh leads from it to the servers. Needs root."""
-import contextlib
-import os
-import pathlib
-import signal
-import sys
+has the user's key, and nothing but ssh leads from it to the servers. Needs root.
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-import pvmtest  # noqa: E402
-import wallbed  # noqa: E402
+test_detach.py and test_clean.py have the cases with the mark `full` without sshd."""
+import os
+import signal
+
+import pytest
+
+import pvmtest
+import wallbed
+from computers import write
+
+pytestmark = [pytest.mark.root, pytest.mark.generic, pytest.mark.seconds(30)]
 
 HOSTS = ["laptop", "north", "south"]
 LIMIT_S = 120
@@ -24,9 +26,7 @@ class User:
         self.site, self.bed = site, site.bed
         self.home = site.bed.home("laptop")
         self.path = "%s:%s" % (site.machine.build.pvm.parent, os.environ["PATH"])
-        (self.home / "work").mkdir()
-        (self.home / "work/job").write_text(JOB)
-        (self.home / "work/job").chmod(0o755)
+        write(self.home / "work/job", JOB)
         pvmtest.give(self.home / "work")
         for host in HOSTS[1:]:
             site.wall(host, ["laptop"])
@@ -35,7 +35,7 @@ class User:
     def sh(self, line, status=0):
         outcome = self.site.machine.run(
             ["env", "-C", "work", "PATH=" + self.path, "bash", "-c", line], LIMIT_S)
-        assert outcome.status == status, outcome
+        assert outcome.status == status
         return outcome.out + outcome.err
 
     def on(self, host, line):
@@ -55,8 +55,6 @@ class User:
                       for word in path.read_text().split())
 
     def begin(self, name, hosts, inputs):
-        for path in self.files("go") + self.files("starts"):
-            path.unlink(missing_ok=True)
         said = self.sh("pvm run --detach --name %s -S %s --no-local -j1 --copy --results %s ./job "
                        "::: %s" % (name, ",".join(hosts), name, inputs))
         pvmtest.wait_until(lambda: len(self.starts()) == len(hosts), "the jobs run", LIMIT_S)
@@ -73,9 +71,16 @@ class User:
             assert (self.home / "work" / (word + ".txt")).read_text() == word + "\n"
 
 
-def closed(user):
+@pytest.fixture
+def user():
+    wallbed.require()
+    with wallbed.site(HOSTS, {"PVM_DEAD_AFTER": "6"}) as site:
+        yield User(site)
+
+
+def test_one_server_goes_on_while_the_laptop_is_closed_which_then_gets_the_results(user):
     said = user.begin("lid", HOSTS[1:2], "a b")
-    assert "controller is on north" in said and "two hosts have no majority" in said, said
+    assert "controller is on north" in said and "two hosts have no majority" in said
     with user.site.asleep("laptop"):
         user.touch("go")
         pvmtest.wait_until(lambda: user.starts() == ["a", "b"], "the next job starts", LIMIT_S)
@@ -86,9 +91,9 @@ def closed(user):
     user.expect_results("lid", "a b")
 
 
-def rebooted(user):
+def test_a_laptop_without_its_daemon_sees_extends_fetches_and_removes_the_run(user):
     said = user.begin("boot", HOSTS[1:], "c d")
-    assert "laptop" not in said and "majority" not in said, said
+    assert "laptop" not in said and "majority" not in said
     user.crash("laptop")
     user.site.expect_log('"laptop": failed', "north")
     assert "boot" in user.sh("pvm runs") and "running: 0 of 2" in user.sh("pvm runs boot")
@@ -102,19 +107,20 @@ def rebooted(user):
     assert not list(user.site.bed.folder.glob("home-*/.local/state/pvm/runs/boot.*"))
 
 
-def told(user):
+@pytest.mark.full
+def test_each_verb_names_a_file_that_is_stored_aside_and_leaves_no_task_behind(user):
     user.begin("told", HOSTS[1:], "j k")
     user.sh("echo meanwhile >j.txt")
     user.touch("go")
     for verb in "wait", "fetch", "follow", "":
-        assert "is now j.txt.earlier1" in user.sh("pvm runs told " + verb), verb
+        assert "is now j.txt.earlier1" in user.sh("pvm runs told " + verb)
     user.site.expect_empty(*HOSTS)
     assert not any("laptop" in row for row in user.sh("pvm runs").splitlines() if "told" in row)
     user.sh("pvm add north south && pvm runs told && timeout 60 pvm wait && pvm halt")
     user.site.expect_empty(*HOSTS)
 
 
-def half_written(user):
+def test_the_file_of_a_repeated_job_replaces_what_the_lost_laptop_has_begun(user):
     user.sh("printf '#!/bin/sh\\necho begin >$1.res; until [ -e ~/end ]; do sleep 0.25; done; "
             "echo end >>$1.res' >half; chmod +x half")
     user.sh("echo '*.res' >.pvmignore")  # or the copy might have the half-written file
@@ -127,26 +133,29 @@ def half_written(user):
     user.site.expect_empty(*HOSTS)
 
 
-def one_name(user):
+@pytest.mark.full
+def test_jobs_here_and_on_servers_that_return_one_name_each_keep_their_file(user):
     user.sh("pvm run --detach --name one -S :,north,south -j1 --return same "
             "'sleep .3; echo {} >same' ::: 1 2 3 4 5 6")
     assert "stored as same.job" in user.sh("pvm runs one wait")
     found = {path.name: path.read_text() for path in user.home.glob("work/same*")}
-    assert found.pop("same") in found.values(), found
+    assert found.pop("same") in found.values()
     assert found == {"same.job%d" % job: "%d\n" % job for job in range(1, 7)}, found
     user.site.expect_empty(*HOSTS)
 
 
-def only_here(user):
+@pytest.mark.full
+def test_the_start_says_that_only_the_laptop_can_run_the_jobs_or_no_host(user):
     said = user.sh("pvm run --detach --name here -S :,north env OUT=$PWD sleep ::: 600")
-    assert "only laptop can run" in said, said
+    assert "only laptop can run" in said
     user.sh("pvm runs here remove --force")
     user.site.expect_empty(*HOSTS)
     assert "60 GPUs" in user.sh("pvm run --detach -S north,south --copy --gpus 60 ./job ::: l", 255)
     user.site.expect_empty(*HOSTS)
 
 
-def new_laptop(user):
+@pytest.mark.full
+def test_a_new_laptop_finds_and_fetches_a_run_and_then_cleans_its_hosts(user):
     copies = 0 if user.bed.shares_product else 2
     user.sh("cp ~/.ssh/config . && printf 'Host one\\nHostName north\\n' >>~/.ssh/config")
     user.begin("lost", ["one", "south"], "m n")
@@ -156,22 +165,22 @@ def new_laptop(user):
     said = user.sh("pvm clean -H hosts")
     used = [row.split()[1] for row in said.splitlines() if "(in use)" in row]
     used = [kind for kind in used if kind != "program"]  # the controller's host keeps the build
-    assert "(still runs)" in said and len(used) == 4 + 2 * copies, said
+    assert "(still runs)" in said and len(used) == 4 + 2 * copies
     assert used.count("files") == used.count("scratch") == 2, said
     user.touch("go")
     said = user.sh("pvm runs lost wait && pvm runs lost fetch")
-    assert "host" not in said, said
+    assert "host" not in said
     user.expect_results("lost", "m n")
     user.site.expect_empty(*HOSTS)
     said = user.sh("pvm clean -H hosts")
-    assert said.count("removed  daemon") == copies and said.count("/runs/lost.") == 3, said
+    assert said.count("removed  daemon") == copies and said.count("/runs/lost.") == 3
     assert "daemon" not in user.sh("pvm clean -n -S north")
     user.site.expect_empty(*HOSTS)
     for pattern in ".cache/pvm", ".local/bin/pvm", ".local/state/pvm/runs/lost.*":
         assert not list(user.bed.folder.glob("home-*/" + pattern)), (pattern, said)
 
 
-def bridged(user):
+def test_servers_that_only_the_laptop_connects_are_named_and_resumed_by_force(user):
     user.site.wall("north", HOSTS[::2])
     user.site.wall("south", HOSTS[:2])
     assert "only through laptop" in user.begin("bridge", HOSTS[1:], "h i")
@@ -185,7 +194,7 @@ def bridged(user):
     user.site.expect_empty(*HOSTS)
 
 
-def all_rebooted(user):
+def test_after_a_reboot_of_all_the_run_goes_on_but_warns_of_a_host_out_of_reach(user):
     user.begin("dark", HOSTS[1:], "f g")
     for host in HOSTS:
         user.crash(host)
@@ -197,30 +206,3 @@ def all_rebooted(user):
     user.site.expect_empty(*HOSTS)
     assert "has a journal on south" in user.sh("pvm runs dark remove", 255)
     assert "keeps its journal" in user.sh("pvm runs dark remove --force")
-
-
-def main():
-    wallbed.require()
-    pvmtest.end_on_signals()
-    tap = pvmtest.Tap()
-    stories = {closed: "one server goes on while the laptop is closed, which then gets the results",
-               rebooted: "a laptop without its daemon sees, extends, fetches and removes the run",
-               told: "each verb names a file that is stored aside, and leaves no task behind",
-               half_written: "the repeated job's file replaces what the lost laptop has begun",
-               one_name: "jobs here and on servers that return one name each keep their file",
-               only_here: "the start says that only the laptop can run the jobs, or no host",
-               new_laptop: "a new laptop finds and fetches a run, and then cleans its hosts",
-               bridged: "servers that only the laptop connects are named, and resumed by force",
-               all_rebooted: "after a reboot of all it goes on, but warns of a host out of reach"}
-    # run_detach.py and clean.py have these four without sshd.
-    left_out = pvmtest.size([told, one_name, only_here, new_laptop], [])
-    with contextlib.ExitStack() as stack:
-        user = User(stack.enter_context(wallbed.site(HOSTS, {"PVM_DEAD_AFTER": "6"})))
-        for story, words in stories.items():
-            if story.__name__ in sys.argv[1:] if sys.argv[1:] else story not in left_out:
-                with tap.story(words):
-                    story(user)
-    return tap.done()
-
-
-sys.exit(main())
