@@ -2,9 +2,11 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Keeps tests/system/nodes/nodes_rows.md, which names the tests for each sentence of the PVM book.
 
-    mpp-rows.py           checks that the table has every row, and names tests that exist: TAP
-    mpp-rows.py LOG...    writes the table, with results, from what the tests printed; each log is
-                          named after its test, as nodes.log, and made with PVM_TEST_FULL=1
+    mpp-rows.py           checks that each row has a test, and that the table is current: TAP
+    mpp-rows.py --write   writes the table
+
+A function of pytest names its rows by comments `# row N` or `# rows N, M`. A case in a table, or a
+point in C, has words that begin with "row N: ".
 """
 import pathlib
 import re
@@ -13,16 +15,12 @@ import sys
 from points import Points
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-PAGE = ROOT / "tests" / "system" / "nodes" / "nodes_rows.md"
-ROWS = ROOT / "tests" / "system" / "nodes" / "nodes_rows.txt"
-TESTS = [ROOT / "tests" / name for name in ("system/nodes.py", "system/nodes_slurm.py",
-                                            "system/native.py",
-                                            "unit/transport/fabric/fabric_test.c")]
+FOLDER = ROOT / "tests" / "system" / "nodes"
+PAGE = FOLDER / "nodes_rows.md"
+ROWS = FOLDER / "nodes_rows.txt"
+TESTS = [*sorted(FOLDER.glob("test_*.py")), ROOT / "tests/unit/transport/fabric/fabric_test.c"]
 BEGIN, END = "<!-- rows -->\n", "<!-- end of rows -->\n"
 ROW_COUNT = 45
-# Of nodes, or the provider of a network: a story is told once whatever it ran on.
-KINDS = r"(?:local: |far: |net: |tcp;ofi_rxm: )?"
-SEEN_WITH = {32: 31}  # advice that another row's measurement shows
 
 
 def read_rows():
@@ -35,65 +33,38 @@ def read_rows():
     return rows
 
 
-def read_points(logs):
-    """{number: [(test, words, result)]}, each once whatever kinds of nodes it ran on."""
+def read_tests():
+    """{number: [names]}"""
     found = {}
-    for log in logs:
-        test = pathlib.Path(log).stem
-        for line in pathlib.Path(log).read_text().splitlines():
-            point = re.match(r"(not ok|ok) \d+ - row (\d+): %s(.*?)( # SKIP.*)?$" % KINDS, line)
-            if not point:
-                continue
-            result = "failed" if point[1] != "ok" else "skipped" if point[4] else "passed"
-            entries = found.setdefault(int(point[2]), {})
-            if entries.get((test, point[3])) != "failed":
-                entries[test, point[3]] = result
-    return {number: [(*name, result) for name, result in entries.items()]
-            for number, entries in found.items()}
+    for path in TESTS:
+        text = re.sub(r'"\s*\n\s*"', "", path.read_text())  # joins the parts of a string
+        marks = re.findall(r'"row (\d+): (.*?)"', text)
+        for name, body in re.findall(r"^def test_(\w+)(.*(?:\n .*|\n$)*)", text, re.M):
+            numbers = ", ".join(re.findall(r"# rows? (\d.*)", body))
+            marks += [(number, name.replace("_", " ")) for number in re.findall(r"\d+", numbers)]
+        for number, words in marks:
+            found.setdefault(int(number), []).append("`%s`: %s" % (path.name, words))
+    return found
 
 
-def table(rows, points):
-    text = "| | here | tests | result |\n|---|---|---|---|\n"
-    for number, words in rows.items():
-        shown = points.get(SEEN_WITH.get(number, number), [])
-        tests = "<br>".join("`%s`: %s" % (test, name) for test, name, _ in shown)
-        results = {result for _, _, result in shown}
-        result = ("failed" if "failed" in results else
-                  "passed" if "passed" in results else "skipped")
-        text += "| %d | %s | %s | %s |\n" % (number, words, tests, result)
-    return text
-
-
-def written(page):
-    return page.split(BEGIN)[1].split(END)[0]
-
-
-def check():
-    tap = Points()
-    rows = read_rows()
-    shown = [line.split("|") for line in written(PAGE.read_text()).splitlines()[2:]]
-    missing = [str(n) for n in range(1, ROW_COUNT + 1) if n not in rows]
-    tap.ok(missing, "every sentence has a row")
-    wrong = ["row " + cells[1].strip() for cells, number in zip(shown, rows)
-             if cells[1].strip() != str(number) or cells[2].strip() != rows[number]]
-    wrong += [] if len(shown) == len(rows) else ["%d rows, not %d" % (len(shown), len(rows))]
-    tap.ok(wrong, "the table in nodes_rows.md has them")
-    bare = ["row " + cells[1].strip() for cells in shown if not cells[3].strip()]
-    tap.ok(bare, "each names a test")
-    sources = "".join(re.sub(r'%s: |"\s*\n\s*"', "", path.read_text()) for path in TESTS)
-    gone = [name for cells in shown for name in re.findall(r"`: (.*?)(?:<br>| *$)", cells[3])
-            if name not in sources]
-    tap.ok(gone, "the tests that it names exist")
-    return tap.done()
+def table(rows, tests):
+    return "| | here | tests |\n|---|---|---|\n" + "".join(
+        "| %d | %s | %s |\n" % (number, words, "<br>".join(tests.get(number, [])))
+        for number, words in rows.items())
 
 
 def main():
-    if len(sys.argv) == 1:
-        return check()
-    before, rest = PAGE.read_text().split(BEGIN)
-    text = table(read_rows(), read_points(sys.argv[1:]))
-    PAGE.write_text(before + BEGIN + text + END + rest.split(END)[1])
-    return 0
+    rows, tests, page = read_rows(), read_tests(), PAGE.read_text()
+    current = page.split(BEGIN)[0] + BEGIN + table(rows, tests) + END + page.split(END)[1]
+    if sys.argv[1:] == ["--write"]:
+        PAGE.write_text(current)
+        return 0
+    tap = Points()
+    tap.ok([str(n) for n in range(1, ROW_COUNT + 1) if n not in rows], "every sentence has a row")
+    tap.ok(["row %d" % n for n in rows if n not in tests], "each has a test")
+    tap.ok([] if page == current else ["run tools/mpp-rows.py --write"],
+           "the table in nodes_rows.md names them")
+    return tap.done()
 
 
 if __name__ == "__main__":

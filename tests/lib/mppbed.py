@@ -2,7 +2,7 @@
 """A virtual machine with compute nodes, and a task that the test controls (system/nodes/node.c).
 
 The nodes are `local`, or `far`: three scripts act as a scheduler, log their calls, and start tasks
-that connect through the node listener. Points are named "row N: ..." after nodes_rows.txt."""
+that connect through the node listener."""
 import os
 
 import pvmtest

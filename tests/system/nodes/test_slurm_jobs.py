@@ -1,18 +1,16 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Work runs where it was meant to, and has the time that Slurm gives it: options, clusters, jobs of
-tasks, steps and signals, against the fake Slurm. Arguments select stories by function."""
+tasks, steps and signals, against the fake Slurm."""
 import os
-import pathlib
 import signal
 import subprocess
-import sys
 
-# In place of this folder, whose token.py hides the standard module.
-sys.path[0] = str(pathlib.Path(__file__).resolve().parent.parent / "lib")
-from fakeslurm import job, printed, pvm, run_stories  # noqa: E402
-from pvmtest import (await_end, children_of, end_pid, program_of, variables_of,  # noqa: E402
-                     wait_until)
+import pytest
+
+from fakeslurm import job, printed, pvm
+from pvmtest import await_end, children_of, end_pid, program_of, variables_of, wait_until
+
+pytestmark = [pytest.mark.sanitize, pytest.mark.seconds(40)]
 
 WHERE = "echo $SLURMD_NODENAME"
 # Notes each signal, and after SIGTERM waits for the file `go` to print and save its result.
@@ -23,12 +21,6 @@ trap 'echo TERM >> signals.$$; told=1' TERM
 until [ "$told" ] && [ -e go ]; do sleep 0.2; done 2> /dev/null
 echo saved; echo saved >> signals.$$
 """
-STORIES = []
-
-
-def story(function):
-    STORIES.append(function)
-    return function
 
 
 def refuses(site, words, reason, **more):
@@ -36,9 +28,7 @@ def refuses(site, words, reason, **more):
     assert outcome.status == 1 and reason in outcome.err and "ran" not in outcome.out, outcome
 
 
-@story
-def options(site):
-    """an option is an error unless the daemon that runs has it"""
+def test_an_option_is_an_error_unless_the_daemon_that_runs_has_it(site):
     refuses(site, "-pool local -pn fast -np 1 echo ran", "-pn cannot take effect")
     refuses(site, "-sz 2 -pool none", "nodes cannot take effect")
     site.start("-a", "30.5")
@@ -55,9 +45,7 @@ def options(site):
     refuses(site, "--slurm 3 -np 1 echo ran", "--slurm 3 cannot take effect")
 
 
-@story
-def clusters(site):
-    """nodes of another cluster are refused, and a job there is asked about there"""
+def test_nodes_of_another_cluster_are_refused_and_a_job_there_is_asked_about_there(site):
     for name, value in (("SALLOC_CLUSTERS", "big"), ("SLURM_CLUSTERS", "big,homer"),
                         ("PVM_SALLOC", "-M big,home"), ("PVM_SALLOC", "--mem=0 --clusters=big")):
         refuses(site, "--slurm 1 -np 1 echo ran", name + " names a cluster other", **{name: value})
@@ -71,17 +59,13 @@ def clusters(site):
     assert "Time left: 1 h 59 min" in pvm(site, "status", env=env).out
 
 
-@story
-def first_status(site):
-    """status shows the time left before a daemon runs"""
+def test_status_shows_the_time_left_before_a_daemon_runs(site):
     outcome = pvm(site, "status", env=job(site, "11", "c1,c2", SQUEUE_STATES="PENDING"))
     assert outcome.out == "Time left: 1 h 0 min in Slurm job 11\n", outcome
     assert outcome.status == 1 and "no daemon is running" in outcome.err, outcome
 
 
-@story
-def submitted(site):
-    """a job that a task submits has a machine of its own, and outlives that of the task"""
+def test_a_job_that_a_task_submits_has_a_machine_of_its_own_and_outlives_the_other(site):
     site.occupy("c3", job="12")
     second = ("export SLURM_JOB_ID=12 SLURM_JOB_NODELIST=c3 SLURMD_NODENAME=${SLURMD_NODENAME:-x}; "
               "pvm -np 1 sh -c 'echo $SLURM_JOB_ID$SLURMD_NODENAME'")
@@ -93,9 +77,7 @@ def submitted(site):
     os.kill(pid, signal.SIGKILL)
 
 
-@story
-def one_step(site):
-    """one srun starts all agents with the job's GPUs of all kinds, unless their numbers differ"""
+def test_one_srun_starts_all_agents_with_gpus_of_all_kinds_unless_their_numbers_differ(site):
     (site.tmp / "hooks" / "job").write_text(
         "echo '   TresPerJob=gres:gpu:10'\n"
         "echo '     Nodes=c1,c2 CPU_IDs=0 GRES=gpu:a:2(IDX:0,2),nic:5(IDX:0),gpu:1g.5gb:1(IDX:1)'\n"
@@ -114,9 +96,7 @@ def one_step(site):
         "--gpus=1", "--gpus=3", "--gpus=3", "--gpus=3"]
 
 
-@story
-def bad_node(site):
-    """a node on which the common step fails costs no other"""
+def test_a_node_on_which_the_common_step_fails_costs_no_other(site):
     site.env["PVM_DEAD_AFTER"] = "3"
     aborts = "until [ $(ls steps | wc -l) -ge 2 ]; do sleep 0.1; done; sleep 0.5; kill -USR1 $$"
     for number, how in (("11", "exit"), ("12", "[ $count = 1 ] || { %s; }; exit" % aborts)):
@@ -167,7 +147,9 @@ class Savers:
         (self.site.tmp / "go").touch()
 
 
-def saves(site, nodes, with_children):
+@pytest.mark.parametrize("nodes, with_children", [("c1,c2", False), ("c1", False), ("c1", True)],
+                         ids=["on nodes", "on the only node", "there Slurm signals tasks too"])
+def test_signals_reach_each_task_once_and_it_has_time_to_save(site, nodes, with_children):
     savers = Savers(site, nodes)
     savers.tell(signal.SIGUSR1, with_children)
     savers.expect("USR1")
@@ -179,36 +161,14 @@ def saves(site, nodes, with_children):
     site.expect_nothing_left()
 
 
-@story
-def saves_on_nodes(site):
-    """signals for daemon and agents reach each task once, and it has time to save its work"""
-    saves(site, "c1,c2", False)
-
-
-@story
-def saves_here(site):
-    """likewise on the only node of a job"""
-    saves(site, "c1", False)
-
-
-@story
-def all_are_told(site):
-    """likewise where Slurm signals the tasks too"""
+def test_tasks_on_nodes_get_one_signal_where_slurm_signals_them_too(site):
     savers = Savers(site, "c1,c2")
     savers.tell(signal.SIGTERM, True)
     savers.finish()
     savers.expect("TERM", "saved")
 
 
-@story
-def all_are_told_here(site):
-    """and that on the only node"""
-    saves(site, "c1", True)
-
-
-@story
-def owner_is_told(site):
-    """pvm PROGRAM repeats no signal that the tasks have got, and shows their last output"""
+def test_pvm_program_repeats_no_signal_to_its_tasks_and_shows_their_last_output(site):
     site.env.update(job(site, "11", "c1,c2", SLURMD_NODENAME="c1"))
     site.start()
     console = site.popen([site.build.pvm, "sh", "-c", SAVER], text=True)
@@ -221,9 +181,7 @@ def owner_is_told(site):
     assert [path.read_text() for path in site.tmp.glob("signals.*")] == ["TERM\nsaved\n"] * 2
 
 
-@story
-def daemon_killed(site):
-    """tasks save their work although the end of the batch script has killed the daemon"""
+def test_tasks_save_their_work_although_the_end_of_the_script_has_killed_the_daemon(site):
     savers = Savers(site, "c1,c2")
     early, late = site.agents("c1") + site.agents("c2")
     os.kill(early, signal.SIGTERM)
@@ -238,9 +196,7 @@ def daemon_killed(site):
     site.expect_nothing_left()
 
 
-@story
-def holder_ends(site):
-    """a temporary machine waits for tasks that save their work"""
+def test_a_temporary_machine_waits_for_tasks_that_save_their_work(site):
     env = job(site, "11", "c1")
     console = site.popen([site.build.pvm, "-np", 1, "sh", "-c", SAVER], env=env)
     notes = wait_until(lambda: list(site.tmp.glob("signals.*")), "the task runs")[0]
@@ -253,9 +209,7 @@ def holder_ends(site):
     site.expect_nothing_left()
 
 
-@story
-def first_interrupt(site):
-    """one Ctrl-C cancels a queued spawn; the console goes on, also on another host"""
+def test_one_interrupt_cancels_a_queued_spawn_and_the_console_goes_on_on_any_host(site):
     site.occupy("c1", "c2", "c3", "c4", state="PD Resources")
     site.start("--slurm", "2")
     site.console("add local")
@@ -266,14 +220,10 @@ def first_interrupt(site):
         assert "in the queue" in console.stderr.readline()
         console.send_signal(signal.SIGINT)
         out, err = console.communicate("echo alive\n", timeout=60)
-        assert "0 successful" in out and "\nalive" in out and "was cancelled" in err, (out, err)
+        assert "0 successful" in out and "\nalive" in out and "was cancelled" in err
         wait_until(lambda: not site.jobs(), "the job is cancelled")
     console = site.popen([site.build.pvm, "-np", 2, "true"], text=True)
     assert "in the queue" in console.stderr.readline()
     console.send_signal(signal.SIGINT)
     assert console.wait(60) == -signal.SIGINT
     wait_until(lambda: not site.jobs(), "the job of a program is cancelled")
-
-
-if __name__ == "__main__":
-    sys.exit(run_stories(STORIES))

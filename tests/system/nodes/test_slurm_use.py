@@ -1,27 +1,21 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Everyday use of a Slurm cluster, against the fake one of tests/lib/fakeslurm.py: jobs, the queue,
-refusals and full nodes. nodes_slurm.py uses the real one. Arguments select stories by function."""
+refusals and full nodes. test_real_slurm.py uses the real one."""
 import os
-import pathlib
 import re
 import signal
-import sys
 import time
 
-# In place of this folder, whose token.py hides the standard module.
-sys.path[0] = str(pathlib.Path(__file__).resolve().parent.parent / "lib")
-from fakeslurm import OTHERS, job, printed, pvm, run_stories  # noqa: E402
-from mppbed import Leader  # noqa: E402
-from pvmtest import read_proc, wait_until  # noqa: E402
+import pytest
+
+from fakeslurm import OTHERS, job, printed, pvm
+from mppbed import Leader
+from pvmtest import read_proc, wait_until
+
+pytestmark = [pytest.mark.sanitize, pytest.mark.threads, pytest.mark.generic,
+              pytest.mark.seconds(50)]
 
 WHERE = "echo $SLURMD_NODENAME"
-STORIES = []
-
-
-def story(function):
-    STORIES.append(function)
-    return function
 
 
 def lead(site, *options):
@@ -30,9 +24,7 @@ def lead(site, *options):
     return site.leader
 
 
-@story
-def two_jobs(site):
-    """two jobs on one computer have a virtual machine each, which ends with its job"""
+def test_two_jobs_on_one_computer_have_a_machine_each_which_ends_with_its_job(site):
     first, second = job(site, "11", "c1,c2"), job(site, "12", "c3")
     assert printed(site, 2, WHERE, env=first) == ["c1", "c2"]
     assert printed(site, 2, WHERE, env=second) == ["c3", "c3"]
@@ -45,9 +37,7 @@ def two_jobs(site):
     site.expect_nothing_left()
 
 
-@story
-def needs_time(site):
-    """pvm run --needs-time uses only nodes that last, and gives the numbers if there is none"""
+def test_needs_time_uses_only_nodes_that_last_and_gives_the_numbers_if_there_is_none(site):
     env = job(site, "11", "c1,c2")
     outcome = pvm(site, "run", "--needs-time", "50m", "echo", ":::", "a", env=env)
     assert (outcome.status, outcome.out, outcome.err) == (0, "a\n", ""), outcome
@@ -58,9 +48,7 @@ def needs_time(site):
                      r"--needs-time is 2 h", outcome.err), outcome
 
 
-@story
-def time_runs_out(site):
-    """a node whose time runs out takes no further job, unless its limit was raised"""
+def test_a_node_whose_time_runs_out_takes_no_further_job_unless_its_limit_was_raised(site):
     site.occupy("c1", job="11")
     env = dict(site.env, SLURM_JOB_ID="11", SQUEUE_STATES="PD", SLURM_CLUSTERS="far")
     outcome = pvm(site, "run", "-j1", "--needs-time", "59m59s", "--shell",
@@ -72,26 +60,20 @@ def time_runs_out(site):
     assert "does not tell there when its Slurm job 12" in outcome.err, outcome
 
 
-@story
-def beside_login(site):
-    """a job neither uses nor displaces the machine of the login node"""
+def test_a_job_neither_uses_nor_displaces_the_machine_of_the_login_node(site):
     site.start()
     assert printed(site, 1, WHERE, env=job(site, "11", "c1")) == ["c1"]
     assert printed(site, 1, "echo x$SLURMD_NODENAME") == ["x"]
 
 
-@story
-def expired(site):
-    """a job that is over runs nothing, and says so"""
+def test_a_job_that_is_over_runs_nothing_and_says_so(site):
     env = job(site, "11", "c1,c2")
     site.cancel("11")
     outcome = pvm(site, "spawn", "/bin/true", env=env)
     assert "0 successful" in outcome.out and "job 11 has expired" in outcome.err, outcome
 
 
-@story
-def shapes(site):
-    """tasks follow the plan of a heterogeneous job, and see its variables, with --export=NONE"""
+def test_tasks_follow_the_plan_of_a_heterogeneous_job_and_see_its_variables_without_export(site):
     site.occupy("c3", job="12")
     env = job(site, "11", "c1,c2", SLURM_HET_SIZE="2", SLURM_JOB_NODELIST_HET_GROUP_0="c[1-2]",
               SLURM_TASKS_PER_NODE_HET_GROUP_0="1,3", SLURM_JOB_NODELIST_HET_GROUP_1="c3",
@@ -101,17 +83,13 @@ def shapes(site):
     assert len(site.trace("srun")) == 2 and len(site.trace("squeue")) == 1
 
 
-@story
-def batch_status(site):
-    """the example batch script ends with the status of its program"""
+def test_the_example_batch_script_ends_with_the_status_of_its_program(site):
     env = job(site, "11", "c1,c2", SLURM_JOB_NUM_NODES="2")
     script = site.build.source / "examples" / "slurm.sh"
     assert site.run(["sh", script, "/bin/sh", "-c", "exit 3"], env=env).status == 3
 
 
-@story
-def like_mpirun(site):
-    """pvm PROGRAM starts the tasks of the job, with the script's variables and their status"""
+def test_pvm_program_starts_the_tasks_of_the_job_with_its_variables_and_has_their_status(site):
     env = job(site, "11", "c1,c2", SLURM_TASKS_PER_NODE="2,1")
     outcome = pvm(site, "/bin/sh", "-c", WHERE, env=env)
     assert (outcome.status, sorted(outcome.out.split())) == (0, ["c1", "c1", "c2"]), outcome
@@ -125,9 +103,7 @@ def like_mpirun(site):
     wait_until(lambda: "busy" not in pvm(site, "nodes", env=env).out, "the tasks end with it")
 
 
-@story
-def node_dies(site):
-    """the other tasks of a job outlive a node, and the job's status tells of the loss"""
+def test_the_other_tasks_of_a_job_outlive_a_node_and_its_status_tells_of_the_loss(site):
     script = "until [ -e go ]; do sleep 0.2; done; echo done"
     console = site.popen([site.build.pvm, "spawn", "-3", "--follow", "/bin/sh", "-c", script],
                          env=job(site, "11", "c1,c2,c3"), text=True)
@@ -139,17 +115,13 @@ def node_dies(site):
     assert "lost with its compute node" in (said := console.stderr.read()) and "memory" not in said
 
 
-@story
-def team_commits(site):
-    """the commits of members on nodes wait for their output, and a kill garbles no line"""
+def test_commits_of_members_on_nodes_wait_for_their_output_and_a_kill_garbles_no_line(site):
     outcome = pvm(site, "-np", 3, site.build.helpers / "team_output", 4, 1, "series", "kill",
                   env=job(site, "11", "c1,c2,c3"))
     assert outcome.status == 0 and outcome.out.split() == list("10203040"), outcome
 
 
-@story
-def requeued(site):
-    """a requeued job says why its tasks ended, and starts again in a new machine"""
+def test_a_requeued_job_says_why_its_tasks_ended_and_starts_again_in_a_new_machine(site):
     console = site.popen([site.build.pvm, "sh", "-c", "echo; exec sleep 99"],
                          env=job(site, "11", "c1"), text=True)
     console.stdout.readline()
@@ -158,14 +130,12 @@ def requeued(site):
     assert printed(site, 1, WHERE, env=job(site, "11", "c2", SLURM_RESTART_COUNT="1")) == ["c2"]
 
 
-@story
-def login_node(site):
-    """NX_DFLT_SIZE means the default partition, whatever filters the user has set"""
+def test_nx_dflt_size_means_the_default_partition_whatever_filters_the_user_has_set(site):
     site.env.update(NX_DFLT_SIZE="2", SQUEUE_STATES="PENDING", SINFO_PARTITION="gpu",
                     SLURM_CLUSTERS="other,home", PVM_SALLOC="--gres=gpu:1")
     assert printed(site, 2, WHERE, "-policy", "cube") == ["c1", "c2"]
     request, = site.trace("salloc")
-    assert request.endswith("-w c1,c2 --gres=gpu:1"), request
+    assert request.endswith("-w c1,c2 --gres=gpu:1")
 
 
 def queued(site, *words, env=None):
@@ -173,22 +143,18 @@ def queued(site, *words, env=None):
     console = site.popen([site.build.pvm, *words, "spawn", "-LINUX64MPP", "-2", "/bin/true"],
                          env=env or site.env, text=True)
     line = console.stderr.readline()
-    assert "number 2 in the queue" in line and "start: 2030-01-02T03:04:05" in line, line
+    assert "number 2 in the queue" in line and "start: 2030-01-02T03:04:05" in line
     return console
 
 
-@story
-def waits(site):
-    """a spawn waits in the queue, and shows its place and expected start"""
+def test_a_spawn_waits_in_the_queue_and_shows_its_place_and_expected_start(site):
     console = queued(site, "--slurm", 2)
     site.cancel(OTHERS)
     assert "2 successful" in console.communicate(timeout=60)[0]
     assert '"time_left"' in pvm(site, "status", "--json").out
 
 
-@story
-def interrupted(site):
-    """Ctrl-C leaves no job in the queue, also on another host"""
+def test_an_interrupt_leaves_no_job_in_the_queue_also_on_another_host(site):
     site.start("--slurm", "2")
     site.console("add local")
     for socket in site.host_folder("h0").parent.glob("h0*/sock"):
@@ -198,9 +164,7 @@ def interrupted(site):
     site.finish()
 
 
-@story
-def busy(site):
-    """on a busy cluster tasks share the nodes that were granted, and keep them while they wait"""
+def test_on_a_busy_cluster_tasks_share_the_granted_nodes_and_keep_them_while_they_wait(site):
     site.occupy("c3", "c4")
     leader = lead(site, "--slurm", "4")
     leader.end(site.work(2))
@@ -210,16 +174,12 @@ def busy(site):
     site.finish()
 
 
-@story
-def cube_moves(site):
-    """a cube whose nodes are taken gets others"""
+def test_a_cube_whose_nodes_are_taken_gets_others(site):
     site.occupy("c1")
     assert printed(site, 2, WHERE, "-policy", "cube") == ["c2", "c3"]
 
 
-@story
-def refusals(site):
-    """Out of resources comes with its reason; a missing program does not queue"""
+def test_out_of_resources_comes_with_its_reason_and_a_missing_program_does_not_queue(site):
     site.occupy("c1", "c2", "c3", "c4")
     for name, value, words in (("PVM_PARTITION", "nope", '"nope"; `sinfo -s`'),
                                ("SALLOC_ACCOUNT", "theirs", "Invalid account"),
@@ -233,9 +193,7 @@ def refusals(site):
     assert "No such file" in pvm(site, "--slurm", 2, "spawn", "/no/program").out
 
 
-@story
-def full_node(site):
-    """a node of 192 processors takes 192 tasks by one srun, and their tids ascend"""
+def test_a_node_of_192_processors_takes_192_tasks_by_one_srun_and_their_tids_ascend(site):
     site.env["FAKE_CPUS"] = "192"
     leader = lead(site, "--slurm", "1")
     tids = leader.ask("spawn", 192, limit_s=60).split()[1:]
@@ -245,9 +203,7 @@ def full_node(site):
     site.finish()
 
 
-@story
-def bound(site):
-    """tasks get their own cores and GPUs, also on the only node of a job"""
+def test_tasks_get_their_own_cores_and_gpus_also_on_the_only_node_of_a_job(site):
     cpus = sorted(os.sched_getaffinity(0))[:2]
     site.wrap = ["taskset", "-c", ",".join(map(str, cpus))]
     site.env["CUDA_VISIBLE_DEVICES"] = "4,5,6,7"
@@ -262,9 +218,7 @@ def bound(site):
     assert printed(site, 1, "env -i nproc", env=env) == ["1"], "tasks follow `taskset -p`"
 
 
-@story
-def much_output(site):
-    """no output is lost while the daemon is stopped for longer than a node may be silent"""
+def test_no_output_is_lost_while_the_daemon_is_stopped_for_longer_than_a_node_may_be(site):
     site.env["PVM_DEAD_AFTER"] = "5"
     site.start("--slurm", "1")
     script = "touch up; until [ -e go ]; do sleep 0.1; done; seq -f %0999g 20000"
@@ -278,9 +232,7 @@ def much_output(site):
     assert list(map(int, numbers)) == list(range(1, 20001)) and console.returncode == 0
 
 
-@story
-def groups_apart(site):
-    """groups of a partition share neither memory nor the network"""
+def test_groups_of_a_partition_share_neither_memory_nor_the_network(site):
     site.env.update(PVM_PARTITION_MIN="2", PVM_FABRIC="")
     leader = lead(site, "-sz", "2", "-policy", "partition")
     (first,), others = site.work(1), site.work(2)
@@ -292,16 +244,10 @@ def groups_apart(site):
     assert len(files) == len(set(files)) and not any(b"libpvm3fabric" in text for text in maps)
 
 
-@story
-def other_cluster(site):
-    """a host's batch job in another cluster is cancelled there"""
+def test_the_batch_job_of_a_host_in_another_cluster_is_cancelled_there(site):
     site.env["SLURM_CLUSTERS"] = "far"
     site.start()
     site.popen([site.build.pvm, "add", "slurm:1"])
     wait_until(lambda: site.trace("sbatch") and len(site.processes()) <= 4, "the job is submitted")
     site.halt()
     assert wait_until(lambda: site.trace("scancel"), "it is cancelled")[0].endswith("-M far 12")
-
-
-if __name__ == "__main__":
-    sys.exit(run_stories(STORIES))
