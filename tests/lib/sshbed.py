@@ -294,7 +294,7 @@ class Bed:
         own = self.product + ([self.machine.tmp] if self.machine else [])
         for host in self.hosts:
             seen = {str(folder) for folder in self.shared + (own if host == self.hosts[0] else [])}
-            # With gzip a copy of the daemon costs three times as much. bare_host.py has its own.
+            # With gzip a copy of the daemon costs three times as much. A BareHost has its own.
             absent = INSTALLED + ([] if host == self.hosts[0] else ["/bin/gzip"])
             self.hold(host, "--net", "--mount", "--uts", "--pid", "--fork", "--kill-child",
                       "--mount-proc", "env", "HOME=" + HOME, "sh", "-c", FIRST_PROCESS,

@@ -1,13 +1,10 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The shared parts of walls.py and walls_long.py."""
+"""The shared parts of test_walls.py and test_walls_long.py."""
 import itertools
-import pathlib
 import re
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-import pvmtest  # noqa: E402
-import wallbed  # noqa: E402
+import pvmtest
+import sshbed
 
 CARRIED = "no UDP passes, so its traffic goes through ssh"
 
@@ -25,7 +22,7 @@ class Rounds:
         pvmtest.give(*(mark.parent for mark in self.marks))
         program = site.machine.build.helpers / "rounds"
         site.bed.copy(program)
-        outcome = site.machine.run([program, "%s/%s" % (wallbed.sshbed.HOME, folder), size, *hosts])
+        outcome = site.machine.run([program, "%s/%s" % (sshbed.HOME, folder), size, *hosts])
         assert outcome.status == 0, "%s%s" % (outcome, site.logs())
 
     def done(self):
@@ -57,20 +54,9 @@ def expect_no_ssh(site):
     pvmtest.wait_until(lambda: not site.pids(site.home, "ssh"), "no ssh is left", 60, 0.1)
 
 
-def kill_ssh(site):
-    pids = site.pids(site.home, "ssh")
-    assert pids, "no ssh runs"
-    for pid in pids:
-        pvmtest.end_pid(pid)
-
-
-def main(stories):
-    """Each of |stories| is a function of a Tap; the arguments of the script may choose some."""
-    pvmtest.end_on_signals()
-    pvmtest.require_build()
-    wallbed.require()
-    tap = pvmtest.Tap()
-    for story in stories:
-        if story.__name__ in sys.argv[1:] or not sys.argv[1:]:
-            story(tap)
-    return tap.done()
+def start_walled(site, *hosts):
+    """Starts the master, and adds these hosts, which let only ssh in."""
+    for host in hosts:
+        site.wall(host)
+    site.machine.start()
+    site.add(*hosts)
