@@ -130,10 +130,11 @@ class Stage(pvmtest.Machine):
         statuses = self.await_members()
         self.board.mode = OFF
         errors = {role.error for role in self.members()} - {0}
-        if errors and statuses:  # the children of a spawner that has given up
-            for role in self.board.roles[len(statuses):MEMBERS]:
-                if role.pid and self.owns(role.pid):
-                    pvmtest.end_pid(role.pid)
+        if errors and statuses and scene == "spawn":  # the spawner may have left children
+            self.board.run += 1  # one that starts from now on ends by itself
+            for pid in self.spawned("failing_members"):
+                pvmtest.end_pid(pid)
+                pvmtest.await_end(pid)
         if any(role.is_wrong for role in self.members()):
             return "a wrong value"
         if statuses is None:
