@@ -1,17 +1,18 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Mistakes of newcomers, typed into a shell, and the message that each gets. A row has the line,
 its exit status, and regular expressions for the cause and for the remedy. `wrong` is mistakes.c,
-$FAR a second host. The advice of further messages is followed. With --show all messages are
-printed."""
-import os
+$FAR a second host. The advice of further messages is followed. `pytest -rP` shows all
+messages."""
 import pathlib
 import re
-import sys
+import tempfile
 
-from console_lib import CONSOLE, Machine, done, ok
+import pytest
 
-BUILD = pathlib.Path(os.environ.get('PVM_TEST_BUILD', '.')).resolve()
+from computers import SYSTEM_PATH, write
+from consoles import add_host
+
+TOOL = '#!/bin/sh\necho "${0##*/}" "$@"\n'
 
 WITHOUT_MACHINE = [
     ('wrong enrol', 1, 'no virtual machine runs here', 'start one with `pvm`.*`pvm -np 1 '),
@@ -168,77 +169,73 @@ ADVICE = [
 ]
 
 
-def furnish(machine):
-    """The newcomer's folder, which is not the home folder, and the programs in PATH."""
-    work = pathlib.Path(machine.directory, 'work')
-    (work / 'folder').mkdir(parents=True)
-    (work / 'notes').write_text('some notes\n')
-    for name, text in (('script', b'#!/bin/sh\necho hi\n'), ('dos', b'#!/bin/sh\r\necho hi\r\n'),
-                       ('bare', b'echo hi\n')):
-        (work / name).write_bytes(text)
-        (work / name).chmod(0o755)
-    (work / 'wrong').symlink_to(BUILD / 'tests/system/mistakes')
+def rows(names, table):
+    return pytest.mark.parametrize(names, table, ids=[row[0] for row in table])
+
+
+def furnish(vm, programs):
+    """Gives the newcomer a new folder, which is not her home. |programs| comes into PATH."""
+    vm.folder = pathlib.Path(tempfile.mkdtemp(dir=vm.home))
+    (vm.folder / 'folder').mkdir()
+    (vm.folder / 'wrong').symlink_to(vm.build.helpers / 'mistakes')
+    vm.write('notes', 'some notes\n')
+    vm.write('script', '#!/bin/sh\necho hi\n')
+    vm.write('dos', '#!/bin/sh\r\necho hi\r\n')
+    vm.write('bare', 'echo hi\n').chmod(0o755)
+    vm.write('local-tool', TOOL)
+    vm.write('text.sh', TOOL).chmod(0o644)
     for name in 'list', 'list.txt':
-        (work / name).write_text('# no other hosts\n')
-    folders = [os.path.dirname(CONSOLE), work, machine.environment['PATH']]
-    machine.environment['PATH'] = ':'.join(map(str, folders))
-    machine.environment.pop('PVM_PATH', None)
+        vm.write(name, '# no other hosts\n')
+    vm.env['PATH'] = f'{vm.build.bin}:{vm.folder / programs}:{SYSTEM_PATH}'
 
 
-def make(machine, mistakes):
-    for line, wanted, cause, remedy in mistakes:
-        status, out, err = type_line(machine, line)
-        cause = cause.replace('$FAR', machine.environment.get('FAR', ''))
-        ok(status == wanted and re.search(cause, out + err) and re.search(remedy, out + err) and
-           'pvm: ' not in out, line, f'status {status}\n{out}{err}')
-        if '--show' in sys.argv:
-            print(''.join(f'# {text}\n' for text in (out + err).splitlines()), end='')
+@pytest.fixture(scope='module')
+def running(running):
+    running.env['FAR'] = add_host(running)
+    arch = running.sh('pvm conf').out.splitlines()[2].split()[2]
+    write(running.home / 'bin/path-tool', TOOL)
+    write(running.home / f'pvm3/bin/{arch}/spawn-tool', TOOL)
+    return running
 
 
-def furnish_tools(machine):
-    """From here on the current folder is not in PATH."""
-    home = pathlib.Path(machine.directory)
-    arch = machine.run('conf')[1].splitlines()[2].split()[2]
-    for name in 'work/local-tool', 'bin/path-tool', f'pvm3/bin/{arch}/spawn-tool', 'work/text.sh':
-        (home / name).parent.mkdir(parents=True, exist_ok=True)
-        (home / name).write_text('#!/bin/sh\necho "${0##*/}" "$@"\n')
-        (home / name).chmod(0o644 if name.endswith('.sh') else 0o755)
-    search = machine.environment['PATH']
-    machine.environment['PATH'] = search.replace(f'{home}/work:', f'{home}/bin:')
+@pytest.fixture
+def with_tools(running):
+    """The current folder is not in PATH."""
+    furnish(running, running.home / 'bin')
+    return running
 
 
-def type_line(machine, line):
-    return machine.run('-c', 'cd work; ' + line, program='/bin/sh')
+def make_mistake(vm, line, status, cause, remedy):
+    furnish(vm, '.')
+    seen = vm.sh(line, status=status)
+    print(line, seen)
+    assert re.search(cause.replace('$FAR', vm.env.get('FAR', '')), seen.out + seen.err)
+    assert re.search(remedy, seen.out + seen.err)
+    assert 'pvm: ' not in seen.out
 
 
-def follow(machine, advice):
-    for line, pattern, corrected, output in advice:
-        found = re.search(pattern, (first := type_line(machine, line))[2])
-        second = found and type_line(machine, corrected.format(*found.groups()))
-        ok(second and second[0] == 0 and output in second[1], f'the advice for {line} works',
-           (first, second))
+@rows('line, status, cause, remedy', WITHOUT_MACHINE)
+def test_without_a_machine(idle, line, status, cause, remedy):
+    make_mistake(idle, line, status, cause, remedy)
 
 
-def search_like_shell(machine):
-    for name in 'local-tool', 'path-tool', 'spawn-tool':
-        seen = type_line(machine, f'pvm -np 1 {name}')
-        ok(seen == (0, name + '\n', ''), f'-np finds {name}', seen)
-    line = 'cp local-tool path-tool; PATH=%s pvm -np 1 path-tool; rm path-tool'
-    seen = type_line(machine, line % '$PATH'), type_line(machine, line % ':$PATH')
-    ok('./path-tool is started, not' in seen[0][2] and not seen[1][2],
-       'an empty part of PATH is the current folder', seen)
+@rows('line, status, cause, remedy', WITH_MACHINE)
+def test_with_a_machine(running, line, status, cause, remedy):
+    make_mistake(running, line, status, cause, remedy)
 
 
-def main():
-    machine = Machine(CONSOLE)
-    furnish(machine)
-    make(machine, WITHOUT_MACHINE)
-    machine.environment['FAR'] = machine.run('add', 'local')[1].split()[-2]
-    make(machine, WITH_MACHINE)
-    furnish_tools(machine)
-    follow(machine, ADVICE)
-    search_like_shell(machine)
-    done()
+@rows('line, pattern, corrected, output', ADVICE)
+def test_the_advice_works(with_tools, line, pattern, corrected, output):
+    found = re.search(pattern, with_tools.sh(line, status=None).err)
+    assert found
+    assert output in with_tools.sh(corrected.format(*found.groups())).out
 
 
-main()
+@pytest.mark.parametrize('name', ['local-tool', 'path-tool', 'spawn-tool'])
+def test_np_searches_all_places(with_tools, name):
+    with_tools.sh(f'pvm -np 1 {name}', name + '\n', err='')
+
+
+def test_an_empty_part_of_path_is_the_current_folder(with_tools):
+    with_tools.sh('cp local-tool path-tool; pvm -np 1 path-tool', err='./path-tool is started, not')
+    with_tools.sh('PATH=:$PATH pvm -np 1 path-tool', err='')

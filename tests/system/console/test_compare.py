@@ -1,15 +1,21 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """The same commands to this console and to PVM 3.4.6's, each through a pipe and with a daemon of
 its own: what they print must be the same, but for numbers of tasks and processes and for our
-explanations on standard error. Where we differ on purpose is tested in console_pipe.py."""
+explanations on standard error. Where we differ on purpose is tested in test_scripted.py."""
 import os
 import re
 import time
 
-from console_lib import CONSOLE, DEADLINE_S, ORIGINAL, Machine, Session, done, ok, skip
+import pytest
 
-HOST = os.uname().nodename
+from computers import SYSTEM_PATH, VirtualMachine
+from consoles import HOST, PROMPT, Session, pvm
+from planting import planted
+from pvmtest import STEP_LIMIT_S
+
+pytestmark = pytest.mark.faults
+
+ORIGINAL = '/usr/bin/pvm'
 
 # One line each; a job is waited for by its last line.
 COMMANDS = [
@@ -76,56 +82,50 @@ def normal(text, directory):
                   lambda found: names.setdefault(found[0].lstrip('t'), f'TID{len(names)}'), text)
 
 
-def is_alike(theirs, ours):
-    return theirs == ours and 'NO ANSWER' not in ours
-
-
 def job_end(session):
     """The output of a job up to its end. The original's lies in its buffer until it prompts again,
     so it is given comments to prompt after; they and the prompts are left out."""
     text = ''
-    deadline = time.monotonic() + DEADLINE_S
+    deadline = time.monotonic() + STEP_LIMIT_S
     while '] finished\n' not in text and time.monotonic() < deadline:
-        text += (session.command('#nudge') or '').replace('#nudge\n', '').replace('pvm> ', '')
+        text += session.command('#nudge').replace('#nudge\n', '').replace(PROMPT, '')
         time.sleep(0.02)
     return text
 
 
-def talk(machine):
-    """The console's answer to each command, and its exit status."""
-    session = Session(machine)
-    answers = []
-    session.expect('pvm> ')
+def talk(vm, program):
+    """Each command with the console's answer; then what it says at the end of its input."""
+    session, answers = Session(vm, program=program), []
+    session.expect(PROMPT)
     for line in COMMANDS:
         text = session.command(line)
-        if text and re.search(r'^\[\d+\]$', text, re.M) and re.search(r'^t[0-9a-f]+$', text, re.M):
+        if re.search(r'^\[\d+\]$', text, re.M) and re.search(r'^t[0-9a-f]+$', text, re.M):
             text += job_end(session)
-        answers.append(normal(text or 'NO ANSWER: ' + session.text[-200:], machine.directory))
-    session.end_of_input()
-    status = session.wait()
-    return answers, session.text[session.seen:], status
+        answers.append((line, normal(text, str(vm.home))))
+    session.input.close()
+    assert session.wait() == 0
+    vm.run([program], text='halt\n')
+    return answers, session.text[session.seen:]
 
 
-def explanations_stay_apart():
-    _, out, err = Machine(CONSOLE).run(text='\n'.join(COMMANDS))
-    ok('pvm: ' in err and 'pvm: ' not in out, 'explanations go to standard error alone', out)
+def test_explanations_go_to_standard_error_alone(vm):
+    seen = pvm(vm, text='\n'.join(COMMANDS))
+    assert 'pvm: ' in seen.err and 'pvm: ' not in seen.out
 
 
-def main():
-    explanations_stay_apart()
-    if not os.access(ORIGINAL, os.X_OK):
-        skip('comparison with PVM 3.4.6', 'the original PVM is not installed')
-        done()
-    theirs, their_end, their_status = talk(Machine(ORIGINAL))
-    ours, our_end, our_status = talk(Machine(CONSOLE))
-    for line, their, our in zip(COMMANDS, theirs, ours):
-        ok(is_alike(their, our), f'{line[:60]!r} is answered alike',
-           f'theirs:\n{their}\nours:\n{our}')
-    ok(their_end == our_end and 'quit' in our_end, 'the end of the input is met alike',
-       f'theirs:\n{their_end}\nours:\n{our_end}')
-    ok(their_status == our_status == 0, 'with the same exit status', (their_status, our_status))
-    done()
+@pytest.mark.skipif(not os.access(ORIGINAL, os.X_OK), reason='the original PVM is not installed')
+def test_commands_are_answered_as_by_the_original(vm):
+    with VirtualMachine(vm.build) as other:
+        other.env = dict(vm.env, PATH=SYSTEM_PATH, HOME=str(other.home), PVM_TMP=str(other.tmp))
+        theirs, their_end = talk(other, ORIGINAL)
+    ours, our_end = talk(vm, vm.build.pvm)
+    assert ours == theirs
+    assert our_end == their_end and 'quit' in our_end
 
 
-if __name__ == "__main__":
-    main()
+@planted(lost_line='t40007\n', repeated_line='t40007\nt40008\nt40008\n',
+         one_task_for_two='t40007\nt40007\n',
+         unexpected_error='t40007\nt40008\nlibpvm [t40002]: pvm_send(): Bad parameter\n')
+def test_only_the_numbers_may_differ(change, is_right):
+    ours = normal(change or 't40007\nt40008\n', '/none')
+    assert (ours == normal('t40002\nt40003\n', '/none')) == is_right
