@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Programs for launch.py, chosen by the first argument. */
+/* Programs for test_launch.py, chosen by the first argument. */
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>

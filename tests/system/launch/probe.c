@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Writes all that a process can observe into the file FOLDER/NUMBER, a fact in each line, for
- * launch_lib.py. `probe FOLDER read` has the first task copy its input to both streams.
+ * probing.py. `probe FOLDER read` has the first task copy its input to both streams.
  * `probe FOLDER wait` adds a line for each signal, until SIGUSR2. */
 #include <fcntl.h>
 #include <signal.h>

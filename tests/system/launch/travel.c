@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Spawns for travel.py, and shows the output of its tasks.
+/* Spawns for test_travel.py, and shows the output of its tasks.
  *   travel spawn COUNT FILE... on the hosts in turn, with its arguments; a lost host is an error
  *   travel watch HOST FILE     there, with the output in the log; it waits for the task's end
  *   travel chain HOST...       itself on the first host, by turns as argv[0] and as ./travel */

@@ -1,10 +1,9 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """The user's programs travel to hosts with files of their own (pvm_spawn(3)).
 
 Cases are drawn from seeds: the way to start it, its kind, what each host has, and a fault during
 the copy. Every result must come from the new build, unless the terminal has named its host.
-`travel.py FIRST COUNT` runs only the cases of these seeds."""
+PVM_TEST_SEEDS=FIRST-LAST chooses the seeds."""
 import fcntl
 import os
 import random
@@ -14,8 +13,14 @@ import signal
 import sys
 import time
 
-from run_lib import Desk, Skip, pvmtest
+import pytest
+
 import fakessh
+import pvmtest
+from desk import Desk
+from planting import CRASH, accepts, planted
+
+pytestmark = [pytest.mark.sanitize, pytest.mark.newer, pytest.mark.threads, pytest.mark.generic]
 
 HOSTS = ["north", "south"]
 MARK = b"0123456789abcdef"  # the name of a build takes its place
@@ -50,8 +55,7 @@ ERRORS = {"compiled again": "it has changed meanwhile", "host killed": 'south"? 
 class User(Desk):
     def __init__(self, build):
         super().__init__(build)
-        self.script("ssh", fakessh.script().split("\n", 1)[1])
-        self.env.update(PVM_RSH=str(self.tmp / "ssh"), PYTHONPATH=str(build.folder / "python"),
+        self.env.update(PVM_RSH=str(self.write("ssh", fakessh.script())),
                         PATH="%s:%s" % (build.helpers, self.env["PATH"]),
                         PVMHOSTFILE=str(self.tmp / "addresses"))
         self.names = HOSTS + ["foreign"] + ["h%d" % i for i in range(16)]
@@ -60,8 +64,8 @@ class User(Desk):
         self.kinds = {}
 
     def compile(self):
-        (self.tmp / "main.c").write_text(MAIN_C)
-        (self.tmp / "build.c").write_text(BUILD_C)
+        self.write("main.c", MAIN_C)
+        self.write("build.c", BUILD_C)
         self.sh("cc -c main.c; cc -fPIC -c build.c; cc -shared build.o -o libbuild.so; "
                 "cc main.o -L. -lbuild -Wl,-rpath,'$ORIGIN/lib' -o library; "
                 "cc -static main.o build.o -o static || cc main.o build.o -o static")
@@ -111,6 +115,17 @@ class User(Desk):
         return self.outcome_of(self.start_in(folder, line))
 
 
+@pytest.fixture(scope="module")
+def user(build):
+    if not fakessh.has_namespaces() or not shutil.which("cc"):
+        pytest.skip("no user namespaces, or cc is not installed")
+    with User(build) as desk:
+        desk.compile()
+        desk.start().sh("pvm add " + " ".join(HOSTS))
+        yield desk
+        desk.sh("pvm halt")
+
+
 # ---- drawn cases ----
 
 def disturb(user, child, before, act):
@@ -144,7 +159,7 @@ def run_with_fault(user, fault, folder, line, compile_again):
     for cache in caches:
         cache.chmod(0o700)
     if has_killed:
-        pvmtest.wait_until(lambda: "south" not in user.sh("pvm conf"), "the host is removed")
+        pvmtest.wait_until(lambda: "south" not in user.sh("pvm conf").out, "the host is removed")
         pvmtest.wait_until(lambda: not user.run(["pvm", "add", "south"]).status, "it is back")
     return outcome
 
@@ -164,35 +179,53 @@ def judge(outcome, flag, states, fault, new):
         assert ("differs" in said) <= ("stale" in states.values() and not flag), outcome
 
 
-def drawn_case(user, tap, seed, ways):
+RESULTS = [("here", "new"), ("north", "new"), ("south", "new")]
+LOST = 'host "south" was lost'
+
+
+@planted(stale={"results": [*RESULTS[:2], ("south", "old")]}, lost_line={"results": RESULTS[:2]},
+         repeated_line={"results": RESULTS * 2, "fault": "host killed"}, crash={"status": CRASH},
+         crash_after_a_loss={"status": CRASH, "fault": "host killed", "said": LOST},
+         loss_in_silence={"results": RESULTS[:2], "fault": "host killed"},
+         loss_with_status_0={"results": RESULTS[:2], "fault": "host killed", "said": LOST},
+         unexpected_error={"status": 1, "fault": "compiled again", "said": "out of memory"},
+         needless_warning={"said": "it differs"})
+def test_the_judge(change, is_right):
+    outcome = change.get("status", 0), change.get("results", RESULTS), change.get("said", "")
+    assert accepts(judge, outcome, "", {"north": "absent"}, change.get("fault"), "new") == is_right
+
+
+@pytest.mark.parametrize("seed", pvmtest.seeds(14, 56, 280))
+def test_drawn_case(user, seed):
     draw = random.Random(seed)
-    way, fault = ways[seed % len(ways)], draw.choice(FAULTS)
+    way, fault = list(WAYS)[seed % len(WAYS)], draw.choice(FAULTS)
+    if way == "python" and user.run([sys.executable, "-c", "import pvm._core"]).status:
+        pytest.skip("no Python package in this build")
     kind, flag = draw.choice(KINDS), draw.choice(["", "", "--copy"])
     states = {host: draw.choice(STATES) for host in HOSTS}
     new = "new%d" % seed
-    with tap.story(f"seed {seed}: {way} {flag}, {kind}, {states}, fault: {fault}"):
-        folder = user.place(kind, new)
-        for host, state in states.items():
-            if state != "other user":
-                user.view(host, folder)
-            if state in ("same", "stale"):
-                user.put(host, folder, kind, new if state == "same" else "old")
-        own = {path: path.read_bytes() for host in HOSTS
-               for path in fakessh.own_view(user.tmp, host, folder).rglob("*") if path.is_file()}
-        line = WAYS[way].replace("test COPY", "true" if flag else "false")
-        line = line.replace(" COPY", " " + flag).replace("PYTHON ", sys.executable + " ")
-        outcome = run_with_fault(user, fault, folder, line,
-                                 lambda: user.put(None, folder, kind, "newer"))
-        assert all(path.read_bytes() == content for path, content in own.items()), "overwritten"
-        judge(outcome, flag, states, fault, new)
+    print(f"{way} {flag}, {kind}, {states}, fault: {fault}")
+    folder = user.place(kind, new)
+    for host, state in states.items():
+        if state != "other user":
+            user.view(host, folder)
+        if state in ("same", "stale"):
+            user.put(host, folder, kind, new if state == "same" else "old")
+    own = {path: path.read_bytes() for host in HOSTS
+           for path in fakessh.own_view(user.tmp, host, folder).rglob("*") if path.is_file()}
+    line = WAYS[way].replace("test COPY", "true" if flag else "false")
+    line = line.replace(" COPY", " " + flag).replace("PYTHON ", sys.executable + " ")
+    outcome = run_with_fault(user, fault, folder, line,
+                             lambda: user.put(None, folder, kind, "newer"))
+    assert all(path.read_bytes() == content for path, content in own.items()), "overwritten"
+    judge(outcome, flag, states, fault, new)
 
 
 # ---- stories ----
 
-def waits_alone(user):
-    """a spawn whose program cannot be opened yet holds up no other"""
+def test_a_spawn_whose_program_cannot_be_opened_yet_holds_up_no_other(user):
     if not hasattr(fcntl, "F_SETLEASE"):
-        raise Skip("only Linux has leases")
+        pytest.skip("only Linux has leases")
     held, free = user.place("script", "held"), user.place("script", "free")
     signal.signal(signal.SIGIO, signal.SIG_IGN)
     for count in 1, 3:  # in exec, and while it is described
@@ -207,34 +240,32 @@ def waits_alone(user):
         assert len(user.outcome_of(child)[1]) == count
 
 
-def one_warning(user):
-    """a host with another build runs it, and is named once with both dates and the remedy"""
+def test_a_host_with_another_build_is_named_once_with_both_dates_and_the_remedy(user):
     folder = user.place("script", "new")
     user.put("south", folder, "script", "old")
     os.utime(user.view("south", folder) / "prog", (1e9, 1e9))
     status, results, said = user.run_in(folder, "travel spawn 9 ./prog")
-    assert status == 0 and results.count(("south", "old")) == 3 and len(results) == 9, results
+    assert status == 0 and results.count(("south", "old")) == 3 and len(results) == 9
     warnings = re.findall(r'"south".*/prog of 2001-09-.*yours of 20.*PVM_COPY=always', said)
     assert len(warnings) == 1, said
 
 
-def same_bytes(user):
-    """nothing travels to a host that has the same bytes, nor with PVM_COPY=0"""
+def test_nothing_travels_to_a_host_with_the_same_bytes_nor_with_pvm_copy_0(user):
     folder = user.place("library", "same")
     before = [user.entries(host) for host in HOSTS]
     user.put("north", folder, "library", "same")
     status, results, said = user.run_in(folder, "PVM_COPY=0 travel spawn 3 ./prog")
-    assert status == 1 and sorted(results) == [("here", "same"), ("north", "same")], results
-    assert re.search('"south": no program .*PVM_COPY=0', said), said
+    assert status == 1 and sorted(results) == [("here", "same"), ("north", "same")]
+    assert re.search('"south": no program .*PVM_COPY=0', said)
     user.put("south", folder, "library", "same")
     assert user.run_in(folder, "travel spawn 3 ./prog")[0] == 0
     assert before == [user.entries(host) for host in HOSTS]
 
 
-def spawns_itself(user):
-    """a copy spawns itself by argv[0] and by a relative path, also where an old build lies"""
+def test_a_copy_spawns_itself(user):
+    """By argv[0] and by a relative path, also where an old build lies."""
     if not user.build.is_linux():
-        raise Skip("POSIX does not tell a shared library the path of its program")
+        pytest.skip("POSIX does not tell a shared library the path of its program")
     folder = user.new_folder()
     shutil.copy(user.build.helpers / "travel", user.view(None, folder))
     user.put("south", folder, "script", "old")
@@ -246,19 +277,17 @@ def spawns_itself(user):
     assert str(user.tmp / folder / "travel") in paths, said
 
 
-def cannot_start(user):
-    """a program that cannot start says why on the terminal of its spawner"""
+def test_a_program_that_cannot_start_says_why_to_its_spawner(user):
     folder = user.place("library", "lost")
     shutil.rmtree(user.tmp / folder / "lib")
     said = user.run_in(folder, "travel watch south ./prog")[2]
-    assert re.search('"south": ./prog cannot start: .*libbuild.so', said), said
+    assert re.search('"south": ./prog cannot start: .*libbuild.so', said)
     (user.tmp / folder / "prog").write_text("#!/no/such/shell\n")
     said = user.run_in(folder, "travel watch north ./prog")[2]
-    assert re.search('"north": ./prog cannot start: .*interpreter is missing', said), said
+    assert re.search('"north": ./prog cannot start: .*interpreter is missing', said)
 
 
-def one_build_in_a_run(user):
-    """a run keeps its build when the program is compiled again"""
+def test_a_run_keeps_its_build_when_the_program_is_compiled_again(user):
     folder = user.place("script", "first")
     user.put(None, folder + "/next", "script", "second")
     child = user.start_in(
@@ -271,8 +300,7 @@ def one_build_in_a_run(user):
     assert status == 0 and [build for _, build in results] == ["first"] * 9, (results, said)
 
 
-def changed_as_a_job_starts(user):
-    """a run warns if the program is replaced between the worker's check and a job's start"""
+def test_a_run_warns_of_a_new_build_between_the_check_and_the_start_of_a_job(user):
     folder = user.place("script", "first")
     user.put(None, folder + "/next", "script", "second")
     (user.tmp / folder / "startup").write_text("mv next/prog prog")
@@ -281,8 +309,7 @@ def changed_as_a_job_starts(user):
     assert results == [("here", "second")] and "may have run the new build" in said, (results, said)
 
 
-def behind_the_first_word(user):
-    """a script or program behind the first word travels, or is warned of once for each host"""
+def test_a_program_behind_the_first_word_travels_or_is_warned_of_once(user):
     folder = user.place("script", "new")
     user.put(None, folder + "/x", "library", "new")
     user.put("south", folder, "script", "old")
@@ -305,19 +332,17 @@ def behind_the_first_word(user):
     assert 'no program "nice" in' in said, "a runner is searched as ever: " + said
 
 
-def made_by_the_job(user):
-    """a program that the job may have made, or only reads, is compared but stays the host's"""
+def test_a_program_that_the_job_may_make_or_only_reads_stays_that_of_the_host(user):
     folder = user.place("script", "new")
     user.view("north", folder)
     user.put("south", folder, "script", "old")
     user.put("north", folder + "/next", "script", "made")
     _, results, said = user.run_in(folder, "pvm run -n 3 'cp next/prog .; ./prog; wc ./prog'")
     assert sorted(results) == [("here", "new"), ("north", "made"), ("south", "old")], said
-    assert said.count("uses its own") == 1, said
+    assert said.count("uses its own") == 1
 
 
-def files_of_some_hosts(user):
-    """pvm -np names the hosts that have a folder of their own, and the files that differ there"""
+def test_np_names_hosts_with_a_folder_of_their_own_and_the_files_that_differ(user):
     folder = user.new_folder()
     (user.view(None, folder) / "input").write_text("new")
 
@@ -334,19 +359,17 @@ def files_of_some_hosts(user):
     assert own_folders(folder, "pvm -np 3 true") == {"south": " (input differs)", "north": ""}
     os.truncate(user.view(None, folder) / "input", 201 << 20)
     told = own_folders(folder, "pvm -np 3 true input")["north"]
-    assert told.startswith(" (input differs); of this folder only the files on the command"), told
+    assert told.startswith(" (input differs); of this folder only the files on the command")
 
 
-def python_of_a_venv(user):
-    """a venv does not travel, and the message says what does"""
+def test_a_venv_does_not_travel_and_the_message_says_what_does(user):
     folder = user.new_folder()
     (user.view(None, folder) / "python").symlink_to(sys.executable)
     status, _, said = user.run_in(folder, "pvm -np 3 ./python -c pass")
-    assert status == 1 and said.count("pvm.spawn(") == 1, said
+    assert status == 1 and said.count("pvm.spawn(") == 1
 
 
-def linked_by_path(user):
-    """a library that is linked by its path travels too"""
+def test_a_library_that_is_linked_by_its_path_travels(user):
     folder = user.place("library", "new")
     user.put("south", folder, "library", "old")
     _, results, said = user.run_in(folder, "cc ../main.o lib/libbuild.so -o prog; "
@@ -354,15 +377,13 @@ def linked_by_path(user):
     assert [build for _, build in results] == ["new"] * 4, (results, said)
 
 
-def empty_hostfile(user):
-    """a hostfile without a host is warned of"""
+def test_a_hostfile_without_a_host_is_warned_of(user):
     for command in "pvm -np 1 -H none true", "pvm run -H none true ::: 1":
         status, _, said = user.run_in(".", "echo '# north' >none; " + command)
-        assert status == 0 and "hostfile none names no host" in said, said
+        assert status == 0 and "hostfile none names no host" in said
 
 
-def cache_ages(user):
-    """a new copy removes those that are old, but none that is locked"""
+def test_a_new_copy_removes_old_ones_but_none_that_is_locked(user):
     user.run_in(user.place("script", "young"), "pvm spawn --follow -north ./prog")
     young = max(user.entries("north"), key=lambda entry: (entry / "used").stat().st_mtime_ns)
     old, locked = (shutil.copytree(young, young.with_name(digit * 16)) for digit in "01")
@@ -379,8 +400,7 @@ def cache_ages(user):
     assert young.stat().st_mode & 0o777 == 0o700
 
 
-def kept_for_its_task(user):
-    """pvm clean keeps the copy of a living task, however many follow, and not that of an ended"""
+def test_clean_keeps_the_copy_of_a_living_task_and_not_that_of_an_ended_one(user):
     def spawn_others():
         for _ in range(5):
             folder = user.place("script", "other%d" % user.folders)
@@ -398,35 +418,33 @@ def kept_for_its_task(user):
     clean()
     assert (entry / "bin/long").exists()
     user.sh("pvm kill " + tid)
-    pvmtest.wait_until(lambda: tid not in user.sh("pvm ps -a"), "the task ends")
+    pvmtest.wait_until(lambda: tid not in user.sh("pvm ps -a").out, "the task ends")
     spawn_others()
     clean()
     assert not entry.exists()
 
 
-def other_system(user):
-    """another kind of host gets scripts, and runs its own programs or says that it has none"""
+def test_another_kind_of_host_gets_scripts_and_runs_its_own_programs(user):
     (user.tmp / "foreign.env").write_text("export LD_PRELOAD=%s\n"
                                           % (user.build.helpers / "libfalse_uname.so"))
     if user.build.is_sanitized():
-        raise Skip("a sanitizer must be loaded first")
+        pytest.skip("a sanitizer must be loaded first")
     user.sh("pvm add foreign")
     line = "pvm spawn --follow -foreign --copy ./prog"
     assert user.run_in(user.place("script", "any"), line)[1] == [("foreign", "any")]
     folder = user.place("static", "ours")
     status, _, said = user.run_in(folder, line)
-    assert status == 1 and "compile one for this FreeBSD-amd64 host" in said, said
+    assert status == 1 and "compile one for this FreeBSD-amd64 host" in said
     user.put("foreign", folder, "static", "own")
     _, results, said = user.run_in(folder, line)
-    assert results == [("foreign", "own")] and "differs" not in said, said
+    assert results == [("foreign", "own")] and "differs" not in said
     user.sh("pvm delete foreign")
 
 
-def passed_on(user):
-    """hosts pass a program on, so its origin sends two copies"""
+def test_hosts_pass_a_program_on_so_its_origin_sends_two_copies(user):
     more, size = user.names[4:pvmtest.size(8, 18)], pvmtest.size(2, 20) << 20
     if not user.build.is_linux():
-        raise Skip("only Linux counts what a process reads")
+        pytest.skip("only Linux counts what a process reads")
     user.sh("pvm add " + " ".join(more))
     folder, count = user.new_folder(), len(HOSTS + more)
     user.put(None, folder, "static", "large", bytes(size))
@@ -438,37 +456,5 @@ def passed_on(user):
     status, results, said = user.run_in(folder, "pvm spawn --follow -~. -%d ./prog" % count)
     assert status == 0 and len(set(results)) == count, (results, said)
     copies = (bytes_read() - before) / (user.tmp / folder / "prog").stat().st_size
-    assert copies < 3.5, "%.1f, with one for its digest" % copies
-
-
-def main():
-    pvmtest.end_on_signals()
-    build, tap = pvmtest.require_build(), pvmtest.Tap()
-    if not fakessh.has_namespaces() or not shutil.which("cc"):
-        pvmtest.skip_all("no user namespaces, or cc is not installed")
-    first, count = map(int, sys.argv[1:] or (0, pvmtest.size(14, 56, 280)))
-    with User(build) as user:
-        user.compile()
-        user.start()
-        user.sh("pvm add " + " ".join(HOSTS))
-        has_python = not user.run([sys.executable, "-c", "import pvm._core"]).status
-        if not has_python:
-            tap.skip("Python's spawn", "no Python package in this build")
-        for seed in range(first, first + count):
-            drawn_case(user, tap, seed, list(WAYS)[:None if has_python else -1])
-        for story in [] if sys.argv[1:] else (
-                waits_alone, one_warning, same_bytes, spawns_itself, cannot_start,
-                one_build_in_a_run, changed_as_a_job_starts, behind_the_first_word, made_by_the_job,
-                files_of_some_hosts, python_of_a_venv, linked_by_path, empty_hostfile, cache_ages,
-                kept_for_its_task, other_system, passed_on):
-            try:
-                with tap.story(story.__doc__):
-                    story(user)
-            except Skip as skip:
-                tap.skip(story.__doc__, str(skip))
-        user.sh("pvm halt")
-    return tap.done()
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+    user.sh("pvm delete " + " ".join(more))
+    assert copies < 3.5  # one is for its digest

@@ -5,12 +5,9 @@ import os
 import pathlib
 import re
 import subprocess
-import sys
 import tempfile
 
-# In place of this folder, whose token.py hides the standard module.
-sys.path[0] = str(pathlib.Path(__file__).resolve().parent.parent / "lib")
-import pvmtest  # noqa: E402
+import pvmtest
 
 # A script that has changed its process since the daemon started. STALE is set for that daemon.
 CHANGES = ("unset STALE; export FRESH='a b\nc' http_proxy=fresh; umask 027; "
@@ -98,7 +95,7 @@ def signals(folder):
 
 def expect_same(ours, theirs, *known):
     """Fails for a fact whose name matches no pattern of |known|, and that differs."""
-    assert len(ours) == len(theirs), "%d tasks, not %d" % (len(ours), len(theirs))
+    assert len(ours) == len(theirs)
     found = ["task %d: %s is %.80r, not %.80r" % (number, name, own.get(name), other.get(name))
              for number, (own, other) in enumerate(zip(ours, theirs))
              for name in sorted({*own, *other})

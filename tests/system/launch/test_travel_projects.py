@@ -1,10 +1,9 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """A program on another host loads the libraries that it loads here, or the user is told.
 
 Projects are drawn from seeds: one or two programs, and libraries with run paths, links, chains and
 namesakes. Each file prints its identity when it is loaded. The oracle is the same command on the
-caller's computer. `travel_projects.py FIRST COUNT` runs only the cases of these seeds.
+caller's computer. PVM_TEST_SEEDS=FIRST-LAST chooses the seeds.
 
 Nothing is compiled for a case: its files are copies of two templates, with other strings."""
 import os
@@ -14,10 +13,15 @@ import shlex
 import shutil
 import signal
 import struct
-import sys
 
-from run_lib import Desk, pvmtest
+import pytest
+
 import fakessh
+import pvmtest
+from desk import Desk
+from planting import CRASH, accepts, planted
+
+pytestmark = pytest.mark.generic
 
 IDENTITY, RUN_PATH, SONAME = "I" * 80, "P" * 2000, "S" * 80
 NEEDS = [letter * 200 for letter in "XYZ"]
@@ -66,7 +70,7 @@ class Template:
 
     def __init__(self, user, name):
         self.content = (user.tmp / name).read_bytes()
-        listing = user.sh("LC_ALL=C readelf -dW " + name)
+        listing = user.sh("readelf -dW " + name).out
         start = int(re.search(r"at offset (0x\w+)", listing)[1], 16)
         self.tags = {}  # a string's entry, by its offset in the file
         for index, line in enumerate(re.findall(r"(?m)^ 0x.*", listing)):
@@ -90,13 +94,13 @@ class Template:
 class User(Desk):
     def __init__(self, build):
         super().__init__(build)
-        self.script("ssh", fakessh.script().split("\n", 1)[1])
-        self.env.update(PVM_RSH=str(self.tmp / "ssh"), PVMHOSTFILE=str(self.tmp / "addresses"),
+        addresses = self.write("addresses", fakessh.host_lines(["north"], "&"))
+        ssh = self.write("ssh", fakessh.script())
+        self.env.update(PVM_RSH=str(ssh), PVMHOSTFILE=str(addresses),
                         PATH="%s:%s" % (build.helpers, self.env["PATH"]))
-        (self.tmp / "addresses").write_text(fakessh.host_lines(["north"], "&"))
-        (self.tmp / "north.env").write_text(MOUNTS)
-        (self.tmp / "library.c").write_text(LIBRARY_C)
-        (self.tmp / "main.c").write_text(MAIN_C)
+        self.write("north.env", MOUNTS)
+        self.write("library.c", LIBRARY_C)
+        self.write("main.c", MAIN_C)
         link = "-Wl,--no-as-needed,-rpath,%s -L. -l:%s" % (RUN_PATH, " -l:".join(NEEDS))
         self.sh(f"cc -fPIC -c library.c && cc -shared library.o -o {NEEDS[0]} && "
                 f"cp {NEEDS[0]} {NEEDS[1]} && cp {NEEDS[0]} {NEEDS[2]} && "
@@ -123,6 +127,18 @@ class User(Desk):
         result = r"((?:<[^<>]*>)+)@(\S+)"
         return (child.returncode, [(place.endswith("/north"), loaded) for loaded, place in
                                    re.findall(result, said)], re.sub(result, "", said))
+
+
+@pytest.fixture(scope="module")
+def user(build):
+    if not fakessh.has_namespaces() or not shutil.which("cc") or not shutil.which("readelf"):
+        pytest.skip("no user namespaces, or cc is not installed")
+    if os.geteuid() == NOBODY:
+        pytest.skip("in a user namespace, the files of all other accounts are this user's")
+    with User(build) as desk:
+        desk.start().sh("pvm add north")
+        yield desk
+        desk.sh("pvm halt")
 
 
 # ---- drawn cases ----
@@ -230,44 +246,55 @@ def judge(ended, wanted, line, flag, state, variables):
         assert not re.search("its own|leaves out", said), outcome
 
 
-def drawn_case(user, tap, seed):
+@planted(stale={"loaded": ["<a>", "<old>"]}, lost_line={"loaded": ["<a>"]},
+         repeated_line={"loaded": ["<a>", "<b>", "<b>"]},
+         other_account={"loaded": ["<a>", "<bob>"], "said": "north: it uses its own b"},
+         crash={"status": CRASH, "said": "north gets no jobs"},
+         unexpected_error={"status": 255, "said": "out of memory"})
+def test_the_judge(change, is_right):
+    results = [(True, name) for name in change.get("loaded", ["<a>", "<b>"])]
+    ended = change.get("status", 0), results, change.get("said", "")
+    assert accepts(judge, ended, [(False, "<a>"), (False, "<b>")], "", "", "empty", "") == is_right
+
+
+@pytest.mark.parametrize("seed", pvmtest.seeds(24, 300, 2000))
+def test_drawn_case(user, seed):
     draw = random.Random(seed)
     way, state = list(WAYS)[seed % len(WAYS)], draw.choice(STATES)
     flag = draw.choice(["", "--copy"])
     folder = f"{OF_OTHER if 'account' in state or 'group' in state else 'own'}/w{seed}"
-    with tap.story(f"seed {seed}: {way} {flag}, host: {state}"):
-        status = 1
-        while status != 0:  # until the loader finds all libraries
-            shutil.rmtree(user.tmp / folder, ignore_errors=True)
-            programs, variables, files = draw_project(user, draw, user.tmp / folder,
-                                                      way != "pvm_spawn", seed)
-            words = list(map(shlex.quote, programs))
-            command = draw.choice(["%s" % words[0], "%s | grep ." % words[0],
-                                   "%s; %s" % tuple(words)]) if "COMMAND" in WAYS[way] else words[0]
-            user.put(folder, files)
-            status, wanted, _ = user.run_in(folder, f"set -eo pipefail; {variables}{command}")
-        if state != "no folder":
-            user.put(folder, files_of_host(state, files, seed), "north")
-        line = WAYS[way].replace("COPY", flag).replace("PROGRAM", words[0])
-        line = variables + line.replace("COMMAND", shlex.quote(command + " #"))
-        if flag and way == "pvm_spawn":
-            line = "export PVM_COPY=always; " + line
-        if way == "replacement":
-            line = line.replace("RUNNER", draw.choice(["", "env A=1"]))
-            if variables and "env A=1" in line:
-                assignment = variables[len("export "):-len("; ")]
-                line = line[len(variables):].replace("A=1", assignment)
-            got = replace_member(user, draw, folder, line, files, seed)
-            assert got == [wanted[0][1]], (line, wanted, got)
-            return shutil.rmtree(user.tmp / folder)
+    print(f"{way} {flag}, host: {state}")
+    status = 1
+    while status != 0:  # until the loader finds all libraries
+        shutil.rmtree(user.tmp / folder, ignore_errors=True)
+        programs, variables, files = draw_project(user, draw, user.tmp / folder,
+                                                  way != "pvm_spawn", seed)
+        words = list(map(shlex.quote, programs))
+        command = draw.choice(["%s" % words[0], "%s | grep ." % words[0],
+                               "%s; %s" % tuple(words)]) if "COMMAND" in WAYS[way] else words[0]
+        user.put(folder, files)
+        status, wanted, _ = user.run_in(folder, f"set -eo pipefail; {variables}{command}")
+    if state != "no folder":
+        user.put(folder, files_of_host(state, files, seed), "north")
+    line = WAYS[way].replace("COPY", flag).replace("PROGRAM", words[0])
+    line = variables + line.replace("COMMAND", shlex.quote(command + " #"))
+    if flag and way == "pvm_spawn":
+        line = "export PVM_COPY=always; " + line
+    if way == "replacement":
+        line = line.replace("RUNNER", draw.choice(["", "env A=1"]))
+        if variables and "env A=1" in line:
+            assignment = variables[len("export "):-len("; ")]
+            line = line[len(variables):].replace("A=1", assignment)
+        got = replace_member(user, draw, folder, line, files, seed)
+        assert got == [wanted[0][1]], line
+    else:
         judge(user.run_in(folder, line), wanted, line, flag, state, variables)
-        shutil.rmtree(user.tmp / folder)
+    shutil.rmtree(user.tmp / folder)
 
 
 # ---- stories ----
 
-def many_libraries(user):
-    """a program has hundreds of libraries"""
+def test_a_program_has_hundreds_of_libraries(user):
     count = pvmtest.size(130, 600)
     files = {f"lib{i}.so": user.library.make(
         str(i), [f"lib{k}.so" for k in range(3 * i + 1, 3 * i + 4) if k < count])
@@ -278,8 +305,7 @@ def many_libraries(user):
     assert status == 0 and [loaded for _, loaded in results] == [results[0][1]] * 3, said
 
 
-def versions(user):
-    """a copy finds the versions of symbols in its library, and opens it by its soname"""
+def test_a_copy_finds_versions_of_symbols_and_opens_its_library_by_soname(user):
     user.put("versions", {
         "map": b"V1 { global: f; };", "f.c": b"int f(void) { return 7; }",
         "main.c": rb"""#include <dlfcn.h>
@@ -290,11 +316,10 @@ int main(void) { printf("<%d %d>@\n", f(), dlopen("libf.so.1", RTLD_NOW) != NULL
                        "-Wl,-soname,libf.so.1,--version-script,map && "
                        "cc main.c libf.so.1 -ldl -Wl,-rpath,$PWD -o sim && "
                        "pvm run --no-local ./sim ::: 1")[2]
-    assert "<7 1>" in said, said
+    assert "<7 1>" in said
 
 
-def behind_env(user):
-    """the libraries that `env LD_LIBRARY_PATH=...` chooses are compared and sent"""
+def test_the_libraries_that_env_chooses_are_compared_and_sent(user):
     def project(build):
         return {"sim": user.program.make("sim", ["liba.so"], None, DT_RUNPATH, "$ORIGIN/v1"),
                 "v1/liba.so": user.library.make("v1"), "v2/liba.so": user.library.make(build)}
@@ -306,15 +331,14 @@ def behind_env(user):
         _, results, said = user.run_in("env", line + command)
         assert sorted(results) == both, (line, results, said)
     said = user.run_in("env", "pvm run --no-local 'LD_LIBRARY_PATH=v2 ./sim {}' ::: 1")[2]
-    assert "the command sets LD_LIBRARY_PATH" in said, said
+    assert "the command sets LD_LIBRARY_PATH" in said
     user.put("env", project("old"), "north")
     said = user.run_in("env", "pvm -np 2 " + command)[2]
-    assert re.search('north"?: it uses its own .*v2/liba.so', said), said
+    assert re.search('north"?: it uses its own .*v2/liba.so', said)
     assert sorted(user.run_in("env", "pvm --copy -np 2 " + command)[1]) == both
 
 
-def preloaded(user):
-    """a host that lacks the library of LD_PRELOAD, or has another build, is named"""
+def test_a_host_that_lacks_the_build_of_ld_preload_is_named(user):
     user.put("preload", {"sim": user.program.make("sim")})
     user.sh("cd preload; echo 'int build = 1;' | cc -shared -fPIC -xc - -o pre.so")
     library = (user.tmp / "preload/pre.so").read_bytes()
@@ -329,17 +353,15 @@ def preloaded(user):
                     else "LD_PRELOAD" not in said), (line, warning, said)
 
 
-def beside_pvm(user):
-    """PVM's folder of libraries gives a copy only PVM's"""
+def test_the_folder_of_pvm_gives_a_copy_only_the_libraries_of_pvm(user):
     user.put("beside", {"sim": user.program.make("sim", ["libpvm3.so.3"])})
     said = user.run_in("beside", f"LD_LIBRARY_PATH={user.build.lib} pvm run --no-local "
                        "'./sim; for d in ${LD_LIBRARY_PATH//:/ }; do echo has $(ls $d); done #' "
                        "::: 1")[2]
-    assert re.search("(?m)^has libfpvm3.so.3 libgpvm3.so.3 libpvm3.so.3 pvm3$", said), said
+    assert re.search("(?m)^has libfpvm3.so.3 libgpvm3.so.3 libpvm3.so.3 pvm3$", said)
 
 
-def refused_by_name(user):
-    """a host with another account's file is refused where no copy can take its place"""
+def test_a_file_of_another_account_is_refused_where_no_copy_can_take_its_place(user):
     folder = OF_OTHER + "/refused"
     script = b'#!/bin/sh\necho "<%s>@$PVM_TMP"\n'
     user.put(folder, {"s": script % b"new", "sim": user.program.make("new", run_path="$ORIGIN"),
@@ -354,56 +376,34 @@ def refused_by_name(user):
     assert (True, "<new>") in user.run_in(folder, "pvm -np 2 ./sim")[1]
 
 
-def installed_interpreter(user):
-    """an interpreter is each host's own, if it lies in an installation"""
+def test_an_installed_interpreter_is_that_of_each_host(user):
     for host, build in (None, "new"), ("north", "own"):
         user.put("julia", {"bin/julia": user.program.make(build), "lib/julia/sys": b""}, host)
     _, results, said = user.run_in("julia", "pvm --copy -np 2 bin/julia")
     assert sorted(results) == [(False, "<new>"), (True, "<own>")], (results, said)
 
 
-def error_of_loader(user):
-    """a program that the host's loader refuses is not called missing"""
+def test_a_program_that_the_loader_refuses_is_not_called_missing(user):
     user.put("broken", {"sim": user.program.make("sim", ["liba.so", "libnone.so"], None, DT_RPATH,
                                                  "$ORIGIN"), "liba.so": user.library.make("a")})
     status, _, said = user.run_in("broken", "pvm run --no-local ./sim ::: 1")
     assert status == 1 and "libnone.so" in said and "lacks" not in said, (status, said)
 
 
-def without_exec(user):
-    """a program runs from the cache if nothing may run in the temporary folder"""
+@pytest.fixture
+def noexec(user):
+    def add_again(login):
+        user.write("north.env", login)
+        user.sh("pvm delete north && pvm add north")
+
+    add_again("setup='mkdir -p /tmp/jobs; mount -t tmpfs -o noexec none /tmp/jobs'\n"
+              "export TMPDIR=/tmp/jobs\n")
+    yield
+    add_again(MOUNTS)
+
+
+def test_a_program_runs_from_the_cache_if_nothing_may_run_in_tmpdir(user, noexec):
     user.put("noexec", {"sim": user.program.make("sim")})
-    user.sh("pvm delete north")
-    (user.tmp / "north.env").write_text(
-        'setup=\'mkdir -p /tmp/jobs; mount -t tmpfs -o noexec none /tmp/jobs\'\n'
-        "export TMPDIR=/tmp/jobs\n")
-    user.sh("pvm add north")
     for command in "./sim", "'./sim {} | cat'", "nice ./sim":
         status, results, said = user.run_in("noexec", f"pvm run --no-local {command} ::: 1")
         assert (status, results) == (0, [(True, "<sim>")]), (command, said)
-
-
-def main():
-    pvmtest.end_on_signals()
-    build, tap = pvmtest.require_build(), pvmtest.Tap()
-    if not fakessh.has_namespaces() or not shutil.which("cc") or not shutil.which("readelf"):
-        pvmtest.skip_all("no user namespaces, or cc is not installed")
-    if os.geteuid() == NOBODY:
-        pvmtest.skip_all("in a user namespace, the files of all other accounts are this user's")
-    first, count = map(int, sys.argv[1:] or (0, pvmtest.size(24, 300, 2000)))
-    with User(build) as user:
-        user.start()
-        user.sh("pvm add north")
-        for seed in range(first, first + count):
-            drawn_case(user, tap, seed)
-        for story in [] if sys.argv[1:] else (
-                many_libraries, versions, behind_env, preloaded, beside_pvm, refused_by_name,
-                installed_interpreter, error_of_loader, without_exec):
-            with tap.story(story.__doc__):
-                story(user)
-        user.sh("pvm halt")
-    return tap.done()
-
-
-if __name__ == "__main__":
-    sys.exit(main())
