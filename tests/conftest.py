@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The fixtures `build`, `vm` and `hosts`. README.md shows their use, and lib/computers.py has their
-methods."""
+methods. `ours` and `original` are the two sides of lib/sides.py."""
 import pathlib
 import signal
 import sys
@@ -9,6 +9,7 @@ import pytest
 
 import fakessh
 import pvmtest
+import sides
 from computers import Hosts, VirtualMachine
 
 # The asserts of the tests' other modules show their values too. Those of python/ travel to workers.
@@ -43,3 +44,19 @@ def hosts(vm):
     if not fakessh.has_namespaces():
         pytest.skip("no user namespaces")
     return Hosts(vm)
+
+
+@pytest.fixture(scope="session")
+def compiled(tmp_path_factory):
+    """The folder for the programs of both sides."""
+    return pvmtest.setting("CACHE", "") or tmp_path_factory.mktemp("programs")
+
+
+@pytest.fixture(scope="session")
+def ours(compiled):
+    return sides.ours(compiled)
+
+
+@pytest.fixture(scope="session")
+def original(compiled):
+    return sides.original(compiled) or pytest.skip("the original PVM is not installed")

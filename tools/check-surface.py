@@ -9,12 +9,12 @@ count as skipped.
 
 How tests are named there:
 
-  mbox_wait        a program of tests/conformance, or of its folder ours
-  core/add_test    a file of tests/unit
-  chaos.py         a file of tests/system
-  abi/abi.py       that of tests/abi
-  debian/hello     a story of tests/debian
-  story_halt       a story of tests/scenario, and seeds_calm a swarm
+  mbox_wait              a program of tests/conformance, or of its folder ours
+  core/add_test          a file of tests/unit
+  faults/test_chaos.py   a file of tests/system
+  abi/test_abi.py        that of tests/abi
+  debian/hello           test_hello() of tests/debian
+  story_halt             a story of tests/scenario, and seeds_calm a swarm
 """
 import argparse
 import json
@@ -55,15 +55,15 @@ class Test:
             self.suite, self.program, self.point = "abi", rest, None
             self.exists = (TESTS / name).exists()
         elif folder == "debian":
-            self.suite, self.program, self.point = "debian", None, rest.replace("_", " ")
-            self.exists = any("def %s(stage)" % rest in path.read_text()
+            self.suite, self.program, self.point = "debian", None, "test_" + rest
+            self.exists = any("def %s(stage)" % self.point in path.read_text()
                               for path in (TESTS / "debian").glob("*.py"))
+        elif name.endswith(".py"):
+            self.suite, self.program, self.point = "system", rest, None
+            self.exists = (TESTS / "system" / name).exists()
         elif folder:
             self.suite, self.program, self.point = "unit", "%s_%s" % (folder, rest), None
             self.exists = any(TESTS.glob("unit/**/%s.c" % name))
-        elif name.endswith(".py"):
-            self.suite, self.program, self.point = "system", name, None
-            self.exists = (TESTS / "system" / name).exists()
         elif name.startswith(("story_", "seeds_")):
             self.suite, self.program, self.point = "sim", name, None
             self.exists = name.startswith("seeds_") or \
@@ -90,9 +90,8 @@ class Test:
         return "passed" if passed else skipped or "not run"
 
     def is_own(self, point):
-        if not self.point:
-            return True
-        return re.split(r": |/", point)[-1] == self.point
+        """A case of pytest has its parameters in brackets: test_program[one_host-ours/NAME]."""
+        return not self.point or self.point in re.split(r"[][/-]", point)
 
 
 def rows():
@@ -139,9 +138,10 @@ def ran(table, tests, path):
     """One point for each item: its tests ran in the last check."""
     results = json.loads(path.read_text()) if path.exists() else {}
     outcomes = {name: test.outcome(results) for name, test in tests.items()}
-    for test in listing.read(path.parent.parent):
-        if "all" in test.tags and outcomes.get(test.program) == "not run":
-            outcomes[test.program] = "only `make check-all` runs it"
+    left = {test.program for test in listing.read(path.parent.parent) if "all" in test.tags}
+    for name, test in tests.items():
+        if test.program in left and outcomes[name] == "not run":
+            outcomes[name] = "only `make check-all` runs it"
     points = Points()
     for item, what, _, names in table:
         missed = {name: outcomes[name] for name in names if outcomes[name] != "passed"}

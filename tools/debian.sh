@@ -20,7 +20,7 @@
 # mount and no process. The logs are in build-debianRELEASE/.
 set -eu
 
-NEWER='--suite newer --suite abi --suite xport --suite anywhere conformance/*-sample'
+NEWER='--suite newer --suite abi --suite xport --suite anywhere conformance/sample'
 NEWER="$NEWER lint/tool-check unit/system_* unit/os_* unit/pvmd_* unit/crypto_*"
 
 cannot() {

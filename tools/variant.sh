@@ -79,7 +79,7 @@ generic)
         libpvm3seal.staged tests/system/releases
     # The other unit tests are of pure layers.
     [ $# -gt 0 ] || set -- --suite generic --suite anywhere --suite xport --suite kill --suite abi \
-        'conformance/*-sample' 'debian/*-sample' 'unit/system_*' 'unit/os_*' 'unit/settings_*' \
+        conformance/sample debian/some_examples 'unit/system_*' 'unit/os_*' 'unit/settings_*' \
         'unit/share-*' 'unit/pvmd_*' 'unit/libpvm-*' 'unit/run_*' 'unit/console/*'
     export ASAN_OPTIONS=verify_asan_link_order=0
     folder=$(mktemp -d /var/tmp/generic-shim.XXXXXX) # all users and hosts of the tests share it

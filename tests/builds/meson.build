@@ -13,6 +13,4 @@ test('debian13', bare_debian, args: ['13', 'demo', 'newer', 'readme'], kwargs: p
 test('cross', python, protocol: 'tap', env: test_env, kwargs: part,
      args: [files('../../tools/cross.py'), meson.project_build_root(), 'macos-arm64', 'freebsd',
             'netbsd'])
-test('gvisor', python, args: files('../conformance/gvisor.py'), protocol: 'tap', env: test_env,
-     kwargs: part)
 test('pytest', python, args: pytest + meson.current_source_dir(), env: test_env, kwargs: part)

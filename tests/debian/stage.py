@@ -2,36 +2,21 @@
 """Helpers for the tests of Debian's programs.
 
 A Stage is a running virtual machine with the programs on its path. Their output is compared with a
-pattern, or with a transcript that `run.py --original --record` stores in expected/. A transcript
+pattern, or with a transcript that `PVM_TEST_RECORD=1 pytest -k original` stores in expected/. It
 names tids, contexts and hosts in order of appearance, so it is the same on every computer."""
 import os
 import pathlib
 import re
 import select
 import subprocess
-import sys
 import time
 
 HERE = pathlib.Path(__file__).resolve().parent
-CONFORMANCE = HERE.parent / "conformance"
-sys.path.insert(0, str(CONFORMANCE))
-sys.path.insert(0, str(CONFORMANCE.parent / "lib"))
-import machine  # noqa: E402, F401  (for run.py)
-import mppbed  # noqa: E402, F401  (for run.py)
-
 DEBIAN = pathlib.Path("/usr/bin")
+FONT = "/usr/share/fonts/X11/misc/6x13.pcf.gz"  # with another the picture lies elsewhere
 STORY_LIMIT_S = 300
 NUMBERS = re.compile(r"\b(?:t|0x|t?id: )(?P<tid>[0-9a-f]{5,8})(?![0-9a-f])|"
                      r"\b(?P<context>(?:context:?|ctx =) +)(?P<number>\d{6,})\b")
-
-
-class Wrong(Exception):
-    """A program did not do what it does on the original."""
-
-
-def expect(text, expected, what):
-    if text != expected:
-        raise Wrong("%s:\nexpected:\n%s\ngot:\n%s" % (what, expected, text))
 
 
 def named(text):
@@ -49,27 +34,26 @@ def named(text):
 class Stage:
     """A running machine of some hosts with Debian's programs on its path."""
 
-    def __init__(self, vm, hosts):
+    def __init__(self, vm):
         self.vm = vm
-        self.hosts = hosts
+        self.hosts = vm.hosts
         self.witness = vm.tmp / "witness"
+        for note in self.witness.iterdir():  # those of the last test
+            note.unlink(missing_ok=True)  # a draft may get its name just now
         self.transcript = ""
 
     def program(self, name, *arguments, typed="", limit_s=STORY_LIMIT_S):
         outcome = self.vm.call([str(DEBIAN / name)] + list(arguments), limit_s, typed)
-        if outcome.status == "its time limit":
-            raise Wrong("%s does not end:\n%s%s" % (name, outcome.stdout, outcome.stderr))
+        assert outcome.status != "its time limit", outcome
         return outcome
 
     def helper(self, *command, limit_s=STORY_LIMIT_S):
         outcome = self.vm.call(list(command), limit_s)
-        if outcome.status != 0:
-            raise Wrong("%s: ended with %s:\n%s%s" % (" ".join(command), outcome.status,
-                                                      outcome.stdout, outcome.stderr))
+        assert outcome.status == 0, outcome
         return outcome.stdout
 
     def tell(self, name, *arguments, typed="", sort=False):
-        """Runs a program and writes what it says into the story's transcript."""
+        """Runs a program and writes what it says into the test's transcript."""
         outcome = self.program(name, *arguments, typed=typed)
         self.note(" ".join((name,) + arguments), outcome.stdout + outcome.stderr, sort)
         if outcome.status != 0:
@@ -83,13 +67,11 @@ class Stage:
         self.transcript += "\n".join(["$ " + heading] + [line.rstrip() for line in lines]) + "\n"
 
     def check_transcript(self, path, record):
-        """Holds what was written since the last time against |path|, or stores it there."""
-        text, self.transcript = named(self.transcript), ""
+        """Holds what was written against |path|, or stores it there."""
+        text = named(self.transcript)
         if record and text:
             path.write_text(text)
-        if text or path.exists():
-            recorded = path.read_text() if path.exists() else "(nothing recorded)\n"
-            expect(text, recorded, "transcript %s" % path.name)
+        assert text == (path.read_text() if path.exists() else "")
 
     def expect_programs(self, expected):
         """Each named program ran so often, always with this side's library."""
@@ -101,19 +83,12 @@ class Stage:
             ran[name] = ran.get(name, 0) + 1
             library = [line for line in note.read_text().splitlines() if "/libpvm3.so" in line]
             folders = {str(pathlib.Path(line).resolve().parent) for line in library}
-            if folders != {str(self.vm.side.lib)}:
-                raise Wrong("%s ran %s" % (note.name, library or "no library"))
-        expect(ran, expected, "how often each program ran on our library")
-
-    def forget(self):
-        """Begins anew for the next story."""
-        self.transcript = ""
-        for note in self.witness.iterdir():
-            note.unlink(missing_ok=True)  # a draft may get its name just now
+            assert folders == {str(self.vm.side.lib)}, note.name
+        assert ran == expected
 
 
 class Running:
-    """A program that goes on while the story does; what it says is read meanwhile."""
+    """A program that goes on while the test does; what it says is read meanwhile."""
 
     def __init__(self, stage, name, *arguments, **variables):
         # They think nobody waits for what they say.
@@ -138,8 +113,7 @@ class Running:
         while not (found := re.search(pattern, self.text)):
             ready, _, _ = select.select([self.process.stdout], [], [], end - time.monotonic())
             piece = os.read(self.process.stdout.fileno(), 65536) if ready else b""
-            if not piece:
-                raise Wrong("%s does not say %r:\n%s" % (self.name, pattern, self.text))
+            assert piece, f"{self.name} does not say {pattern!r}:\n{self.text}"
             self.text += piece.decode(errors="replace")
         self.text = self.text[found.end():]
         return found

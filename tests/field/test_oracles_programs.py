@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""As test_oracles.py, for the judges of the other suites."""
+"""As test_oracles.py, for the judges of the simulator, of instruction counts and of Python."""
 import concurrent.futures
-import contextlib
 import json
 import os
 import random
@@ -15,103 +14,6 @@ from computers import write
 from planting import CRASH, accepts, load, planted
 
 pytestmark = pytest.mark.full
-
-ERROR = "libpvm [t40002]: pvm_send(): Bad parameter\n"
-
-
-# ---- programs for PVM 3.4 ----
-
-@planted(lost_line={"stdout": "a\n"}, repeated_line={"stdout": "a\nb\nb\n"},
-         stale={"stdout": "a\na\n"}, crash={"status": CRASH}, other_status={"status": 1},
-         unexpected_error={"stderr": ERROR * 2}, lost_error={"stderr": ""},
-         left_process={"left_behind": 1}, broken_daemon={"daemon_broken": True})
-def test_conformance(change, is_right):
-    run = load("conformance/run")
-    outcome = run.machine.Outcome("a\nb\n", ERROR, 3)
-    recorded = run.story(Stub(stderr="compared"), outcome)
-    vars(outcome).update(change)
-    ours = run.story(Stub(stderr="compared"), outcome)
-    assert (not run.difference("recorded", recorded, "ours", ours)) == is_right
-
-
-@planted(lost_answer={"ours": lambda right: right[1:] + [""]},
-         repeated_answer={"ours": lambda right: right[:1] + right[:-1]},
-         unexpected_error={"ours": lambda right: right[:-1] + ["-14"]},
-         crash={"ours": lambda right: right[:5] + [""] * (len(right) - 5)})
-def test_random_program(change, is_right):
-    def answers(steps):
-        return [str(number) for number in range(len(steps))]
-
-    ours = Stub(play=lambda steps: change.get("ours", list)(answers(steps)))
-    assert (not load("random/run").compare(0, [ours, Stub(play=answers)], False)) == is_right
-
-
-@planted(overtaken={"log": [3, 0]}, lost={"log": [0]}, repeated={"log": [0, 3, 3]},
-         spoilt={"log": [0, -1]})
-def test_order(change, is_right):
-    order = load("random/order")
-    program, tag = order.Program(0, order.Scale(), [0] * 3, [0] * 3), order.OPEN_TAGS[0]
-    program.send(0, 2, tag)
-    program.send(0, 1, tag)
-    program.receive_all(1)
-    program.send(1, 2, tag)
-    program.receive_all(2)
-    assert accepts(order.judge, program, [[], [1], change.get("log", [0, 3])]) == is_right
-
-
-@planted(lost_line={"edit": lambda text: text.partition("\n")[2]},
-         repeated_line={"edit": lambda text: text + text.partition("\n")[0]},
-         last_bit={"edit": lambda text: text.replace("5p", "4p", 1)},
-         unexpected_error={"edit": lambda text: text.replace(" 0 -\n", " -14 -\n", 1)},
-         crash_at_the_end={"status": CRASH})
-def test_collectives(monkeypatch, change, is_right):
-    collectives = load("random/collectives")
-    monkeypatch.setattr(collectives, "counts_for", lambda _: [1])
-    program, text = collectives.Program(0, 1, 4, False, "ours"), ""
-    for step in program.steps:
-        if step.kind in collectives.KINDS[:collectives.KINDS.index("barrier") + 1]:
-            status, item = program.expected(step)
-            text += f"1 {step.member} {step.call} {status} {'-' if item is None else item.hex()}\n"
-    outcome = Stub(stdout=change.get("edit", str)(text), status=change.get("status", 0))
-    vm = Stub(call=lambda *_: outcome, side=Stub(name="ours"))
-    assert accepts(collectives.play, vm, program, Stub(beside=[], limit=1)) == is_right
-
-
-@planted(lost_line={"out": "b\n"}, repeated_line={"out": "t40003 a\nb\nb\n"},
-         other_task={"out": "t40003 a\nt40004\n"}, crash={"status": CRASH},
-         unexpected_error={"err": ERROR})
-def test_program_of_debian(tmp_path, change, is_right):
-    debian = load("debian/stage")
-    (tmp_path / "recorded").write_text("$ hello\nt0 a\nb\n")
-    outcome = debian.machine.Outcome(change.get("out", "t40003 a\nb\n"), change.get("err", ""),
-                                     change.get("status", 0))
-    stage = debian.Stage(Stub(tmp=tmp_path, call=lambda *_: outcome), 1)
-    stage.tell("hello")
-    with contextlib.nullcontext() if is_right else pytest.raises(debian.Wrong):
-        stage.check_transcript(tmp_path / "recorded", False)
-
-
-@planted(lost_line={"ours": "t40007\n"}, repeated_line={"ours": "t40007\nt40008\nt40008\n"},
-         one_task_for_two={"ours": "t40007\nt40007\n"}, no_answers={"both": "NO ANSWER: "},
-         unexpected_error={"ours": "t40007\nt40008\n" + ERROR})
-def test_console(build, monkeypatch, change, is_right):
-    monkeypatch.setenv("PVM_TEST_CONSOLE", str(build.pvm))
-    compare = load("system/console_compare")
-    texts = "t40002\nt40003\n", change.get("ours", "t40007\nt40008\n")
-    assert compare.is_alike(*(compare.normal(change.get("both", text), "/none")
-                              for text in texts)) == is_right
-
-
-@planted(lost_name={"pvm_send": None}, further_name={"list_add": 9}, other_size={"pvm_errno": 8})
-def test_exported_names(build, monkeypatch, change, is_right):
-    abi = load("abi/abi")
-    tools = Stub(nm="nm", readelf="readelf", shared=build.lib / "libpvm3.so")
-    names = abi.defined(tools, tools.shared, "-D") | change
-    monkeypatch.setattr(abi, "failed", 0)
-    monkeypatch.setattr(abi, "defined", lambda *_: {name: size for name, size in names.items()
-                                                    if size is not None})
-    abi.check_shared(tools)
-    assert (not abi.failed) == is_right
 
 
 # ---- the simulator, and counts of instructions ----

@@ -1,26 +1,19 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Draws programs whose tasks receive from any sender, and judges by vector clocks that no message
-overtakes one that was sent before it. They run on ours and on PVM 3.4.6. See README.md."""
-import argparse
+overtakes one that was sent before it. See README.md."""
 import collections
-import contextlib
 import functools
-import os
 import pathlib
 import random
-import resource
-import sys
-import tempfile
 from typing import NamedTuple
 
-HERE = pathlib.Path(__file__).resolve().parent
-CONFORMANCE = HERE.parent / "conformance"
-sys.dont_write_bytecode = True
-sys.path += [str(CONFORMANCE), str(HERE.parent / "lib")]
-import machine  # noqa: E402
-import pvmtest  # noqa: E402
-import thresholds  # noqa: E402
+import pvmtest
+import sides
+import thresholds
+
+SEEDS = pvmtest.seeds(4, 4, 40)
+SHARE = pvmtest.setting("SHARE", pvmtest.size(4, 1))  # so many seeds share the scales
+BYTES_MAX = pvmtest.size(2 << 20, 1 << 30)  # of a message
 
 # As in order.c.
 (SEND, PSEND, MCAST, RECV, TRECV, NRECV, PROBE, POLL_ONCE, PRECV, BARRIER, ASK, SLEEP, POST,
@@ -37,7 +30,6 @@ SUBJECTS = "message", "multicast", "queue"
 SCENES = 24
 BYTES_PER_PROGRAM = 4 << 20  # beyond it, or one message, bodies have one word
 BURSTS_PER_PROGRAM = 3
-HOSTS = 3
 TURN_US = 5000  # pvm_recv(3) promises the order of arrivals that are a millisecond apart
 EXIT_US = 100_000  # pvm_exit() hands its messages to the daemons after half of this
 
@@ -289,110 +281,24 @@ def judge(program, logs):
             waiting[steps[taken].task, steps[taken].tag].remove(taken)
 
 
-def check_judge():
-    program = Program(0, Scale(), [0] * 3, [0] * 3)
-    program.send(0, 2, OPEN_TAGS[0])
-    program.send(0, 1, OPEN_TAGS[0])
-    program.receive_all(1)
-    program.send(1, 2, OPEN_TAGS[0])
-    program.receive_all(2)
-    judge(program, [[], [1], [0, 3]])
-    for wrong in [3, 0], [0, 0], [0, WRONG_BODY]:
-        with contextlib.suppress(AssertionError):
-            judge(program, [[], [1], wrong])
-            raise pvmtest.Failure(f"{wrong} passes")
-
-
 # ---- running ----
 
-def play(vm, kind, cases):
+def cases_of(all_scales, share):
+    """Each seed at all scales. With a |share| of n, a seed has every nth of them."""
+    return [(seed, scale) for seed in SEEDS for scale in all_scales[seed % share::share]]
+
+
+def play(side, kind, cases, wrap=(), **options):
     """Runs the program of each seed and scale in |cases|, with new tasks and so with new routes."""
-    helpers = [CONFORMANCE / "helpers" / f"conf_{name}.c" for name in ("ping", "groups", "hosts")]
-    vm.side.build([*helpers, HERE / "order.c"], CONFORMANCE)
-    with vm:
+    side.build([*sides.HELPERS, pathlib.Path(__file__).with_suffix(".c")])
+    # With a high limit each spawn of the original costs many times as much.
+    with sides.Harness(side, wrap=[*wrap, "prlimit", "--nofile=1024"], **options) as vm:
         vm.prove_library()
         vm.start_groups()
         for number, (seed, scale) in enumerate(cases):
+            print(f"seed {seed}, {scale}")
             program, script = kind(seed, scale), vm.tmp / f"script{number}"
             script.write_text(program.text())
             outcome = vm.call(["order", str(script)], pvmtest.STEP_LIMIT_S)
-            try:
-                assert outcome.status == 0, f"it ended with {outcome.status}: {outcome.stderr}"
-                judge(program, [[*map(int, line.split())] for line in outcome.stdout.splitlines()])
-            except AssertionError as error:
-                raise pvmtest.Failure(f"seed {seed}, {scale}: {error}") from None
-
-
-def cases_of(seeds, all_scales, share):
-    """Each seed at all scales. With a |share| of n, a seed has every nth of them."""
-    return [(seed, scale) for seed in seeds for scale in all_scales[seed % share::share]]
-
-
-@contextlib.contextmanager
-def on_processors(count):
-    allowed = os.sched_getaffinity(0)
-    os.sched_setaffinity(0, sorted(allowed)[os.getpid() % len(allowed):][:1] if count == 1
-                         else sorted(allowed)[:count])
-    try:
-        yield
-    finally:
-        os.sched_setaffinity(0, allowed)
-
-
-def check_side(tap, side, options):
-    seeds, share = range(*options.seeds), options.share
-    talks = cases_of(seeds, [*scales(options.bytes)], share)
-    for words, count in ("one processor", 1), ("two processors", 2):
-        with tap.story(f"{side.name}, {words}: delivery on one host is causal"):
-            with on_processors(count):
-                play(machine.Machine(side), Talk, talks if share == 1 else talks[count - 1::2])
-    # A busy receiver's socket has no room for long reports, which then do not reach its host.
-    messages_max = 2 * thresholds.value("OFTEN_MESSAGES")
-    short = [scale for scale in scales(2 * thresholds.value("DIRECT_SHORT_BYTES"))
-             if scale.bytes > WORD_BYTES or 1 < scale.messages <= messages_max]
-    hosts = HOSTS if side.name == "ours" else 1  # the original has one host on a computer
-    with tap.story(f"{side.name}: reports are taken in the order of their arrival"):
-        play(machine.Machine(side, hosts=hosts), Reports, cases_of(seeds, short, share * share))
-
-
-def sides(tap, options, work):
-    """Ours, and the original if it is wanted."""
-    prefix = options.prefix
-    paths = (prefix / "include", prefix / "lib", prefix / "bin/pvmd") if prefix else [None] * 3
-    original = options.original and machine.original("original", work)
-    if options.original and not original:
-        tap.skip("the same on the original", "install Debian's pvm and pvm-dev")
-    return [side for side in (machine.ours(options.tree, *paths, work), original) if side]
-
-
-def arguments(description):
-    parser = argparse.ArgumentParser(description=description)
-    parser.add_argument("--tree", default=os.environ.get("PVM_TEST_BUILD", "build"),
-                        help="our build folder")
-    parser.add_argument("--prefix", type=pathlib.Path, help="an installation to try in its place")
-    parser.add_argument("--seeds", type=int, nargs=2, metavar=("FIRST", "END"),
-                        default=(0, pvmtest.size(4, 4, 40)))
-    parser.add_argument("--share", type=int, default=pvmtest.size(4, 1),
-                        help="so many seeds share the scales")
-    parser.add_argument("--bytes", type=int, default=pvmtest.size(2 << 20, 1 << 30),
-                        help="leave out longer messages")
-    parser.add_argument("--original", action="store_true", default=pvmtest.FULL,
-                        help="run on PVM 3.4.6 too")
-    return parser.parse_args()
-
-
-def main():
-    machine.end_orderly_on_signals()
-    options, tap = arguments(__doc__), pvmtest.Tap()
-    # With a high limit each spawn of the original costs many times as much.
-    resource.setrlimit(resource.RLIMIT_NOFILE, (1024, 1024))
-    with tap.story("the judge finds a message that is overtaken, doubled or spoilt"):
-        check_judge()
-    with tempfile.TemporaryDirectory(prefix="pvm-order-") as work:
-        for side in sides(tap, options, work):
-            check_side(tap, side, options)
-    return tap.done()
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+            assert outcome.status == 0, outcome.stderr
+            judge(program, [[*map(int, line.split())] for line in outcome.stdout.splitlines()])

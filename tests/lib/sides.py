@@ -1,34 +1,28 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""A private virtual machine for tests: one daemon with its own directory, watched by pid.
+"""Runs the same programs on two sides: on this product, and on Debian's PVM 3.4.6.
 
-Side says whose headers, library and daemon are used and where the programs of that side are built.
-Machine starts the daemon, runs programs against it, finds what they leave behind (by the private
-directory in each process's environment) and proves at the end that nothing remains.
+A Side says whose headers, library and daemon are used, and compiles programs for them. A Harness
+gives each program the daemon that it asks for, finds what it leaves behind, and replaces a daemon
+that it has broken. The fixtures `ours` and `original` of conftest.py are the two sides.
 """
+import dataclasses
 import os
 import pathlib
 import select
 import shutil
-import signal
 import subprocess
-import sys
 import tempfile
 import time
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "lib"))
-import processes  # noqa: E402
+import processes
+from pvmtest import STEP_LIMIT_S, Build, Failure, setting
 
-STEP_LIMIT_S = 60  # ends a wait that will not end by itself
+CONFORMANCE = Build().source / "tests/conformance"
+HELPERS = sorted(CONFORMANCE.glob("helpers/*.c"))  # a Harness runs these
+MODULE = Build().folder / "src/library/libfpvm"  # its pvm3.mod serves Fortran on both sides
+IS_RECORDING = setting("RECORD", 0) == 1  # the answers of the original
 PRECOMPILE_FROM = 12  # programs
 LINKER = ["-fuse-ld=gold"] if shutil.which("ld.gold") else []  # it takes half the time
-
-
-def end_orderly_on_signals():
-    """A signal ends the program by an exception, so that every daemon is taken down on the way."""
-    def leave(number, _frame):
-        raise SystemExit("ended by signal %d" % number)
-    for number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):
-        signal.signal(number, leave)
 
 
 def holds_nodes(pid):
@@ -46,52 +40,50 @@ def holds_nodes(pid):
 
 
 class Side:
-    def __init__(self, name, include, lib, pvmd, build):
+    def __init__(self, name, include, lib, pvmd, folder):
         self.name = name
         self.include = pathlib.Path(include).resolve()
         self.lib = pathlib.Path(lib).resolve()
         self.pvmd = pathlib.Path(pvmd).resolve()
-        self.bin = pathlib.Path(build).resolve()
-        self.verbose = False
-        self.module = None  # where pvm3.mod is, which serves Fortran programs of both sides
+        self.bin = pathlib.Path(folder, name).resolve()
         self.group_server = None  # a program that the daemon is to find, where groups need one
 
-    def compiler(self, include_here):
+    def compiler(self):
         """Without optimisation: compiling costs more than running."""
         return [os.environ.get("CC", "cc"), "-std=gnu11", "-pipe", "-Wall", "-Wextra",
-                "-I", str(include_here), "-I", str(self.include)]
+                "-I", str(CONFORMANCE), "-I", str(self.include)]
 
-    def precompile(self, include_here):
+    def precompile(self):
         """Options with which conf.h is read once for all programs."""
         header = self.bin / "first.h"
         header.write_text('#include "conf.h"\n')
-        subprocess.run([*self.compiler(include_here), "-x", "c-header", header, "-o",
+        subprocess.run([*self.compiler(), "-x", "c-header", header, "-o",
                         "%s.gch" % header], check=True)
         return ["-include", str(header)]
 
-    def command(self, source, target, include_here):
+    def command(self, source, target):
         """How a program is compiled, as its user would do it."""
         libraries = [*LINKER, "-L%s" % self.lib, "-Wl,-rpath,%s" % self.lib]
         libraries += ["-Wl,--as-needed", "-lgpvm3", "-lpvm3"]
         if source.suffix == ".c":
-            return [*self.compiler(include_here), str(source), "-o", str(target), *libraries]
+            return [*self.compiler(), str(source), "-o", str(target), *libraries]
         # Old programs give pvmfpack data of many types, which the compiler takes for a slip.
         words = ["gfortran", "-std=legacy", "-w", str(source), "-o", str(target),
                  "-J", str(target.parent)]
         if source.suffix == ".f90":
-            words += ["-I", str(self.module), str(self.module / "pvm3_module.o")]
+            words += ["-I", str(MODULE), str(MODULE / "pvm3_module.o")]
             if self.name != "ours":
-                words.append(str(include_here / "helpers/no_keep.f90"))
+                words.append(str(CONFORMANCE / "helpers/no_keep.f90"))
         else:
             words += ["-I", str(self.include)]
         return words + ["-lfpvm3"] + libraries
 
-    def build(self, sources, include_here):
+    def build(self, sources):
         """Compiles each source to a program of the same name; keeps those that are newer."""
         self.bin.mkdir(parents=True, exist_ok=True)
         # The libraries are shared, so a new one needs no new programs.
-        inputs = [self.include / "pvm3.h", self.include / "fpvm3.h", *include_here.glob("conf*.h"),
-                  *(self.module.glob("pvm3_module.o") if self.module else [])]
+        inputs = [self.include / "pvm3.h", self.include / "fpvm3.h", *CONFORMANCE.glob("conf*.h"),
+                  *MODULE.glob("pvm3_module.o")]
         newest = max(path.stat().st_mtime for path in inputs)
         waiting, first = [], []
         if self.group_server and not (self.bin / "pvmgs").exists():
@@ -100,9 +92,9 @@ class Side:
             target = self.bin / source.stem
             if target.exists() and target.stat().st_mtime > max(newest, source.stat().st_mtime):
                 continue
-            waiting.append(self.command(source, target, include_here))
+            waiting.append(self.command(source, target))
             if source.suffix == ".c" and len(sources) >= PRECOMPILE_FROM:
-                first = first or self.precompile(include_here)
+                first = first or self.precompile()
                 waiting[-1] += first
         running = []
         while waiting or running:
@@ -111,7 +103,7 @@ class Side:
                 running.append((command, subprocess.Popen(command)))
             command, compiler = running.pop(0)
             if compiler.wait() != 0:
-                raise SystemExit("%s: cannot build: %s" % (self.name, " ".join(command)))
+                raise Failure("%s: cannot build: %s" % (self.name, " ".join(command)))
 
     def environment(self, tmp, vmid):
         """The environment of this side, without the caller's PVM settings."""
@@ -124,51 +116,48 @@ class Side:
         return keep
 
 
-def original(name, build):
+def original(folder):
     """Debian's PVM 3.4.6, or None where its packages are not installed."""
-    for package in ("pvm", "pvm-dev", "libpvm3"):
-        query = shutil.which("dpkg-query")
-        if not query:
-            return None
-        answer = subprocess.run([query, "-W", "-f", "${Status} ${Version}", package],
-                                stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
-        if not answer.stdout.startswith("install ok installed 3.4.6"):
-            return None
-    files = subprocess.run([query, "-L", "libpvm3"], stdout=subprocess.PIPE, text=True).stdout
-    lib = [line for line in files.splitlines() if line.endswith("/libpvm3.so.3")]
-    side = Side(name, "/usr/include", pathlib.Path(lib[0]).parent, "/usr/bin/pvmd",
-                pathlib.Path(build) / name)
+    def query(*words):
+        return subprocess.run(["dpkg-query", *words], capture_output=True, text=True).stdout
+
+    if not shutil.which("dpkg-query") or not all(
+            query("-W", "-f", "${Status} ${Version}", package).startswith(
+                "install ok installed 3.4.6") for package in ("pvm", "pvm-dev", "libpvm3")):
+        return None
+    lib = next(line for line in query("-L", "libpvm3").split() if line.endswith("/libpvm3.so.3"))
+    side = Side("original", "/usr/include", pathlib.Path(lib).parent, "/usr/bin/pvmd", folder)
     side.group_server = "/usr/bin/pvmgs"
     return side
 
 
-def ours(tree, include, lib, pvmd, build):
-    """Our side: from a build folder or from the paths that are given; None without either."""
-    source = pathlib.Path(__file__).resolve().parent.parent.parent
-    if tree:
-        lib = lib or pathlib.Path(tree) / "stage" / "lib"
-        pvmd = pvmd or pathlib.Path(tree) / "stage" / "bin" / "pvmd"
-    if not (lib and pvmd):
-        return None
-    for path in (pathlib.Path(lib) / "libpvm3.so.3", pathlib.Path(pvmd)):
+def ours(folder):
+    """The build, or the installation that PVM_TEST_INCLUDE, PVM_TEST_LIB and PVM_TEST_PVMD name."""
+    build = Build()
+    side = Side("ours", setting("INCLUDE", build.include), setting("LIB", build.lib),
+                setting("PVMD", build.pvmd), folder)
+    for path in side.lib / "libpvm3.so.3", side.pvmd:
         if not path.exists():
-            raise SystemExit("ours: not built: %s" % path)
-    return Side("ours", include or source / "include", lib, pvmd, pathlib.Path(build) / "ours")
+            raise Failure(f"not built: {path}; PVM_TEST_BUILD names a build folder")
+    return side
 
 
+@dataclasses.dataclass
 class Outcome:
-    def __init__(self, stdout="", stderr="", status=0, took_s=0.0):
-        self.stdout = stdout
-        self.stderr = stderr
-        self.status = status
-        self.took_s = took_s
-        self.left_behind = 0
-        self.daemon_broken = False
+    stdout: str
+    stderr: str
+    status: int | str
+    left_behind: int = 0
+    daemon_broken: bool = False
 
 
-class Machine:
-    def __init__(self, side, host_name="localhost", environment=None, hosts=1):
-        """|hosts| is their number, all on this computer, or a list of the others' names."""
+class Harness:
+    """A context manager. It knows its processes by the private folder in their environment."""
+
+    def __init__(self, side, host_name="localhost", environment=None, hosts=1, wrap=()):
+        """|hosts| is their number, all on this computer, or a list of the others' names. The words
+        |wrap| stand before the daemon and each program."""
+        self.wrap = wrap
         self.side = side
         self.hosts = hosts
         self.more_environment = environment or {}
@@ -187,11 +176,7 @@ class Machine:
         return self
 
     def __exit__(self, *unused):
-        for pid in self.processes():
-            processes.end_pid(pid)
-        if self.daemon:
-            self.daemon.wait()
-            self.daemon.stdout.close()
+        self.forget_daemon()
         shutil.rmtree(self.tmp, ignore_errors=True)
 
     def processes(self):
@@ -203,7 +188,7 @@ class Machine:
     def start(self):
         self.starts += 1
         self.log = open(self.tmp / ("daemon-%d.err" % self.starts), "wb")
-        self.daemon = subprocess.Popen([str(self.side.pvmd), "-n" + self.host_name],
+        self.daemon = subprocess.Popen([*self.wrap, self.side.pvmd, "-n" + self.host_name],
                                        env=self.env, cwd=self.tmp, stdin=subprocess.DEVNULL,
                                        stdout=subprocess.PIPE, stderr=self.log,
                                        start_new_session=True)
@@ -211,17 +196,17 @@ class Machine:
         ready, _, _ = select.select([self.daemon.stdout], [], [], STEP_LIMIT_S)
         line = os.read(self.daemon.stdout.fileno(), 4096) if ready else b""
         if not line.strip():
-            raise SystemExit("%s: the daemon does not start: %s" %
-                             (self.side.name, self.daemon_errors()))
+            raise Failure("%s: the daemon does not start: %s" %
+                          (self.side.name, self.daemon_errors()))
         if not self.ping():
-            raise SystemExit("%s: the daemon does not answer: %s" %
-                             (self.side.name, self.daemon_errors()))
+            raise Failure("%s: the daemon does not answer: %s" %
+                          (self.side.name, self.daemon_errors()))
         others = self.hosts if isinstance(self.hosts, list) else ["local"] * (self.hosts - 1)
         if others:
             added = self.call(["conf_hosts", *others], STEP_LIMIT_S)
             if added.status != 0:
-                raise SystemExit("%s: cannot add hosts: %s%s" %
-                                 (self.side.name, added.stdout, added.stderr))
+                raise Failure("%s: cannot add hosts: %s%s" %
+                              (self.side.name, added.stdout, added.stderr))
         self.baseline = set(self.processes())
 
     def daemon_errors(self):
@@ -229,10 +214,10 @@ class Machine:
 
     def call(self, command, limit_s, typed=""):
         """Runs one program of this side and returns its outcome; it is ended at its limit."""
-        begin = time.monotonic()
-        process = subprocess.Popen([str(self.side.bin / command[0])] + command[1:], env=self.env,
-                                   cwd=self.tmp, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                                   stderr=subprocess.PIPE, start_new_session=True)
+        process = subprocess.Popen([*self.wrap, self.side.bin / command[0], *command[1:]],
+                                   env=self.env, cwd=self.tmp, stdin=subprocess.PIPE,
+                                   stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                                   start_new_session=True)
         try:
             out, err = process.communicate(typed.encode(), timeout=limit_s)
             status = process.returncode
@@ -245,23 +230,21 @@ class Machine:
                 process.stdout.close()
                 process.stderr.close()
             status = "its time limit"
-        return Outcome(out.decode(errors="replace"), err.decode(errors="replace"), status,
-                       time.monotonic() - begin)
+        return Outcome(out.decode(errors="replace"), err.decode(errors="replace"), status)
 
     def ping(self):
         return self.call(["conf_ping"], STEP_LIMIT_S).status == 0
 
     def prove_library(self):
-        """Lines saying which library a task and its child run; ends the program if another."""
+        """Fails unless a task and its child run the library of this side."""
         self.ready()
         outcome = self.call(["conf_ping", "maps"], STEP_LIMIT_S)
         paths = [line.split(" runs ", 1)[1] for line in outcome.stdout.splitlines()
                  if " runs " in line]
         real = [str(pathlib.Path(path).resolve().parent) for path in paths]
         if outcome.status != 0 or real != [str(self.side.lib)] * 2:
-            raise SystemExit("%s: tasks do not run the library in %s:\n%s%s" %
-                             (self.side.name, self.side.lib, outcome.stdout, outcome.stderr))
-        return ["task and spawned task map %s" % path for path in sorted(set(paths))]
+            raise Failure("%s: tasks do not run the library in %s:\n%s%s" %
+                          (self.side.name, self.side.lib, outcome.stdout, outcome.stderr))
 
     def ready(self):
         if self.daemon is None:
@@ -271,7 +254,7 @@ class Machine:
         """The original starts a server when groups are first used, and it stays."""
         started = self.call(["conf_groups"], STEP_LIMIT_S)
         if started.status != 0:
-            raise SystemExit("%s: no groups: %s" % (self.side.name, started.stderr))
+            raise Failure("%s: no groups: %s" % (self.side.name, started.stderr))
         self.has_groups = True
         self.baseline = set(self.processes())
 

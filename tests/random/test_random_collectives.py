@@ -1,25 +1,22 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Draws programs of collective calls, and runs them on ours and on PVM 3.4.6. See README.md."""
-import argparse
 import collections
 import itertools
 import math
-import os
 import pathlib
 import random
-import resource
-import sys
-import tempfile
+from types import SimpleNamespace
 
-HERE = pathlib.Path(__file__).resolve().parent
-CONFORMANCE = HERE.parent / "conformance"
-sys.dont_write_bytecode = True
-sys.path += [str(CONFORMANCE), str(HERE.parent / "lib")]
-import machine  # noqa: E402
-import pvmtest  # noqa: E402
-import thresholds  # noqa: E402
+import pytest
 
+import pvmtest
+import sides
+import thresholds
+from planting import CRASH, accepts, planted
+
+# member.c with the static libraries of a release. Every second member runs it.
+BESIDE = pvmtest.setting("BESIDE", "").split()
+LIMIT_S = pvmtest.size(1, 5) * pvmtest.STEP_LIMIT_S
 # member.c has the same two lists.
 KINDS = "reduce gather scatter allreduce barrier send_token await_token pause".split()
 FLAWS = "valid no_items no_type no_memory no_room_for_all no_root".split()
@@ -207,92 +204,55 @@ def layouts():
             FAN + 2: [FAN + 2]}
 
 
-def play(vm, program, options):
-    """Raises Failure unless each call has its expected answer at each count."""
-    counts = counts_for(program.members)
-    names = ["member", *options.beside]
-    outcome = vm.call(["member", *names], options.limit, program.as_numbers(counts))
+def play(vm, program, counts):
+    """Fails unless each call has its expected answer at each count."""
+    outcome = vm.call(["member", "member", *BESIDE], LIMIT_S, program.as_numbers(counts))
     lines = [line.split() for line in outcome.stdout.splitlines() if not line.startswith("member")]
     answers = {tuple(map(int, words[:3])): words[3:] for words in lines}
     calls = [(step, program.expected(step)) for step in program.steps
              if KINDS.index(step.kind) <= KINDS.index("barrier")]
     for count, (step, expected) in itertools.product(counts, calls):
         answer = answers.get((count, step.member, step.call))
-        if not answer:
-            raise pvmtest.Failure(f"{program.name}: no answer for {count} items; the program has "
-                                  f"ended with {outcome.status}: {outcome.stdout[-100:]}")
-        if not is_as_expected(answer, expected, vm.side.name == "ours" and not options.beside):
-            wanted = expected[1] and expected[1].hex()
-            raise pvmtest.Failure(f"{program.name}, {count} items: {step} gives {answer}, "
-                                  f"not {expected[0]} and {wanted}")
-    if outcome.status or len(answers) != len(lines):
-        raise pvmtest.Failure(f"{program.name}: it has ended with {outcome.status}, and repeated "
-                              f"{len(lines) - len(answers)} answers")
+        assert answer, f"{program.name}: no answer for {count} items; status {outcome.status}"
+        assert is_as_expected(answer, expected, vm.side.name == "ours" and not BESIDE), (
+            f"{program.name}, {count} items: {step}")
+    assert outcome.status == 0 and len(answers) == len(lines), program.name
 
 
-def dialects_for(side, members, options):
-    if options.beside:
-        return ["released"]
-    if side.name == "original":
-        return ["classic"]
-    return ["classic", "ours"] if options.original and members <= CLASSIC_MEMBERS_MAX else ["ours"]
-
-
-def check_side(tap, side, hosts, sizes, options):
-    with machine.Machine(side, hosts=hosts) as vm:
-        for members in sizes:
-            dialects = dialects_for(side, members, options)
-            with tap.story(f"{side.name}: {members} members on {hosts} hosts"):
-                vm.surround("groups")
-                try:
-                    for seed, is_frozen, dialect in itertools.product(
-                            range(*options.seeds), (False, True), dialects):
-                        play(vm, Program(seed, hosts, members, is_frozen, dialect), options)
-                except pvmtest.Failure:
-                    vm.forget_daemon()  # its members may still wait
-                    raise
-
-
-def arguments():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--tree", default=os.environ.get("PVM_TEST_BUILD", "build"),
-                        help="our build folder")
-    parser.add_argument("--limit", type=int, default=pvmtest.size(1, 5) * pvmtest.STEP_LIMIT_S,
-                        help="seconds until a program hangs")
-    parser.add_argument("--seeds", type=int, nargs=2, metavar=("FIRST", "END"),
-                        default=(0, pvmtest.size(1, 1, 2)))
-    parser.add_argument("--layout", type=int, nargs=2, metavar=("HOSTS", "MEMBERS"))
-    mode = parser.add_mutually_exclusive_group()
-    mode.add_argument("--original", action="store_true", default=pvmtest.FULL,
-                      help="add classic programs, and run those of one host on PVM 3.4.6 too")
-    mode.add_argument("--beside", action="append", default=[], metavar="PROGRAM",
-                      help="member.c with the static libraries of a release; some members run it")
-    return parser.parse_args()
-
-
-def main():
-    machine.end_orderly_on_signals()
-    options = arguments()
+def play_all(side, hosts, members, dialects):
+    side.build([pathlib.Path(__file__).with_name("member.c"), *sides.HELPERS])
     # With a high limit each spawn of the original costs many times as much.
-    resource.setrlimit(resource.RLIMIT_NOFILE, (1024, 1024))
-    chosen = {options.layout[0]: options.layout[1:]} if options.layout else layouts()
-    sources = [HERE / "member.c", *(CONFORMANCE / "helpers" / f"conf_{name}.c"
-                                    for name in ("ping", "groups", "hosts", "halt"))]
-    tap = pvmtest.Tap()
-    with tempfile.TemporaryDirectory(prefix="pvm-random-") as work:
-        ours = machine.ours(options.tree, None, None, None, work)
-        ours.build(sources, CONFORMANCE)
-        for hosts, sizes in chosen.items():
-            check_side(tap, ours, hosts, sizes, options)
-        original = machine.original("original", work)
-        if options.original and original and 1 in chosen:
-            original.build(sources, CONFORMANCE)
-            sizes = [members for members in chosen[1] if members <= CLASSIC_MEMBERS_MAX]
-            check_side(tap, original, 1, sizes, options)
-        elif options.original and not original:
-            tap.skip("the original gives the same answers", "pvm and pvm-dev are not installed")
-    return tap.done()
+    with sides.Harness(side, hosts=hosts, wrap=["prlimit", "--nofile=1024"]) as vm:
+        vm.surround("groups")
+        for seed, is_frozen, dialect in itertools.product(pvmtest.seeds(1, 1, 2), (False, True),
+                                                          dialects):
+            play(vm, Program(seed, hosts, members, is_frozen, dialect), counts_for(members))
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+@pytest.mark.parametrize("hosts, members", [(hosts, members) for hosts, sizes in layouts().items()
+                                            for members in sizes])
+def test_ours(ours, hosts, members):
+    has_classic = pvmtest.FULL and members <= CLASSIC_MEMBERS_MAX
+    play_all(ours, hosts, members, ["released"] if BESIDE else ["classic"] * has_classic + ["ours"])
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("members", [size for size in layouts()[1] if size <= CLASSIC_MEMBERS_MAX])
+def test_original(original, members):
+    play_all(original, 1, members, ["classic"])
+
+
+@planted(lost_line={"edit": lambda text: text.partition("\n")[2]},
+         repeated_line={"edit": lambda text: text + text.partition("\n")[0]},
+         last_bit={"edit": lambda text: text.replace("5p", "4p", 1)},
+         unexpected_error={"edit": lambda text: text.replace(" 0 -\n", " -14 -\n", 1)},
+         crash_at_the_end={"status": CRASH})
+def test_the_judge(change, is_right):
+    program, text = Program(0, 1, 4, False, "ours"), ""
+    for step in program.steps:
+        if step.kind in KINDS[:KINDS.index("barrier") + 1]:
+            status, item = program.expected(step)
+            text += f"1 {step.member} {step.call} {status} {'-' if item is None else item.hex()}\n"
+    outcome = SimpleNamespace(stdout=change.get("edit", str)(text), status=change.get("status", 0))
+    vm = SimpleNamespace(call=lambda *_: outcome, side=SimpleNamespace(name="ours"))
+    assert accepts(play, vm, program, [1]) == is_right

@@ -1,25 +1,20 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Draws farms with collectors for three hosts with addresses of their own, and judges by vector
 clocks that all which one task sends to one host keeps its order. They run on ours and on PVM 3.4.6,
 on fast and on slow links. See README.md."""
-import contextlib
 import functools
-import pathlib
 import random
-import resource
-import sys
-import tempfile
 
-sys.dont_write_bytecode = True
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "system"))
-import namespaces  # noqa: E402
-import order  # noqa: E402
-from order import machine, pvmtest, thresholds  # noqa: E402
+import pytest
+
+import netbed
+import order
+import thresholds
+from planting import accepts
 
 HOST_OF_TASK = [0, 0, 0, 1, 1, 1, 2]
 MASTER_ADDRESS = "10.79.0.1"  # on the bridge
-OTHER_HOSTS = namespaces.HOSTS[1:3]
+OTHER_HOSTS = netbed.HOSTS[1:3]
 SLOW_MBIT = 100
 SCENES = 12
 FIRST_OWN_TAG = 10  # each scene that polls has a tag of its own
@@ -130,65 +125,55 @@ class SilentFarm(Farm):
         return self.rng.sample([task for task in self.tasks if self.hosts[task] == host], 2)
 
 
-def check_judge():
-    """Task 0 sends a result to task 2, and its report reaches that by task 1."""
-    for hosts, is_ordered in ([1, 0, 0], True), ([1, 2, 0], False):
-        farm = Farm.__new__(Farm)
-        order.Program.__init__(farm, 0, order.Scale(), hosts, [0] * 3)
-        farm.send(0, 2, order.OPEN_TAGS[0])
-        farm.tell(0, 1)
-        farm.send(1, 2, order.OPEN_TAGS[0])
-        farm.receive_all(2)
-        order.judge(farm, [[], [1], [0, 3]])
-        has_passed = False
-        with contextlib.suppress(AssertionError):
-            order.judge(farm, [[], [1], [3, 0]])
-            has_passed = True
-        assert has_passed != is_ordered, f"hosts {hosts}"
+@pytest.fixture
+def network():
+    if reason := netbed.reason_not():
+        pytest.skip(reason)
+    with netbed.Network(OTHER_HOSTS) as found:
+        found.ip(netbed.SWITCH, f"address add {MASTER_ADDRESS}/24 dev br0")
+        yield found
 
 
 def slow_down(network):
     shape = ["root", "tbf", "rate", f"{SLOW_MBIT}mbit", "burst", "32kb", "latency", "50ms"]
     for host in OTHER_HOSTS:
-        namespaces.command(*network.enter(host), "tc", "qdisc", "add", "dev", "eth0", *shape)
-        namespaces.command("tc", "qdisc", "add", "dev", "v-" + host, *shape)
+        for place, device in (host, "eth0"), (netbed.SWITCH, "v-" + host):
+            netbed.command(*network.enter(place), "tc", "qdisc", "add", "dev", device, *shape)
 
 
 def play(side, network, kind, cases):
-    addresses = [namespaces.address_of(host) for host in OTHER_HOSTS]
-    order.play(machine.Machine(side, MASTER_ADDRESS, network.environment(), addresses), kind, cases)
+    order.play(side, kind, cases, network.enter(netbed.SWITCH), host_name=MASTER_ADDRESS,
+               environment=network.environment(), hosts=[*map(netbed.address_of, OTHER_HOSTS)])
 
 
-def main():
-    machine.end_orderly_on_signals()
-    options, tap = order.arguments(__doc__), pvmtest.Tap()
-    namespaces.go_inside()
-    resource.setrlimit(resource.RLIMIT_NOFILE, (1024, 1024))
-    with tap.story("the judge follows a chain on the receiver's host, and on no other"):
-        check_judge()
-    scales = [scale for scale in order.scales(min(options.bytes, order.BYTES_PER_PROGRAM))
+@pytest.mark.parametrize("links", ["fast", "slow"])
+def test_results_come_before_the_word_to_finish(side, network, links):
+    scales = [scale for scale in order.scales(min(order.BYTES_MAX, order.BYTES_PER_PROGRAM))
               if scale.bytes > order.WORD_BYTES]
-    cases = order.cases_of(range(*options.seeds), scales, options.share * options.share)
-    with tempfile.TemporaryDirectory(prefix="pvm-farms-") as work, namespaces.Network() as network:
-        namespaces.command("ip", "addr", "add", MASTER_ADDRESS + "/24", "dev", "br0")
-        sides = order.sides(tap, options, work)
-        for is_slow in False, True:
-            if is_slow:
-                slow_down(network)
-            for side in sides:
-                with tap.story(f"{side.name}, {'slow' if is_slow else 'fast'} links: results come "
-                               "before the word to finish"):
-                    play(side, network, Farm, cases)
-        silent = [(seed, order.Scale(bytes=SILENT_BYTES)) for seed in range(*options.seeds)]
-        for side in sides:
-            for words, way in WAYS.items():
-                if side.name == "original" and way not in KEPT_BY_ORIGINAL:
-                    continue
-                with tap.story(f"{side.name}: results come before a report by {words}"):
-                    play(side, network, functools.partial(SilentFarm, way),
-                         silent[:max(2, len(silent) // options.share)])
-    return tap.done()
+    if links == "slow":
+        slow_down(network)
+    play(side, network, Farm, order.cases_of(scales, order.SHARE * order.SHARE))
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+@pytest.mark.parametrize("name, way", [
+    *(("ours", way) for way in WAYS),
+    *(pytest.param("original", way, marks=pytest.mark.full) for way in WAYS
+      if WAYS[way] in KEPT_BY_ORIGINAL)])
+def test_results_come_before_a_report_by(request, network, name, way):
+    seeds = order.SEEDS[:max(2, len(order.SEEDS) // order.SHARE)]
+    slow_down(network)
+    play(request.getfixturevalue(name), network, functools.partial(SilentFarm, WAYS[way]),
+         [(seed, order.Scale(bytes=SILENT_BYTES)) for seed in seeds])
+
+
+@pytest.mark.parametrize("hosts, is_ordered", [([1, 0, 0], True), ([1, 2, 0], False)])
+def test_the_judge_follows_a_chain_only_on_the_host_of_the_receiver(hosts, is_ordered):
+    """Task 0 sends a result to task 2, and its report reaches that by task 1."""
+    farm = Farm.__new__(Farm)
+    order.Program.__init__(farm, 0, order.Scale(), hosts, [0] * 3)
+    farm.send(0, 2, order.OPEN_TAGS[0])
+    farm.tell(0, 1)
+    farm.send(1, 2, order.OPEN_TAGS[0])
+    farm.receive_all(2)
+    order.judge(farm, [[], [1], [0, 3]])
+    assert accepts(order.judge, farm, [[], [1], [3, 0]]) != is_ordered
