@@ -1,14 +1,14 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """A daemon leaves a login that systemd would end, or the terminal says what to type; and a job that
 the kernel kills for memory is reported so. A script replaces busctl."""
-import pathlib
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-import falseroot  # noqa: E402
-import pvmtest  # noqa: E402
-from falseroot import CGROUP  # noqa: E402
+import pytest
+
+import falseroot
+from falseroot import CGROUP
+
+pytestmark = [pytest.mark.newer, pytest.mark.generic, pytest.mark.faults]
 
 LOGIN = "/user.slice/user-7.slice/session-3.scope"
 MANAGER = "/user.slice/user-7.slice/user@7.service/app.slice/"
@@ -27,29 +27,38 @@ def log_in(site, host):
     site.put(host, CGROUP, "0::%s\n" % LOGIN)
 
 
-def lingering(site):
-    """a daemon leaves the login in silence if the user lingers, and its local hosts stay with it"""
+@pytest.fixture
+def site(vm):
+    falseroot.require(vm.build)
+    vm.env["PVM_SCOPE"] = "on"
+    vm.folder = vm.home  # where Site writes
+    site = falseroot.Site(vm)
+    site.write("bin/busctl", BUSCTL).chmod(0o755)
+    log_in(site, "laptop")
+    return site
+
+
+def test_a_daemon_leaves_the_login_in_silence_if_the_user_lingers(site):
+    """Its local hosts stay with it."""
     site.put("laptop", LINGER, "")
     assert "systemd" not in site.sh("pvm add local")
     request, = site.get("laptop", "/requests").splitlines()
-    assert any("PIDs au 1 %d " % pid in request for pid in site.machine.daemons().values()), request
-    assert "OOMPolicy s continue" in request, request
+    assert any("PIDs au 1 %d " % pid in request for pid in site.machine.daemons().values())
+    assert "OOMPolicy s continue" in request
 
 
-def advice(site):
-    """without lingering the console and --detach say what to type, and an attached run does not"""
+def test_without_lingering_console_and_detach_say_what_to_type(site):
     assert site.sh("pvm run echo ::: a") == "a\n"
     said = site.sh("pvm run --detach --name d true ::: 1 && pvm runs d wait")
-    assert said.count(ADVICE) == 1 and "continues without" not in said, said
+    assert said.count(ADVICE) == 1 and "continues without" not in said
     site.machine.end_all()
     assert site.sh("pvm add local").count(ADVICE) == 1
     site.put("laptop", LINGER, "")
     said = site.sh("pvm run --detach --name e true ::: 1")
-    assert ADVICE not in said and "continues without this terminal" in said, said
+    assert ADVICE not in said and "continues without this terminal" in said
 
 
-def servers(site):
-    """the warning of a server reaches the terminal, also for a run"""
+def test_the_warning_of_a_server_reaches_the_terminal(site):
     site.put("laptop", LINGER, "")
     for line in "pvm run -S north true ::: 1", "pvm add north":
         log_in(site, "north")
@@ -57,30 +66,27 @@ def servers(site):
         assert said.count(ADVICE) == 1 and 'host "north": warning: systemd ends' in said, said
 
 
-def both(site):
-    """a detached run on this computer and a server warns of each"""
+def test_a_detached_run_on_this_computer_and_a_server_warns_of_each(site):
     log_in(site, "north")
     said = site.sh("pvm run --detach --name d -S north sleep ::: 100")
-    assert said.count(ADVICE) == 2 and "pvm run: systemd ends" in said, said
-    assert "continues without" not in said, said
+    assert said.count(ADVICE) == 2 and "pvm run: systemd ends" in said
+    assert "continues without" not in said
 
 
-def python(site):
-    """Python tells of this computer at start() and for a job, and of a server"""
+def test_python_tells_of_this_computer_at_start_and_for_a_job_and_of_a_server(site):
     if not (site.machine.build.folder / "python/pvm/__init__.py").exists():
-        return "the Python package is not built"
+        pytest.skip("the Python package is not built")
     log_in(site, "north")
     site.write("use.py", "import pvm\npvm.start()\npvm.Executor(job='j').shutdown()\n"
                          "pvm.add_hosts('north')\n")
-    said = site.sh("PYTHONPATH=%s/python %s use.py" % (site.machine.build.folder, sys.executable))
-    assert said.count(ADVICE) == 3 and "north: systemd ends" in said, said
+    said = site.sh(f"{sys.executable} use.py")
+    assert said.count(ADVICE) == 3 and "north: systemd ends" in said
 
 
-def refused(site):
-    """a daemon that cannot leave names the cause, and a lost limit is told"""
+def test_a_daemon_that_cannot_leave_names_the_cause_and_a_lost_limit_is_told(site):
     refusal = site.put("laptop", "/refusal", "Failed to connect to bus\n")
     said = site.sh("pvm add local; pvm halt")
-    assert "cannot leave (busctl: Failed to connect to bus)" in said and "=ann" in said, said
+    assert "cannot leave (busctl: Failed to connect to bus)" in said and "=ann" in said
     site.put("laptop", CGROUP, "0::%sterminal.scope\n" % MANAGER)
     assert "when one runs out of memory" in site.sh("pvm run true ::: 1")
     assert site.sh("PVM_SCOPE=off pvm run true ::: 1") == ""
@@ -89,30 +95,11 @@ def refused(site):
     assert "without its caller's limit" in site.sh("pvm run true ::: 1")
 
 
-def memory(site):
-    """a job that the kernel kills is blamed on memory, and one that another kills is not"""
+def test_only_a_job_that_the_kernel_kills_is_blamed_on_memory(site):
     site.put("laptop", CGROUP, "0::/box\n")
     events = site.put("laptop", "/sys/fs/cgroup/box/memory.events", "oom 3\noom_kill 3\n")
     site.write("job", "[ $1 != big ] || printf 'oom 4\\noom_kill 4\\n' >%s\nkill -9 $$\n" % events)
     said = site.sh("pvm run -j1 --log log sh job ::: first big last", 3)
-    assert said.count("signal 9") == 2 and said.count("when memory ran out") == 1, said
+    assert said.count("signal 9") == 2 and said.count("when memory ran out") == 1
     rows = [row.split("\t") for row in (site.tmp / "log").read_text().splitlines()[1:]]
-    assert [row[6:8] for row in rows] == [["0", "9"]] * 3, rows
-
-
-def main():
-    build = pvmtest.require_build()
-    falseroot.require(build)
-    tap = pvmtest.Tap()
-    for story in lingering, advice, servers, both, python, refused, memory:
-        with tap.story(story.__doc__), pvmtest.Machine(build, {"PVM_SCOPE": "on"}) as machine:
-            site = falseroot.Site(machine)
-            site.write("bin/busctl", BUSCTL).chmod(0o755)
-            log_in(site, "laptop")
-            if reason := story(site):
-                tap.skip(story.__doc__, reason)
-            machine.end_all()
-    return tap.done()
-
-
-sys.exit(main())
+    assert [row[6:8] for row in rows] == [["0", "9"]] * 3
