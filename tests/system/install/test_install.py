@@ -1,0 +1,135 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""An installation is complete: it starts a virtual machine, builds and runs programs in the ways of
+docs/building.md, and has its manual pages."""
+import json
+import pathlib
+import re
+import shutil
+
+import pytest
+
+import pvmtest
+from computers import SYSTEM_PATH
+
+pytestmark = [pytest.mark.newer, pytest.mark.generic]
+
+FILES = ["bin/pvm", "bin/pvmd", "include/pvm3.h", "include/fpvm3.h", "include/pvm3.f90",
+         "include/pvmall.h", "include/pvmteam.h",
+         "share/man/man1/pvm.1", "share/man/man3/pvm_mcast.3", "share/man/man3/pvmfsend.3",
+         "share/man/man5/pvm_hostfile.5", "share/man/man8/pvmd.8",
+         "share/man/man1/pvm-runs.1", "share/man/man1/pvm-web.1"]
+LIBRARIES = ["lib%s.%s" % (name, kind) for name in ("pvm3", "gpvm3", "fpvm3")
+             for kind in ("so", "so.3", "a")] + ["pkgconfig/pvm3.pc", "pkgconfig/fpvm3.pc"]
+EXAMPLES = pvmtest.Build().source / "examples"
+HOSTS_C = EXAMPLES / "hosts.c"
+
+
+def option_of(build, name):
+    options = json.loads((build.folder / "meson-info/intro-buildoptions.json").read_text())
+    return next(o["value"] for o in options if o["name"] == name)
+
+
+@pytest.fixture
+def libraries(build, prefix):
+    return prefix / option_of(build, "libdir")
+
+
+@pytest.fixture
+def user(vm, prefix, libraries):
+    """`vm` with the installation in place of the build, and started by the installed console."""
+    for name in "LD_LIBRARY_PATH", "PVM_DPATH", "PVM_PATH":
+        del vm.env[name]
+    vm.env.update(PATH=f"{prefix}/bin:{SYSTEM_PATH}", PKG_CONFIG_PATH=f"{libraries}/pkgconfig")
+    assert "1 host" in vm.sh("pvm", text="conf\nquit\n").out
+    yield vm
+    vm.sh("pvm halt")
+    vm.expect_nothing_left()
+
+
+@pytest.fixture
+def compiler(build):
+    if not shutil.which("pkg-config") or build.is_sanitized():
+        pytest.skip("pkg-config is not installed, or the library is sanitized")
+
+
+@pytest.fixture
+def arch(vm, prefix):
+    if not option_of(vm.build, "classic"):
+        pytest.skip("built with -Dclassic=false")
+    return vm.sh(f"{prefix}/lib/pvmgetarch").out.strip()
+
+
+def test_everything_is_there(prefix, libraries):
+    paths = [prefix / name for name in FILES] + [libraries / name for name in LIBRARIES]
+    assert not [path for path in paths if not path.exists()]
+
+
+@pytest.mark.skipif(not shutil.which("zsh"), reason="zsh is not installed")
+def test_zsh_finds_the_completion_by_the_line_of_the_manual_also_through_a_link(vm, prefix):
+    line = re.search(r"(?m)^fpath.*", (prefix / "share/man/man1/pvm.1").read_text())[0]
+    (vm.folder / "pvm").symlink_to(prefix / "bin/pvm")
+    vm.write("complete", f"fpath=(); {line}; head -1 $^fpath/_pvm")
+    vm.sh("PATH=$PWD:$PATH zsh -f complete", "#compdef pvm\n")
+
+
+def test_no_two_names_differ_only_in_case(prefix):
+    names = [str(path).lower() for path in prefix.rglob("*")]
+    assert sorted(names) == sorted(set(names))
+
+
+def test_modules_have_their_folder_and_a_link_where_programs_of_0_1_0_look(build, libraries):
+    for module in build.lib.glob("libpvm3?*.so"):
+        assert (libraries / module.name).resolve(True) == libraries.resolve() / "pvm3" / module.name
+
+
+def test_the_installed_console_starts_the_installed_daemon(user, prefix):
+    daemon, = user.daemons().values()
+    assert pvmtest.executable_of(daemon) == str((prefix / "bin/pvmd").resolve())
+
+
+@pytest.mark.parametrize("is_static", [False, True], ids=["shared", "static"])
+def test_a_program_is_compiled_with_pkg_config_and_runs(compiler, user, libraries, is_static):
+    words = user.sh("pkg-config --cflags --libs pvm3").out.split()
+    if is_static:
+        words[words.index("-lpvm3")] = f"{libraries}/libpvm3.a"
+    assert "1 hosts" in user.sh(f"${{CC-cc}} {HOSTS_C} {' '.join(words)} && ./a.out").out
+
+
+def test_a_fortran_program_is_compiled_and_runs(compiler, user, prefix):
+    if not (prefix / "include/pvm3.mod").exists():
+        pytest.skip("built without gfortran")
+    user.sh(f"gfortran {EXAMPLES}/hello.f90 $(pkg-config --cflags --libs fpvm3) && ./a.out",
+            "hello, world\n")
+
+
+def test_a_binary_without_a_run_path_gets_the_library_by_ld_library_path(
+        compiler, user, prefix, libraries):
+    user.sh(f"cc {HOSTS_C} -I {prefix}/include -L {libraries} -lpvm3")
+    assert "1 hosts" in user.sh(f"LD_LIBRARY_PATH={libraries} PVM_EXPORT=LD_LIBRARY_PATH "
+                                "pvm spawn --follow $PWD/a.out").out
+
+
+def test_the_classic_library_path_links_when_pvm_root_is_the_prefix(compiler, user, prefix, arch):
+    user.sh(f"cc {HOSTS_C} -I {prefix}/include -L {prefix}/lib/{arch} -lgpvm3 -lpvm3")
+    assert "1 hosts" in user.sh("./a.out").out
+
+
+def test_the_programs_that_configure_scripts_look_for_are_in_their_old_places(user, prefix, arch):
+    for name in "pvm", "pvmd", "pvmgs", arch + "/pvm", arch + "/pvmd3", arch + "/pvmgs":
+        user.sh(f"{prefix}/lib/{name} --version && {prefix}/lib/pvm3/lib/{name} --version")
+    user.sh(f"{prefix}/lib/pvm3/bin/{arch}/pvmgs && {prefix}/bin/pvmgs")
+
+
+@pytest.mark.skipif(not shutil.which("cmake") or not shutil.which("c++"),
+                    reason="cmake or c++ is not installed")
+def test_cmake_finds_it_and_cpp_with_string_literals_compiles_with_werror(compiler, user, prefix):
+    source = pathlib.Path(__file__).parent / "cmake"
+    user.sh(f"cmake -S {source} -B . -DCMAKE_PREFIX_PATH={prefix} && cmake --build .")
+    user.sh("./literals", "instance 0\n")
+
+
+def test_without_pvm_root_the_daemon_finds_programs_in_its_own_lib_pvm3_bin(user, prefix, arch):
+    if option_of(user.build, "pvm_root") != "lib/pvm3":
+        pytest.skip("built with another -Dpvm_root")
+    user.write(prefix / "lib/pvm3/bin" / arch / "worker", "#!/bin/sh\necho found\n")
+    assert "found" in user.sh("pvm spawn --follow worker").out

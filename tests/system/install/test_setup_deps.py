@@ -1,0 +1,124 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""tools/deps.sh installs little and says so. Its PATH has mocks of apt, sudo and pkg-config."""
+import shutil
+
+import pytest
+
+pytestmark = pytest.mark.newer
+
+# The files of the current folder are the state: lacks.LIBRARY, offers.PACKAGE, lists, stale, ...
+MOCKS = {
+    "meson": "", "ninja": "", "cc": "cat >/dev/null", "python3": "", "clang-format": "",
+    "id": "if [ -e root ]; then echo 0; else echo 1000; fi",
+    "uname": "cat system 2>/dev/null || echo Linux",
+    "pkg-config": '! [ -e "lacks.$2" ]',
+    "sudo": """[ "$1" = -n ] && shift && ! [ -e password ] || exit 1
+        case $1 in *=*) [ -e no-setenv ] && exit 1; shift ;; esac
+        [ "$1" = apt-get ] && BY_SUDO=1 exec "$@" """,
+    "apt-cache": r"""shift
+        for name; do
+            [ -e lists ] && [ -e "offers.$name" ] || continue
+            printf '%s:\n  Installed: (none)\n  Candidate: 1.0\n' "$name"
+        done""",
+    "apt-get": """case $* in
+        --version) exit ;;
+        indextargets*) ! [ -e lists ] || echo 'MetaKey: main'; exit ;;
+        --print-uris*)
+            echo '1 upgraded, 6 newly installed, 0 to remove and 3 not upgraded.'
+            echo 'Need to get 2.5 MB/12.5 MB of archives.'
+            echo 'After this operation, 48.2 MB of additional disk space will be used.'
+            exit ;;
+        esac
+        [ -e root ] || [ "$BY_SUDO" ] || exit 100
+        case $* in *update) echo update >>calls; rm -f stale; : >lists; exit ;; esac
+        words=$*
+        echo "install ${words#* install }" >>calls
+        if [ -e stale ]; then echo 'E: 404 Not Found'; exit 100; fi
+        for name; do rm -f "lacks.${name%-dev}" "lacks.${name%1-dev}"; done""",
+}
+WEB = ["lacks.libmicrohttpd", "offers.libmicrohttpd-dev"]
+UV = ["lacks.libuv", "offers.libuv1-dev"]
+NO_WEB = "deps: left out: `pvm web`; install libmicrohttpd-dev\n"
+
+
+@pytest.fixture(autouse=True)
+def mocks(vm):
+    for name, text in MOCKS.items():
+        vm.write(f"bin/{name}", f"#!/bin/sh\n{text}\n")
+    for name in "awk", "cat", "env", "readlink", "rm", "tail":
+        (vm.folder / "bin" / name).symlink_to(shutil.which(name))
+
+
+def deps(vm, target, *state, status=0, **variables):
+    """Adds these files to the state. Returns what deps.sh says, and how it has called apt."""
+    for name in "calls", *state:
+        vm.write(name, "")
+    outcome = vm.run([vm.build.source / "tools/deps.sh", target],
+                     env=dict(variables, PATH=vm.folder / "bin"))
+    assert outcome.status == status, outcome
+    return outcome.out + outcome.err, vm.read("calls").splitlines()
+
+
+@pytest.mark.parametrize("who", ["root", "sudo-for-apt-get", "no-setenv"])
+def test_it_says_what_and_how_much_installs_and_is_silent_afterwards(vm, who):
+    assert deps(vm, "build", "lists", who, *WEB) == (
+        "deps: installing libmicrohttpd-dev\n"
+        "deps: with dependencies 7 packages, 2.5 MB to fetch, 48.2 MB on disk\n",
+        ["install libmicrohttpd-dev"])
+    assert deps(vm, "build") == ("", [])
+
+
+def test_the_demo_installs_nothing_optional(vm):
+    assert deps(vm, "demo", "lists", *WEB, *UV)[1] == ["install libuv1-dev"]
+
+
+def test_without_a_password_it_says_what_is_lost(vm):
+    assert deps(vm, "build", "lists", "password", *WEB) == (NO_WEB, [])
+
+
+@pytest.mark.parametrize("target", ["build", "check", "ci", "check-all", "bench"])
+def test_offline_it_installs_nothing_and_says_what_is_lost(vm, target):
+    said, calls = deps(vm, target, "lists", "root", *WEB, OFFLINE="1")
+    assert NO_WEB in said and not calls
+
+
+@pytest.mark.parametrize("target, count", [("build", 0), ("check", 1), ("ci", 3), ("check-all", 5)])
+def test_each_check_wants_more_than_the_one_before_it(vm, target, count):
+    names = ["patchelf", "chromium", "clang-tidy", "valgrind", "qemu-user"]
+    said = deps(vm, target, "password")[0].split()
+    assert [name for name in names if name in said] == names[:count]
+
+
+def test_a_needed_thing_that_stays_missing_fails_with_the_line_that_brings_it(vm):
+    said, _ = deps(vm, "demo", "lists", "password", *UV, status=1)
+    assert "apt-get install libuv1-dev\n" in said
+
+
+def test_a_package_that_the_release_lacks_is_told_and_the_lists_are_fetched_once(vm):
+    assert deps(vm, "build", "lacks.libfabric", *WEB)[1] == ["update", "install libmicrohttpd-dev"]
+    said, calls = deps(vm, "build")
+    assert "has no libfabric-dev" in said and "left out: the fabric" in said and not calls
+
+
+def test_stale_lists_are_fetched_again(vm):
+    _, calls = deps(vm, "demo", "lists", "stale", *UV)
+    assert calls == ["install libuv1-dev", "update", "install libuv1-dev"]
+
+
+def test_absent_names_what_is_missing_and_installs_nothing(vm):
+    said, calls = deps(vm, "absent", *WEB)
+    assert "libmicrohttpd" in said.split() and "libuv" not in said and not calls
+
+
+@pytest.mark.parametrize("system, line", [("Darwin", "brew install libuv openssl@3 libedit"),
+                                          ("FreeBSD", "pkg install libuv openssl libedit"),
+                                          ("NetBSD", "pkgin install libuv openssl editline")])
+def test_another_system_is_told_its_own_packages_and_none_for_the_tests_of_linux(vm, system, line):
+    vm.write("system", system)
+    assert deps(vm, "check", "lists", "root", *WEB) == (NO_WEB.replace("-dev", ""), [])
+    said, calls = deps(vm, "demo", *UV, "lacks.libcrypto", "lacks.libedit", status=1)
+    assert said.endswith(f"deps:   {line}\n") and not calls
+
+
+def test_an_unknown_target_is_refused(vm):
+    assert "no target chek" in deps(vm, "chek", status=2)[0]
