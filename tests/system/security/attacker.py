@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Helpers for attack.py: a relay between the test's daemons, and the formats of
-docs/dev/protocol.md.
+"""For the tests of this folder: the sockets of the test's daemons, a relay between them, and the
+formats of docs/dev/protocol.md.
 
 Middle stands between all daemons of a machine as relay.c does (falseport.c registers them), but
 keeps copies of what passes and can send anything to a daemon in the name of any other. Formats
@@ -14,8 +14,30 @@ import socket
 import struct
 import threading
 
+import pvmtest
+
 KEPT_PACKETS = 4000
 HELLO, ANSWER, SEALED = 1, 2, 3
+# A drawn request may name a host: the daemon then starts no ssh, and asks no name server.
+NO_OTHER_HOSTS = {"PVM_RSH": "false", "RES_OPTIONS": "attempts:0"}
+
+
+def sockets(kinds, pids):
+    """Lines of the tables |kinds| of /proc/net that belong to these processes, as word lists."""
+    inodes = {inode for pid in pids for name, _ in pvmtest.open_files(pid)
+              for inode in re.findall(r"socket:\[(\d+)\]", name)}
+    lines = [line.split() for kind in kinds
+             for line in pathlib.Path("/proc/net", kind).read_text().splitlines()[1:]]
+    return [words for words in lines if inodes & set(words)]
+
+
+def udp_ports(pids):
+    return sorted({int(words[1].rsplit(":", 1)[1], 16) for words in sockets(["udp", "udp6"], pids)})
+
+
+def stream(machine, host, sizes):
+    outcome = machine.run([machine.build.helpers / "across", host, *sizes], 120)
+    assert outcome.out.startswith("ok"), outcome
 
 
 class Middle(threading.Thread):
@@ -37,7 +59,6 @@ class Middle(threading.Thread):
         # Watchdogs send from ports of their own: what they say goes on from here.
         self.stranger = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
         self.strangers = []  # (to, bytes) of what they said
-        self.hold = None   # hold(from, to, bytes) -> True: it does not pass
 
     def environment(self):
         return {"LD_PRELOAD": str(self.library), "PVM_TEST_RELAY": str(self.path)}
@@ -99,8 +120,7 @@ class Middle(threading.Thread):
                 self.kept.append((sender, to, data))
                 if len(self.kept) > KEPT_PACKETS:
                     del self.kept[:KEPT_PACKETS // 2]
-            if not (self.hold and self.hold(sender, to, data)):
-                self.send(sender, to, data)
+            self.send(sender, to, data)
 
     def send(self, sender, to, data):
         """Sends to daemon |to| in the name of |sender|."""
@@ -131,6 +151,8 @@ class Formats:
     def __init__(self, source):
         text = (source / "src" / "common" / "wire" / "msgs.def").read_text()
         text = re.sub(r"/\*.*?\*/", "", text, flags=re.S).replace("\\\n", " ")
+        header = (source / "src/common/wire/msgs.h").read_text()
+        self.version = int(re.search(r"PROTOCOL_TASK_VERSION = (\d+)", header)[1])
         self.fields = {}
         for kind, name, body in re.findall(r"^#define (MSG|RECORD)_(\w+)\(F\)(.*)$", text, re.M):
             self.fields[(kind, name)] = re.findall(r"F\((\w+), (\w+)\)", body)
