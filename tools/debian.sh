@@ -22,6 +22,7 @@ set -eu
 
 NEWER='--suite newer --suite abi --suite xport --suite anywhere conformance/sample'
 NEWER="$NEWER lint/tool-check unit/system_* unit/os_* unit/pvmd_* unit/crypto_*"
+README='PVM_TEST_HERE=1 python3 -B -m pytest -rs tests/system/manual/test_readme.py'
 
 cannot() {
     echo "$*"
@@ -39,7 +40,7 @@ inside() { # steps
     for step; do
         who=user home=/home/user path=/usr/local/bin:/usr/bin:/bin
         case $step in
-        readme) line='tools/deps.sh python && tests/system/readme.py --here' ;;
+        readme) line="tools/deps.sh python && $README" ;;
         newer) line="make check TESTS='$NEWER'" ;;
         ci) line=.ci/run who=root home=/root path=$path:/usr/sbin:/sbin ;;
         *) line="make $step" ;;

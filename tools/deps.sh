@@ -66,7 +66,7 @@ cmd  cmake          cmake               ci? field?
 lib  python3        python3-dev         check? bench? python cross | the Python package, its tests
 py   cloudpickle    python3-cloudpickle check? bench? python
 py   numpy          python3-numpy       check? bench?
-py   pytest         python3-pytest      check dist
+py   pytest         python3-pytest      check dist python
 cmd  patchelf       patchelf            check? python        | some tests of Python
 py   joblib         python3-joblib      ci? bench?
 py   dask           python3-dask        ci?

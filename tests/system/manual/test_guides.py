@@ -1,26 +1,22 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Each block of README.md and of the guides works as it stands, and prints what the page shows.
 lib/transcripts.py has the rules for blocks.
 
 Each page gets a fresh home, with the build folder installed in ~/.local. All hosts are on this
 computer. north and south share the home, while east and west share only the installation.
-
-    guides.py [TEXT...]     follows only the pages whose path contains one of these texts
 """
-import pathlib
 import re
-import sys
-import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-import fakessh  # noqa: E402
-import installing  # noqa: E402
-import pvmtest  # noqa: E402
-import transcripts  # noqa: E402
-from transcripts import SOURCE, SYSTEM_PATH, Given  # noqa: E402
+import pytest
 
-ELSEWHERE = ["hosts.md"]  # check_hosts.py follows it, with real sshd and firewalls
+import fakessh
+import pvmtest
+import transcripts
+from transcripts import SOURCE, SYSTEM_PATH, Given
+
+pytestmark = [pytest.mark.faults, pytest.mark.seconds(40)]
+
+ELSEWHERE = ["hosts.md"]  # hosts/test_check.py follows it, with real sshd and firewalls
 PAGES = ["README.md", "python/README.md", "docs/reference/pvm_fortran.3.md#EXAMPLES",
          *("docs/" + path.name for path in sorted(SOURCE.glob("docs/*.md"))
            if path.name not in ELSEWHERE)]
@@ -37,7 +33,7 @@ def until(command, text):
 
 GIVENS = {
     "docs/troubleshooting.md": {
-        "./solver": Given(["cc '%s/tests/system/waits.c' -o solver -lgpvm3 "
+        "./solver": Given(["cc '%s/tests/system/console/waits.c' -o solver -lgpvm3 "
                            "$(pkg-config --cflags --libs pvm3)" % SOURCE], 1),
         "pvm check ~/hosts.txt": Given([
             "echo 'echo Permission denied \\(publickey\\). >&2; exit 255' >~/south.env"], 1),
@@ -67,68 +63,47 @@ GIVENS = {
 AFTERWARDS = {"docs/upgrading.md": "pvm halt"}
 
 
-def furnish(machine, prefix):
+def furnish(vm, prefix):
     """Makes the home and the variables of a user who has followed the README."""
-    local = machine.tmp / ".local"
-    for folder in local, machine.tmp / "bin", machine.tmp / "work":
+    local = vm.home / ".local"
+    for folder in local, vm.home / "bin", vm.home / "work":
         folder.mkdir()
     for name in "bin", "include", "lib", "share":
         (local / name).symlink_to(prefix / name)
-    (machine.tmp / "bin/python").symlink_to("/usr/bin/python3")
-    machine.env = dict(
-        HOME=machine.tmp, PVM_TMP=machine.tmp, TMPDIR=machine.tmp, PVM_ALLOW_ROOT="1",
+    (vm.home / "bin/python").symlink_to("/usr/bin/python3")
+    vm.env = dict(
+        HOME=vm.home, PVM_TMP=vm.home, TMPDIR=vm.home, PVM_ALLOW_ROOT="1",
         PVM_PATIENCE=str(pvmtest.PATIENCE), PVM_SCOPE="off", OPENBLAS_NUM_THREADS="1",
-        PATH="%s/bin:%s/bin:%s" % (local, machine.tmp, SYSTEM_PATH),
-        PKG_CONFIG_PATH=local / "lib/pkgconfig", PYTHONPATH=machine.build.folder / "python",
+        PATH="%s/bin:%s/bin:%s" % (local, vm.home, SYSTEM_PATH),
+        PKG_CONFIG_PATH=local / "lib/pkgconfig", PYTHONPATH=vm.build.folder / "python",
         PYTHONDONTWRITEBYTECODE="1")
-    for name, text in (("ssh-sharing", fakessh.script(shares_home=True)),
-                       ("ssh-apart", fakessh.script(shared=[prefix]))):
-        (machine.tmp / name).write_text(text)
-        (machine.tmp / name).chmod(0o755)
-    transcripts.give_hosts(machine, SSH, HOSTS)
+    vm.write("../ssh-sharing", fakessh.script(shares_home=True))
+    vm.write("../ssh-apart", fakessh.script(shared=[prefix]))
+    transcripts.give_hosts(vm, SSH, HOSTS)
 
 
-def follow_page(tap, build, prefix, page):
-    with pvmtest.Machine(build) as machine:
-        furnish(machine, prefix)
-        reader = transcripts.Reader(machine, machine.tmp / "work")
-        reader.follow(tap, page, GIVENS.get(page))
-        with tap.story(page.partition("#")[0] + " leaves nothing running"):
-            reader.run(AFTERWARDS.get(page, ":"))
-            reader.expect_nothing_left()
+@pytest.mark.parametrize("page", filter(transcripts.blocks_of, PAGES))
+def test_a_page_works_as_it_stands_and_leaves_nothing_running(vm, prefix, page):
+    if vm.build.is_sanitized():
+        pytest.skip("its programs are compiled without sanitizers")
+    furnish(vm, prefix)
+    reader = transcripts.Reader(vm, vm.home / "work")
+    reader.follow(page, GIVENS.get(page))
+    reader.run(AFTERWARDS.get(page, ":"))
+    reader.expect_nothing_left()
+    reader.skip_if_incomplete()
 
 
-def check_calls(tap):
+def test_the_calls_that_the_guides_name_exist():
     declared = {call for header in SOURCE.glob("include/*.h")
                 for call in re.findall(r"\bpvm_\w+", header.read_text())}
     named = {call for page in ("tutorial", "teams", "faults", "mpi", "troubleshooting")
              for call in re.findall(r"`(pvm_\w+)`", (SOURCE / f"docs/{page}.md").read_text())}
-    tap.ok(named <= declared, "the calls that the guides name exist", named - declared)
+    assert not named - declared
 
 
-def check_comparison(tap):
+def test_a_line_that_is_missing_surplus_moved_or_changed_is_noticed():
     printed = ["a  t40002", "b in 0.25 s", "c"]
     right = [["a t80001", "b in 3 ms", "c"], ["...", "c"], ["a ...", "...", "... in ...", "c"]]
     wrong = [[], ["a ..."], ["...", "b ..."], ["c", "..."], ["...", "c", "d"], ["...", "C"]]
-    tap.ok([shown for shown in right + wrong if transcripts.is_shown(printed, shown)] == right,
-           "a line that is missing, surplus, moved or changed is noticed")
-
-
-def main():
-    pvmtest.end_on_signals()
-    build = pvmtest.require_build()
-    if build.is_sanitized():
-        pvmtest.skip_all("its programs are compiled without sanitizers")
-    tap = pvmtest.Tap()
-    check_calls(tap)
-    check_comparison(tap)
-    with tempfile.TemporaryDirectory(prefix="pvmt-") as root:
-        prefix = installing.install(build, root)
-        for page in PAGES:
-            if transcripts.blocks_of(page) and any(text in page for text in sys.argv[1:] or [""]):
-                follow_page(tap, build, prefix, page)
-    return tap.done()
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+    assert [shown for shown in right + wrong if transcripts.is_shown(printed, shown)] == right

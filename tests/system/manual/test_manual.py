@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Programs and their manual pages (sections 1, 5, 7 and 8) agree.
 
@@ -6,24 +5,23 @@ Every form of a synopsis and every listed option, keyword and command is run fro
 and must succeed. Each has a virtual machine of its own, but in `make check` those of SHARING take
 turns in one. An argument such as `Ar file` gets its value from VALUES. Options, commands and
 variables found in the source must be on a page.
-
-    manual.py [TEXT]     runs only the forms that contain TEXT
 """
 import pathlib
 import re
 import shlex
 import shutil
 import subprocess
-import sys
-import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-import installing
-import manual_lib
+import pytest
+
+import manual_forms
 import pvmtest
 
+pytestmark = pytest.mark.seconds(20)
+
 SOURCE = pvmtest.Build().source
-PAGES = sorted(SOURCE.glob("docs/man/*.[1578]"))
+MANUAL = SOURCE / "docs/man"
+PAGES = sorted(MANUAL.glob("*.[1578]"))
 
 VALUES = {
     "addresses": "0", "argument": "all", "bytes": "100", "class": "box", "command": "echo",
@@ -118,9 +116,9 @@ def template_of(form):
 def command_lines():
     """{command line: its form}."""
     lines = {}
-    for form in (form for page in PAGES for form in manual_lib.forms_of(page)):
+    for form in (form for page in PAGES for form in manual_forms.forms_of(page)):
         template, tokens = template_of(form)
-        for spelling in manual_lib.spellings(tokens):
+        for spelling in manual_forms.spellings(tokens):
             line = (template % spelling).strip()
             for pattern, replacement in SPECIAL:
                 line = re.sub(pattern, replacement, line)
@@ -129,16 +127,17 @@ def command_lines():
 
 
 class Stage(pvmtest.Machine):
-    """The surroundings that the values name. Its `ssh` and Slurm's commands only fail."""
+    """The surroundings that the values name. Its `ssh` and Slurm's commands only fail, and it asks
+    no name server."""
 
     def __init__(self, build, programs):
-        super().__init__(build, {"PVM_RSH": "false", "PVM_DEBUGGER": "/bin/true"})
+        super().__init__(build, {"PVM_RSH": "false", "PVM_DEBUGGER": "/bin/true",
+                                 "RES_OPTIONS": "attempts:0"})
         self.env["PATH"] = "%s:%s:%s" % (programs, self.tmp, self.env["PATH"])
         for name in ("salloc", "sbatch", "scancel", "scontrol", "sinfo", "squeue", "srun"):
             (self.tmp / name).symlink_to("/bin/false")
         self.lasting = {*self.tmp.iterdir(), self.host_folder("h0").parents[1]}
         self.has_host = False
-        self.renew_files()
 
     def renew_files(self):
         for path in set(self.tmp.iterdir()) - self.lasting:
@@ -187,6 +186,7 @@ class Stage(pvmtest.Machine):
         assert daemon.wait(pvmtest.STEP_LIMIT_S) == 0, first_line
 
     def try_line(self, line, form):
+        self.renew_files()
         if re.search("--slurm|slurm=", line):
             self.env["SLURM_CONF"] = "/dev/null"
         if re.match(r"pvm [a-z<]|pvmweb|tracer|trcsort|pvm_gstat|pvmgroups|pvmd -J", line):
@@ -219,41 +219,46 @@ class Stage(pvmtest.Machine):
             assert not typed or not re.search("is called|is no|unknown", str(outcome)), outcome
 
 
-def run_forms(tap, build, programs, wanted):
-    with Stage(build, programs) as common:
-        for line, form in command_lines().items():
-            name = "%s: %r" % (form.page, line)
-            if form.page == "aimk.1" and not (programs / "aimk").exists():
-                tap.skip(name, "built with -Dclassic=false")
-            elif re.match("pvm ?web", line) and not (programs / "pvmweb").exists():
-                tap.skip(name, "built without libmicrohttpd")
-            elif wanted in line and re.match(SHARING, line) and not pvmtest.FULL:
-                with tap.story(name):
-                    common.renew_files()
-                    common.try_line(line, form)
-            elif wanted in line:
-                with tap.story(name), Stage(build, programs) as stage:
-                    stage.try_line(line, form)
+@pytest.fixture
+def stage(build, prefix):
+    with Stage(build, prefix / "bin") as stage:
+        yield stage
 
 
-def check_answers(tap, stage, programs):
+@pytest.fixture(scope="module")
+def common_stage(build, prefix):
+    with Stage(build, prefix / "bin") as stage:
+        yield stage
+
+
+@pytest.mark.parametrize("line, form", [pytest.param(line, form, id=f"{form.page}: {line}")
+                                        for line, form in command_lines().items()])
+def test_a_form_succeeds(request, prefix, line, form):
+    if form.page == "aimk.1" and not (prefix / "bin/aimk").exists():
+        pytest.skip("built with -Dclassic=false")
+    if re.match("pvm ?web", line) and not (prefix / "bin/pvmweb").exists():
+        pytest.skip("built without libmicrohttpd")
+    is_sharing = re.match(SHARING, line) and not pvmtest.FULL
+    request.getfixturevalue("common_stage" if is_sharing else "stage").try_line(line, form)
+
+
+def test_each_program_has_a_page_help_and_both_versions(stage, prefix):
     version = re.search(r"version: '(.*?)'", (SOURCE / "meson.build").read_text())[1]
-    for name in sorted(path.name for path in programs.iterdir()):
-        with tap.story("%s has a page, --help and both versions" % name):
-            assert list(programs.parent.glob("share/man/man[18]/%s.*" % name)), "no page"
-            assert stage.succeeds(name, "--help").out.startswith("usage: " + name.replace("-", " "))
-            said = stage.succeeds(name, "--version").out
-            assert said.startswith(name) and version in said and "3.4.6" in said, said
-    with tap.story("pvm_gstat and pvmgroups say that they found nothing"):
-        stage.start()
-        assert stage.succeeds("pvm_gstat").out == "no groups exist\n"
-        for command, out in (["pvm_gstat", "crew"], "no groups exist\n"), (["pvmgroups"], ""):
-            outcome = stage.succeeds(*command)
-            assert outcome.out == out and "no group" in outcome.err, outcome
-    with tap.story("they tell of a group that exists"):
-        stage.popen([stage.build.helpers / "waits", "meet", "0"])
-        pvmtest.wait_until(lambda: "size: 1" in stage.succeeds("pvm_gstat").out, "a member")
-        assert "1 group written" in stage.succeeds("pvmgroups").err
+    for name in sorted(path.name for path in prefix.glob("bin/*")):
+        assert list(prefix.glob(f"share/man/man[18]/{name}.*")), name
+        assert stage.succeeds(name, "--help").out.startswith("usage: " + name.replace("-", " "))
+        said = stage.succeeds(name, "--version").out
+        assert said.startswith(name) and version in said and "3.4.6" in said
+
+
+def test_pvm_gstat_and_pvmgroups_say_whether_they_found_a_group(stage):
+    assert stage.start().succeeds("pvm_gstat").out == "no groups exist\n"
+    for command, out in (["pvm_gstat", "crew"], "no groups exist\n"), (["pvmgroups"], ""):
+        outcome = stage.succeeds(*command)
+        assert outcome.out == out and "no group" in outcome.err
+    stage.popen([stage.build.helpers / "waits", "meet", "0"])
+    pvmtest.wait_until(lambda: "size: 1" in stage.succeeds("pvm_gstat").out, "a member")
+    assert "1 group written" in stage.succeeds("pvmgroups").err
 
 
 # ---- from the source to the pages ----
@@ -271,56 +276,43 @@ def options_in(source):
 
 
 def options_on(pages):
-    lines = [manual_lib.tokens_of(line) for line in pages.splitlines() if "Fl " in line]
+    lines = [manual_forms.tokens_of(line) for line in pages.splitlines() if "Fl " in line]
     words = {word for line in lines for word in re.findall(r"(?:Fl|[,|](?! Fl)) (\S+)",
                                                            " ".join(line))}
     bundles = re.findall(r"O[op] Fl ([a-z]+)(?: Oc|\n)", pages)
     return {word.rstrip("=") for word in words} | set("".join(bundles))
 
 
-def check_source(tap):
-    def same(missing, name):
-        tap.ok(not missing, name, sorted(missing))
+@pytest.mark.parametrize("sources, pages", PARSERS, ids=[pages for _, pages in PARSERS])
+def test_every_option_is_on_a_page(sources, pages):
+    assert not options_in(text_of(sources)) - options_on(text_of(pages, MANUAL))
 
-    manual = SOURCE / "docs/man"
-    for sources, pages in PARSERS:
-        same(options_in(text_of(sources)) - options_on(text_of(pages, manual)),
-             "every option is in " + pages)
+
+def test_every_option_of_run_is_on_its_page():
     listed = re.findall(r'OPTION\("(.*?)".*[^"]"\)', text_of("src/batch/run/options/options.def"))
-    same({"-" + name for name in listed} - options_on(text_of("pvm-run.1", manual)),
-         "every option of run is in pvm-run.1")
-    console = text_of("pvm.1", manual)
+    assert not {"-" + name for name in listed} - options_on(text_of("pvm-run.1", MANUAL))
+
+
+def test_every_command_and_every_long_option_of_spawn_is_on_the_consoles_page():
+    page = text_of("pvm.1", MANUAL)
     spawn = set(re.findall(r'"(-[a-z]+)=?"', text_of("src/ui/console/tasks/spawnopts.c")))
-    same(spawn - options_on(console), "every long option of spawn is in pvm.1")
+    assert not spawn - options_on(page)
     commands = set(re.findall(r"(?m)^COMMAND\((\w+)", text_of("src/ui/console/commands/cmds.def")))
-    same(commands - set(re.findall(r"(?:Ic|,) (\w+)", console)), "every command is in pvm.1")
+    assert not commands - set(re.findall(r"(?:Ic|,) (\w+)", page))
+
+
+def test_every_option_of_a_host_is_on_the_hostfiles_page():
     # Entries of the form {"speed=", "sp"} are misspellings that the parser only explains.
     keys = set(re.findall(r'"([a-z_-]+=)"(?!, "\w+"})',
                           text_of("src/daemon/core/hosts/host[sl]*.c")))
-    same(keys - set(re.findall(r"(?:Cm|,) ([a-z_-]+=)", text_of("pvm_hostfile.5", manual))),
-         "every option of a host is in pvm_hostfile.5")
+    assert not keys - set(re.findall(r"(?:Cm|,) ([a-z_-]+=)", text_of("pvm_hostfile.5", MANUAL)))
+
+
+def test_every_variable_is_on_a_page_and_every_variable_of_a_page_exists():
     source = text_of("src/**/*.[ch] classic/aimk")
     used = set(re.findall(r'(?:getenv\("|"(?=PVM))([A-Z_]{3,}[A-Z])["=]', source))
-    lines = " ".join(re.findall(r"\bEv (.*)", text_of("*.[1-8]", manual)))
+    lines = " ".join(re.findall(r"\bEv (.*)", text_of("*.[1-8]", MANUAL)))
     documented = set(re.findall(r"\b[A-Z][A-Z_]{3,}\b", lines))
-    same(used - documented, "every variable is on a page")
+    assert not used - documented
     rows = re.findall(r"(?m)^\w+\((\w+),", text_of("src/common/base/settings.def"))
-    named = set(re.findall(r'["${]([A-Z_]+)', source) + rows)
-    same(documented - named, "every variable of a page exists")
-
-
-def main():
-    pvmtest.end_on_signals()
-    build = pvmtest.require_build()
-    tap = pvmtest.Tap()
-    check_source(tap)
-    with tempfile.TemporaryDirectory(prefix="pvmt-") as root:
-        programs = installing.install(build, root) / "bin"
-        with Stage(build, programs) as stage:
-            check_answers(tap, stage, programs)
-        run_forms(tap, build, programs, " ".join(sys.argv[1:]))
-    return tap.done()
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+    assert not documented - set(re.findall(r'["${]([A-Z_]+)', source) + rows)
