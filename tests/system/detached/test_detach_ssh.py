@@ -113,7 +113,8 @@ def test_each_verb_names_a_file_that_is_stored_aside_and_leaves_no_task_behind(u
     user.sh("echo meanwhile >j.txt")
     user.touch("go")
     for verb in "wait", "fetch", "follow", "":
-        assert "is now j.txt.earlier1" in user.sh("pvm runs told " + verb)
+        assert "stored as j.txt.job1" in user.sh("pvm runs told " + verb)
+    assert user.sh("cat j.txt j.txt.job1") == "meanwhile\nj\n"
     user.site.expect_empty(*HOSTS)
     assert not any("laptop" in row for row in user.sh("pvm runs").splitlines() if "told" in row)
     user.sh("pvm add north south && pvm runs told && timeout 60 pvm wait && pvm halt")
