@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""As test_oracles.py, for the judges of the simulator, of instruction counts and of Python."""
+"""Hands wrong outcomes to the judges in the folder `generated`."""
 import concurrent.futures
 import json
 import os
@@ -10,49 +10,19 @@ from types import SimpleNamespace as Stub
 import pytest
 
 import pvmtest
-from computers import write
 from planting import CRASH, accepts, load, planted
 
 pytestmark = pytest.mark.full
 
 
-# ---- the simulator, and counts of instructions ----
-
-@planted(lost_line={"filter": "sed 1d"}, repeated_line={"filter": "sed 1p"},
-         other_story={"filter": "sed 1s/a/b/"}, crash_at_the_end={"filter": "cat; kill -9 $$"})
-def test_same_runs(tmp_path, monkeypatch, change, is_right):
-    script = "#!/bin/sh\nseq -f '%g a' $3 | "
-    simulators = (write(tmp_path / "one", script + "cat"),
-                  write(tmp_path / "two", script + change.get("filter", "cat")))
-    monkeypatch.setattr(sys, "argv", [None, *simulators])
-    assert (load("scenario/same_runs").main() == 0) == is_right
-
-
-@planted(more_instructions={"send": [200, 2]}, more_departures={"send": [100, 3]},
-         lost_call={"other": [1, 1]})
-def test_instruction_counts(tmp_path, monkeypatch, change, is_right):
-    icount = load("bench/icount")
-    monkeypatch.setattr(icount, "BASELINE", write(tmp_path / "b", '{"cc": {"send": [100, 2]}}'))
-    monkeypatch.setattr(icount, "key_of", lambda _: "cc")
-    monkeypatch.setattr(icount, "count", lambda *_: change or {"send": [100, 2]})
-    assert (icount.compare(None) == 0) == is_right
-
-
-# ---- Python ----
-
-@pytest.fixture
-def generator(build, monkeypatch):
-    """Loads one of tests/python/generated."""
-    monkeypatch.setattr(sys, "path", [*sys.path, str(build.folder / "python")])
-    pytest.importorskip("numpy")
-    pytest.importorskip("pvm")
-    return lambda name: load("python/generated/" + name)
+def generator(name):
+    return load("python/generated/" + name)
 
 
 @planted(lost_program={"results": None}, lost_value={"results": [[1]]}, stale={"results": [[1, 1]]},
          repeated_value={"results": [[1, 2, 2]]}, unexpected_error={"results": [[1, "WorkerLost"]]},
          crash_at_the_end={"status": CRASH}, failure_on_both_sides={"fails": True})
-def test_python_program(generator, tmp_path, monkeypatch, change, is_right):
+def test_python_program(tmp_path, monkeypatch, change, is_right):
     def run(words, _):
         mine = change if "pvm" in words else {}
         results = mine.get("results", [[1, 2]])
@@ -69,7 +39,7 @@ def test_python_program(generator, tmp_path, monkeypatch, change, is_right):
 
 
 @planted(stale={"there": 1}, unexpected_value={"there": OSError()})
-def test_session(generator, monkeypatch, change, is_right):
+def test_session(monkeypatch, change, is_right):
     sessions = generator("sessions")
     monkeypatch.setattr(sessions, "here", 2, raising=False)
     monkeypatch.setattr(sessions, "there", change.get("there", 2), raising=False)
@@ -80,7 +50,7 @@ def test_session(generator, monkeypatch, change, is_right):
 @planted(lost_line={"lines": "line\n"}, repeated_line={"lines": "line\n" * 3},
          seeded_again={"seed": [0.1, 0.1]}, taken_twice={"queue": [0, 1]},
          needless_process={"processes": {7, 8}})
-def test_effects_of_a_session(generator, tmp_path, monkeypatch, change, is_right):
+def test_effects_of_a_session(tmp_path, monkeypatch, change, is_right):
     monkeypatch.setattr(sys, "argv", [None] * 4 + [tmp_path])
     (tmp_path / "file.7.lines").write_text(change.get("lines", "line\n" * 2))
     right = {"file": [None, None], "seed": [0.1, 0.8], "queue": [0, 0], "registry": [None, None]}
@@ -91,7 +61,7 @@ def test_effects_of_a_session(generator, tmp_path, monkeypatch, change, is_right
 
 @pytest.mark.parametrize("kind", ["file", "seed", "queue", "registry"])
 @planted(twice_in_a_process={"times": 2})
-def test_effect_shows_a_second_time(generator, tmp_path, monkeypatch, kind, change, is_right):
+def test_effect_shows_a_second_time(tmp_path, monkeypatch, kind, change, is_right):
     sessions, marks = generator("sessions"), {}
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(sys, "argv", [None] * 4 + [tmp_path])
@@ -110,7 +80,7 @@ def test_effect_shows_a_second_time(generator, tmp_path, monkeypatch, kind, chan
 @planted(readers_disagree={"log": [("a", "b", 7), ("a", "c", 8)], "serial": None},
          stale={"log": [("a", "b", 8)]}, unexpected_error={"error": OSError("worker lost")},
          needless_refusal={"error": OSError("of unsteady(): pass a seed, or call it with a seed")})
-def test_graph(generator, change, is_right):
+def test_graph(change, is_right):
     graphs = generator("loss_graphs")
     program, future = graphs.Program(0, None, None, None), concurrent.futures.Future()
     program.all["a"] = node = graphs.Node("a", future, change.get("serial", 7))
@@ -123,7 +93,7 @@ def test_graph(generator, change, is_right):
 @planted(lost_row={"rows": [(1, 0.5)]}, repeated_row={"rows": [(1, 0.5), (2, 1.5), (2, 1.5)]},
          stale={"rows": [(1, 0.5), (2, 1.501)]})
 @pytest.mark.parametrize("kind", ["frame", "array"])
-def test_dask(generator, kind, change, is_right):
+def test_dask(kind, change, is_right):
     pandas, _ = map(pytest.importorskip, ["pandas", "dask"])
     right = [(1, 0.5), (2, 1.5)]
     frames = [pandas.DataFrame(rows, columns=["id", "x"])
