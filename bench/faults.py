@@ -1,30 +1,37 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Judges the times of faults and stalls, which the system tests measure but do not judge.
 
-A measure's words are a script of tests/system with its arguments. The script prints lines
-"# figure NAME VALUE", and the worst value of a name counts.
+A measure's words are a file of tests/system, then words in the names of its cases and settings:
+KILLS=8 stands for PVM_TEST_KILLS=8. The cases print lines "# figure NAME VALUE", and the worst
+value of a name counts.
 """
 # mypy: allow-untyped-calls
 import os
 import re
 import subprocess
 import sys
+import time
 from typing import Any, Mapping
 
 from contestants import HERE, Lacking, failure_of, stop
 from goals import OURS, Goal, Measure, Scale, Topic
 import mppbed  # type: ignore  # contestants has put it on the path
 
-SCRIPTS = HERE.parent / "tests" / "system"
+TESTS = HERE.parent / "tests" / "system"
+# As in tests/meson.build: the system's Python has its package of pytest.
+PYTHON = "/usr/bin/python3" if os.path.exists("/usr/bin/python3") else sys.executable
 LIMIT_S = 600
 ROUNDS = 3
 
 
 def play_script(player: Any, measure: Measure, scale: Scale) -> dict[str, float]:
     name, *words = measure.command(scale)
-    settings = {"PVM_TEST_BUILD": str(player.build.folder), "PVM_TEST_FULL": str(scale["full"])}
-    with subprocess.Popen([sys.executable, "-B", SCRIPTS / name, *words], text=True,
-                          env={**os.environ, **settings}, stdin=subprocess.DEVNULL,
+    settings = {"BUILD": player.build.folder, "FULL": scale["full"], "SEEDS": int(time.time())}
+    settings.update(word.split("=") for word in words if "=" in word)
+    env = {**os.environ, **{"PVM_TEST_" + key: str(value) for key, value in settings.items()}}
+    cases = " and ".join(word for word in words if "=" not in word)
+    with subprocess.Popen([PYTHON, "-B", "-m", "pytest", "-qs", "-ra", TESTS / name, "-k", cases],
+                          text=True, env=env, stdin=subprocess.DEVNULL,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as process:
         try:
             out = process.communicate(timeout=LIMIT_S)[0]
@@ -32,16 +39,18 @@ def play_script(player: Any, measure: Measure, scale: Scale) -> dict[str, float]
             out = f"not done after {LIMIT_S} s"
         finally:
             stop(process)
-    skip = re.match(r"1\.\.0 # SKIP (.*)", out)
-    if skip:
-        raise Lacking(skip[1])
     figures: dict[str, float] = {}
     for metric, value in re.findall(r"^# figure (\w+) (\S+)$", out, re.M):
         figures[metric] = max(figures.get(metric, 0), float(value))
+    if "No module named pytest" in out:
+        raise Lacking("no pytest")
+    skip = re.search(r"^SKIPPED .*?: (.*)", out, re.M)
+    if skip and not figures:
+        raise Lacking(skip[1])
     # A loss fails the test, but here it is a missed goal.
     if process.returncode != 0 and not figures.get("lost"):
         raise failure_of(name, process.returncode,
-                         "\n".join(re.findall(r"^not ok.*", out, re.M)) or out)
+                         "\n".join(re.findall(r"^(?:FAILED|ERROR) .*", out, re.M)) or out)
     return figures
 
 
@@ -63,27 +72,29 @@ def script(key: str, title: str, words: str, metrics: Mapping[str, str],
 
 
 FAULTS = Topic("faults", "Faults and stalls: the worst case of a run", (
-    script("crash", "8 hosts, until all are told", "crash.py {kills} 1 {dead_afters}",
+    script("crash", "8 hosts, until all are told",
+           "faults/test_crash.py KILLS={kills} DEAD_AFTERS={dead_afters}",
            {"daemon_ms": "daemon killed, ms", "master_ms": "master killed, ms",
             "task_ms": "task ended, ms", "silent": "daemon silent, of PVM_DEAD_AFTER"}),
     script("masterkill", "master killed, until add and spawn work",
-           "masterkill.py --repetitions 1 --variants {variants}", {"again_s": "s"}),
-    script("whole", "random faults, until all is whole", "injection.py --hosts 5 {faults}",
-           {"whole_s": "s"}, 1),
-    script("away", "a daemon stopped for 0.6 of its time", "lease.py {dead_after}",
-           {"lost": "tasks lost"}),
+           "faults/test_masterkill.py drawn {variants}", {"again_s": "s"}),
+    script("whole", "random faults, until all is whole",
+           "faults/test_injection.py drawn five {faults}", {"whole_s": "s"}, 1),
+    script("away", "a daemon stopped for 0.6 of its time",
+           "faults/fault_figures.py away DEAD_AFTER={dead_after}", {"lost": "tasks lost"}),
     script("busy_spawn", "a large spawn on a short lease",
-           "outage.py busy --dead-after {short_lease} --tasks {spawn_many}",
+           "faults/test_outage.py large_spawn DEAD_AFTER={short_lease} TASKS={spawn_many}",
            {"lost": "hosts lost"}),
-    script("busy_mailbox", "large mailboxes on a short lease", "mailbox_size.py 5",
-           {"lost": "hosts lost"}, 1),
-    script("lossy", "a stream with 5 % loss", "across.py", {"lossy_s": "s"}, 1),
-    script("many", "64 hosts, 256 tasks", "scale.py {hosts_many} {many_tasks} {watch_s}",
+    script("busy_mailbox", "large mailboxes on a short lease",
+           "messages/test_mailbox_size.py DEAD_AFTER=5", {"lost": "hosts lost"}, 1),
+    script("lossy", "a stream with 5 % loss", "messages/test_across.py lossy", {"lossy_s": "s"}, 1),
+    script("many", "64 hosts, 256 tasks",
+           "hosts/test_scale.py HOSTS={hosts_many} TASKS={many_tasks} WATCH_S={watch_s}",
            {"add_s": "added, s", "idle_percent": "idle, % of a core",
             "notice_ms": "notice of a task's end, ms", "halt_s": "halt, s"}),
-    script("stubborn", "halt with tasks that ignore SIGTERM", "daemon_end.py --halt",
+    script("stubborn", "halt with tasks that ignore SIGTERM", "daemon/test_end.py ignore_sigterm",
            {"halt_s": "s"}),
-    script("late", "pvm_trecv returns late", "threads.py times", {"late_ms": "ms"}),
+    script("late", "pvm_trecv returns late", "messages/test_threads.py times", {"late_ms": "ms"}),
     Measure("nap", "to a node that sleeps", play_nodes, "",
             {"send_s": "20 sends of 100 kB, s", "receive_ms": "its receive of 1 kB, ms"}, (OURS,),
             rounds=ROUNDS),

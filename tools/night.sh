@@ -16,6 +16,20 @@ state=$build/night
 mkdir -p "$state"
 seed=$(cat "$state/seed" 2>/dev/null || echo 1)
 
+# As in tests/meson.build: the system's Python has its package of pytest.
+python=$(command -v /usr/bin/python3 || echo python3)
+
+# system_test LOG FILE SETTING...
+system_test() {
+    log=$state/$1.log file=tests/system/$2
+    shift 2
+    env PVM_TEST_BUILD="$build" "$@" "$python" -B -m pytest -qs "$file" >"$log" 2>&1 || {
+        failed=1
+        tail -n 20 "$log"
+        cp "$log" "${log%.log}-$seed.log"
+    }
+}
+
 tools/check.py "$build" --night --part tests --resume || failed=1
 
 while [ "$(date +%s)" -lt "$end" ]; do
@@ -41,14 +55,8 @@ while [ "$(date +%s)" -lt "$end" ]; do
         failed=1
         tail -n 20 "$state/fuzz.log"
     }
-    PVM_TEST_BUILD=$build tests/system/chaos.py "$seed" >"$state/chaos.log" 2>&1 || {
-        failed=1
-        tail -n 20 "$state/chaos.log"
-    }
-    PVM_TEST_BUILD=$build tests/system/short_tasks.py --tasks 300000 >"$state/short.log" 2>&1 || {
-        failed=1
-        tail -n 20 "$state/short.log"
-    }
+    system_test chaos faults/test_chaos.py PVM_TEST_SEEDS="$seed"
+    system_test short messages/test_short_tasks.py PVM_TEST_TASKS=300000
     for shared in "model/orders_pair 1" "kill/kill_pair 120" "kill/hostile 60 $seed" \
         "kill/hostile_asan 60 $seed"; do
         name=${shared%% *}
@@ -59,11 +67,7 @@ while [ "$(date +%s)" -lt "$end" ]; do
             tail -n 20 "$state/$(basename "$name").log"
         }
     done
-    PVM_TEST_BUILD=$build tests/system/soak.py --minutes 30 --seed "$seed" \
-        >"$state/soak.log" 2>&1 || {
-        failed=1
-        cp "$state/soak.log" "$state/soak-$seed.log"
-    }
+    system_test soak messages/test_soak.py PVM_TEST_SECONDS=1800 PVM_TEST_SEED="$seed"
     tail -n 20 "$state/soak.log"
 done
 echo "night: $((($(date +%s) - begin) / 360)) tenths of an hour, seeds up to $seed, failed: $failed"
