@@ -10,7 +10,6 @@ import collections
 import contextlib
 import json
 import pathlib
-import random
 import re
 import shutil
 import signal
@@ -307,9 +306,3 @@ class Injector:
 def signal_all(pids, number):
     for pid in pids:
         pvmtest.end_pid(pid, number)
-
-
-def seeded(argument):
-    """(seed, chance) from the argument, or from the clock."""
-    seed = int(argument) if argument is not None else int(time.time() * 1000) % (1 << 31)
-    return seed, random.Random(seed)
