@@ -28,7 +28,7 @@ unset LD_LIBRARY_PATH LD_PRELOAD PVM_COPY PVMSOCK
 export HOME="$host/home" PVM_TMP="$host/tmp"
 . "$host/setup"
 # Like ssh it ends with the command, and does not wait for the end of its input.
-test -z "$is_carrier" && grep -q '^line()' "$host/setup" ||
+test -z "$is_carrier" && test "$(command -v line)" = line ||
     PATH=$host/bin exec "$shell" -c "$command"
 line | PATH=$host/bin "$shell" -c "$command"
 """
