@@ -1,14 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A login node with a fake Slurm (fakeslurm.sh), whose nodes c1, c2, ... are this computer."""
-import concurrent.futures
 import contextlib
 import pathlib
 import re
 import signal
-import sys
 
 from mppbed import Multiprocessor
-from pvmtest import Tap, end_on_signals, end_pid, is_stopped, require_build, wait_until
+from pvmtest import end_pid, is_stopped, wait_until
 
 SCRIPT = pathlib.Path(__file__).resolve().with_suffix(".sh")
 OTHERS = "1"  # the job of another user
@@ -100,30 +98,3 @@ def printed(site, count, script, *options, env=None):
     outcome = pvm(site, *options, "spawn", -count, "--follow", "/bin/sh", "-c", script, env=env)
     assert outcome.status == 0, outcome
     return sorted(re.findall(r"^\[1:t\w+\] (?!EOF)(.*)", outcome.out, re.M))
-
-
-def run_at_once(tap, run, stories):
-    """Calls |run| with the rest of each (name, ...). Such stories mostly wait."""
-    with concurrent.futures.ThreadPoolExecutor(6) as pool:
-        for name, result in [(name, pool.submit(run, *rest)) for name, *rest in stories]:
-            with tap.story(name):
-                result.result()
-
-
-def run_on_site(build, function):
-    site = Cluster(build)
-    del site.env["PVM_POOL"]
-    try:
-        function(site)
-    finally:
-        site.__exit__()
-
-
-def run_stories(functions):
-    """Gives each function a cluster without a daemon. Arguments select them by name."""
-    build = require_build()
-    end_on_signals()
-    tap = Tap()
-    run_at_once(tap, run_on_site, [(function.__doc__, build, function) for function in functions
-                                   if function.__name__ in sys.argv or len(sys.argv) == 1])
-    return tap.done()
