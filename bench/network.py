@@ -236,7 +236,7 @@ NETWORK = Topic("network", "Between hosts: network namespaces, MTU 1500", (
     Measure("net_cipher", "two hosts, bare TCP and the cipher", play, "cipher 2", PAIR, (OURS,)),
     Measure("net_mcast", "1 MiB to 8 hosts, with answers", play, "default {others}",
             {"mcast": "µs"}, (OURS, *OPEN_MPI, FLOOR)),
-    Measure("net_lost", "a direct route loses its path", play, "networks.py --paths",
+    Measure("net_lost", "a direct route loses its path", play, "hosts/test_networks.py lost_path",
             {"round_s": "there and back, s", "end_s": "notice of an end, s"}, (OURS,),
             rounds=ROUNDS),
     Measure("net_sleeper", "300 direct sends to a task that sleeps", play, "direct.py sleeper",
