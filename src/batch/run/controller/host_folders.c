@@ -14,7 +14,7 @@ struct remark {
 static bool has_changed(const struct strbuf *inventory)
 {
     struct stat status;
-    for (struct inventory_entry entry = {0}; inventory_next(inventory, &entry);)
+    INVENTORY_EACH(entry, inventory)
         if (!inventory_is_current(&entry, entry.name, &status))
             return true;
     return false;
@@ -29,8 +29,7 @@ static bool has_inventory(struct host_folders *folders)
     char path[PATH_BYTES];
     folders->snapshot.sent = &folders->copies.index;
     if (plan->root && (folders->is_outdated || old->length == 0)) {
-        str_format(path, sizeof(path), "%s" PLAN_STAGED_INVENTORY, plan->root);
-        file_read(path, SIZE_MAX, &inventory);
+        file_read(path_format(path, "%s" PLAN_STAGED_INVENTORY, plan->root), SIZE_MAX, &inventory);
         need_memory(!inventory.failed);
     } else if (!plan->root && (old->length == 0 || (!*old->text && folders->unanswered_count == 0 &&
                                                     has_changed(old)))) {
@@ -49,7 +48,7 @@ static void describe_copy(const struct strbuf *inventory, bool has_own, struct s
     const char *left_out = inventory_left_out(inventory);
     size_t count = 0;
     uint64_t total_bytes = 0;
-    for (struct inventory_entry entry = {0}; inventory_next(inventory, &entry);) {
+    INVENTORY_EACH(entry, inventory) {
         if (entry.kind == INVENTORY_FOLDER || entry.kind == INVENTORY_OUTSIDE)
             continue;
         count++;
@@ -148,14 +147,13 @@ static void send_wanted(const struct host_folders *folders, struct sender *sende
     struct map wanted = {0};
     WORDS_EACH(each, keys)
         set_add(&wanted, path_key(each));
-    for (struct inventory_entry entry = {0}; inventory_next(&folders->copies.inventory, &entry);) {
+    INVENTORY_EACH(entry, &folders->copies.inventory) {
         if (!map_get_flags(&wanted, path_key(folder_copy_key(&entry, key))))
             continue;
-        if (root)
-            str_format(path, sizeof(path), "%s" PLAN_STAGED_FOLDER "/%s", root, key);
-        sender_add_file(sender, root ? path : entry.name,
-                        &(struct stat){.st_mode = S_IFREG | S_IRUSR}, 0, key,
-                        (struct file_note){.role = FILE_OF_FOLDER});
+        sender_add_file(
+            sender, root ? path_format(path, "%s" PLAN_STAGED_FOLDER "/%s", root, key) : entry.name,
+            &(struct stat){.st_mode = S_IFREG | S_IRUSR}, 0, key,
+            (struct file_note){.role = FILE_OF_FOLDER});
     }
     map_fini(&wanted);
 }
@@ -242,9 +240,9 @@ void host_folders_show(const struct plan *plan, struct display *display)
     host_folders_decide(&folders, &site);
     if (site.remark.length > 0)
         display_say(display, "on a host that lacks this folder: %s", site.remark.text);
-    for (struct inventory_entry entry = {0};
-         site.has_copy && inventory_next(&folders.copies.inventory, &entry);)
-        display_say(display, "  %s%s", entry.name, entry.kind == INVENTORY_FOLDER ? "/" : "");
+    if (site.has_copy)
+        INVENTORY_EACH(entry, &folders.copies.inventory)
+            display_say(display, "  %s%s", entry.name, entry.kind == INVENTORY_FOLDER ? "/" : "");
     strbuf_fini(&site.remark);
     host_folders_fini(&folders);
 }

@@ -8,7 +8,7 @@
 #include "run/input/descriptor.h"
 #include "run/input/group.h"
 #include "run/input/source.h"
-#include "run/worker/workplace.h"
+#include "run/worker/grants.h"
 #include "system/rand.h"
 
 #include <inttypes.h>
@@ -207,7 +207,7 @@ static size_t slots_expected(const struct options *options)
     for (size_t i = 0; i < options->host_list.count; i++)
         if (options->host_list.hosts[i].kind != LISTED_HERE)
             hosts++;
-    return MAX_OF(hosts, 1) * options_slots(options, workplace_processors());
+    return MAX_OF(hosts, 1) * options_slots(options, grants_processors(NULL));
 }
 
 static void complete_template(struct input *input)

@@ -4,7 +4,7 @@
 
 #include "base/mem.h"
 #include "run/input/cutter.h"
-#include "run/worker/workplace.h"
+#include "run/worker/grants.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -297,8 +297,8 @@ static void choose_rules(struct splitter *splitter)
     if (size < 0 && !options->splits_files)
         text_fail(splitter->error, "a negative --block needs --pipepart; give a size such as 10M");
     if (size < 0)
-        size = 1 + (int64_t)splitter->total_bytes / options_slots(options, workplace_processors()) /
-                       -size;
+        size = 1 + (int64_t)splitter->total_bytes /
+                       options_slots(options, grants_processors(NULL)) / -size;
     rules->block_bytes = (uint64_t)size;
     rules->records = options->max_records.is_set ? options->max_records.count
                                                  : options->max_args.count;

@@ -2,6 +2,7 @@
 /* Looks at the processes of jobs. */
 #include "run/worker/job_processes.h"
 
+#include "base/map.h"
 #include "base/str.h"
 #include "system/proctable.h"
 
@@ -69,19 +70,20 @@ pid_t job_processes_detached_session(const struct guard *guard)
     return MAX_OF(search.session, 0);
 }
 
-uint64_t job_processes_marked_job(struct job_processes_marks *marks, const struct guard *guard,
-                                  pid_t pid)
+uint64_t job_processes_marked_job(const struct guard *guard, pid_t pid)
 {
+    static struct map jobs; /* by pid */
+    static uint64_t stale_us;
     const char *const wanted[] = {guard->mark, "PVM_JOB="};
     char number[24];
-    if (now_us() >= marks->stale_us) {
-        map_free_values(&marks->jobs);
-        marks->stale_us = now_us() + US_PER_S;
+    if (now_us() >= stale_us) {
+        map_free_values(&jobs);
+        stale_us = now_us() + US_PER_S;
     }
-    uint64_t *job = map_get(&marks->jobs, (uint64_t)pid);
+    uint64_t *job = map_get(&jobs, (uint64_t)pid);
     if (job)
         return *job;
-    job = map_make(&marks->jobs, (uint64_t)pid, sizeof(*job));
+    job = map_make(&jobs, (uint64_t)pid, sizeof(*job));
     if (job && proctable_read_mark(pid, wanted, number, sizeof(number)))
         *job = strtoull(number, NULL, 10);
     return job ? *job : 0;
@@ -90,7 +92,6 @@ uint64_t job_processes_marked_job(struct job_processes_marks *marks, const struc
 /* ---- memory ---- */
 
 struct sum {
-    struct job_processes_marks *marks;
     const struct guard *guard;
     pid_t session;
     uint64_t job, bytes;
@@ -101,8 +102,7 @@ static void add_memory(void *context, pid_t pid)
 {
     struct sum *sum = context;
     struct process process;
-    if (getsid(pid) != sum->session &&
-        job_processes_marked_job(sum->marks, sum->guard, pid) != sum->job)
+    if (getsid(pid) != sum->session && job_processes_marked_job(sum->guard, pid) != sum->job)
         return;
     const int64_t bytes = proctable_proportional_bytes(pid);
     if (bytes >= 0) {
@@ -114,11 +114,10 @@ static void add_memory(void *context, pid_t pid)
 }
 
 /* A fork or an exit during the count makes it too high, so it is taken twice. */
-struct job_processes_memory job_processes_memory(struct job_processes_marks *marks,
-                                                 const struct guard *guard, pid_t session,
+struct job_processes_memory job_processes_memory(const struct guard *guard, pid_t session,
                                                  uint64_t job)
 {
-    struct sum first = {.marks = marks, .guard = guard, .session = session, .job = job};
+    struct sum first = {.guard = guard, .session = session, .job = job};
     struct sum second = first;
     proctable_each(add_memory, &first);
     proctable_each(add_memory, &second);

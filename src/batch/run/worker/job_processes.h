@@ -5,20 +5,12 @@
 #ifndef RUN_WORKER_JOB_PROCESSES_H
 #define RUN_WORKER_JOB_PROCESSES_H
 
-#include "base/map.h"
 #include "run/worker/guard.h"
 
 struct job_processes {
     size_t count;
     bool is_busy;  /* one of them computes or waits for a disk */
     char name[16]; /* of one of them */
-};
-
-/* Remembers for a second the jobs of the processes outside of all jobs' sessions, because their
- * environments are slow to read. Zeroed at first. */
-struct job_processes_marks {
-    struct map jobs; /* by pid */
-    uint64_t stale_us;
 };
 
 struct job_processes_memory {
@@ -31,12 +23,11 @@ struct job_processes job_processes_count(pid_t session);
 /* The session of a process that a job has left, or 0. No job's first process may be running. Mostly
  * one read if the worker adopts orphans. */
 pid_t job_processes_detached_session(const struct guard *guard);
-/* The job that the environment of |pid| names, or 0. */
-uint64_t job_processes_marked_job(struct job_processes_marks *marks, const struct guard *guard,
-                                  pid_t pid);
+/* The job that the environment of |pid| names, or 0. The answer is remembered for a second, because
+ * environments are slow to read. */
+uint64_t job_processes_marked_job(const struct guard *guard, pid_t pid);
 /* The resident memory of |job|. A page that several processes share is divided among them. */
-struct job_processes_memory job_processes_memory(struct job_processes_marks *marks,
-                                                 const struct guard *guard, pid_t session,
+struct job_processes_memory job_processes_memory(const struct guard *guard, pid_t session,
                                                  uint64_t job);
 
 #endif

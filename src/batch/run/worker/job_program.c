@@ -9,7 +9,6 @@
 #include "run/worker/job_program.h"
 
 #include "base/command_words.h"
-#include "base/mem.h"
 #include "libpvm/private.h"
 #include "os/cache.h"
 #include "os/program_files.h"
@@ -28,8 +27,6 @@
 struct request {
     struct job_program *program;
     struct workplace *place;
-    int gateway;
-    struct strbuf *batch;
     struct provision *provision;
     struct program described;
     struct pvmi_program answer;
@@ -63,10 +60,9 @@ static void add_folders(struct strbuf *variable, const char *folders)
 }
 
 /* Puts the library folders of all provisions at the front of the jobs' LD_LIBRARY_PATH. */
-static void set_libraries(struct job_program *program, struct workplace *place)
+static void set_libraries(struct job_program *program)
 {
     struct strbuf variable = {0};
-    char **before = place->environment;
     text_addf(&variable, LOADER_PATH);
     for (size_t i = 0; i < ARRAY_LEN(program->provisions); i++)
         add_folders(&variable, strbuf_text(&program->provisions[i].folders));
@@ -74,11 +70,8 @@ static void set_libraries(struct job_program *program, struct workplace *place)
         strbuf_fini(&variable);
         return;
     }
-    add_folders(&variable, given_variable(place, LOADER_PATH) + strlen(LOADER_PATH));
-    const char *const own[] = {variable.text, NULL};
-    place->environment = spawn_environment(before, (const char *const *[]){own}, 1, NULL);
-    need_memory(place->environment != NULL);
-    mem_free((void *)before);
+    add_folders(&variable, given_variable(program->place, LOADER_PATH) + strlen(LOADER_PATH));
+    workplace_set_variable(program->place, variable.text);
     strbuf_fini(&program->libraries);
     program->libraries = variable;
 }
@@ -198,18 +191,18 @@ static bool put_program(struct request *request, const char *name, bool may_buil
                                  &place->problem))
         return false;
     lead_to_libraries(place, described, path, &request->provision->folders);
-    set_libraries(request->program, place);
+    set_libraries(request->program);
     return true;
 }
 
 /* ---- the daemon ---- */
 
-static void warn_once(const struct request *request, const char *text)
+static void warn_once(struct job_program *program, const char *text)
 {
-    if (!*text || words_have(&request->program->told, text))
+    if (!*text || words_have(&program->told, text))
         return;
-    words_add(&request->program->told, text);
-    record_put_note(request->batch, "%s", text);
+    words_add(&program->told, text);
+    record_put_note(program->place->batch, "%s", text);
 }
 
 /* Writes the path of this host's own file, or "". */
@@ -239,15 +232,15 @@ static void warn_of_cache(const struct request *request, const char *path)
                "script writes beside itself",
                path);
     if (!*request->described.kind && !request->place->setup.uses_scratch)
-        warn_once(request, text);
+        warn_once(request->program, text);
 }
 
 /* Only the job's shell knows the value of an assignment, so the description cannot follow it. */
-static void warn_of_assignment(const struct request *request)
+static void warn_of_assignment(struct job_program *program)
 {
-    WORDS_EACH(word, &request->place->setup.template.words)
+    WORDS_EACH(word, &program->place->setup.template.words)
         if (strstr(word, LOADER_PATH) || strstr(word, LOADER_PRELOAD))
-            warn_once(request, "the command sets LD_LIBRARY_PATH or LD_PRELOAD, so its libraries "
+            warn_once(program, "the command sets LD_LIBRARY_PATH or LD_PRELOAD, so its libraries "
                                "may be missing or stale; set the variable before `pvm run`");
 }
 
@@ -271,10 +264,10 @@ static int provide_file(struct request *request, const char *own, const char *co
                                given_variable(place, LOADER_PRELOAD), folder, copy, NULL};
     str_format(folder, sizeof(folder), PROGRAM_CALLER_FOLDER "%s", place->here);
     /* NOLINTNEXTLINE(performance-no-int-to-ptr): only drops the const, as for execve() */
-    const int status = pvmi_program(answer, own, request->gateway, (char **)variables);
+    const int status = pvmi_program(answer, own, *request->program->gateway, (char **)variables);
     if (status < 0)
         return status;
-    warn_once(request, answer->text);
+    warn_once(request->program, answer->text);
     if (program_is_copy(answer->path))
         hold_copy(provision, answer->path);
     else
@@ -284,7 +277,7 @@ static int provide_file(struct request *request, const char *own, const char *co
     text_cut(&provision->path, 0);
     text_cut(&provision->folders, 0);
     text_addf(&provision->folders, "%s", answer->libraries);
-    set_libraries(request->program, place);
+    set_libraries(request->program);
     return 0;
 }
 
@@ -385,14 +378,14 @@ static void provide_code(struct request *request, const struct named_code *code)
     const char *copy = may_travel ? NULL : "PVM_COPY=0";
     char own[PATH_BYTES];
     if (is_binary && (is_wanted || keeps_name || !place->setup.is_same_computer))
-        warn_of_assignment(request);
+        warn_of_assignment(request->program);
     find_own(place, code->name, own);
     const int status = provide_file(request, own, keeps_name ? "PVM_COPY=always" : copy);
     if (status < 0) {
         if (status == PvmDenied)
             text_fail(&place->problem, "%s", answer->text);
         else if (may_travel)
-            warn_once(request, answer->text);
+            warn_once(request->program, answer->text);
         return;
     }
     const bool is_renamed = program_is_copy(answer->path) &&
@@ -439,18 +432,17 @@ static void take_code(struct request *request, const struct record *record)
     strbuf_fini(&body);
 }
 
-void job_program_init(struct job_program *program)
+void job_program_init(struct job_program *program, struct workplace *place, const int *gateway)
 {
-    *program = (struct job_program){0};
+    *program = (struct job_program){place, .gateway = gateway};
     for (size_t i = 0; i < ARRAY_LEN(program->provisions); i++)
         program->provisions[i].used_fd = -1;
 }
 
-void job_program_take(struct job_program *program, struct workplace *place, int gateway,
-                      const struct record *record, struct strbuf *batch)
+void job_program_take(struct job_program *program, const struct record *record)
 {
-    struct request request = {program, place, gateway, batch, .provision = program->provisions};
-    if (!place->environment || place->problem.length > 0)
+    struct request request = {program, program->place, .provision = program->provisions};
+    if (!request.place->environment || request.place->problem.length > 0)
         return;
     if (record->type == RECORD_PROGRAM)
         take_first(&request, record);
@@ -467,30 +459,29 @@ static bool has_changed(const struct job_program *program)
 }
 
 /* A job opens the file by its name, some time after our check. */
-static void warn_of_change(const struct request *request)
+static void warn_of_change(struct job_program *program)
 {
     char text[2 * PATH_BYTES];
     str_format(text, sizeof(text),
                "%s has changed; later jobs keep the run's build, but a job that was just "
                "starting may have run the new build",
-               request->place->setup.program.text);
-    warn_once(request, text);
+               program->place->setup.program.text);
+    warn_once(program, text);
 }
 
-bool job_program_check(struct job_program *program, struct workplace *place, int gateway,
-                       struct strbuf *batch)
+bool job_program_check(struct job_program *program)
 {
     if (!has_changed(program))
         return false;
-    struct request request = {program, place, gateway, batch, .provision = program->provisions};
+    struct request request = {program, program->place, .provision = program->provisions};
     set_description(&request, text_reader(&program->description));
     if (provide_first(&request, true))
-        warn_of_change(&request);
+        warn_of_change(program);
     return true;
 }
 
-void job_program_review(struct job_program *program, struct workplace *place, struct strbuf *batch)
+void job_program_review(struct job_program *program)
 {
     if (has_changed(program))
-        warn_of_change(&(struct request){program, place, .batch = batch});
+        warn_of_change(program);
 }

@@ -3,7 +3,7 @@
  * first word, and its named code. The daemon decides between the host's own file and a copy. If the
  * first word's file changes later, the jobs go on with the copy, so that a run does not mix builds.
  *
- * These calls wait for the daemon. They put warnings into |batch|, and set the place's problem. */
+ * These calls wait for the daemon. They warn and fail through the place. */
 #ifndef RUN_WORKER_JOB_PROGRAM_H
 #define RUN_WORKER_JOB_PROGRAM_H
 
@@ -19,6 +19,8 @@ struct provision {
 };
 
 struct job_program {
+    struct workplace *place;
+    const int *gateway;        /* its tid */
     struct strbuf description; /* of the first word */
     struct strbuf files;       /* to watch, with |stamp|, as in struct program_found */
     uint64_t stamp;
@@ -28,14 +30,12 @@ struct job_program {
     struct provision provisions[1 + NAMED_CODE_MAX];
 };
 
-void job_program_init(struct job_program *program);
-/* Acts on a RECORD_PROGRAM or RECORD_NAMED_CODE from the task |gateway|. */
-void job_program_take(struct job_program *program, struct workplace *place, int gateway,
-                      const struct record *record, struct strbuf *batch);
+void job_program_init(struct job_program *program, struct workplace *place, const int *gateway);
+/* Acts on a RECORD_PROGRAM or RECORD_NAMED_CODE. */
+void job_program_take(struct job_program *program, const struct record *record);
 /* Call it before each job. Returns true if it has called the daemon. */
-bool job_program_check(struct job_program *program, struct workplace *place, int gateway,
-                       struct strbuf *batch);
+bool job_program_check(struct job_program *program);
 /* Call it after a job, since no further check may come. It only warns, and does not wait. */
-void job_program_review(struct job_program *program, struct workplace *place, struct strbuf *batch);
+void job_program_review(struct job_program *program);
 
 #endif

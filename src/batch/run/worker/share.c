@@ -15,26 +15,26 @@ static void give_up_sharing(struct share *share, struct strbuf *batch)
     share_close(share);
 }
 
-void share_open(struct share *share, const struct worker_limits *limits, const struct setup *setup,
-                const struct grants *grants, char *const *environment, const char *mark,
-                struct strbuf *batch)
+void share_open(struct share *share, const struct worker_limits *limits,
+                const struct workplace *place)
 {
+    const struct setup *setup = &place->setup;
     struct account_client *account_client = &share->account_client;
     const char *socket = settings_text(SETTING_PVMSOCK);
     if (!limits->shares || !socket)
         return;
-    grants_measure(grants, setup, environment, &account_client->capacity);
+    grants_measure(&place->grants, setup, place->environment, &account_client->capacity);
     if (account_client->capacity.cpu_count < setup->slots)
         return; /* more than an account can hold */
     account_client->capacity.real_count = 0;
     account_client->needs = (struct needs){.cpus = 1};
     account_client->run = setup->run;
-    str_copy(account_client->mark, sizeof(account_client->mark), mark);
+    str_copy(account_client->mark, sizeof(account_client->mark), place->guard->mark);
     share->sharer = (struct sharer){.is_wanted = true};
     share->is_open = share->must_tell = true;
     share_take_limits(share, limits);
     if (account_client_open_host(account_client, socket) < 0)
-        give_up_sharing(share, batch);
+        give_up_sharing(share, place->batch);
 }
 
 static void keep_only(struct share *share, size_t count)

@@ -14,7 +14,7 @@
 #define RUN_WORKER_SHARE_H
 
 #include "resources/sharing.h"
-#include "run/worker/grants.h"
+#include "run/worker/workplace.h"
 
 struct share {
     /* The worker keeps |running|, |backlog| and |ended| current. */
@@ -28,10 +28,9 @@ struct share {
     struct account_client account_client;
 };
 
-/* Does nothing unless |limits| says so. Notes go to |batch|. */
-void share_open(struct share *share, const struct worker_limits *limits, const struct setup *setup,
-                const struct grants *grants, char *const *environment, const char *mark,
-                struct strbuf *batch);
+/* Does nothing unless |limits| says so. */
+void share_open(struct share *share, const struct worker_limits *limits,
+                const struct workplace *place);
 void share_close(struct share *share);
 void share_take_limits(struct share *share, const struct worker_limits *limits);
 void share_take_demand(struct share *share, const struct record *record);

@@ -184,7 +184,7 @@ static bool prepare_job(struct slot *slot)
                       collection->folder.text, strerror(errno));
         return false;
     }
-    way_out_check_values(place, &slot->job.values, &slot->outbox->batch);
+    way_out_check_values(place, &slot->job.values);
     collection_begin(collection);
     return place->problem.length == 0 && !scratch_is_damaged(&place->scratch);
 }
@@ -222,23 +222,23 @@ void slot_init(struct slot *slot, struct workplace *place, struct outbox *outbox
                           .stdin_pipe = STDIN_PIPE_CLOSED};
 }
 
-bool slot_start(struct slot *slot, bool may_wait)
+bool slot_start(struct slot *slot, const struct binding *job, bool may_wait)
 {
     struct workplace *place = slot->place;
-    const struct binding job = slot->job;
     slot_init(slot, place, slot->outbox);
-    slot->job = job;
-    slot->result = (struct result){.start_us = clock_wall_us(), .slot = slot->job.slot};
+    slot->job = *job;
+    slot->result = (struct result){.start_us = clock_wall_us(), .slot = job->slot};
     slot->started_us = now_us();
     slot->oom_kills = oom_kills(slot->started_us, US_PER_S);
     const int failure = prepare_job(slot) ? launch_job(slot) : 0;
-    place->guard->sessions[slot->job.slot - 1] = slot->session = slot->pid;
+    place->guard->sessions[job->slot - 1] = slot->session = slot->pid;
     slot->look_us = slot->pid ? NEVER : 0;
     const bool is_taken = failure ? take_failure(slot, failure, may_wait)
                                   : !place->problem.length && !place->scratch.is_damaged;
     if (!is_taken) {
         collection_fini(&slot->collection);
         strbuf_fini(&slot->result.reason);
+        slot->job.number = 0;
     }
     return is_taken;
 }
@@ -319,12 +319,11 @@ static bool exceeds_memory(struct slot *slot, struct job_processes_memory used)
 }
 
 /* A job that exceeds its memory gets SIGKILL at once, unless the user has given --term-seq. */
-void slot_check_memory(struct slot *slot, struct job_processes_marks *marks)
+void slot_check_memory(struct slot *slot)
 {
     const struct workplace *place = slot->place;
     if (slot->resident_bytes <= place->setup.memory_bytes || slot->signal_count > 0 ||
-        !exceeds_memory(slot, job_processes_memory(marks, place->guard, slot->session,
-                                                   slot->job.number)))
+        !exceeds_memory(slot, job_processes_memory(place->guard, slot->session, slot->job.number)))
         return;
     slot->signal_count = place->setup.term_seq.length > 0 ? 0 : place->termseq.count - 1;
     terminate_job(slot);

@@ -50,16 +50,16 @@ struct slot {
 
 /* Makes |slot| a free slot. */
 void slot_init(struct slot *slot, struct workplace *place, struct outbox *outbox);
-/* Starts |job|, which the caller has set. False if it did not, because the host has become unfit,
+/* Takes over |job| and starts it. False if it did not, because the host has become unfit,
  * its scratch folder is damaged, or it lacks resources and |may_wait|; other failures become the
  * job's result. */
-bool slot_start(struct slot *slot, bool may_wait);
+bool slot_start(struct slot *slot, const struct binding *job, bool may_wait);
 /* Reads the pipe of |stream| once; true if more may be there. */
 bool slot_read(struct slot *slot, int stream);
 /* Writes more of the job's block, after taking |record| unless that is NULL. */
 void slot_feed(struct slot *slot, const struct record *record);
 /* |resident_bytes| is the sum over the job's processes, which may count a page many times. */
-void slot_check_memory(struct slot *slot, struct job_processes_marks *marks);
+void slot_check_memory(struct slot *slot);
 /* Ends the job as a timeout does, unless it is over or being ended. */
 void slot_cancel(struct slot *slot);
 void slot_ended(struct slot *slot, int wait_status, const struct rusage *usage);

@@ -43,23 +43,23 @@ static void complain(const char *job, int64_t left_s, uint64_t needed_us, struct
     strbuf_fini(&needed);
 }
 
-void time_limit_check(struct time_limit *limit, uint64_t needed_us, struct strbuf *problem)
+void time_limit_check(uint64_t *end_us, uint64_t needed_us, struct strbuf *problem)
 {
     const char *job = needed_us ? getenv("SLURM_JOB_ID") : NULL;
-    if (!job || !*job || problem->length > 0 || now_us() + needed_us <= limit->end_us)
+    if (!job || !*job || problem->length > 0 || now_us() + needed_us <= *end_us)
         return;
-    int64_t left_s = limit->end_us ? LEFT_UNKNOWN : ask_daemon(job);
+    int64_t left_s = *end_us ? LEFT_UNKNOWN : ask_daemon(job);
     if (left_s == LEFT_UNKNOWN)
         left_s = ask_slurm(job);
     const uint64_t now = now_us();
-    if (left_s == LEFT_UNKNOWN && limit->end_us)
-        left_s = (int64_t)((MAX_OF(limit->end_us, now) - now) / US_PER_S);
-    limit->end_us = left_s < 0 ? NEVER : now + (uint64_t)left_s * US_PER_S;
+    if (left_s == LEFT_UNKNOWN && *end_us)
+        left_s = (int64_t)((MAX_OF(*end_us, now) - now) / US_PER_S);
+    *end_us = left_s < 0 ? NEVER : now + (uint64_t)left_s * US_PER_S;
     if (left_s == LEFT_UNKNOWN)
         text_fail(problem,
                   "squeue does not tell there when its Slurm job %s ends; check that it "
                   "runs there, or leave out --needs-time",
                   job);
-    else if (now + needed_us > limit->end_us)
+    else if (now + needed_us > *end_us)
         complain(job, left_s, needed_us, problem);
 }

@@ -11,13 +11,9 @@
 
 #include "run/util/text.h"
 
-/* Begins as zeros. */
-struct time_limit {
-    uint64_t end_us; /* 0 = not asked yet; NEVER = there is none */
-};
-
 /* Sets |problem| unless a job of |needed_us| ends in time if it starts now. 0 needs nothing. The
- * first call may take messages from the daemon, and a call that asks blocks. */
-void time_limit_check(struct time_limit *limit, uint64_t needed_us, struct strbuf *problem);
+ * first call may take messages from the daemon, and a call that asks blocks. |end_us| keeps the
+ * answer: 0 = not asked yet; NEVER = there is no end. */
+void time_limit_check(uint64_t *end_us, uint64_t needed_us, struct strbuf *problem);
 
 #endif

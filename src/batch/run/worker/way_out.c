@@ -105,7 +105,7 @@ static bool is_place(const char *path)
 }
 
 /* Names the first few places outside the folder. */
-static void warn_of_outside(struct workplace *place, const char *text, struct strbuf *batch)
+static void warn_of_outside(struct workplace *place, const char *text)
 {
     char path[PATH_BYTES];
     for (const char *at = text;
@@ -114,14 +114,14 @@ static void warn_of_outside(struct workplace *place, const char *text, struct st
         if (!may_begin_path(text, at) || is_kept(place, at) || !is_place(path))
             continue;
         place->outside_count++;
-        record_put_note(batch,
+        record_put_note(place->batch,
                         "%.200s lies outside the copy, so jobs read and write that host's own, "
                         "and nothing comes back from there; use a path in this folder, or --return",
                         path);
     }
 }
 
-static void check_word(struct workplace *place, const char *word, struct strbuf *batch)
+static void check_word(struct workplace *place, const char *word)
 {
     if (!place->copy.scratch)
         return;
@@ -135,14 +135,13 @@ static void check_word(struct workplace *place, const char *word, struct strbuf 
                            : "start in the folder above, or name a link in this folder that leads "
                              "there");
     else if (place->problem.length == 0)
-        warn_of_outside(place, word, batch);
+        warn_of_outside(place, word);
 }
 
-void way_out_check_values(struct workplace *place, const struct strbuf *values,
-                          struct strbuf *batch)
+void way_out_check_values(struct workplace *place, const struct strbuf *values)
 {
     WORDS_EACH(value, values)
-        check_word(place, value, batch);
+        check_word(place, value);
 }
 
 void way_out_check_host(const struct workplace *place, struct strbuf *error)
@@ -157,8 +156,7 @@ void way_out_check_host(const struct workplace *place, struct strbuf *error)
 
 /* An environment is not copied, so its path must stay. A command of another kind may do without
  * Python. |prefix| is as for workplace_variable(). */
-static void check_environment(struct workplace *place, const char *prefix, const char *kind,
-                              struct strbuf *batch)
+static void check_environment(struct workplace *place, const char *prefix, const char *kind)
 {
     const char *path = workplace_variable(place, prefix);
     char programs[PATH_BYTES];
@@ -176,19 +174,19 @@ static void check_environment(struct workplace *place, const char *prefix, const
     if (place->copy.scratch && program_interpreter_folder(strbuf_text(&place->setup.program)))
         text_fail(&place->problem, "%s", text.text);
     else
-        record_put_note(batch, "%s", text.text);
+        record_put_note(place->batch, "%s", text.text);
     strbuf_fini(&text);
 }
 
 /* The program of the first word has its own path already, unless a shell reads that word. */
-void way_out_check_command(struct workplace *place, struct strbuf *batch)
+void way_out_check_command(struct workplace *place)
 {
     const struct template *template = &place->setup.template;
-    check_environment(place, "VIRTUAL_ENV=", "venv", batch);
-    check_environment(place, "CONDA_PREFIX=", "conda environment", batch);
+    check_environment(place, "VIRTUAL_ENV=", "venv");
+    check_environment(place, "CONDA_PREFIX=", "conda environment");
     WORDS_EACH(word, &template->words)
         if (word != template->words.text || template->is_shell || !place->has_program)
-            check_word(place, word, batch);
+            check_word(place, word);
 }
 
 /* A variable of the host's own is left as it is. LD_LIBRARY_PATH is never only the host's. */

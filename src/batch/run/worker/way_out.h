@@ -15,11 +15,10 @@
 /* If the copy has the user's file |path|, writes its name as "./NAME" and returns true. */
 bool way_out_name_in_copy(const struct workplace *place, const char *path, char name[PATH_BYTES]);
 /* Call it when the programs are provided. It also looks for the user's venv or conda environment on
- * every host. Warnings go into |batch|. */
-void way_out_check_command(struct workplace *place, struct strbuf *batch);
+ * every host. */
+void way_out_check_command(struct workplace *place);
 /* The same for the word list of a job's values. */
-void way_out_check_values(struct workplace *place, const struct strbuf *values,
-                          struct strbuf *batch);
+void way_out_check_values(struct workplace *place, const struct strbuf *values);
 /* After a job: sets |error| if the host lacked the folder and has it now. */
 void way_out_check_host(const struct workplace *place, struct strbuf *error);
 /* Returns the environment of a job that runs in |folder|. If that is not the place's own, it points

@@ -73,7 +73,6 @@ struct worker {
     size_t refill_count; /* with no more than this in the backlog, results are sent at once */
     struct strbuf inbox;
     struct outbox outbox;
-    struct job_processes_marks marks;
     uint64_t send_us, memory_check_us;
 };
 
@@ -127,17 +126,13 @@ static void start_backlog(struct worker *worker)
             break;
         if (slot->job.number)
             continue;
-        worker->has_asked |= job_program_check(&worker->program, &worker->place, worker->gateway,
-                                               &worker->outbox.batch);
+        worker->has_asked |= job_program_check(&worker->program);
         if (problem->length > 0)
             break;
         struct waiting_job *waiting = LIST_ENTRY(worker->backlog.next, struct waiting_job, link);
-        slot->job = waiting->job;
-        slot->job.slot = (uint32_t)(slot - worker->slots) + 1;
-        if (!slot_start(slot, worker->busy_count > 0)) {
-            slot->job.number = 0;
+        waiting->job.slot = (uint32_t)(slot - worker->slots) + 1;
+        if (!slot_start(slot, &waiting->job, worker->busy_count > 0))
             break;
-        }
         worker->busy_count++;
         remove_from_backlog(worker, waiting);
     }
@@ -153,14 +148,13 @@ static void start_backlog(struct worker *worker)
 
 static void warn_without_table(struct worker *worker)
 {
-    static const char text[] =
-        "its processes cannot be listed, so --memory, --timeout and --linger miss some of a "
-        "job's; " PROCTABLE_REMEDY;
     const struct setup *setup = &worker->place.setup;
     struct process own;
     if ((setup->memory_bytes || setup->timeout_us || !worker->place.guard->adopts_orphans) &&
         !proctable_read(getpid(), &own))
-        record_put_note(&worker->outbox.batch, "%s", text);
+        record_put_note(&worker->outbox.batch,
+                        "its processes cannot be listed, so --memory, --timeout and --linger miss "
+                        "some of a job's; " PROCTABLE_REMEDY);
 }
 
 static void grow_slots(struct worker *worker, uint32_t count)
@@ -184,21 +178,19 @@ static void take_limits(struct worker *worker, const struct record *record)
 
 static void take_setup(struct worker *worker, const struct record *record)
 {
-    if (worker->slots || !setup_read(record->body, &worker->place.setup)) {
+    struct workplace *place = &worker->place;
+    if (worker->slots || !setup_read(record->body, &place->setup)) {
         worker->state = DISMISSED;
         return;
     }
-    workplace_prepare(&worker->place);
+    workplace_prepare(place);
     warn_without_table(worker);
-    struct workplace *place = &worker->place;
     if (!grants_open(&place->grants, &place->setup, place->environment, place->guard->mark,
-                     &worker->outbox.batch, &place->problem)) {
-        record_put(&worker->outbox.batch, RECORD_MISFIT, 0, place->problem.text,
-                   place->problem.length);
+                     place->batch, &place->problem)) {
+        record_put(place->batch, RECORD_MISFIT, 0, place->problem.text, place->problem.length);
         worker->has_said_unfit = true;
     }
-    share_open(&worker->share, &worker->limits, &place->setup, &place->grants, place->environment,
-               place->guard->mark, &worker->outbox.batch);
+    share_open(&worker->share, &worker->limits, place);
     worker->slots = allocate(SLOTS_MAX, sizeof(*worker->slots));
     grow_slots(worker, place->setup.slots);
 }
@@ -214,31 +206,39 @@ static void say_hello(struct worker *worker, enum record_type type, uint64_t num
 
 static void take_record(struct worker *worker, const struct record *record)
 {
-    struct strbuf *answers = &worker->outbox.batch;
+    struct workplace *place = &worker->place;
     switch (record->type) {
-    case RECORD_ALLOWANCE: grants_take_allowance(&worker->place.grants, record, answers); break;
+    case RECORD_ALLOWANCE:
+        grants_take_allowance(&place->grants, record, place->batch);
+        break;
     case RECORD_PROBE:
-        worker->hello = workplace_probe(&worker->place, record);
+        worker->hello = workplace_probe(place, record);
         say_hello(worker, RECORD_HELLO, 0);
         break;
-    case RECORD_SETUP: take_setup(worker, record); break;
+    case RECORD_SETUP:
+        take_setup(worker, record);
+        break;
     case RECORD_FILE_DATA:
-        record_put(answers, RECORD_ACK, rd_left(&record->body), NULL, 0);
-        scratch_take(&worker->place.scratch, record);
+        record_put(place->batch, RECORD_ACK, rd_left(&record->body), NULL, 0);
+        scratch_take(&place->scratch, record);
         break;
     case RECORD_FILE_BEGIN:
-    case RECORD_FILE_END: scratch_take(&worker->place.scratch, record); break;
+    case RECORD_FILE_END:
+        scratch_take(&place->scratch, record);
+        break;
     case RECORD_PROGRAM:
     case RECORD_NAMED_CODE:
-        job_program_take(&worker->program, &worker->place, worker->gateway, record, answers);
+        job_program_take(&worker->program, record);
         break;
-    case RECORD_FOLDER: workplace_take_inventory(&worker->place, record, answers); break;
+    case RECORD_FOLDER:
+        workplace_take_inventory(place, record);
+        break;
     case RECORD_CHECK:
-        workplace_check(&worker->place, answers);
-        way_out_check_command(&worker->place, answers);
-        worker->is_ready = worker->place.problem.length == 0;
+        workplace_check(place);
+        way_out_check_command(place);
+        worker->is_ready = place->problem.length == 0;
         if (worker->is_ready)
-            record_put(answers, RECORD_READY, worker->place.grants.job_count, NULL, 0);
+            record_put(place->batch, RECORD_READY, place->grants.job_count, NULL, 0);
         break;
     case RECORD_BLOCK:
         SLOTS_EACH(slot, worker)
@@ -251,7 +251,7 @@ static void take_record(struct worker *worker, const struct record *record)
         break;
     case RECORD_LIMITS: take_limits(worker, record); break;
     case RECORD_DEMAND:
-        grants_take_demand(&worker->place.grants, record);
+        grants_take_demand(&place->grants, record);
         share_take_demand(&worker->share, record);
         break;
     case RECORD_RECALL:
@@ -263,13 +263,24 @@ static void take_record(struct worker *worker, const struct record *record)
             if (slot->job.number == record->number)
                 slot_cancel(slot);
         break;
-    case RECORD_TIMEOUT: worker->place.setup.timeout_us = record->number; break;
+    case RECORD_TIMEOUT:
+        place->setup.timeout_us = record->number;
+        break;
     case RECORD_ACK: worker->outbox.unacknowledged_bytes -= record->number; break;
     case RECORD_SAFE:
         worker->outbox.unacknowledged_bytes -= reattach_release(&worker->reattach, record->number);
         break;
     default: break;
     }
+}
+
+static void send_batch(struct worker *worker)
+{
+    struct strbuf *batch = &worker->outbox.batch;
+    if (batch_send(worker->gateway, batch->text, batch->length) < 0)
+        worker->state = DISCONNECTED;
+    text_cut(batch, 0);
+    worker->send_us = NEVER;
 }
 
 static bool can_be_adopted(const struct worker *worker)
@@ -310,10 +321,7 @@ static void take_adoption(struct worker *worker, int gateway)
     WORDS_EACH(warning, &worker->program.told) /* the last controller may not have stored it */
         record_put_note(batch, "%s", warning);
     reattach_replay(&worker->reattach, batch);
-    if (batch_send(gateway, batch->text, batch->length) < 0)
-        worker->state = DISCONNECTED;
-    text_cut(batch, 0);
-    worker->send_us = NEVER;
+    send_batch(worker);
     worker->outbox.unacknowledged_bytes = worker->reattach.retention.output_bytes;
 }
 
@@ -351,10 +359,7 @@ static bool send_if_due(struct worker *worker)
         now < worker->send_us && !worker->place.setup.has_blocks)
         return false;
     reattach_retain(&worker->reattach, batch);
-    if (batch_send(worker->gateway, batch->text, batch->length) < 0)
-        worker->state = DISCONNECTED;
-    text_cut(batch, 0);
-    worker->send_us = NEVER;
+    send_batch(worker);
     worker->refill_count = MIN_OF(worker->refill_count, worker->backlog_count / 2);
     return true;
 }
@@ -378,7 +383,7 @@ static struct slot *slot_of_process(struct worker *worker, pid_t pid)
     SLOTS_EACH(slot, worker)
         if (slot->session && slot->session == session)
             return slot;
-    const uint64_t job = job_processes_marked_job(&worker->marks, worker->place.guard, pid);
+    const uint64_t job = job_processes_marked_job(worker->place.guard, pid);
     SLOTS_EACH(slot, worker)
         if (slot->session && slot->job.number == job)
             return slot;
@@ -399,7 +404,7 @@ static void check_memory(struct worker *worker)
         slot->resident_bytes = 0;
     proctable_each(add_memory, worker);
     SLOTS_EACH(slot, worker)
-        slot_check_memory(slot, &worker->marks);
+        slot_check_memory(slot);
     worker->memory_check_us = now_us() + MEMORY_CHECK_US;
 }
 
@@ -438,16 +443,16 @@ static void advance_jobs(struct worker *worker)
     worker->has_rung = false;
     start_backlog(worker);
     if (has_ended)
-        job_program_review(&worker->program, &worker->place, &worker->outbox.batch);
+        job_program_review(&worker->program);
 }
 
 static void wait_for_events(struct worker *worker, int message_fd)
 {
     static struct pollfd ready[OWN_FDS + 3 * SLOTS_MAX + SPILL_HELPERS_MAX];
-    static struct slot *owners[2 * SLOTS_MAX], *readers[SLOTS_MAX];
+    static struct slot *owners[OWN_FDS + 3 * SLOTS_MAX];
     const size_t helper_count = has_window(worker) ? spill_helper_count() : 0;
     uint64_t due_us = MIN_OF(worker->send_us, memory_due_us(worker));
-    size_t count = 0, reader_count = 0;
+    size_t count = OWN_FDS;
     due_us = MIN_OF(due_us, worker->reattach.look_us);
     due_us = MIN_OF(due_us, grants_due_us(&worker->place.grants));
     due_us = MIN_OF(due_us, share_due_us(&worker->share));
@@ -457,35 +462,32 @@ static void wait_for_events(struct worker *worker, int message_fd)
         MAX_OF(grants_doorbell(&worker->place.grants), share_doorbell(&worker->share)), POLLIN, 0};
     SLOTS_EACH(slot, worker) {
         due_us = MIN_OF(due_us, slot_due_us(slot, !has_window(worker)));
+        const int stdin_fd = stdin_pipe_descriptor(&slot->stdin_pipe);
+        if (stdin_fd >= 0) {
+            owners[count] = slot;
+            ready[count++] = (struct pollfd){stdin_fd, POLLOUT, 0};
+        }
         for (int stream = 0; stream < 2 && slot->session && has_window(worker); stream++) {
             const int fd = slot->pipes[stream][0];
             if (fd < 0 || is_spilled(fd))
                 continue;
             owners[count] = slot;
-            ready[OWN_FDS + count++] = (struct pollfd){fd, POLLIN, 0};
+            ready[count++] = (struct pollfd){fd, POLLIN, 0};
         }
     }
-    struct pollfd *stdin_pipes = ready + OWN_FDS + count;
-    SLOTS_EACH(slot, worker) {
-        if (stdin_pipe_descriptor(&slot->stdin_pipe) < 0)
-            continue;
-        readers[reader_count] = slot;
-        stdin_pipes[reader_count++] = (struct pollfd){stdin_pipe_descriptor(&slot->stdin_pipe),
-                                                      POLLOUT, 0};
-    }
-    struct pollfd *helpers = stdin_pipes + reader_count;
+    struct pollfd *helpers = ready + count;
     for (size_t i = 0; i < helper_count; i++)
         helpers[i] = (struct pollfd){spill_arm(i), POLLIN, 0};
-    const bool was_interrupted =
-        poll(ready, OWN_FDS + count + reader_count + helper_count, ms_until(due_us)) < 0;
-    for (size_t i = 0; i < reader_count; i++)
-        if (stdin_pipes[i].revents)
-            slot_feed(readers[i], NULL);
-    for (size_t i = 0; i < count; i++)
-        if (ready[OWN_FDS + i].revents)
-            slot_read(owners[i], ready[OWN_FDS + i].fd == owners[i]->pipes[STREAM_ERR][0]
-                                     ? STREAM_ERR
-                                     : STREAM_OUT);
+    const bool was_interrupted = poll(ready, count + helper_count, ms_until(due_us)) < 0;
+    for (size_t i = OWN_FDS; i < count; i++) {
+        struct slot *slot = owners[i];
+        if (!ready[i].revents)
+            continue;
+        if (ready[i].events == POLLOUT)
+            slot_feed(slot, NULL);
+        else
+            slot_read(slot, ready[i].fd == slot->pipes[STREAM_ERR][0] ? STREAM_ERR : STREAM_OUT);
+    }
     for (size_t i = 0; i < helper_count; i++)
         if (helpers[i].revents)
             spill_dispatch(i);
@@ -583,10 +585,12 @@ int worker_main(int gateway, bool is_of_copy, const struct locator *locator)
     int *fds;
     worker = (struct worker){.gateway = gateway, .place.guard = guard_start(), .send_us = NEVER};
     worker.signal_fd = signals_watch((int[]){SIGCHLD, SIGTERM, SIGHUP, 0});
-    worker.reattach = (struct reattach){.locator = locator ? *locator : (struct locator){0},
-                                        .look_us = NEVER};
+    worker.reattach.look_us = NEVER;
+    if (locator)
+        worker.reattach.locator = *locator;
     worker.place.scratch.lock_fd = -1;
-    job_program_init(&worker.program);
+    worker.place.batch = &worker.outbox.batch;
+    job_program_init(&worker.program, &worker.place, &worker.gateway);
     list_init(&worker.backlog);
     limits_raise_files();
     if (!worker.place.guard || join_gateway(gateway, is_of_copy, &worker.reattach) < 0 ||

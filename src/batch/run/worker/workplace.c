@@ -20,11 +20,6 @@
 
 extern char **environ;
 
-uint32_t workplace_processors(void)
-{
-    return grants_processors(NULL);
-}
-
 struct hello workplace_probe(struct workplace *place, const struct record *probe)
 {
     place->folders = record_text(probe);
@@ -35,9 +30,10 @@ struct hello workplace_probe(struct workplace *place, const struct record *probe
     place->has_folder = folder_enter(&place->folders, revalidate_path);
     if (!place->has_folder && getenv("HOME"))
         (void)!chdir(getenv("HOME"));
-    hello.folder = place->has_folder ? folder_identity() : 0;
-    if (place->has_folder)
+    if (place->has_folder) {
+        hello.folder = folder_identity();
         folder_mark(".", place->mark);
+    }
     hello.node = node ? (uint32_t)strtoul(node, NULL, 10) + 1 : 0;
     if (node_name)
         str_copy(hello.name, sizeof(hello.name), node_name);
@@ -51,6 +47,15 @@ struct hello workplace_probe(struct workplace *place, const struct record *probe
 const char *workplace_variable(const struct workplace *place, const char *prefix)
 {
     return environment_value((const char *const *)place->environment, prefix);
+}
+
+void workplace_set_variable(struct workplace *place, const char *variable)
+{
+    const char *const own[] = {variable, NULL};
+    char **before = place->environment;
+    place->environment = spawn_environment(before, (const char *const *[]){own}, 1, NULL);
+    need_memory(place->environment != NULL);
+    mem_free((void *)before);
 }
 
 static void set_own_variables(struct workplace *place, const struct binding *job,
@@ -91,17 +96,6 @@ static void make_environment(struct workplace *place)
 
 /* ---- folders ---- */
 
-/* The jobs' former TMPDIR holds the scratch folder, and that holds their new ones. */
-static void add_own_tmpdir(struct workplace *place)
-{
-    const char *const own[] = {place->own_tmpdir, NULL};
-    char **common = place->environment;
-    str_copy(place->own_tmpdir, sizeof(place->own_tmpdir), "TMPDIR=");
-    place->environment = spawn_environment(common, (const char *const *[]){own}, 1, NULL);
-    need_memory(place->environment != NULL);
-    mem_free(common);
-}
-
 /* Only root may lower it, so a host that is more polite than the caller stays so. */
 static void take_niceness(struct workplace *place)
 {
@@ -128,8 +122,9 @@ void workplace_prepare(struct workplace *place)
     take_niceness(place);
     if (workplace_variable(place, "TMPDIR="))
         need_memory(setenv("TMPDIR", workplace_variable(place, "TMPDIR="), 1) == 0);
+    /* The jobs' former TMPDIR holds the scratch folder, and that holds their new ones. */
     if (setup->has_private_tmp)
-        add_own_tmpdir(place);
+        workplace_set_variable(place, path_format(place->own_tmpdir, "TMPDIR="));
     place->scratch = (struct scratch){.path = place->guard->scratch,
                                       .folder = setup->uses_scratch ? folder : NULL,
                                       .problem = &place->problem,
@@ -147,8 +142,7 @@ void workplace_prepare(struct workplace *place)
         revalidate_program(setup->program.text, place->search);
 }
 
-void workplace_take_inventory(struct workplace *place, const struct record *record,
-                              struct strbuf *batch)
+void workplace_take_inventory(struct workplace *place, const struct record *record)
 {
     struct strbuf inventory = record_text(record), answer = {0};
     const bool is_copied = place->setup.uses_scratch;
@@ -165,7 +159,7 @@ void workplace_take_inventory(struct workplace *place, const struct record *reco
             text_addf(&answer, "; the folder has another path there, so %s leads nowhere",
                       strbuf_text(&place->folders));
     }
-    record_put(batch, RECORD_FOLDER, is_copied, answer.text, answer.length);
+    record_put(place->batch, RECORD_FOLDER, is_copied, answer.text, answer.length);
     strbuf_fini(&answer);
 }
 
@@ -175,15 +169,14 @@ int workplace_admit(struct workplace *place, const struct binding *job,
     struct strbuf *folder = &collection->folder;
     const struct setup *setup = &place->setup;
     char path[PATH_BYTES];
-    time_limit_check(&place->time_limit, setup->needed_us, &place->problem);
+    time_limit_check(&place->end_us, setup->needed_us, &place->problem);
     named_paths_take(&place->named_paths, &job->values);
     if (setup->has_private_tmp)
         str_format(place->own_tmpdir, sizeof(place->own_tmpdir), "TMPDIR=%s",
                    scratch_make_private(&place->scratch, job->number, path));
     if (place->copy.scratch) {
         collection->slot_tree = folder_copy_furnish(&place->copy, job->slot, job->number);
-        str_format(path, sizeof(path), "%s%s", collection->slot_tree->baseline.top.text,
-                   place->scratch.folder);
+        path_format(path, "%s%s", collection->slot_tree->baseline.top.text, place->scratch.folder);
         text_addf(folder, "%s", path);
     } else if (setup->uses_scratch) {
         baseline_begin(&collection->job_tree, scratch_tree(&place->scratch, job->number, path),
@@ -208,16 +201,15 @@ int workplace_find(const struct workplace *place, const char *folder, const char
                    char path[PATH_BYTES])
 {
     char whole[PATH_BYTES];
-    if (!*folder || !program_is_relative_path(name))
-        return spawn_find(name, place->search, path, PATH_BYTES);
-    str_format(whole, sizeof(whole), "%s/%s", folder, name);
-    return spawn_find(whole, place->search, path, PATH_BYTES);
+    if (*folder && program_is_relative_path(name))
+        name = path_format(whole, "%s/%s", folder, name);
+    return spawn_find(name, place->search, path, PATH_BYTES);
 }
 
 static bool find_sent_program(struct workplace *place, const char *name)
 {
     char path[PATH_BYTES];
-    str_format(path, sizeof(path), "%s/bin/%s", place->scratch.path, program_last_name(name));
+    path_format(path, "%s/bin/%s", place->scratch.path, program_last_name(name));
     return *place->scratch.path && workplace_find(place, "", path, place->program) == 0;
 }
 
@@ -225,14 +217,11 @@ static bool find_sent_program(struct workplace *place, const char *name)
 static bool find_spawnable(const char *name, char path[PATH_BYTES])
 {
     char usual[PATH_BYTES];
-    const char *given = settings_text(SETTING_PVM_PATH), *home = getenv("HOME");
+    const char *search = settings_text(SETTING_PVM_PATH), *home = getenv("HOME");
     const char *arch = settings_text(SETTING_PVM_ARCH);
-    if (given)
-        return spawn_find(name, given, path, PATH_BYTES) == 0;
-    if (!home || !arch)
-        return false;
-    str_format(usual, sizeof(usual), "%s/pvm3/bin/%s", home, arch);
-    return spawn_find(name, usual, path, PATH_BYTES) == 0;
+    if (!search && home && arch)
+        search = path_format(usual, "%s/pvm3/bin/%s", home, arch);
+    return search && spawn_find(name, search, path, PATH_BYTES) == 0;
 }
 
 static void find_program(struct workplace *place, const char *name)
@@ -261,29 +250,30 @@ static void find_program(struct workplace *place, const char *name)
     }
 }
 
-static void check_copy(struct workplace *place, struct strbuf *batch)
+static void check_copy(struct workplace *place)
 {
     struct strbuf lacking = {0};
     folder_copy_check(&place->copy, &lacking);
     if (lacking.length > 0 && place->problem.length == 0)
-        record_put_note(batch, "the copy lacks files that changed on their way, such as %.200s",
+        record_put_note(place->batch,
+                        "the copy lacks files that changed on their way, such as %.200s",
                         lacking.text);
-    record_put(batch, RECORD_ROOM, folder_copy_count_room(&place->copy), NULL, 0);
+    record_put(place->batch, RECORD_ROOM, folder_copy_count_room(&place->copy), NULL, 0);
     strbuf_fini(&lacking);
 }
 
-void workplace_check(struct workplace *place, struct strbuf *batch)
+void workplace_check(struct workplace *place)
 {
     const char *name = strbuf_text(&place->setup.program);
     const bool is_in_workdir = place->setup.workdir.length > 0 && program_is_relative_path(name);
     place->awaits_check = false;
     if (place->copy.scratch)
-        check_copy(place, batch);
+        check_copy(place);
     if (*name && !place->has_program && !find_sent_program(place, name) && !is_in_workdir)
         find_program(place, name);
     if (workplace_find(place, "", "bash", place->shell) < 0)
         str_copy(place->shell, PATH_BYTES, "/bin/sh");
     if (place->setup.template.is_shell)
         str_copy(place->program, PATH_BYTES, place->shell);
-    time_limit_check(&place->time_limit, place->setup.needed_us, &place->problem);
+    time_limit_check(&place->end_us, place->setup.needed_us, &place->problem);
 }

@@ -2,7 +2,8 @@
 /*
  * The surroundings of the jobs on one host: working directory, environment and program.
  *
- * A call that fails sets |problem|, and the host is unfit for this run from then on.
+ * A call that fails sets |problem|, and the host is unfit for this run from then on. Answers and
+ * warnings go into |batch|.
  */
 #ifndef RUN_WORKER_WORKPLACE_H
 #define RUN_WORKER_WORKPLACE_H
@@ -20,9 +21,10 @@ enum { OWN_JOB, OWN_SEQ, OWN_SLOT, OWN_JOBSLOT, OWN_ATTEMPT, OWN_PWD, OWN_COUNT 
 
 struct workplace {
     struct guard *guard;
+    struct strbuf *batch;
     struct setup setup;
     struct termseq termseq;
-    struct time_limit time_limit;
+    uint64_t end_us; /* run/worker/time_limit.h */
     struct strbuf problem;
     struct strbuf folders; /* of the RECORD_PROBE */
     bool has_folder;
@@ -45,23 +47,22 @@ struct workplace {
     const char *search;                   /* the jobs' PATH */
 };
 
-/* That this process may use. */
-uint32_t workplace_processors(void);
 /* Enters the folder of a RECORD_PROBE, if it exists, and describes this host. */
 struct hello workplace_probe(struct workplace *place, const struct record *probe);
 /* Acts on |setup|, which the caller has filled. */
 void workplace_prepare(struct workplace *place);
-/* Answers a RECORD_FOLDER in |batch|. */
-void workplace_take_inventory(struct workplace *place, const struct record *record,
-                              struct strbuf *batch);
+/* Answers a RECORD_FOLDER. */
+void workplace_take_inventory(struct workplace *place, const struct record *record);
 /* Looks at the copy, for the program, and at the time left. */
-void workplace_check(struct workplace *place, struct strbuf *batch);
+void workplace_check(struct workplace *place);
 /* Makes the folder of |job| and sets it and its tree in |collection|, and completes |environment|
  * for the job. 0, or -1 with errno if the folder of --workdir is at fault. */
 int workplace_admit(struct workplace *place, const struct binding *job,
                     struct collection *collection);
 /* The jobs' value of the variable that begins with |prefix|, such as "PATH="; or NULL. */
 const char *workplace_variable(const struct workplace *place, const char *prefix);
+/* Puts |variable| into the jobs' environment, without copying it. */
+void workplace_set_variable(struct workplace *place, const char *variable);
 /* Finds the program |name| as a job does that runs in |folder|, "" for the worker's. 0 or -1. */
 int workplace_find(const struct workplace *place, const char *folder, const char *name,
                    char path[PATH_BYTES]);
