@@ -11,6 +11,7 @@
  * start before its input is whole. */
 #include "run/files/plan.h"
 
+#include "base/each.h"
 #include "base/program.h"
 #include "os/inventory.h"
 #include "os/spawn.h"
@@ -240,8 +241,8 @@ void plan_fini(struct plan *plan)
 static const char *variable_of(const struct plan *plan, const char *name)
 {
     const struct strbuf *lists[] = {&plan->variables.named, &plan->variables.here};
-    for (size_t i = 0; i < ARRAY_LEN(lists); i++)
-        WORDS_EACH(variable, lists[i])
+    ARRAY_EACH(list, lists, ARRAY_LEN(lists))
+        WORDS_EACH(variable, *list)
             if (str_has_prefix(variable, name) && variable[strlen(name)] == '=')
                 return variable + strlen(name) + 1;
     return getenv(name);
@@ -308,9 +309,9 @@ void plan_list_program(const struct plan *plan, struct strbuf *files)
     for (size_t index = 0; index < PLAN_PROGRAMS; index++) {
         if (!plan_list_libraries(plan, index, &program, &arena))
             continue;
-        for (size_t i = 0; i < program.count; i++)
-            if (!words_have(files, program.files[i].source))
-                words_add(files, program.files[i].source);
+        ARRAY_EACH(file, program.files, program.count)
+            if (!words_have(files, file->source))
+                words_add(files, file->source);
     }
     arena_fini(&arena);
 }

@@ -2,6 +2,7 @@
 /* Reads the sources of a run and steps through their combinations. */
 #include "run/input/input.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "base/rng.h"
 #include "run/input/command.h"
@@ -204,8 +205,8 @@ static void check_names(struct input *input, const char *word)
 static size_t slots_expected(const struct options *options)
 {
     size_t hosts = options->slurm_nodes + (options->no_local ? 0 : 1);
-    for (size_t i = 0; i < options->host_list.count; i++)
-        if (options->host_list.hosts[i].kind != LISTED_HERE)
+    ARRAY_EACH(host, options->host_list.hosts, options->host_list.count)
+        if (host->kind != LISTED_HERE)
             hosts++;
     return MAX_OF(hosts, 1) * options_slots(options, grants_processors(NULL));
 }

@@ -2,6 +2,7 @@
 /* Prints or stores the result of each job. */
 #include "run/output/output.h"
 
+#include "base/each.h"
 #include "run/files/returned.h"
 #include "run/output/results.h"
 
@@ -97,8 +98,8 @@ static void choose_committer(struct output *output)
     committer->kind = output->rewrites ? COMMITTER_CALLED : COMMITTER_PROCESS;
     committer->syncs.has_job_files = !output->rewrites;
     sync_batch_begin(&committer->syncs, output->options->results);
-    for (size_t i = 0; i < ARRAY_LEN(fds); i++)
-        sync_batch_watch(&committer->syncs, fds[i]);
+    ARRAY_EACH(fd, fds, ARRAY_LEN(fds))
+        sync_batch_watch(&committer->syncs, *fd);
 }
 
 int output_open(struct output *output)

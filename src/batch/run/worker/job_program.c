@@ -9,6 +9,7 @@
 #include "run/worker/job_program.h"
 
 #include "base/command_words.h"
+#include "base/each.h"
 #include "libpvm/private.h"
 #include "os/cache.h"
 #include "os/program_files.h"
@@ -46,8 +47,8 @@ static void hold_copy(struct provision *provision, const char *copy)
 static const char *given_variable(const struct workplace *place, const char *prefix)
 {
     const struct strbuf *lists[] = {&place->setup.named_variables, &place->variables};
-    for (size_t i = 0; i < ARRAY_LEN(lists); i++)
-        WORDS_EACH(variable, lists[i])
+    ARRAY_EACH(list, lists, ARRAY_LEN(lists))
+        WORDS_EACH(variable, *list)
             if (str_has_prefix(variable, prefix))
                 return variable;
     return prefix;
@@ -64,8 +65,8 @@ static void set_libraries(struct job_program *program)
 {
     struct strbuf variable = {0};
     text_addf(&variable, LOADER_PATH);
-    for (size_t i = 0; i < ARRAY_LEN(program->provisions); i++)
-        add_folders(&variable, strbuf_text(&program->provisions[i].folders));
+    ARRAY_EACH(provision, program->provisions, ARRAY_LEN(program->provisions))
+        add_folders(&variable, strbuf_text(&provision->folders));
     if (variable.length == strlen(LOADER_PATH) && program->libraries.length == 0) {
         strbuf_fini(&variable);
         return;
@@ -435,8 +436,8 @@ static void take_code(struct request *request, const struct record *record)
 void job_program_init(struct job_program *program, struct workplace *place, const int *gateway)
 {
     *program = (struct job_program){place, .gateway = gateway};
-    for (size_t i = 0; i < ARRAY_LEN(program->provisions); i++)
-        program->provisions[i].used_fd = -1;
+    ARRAY_EACH(provision, program->provisions, ARRAY_LEN(program->provisions))
+        provision->used_fd = -1;
 }
 
 void job_program_take(struct job_program *program, const struct record *record)

@@ -3,6 +3,7 @@
 #include "run/worker/way_out.h"
 
 #include "base/command_words.h"
+#include "base/each.h"
 #include "base/mem.h"
 #include "base/program.h"
 #include "os/ignore.h"
@@ -23,9 +24,9 @@ static size_t match_folder(const struct workplace *place, const char *text)
 {
     static const char *const homes[] = {"~", "$HOME", "${HOME}"};
     size_t home_length = 0;
-    for (size_t i = 0; i < ARRAY_LEN(homes); i++)
-        if (str_has_prefix(text, homes[i]))
-            home_length = strlen(homes[i]);
+    ARRAY_EACH(home, homes, ARRAY_LEN(homes))
+        if (str_has_prefix(text, *home))
+            home_length = strlen(*home);
     WORDS_EACH(name, &place->folders) {
         const char *rest = *name == '.' ? name + 1 : name;
         const size_t length = home_length + strlen(rest);

@@ -4,6 +4,7 @@
 #include "console/commands/cmds.h"
 
 #include "base/check.h"
+#include "base/each.h"
 #include "base/mem.h"
 #include "console/commands/syntax.h"
 #include "run/util/spelling.h"
@@ -27,9 +28,9 @@ const struct command *command_find(const char *name)
 {
     if (str_equal(name, "--help") || str_equal(name, "--version"))
         name += strlen("--");
-    for (size_t i = 0; i < command_count; i++) {
-        if (str_equal(command_table[i].name, name))
-            return &command_table[i];
+    ARRAY_EACH(command, command_table, command_count) {
+        if (str_equal(command->name, name))
+            return command;
     }
     return NULL;
 }
@@ -41,8 +42,8 @@ void command_suggest(const char *word, const char *complaint)
         {"map", "run"},    {"exec", "spawn"}, {"stop", "halt"},     {"shutdown", "halt"},
         {"hosts", "conf"}, {"ls", "ps"},      {"remove", "delete"}, {"rm", "delete"}};
     struct spelling spelling = {.typed = word};
-    for (size_t i = 0; i < command_count; i++)
-        spelling_offer(&spelling, command_table[i].name);
+    ARRAY_EACH(command, command_table, command_count)
+        spelling_offer(&spelling, command->name);
     for (size_t i = 0; i < ARRAY_LEN(synonyms); i++)
         if (str_equal(word, synonyms[i][0]))
             spelling.nearest = synonyms[i][1];

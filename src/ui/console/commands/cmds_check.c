@@ -3,6 +3,7 @@
  * work, and console/check/check_text.h words the lines. */
 #include "console/commands/cmds.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "console/commands/syntax.h"
 #include "console/check/check_hosts.h"
@@ -171,12 +172,12 @@ static size_t print_findings(struct check *check)
 {
     struct check_text check_text = {.facts = &check->facts, .carry_refusal = carry_refusal()};
     size_t passed = 0;
-    for (size_t i = 0; i < check->count; i++)
-        check_text.name_width = MAX_OF(check_text.name_width, (int)strlen(check->findings[i].name));
+    ARRAY_EACH(finding, check->findings, check->count)
+        check_text.name_width = MAX_OF(check_text.name_width, (int)strlen(finding->name));
     out_list("steps");
-    for (size_t i = 0; i < check->count; i++) {
-        const char *records = strbuf_text(&check->findings[i].records);
-        check_text.is_member = is_member(check, check->findings[i].name);
+    ARRAY_EACH(finding, check->findings, check->count) {
+        const char *records = strbuf_text(&finding->records);
+        check_text.is_member = is_member(check, finding->name);
         if (facts_next(&check->facts, &records) && check_text_print(&check_text))
             passed++;
     }
@@ -235,8 +236,8 @@ int command_check(struct console *console, int argc, char **argv)
     }
     if (check.lacks_memory)
         out_say("check: no memory\n");
-    for (size_t i = 0; i < check.count; i++)
-        strbuf_fini(&check.findings[i].records);
+    ARRAY_EACH(finding, check.findings, check.count)
+        strbuf_fini(&finding->records);
     mem_free(check.findings);
     facts_fini(&check.facts);
     arena_fini(&check.arena);

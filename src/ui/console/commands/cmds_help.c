@@ -2,6 +2,7 @@
 /* The command help: the usage of a command, and the commands by group. */
 #include "console/commands/cmds.h"
 
+#include "base/each.h"
 #include "console/common/usage.h"
 
 #include <stdio.h>
@@ -21,8 +22,7 @@ static const char *const titles[GROUP_HIDDEN] = {
 static void print_group(enum command_group group, bool is_brief)
 {
     out_head(is_brief ? "\n%s:" : "\n%s:\n", titles[group]);
-    for (size_t i = 0; i < command_count; i++) {
-        const struct command *command = &command_table[i];
+    ARRAY_EACH(command, command_table, command_count) {
         if (command->group != group)
             continue;
         if (is_brief) {

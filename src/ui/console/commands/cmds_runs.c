@@ -10,6 +10,7 @@
  */
 #include "console/commands/cmds.h"
 
+#include "base/each.h"
 #include "base/json.h"
 #include "base/word_list.h"
 #include "console/common/inquire.h"
@@ -258,9 +259,9 @@ const char *runs_verb_name(int index)
 
 static const struct runs_verb *find_verb(const char *name)
 {
-    for (size_t i = 0; i < ARRAY_LEN(verbs); i++)
-        if (str_equal(verbs[i].name, name))
-            return &verbs[i];
+    ARRAY_EACH(verb, verbs, ARRAY_LEN(verbs))
+        if (str_equal(verb->name, name))
+            return verb;
     return NULL;
 }
 

@@ -4,6 +4,8 @@
  * The lines themselves are made in job.c; the messages arrive in notice.c.
  */
 #include "console/commands/cmds.h"
+
+#include "base/each.h"
 #include "console/tasks/events.h"
 #include "console/tasks/paths.h"
 #include "console/tasks/spawnopts.h"
@@ -252,9 +254,9 @@ static void print_job(const struct job *job)
     out_row();
     out_number("job", job->events ? "T%d:" : " %d:", job->number);
     out_list("tasks");
-    for (size_t i = 0; i < job->task_count; i++) {
-        if (!job->tasks[i].ended)
-            out_tid(NULL, " t%x", job->tasks[i].tid);
+    ARRAY_EACH(task, job->tasks, job->task_count) {
+        if (!task->ended)
+            out_tid(NULL, " t%x", task->tid);
     }
     out_list_end();
     out_row_end();

@@ -5,6 +5,7 @@
 #include "console/commands/cmds.h"
 
 #include "base/check.h"
+#include "base/each.h"
 #include "base/str.h"
 #include "console/commands/syntax.h"
 #include "publish/host_table.h"
@@ -250,9 +251,9 @@ static int signal_parse(const char *text)
         return number >= 0 && number <= INT32_MAX ? (int)number : -1;
     if (str_has_prefix(text, "SIG"))
         text += 3;
-    for (size_t i = 0; i < ARRAY_LEN(signals); i++) {
-        if (str_equal(text, signals[i].name))
-            return signals[i].number;
+    ARRAY_EACH(known, signals, ARRAY_LEN(signals)) {
+        if (str_equal(text, known->name))
+            return known->number;
     }
     return -1;
 }

@@ -5,6 +5,7 @@
 #include "console/common/job.h"
 
 #include "base/check.h"
+#include "base/each.h"
 #include "base/mem.h"
 
 #include <signal.h>
@@ -40,8 +41,8 @@ int job_discard(struct job *job)
 {
     int failed = 0;
     list_remove(&job->link);
-    for (size_t i = 0; i < job->task_count; i++)
-        strbuf_fini(&job->tasks[i].partial);
+    ARRAY_EACH(task, job->tasks, job->task_count)
+        strbuf_fini(&task->partial);
     if (job->sink.close)
         failed |= job->sink.close(job->sink.context);
     if (job->events)
@@ -54,9 +55,9 @@ int job_discard(struct job *job)
 /* Finds the task |tid|, or else adds it. Returns NULL if out of memory. */
 static struct job_task *task_get(struct job *job, int tid)
 {
-    for (size_t i = 0; i < job->task_count; i++) {
-        if (job->tasks[i].tid == tid)
-            return &job->tasks[i];
+    ARRAY_EACH(task, job->tasks, job->task_count) {
+        if (task->tid == tid)
+            return task;
     }
     if (MEM_GROW(&job->tasks, &job->task_capacity, job->task_count + 1) < 0)
         return NULL;
@@ -137,8 +138,8 @@ static int task_end(struct job_set *set, struct job *job, struct job_task *task,
 
 void job_settle(struct job_set *set, struct job *job)
 {
-    for (size_t i = 0; i < job->task_count; i++) {
-        if (!job->tasks[i].ended || job->tasks[i].traced)
+    ARRAY_EACH(task, job->tasks, job->task_count) {
+        if (!task->ended || task->traced)
             return;
     }
     char text[64];
@@ -191,9 +192,9 @@ void job_set_forget(struct job_set *set, bool (*gone)(int tid, int host_tid), in
 void job_set_fini(struct job_set *set)
 {
     LIST_EACH_ENTRY(struct job, job, &set->list, link) {
-        for (size_t i = 0; i < job->task_count; i++) {
-            if (job->tasks[i].partial.length > 0)
-                (void)partial_flush(job, &job->tasks[i]);
+        ARRAY_EACH(task, job->tasks, job->task_count) {
+            if (task->partial.length > 0)
+                (void)partial_flush(job, task);
         }
         job_discard(job);
     }

@@ -2,6 +2,7 @@
 /* Completes the first word as a command or alias, and later ones by the row of cmds.def. */
 #include "console/edit/complete.h"
 
+#include "base/each.h"
 #include "console/commands/cmds.h"
 #include "publish/host_table.h"
 #include "publish/viewer.h"
@@ -25,9 +26,9 @@ enum { WORD_BYTES_MAX = 256 };
 
 static void offer_commands(struct candidates *candidates)
 {
-    for (size_t i = 0; i < command_count; i++) {
-        if (command_table[i].group != GROUP_HIDDEN)
-            candidates_offer(candidates, command_table[i].name);
+    ARRAY_EACH(command, command_table, command_count) {
+        if (command->group != GROUP_HIDDEN)
+            candidates_offer(candidates, command->name);
     }
 }
 

@@ -2,6 +2,7 @@
 /* The signal handlers of `pvm PROGRAM`. */
 #include "console/launch/catch.h"
 
+#include "base/each.h"
 #include "console/common/console.h"
 #include "system/signals.h"
 
@@ -60,9 +61,9 @@ void catch_begin(void)
     signal_handle(SIGPIPE, SIG_IGN);
     signal_handle(SIGTTIN, SIG_IGN);
     signal_handle(SIGXFSZ, SIG_IGN);
-    for (size_t i = 0; i < ARRAY_LEN(numbers); i++) {
-        if (!signal_has_handler(numbers[i], SIG_IGN))
-            signal_handle(numbers[i], note_signal);
+    ARRAY_EACH(number, numbers, ARRAY_LEN(numbers)) {
+        if (!signal_has_handler(*number, SIG_IGN))
+            signal_handle(*number, note_signal);
     }
     mask_warnings(SIG_UNBLOCK);
     if (signal_pending()) /* during the spawn */
@@ -80,9 +81,9 @@ void catch_end(void)
 
 int catch_next(void)
 {
-    for (size_t i = 0; i < ARRAY_LEN(numbers); i++)
-        if (signal_take(numbers[i]))
-            return numbers[i];
+    ARRAY_EACH(number, numbers, ARRAY_LEN(numbers))
+        if (signal_take(*number))
+            return *number;
     return 0;
 }
 

@@ -2,6 +2,7 @@
 /* Connects the console to the code with which a run brings in its hosts. */
 #include "console/launch/job_hosts.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "base/owner.h"
 #include "console/checkpoint/request.h"
@@ -100,8 +101,7 @@ bool job_hosts_check(const struct job_hosts *hosts)
     if (!hosts->has_complained || hosts->is_refused || pvm_config(&count, NULL, &present) < 0)
         return !hosts->is_refused;
     const int own = pvm_tidtohost(pvm_mytid());
-    for (size_t i = 0; i < hosts->list.count; i++) {
-        const struct listed_host *host = &hosts->list.hosts[i];
+    ARRAY_EACH(host, hosts->list.hosts, hosts->list.count) {
         bool is_own = host->kind == LISTED_HERE;
         for (int j = 0; j < count; j++) {
             const bool is_named = strcasecmp(present[j].hi_name, host->name.text) == 0;
@@ -120,9 +120,9 @@ bool job_hosts_check(const struct job_hosts *hosts)
 /* Returns an entry without any values if the list lacks that name. */
 static struct listed_host find_listed(const struct host_list *list, const char *name)
 {
-    for (size_t i = 0; i < list->count; i++) {
-        if (strcasecmp(list->hosts[i].name.text, name) == 0)
-            return list->hosts[i];
+    ARRAY_EACH(host, list->hosts, list->count) {
+        if (strcasecmp(host->name.text, name) == 0)
+            return *host;
     }
     return (struct listed_host){0};
 }

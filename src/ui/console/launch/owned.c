@@ -2,6 +2,7 @@
 /* Takes the daemons' messages about the owner's tasks, and sends them input and signals. */
 #include "console/launch/owned.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "base/owner.h"
 #include "console/tasks/ends.h"
@@ -147,8 +148,7 @@ static void end_output(struct owned *owned, struct owned_task *task)
 
 void owned_explain_losses(struct owned *owned, int64_t age_ms)
 {
-    for (size_t i = 0; i < owned->verdict.count; i++) {
-        struct failure *failure = &owned->verdict.failures[i];
+    ARRAY_EACH(failure, owned->verdict.failures, owned->verdict.count) {
         if (failure->is_told || clock_monotonic_ms() - failure->noted_ms < age_ms)
             continue;
         ends_explain(failure->name, failure->how);

@@ -2,6 +2,7 @@
 /* Keeps the list of failures. */
 #include "console/launch/verdict.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "console/common/job.h"
 
@@ -42,8 +43,8 @@ bool verdict_forgive(struct verdict *verdict, int tid, struct failure *forgiven)
     memmove(verdict->failures + place, verdict->failures + place + 1,
             (--verdict->count - place) * sizeof(*forgiven));
     verdict->status = verdict->culprit_status = 0;
-    for (size_t i = 0; i < verdict->count; i++)
-        count_failure(verdict, &verdict->failures[i]);
+    ARRAY_EACH(failure, verdict->failures, verdict->count)
+        count_failure(verdict, failure);
     return true;
 }
 

@@ -2,6 +2,7 @@
 /* Prints why a task failed, and which tasks still run after an interrupt. */
 #include "console/tasks/ends.h"
 
+#include "base/each.h"
 #include "console/common/console.h"
 #include "console/common/out.h"
 #include "console/common/versions.h"
@@ -74,10 +75,10 @@ void ends_print_running(const struct console *console)
     char tids[TASKS_NAMED_MAX * sizeof(" t3fffffff")];
     size_t count = 0, used = 0;
     LIST_EACH_ENTRY(struct job, job, &console->jobs.list, link) {
-        for (size_t i = 0; i < job->task_count; i++) {
-            if (!job->tasks[i].ended && ++count <= TASKS_NAMED_MAX)
+        ARRAY_EACH(task, job->tasks, job->task_count) {
+            if (!task->ended && ++count <= TASKS_NAMED_MAX)
                 used += str_format(tids + used, sizeof(tids) - used, " t%x",
-                                   (unsigned)job->tasks[i].tid);
+                                   (unsigned)task->tid);
         }
     }
     const char *prefix = console->is_interactive ? "" : "pvm ";
