@@ -133,7 +133,8 @@ def run_map(options: argparse.Namespace) -> int:
         script = load_script(options.script)
         items = items_of(options, script, stack)
         ex = Executor(options.workers, hosts=options.hosts, job=options.job, store=options.store,
-                      retry_failed=options.retry_failed, ship=options.ship)
+                      retry_failed=options.retry_failed, ship=options.ship,
+                      copy_folder=options.copy_folder)
         stack.callback(ex._abort)
         if options.output:
             out = stack.enter_context(open(options.output, "w", encoding="utf-8"))
@@ -176,6 +177,8 @@ def parse(words: list[str]) -> argparse.Namespace:
     mapper.add_argument("--null", action="store_true",
                         help="write NaN and the infinities as null, for strict readers of JSON")
     mapper.add_argument("--ship", action="store_true", help="send this environment to the hosts")
+    mapper.add_argument("--copy-folder", action="store_true",
+                        help="send this folder to hosts that do not share it")
     about = "try ssh, pvmd, Python and the package on each host"
     checker = commands.add_parser("check", help=about, description=about)
     checker.set_defaults(run=lambda options: _check.check_hosts(options.hosts, options.ship))

@@ -43,6 +43,7 @@ HostNames = str | Iterable[str] | None
 Exceptions = type[BaseException] | Iterable[type[BaseException]]
 
 _executors: "weakref.WeakSet[Executor]" = weakref.WeakSet()
+_is_exiting = False  # an exception would then not fail the program
 
 
 def _at_least(least: int, name: str, value: int) -> int:
@@ -336,6 +337,8 @@ class Executor(Submitter):
     retry_failed: whether the job's calls that have failed in earlier runs run again.
     name: under which `pvm runs` and `pvm web` show it; by default the script's, or the job's.
     ship: whether hosts get a copy of this venv or conda environment, which they keep.
+    copy_folder: whether a host that does not share this folder works in a copy of it. The changes
+        of calls there come back at the shutdown.
     """
 
     _variables: Mapping[str, str] = {}  # for the workers, in place of this process's
@@ -349,7 +352,7 @@ class Executor(Submitter):
                  ship: "bool | Environment" = False, name: str | None = None,
                  cpus: int | None = None, gpus: float | None = None,
                  memory: Size = None, gpu_model: str | None = None,
-                 gpu_memory: Size = None) -> None:
+                 gpu_memory: Size = None, copy_folder: bool = False) -> None:
         needs = needs_of(0 if cpus is None else _at_least(1, "cpus", cpus), gpus, memory,
                          gpu_model, gpu_memory)
         if max_workers is not None:
@@ -366,6 +369,9 @@ class Executor(Submitter):
                                   "job=; within a run, use options(retry_on=)", "Executor")
         if name is not None and job is not None:
             raise errors.BadParam("a job is shown under its own name; leave out name=", "Executor")
+        if copy_folder and job is not None:
+            raise errors.BadParam("copy_folder= does not work with job=, whose calls continue "
+                                  "after this process ends; use `pvm run --detach`", "Executor")
         name = "" if name is None else check_name(name)
         functions = _code.Functions(is_job=job is not None)
         initargs = tuple(initargs) if initializer else ()
@@ -382,7 +388,7 @@ class Executor(Submitter):
                    retry_failed))
         super().__init__(loop, functions, Options(_at_least(0, "retries", retries)))
         loop.blobs = blobs
-        loop.start(hosts, job)
+        loop.start(hosts, job, copy_folder)
         _executors.add(self)
         weakref.finalize(self, _close, weakref.ref(loop))
         try:
@@ -412,6 +418,8 @@ class Executor(Submitter):
         if wait:
             self._loop.join()
             self._functions.clear()
+            if self._loop.copies and not _is_exiting:
+                self._loop.copies.check()
 
     def kill_workers(self) -> None:
         """Shuts down without waiting. Calls that run fail with WorkerLost, the others are
@@ -442,6 +450,8 @@ class Executor(Submitter):
 
 def _finish_all() -> None:
     """The actors end last, since the calls of executors may use them."""
+    global _is_exiting
+    _is_exiting = True
     error = None if hasattr(sys, "ps1") else getattr(sys, "last_value", None)
     for life in _actor.lives():
         life.expect_end(error)

@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""`pvm run --copy-folder`."""
+"""--copy-folder for `pvm run`, `pvm -np` and the executor."""
 import os
 import re
+import signal
+import sys
 import tempfile
 
 import pytest
@@ -10,6 +12,39 @@ import fakessh
 from computers import write
 
 RUN = "pvm run -kj1 --no-local -S north --copy-folder"
+TASKS = "pvm --copy-folder --no-local -S north,south"
+EXECUTOR = """
+    import os, subprocess, pvm
+    ex = pvm.Executor(3, hosts=["north", "south"], copy_folder=True)
+    def on(host, line):
+        return ex.options(host=host).submit(subprocess.getoutput, line).result()
+"""
+# Member 1 is killed once.
+TEAM = r"""
+    #include <pvmteam.h>
+    #include <signal.h>
+    #include <stdio.h>
+    int main(void)
+    {
+        int step = 0, factor, me, status = -1;
+        char name[32];
+        if (fscanf(fopen("factor", "r"), "%d", &factor) != 1)
+            return 1;
+        pvm_keep("sim", &step, 1, PVM_INT);
+        while (status < 0 && (me = pvm_recover("sim", 2, NULL)) >= 0)
+            for (int first = step; step < 3; ) {
+                sprintf(name, "snapshot.%d.%d", me, step++);
+                FILE *file = fopen(name, "w");
+                fprintf(file, "%d\n", step * factor);
+                fclose(file);
+                if (first == 0 && me == 1 && step == 2)
+                    raise(SIGKILL);
+                if ((status = pvm_commit("sim")) < 0)
+                    break;
+            }
+        return pvm_exit();
+    }
+"""
 
 
 @pytest.fixture(autouse=True)
@@ -55,3 +90,91 @@ def test_a_link_stays_one_where_its_target_is_seen(vm, size):
             vm.sh("rm own; echo >own")
         done = vm.sh(f"echo data/raw | {RUN} --transfer 'readlink data own; ls data; : {{}}'")
         assert done.out == f"{shared}\nraw\n" and os.listdir(shared) == ["raw"]
+
+
+# ---- pvm -np ----
+
+def test_tasks_share_their_hosts_copy_and_their_files_come_back(vm, hosts):
+    write(fakessh.own_view(vm.home, "south", "project/bin/sim"), "#!/bin/sh\necho old")
+    vm.write("bin/sim", """
+        #!/bin/sh
+        . "$(dirname "$0")/../factor"
+        echo $((PVM_INDEX * factor)) >out/$PVM_INDEX
+        until [ $(ls out | wc -l) = 2 ]; do sleep 0.05; done
+        [ $PVM_INDEX != 0 ] || mv todo done
+        exit 3
+    """)
+    vm.sh(f"echo factor=7 >factor; mkdir out; echo x >todo; {TASKS} -K0 -np 4 bin/sim '{{2}}'",
+          status=3)
+    vm.sh("cat out/* done .pvm-replaced/*/removed/todo", "0\n7\n14\n21\nx\nx\n")
+    assert not [path for host in hosts.values() for path in host.tmp.glob("pvm-run.*")]
+
+
+def test_files_come_back_after_ctrl_c(vm):
+    child = vm.begin(f"exec {TASKS} -np 2 sh -c 'echo >$PVM_INDEX; echo; exec sleep 1000'")
+    assert child.stdout.readline() and child.stdout.readline()
+    os.killpg(child.pid, signal.SIGINT)
+    vm.end(child, status=-signal.SIGINT)
+    assert sorted(os.listdir(vm.folder)) == ["0", "1"]
+
+
+def test_a_descendant_works_in_a_copy_or_does_not_start(vm, hosts):
+    hosts.make("late")
+    vm.sh("echo 7 >factor; pvm --copy-folder -S south -np 1 sh -c 'pvm add late; for h in late "
+          """south; do pvm spawn "->" -$h:$PWD /bin/cp factor $h; done'""",
+          err="serves only the hosts that are there at the start")
+    vm.sh("ls; cat south", "factor\nsouth\n7\n")
+
+
+def test_a_script_imports_from_the_copy_and_a_variable_is_named(vm):
+    vm.sh(f"echo 'import near' >main.py; echo 'print(7)' >near.py; OUT=$PWD {TASKS} -np 2 "
+          "python3 main.py", "7\n7\n", err="OUT has the path of this folder")
+
+
+@pytest.mark.parametrize("line, said", [
+    ("%s -np 1 touch $PWD/x", "leads out of the copy"),
+    ("%s -np 1 --checkpoint saved touch x", "only at the end"),
+    ("cd; %s -np 1 touch project/x", "because it holds your home")])
+def test_a_refusal_starts_nothing(vm, line, said):
+    vm.sh(line % TASKS, status=1, err=said)
+    assert not os.listdir(vm.folder)
+
+
+@pytest.mark.faults
+def test_a_team_reads_an_input_and_writes_snapshots(vm):
+    vm.write("sim.c", TEAM)
+    stage = vm.build.folder / "stage"
+    vm.sh(f"echo 7 >factor; cc sim.c -o sim -I{vm.build.source}/include -L{stage}/lib -lgpvm3 "
+          f"-lpvm3 -Wl,-rpath,{stage}/lib; {TASKS} -np 2 ./sim", err="ended by signal 9")
+    vm.sh("cat snapshot.*", "7\n14\n21\n" * 2)
+
+
+# ---- the executor ----
+
+def test_a_late_host_gets_no_worker(vm, hosts):
+    hosts.make("late")
+    done = vm.python(EXECUTOR + """
+    pvm.add_hosts("late")
+    print(ex.options(host="late").submit(os.getcwd).exception())
+    """)
+    assert "serves only the hosts that are there at the start" in done.out
+
+
+@pytest.mark.faults
+@pytest.mark.parametrize("end, said", [("", "pvm: "), ("ex.shutdown()", "Error: ")])
+def test_a_lost_host_fails_the_executor_and_keeps_its_files(vm, north, end, said):
+    done = vm.python(EXECUTOR + f"""
+    on("north", "echo 1 >n"), on("south", "echo 2 >s")
+    ex.options(host="north", retries=0).submit(lambda: os.kill(os.getppid(), 9)).exception()
+    {end}
+    """, status=1)
+    assert re.search(said + ".*not all files", done.err) and vm.read("s") == "2\n"
+    place, = re.findall(r"north is lost, .* stay in (\S+)", done.err)
+    assert north.sh(f"cat {place}/n").out == "1\n"
+
+
+def test_map_takes_the_option(vm):
+    vm.write("work.py", "def items(): return range(9)\ndef work(n): open(f'{n}.out', 'w').close()")
+    vm.python("import pvm")  # skips the test without the package
+    vm.sh(f"{sys.executable} -m pvm map --copy-folder work.py north")
+    assert len(list(vm.folder.glob("*.out"))) == 9

@@ -419,7 +419,8 @@ class Engine(Loop):
         except errors.Error as error:
             self.installer.doubt(host, place)
             return partial(self._not_spawned, host, count, f"{host}: {error}")
-        if tids and host not in self._compared and origin.pid == os.getpid():  # not a job's leader
+        is_client = origin.pid == os.getpid()  # and no job's leader
+        if tids and is_client and not self.copies and host not in self._compared:
             self._compared.add(host)
             if warning := _own_folder.explain(origin.folder, host, tids[0]):
                 self.warn(warning)
@@ -434,12 +435,15 @@ class Engine(Loop):
         threads = max(host.cpus * self._task_cpus.get(name, 1) // max(host.target, 1), 1)
         self._remotes.update((tid, _Remote(place, {})) for tid in tids)
         self.pool.spawned(name, len(tids), tids)
+        origin = self.origin._replace(variables=[])
+        if self.copies:
+            origin = origin._replace(folder=self.copies.folders.get(name, ""), needs_folder=True)
         for tid in tids:
             self.channel.watch(tid)
             # After a reload, only its first call can say with which code a worker initializes.
             self.channel.send(tid, p.SETUP, (
-                name, self.pool.workers[tid].index, threads, self.setup,
-                self.origin._replace(variables=[]), self._reload_epoch > 0))
+                name, self.pool.workers[tid].index, threads, self.setup, origin,
+                self._reload_epoch > 0))
 
     # ---- for the receiver ----
 

@@ -10,7 +10,7 @@ from collections.abc import Callable, Sequence
 from concurrent.futures.process import BrokenProcessPool
 from contextlib import suppress
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from .. import errors, lib, machine
 from .._api import _protocol as p
@@ -20,6 +20,9 @@ from .._deploy._installer import Installer
 from ..messages import Message
 from ..task import write_output
 from ._call import Call, Handle
+
+if TYPE_CHECKING:
+    from ._folder_copies import FolderCopies
 
 log = logging.getLogger("pvm")
 running: set["Loop"] = set()
@@ -37,6 +40,7 @@ class Loop(ABC):
         self.failure: BaseException | None = None
         self.hosts: dict[int, str] = {}
         self.blobs: Sequence[object] = ()  # the initializer's, which each new worker needs
+        self.copies: FolderCopies | None = None
         self._host_lines: list[str] = []
         self._job: str | None = None
         self._posted: deque[partial[object]] = deque()
@@ -46,11 +50,15 @@ class Loop(ABC):
 
     # ---- for other threads ----
 
-    def start(self, hosts: machine.Hosts, job: str | None = None) -> None:
+    def start(self, hosts: machine.Hosts, job: str | None = None,
+              copy_folder: bool = False) -> None:
         self._job = job
         _lifetime.hold()
         try:
             machine.ensure_hosts(hosts, job)
+            if copy_folder:
+                from ._folder_copies import FolderCopies
+                self.copies = FolderCopies()
             self._open()
         except BaseException:
             _lifetime.release()
@@ -206,6 +214,8 @@ class Loop(ABC):
             self.failure = error
         try:
             self.ended()
+            if self.copies:
+                self.copies.close()
             self._free_channel()
             _lifetime.release()
         finally:

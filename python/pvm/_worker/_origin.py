@@ -44,6 +44,7 @@ class Origin(NamedTuple):
     start_method: str | None
     needs: Needs | None = None  # of each worker
     allowance: bytes = b""  # its affinity and cgroups
+    needs_folder: bool = False  # copy_folder=True: `folder` is the host's, or empty if it has none
 
 
 def this_computer() -> bytes:
@@ -113,6 +114,12 @@ def enter_allowance(origin: Origin) -> tuple[bytes, str]:
 
 def adopt_settings(origin: Origin) -> None:
     """Must run before threads are started, since each thread has a priority of its own."""
+    if origin.needs_folder:
+        if not os.path.isdir(origin.folder):
+            sys.exit("it has no copy of the folder; copy_folder=True serves only the hosts that "
+                     "are there at the start, so name them all in hosts=")
+        os.chdir(origin.folder)
+        os.environ["PWD"] = origin.folder
     sys.argv = origin.argv
     main = sys.modules["__main__"] = type(sys)("__main__")  # without the names of the bootstrap
     if origin.script:  # libraries take a process without it for an interactive session

@@ -39,7 +39,7 @@ if have_os
     'input/input.c', 'input/source.c', 'input/splitter.c', 'input/table.c',
     'controller/attached.c', 'controller/controller.c', 'controller/description.c',
     'controller/notes.c', 'controller/dispatch.c', 'controller/gateway.c',
-    'controller/health.c', 'controller/host_folders.c',
+    'controller/health.c', 'controller/hold.c', 'controller/host_folders.c',
     'controller/host_states.c', 'controller/last_output.c', 'controller/offers.c',
     'controller/pacing.c', 'controller/readd_hosts.c',
     'controller/clusters.c', 'controller/recruit.c', 'controller/run_status.c')

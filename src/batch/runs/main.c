@@ -120,6 +120,8 @@ static int start_run(char **argv, struct options *options, struct strbuf *error)
     struct wr predecessors = {0};
     struct locator started = {0};
     int status = 0, waits = 0;
+    if (options->holds)
+        setsid(); /* Ctrl-C is for the tasks, whose files must still come back */
     display_init(&display, options);
     host_options_open(&hosts, options, error);
     if (options->detaches && spec_problem(options))

@@ -100,6 +100,8 @@ struct owner {
     bool parts_streams; /* its standard output and error are not one file */
     char computer[OWNER_WORD_BYTES];
     char traits[OWNER_WORD_BYTES]; /* system/traits.h */
+    /* With --copy-folder it is a table: for each host FOLDER_SEPARATOR (system/folder_mark.h) and
+     * its name, then that separator and the folder of its tasks. */
     const char *directory;
 };
 

@@ -556,15 +556,17 @@ static enum child_result explain_failure(const char *path, int failure,
     return CHILD_NO_RESOURCES;
 }
 
-/* A task of `pvm PROGRAM` without its directory warns, and has no PWD. */
-static void check_directory(const struct spawn_plan *plan, const struct child_request *request)
+/* A task of `pvm PROGRAM` without its directory warns, and has no PWD. Returns false if it must
+ * not start. */
+static bool check_directory(const struct spawn_plan *plan, const struct child_request *request)
 {
     if (!plan->directory || !*plan->directory || access(plan->directory, X_OK) == 0 ||
         !plan->attributes)
-        return;
+        return true;
     attributes_tell_once((struct process_attributes *)plan->attributes, request->environment,
                          plan->directory);
     spawn_environment_drop((char **)plan->environment, "PWD=");
+    return !(plan->attributes->flags & ATTRIBUTES_NEEDS_DIRECTORY);
 }
 
 static enum child_result starting_find(struct starting *starting)
@@ -596,7 +598,14 @@ static void starting_work(struct errand *errand)
     if (starting->result != CHILD_STARTED)
         return;
     errand->path = request->directory;
-    check_directory(&starting->plan, request);
+    if (!check_directory(&starting->plan, request)) {
+        starting->result = CHILD_NO_FILE;
+        str_copy(
+            starting->error, sizeof(starting->error),
+            "it lacks the task's folder: --copy-folder serves only the hosts that are there at "
+            "the start, so name them all with -H or -S");
+        return;
+    }
     errand->path = starting->plan.path;
     const int failure = starting->is_killed ? ECANCELED
                                             : spawn_process(&starting->plan, &starting->child->pid);

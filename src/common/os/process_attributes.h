@@ -13,7 +13,8 @@ enum attributes_flags {
     ATTRIBUTES_ONLY_GIVEN = 4,       /* of the daemon's variables it gets only PVM's */
     ATTRIBUTES_ON_NODE = 8,          /* and a compute node's, and those that the site has set */
     ATTRIBUTES_TELLS_DIRECTORY = 16, /* warn if it cannot enter its directory */
-    ATTRIBUTES_TELLS_TRAITS = 32     /* warn if a limit or the like cannot be set */
+    ATTRIBUTES_TELLS_TRAITS = 32,    /* warn if a limit or the like cannot be set */
+    ATTRIBUTES_NEEDS_DIRECTORY = 64  /* it does not start without its directory */
 };
 
 struct process_attributes {

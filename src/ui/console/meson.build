@@ -14,7 +14,7 @@ console_sources = files(
   'commands/cmds_clean.c', 'commands/daemon_options.c', 'commands/syntax.c',
   'launch/catch.c', 'launch/follow.c', 'launch/inherit.c', 'launch/launch.c', 'launch/lines.c',
   'launch/job_hosts.c', 'launch/linked.c', 'launch/own_folders.c', 'launch/owned.c',
-  'launch/recoveries.c',
+  'launch/folder_copies.c', 'launch/recoveries.c',
   'launch/stuck.c', 'launch/verdict.c',
   'edit/candidates.c', 'edit/complete.c',
   'main.c', 'startup.c', '../tracer/sink.c')

@@ -5,11 +5,13 @@
 #include "base/each.h"
 #include "base/mem.h"
 #include "run/controller/controller.h"
+#include "run/controller/hold.h"
 #include "run/controller/run_status.h"
 #include "run/files/replaced.h"
 
 #include <inttypes.h>
 #include <signal.h>
+#include <unistd.h>
 
 enum {
     JOBS_A_TURN_MAX = 65536,
@@ -27,6 +29,7 @@ struct attached {
     struct progress progress; /* when the loop ended */
     struct binding *kept;     /* the inputs of failed jobs */
     size_t kept_count, kept_capacity, kept_bytes;
+    struct hold hold;
 };
 
 /* ---- input and progress ---- */
@@ -40,7 +43,9 @@ static bool can_read_job(const struct attached *run)
 static void read_jobs(void *self, bool is_settled, bool is_readable)
 {
     struct attached *run = self;
-    if (is_readable) {
+    if (is_readable && run->output->options->holds) {
+        hold_release(&run->hold, run->dispatch);
+    } else if (is_readable) {
         feed_read(run->feed);
         run->input_state = INPUT_JOB;
     }
@@ -85,6 +90,8 @@ static int prepare_wait(void *self, uint64_t *due_us)
         display_progress(display, &progress, false);
     }
     *due_us = can_read_job(run) ? 0 : MIN_OF(*due_us, display->due_us);
+    if (run->output->options->holds && !run->hold.is_released)
+        return STDIN_FILENO;
     if (run->input_state > INPUT_WAIT || run->dispatch->is_stopping)
         return -1;
     return feed_descriptor(run->feed);
@@ -95,7 +102,10 @@ static int prepare_wait(void *self, uint64_t *due_us)
 static void take_output(void *self, struct job *job, uint32_t stream, struct rd bytes)
 {
     struct attached *run = self;
-    output_take(run->output, job, stream, (const char *)bytes.at, rd_left(&bytes));
+    if (run->output->options->holds && stream == STREAM_OUT)
+        hold_take_folder(&run->hold, run->dispatch, job, bytes);
+    else
+        output_take(run->output, job, stream, (const char *)bytes.at, rd_left(&bytes));
 }
 
 static void discard_output(void *self, struct job *job)
@@ -161,6 +171,8 @@ static void count_end(void *self, const struct pvmjobs_status *status)
         count_aside(run, job, false);
         return;
     }
+    if (run->output->options->holds && status->state != PVMJOBS_SUCCEEDED)
+        hold_take_failure(&run->hold, run->dispatch, job);
     const bool was_counted = run_status_set_aside(run->run_status, job, false);
     if (!was_counted)
         run_status_note_end(run->run_status, job, status->state);
@@ -286,6 +298,7 @@ static void close_store(void *self)
     ARRAY_EACH(kept, run->kept, run->kept_count)
         strbuf_fini(&kept->values);
     mem_free(run->kept);
+    strbuf_fini(&run->hold.table);
 }
 
 static void print_summary(const struct attached *run)
@@ -300,7 +313,7 @@ static void print_summary(const struct attached *run)
         display_say(output->display, "%s", removed.text);
     strbuf_fini(&removed);
     resume_summarise(&output->resume, run->input_state == INPUT_END);
-    if (done != run->progress.total && done > 0 && !options->copies)
+    if (done != run->progress.total && done > 0 && !options->copies && !options->holds)
         display_say(
             output->display, "stopped after %" PRIu64 " job%s; %s", done, done == 1 ? "" : "s",
             options->log || options->results ? "the same command with --resume runs the rest"

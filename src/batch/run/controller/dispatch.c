@@ -391,6 +391,7 @@ void dispatch_retire(struct dispatch *dispatch, struct remote *remote)
     if (remote->state == PREPARING)
         dispatch->preparing_count--;
     remote->state = UNFIT;
+    dispatch->due_us = 0; /* no event may follow, and a job of --nonall may have waited for it */
     health_remove(&dispatch->health, remote->id);
     pvmjobs_worker_drain(dispatch->queue, remote->id);
 }

@@ -418,7 +418,7 @@ void plan_make_inventory(const struct plan *plan, walk_test_f lacks, void *conte
                                       lacks,
                                       context,
                                       &plan->apart,
-                                      .part_option = "--basefile",
+                                      .part_option = options->holds ? NULL : "--basefile",
                                       options->copies_folder};
     text_append(&words, &template->words);
     for (size_t i = 0; template->is_shell && i < words.length; i++)
@@ -558,13 +558,14 @@ static void send_setup(const struct plan *plan, struct site *site)
         .run = plan->run,
         .processors = site->entry ? site->entry->processors : 0,
         .is_same_computer = is_same_computer,
-        .has_blocks = options_have_blocks(options),
+        .has_blocks = options_have_blocks(options) || (options->holds && site->has_copy),
         .has_private_tmp = options->has_private_tmp,
         .has_environment = !options->no_env,
         .shares_folder = shares_folder(plan, site),
         .makes_folder = options->workdir && str_equal(options->workdir, "."),
         .uses_scratch = plan_uses_scratch(plan, site),
         .returns_in_place = options->locator != NULL,
+        .keeps_copy = options->holds,
         .returns_new_files = !options->workdir &&
                              (options->copies_folder || !options->returns.length)};
     add_named_variables(plan, site, &setup.named_variables);

@@ -39,6 +39,8 @@ struct want {
     uint64_t computer; /* of the worker; 0 = it cannot read the controller's files */
 };
 
+enum { DELIVERY_HEAD_BYTES = 36 }; /* so many zeros deliver an empty block */
+
 /* The body of RECORD_BLOCK. The block goes on at |offset| with |ranges| and then |bytes|. */
 struct delivery {
     uint64_t offset, block_length;

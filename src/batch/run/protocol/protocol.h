@@ -161,12 +161,13 @@ struct setup {
     bool returns_new_files; /* from there */
     bool has_private_tmp;
     bool returns_in_place; /* also files that are where they belong, for a journal */
+    bool keeps_copy;       /* a lost worker leaves the copy of a job that has not ended */
 };
 
 /* Released workers read the setup, so the fields that protocol.c lists never change. A new one gets
  * the last row here, as X(type on the wire, member). It is 0 in the setup of an older controller.
  * An older worker passes it over; if its jobs would then be wrong, add to enum ability too. */
-#define SETUP_ADDITIONS(X) X(u8, returns_in_place)
+#define SETUP_ADDITIONS(X) X(u8, returns_in_place) X(u8, keeps_copy)
 
 struct worker_limits {
     uint32_t slots;

@@ -67,7 +67,7 @@ void guard_clean(struct guard *guard)
 {
     guard_signal(guard, 0, 0, SIGKILL);
     memset(guard->sessions, 0, sizeof(guard->sessions));
-    if (*guard->scratch)
+    if (*guard->scratch && !guard->keeps_scratch)
         scratch_remove(guard->scratch);
     *guard->scratch = '\0';
 }

@@ -19,6 +19,7 @@
 struct guard {
     pid_t pid;
     bool adopts_orphans;       /* the worker does */
+    bool keeps_scratch;        /* it has files that no other host will make again */
     char mark[48];             /* NAME=value for the environment of each job */
     char scratch[PATH_BYTES];  /* "" = none */
     pid_t sessions[SLOTS_MAX]; /* by slot; 0 = free */

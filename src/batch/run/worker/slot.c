@@ -132,6 +132,7 @@ static int execute_program(struct slot *slot, char *path, char **words)
         return failure;
     }
     spill_pipes(slot);
+    slot->place->guard->keeps_scratch = setup->keeps_copy;
     if (setup->has_blocks)
         stdin_pipe_start(&slot->stdin_pipe, slot->job.number, &slot->outbox->batch);
     return 0;
@@ -504,6 +505,7 @@ static void send_files(struct slot *slot)
 static void send_result(struct slot *slot)
 {
     result_put(&slot->outbox->batch, slot->job.number, &slot->result);
+    slot->place->guard->keeps_scratch = false;
     scratch_release(&slot->place->scratch, slot->job.number);
     grants_release(&slot->place->grants, slot->job.slot);
     if (result_is_success(&slot->result))

@@ -3,9 +3,9 @@
 #include "pvmd/tasks/owned.h"
 
 #include "base/environment.h"
-#include "base/owner.h"
 #include "os/process_attributes.h"
 #include "pvmd/nodes/pool.h"
+#include "system/folder_mark.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -117,11 +117,42 @@ static const char *from_directory(struct arena *arena, const char *directory, co
     return arena_format(arena, "%s%s%s", directory, *rest ? "/" : "", rest);
 }
 
-static int choose_paths(struct daemon *daemon, struct child_start *child, const char *directory)
+bool owned_has_copies(const struct owner *owner)
+{
+    return *owner->directory == *FOLDER_SEPARATOR;
+}
+
+const char *owned_directory(const struct daemon *daemon, const struct owner *owner,
+                            char copy[PATH_MAX])
+{
+    if (!owned_has_copies(owner))
+        return daemon->tasks.has_directory || *owner->directory != '/' ? NULL : owner->directory;
+    str_format(copy, PATH_MAX, FOLDER_SEPARATOR "%s" FOLDER_SEPARATOR, daemon->name);
+    const char *entry = strstr(owner->directory, copy);
+    const char *folder = entry ? entry + strlen(copy) : "/dev/null/no-copy";
+    str_format(copy, PATH_MAX, "%.*s", (int)strcspn(folder, FOLDER_SEPARATOR), folder);
+    return copy;
+}
+
+/* True if |directory| is that of the tasks on some host. A spawner may pass on its own. */
+static bool is_in_table(const struct owner *owner, const char *directory)
+{
+    for (const char *at = owner->directory; (at = strstr(at, FOLDER_SEPARATOR "/")); at++)
+        if (str_has_prefix(at + 1, directory) &&
+            strchr(FOLDER_SEPARATOR, at[1 + strlen(directory)]))
+            return true;
+    return false;
+}
+
+static int choose_paths(struct daemon *daemon, struct child_start *child, const struct owner *owner)
 {
     struct arena *arena = &daemon->effects.arena;
-    if (daemon->tasks.has_directory || *directory != '/')
+    char copy[PATH_MAX];
+    const char *directory = owned_directory(daemon, owner, copy);
+    if (!directory)
         return 0;
+    if (is_in_table(owner, child->directory))
+        child->directory = "";
     if (strchr(child->file, '/'))
         child->file = from_directory(arena, directory, child->file);
     child->directory = from_directory(arena, directory, child->directory);
@@ -160,7 +191,7 @@ static unsigned choose_flags(const struct child_start *child, const struct owner
     return (child->owned.has_input ? ATTRIBUTES_INPUT : 0) |
            (child->is_heard && owner->parts_streams ? ATTRIBUTES_ERRORS : 0) |
            (is_whole ? ATTRIBUTES_ONLY_GIVEN : 0) | (is_far ? ATTRIBUTES_ON_NODE : 0) |
-           ATTRIBUTES_TELLS_DIRECTORY |
+           (owned_has_copies(owner) ? ATTRIBUTES_NEEDS_DIRECTORY : ATTRIBUTES_TELLS_DIRECTORY) |
            (speaks_for_all && is_here && !is_far ? ATTRIBUTES_TELLS_TRAITS : 0);
 }
 
@@ -171,7 +202,7 @@ int owned_prepare(struct daemon *daemon, struct child_start *child)
     const char *const *given = child->environment;
     if (!child->owned.owner || !owner_parse(&owner, environment_value(given, OWNER_VARIABLE "=")))
         return 0;
-    if (choose_paths(daemon, child, owner.directory) < 0)
+    if (choose_paths(daemon, child, &owner) < 0)
         return -1;
     const bool is_far = child->compute_node && pool_is_far(daemon);
     const char *login = environment_value(given, OWNER_LOGIN "=");

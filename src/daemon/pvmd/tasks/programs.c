@@ -10,6 +10,7 @@
 #include "deploy/bundle.h"
 #include "pvmd/hosts/bundle_cache.h"
 #include "pvmd/root.h"
+#include "pvmd/tasks/owned.h"
 #include "pvmd/tasks/program_cache.h"
 #include "pvmd/tasks/program_search.h"
 #include "settings/settings.h"
@@ -215,10 +216,9 @@ static void fill_question(struct job *job, const struct program_query *query)
     const struct daemon *daemon = job->daemon;
     const char *const *given = query->environment;
     const char *libraries = environment_value(given, LOADER_PATH);
-    struct owner owner;
-    const bool has_owner = !daemon->tasks.has_directory &&
-                           owner_parse(&owner, environment_value(given, OWNER_VARIABLE "=")) &&
-                           *owner.directory == '/';
+    struct owner owner = {.directory = ""};
+    char copy[PATH_MAX];
+    owner_parse(&owner, environment_value(given, OWNER_VARIABLE "="));
     job->question = (struct program_question){
         .query = *query,
         .search = keep_text(job, daemon_search(daemon, query->file, query->is_for_nodes)),
@@ -226,14 +226,14 @@ static void fill_question(struct job *job, const struct program_query *query)
         .library_path = keep_text(job, libraries ? libraries : getenv("LD_LIBRARY_PATH")),
         .preload = keep_text(job, environment_value(given, LOADER_PRELOAD)),
         .own_libraries = own_libraries(daemon->own_path),
-        .owner_folder = keep_text(job, has_owner ? owner.directory : NULL),
+        .owner_folder = keep_text(job, owned_directory(daemon, &owner, copy)),
         .caller_folder = keep_text(job, environment_value(given, PROGRAM_CALLER_FOLDER)),
         .caller_copy = keep_text(job, environment_value(given, PROGRAM_CALLER_COPY)),
         .root = keep_text(job, environment_value(given, PROGRAM_CALLER_ROOT)),
         .script = keep_text(job, environment_value(given, PROGRAM_CALLER_SCRIPT)),
         .kind = own_kind(),
         .copy = copy_wanted(given),
-        .has_directory = daemon->tasks.has_directory};
+        .has_directory = daemon->tasks.has_directory || owned_has_copies(&owner)};
     struct program_query *kept = &job->question.query;
     kept->environment = NULL;
     kept->file = keep_text(job, query->file);

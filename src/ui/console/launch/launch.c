@@ -8,6 +8,7 @@
 #include "base/program.h"
 #include "console/launch/catch.h"
 #include "console/commands/cmds.h"
+#include "console/launch/folder_copies.h"
 #include "console/launch/follow.h"
 #include "console/launch/inherit.h"
 #include "console/common/inquire.h"
@@ -36,6 +37,8 @@ static bool take_flag(struct launch *launch, const char *word)
         launch->has_labels = true;
     else if (str_equal(word, "--copy"))
         launch->always_copies = true;
+    else if (str_equal(word, "--copy-folder"))
+        launch->copies_folder = true;
     else if (text_is_listed(word, "--no-local --nolocal -nolocal"))
         launch->hosts.no_local = true;
     else if (text_is_listed(word, "-K -K1 --kill-on-bad-exit --kill-on-bad-exit=1"))
@@ -205,6 +208,9 @@ bool launch_prepare(struct launch *launch)
         out_explain("%s is an MPI program, and each copy would run alone; start it with mpirun or "
                     "srun",
                     program);
+    else if (launch->copies_folder && launch->checkpoint.folder)
+        out_explain("--copy-folder brings files back only at the end, so a checkpoint would lack "
+                    "them; leave out one of the two, or work in a folder that all hosts share");
     else if ((job_hosts_are_named(&launch->hosts) || launch->checkpoint.folder) && !launch->count &&
              !getenv("SLURM_JOB_ID"))
         out_explain("the number of tasks is unknown; write `-np N` before %s", program);
@@ -261,14 +267,16 @@ static int spawn_tasks(const struct console *console, struct launch *launch, int
 {
     char where[SPAWN_WHERE_BYTES_MAX] = ".:", path[2 * SPAWN_WHERE_BYTES_MAX];
     char *folder = where + strlen(where);
-    if (!getcwd(folder, sizeof(where) - strlen(where)))
+    /* With copies, each daemon knows the folder, and looks there for a relative program. */
+    if (launch->folders || !getcwd(folder, sizeof(where) - strlen(where)))
         *folder = '\0';
-    const bool is_relative = program_is_relative_path(launch->program);
+    const bool is_relative = program_is_relative_path(launch->program) && !launch->folders;
     str_format(path, sizeof(path), "%s/%s", folder, launch->program);
     const bool is_restart = launch->has_loss;
     launch->has_loss = false;
-    if (!is_restart && ((launch->always_copies && paths_copy_always() < 0) ||
-                        inherit_export(console->tid, folder) < 0))
+    if (!is_restart &&
+        ((launch->always_copies && paths_copy_always() < 0) ||
+         inherit_export(console->tid, launch->folders ? launch->folders : folder) < 0))
         return PvmNoMem;
     job_hosts_export_slots(&launch->hosts);
     pvm_setopt(PvmOutputTid, console->tid);
@@ -340,8 +348,9 @@ int launch_run(struct console *console, struct launch *launch)
     paths_warn_of_hidden(launch->argv[-1]);
     int *tids = allocate((size_t)count, sizeof(*tids));
     keep_arrived(true);
-    int status;
-    for (;;) {
+    int status = 1;
+    const bool may_start = !launch->copies_folder || folder_copies_open(launch);
+    while (may_start) {
         const int64_t began_ms = clock_monotonic_ms();
         status = run_tasks(console, launch, count, tids);
         /* A wrapping script such as `program | tee log` hides the signal. */
@@ -355,6 +364,8 @@ int launch_run(struct console *console, struct launch *launch)
             break;
         job_hosts_readd(&launch->hosts, began_ms);
     }
+    if (launch->copies_folder && !folder_copies_close(launch) && status == 0)
+        status = 1;
     saver_close(launch->saver, status == 0 && !launch->end_signal,
                 launch->has_lost_daemon || launch->is_cut_off);
     keep_arrived(false);

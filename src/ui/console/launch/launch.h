@@ -28,6 +28,8 @@ struct launch {
     struct saver *saver; /* while the tasks run; NULL without --checkpoint */
     struct map compared; /* console/launch/own_folders.h */
     bool always_copies;  /* --copy */
+    bool copies_folder;
+    char *folders; /* then the table of base/owner.h */
     bool has_labels;
     bool has_read_input;  /* up to its end */
     bool has_loss;        /* after follow(): under --restart, the tasks must start again */

@@ -77,8 +77,7 @@ void ends_print_running(const struct console *console)
     LIST_EACH_ENTRY(struct job, job, &console->jobs.list, link) {
         ARRAY_EACH(task, job->tasks, job->task_count) {
             if (!task->ended && ++count <= TASKS_NAMED_MAX)
-                used += str_format(tids + used, sizeof(tids) - used, " t%x",
-                                   (unsigned)task->tid);
+                used += str_format(tids + used, sizeof(tids) - used, " t%x", (unsigned)task->tid);
         }
     }
     const char *prefix = console->is_interactive ? "" : "pvm ";
