@@ -143,7 +143,7 @@ system_seconds = {'run_generated': 40, 'run_detach': 30, 'run_detach_kills': 20,
                   'token': 15, 'web_page': 45, 'console_problems': 15, 'web_server': 25, 'ends': 15,
                   'launch': 20, 'launch_peers': 280, 'workload': 80, 'walls': 25,
                   'walls_long': 120, 'misuse': 15,
-                  'run_copies': 15, 'run_folders': 15,
+                  'run_copies': 15,
                   'run_needs': 20, 'run_sharing': 20, 'check_hosts': 40, 'run_power_cut': 30}
 system_tags = {
   'all': ['injection_limits', 'launch_peers', 'lost_writes', 'mixed', 'mixed_versions',

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""A case's setting, and trees, for both the generator and the judge of run_folders.py.
+"""A case's setting, and trees, for both the generator and the judge of test_drawn_folders.py.
 
 A tree is {path: Entry}. Each job has a key such as k3, which is in its output and in the names of
 its files. The job of a second run, which `--after` starts, has the key k3.next."""
@@ -33,7 +33,7 @@ class Setting(types.SimpleNamespace):
     way = "attached"  # or "detached", or "after"
     has_copy = False  # --copy
     way_out = None  # how a path leads out of a copy
-    hazard = None  # as run_folders_draw_lib.py lists them
+    hazard = None  # as folder_drawing.py lists them
     open_names = ()  # a process here holds these files open
 
     def gets_copy(self, host):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Judges a run of run_folders.py by its Result, that of the oracle, and the tree before both.
+"""Judges a drawn run by its Result, that of the oracle, and the tree before both.
 
 The contract holds however the run ends. Each content of the user's folder can still be found: under
 its name, beside it, or in .pvm-replaced. So can all that a job's last attempt has written in a
@@ -11,7 +11,7 @@ exception for one host excuses only the jobs of that host."""
 import collections
 import re
 
-from run_folders_lib import COMMON, FOLDER, LOG, REPLACED, TABLE, TMPFS_HOST, differences, key_of
+from folder_case import COMMON, FOLDER, LOG, REPLACED, TABLE, TMPFS_HOST, differences, key_of
 
 BESIDE = r"\.(?:job|failed|earlier)\d+(?:-\d+)?"
 KEPT = re.escape(REPLACED) + r"/(?:[^/]+/(?:changed|removed)/)?"

@@ -1,14 +1,15 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """A run on several hosts leaves the output and the files that the same run leaves on one, and
 destroys nothing.
 
 A seed draws a project, a command, the state of the folder on each host, a hazard, and a second run
-after an edit: run_folders_draw_lib.py. The oracle is the same command, attached, in a twin of the
-folder and in a virtual machine that has no other host. run_folders_judge_lib.py has the rules.
+after an edit: folder_drawing.py. The oracle is the same command, attached, in a twin of the
+folder and in a virtual machine that has no other host. folder_judge.py has the rules.
 
-`run_folders.py FIRST COUNT` runs only the cases of these seeds, and shows the project if COUNT is
-1. Further arguments are the STATES from which to draw, such as `shares`."""
+folder_tasks.py has the cases for `pvm -np` and the executor.
+
+PVM_TEST_STATES has the states of hosts from which to draw, such as `shares`. With `pytest -s` each
+case shows its story, and the end counts the kinds of outcome."""
 import collections
 import contextlib
 import ctypes
@@ -19,16 +20,22 @@ import shlex
 import shutil
 import signal
 import subprocess
-import sys
 
-from run_lib import Desk, pvmtest
+import pytest
+
 import fakessh
-from run_folders_draw_lib import LONG_AGO, STATES, Case, compile_programs
-from run_folders_judge_lib import Wrong, judge, stale_names
-from run_folders_lib import HERE, HOSTS, OWN, TMPFS_HOST, Event, Result, read_tree, write_tree
+import folder_tasks as tasks
+import pvmtest
+from desk import Desk
+from folder_drawing import LONG_AGO, STATES, Case, compile_programs
+from folder_judge import Wrong, judge, stale_names
+from folder_case import HERE, HOSTS, OWN, TMPFS_HOST, Event, Result, read_tree, write_tree
+
+pytestmark = [pytest.mark.seconds(15), pytest.mark.generic]
 
 # Those of `make check`: both ways, each kind of host, a second run, programs, and six hazards.
 FEW_SEEDS = [3, 6, 7, 11, 19, 43, 78, 129]
+CHOSEN_STATES = pvmtest.setting("STATES", "").split() or STATES
 LIBC = ctypes.CDLL(None, use_errno=True)
 CLONE_NEWNS, CLONE_NEWUSER, MNT_DETACH = 0x20000, 0x10000000, 2
 
@@ -173,7 +180,7 @@ def run_oracle(alone, case, before, number):
     return wanted
 
 
-def play_run(site, alone, case, folder, own_folders, number, is_shown):
+def play_run(site, alone, case, folder, own_folders, number):
     """Returns the kinds of outcome."""
     write_tree(folder, case.builds(number), LONG_AGO + number)
     before = read_tree(folder)
@@ -183,17 +190,13 @@ def play_run(site, alone, case, folder, own_folders, number, is_shown):
     for host in stale.keys() & case.below_home if case.way_out else []:
         stale[host].append(str(folder))  # the host has nothing at that path
     got = site.run_with_hazard(case, folder, number)
-    story = (f"run {number}: {case.line()}", f"status {got.status}",
-             "events: " + ", ".join(map(" ".join, got.events)), f"wanted {wanted.out}",
-             f"output {got.out}", got.said[:3000])
-    if is_shown:
-        note(before[case.script].content, "before: " + " ".join(sorted(before)),
-             "after: " + " ".join(sorted(got.tree)), *story)
+    print(before[case.script].content, "before: " + " ".join(sorted(before)),
+          "after: " + " ".join(sorted(got.tree)), f"run {number}: {case.line()}",
+          f"status {got.status}", "events: " + ", ".join(map(" ".join, got.events)),
+          f"wanted {wanted.out}", f"output {got.out}", got.said[:3000], sep="\n")
     owns = {host: (names, read_tree(own_folders[host])) for host, names in stale.items()}
-    try:
-        kinds = list(judge(case, before, wanted, got, owns) or ["equal"])
-    except Wrong as wrong:
-        raise Wrong(*wrong.args, *story) from None
+    kinds = list((tasks.judge(site.tmp, case, before, wanted, got) if case.way in tasks.WAYS
+                  else judge(case, before, wanted, got, owns)) or ["equal"])
     if any(case.gets_copy(host) for what, _, host in got.events if what == "begins"):
         kinds += ["(runs with jobs in a copy)"] + ["(those with a program)"] * bool(case.layout)
     if any(what in ("struck", "cleaned") for what, _, _ in got.events):
@@ -201,7 +204,10 @@ def play_run(site, alone, case, folder, own_folders, number, is_shown):
     return kinds
 
 
-def play(site, alone, case, counts, is_shown):
+def play(site, alone, counts, case):
+    if case.hazard in ("open", "redirect") and not site.build.is_linux():
+        pytest.skip("only Linux tells whether a file is open")
+    print(case)
     place = site.place_of(case)
     folder = site.tmp / place
     own_folders = {host: site.tmp / host / ("home" if host in case.below_home else "") / place
@@ -215,52 +221,43 @@ def play(site, alone, case, counts, is_shown):
         for number in range(1, case.run_count + 1):
             if number > 1:
                 case.edit(folder)
-            counts.update(play_run(site, alone, case, folder, own_folders, number, is_shown))
-    except Wrong as wrong:
-        counts["WRONG: " + wrong.args[0]] += 1
-        raise
+            counts.update(play_run(site, alone, case, folder, own_folders, number))
     finally:
         for top in folder, *own_folders.values():
             shutil.rmtree(top.parent, ignore_errors=True)
+        for copy in site.witness.glob("tmp-*/pvm-run.*") if case.way in tasks.WAYS else []:
+            shutil.rmtree(copy, ignore_errors=True)
 
 
-def note(*texts):
-    for line in "\n".join(texts).splitlines():
-        print("# " + line)
-
-
-def main():
-    pvmtest.end_on_signals()
-    build, tap = pvmtest.require_build(), pvmtest.Tap()
+@pytest.fixture(scope="module")
+def stage(build):
+    """The arguments of play() but for the case."""
     if not fakessh.has_namespaces() or not enter_namespaces():
-        pvmtest.skip_all("no user namespaces")
-    seeds = pvmtest.size(FEW_SEEDS, range(100), range(1000))
-    if sys.argv[1:]:
-        first, count = map(int, sys.argv[1:3])
-        seeds = range(first, first + count)
-    states, counts = sys.argv[3:], collections.Counter()
-    if not set(states) <= set(STATES):
-        sys.exit("the states are " + ", ".join(dict.fromkeys(STATES)))
+        pytest.skip("no user namespaces")
+    counts = collections.Counter()
     with Site(build) as site, User(build) as alone:
-        programs = compile_programs(alone.tmp)
         alone.start()
         site.start()
         site.sh("pvm add " + " ".join(HOSTS))
-        for seed in seeds:
-            case, failed = Case(seed, states or STATES, programs), tap.failed
-            if case.hazard in ("open", "redirect") and not build.is_linux():
-                tap.skip(str(case), "only Linux tells whether a file is open")
-                continue
-            with tap.story(str(case)):
-                play(site, alone, case, counts, len(seeds) == 1)
-            if tap.failed > failed:
-                note(f"  to repeat: PVM_TEST_BUILD={build.folder} " +
-                     shlex.join([sys.argv[0], str(seed), "1", *states]))
+        yield site, alone, counts
         site.halt()
         alone.halt()
-    note(*(f"{number:5} {kind}" for kind, number in sorted(counts.items())))
-    return tap.done()
+    print("", *(f"{number:5} {kind}" for kind, number in sorted(counts.items())), sep="\n")
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+@pytest.fixture(scope="module")
+def programs(tmp_path_factory):
+    return compile_programs(tmp_path_factory.mktemp("programs"))
+
+
+@pytest.mark.parametrize("seed", pvmtest.seeds(0, 100, 1000) or FEW_SEEDS)
+def test_run(stage, programs, seed):
+    play(*stage, Case(seed, CHOSEN_STATES, programs))
+
+
+@pytest.mark.parametrize("seed", pvmtest.seeds(2, 30, 500))
+@pytest.mark.parametrize("way", tasks.WAYS)
+def test_launch(build, stage, programs, way, seed):
+    if way == "executor" and not (build.folder / "python/pvm/_core.abi3.so").exists():
+        pytest.skip("the Python package is not built")
+    play(*stage, tasks.TaskCase(way, seed, CHOSEN_STATES, programs))

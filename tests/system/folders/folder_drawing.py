@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Draws a case of run_folders.py: hosts, a project, a command, and at most one hazard.
+"""Draws a case of test_drawn_folders.py: hosts, a project, a command, and at most one hazard.
 
     lost        a job ends the daemon of its host
     cleaner     a job's host deletes the old files of its TMPDIR, before or after the job's work
@@ -17,8 +17,8 @@ import subprocess
 import sys
 import time
 
-from run_folders_lib import (COMMON, FOLDER, HERE, HOSTS, LOG, OWN, TABLE, TMPFS_HOST, Entry,
-                             Setting, read_content, write_tree)
+from folder_case import (COMMON, FOLDER, HERE, HOSTS, LOG, OWN, TABLE, TMPFS_HOST, Entry,
+                         Setting, read_content, write_tree)
 
 STATES = ["lacks"] * 6 + ["shares"] * 2 + list(OWN)
 # These two go round with the seed, so that each row of seeds has its share of them.
