@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The rule for the folder of `pvm run` (pvm-run(1), "Hosts and files"), in single cases."""
+import os
+
 import pytest
 
 import fakessh
@@ -134,4 +136,6 @@ def common_desk(build):
 
 @table("line, out, status, err", LINES)
 def test_line(corner, line, out, status, err):
+    if err == "Permission denied" and os.geteuid() == 0:
+        pytest.skip("root may write any file")
     corner.sh(PRELUDE + line.replace("RUN", "pvm run -kj1 --only-hosts -S north"), out, status, err)
