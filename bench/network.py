@@ -239,8 +239,8 @@ NETWORK = Topic("network", "Between hosts: network namespaces, MTU 1500", (
     Measure("net_lost", "a direct route loses its path", play, "hosts/test_networks.py lost_path",
             {"round_s": "there and back, s", "end_s": "notice of an end, s"}, (OURS,),
             rounds=ROUNDS),
-    Measure("net_sleeper", "300 direct sends to a task that sleeps", play, "direct.py sleeper",
-            {"sleeper_ms": "ms"}, (OURS,), rounds=ROUNDS),
+    Measure("net_sleeper", "300 direct sends to a task that sleeps", play,
+            "messages/test_direct.py sleeper", {"sleeper_ms": "ms"}, (OURS,), rounds=ROUNDS),
 ), (
     Goal("stream through the daemons", "net_daemons", "stream", 0.4, CIPHER, "MB/s", True),
     Goal("direct stream", "net_direct", "stream", 1 / FLOOR_LIMIT, CIPHER, "MB/s", True),

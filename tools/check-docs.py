@@ -40,8 +40,8 @@ def broken_links(path):
 
 def test_exists(name):
     """Whether the test |name| exists; None if it does not look like a test's name."""
-    if name.endswith(".py") and "/" not in name:
-        return (TESTS / "system" / name).exists()
+    if re.fullmatch(r"[\w/]+\.py", name):
+        return any((folder / name).exists() for folder in (TESTS / "system", TESTS, ROOT))
     if re.fullmatch(r"\w+/\w+_test", name):
         return any(TESTS.glob(f"unit/**/{name}.c"))
     if name.startswith("story_"):

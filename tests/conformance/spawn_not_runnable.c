@@ -3,7 +3,7 @@
  * covers: API-26 NTF-2 API-30
  * stderr: ignored
  * A file with the execute bit that cannot be run: spawn succeeds, the task ends at once. Only we
- * print the reason (system/travel.py).
+ * print the reason (system/launch/test_travel.py).
  */
 #include "conf.h"
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """`pvm --restart`, late regions, the last commit, and the places of `pvm -np`. The program is
-system/teams/restarts.c; system/team_losses.py draws the moments of losses."""
+system/teams/restarts.c; system/teams/test_team_losses.py draws the moments of losses."""
 import os
 import re
 import shutil

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Takes the place of shm_pair_send() for field/test_oracles_tasks.py. By the variable PLANTED, the
+/* Takes the place of shm_pair_send() for messages/test_sabotage.py. By the variable PLANTED, the
  * message with the tag 3 is "lost", "repeated" or "spoilt". */
 #undef shm_pair_send
 #include "shm/pair.h"

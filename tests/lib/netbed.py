@@ -127,7 +127,7 @@ class Network:
         return {"PVM_RSH": str(self.rsh), "PVM_CARRY": "0"}
 
 
-class Machine(pvmtest.Machine):
+class NetworkedMachine(pvmtest.Machine):
     """Its commands run on the first host of |network|."""
 
     def __init__(self, build, network, environment=None):

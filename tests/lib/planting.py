@@ -18,7 +18,7 @@ REFUSAL = AssertionError, pvmtest.Failure
 
 @functools.cache
 def load(name):
-    """The script tests/NAME.py as a module. Its folder comes last, as system/token.py requires."""
+    """The file tests/NAME.py of another folder as a module."""
     path = TESTS / f"{name}.py"
     spec = importlib.util.spec_from_file_location(name.replace("/", "_"), path)
     module = importlib.util.module_from_spec(spec)

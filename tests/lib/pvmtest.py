@@ -74,15 +74,6 @@ def give(*paths):
         subprocess.run(["chown", "-hR", f"{UID}:{UID}", *paths], check=True)
 
 
-def become_user():
-    """For a test with the tag `root` that has told its stories of root: it goes on as UID."""
-    if AS_USER:
-        os.setgroups([])
-        os.setgid(UID)
-        os.setuid(UID)
-        AS_USER.clear()
-
-
 class Build:
     """Where the programs of a build folder are."""
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Runs the doctests, and the script with which test_packaging.py tries each package.
-tests/system/guides.py runs the examples of the guides."""
+tests/system/manual/test_guides.py runs the examples of the guides."""
 import doctest
 import importlib
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Executor(cpus=, gpus=, memory=) on false GPUs. tests/system/run_sharing.py has it among runs."""
+"""Executor(cpus=, gpus=, memory=) on false GPUs. run/test_sharing.py has it among runs."""
 import itertools
 import os
 import signal

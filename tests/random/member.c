@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Runs a program of collectives.py on the library that it is linked with.
+ * Runs a program of test_random_collectives.py on the library that it is linked with.
  *
  *   member PROGRAM...    member i runs the ith PROGRAM, counted in a circle; the first is this one
  *
@@ -23,7 +23,7 @@
 enum { MEMBERS_MAX = 80, COUNTS_MAX = 128, STEPS_MAX = 16384, LINE_BYTES = 80, SCALES = 5 };
 enum { TAG_PROGRAM = 100, TAG_JOINED, TAG_TOKEN, TAG_ANSWERS, TAG_NEXT };
 
-/* collectives.py has the same two lists. */
+/* test_random_collectives.py has the same two lists. */
 enum kind { REDUCE, GATHER, SCATTER, ALLREDUCE, BARRIER, SEND_TOKEN, AWAIT_TOKEN, PAUSE };
 enum flaw { VALID, NO_ITEMS, NO_TYPE, NO_MEMORY, NO_ROOM_FOR_ALL, NO_ROOT };
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Makes the mistake that its argument names, as a first program would: see mistakes.py. */
+/* Makes the mistake that its argument names, as a first program would: see test_mistakes.py. */
 #include <pvm3.h>
 
 #include <signal.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Calls the library periodically until it is killed, for tracing.py. */
+/* Calls the library periodically until it is killed, for test_tracing.py. */
 #include <pvm3.h>
 #include <time.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A task that waits, or does not, as its first argument says; see console_look.py.
+ * A task that waits, or does not, as its first argument says; see test_diagnosis.py.
  *
  *   anybody   for any message          pair   for a task that waits for it in turn
  *   mailbox   for a mailbox            spin   for nothing: it computes

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Daemons on the false file server of file_server.c: no loop touches it, an outage holds up only
-what needs it, and hosts look again at its names. guests/nfs.py has a real one."""
+what needs it, and hosts look again at its names. guests/test_nfs.py has one."""
 import contextlib
 import re
 import shutil

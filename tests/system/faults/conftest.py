@@ -35,6 +35,6 @@ def network():
 @pytest.fixture
 def cabled(build, network):
     """A machine in `network` that is not yet started."""
-    with netbed.Machine(build, network, injection.SETTINGS) as machine:
+    with netbed.NetworkedMachine(build, network, injection.SETTINGS) as machine:
         yield machine
         print(*machine.logs.follow()[-60:], sep="\n")

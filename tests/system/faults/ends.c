@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The tasks of ends.py.
+/* The tasks of test_ends.py.
  *
  *   ends hold FILE HOW          takes a lock, ignores SIGTERM and appends to FILE for ever. HOW is
  *                               "plain", "persistent" (the lock) or "close" (its descriptors)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The tasks of workload.py. They judge nothing: they append what they do and see to one journal,
- * whose lines workload_lib.py lists and checks.
+/* The tasks of test_workload.py. They judge nothing: they append what they do and see to one
+ * journal, whose lines workload_journal.py lists and checks.
  *
  *   workload member FOLDER SEED           talks to all of FOLDER/roster, holds a lock, starts teams
  *   workload mate FOLDER SEED TEAM        computes with its team, and reports to its parent

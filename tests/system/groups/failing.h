@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The board: a file that all processes of failing_calls.py map. That script has the same layout. */
+/* The board: a file that all processes of test_failing_calls.py map. That script has the same
+ * layout. */
 #ifndef FAILING_H
 #define FAILING_H
 

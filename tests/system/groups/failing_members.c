@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The programs of failing_calls.py.
+ * The programs of test_failing_calls.py.
  *
  *   failing_members SOCKET SOCKET
  *

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The members of late_messages.py. `late_messages GROUP BARRIERS COUNT HOST HOST` spawns a
+/* The members of test_late_messages.py. `late_messages GROUP BARRIERS COUNT HOST HOST` spawns a
  * bystander and a sender on one host, and a receiver on the other. They pass so many barriers, and
  * it prints their tids. Each then computes until the file GROUP.INSTANCE exists. The sender sends
  * COUNT messages, all meet, and the receiver polls. It prints a line for each member that is done:

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """No message is overtaken in a group. A barrier waits for the messages before it, however long they
 take, and still notices a loss. A Gauss elimination whose members receive their pivot rows from any
-sender is right in every run, as on PVM 3.4.6; random/order.py draws other programs of that kind."""
+sender is right in every run, as on PVM 3.4.6. tests/random draws other programs of that kind."""
 import os
 import re
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Adds up the numbers that the hosts have in their file `number`, for separate_hosts.py.
+/* Adds up the numbers that the hosts have in their file `number`, for test_separate_hosts.py.
  *
  *     separate_hosts            spawns a worker on each host, which multiplies its number by 2
  *     separate_hosts together   is one of a group of equals */

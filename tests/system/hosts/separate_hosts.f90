@@ -1,7 +1,7 @@
 ! SPDX-License-Identifier: BSD-3-Clause
 !
 ! Spawns a worker on each host that is named, which multiplies the number in its file `number` by 3,
-! and prints the sum. For separate_hosts.py.
+! and prints the sum. For test_separate_hosts.py.
 program separate_hosts
   use pvm3
   implicit none

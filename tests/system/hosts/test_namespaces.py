@@ -11,7 +11,7 @@ pytestmark = [pytest.mark.newer, pytest.mark.generic]
 
 @pytest.fixture
 def machine(build, network):
-    with netbed.Machine(build, network, {"PVM_DEAD_AFTER": "5"}) as machine:
+    with netbed.NetworkedMachine(build, network, {"PVM_DEAD_AFTER": "5"}) as machine:
         added = machine.start().console("\n".join(map(netbed.add_line, HOSTS[1:])))
         assert added.out.count("1 successful") == 2, machine.log()
         netbed.expect_hosts(machine, HOSTS)

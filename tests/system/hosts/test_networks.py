@@ -24,7 +24,7 @@ JUMBO = (9000, 9000, 9000)
 def machine(build, network):
     if not (build.lib / "libpvm3seal.so").exists():
         pytest.skip("no direct routes on this platform")
-    with netbed.Machine(build, network) as machine:
+    with netbed.NetworkedMachine(build, network) as machine:
         yield machine
 
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Programs for descriptors.py, chosen by the first argument. Each prints "ok" or exits with 1. Call
- * it by its full path. */
+/* Programs for test_descriptors.py, chosen by the first argument. Each prints "ok" or exits with 1.
+ * Call it by its full path. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

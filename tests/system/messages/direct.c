@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Direct routes between tasks of two hosts, one story for each argument; see direct.py.
+ * Direct routes between tasks of two hosts, one story for each argument; see test_direct.py.
  *
  *   direct CASE HOST
  *
@@ -382,7 +382,7 @@ static int goes_on(int tid, long number, int is_enough, long most)
     return !is_over;
 }
 
-/* On nodes, as many sends as native.py wants to see. */
+/* On nodes, as many sends as nodes/test_native.py wants to see. */
 static int has_many_sends(void)
 {
     struct nodes_counts counts = {.sends = 300};

@@ -4,7 +4,7 @@
  *
  *   direct_calls CASE HOST
  *
- * The program starts itself on HOST and prints "name number" lines for direct.py to judge.
+ * The program starts itself on HOST and prints "name number" lines for test_direct.py to judge.
  */
 #undef _FORTIFY_SOURCE /* its inline recv() would collide with ours */
 #define _GNU_SOURCE    /* for struct tcp_info of musl */

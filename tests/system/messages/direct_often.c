@@ -4,7 +4,8 @@
  *
  *   direct_often CASE HOST...
  *
- * The program starts itself on the hosts, and prints "name number" lines for direct.py to judge.
+ * The program starts itself on the hosts, and prints "name number" lines for test_direct.py to
+ * judge.
  */
 #include <pvm3.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Tasks of one host and the memory they share, each case a story that prints what local_route.py
- * looks at, and ends with "ok" or with words:
+ * Tasks of one host and the memory they share, each case a story that prints what
+ * test_local_route.py looks at, and ends with "ok" or with words:
  *
  *   local_route CASE
  *

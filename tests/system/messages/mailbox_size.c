@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * For mailbox_size.py: mailbox_size JOB NAMES MEGABYTES. The job `names` puts many names into the
- * mailboxes, `long` one long entry, and `get` checks all of that. Each prints how long it took.
+ * For test_mailbox_size.py: mailbox_size JOB NAMES MEGABYTES. The job `names` puts many names into
+ * the mailboxes, `long` one long entry, and `get` checks all of that. Each prints how long it took.
  */
 #include <pvm3.h>
 #include <stdio.h>

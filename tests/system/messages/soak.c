@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * A job for soaking: tasks on all hosts send each other messages of all sizes in all forms, for as
- * long as soak.py likes, which kills some of them; others are asked to leave. Those that end are
- * replaced.
+ * long as test_soak.py likes, which kills some of them; others are asked to leave. Those that end
+ * are replaced.
  *
  *   soak STATUS-FILE STOP-FILE PER-HOST   the master: starts and replaces tasks until STOP-FILE is
  *   soak elder|other                      a task; elders are never killed

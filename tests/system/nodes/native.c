@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Counts the fabric operations of PVM calls, for native.py.
+/* Counts the fabric operations of PVM calls, for test_native.py.
  *
  *   native routines    every routine that sends or receives, while the daemon (DAEMON) is stopped
  *   native between     what a task has of 40 messages that came while it computed

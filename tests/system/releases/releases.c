@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A program that mixed_versions.py links with the libraries of each release.
+/* A program that test_mixed_versions.py links with the libraries of each release.
  *
  *   releases talk PROGRAM...   starts each PROGRAM on each host; all pairs exchange messages
  *   releases put NAME BYTES    stores a persistent message and prints the result

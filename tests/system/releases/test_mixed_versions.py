@@ -58,7 +58,7 @@ class Sides:
         self.name = releases.run([new.pvmd, "--version"]).decode().split()[1].rstrip(",")
 
 
-class Machine(pvmtest.Machine):
+class MixedMachine(pvmtest.Machine):
     """Hosts named old* and new* run that release; the founder is old0 or new0."""
 
     def __init__(self, sides, founder):
@@ -150,7 +150,7 @@ def other(own):
 
 @pytest.fixture
 def machine(sides, own):
-    with Machine(sides, own) as machine:
+    with MixedMachine(sides, own) as machine:
         yield machine
 
 
@@ -180,7 +180,7 @@ def test_seventy_members_reduce(sides, own):
     new = sides.new.helpers / "large_group"
     link(sides.old, old, ".a", source="../groups/large_group.c")
     for members in (old, old, new), (old, old) if own == "new" else (new, new):
-        with Machine(sides, own) as machine:
+        with MixedMachine(sides, own) as machine:
             machine.begin()
             assert "all is well" in machine.on(own + "0", *members).out
             machine.finish(own + "0")

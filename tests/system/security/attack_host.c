@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A fake host for attack.py. It joins like a manually started daemon (so=ms), with its own key,
- * receives the master's messages and otherwise does nothing.
+/* A fake host for test_attack.py. It joins like a manually started daemon (so=ms), with its own
+ * key, receives the master's messages and otherwise does nothing.
  *
  *   attack_host NUMBER:EPOCH EPOCH:KEY:PORT     the -j, and of the -m the master, on 127.0.0.1
  *

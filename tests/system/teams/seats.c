@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A team for seats.py and checkpoints.py: seats [BYTES [TEAM]]. Seat 0 prints "result N", which
- * depends on each step of each member. After each recovery a member prints where it is, and ends
- * with 9 if the states are not all of one version.
+/* A team for test_seats.py and test_checkpoints.py: seats [BYTES [TEAM]]. Seat 0 prints "result N",
+ * which depends on each step of each member. After each recovery a member prints where it is, and
+ * ends with 9 if the states are not all of one version.
  *
  * With GATE set the team waits after half of its steps until the mailbox "go" has an entry; with
  * GATE=commit it goes on committing meanwhile. A member prints when it has reached the gate.

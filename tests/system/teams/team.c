@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A member of a team that computes in step, for team.py:  team SIZE STEPS KIB [STEP:SEAT:FAULT]...
+/* A member of a team that computes in step, for test_team.py:
+ * team SIZE STEPS KIB [STEP:SEAT:FAULT]...
  *
  * It keeps KIB of ballast beside its values, and commits every PERIOD steps. Seat 0 prints a result
  * whose bits depend on every value, sum and byte. Each fault happens once, marked by a file of its

@@ -1,6 +1,6 @@
 ! SPDX-License-Identifier: BSD-3-Clause
 !
-! A team of two for team.py. Seat 1 is killed in step 3, and seat 0 revokes in step 5, each once.
+! A team of two for test_team.py. Seat 1 is killed in step 3, and seat 0 revokes in step 5, each once.
 program survivor
   use pvm3
   implicit none

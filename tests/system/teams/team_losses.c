@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A team that computes without a pause, for team_losses.py:  team_losses FOLDER KIB [STEPS]
+/* A team that computes without a pause, for test_team_losses.py:  team_losses FOLDER KIB [STEPS]
  *
  * Without STEPS it goes on until FOLDER has a file "stop". In each step each member prints a sum
  * whose bits depend on all values and bytes of all members, and appends that line to FOLDER/series.

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A team for team_output.py:  team_output STEPS LINES FILE [FAULT]
+/* A team for test_team_output.py:  team_output STEPS LINES FILE [FAULT]
  *
  * In each step the last member prints LINES lines, and appends one line to FILE. Then all commit.
  *

@@ -8,8 +8,8 @@
  * the next wait. A program that has the descriptors may ask how many bytes they hold, so it gets
  * plain reads.
  *
- * Without this a message takes at least 1.5 packets, not 1.25 (tests/system/direct.py), and 8 bytes
- * take 1.6 times as long: `bench/run build --only net_direct`. */
+ * Without this a message takes at least 1.5 packets, not 1.25 (messages/test_direct.py), and 8
+ * bytes take 1.6 times as long: `bench/run build --only net_direct`. */
 #ifndef LIBPVM_EXCHANGE_H
 #define LIBPVM_EXCHANGE_H
 

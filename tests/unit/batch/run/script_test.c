@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The text of scripts. system/run_scripts.py lets real shells read it. */
+/* The text of scripts. system/run/test_scripts.py lets real shells read it. */
 #include "run/options/script.h"
 
 #include "tap.h"

@@ -1,16 +1,11 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The programs of tests/system and tests/kill that check their own messages complain, if a call
-below them loses, repeats or spoils one. The scripts that run them refuse a complaint and a crash.
-"""
-import io
-import itertools
+below them loses, repeats or spoils one."""
 import re
-from types import SimpleNamespace as Stub
 
 import pytest
 
 import pvmtest
-from planting import CRASH, TESTS, accepts, load, planted
 
 pytestmark = pytest.mark.full
 
@@ -106,53 +101,3 @@ def test_peer_complains(vm, program, wrong, complaint):
     out = vm.write("out", "")
     vm.begin(f"PLANTED={wrong} exec {vm.build.folder}/tests/kill/{program}_planted >out 2>&1")
     pvmtest.wait_until(lambda: re.search(complaint, out.read_text()), complaint)
-
-
-def ends(right):
-    """Wrong ends of a program that prints the line |right|."""
-    return planted(crash_at_the_end={"status": CRASH}, unexpected_error={"status": 1},
-                   lost_line={"out": ""}, repeated_line={"out": right * 2},
-                   complaint={"out": "failed: 1 wrong\n"})
-
-
-def end_of(change, right):
-    return pvmtest.Outcome(change.get("status", 0), change.get("out", right), "")
-
-
-def machine_with(outcome):
-    return Stub(run=lambda *_, **__: outcome, build=Stub(helpers=TESTS))
-
-
-@ends("ok 0.25\n")
-def test_across(change, is_right):
-    assert load("system/across").is_whole(end_of(change, "ok 0.25\n")) == is_right
-
-
-@ends("0 wrong\n")
-def test_gauss(change, is_right):
-    assert load("system/gauss").is_right(end_of(change, "0 wrong\n")) == is_right
-
-
-@ends("member 0 is well\n")
-def test_collectives(change, is_right):
-    machine = machine_with(end_of(change, "member 0 is well\n"))
-    assert accepts(load("system/collectives").play, machine, 1) == is_right
-
-
-@ends("all is well\n")
-def test_groups(change, is_right):
-    machine = machine_with(end_of(change, "all is well\n"))
-    assert accepts(load("system/groups").play, machine, machine.build, "groups") == is_right
-
-
-@planted(crash={"status": CRASH}, early_end={"status": 0}, stuck={"later": (5, 4, 8, 0)},
-         lost_host={"later": (7, 3, 8, 0)}, lost_worker={"later": (7, 4, 7, 0)})
-def test_chaos(monkeypatch, change, is_right):
-    def at_once(condition, _):
-        assert condition()
-
-    monkeypatch.setattr(pvmtest, "wait_until", at_once)
-    states = itertools.chain([(5, 4, 8, 0)], itertools.repeat(change.get("later", (7, 4, 8, 0))))
-    job = Stub(status=lambda: next(states),
-               process=Stub(poll=lambda: change.get("status"), stdout=io.BytesIO()))
-    assert accepts(load("system/chaos").Job.expect_steady, job, 4) == is_right
