@@ -2,8 +2,8 @@
 """Private virtual machines for system tests and the demo.
 
 A Machine has its own PVM_TMP, which also identifies its processes in /proc; no others are ever
-signalled. Tap prints points, and Build locates the files of a build folder. Tests also take the
-names of processes.py and waiting.py from here."""
+signalled. Build locates the files of a build folder. Tests also take the names of
+processes.py and waiting.py from here."""
 import contextlib
 import glob
 import json
@@ -33,8 +33,8 @@ NIGHT = os.environ.get("PVM_TEST_NIGHT") == "1"  # FULL holds then, too
 NEVER_SILENT = {"PVM_DEAD_AFTER": "3600"}
 VOTERS_MAX = 7
 PATIENCE = 20  # so no run is silent on a busy computer; a test of such a deadline sets 1
-# The user who runs the product. A test with the tag `root` puts AS_USER before each command that is
-# not meant for root; Machine does so itself. In `unshare --map-root-user` uid 0 is that user.
+# The user who runs the product. A test with the marker `root` puts AS_USER before each command that
+# is not meant for root; Machine does so itself. In `unshare --map-root-user` uid 0 is that user.
 IS_MAPPED_USER = read_proc(os.getpid(), "uid_map").split()[2:] == [b"1"]
 UID = os.geteuid() or (0 if IS_MAPPED_USER else int(os.environ.get("PVM_TEST_UID", 0)))
 AS_USER = [] if UID == os.geteuid() else ["setpriv", f"--reuid={UID}", f"--regid={UID}",
@@ -116,47 +116,6 @@ class Build:
         return None
 
 
-class Tap:
-    """Points on stdout; `with tap.story(name):` makes one point of a block that may raise."""
-
-    def __init__(self):
-        self.count = 0
-        self.failed = 0
-
-    def ok(self, good, name, *detail):
-        self.count += 1
-        self.failed += not good
-        print("%s %d - %s" % ("ok" if good else "not ok", self.count, name))
-        if not good:
-            for words in detail:
-                for line in str(words).splitlines():
-                    print("#   " + line)
-        sys.stdout.flush()
-        return good
-
-    def skip(self, name, reason):
-        self.count += 1
-        print("ok %d - %s # SKIP %s" % (self.count, name, reason), flush=True)
-
-    @contextlib.contextmanager
-    def story(self, name):
-        try:
-            yield
-        except (Failure, AssertionError, OSError, subprocess.SubprocessError) as problem:
-            last = problem.__traceback__
-            while last.tb_next:
-                last = last.tb_next
-            place = "at %s:%d" % (last.tb_frame.f_code.co_filename, last.tb_lineno)
-            self.ok(False, name, "%s: %s" % (type(problem).__name__, str(problem) or place))
-        else:
-            self.ok(True, name)
-
-    def done(self):
-        print("1..%d" % self.count)
-        sys.stdout.flush()
-        return 1 if self.failed else 0
-
-
 def in_false_cgroup(build, folder):
     """The shell's words before a command that is to see a quota of one processor and 100 MiB."""
     for name, text in [("proc/self/cgroup", "0::/small"), ("sys/fs/cgroup/small/cpu.max", "9 9"),
@@ -166,20 +125,6 @@ def in_false_cgroup(build, folder):
     return ("exec env FALSE_ROOT=%s FALSE_ROOT_PID=$BASHPID LD_PRELOAD=%s "
             "ASAN_OPTIONS=verify_asan_link_order=0:$ASAN_OPTIONS"
             % (folder, build.helpers / "libfalse_root.so"))
-
-
-def skip_all(reason):
-    """Ends the program as a suite that cannot run here."""
-    print("1..0 # SKIP " + reason)
-    sys.exit(0)
-
-
-def require_build():
-    """The build, or the end of the program with a reason."""
-    build = Build()
-    if build.missing():
-        skip_all(build.missing())
-    return build
 
 
 def end_on_signals():

@@ -35,10 +35,7 @@ def test_programs_agree(box, kind):
     bench = compare.Bench(box, recording=recording_of(kind))
     for first, end in pvmtest.size([(0, RECORDED // 2)], [(0, RECORDED)],
                                    [(0, RECORDED), (RECORDED, 400)]):
-        try:
-            failure = next(bench.failures(range(first + kind, end, 4)), None)
-        except oracle.Absent as reason:
-            pytest.skip(str(reason))
+        failure = next(bench.failures(range(first + kind, end, 4)), None)
         assert not failure, bench.explain(*failure)
 
 

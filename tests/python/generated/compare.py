@@ -177,7 +177,7 @@ def main():
     parser.add_argument("--shrink", type=int, default=5, help="how many failures to shrink")
     parser.add_argument("--python", default=sys.executable, help="runs the programs")
     parser.add_argument("--package", type=os.path.abspath, help="the folder that has pvm")
-    options, build = parser.parse_args(), pvmtest.require_build()
+    options, build = parser.parse_args(), pvmtest.Build()
     with helpers.Sandbox(build) as box:
         if not fakessh.has_namespaces():
             sys.exit("the second host needs a mount namespace, which the kernel does not allow")

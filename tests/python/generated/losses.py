@@ -59,7 +59,7 @@ def main():
     parser.add_argument("end", type=int, help="the seed behind the last")
     parser.add_argument("--seconds", type=float, default=float("inf"), help="when to stop")
     parser.add_argument("--package", type=os.path.abspath, help="the folder that has pvm")
-    options, build = parser.parse_args(), pvmtest.require_build()
+    options, build = parser.parse_args(), pvmtest.Build()
     package, deadline = options.package or build.folder / "python", time.time() + options.seconds
     sys.path.insert(0, str(package))
     count = failed = 0
