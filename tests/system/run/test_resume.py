@@ -40,6 +40,8 @@ OWN = [
      "A=1 R --env B=x --env A printenv ::: A B",
      "1\npvm run: 1 of the jobs in l ran with other values "
      "of --env, and keep their results; to repeat them, remove their lines\nx\n", ""),
+    ("but another niceness is none", "R --nice 19 true ::: a; R true ::: a b 2>&1; cut -f9 l",
+     "Command\ntrue a\ntrue b\n", ""),
     ("cells like formulas are told once", "R --results t.csv printf %s ::: =1 @a 2>&1 | wc -l;"
      "cut -d, -f10,11 t.csv; pvm run --results u.csv echo ::: -1.5e3 - +7 a=",
      "1\nV1,Stdout\n=1,=1\n@a,@a\n", ""),

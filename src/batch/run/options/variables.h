@@ -10,10 +10,10 @@
 
 #include "run/options/options.h"
 
-/* Word lists of NAME=value. */
 /* Among the named ones: the niceness of the jobs. A worker takes it on, and drops the variable. */
 #define NICE_VARIABLE "PVMNICE="
 
+/* Word lists of NAME=value. */
 struct variables {
     struct strbuf here, elsewhere; /* for this computer, and for others */
     struct strbuf named;

@@ -4,6 +4,7 @@
 
 #include "base/hash.h"
 #include "base/mem.h"
+#include "run/options/variables.h"
 #include "run/output/results.h"
 
 #include <inttypes.h>
@@ -106,14 +107,18 @@ static void index_line(struct resume *resume, const struct joblog_line *line)
         keep_failure(resume, line, key);
 }
 
-/* The order of the variables does not matter. */
+/* The order of the variables does not matter, and the niceness changes no result. */
 static void make_env_mark(struct resume *resume)
 {
     uint64_t sum = 0;
-    if (!resume->variables || resume->variables->length == 0)
+    if (!resume->variables)
         return;
-    WORDS_EACH(variable, resume->variables)
-        sum += hash_number(hash_text(HASH_BEGIN, variable), 0);
+    WORDS_EACH(variable, resume->variables) {
+        if (!str_has_prefix(variable, NICE_VARIABLE))
+            sum += hash_number(hash_text(HASH_BEGIN, variable), 0);
+    }
+    if (sum == 0)
+        return;
     str_format(resume->env_mark, sizeof(resume->env_mark), ENV_MARK "%0*" PRIx32, ENV_DIGITS,
                (uint32_t)(sum ^ sum >> 32));
 }
