@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""forms.py FORM: installs, uses and removes it in a root that has Debian's PVM 3.4.6 and no pytest.
+"""forms.py FORM: installs, uses and removes it in a root that has Debian's PVM 3.4.6.
 It prints each step, and fails at the first wrong one. test_forms.py makes the root."""
 import json
 import os
@@ -69,13 +69,18 @@ def serve_page():
         finish(server)
 
 
+def run_cases(chosen, variables=""):
+    """Those of tests/debian. None may be skipped."""
+    user(f"{variables} /usr/bin/python3 -m pytest --basetemp={WORK}/pytest -k '{chosen}' "
+         f"{SOURCE}/tests/debian/test_{{examples,other_programs}}.py", r"= \d+ passed, \d+ desel")
+
+
 def run_debians_programs(prefix, lib, pvmd):
     # The root has no X server. In /usr our console and tracer have replaced the original's.
-    without = "window console tracer" if prefix == "/usr" else "window"
-    step("tablix2, slang-pvm, netpipe-pvm and pvm-examples run on 3 hosts")
-    said = user(f"{SOURCE}/tests/debian/run.py --hosts 3 --include {prefix}/include "
-                f"--lib {prefix}/{lib} --pvmd {pvmd} --without {without}", ", 0 failed")
-    assert "SKIP" not in said, said
+    without = "window or console or tracer" if prefix == "/usr" else "window"
+    step("tablix2, slang-pvm, netpipe-pvm and pvm-examples run on 4 hosts")
+    run_cases(f"four_hosts and not ({without})",
+              f"PVM_TEST_INCLUDE={prefix}/include PVM_TEST_LIB={prefix}/{lib} PVM_TEST_PVMD={pvmd}")
 
 
 def run_programs(prefix, lib, installed_by):
@@ -300,7 +305,7 @@ def main(name):
     use_prefix("/usr")
     step("Debian's version is intact, and works again")
     root(f"dpkg --verify {DEBIANS}", r"\A\Z")
-    user(f"{SOURCE}/tests/debian/run.py --original hello", "\nok . - original, 1 host: hello\n")
+    run_cases("original and hello")
 
 
 if __name__ == "__main__":

@@ -17,8 +17,8 @@ from computer import SOURCE
 DIST = pathlib.Path(pvmtest.setting("DIST", str(SOURCE / "dist"))).resolve()
 LIMIT_S = 1200
 NOBODY = 65534  # root would make a /var/tmp on the bare host, and copy there
-INSTALLED = ("gcc libc6-dev pkgconf python3 openssh-client pvm pvm-dev pvm-examples tablix2 "
-             "slang-pvm slsh netpipe-pvm").split()
+INSTALLED = ("gcc libc6-dev pkgconf python3-pytest openssh-client pvm pvm-dev pvm-examples "
+             "tablix2 slang-pvm slsh netpipe-pvm").split()
 # Only downloaded, so that a form which needs one of them and does not say so fails.
 DOWNLOADED = " ".join([*forms.TOOLS.values(), "libuv1 libmicrohttpd12"]).split()
 
