@@ -143,14 +143,21 @@ def test_a_bad_line_a_missing_file_a_bad_option_and_no_hosts_are_errors(site):
     expect_clean(site)
 
 
-@pytest.mark.parametrize("name, value, said", [
-    ("PVM_CARRY", "0", "PVM_CARRY forbids"),
-    pytest.param("PVM_RSH", "ssh -n", "no -n", marks=pytest.mark.full)])
-def test_without_a_carrier_a_host_without_udp_fails(site, name, value, said):
-    check = Check(site, "walled", **{name: value})
-    check.expect("walled", "ok ok ok FAILED FAILED", udp=site.bed.address("walled"), ssh=said)
+def expect_no_path(site, host, said, **variables):
+    check = Check(site, host, **variables)
+    check.expect(host, "ok ok ok FAILED FAILED", udp=site.bed.address(host), ssh=said)
     assert check.status == 1
     expect_clean(site)
+
+
+def test_without_a_carrier_a_host_without_udp_fails(site):
+    expect_no_path(site, "walled", "PVM_CARRY forbids", PVM_CARRY="0")
+
+
+@pytest.mark.full
+def test_an_ssh_without_input_is_no_carrier(lab):
+    """No copy of the daemon would pass it either, so the host has one installed."""
+    expect_no_path(lab, "south", "no -n", PVM_RSH="ssh -n")
 
 
 def test_a_running_machine_is_left_as_it_is_and_for_another_one_its_host_is_a_note(make_site):

@@ -141,7 +141,8 @@ def test_where_udp_passes_no_ssh_stays_and_a_new_host_inherits_pvm_carry(make_si
     ("PVM_CARRY", "0"), pytest.param("PVM_RSH", "ssh -n", marks=pytest.mark.full),
     pytest.param("PVM_SEAL", "off-forced", marks=pytest.mark.full)])
 def test_without_a_carrier_a_host_behind_a_wall_is_refused_for_its_udp(make_site, name, value):
-    site = make_site(HOSTS, {"PVM_DEAD_AFTER": "5", name: value})
+    # No copy of the daemon passes `ssh -n`.
+    site = make_site(HOSTS, {"PVM_DEAD_AFTER": "5", name: value}, shares_product=True)
     site.wall("north")
     outcome = site.machine.start().add("north")
     assert "0 successful" in outcome.out and "UDP" in str(outcome)
