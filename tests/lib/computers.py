@@ -15,7 +15,8 @@ import pvmtest
 LINE_LIMIT_S = 180
 SYSTEM_PATH = "/usr/local/bin:/usr/bin:/bin"
 # A login gets none of the caller's variables, but for these, which make the test's surroundings.
-OF_THE_TEST = "PVM", "HOME", "USER", "LOGNAME", "LD_", "PYTHON", "ASAN_", "UBSAN_", "TSAN_"
+OF_THE_TEST = ("PVM", "HOME", "USER", "LOGNAME", "LD_", "PYTHON", "ASAN_", "LSAN_", "UBSAN_",
+               "TSAN_")
 
 
 def write(path, text):
