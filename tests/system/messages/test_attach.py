@@ -73,11 +73,15 @@ def test_task_of_another_data_signature_cannot_share_memory(daemon):
 
 def test_daemon_shares_three_descriptors(task):
     assert task.share().peer() == (task.daemon, 0, 0)
-    segment, inbox, doorbell = task.peers[task.daemon]
-    if IS_LINUX:  # only Linux reopens a segment for reading
-        assert fcntl.fcntl(segment, fcntl.F_GETFL) & os.O_ACCMODE == os.O_RDONLY
+    _, inbox, doorbell = task.peers[task.daemon]
     assert os.fstat(inbox).st_size == PAGE
     os.write(doorbell, struct.pack("=Q", 1))
+
+
+@pytest.mark.skipif(not IS_LINUX, reason="only Linux reopens a segment for reading")
+def test_segment_of_the_daemon_is_for_reading_only(task):
+    task.share().peer()
+    assert fcntl.fcntl(task.peers[task.daemon][0], fcntl.F_GETFL) & os.O_ACCMODE == os.O_RDONLY
 
 
 def test_what_is_published_goes_to_its_receiver_as_frames(task, other):

@@ -58,11 +58,13 @@ def test_messages_for_a_sleeper_lie_with_their_sender(pair):
     assert segment_bytes(master) >= SENT_MIB * MIB * 0.9
     pair.write("awake", "")
     assert lines.next(LIMIT_S) == "taken"
-    if pair.build.is_linux():  # only Linux takes pages of a segment back
+    if pair.build.is_linux():
         wait_until(lambda: segment_bytes(master) < 50 * MIB, "the sleeping sender gives it back")
     pair.write("end", "")
     pair.end(sender, "ok\n")
     wait_until(lambda: segment_bytes(master) < 5 * MIB, "the daemon closes its descriptors")
+    if not pair.build.is_linux():
+        pytest.skip("only Linux takes pages of a segment back; all else has passed")
 
 
 @pytest.mark.parametrize("host", [FAR, "."], ids=["two hosts", "one host"])

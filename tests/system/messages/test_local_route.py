@@ -45,12 +45,14 @@ CASES = {
 def test_case(vm, case):
     name, (variables, numbers) = case.split(":")[0], CASES[case]
     vm.env.update(variables)
-    if not vm.build.is_linux():  # POSIX cannot keep memory out of fork()
+    if not vm.build.is_linux():
         vm.env.update(PVM_TEST_FORK_KEEPS="1")
     program = name if name == "no_descriptors" else "local_route"
     check(vm.start().run([vm.build.helpers / program, name], 120), numbers)
     vm.halt()
     vm.expect_nothing_left()
+    if name == "forks" and not vm.build.is_linux():
+        pytest.skip("POSIX cannot keep memory out of fork(); all else has passed")
 
 
 def sleeps(pid):

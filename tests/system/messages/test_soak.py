@@ -73,7 +73,6 @@ def median(samples, low, high):
 def test_nothing_is_lost_and_memory_stays_flat(vm):
     def busy_daemons():
         """With all tasks gone a daemon holds no memory of theirs, and its own came back."""
-        # Only Linux takes pages of a daemon's own segment back.
         held = proportional_bytes if vm.build.is_linux() else pvmtest.own_bytes
         found = {name: (pvmtest.read_proc(pid, "maps").count(b"pvm-segment"), held(pid))
                  for name, pid in vm.daemons().items()}
@@ -100,3 +99,5 @@ def test_nothing_is_lost_and_memory_stays_flat(vm):
     pvmtest.eventually(busy_daemons, {}, "the daemons rest", step_s=0.2)
     vm.halt()
     vm.expect_nothing_left()
+    if not vm.build.is_linux():
+        pytest.skip("only Linux takes pages of a daemon's segment back; all else has passed")
