@@ -56,6 +56,10 @@ while [ "$(date +%s)" -lt "$end" ]; do
         tail -n 20 "$state/fuzz.log"
     }
     system_test chaos faults/test_chaos.py PVM_TEST_SEEDS="$seed"
+    for name in injection injection_links masterkill workload; do
+        system_test $name faults/test_$name.py PVM_TEST_SEEDS="$seed" PYTEST_ADDOPTS="-k drawn"
+    done
+    system_test farm faults/test_farm.py PVM_TEST_SEEDS="$seed" PVM_TEST_FULL=1
     system_test short messages/test_short_tasks.py PVM_TEST_TASKS=300000
     for shared in "model/orders_pair 1" "kill/kill_pair 120" "kill/hostile 60 $seed" \
         "kill/hostile_asan 60 $seed"; do
