@@ -17,7 +17,7 @@ from points import Points
 FOLDERS = ("src", "sim", "tests", "docs", "bench", "examples", "python", "include")
 WORDS = "tools/retired-words.txt"
 # These two must quote the words; the folders hold recorded or generated data.
-SKIPPED_FILES = {WORDS, "tests/lint/words.py"}
+SKIPPED_FILES = {WORDS, "tests/lint/test_check_words.py"}
 SKIPPED_FOLDERS = {"corpus", "expected", "golden", "reference", "__pycache__", ".mypy_cache"}
 
 SUFFIX = r"(?:s|ed|ing|(?<=[A-Z])(?:S|ED|ING))?"

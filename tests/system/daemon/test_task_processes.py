@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What a daemon does to the processes of its tasks: how they are scheduled, and which of them it
-signals."""
+"""The processes of a daemon's tasks: how they are scheduled, and which of them it signals."""
 import json
 import os
 import re

@@ -131,14 +131,14 @@ def test_two_tasks_get_each_others_side_and_the_word_that_one_is_gone(daemon, ta
 
 @pytest.fixture(scope="module")
 def fds_of():
-    """Gives the descriptors of these names. "segment inbox bell" are the right ones."""
+    """Gives the descriptors of these names. "segment inbox doorbell" are the right ones."""
     right, magic, lying = Segment(), Segment(magic=1), Segment()
     lying.bytes[8:16] = struct.pack("=Q", 2 * AREA)
     wrong = dict(zip(["reader", "writer"], os.pipe()), unsealed=memory(AREA, 0), small=memory(PAGE),
                  odd=memory(AREA + PAGE), device=os.open("/dev/zero", os.O_RDWR))
-    named = dict(zip(["segment", "inbox", "bell"], right.fds), other_magic=magic.segment,
+    named = dict(zip(["segment", "inbox", "doorbell"], right.fds), other_magic=magic.segment,
                  lying_header=lying.segment, **wrong)
-    yield lambda names="segment inbox bell": [named[name] for name in names.split()]
+    yield lambda names="segment inbox doorbell": [named[name] for name in names.split()]
     for fd in wrong.values():
         os.close(fd)
     for segment in right, magic, lying:
@@ -146,9 +146,9 @@ def fds_of():
 
 
 @pytest.mark.parametrize("names, said", [(names, 3) for names in (
-    "reader reader reader", "unsealed inbox bell", "small inbox bell", "odd inbox bell",
-    "device inbox bell", "other_magic inbox bell", "lying_header inbox bell",
-    "segment segment segment", "segment unsealed bell", "segment inbox writer",
+    "reader reader reader", "unsealed inbox doorbell", "small inbox doorbell", "odd inbox doorbell",
+    "device inbox doorbell", "other_magic inbox doorbell", "lying_header inbox doorbell",
+    "segment segment segment", "segment unsealed doorbell", "segment inbox writer",
     "segment inbox small", "segment inbox", "")] + [("", 0)])
 def test_wrong_descriptors_are_refused(task, fds_of, names, said):
     task.attach(task.daemon, fds_of(names), said)

@@ -35,7 +35,7 @@ def begin_join(vm, text, name="guest"):
 
 
 def refusal(vm, text, mode=0o600):
-    """What a daemon says to a file with that text."""
+    """Returns the answer of a daemon to a file with that text."""
     (vm.folder / "copy").write_text(text)
     (vm.folder / "copy").chmod(mode)
     return vm.sh("pvmd -J copy", status=1).err
