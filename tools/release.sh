@@ -13,18 +13,8 @@ die() {
     exit 2
 }
 
-# Debian 12's OpenSSL 3.0 does not use the VAES instructions of x86_64. This one looks for its
-# configuration where Debian's does.
-fetch_openssl() {
-    rm -rf "$openssl"
-    micromamba create -qy -p "$openssl" --override-channels -c conda-forge --no-deps \
-        --relocate-prefix /usr/lib openssl=3.5 libopenssl-static=3.5
-    sed -i 's|^prefix=.*|prefix=/opt/openssl|' "$openssl/lib/pkgconfig/libcrypto.pc"
-}
-
 # shellcheck disable=SC2046 # lists of packages
 step_fetch() {
-    fetch_openssl
     $root make archive python3-pytest $(cat packaging/archive/packages.txt)
     $root fetch -b "$PWD/packaging/archive:/src" archive /src/prepare.sh
     $root make forms xz-utils $(cat packaging/packages.txt)
@@ -50,7 +40,7 @@ in_source() { # root, command
     name=$1
     shift
     # shellcheck disable=SC2016 # for the shell inside
-    $root run -b "$dist:/dist" -b "$compilers:/opt/compilers" -b "$openssl:/opt/openssl" \
+    $root run -b "$dist:/dist" -b "$compilers:/opt/compilers" \
         -b "$($root path archive)/opt/pvm:/opt/pvm" "$name" sh -ec '
         mkdir -p "$0/work"
         tar -C "$0" -xf "/dist/pvm-$VERSION.tar.xz"
@@ -144,7 +134,7 @@ fi
 tools/deps.sh dist
 command -v micromamba >/dev/null || die "micromamba is not in PATH; install it from conda-forge"
 
-root=packaging/root.sh compilers=$PVM_RELEASE_CACHE/compilers openssl=$PVM_RELEASE_CACHE/openssl
+root=packaging/root.sh compilers=$PVM_RELEASE_CACHE/compilers
 dist=$PWD/dist work=$PWD/build-release folder=/build
 umask 022
 mkdir -p "$work"

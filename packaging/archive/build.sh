@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # Writes the archives that run on any Linux. Debian's compilers make the static programs; those of
 # conda-forge, in /opt/compilers, make the libraries for glibc 2.17. prepare.sh has filled /opt/pvm.
-# OpenSSL is conda-forge's in /opt/openssl for x86_64, and Debian's for aarch64.
 #
 #   build.sh DIST WORK
 set -eu
@@ -40,10 +39,10 @@ END
 }
 
 build_programs() {
+    microhttpd=/opt/pvm/$processor/libmicrohttpd/installed
     # -B prefers the C library that gets security updates to the cross compiler's copy.
-    microhttpd=/opt/pvm/$processor/libmicrohttpd/installed/lib
     configure "$build/programs" "$debian" \
-        "$microhttpd/pkgconfig:$crypto/pkgconfig:/usr/lib/$debian/pkgconfig" \
+        "$microhttpd/lib/pkgconfig:$openssl/lib/pkgconfig:/usr/lib/$debian/pkgconfig" \
         "-B/usr/lib/$debian" -Dstatic_programs=true -Ddaemon=enabled -Dconsole=enabled -Dweb=enabled
     ninja -C "$build/programs" -j "$(nproc)" programs
 }
@@ -61,11 +60,9 @@ offer() { # a library's name, version and linker arguments
 offer_dependencies() {
     fabric=/opt/pvm/$processor/libfabric/usr
     mkdir -p "$build/include"
-    for headers in $crypto_headers "$fabric/include/rdma"; do
-        cp -R "$headers" "$build/include"
-    done
-    offer libcrypto "$(pkg-config --modversion "$crypto/pkgconfig/libcrypto.pc")" \
-        "$crypto/libcrypto.a -ldl -pthread -Wl,--no-undefined,-z,nodelete"
+    cp -R "$openssl/include/openssl" "$fabric/include/rdma" "$build/include"
+    offer libcrypto "$(pkg-config --modversion "$openssl/lib/pkgconfig/libcrypto.pc")" \
+        "$openssl/lib/libcrypto.a -ldl -pthread -Wl,--no-undefined,-z,nodelete"
     offer libfabric "$(sed -n 's/^Version: //p' "$fabric/lib/$debian/pkgconfig/libfabric.pc")" \
         "$fabric/lib/$debian/libfabric.so"
 }
@@ -88,11 +85,7 @@ collect_agent() {
 
 compile() {
     debian=$processor-linux-gnu conda=/opt/compilers/bin/$processor-conda-linux-gnu
-    build=$work/$processor
-    case $processor in
-    x86_64) crypto=/opt/openssl/lib crypto_headers=/opt/openssl/include/openssl ;;
-    *) crypto=/usr/lib/$debian crypto_headers="/usr/include/openssl /usr/include/$debian/openssl" ;;
-    esac
+    build=$work/$processor openssl=/opt/pvm/$processor/openssl/installed
     mkdir -p "$build"
     build_programs
     install_programs # meson refuses to install links to missing files

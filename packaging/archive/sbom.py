@@ -18,8 +18,7 @@ from typing import NamedTuple
 from urllib.parse import quote
 
 COMPILERS = Path("/opt/compilers")
-OPENSSL = Path("/opt/openssl")
-MICROHTTPD = Path("/opt/pvm/libmicrohttpd/debian")
+PREPARED = Path("/opt/pvm")  # prepare.sh builds the source NAME in PROCESSOR/NAME
 LICENCES = {"gcc": "GPL-3.0-or-later WITH GCC-exception-3.1", "glibc": "LGPL-2.1-or-later",
             "libbsd": "BSD-2-Clause AND BSD-3-Clause AND ISC", "libedit": "BSD-3-Clause",
             "libmicrohttpd": "LGPL-2.1-or-later", "libuv1": "MIT",
@@ -55,13 +54,11 @@ def conda_part(archive: Path) -> Part:
 def part_of(archive: Path) -> Part:
     if archive.is_relative_to(COMPILERS):
         return conda_part(archive)
-    if archive.is_relative_to(OPENSSL):
-        record = json.loads(next(OPENSSL.glob("conda-meta/libopenssl-static-*.json")).read_text())
-        return Part("openssl", record["version"], f"conda/{record['name']}",
-                    Path("/usr/share/common-licenses/Apache-2.0"))
-    if archive.stem == "libmicrohttpd":
-        version = output_of("dpkg-parsechangelog", "-SVersion", "-l", MICROHTTPD / "changelog")
-        return Part(archive.stem, version, "deb/debian/libmicrohttpd", MICROHTTPD / "copyright")
+    if archive.is_relative_to(PREPARED):
+        name = archive.relative_to(PREPARED).parts[1]
+        debian = PREPARED / name / "debian"
+        version = output_of("dpkg-parsechangelog", "-SVersion", "-l", debian / "changelog")
+        return Part(name, version, f"deb/debian/{name}", debian / "copyright")
     owner = output_of("dpkg-query", "-S", archive).partition(": ")[0]
     package, source, version = output_of(
         "dpkg-query", "-Wf", "${Package} ${source:Package} ${source:Version}", owner).split()

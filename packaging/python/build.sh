@@ -14,9 +14,9 @@ python3 -m build --no-isolation --sdist --outdir . source/python
 unpack "pvm-$VERSION.tar.gz" "pvm-$VERSION"
 stable_tar -I 'gzip -n' -cf "$dist/pvm-$VERSION.tar.gz" "pvm-$VERSION"
 
-# Debian's libmicrohttpd would bring GnuTLS and eight more libraries; archive/prepare.sh made this.
-export PKG_CONFIG_PATH="/opt/pvm/$machine/libmicrohttpd/installed/lib/pkgconfig"
-PKG_CONFIG_PATH=$PKG_CONFIG_PATH:/opt/openssl/lib/pkgconfig
-export LD_LIBRARY_PATH=/opt/openssl/lib # bundle.py copies what ldd finds
+# archive/prepare.sh made both. Debian's libmicrohttpd would bring GnuTLS and eight more libraries.
+microhttpd=/opt/pvm/$machine/libmicrohttpd/installed openssl=/opt/pvm/$machine/openssl/installed
+export PKG_CONFIG_PATH="$microhttpd/lib/pkgconfig:$openssl/lib/pkgconfig"
+export LD_LIBRARY_PATH="$openssl/lib" # bundle.py copies what ldd finds
 CFLAGS=-ffile-prefix-map=$work=/usr/src python3 -m build --no-isolation --wheel --outdir "$dist" \
     -Csetup-args=-Druntime=bundled -Cbuilddir=build "pvm-$VERSION"
