@@ -548,7 +548,8 @@ static void let_the_last_exit(void)
     WANT(count_off(1), members);
 }
 
-/* A barrier tells of the loss, so no call fails for it. */
+/* A barrier tells of the loss, so no call fails for it. One with the count -1 tells nothing, and
+ * must not move the next into shared memory, where no daemon would see it. */
 static void meet_after_loss(void)
 {
     WANT(count_off(1), members);
@@ -557,6 +558,7 @@ static void meet_after_loss(void)
         raise(SIGKILL);
     while (pvm_gsize(group) > members)
         pvm_trecv(-1, TAG_GO, &(struct timeval){.tv_usec = 1000});
+    WANT(pvm_barrier(group, -1), 0);
     WANT(pvm_barrier(group, members), 0);
     WANT(count_off(1), members);
 }

@@ -490,7 +490,7 @@ struct passing {
     const struct group *group;
 };
 
-/* A shm_barrier_member_f. */
+/* A shm_barrier_member_f. A barrier in memory cannot tell of a loss, so it must wait for that. */
 static struct conn *passing_conn(void *context, uint32_t tid)
 {
     const struct passing *passing = context;
@@ -498,7 +498,8 @@ static struct conn *passing_conn(void *context, uint32_t tid)
     const struct call *call =
         task && task->conn ? oldest_call(passing->arrivals, task->conn, tid) : NULL;
     int32_t status;
-    if (!call || call->kind == GROUP_CALL_FREEZE || !call->could_meet || call->generation)
+    if (!call || call->kind == GROUP_CALL_FREEZE || !call->could_meet || call->generation ||
+        roll_has_untold_loss(&passing->node->groups.rolls, passing->group, call->name.seat))
         return NULL;
     return is_answered(call, passing->group, &status) && status == 0 ? call->conn : NULL;
 }

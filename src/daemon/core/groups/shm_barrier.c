@@ -129,12 +129,11 @@ static struct conn **members_of(struct node *node, const struct group *group,
 }
 
 /* True if a group with one local member is to get a barrier. While that is open, the member need
- * not ask the daemon for the list of members. But each barrier costs descriptors, and a barrier in
- * memory cannot tell a member of losses (core/tables/roll.h). */
+ * not ask the daemon for the list of members. But each barrier costs descriptors. */
 static bool pays_for_one(const struct node *node, const struct group *group)
 {
     enum { BARRIERS_MAX = 32 };
-    return group->view.state == VIEW_OPEN && group->size >= 2 && !group->lost &&
+    return group->view.state == VIEW_OPEN && group->size >= 2 &&
            list_length(&node->shm_barriers) < BARRIERS_MAX;
 }
 

@@ -179,3 +179,14 @@ bool roll_has_exited(const struct rolls *rolls, const struct group *group, size_
     const struct note *note = note_of(rolls, group, instance);
     return note && note->state == WIRE_SEAT_LEFT && !note->has_asked;
 }
+
+bool roll_has_untold_loss(const struct rolls *rolls, const struct group *group, size_t asker)
+{
+    const struct note *own = note_of(rolls, group, asker);
+    for (size_t i = 0; own && group->size < group->seat_count && i < group->seat_count; i++) {
+        const struct note *note = group->seats[i].tid ? NULL : note_of(rolls, group, i);
+        if (note && !note->has_asked && note->left > MAX_OF(own->told, own->settled))
+            return true;
+    }
+    return false;
+}

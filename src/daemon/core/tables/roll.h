@@ -46,5 +46,8 @@ struct wire_roll_seat roll_seat(const struct rolls *rolls, const struct group *g
                                 size_t instance, size_t asker);
 /* True if the last member of that seat has ended in order, but without pvm_lvgroup(). */
 bool roll_has_exited(const struct rolls *rolls, const struct group *group, size_t instance);
+/* True if a member has gone without pvm_lvgroup(), and the member of seat |asker| has neither
+ * settled that nor been told by a barrier. */
+bool roll_has_untold_loss(const struct rolls *rolls, const struct group *group, size_t asker);
 
 #endif
