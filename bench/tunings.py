@@ -30,12 +30,11 @@ SWITCHES: dict[str, dict[str, tuple[str, ...]]] = {
     "libpvm/memory/pipeline.c": {
         "pipeline": ("has_parts = !", "has_parts = !OFF && !"),
         "claims": ("stays = !", "stays = !OFF && !"),
-        "bulk_copy": ('#include <string.h>', """#include <string.h>
+        "bulk_copy": ('#include "share/cache.h"', """#include "share/cache.h"
             #define bulk_copy(...) (OFF ? (void)memcpy(__VA_ARGS__) : bulk_copy(__VA_ARGS__))""")},
     "libpvm/busy_wait.c": {"read_first": ("if (is_far && plan", "if (!OFF && is_far && plan")},
-    "libgpvm/planned.c": {
-        "in_place": ("if (bytes >= FAR_BYTES_MIN", "if (!OFF && bytes >= FAR_BYTES_MIN",
-                     "safe = is_makeshift", "safe = OFF || is_makeshift")}}
+    "libgpvm/items.c": {"in_place": ("if (bytes >= FAR", "if (!OFF && bytes >= FAR")},
+    "libgpvm/planned.c": {"in_place": ("safe = is_makeshift", "safe = OFF || is_makeshift")}}
 SWITCHED = [tuning for switches in SWITCHES.values() for tuning in switches]
 PRELUDE = """#include <stdlib.h>
 static int bench_off;

@@ -304,12 +304,6 @@ void client_want_daemon_route(struct client *client);
  * (client/parts.h), or 0. Returns as client_send_f. */
 int client_send_near(struct client *client, int tid, int tag, int context, uint32_t stamp,
                      const void *bytes, size_t length);
-/* The same for a body in two pieces. */
-int client_send_near_two(struct client *client, int tid, int tag, int context, uint32_t stamp,
-                         const struct slice pieces[2]);
-/* The same by the direct route to |tid|, whose data format the caller must know. */
-int client_send_far_two(struct client *client, int tid, int tag, int context,
-                        const struct slice pieces[2]);
 /* Whether a message went through the daemon to another task of this host since the last call.
  * Those of collective operations do not count, because no program polls for them. */
 bool client_take_relayed(struct client *client);

@@ -677,21 +677,6 @@ static inline int send_raw(struct client *client, struct peer *peer, struct clie
     return status;
 }
 
-static inline int send_near(struct client *client, int tid, int tag, int context, uint32_t stamp,
-                            struct msg_desc *desc)
-{
-    struct peer *peer = peer_get(client, tid);
-    if (!peer || !peer->is_near || client->parts.is_broken)
-        return 0;
-    if (LIKELY(stamp == peer->stamp_out || stamp == 0))
-        return send_raw(client, peer, peer->route, tag, context, desc);
-    desc->wait_id = stamp;
-    const int status = send_raw(client, peer, peer->route, tag, context, desc);
-    if (status == 1)
-        peer->stamp_out = stamp;
-    return status;
-}
-
 bool client_is_near(struct client *client, int tid)
 {
     const struct peer *peer = peer_get(client, tid);
@@ -702,34 +687,15 @@ int client_send_near(struct client *client, int tid, int tag, int context, uint3
                      const void *bytes, size_t length)
 {
     struct msg_desc desc = {.bytes = bytes ? bytes : (const uint8_t *)"", .length = length};
-    return send_near(client, tid, tag, context, stamp, &desc);
-}
-
-int client_send_near_two(struct client *client, int tid, int tag, int context, uint32_t stamp,
-                         const struct slice pieces[2])
-{
-    struct msg_desc desc = {
-        .pieces = pieces, .piece_count = 2, .length = pieces[0].length + pieces[1].length};
-    return desc.length > MSG_BODY_BYTES_MAX ? 0
-                                            : send_near(client, tid, tag, context, stamp, &desc);
-}
-
-int client_send_far_two(struct client *client, int tid, int tag, int context,
-                        const struct slice pieces[2])
-{
     struct peer *peer = peer_get(client, tid);
-    if (!peer || !peer->route || peer->is_near)
+    if (!peer || !peer->is_near || client->parts.is_broken)
         return 0;
-    const struct msg_desc desc = {.tag = tag,
-                                  .context = (uint32_t)context,
-                                  .encoding = client->config.signature,
-                                  .sequence = peer->sent + 1,
-                                  .pieces = pieces,
-                                  .piece_count = 2,
-                                  .length = pieces[0].length + pieces[1].length};
-    const int status = peer->route->send(peer->route, &desc);
+    if (LIKELY(stamp == peer->stamp_out || stamp == 0))
+        return send_raw(client, peer, peer->route, tag, context, &desc);
+    desc.wait_id = stamp;
+    const int status = send_raw(client, peer, peer->route, tag, context, &desc);
     if (status == 1)
-        peer_sent(client, peer, tid, desc.length);
+        peer->stamp_out = stamp;
     return status;
 }
 

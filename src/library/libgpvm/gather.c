@@ -18,15 +18,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { LENT_BYTES_MIN = 16 * 1024 }; /* of one part of a scatter */
-
 /* The root's side of a scatter. It serves all members even after an error. It copies its own part
  * last, because |mine| may cover the part of another member. */
 static int deal_parts(const struct transfer *transfer, const struct pvmi_group *group, char *whole,
                       char *mine)
 {
     const size_t bytes = transfer->bytes;
-    const bool is_long = bytes >= LENT_BYTES_MIN && transfer->tag >= 0;
     const char *own = mine;
     int status = 0;
     for (int i = 0; i < group->count; i++) {
@@ -34,19 +31,16 @@ static int deal_parts(const struct transfer *transfer, const struct pvmi_group *
         int given = 0;
         if (group->tids[i] == group->self)
             own = part;
-        else if (is_long)
-            given = part_lend(transfer, group->tids[i], part);
         else
             given = part_give(transfer, group->tids[i], 0, part);
         if (status == 0)
             status = given;
     }
-    const int flushed = is_long ? pvmi_group_flush() : 0;
     if (items_overlap(mine, bytes, own, bytes))
         memmove(mine, own, bytes);
     else
         bulk_copy(mine, own, bytes);
-    return status ? status : flushed;
+    return status;
 }
 
 /* The root's side of a gather. It takes all parts even after an error, so that none is left for the

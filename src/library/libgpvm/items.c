@@ -36,6 +36,13 @@ size_t items_size(int type)
     return (size_t)type < sizeof(sizes) ? sizes[type] : 0;
 }
 
+int items_begin(int tid, size_t bytes)
+{
+    if (bytes >= FAR_BYTES_MIN && pvmi_group_is_alike(tid))
+        return pvm_initsend(PvmDataInPlace);
+    return pvm_initsend(pvmi_group_is_near(tid) ? PvmDataRaw : PvmDataDefault);
+}
+
 int items_pack(const void *items, int count, int type)
 {
     void *unchanged = (void *)items;

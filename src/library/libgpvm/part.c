@@ -91,7 +91,7 @@ NOINLINE int part_send(const struct transfer *transfer, int tid, int status, voi
     const struct pvmi_part part = address_part(transfer, tid, transfer->stamp);
     int head[2] = {transfer->group | (transfer->is_hidden ? INT_MIN : 0), part_mark(transfer)};
     buffers_save(transfer->around);
-    status = pvm_initsend(pvmi_group_is_near(tid) ? PvmDataRaw : PvmDataDefault);
+    status = items_begin(tid, transfer->bytes);
     if (status >= 0)
         status = pvm_pkint(head, 2, 1);
     if (status >= 0)
@@ -99,17 +99,6 @@ NOINLINE int part_send(const struct transfer *transfer, int tid, int status, voi
     if (status >= 0)
         status = pvmi_part_send(&part);
     return status < 0 ? send_error_instead(transfer, tid, status) : 0;
-}
-
-int part_lend(const struct transfer *transfer, int tid, void *items)
-{
-    const struct pvmi_part part = address_part(transfer, tid, transfer->stamp);
-    int head[2] = {transfer->group, part_mark(transfer)};
-    const struct pvmi_body body = {head, sizeof(head), items, transfer->bytes};
-    const int lent = pvmi_part_lend(&part, &body);
-    if (lent == 0)
-        return part_send(transfer, tid, 0, items);
-    return lent < 0 ? send_error_instead(transfer, tid, lent) : 0;
 }
 
 /* ---- verdicts ---- */

@@ -52,9 +52,6 @@ int part_receive(const struct transfer *transfer, int tid, void *items);
 /* As those two, with a short cut for few items. part_take() records its error as the failure. */
 int part_give(const struct transfer *transfer, int tid, int status, void *items);
 int part_take(const struct transfer *transfer, int tid, void *items);
-/* As part_give(), for long items, which a member on this host can read while they are still being
- * copied. pvmi_group_flush() must follow. */
-int part_lend(const struct transfer *transfer, int tid, void *items);
 
 /* Sends the |status| of a failed call in place of a part. */
 void part_call_off(const struct transfer *transfer, int tid, int status, bool is_hidden);

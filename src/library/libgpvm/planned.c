@@ -21,7 +21,6 @@ _Static_assert(RUN_MISMATCH == PvmMismatch && RUN_NO_TASK == PvmNoTask &&
 
 enum { HEAD_INTS = sizeof(struct run_head) / sizeof(int) };
 enum { KIND_TYPE_SHIFT = 8, KIND_ORDERED = 1 << 16, KIND_CLOSES = 1 << 17 };
-enum { FAR_BYTES_MIN = 128 * 1024 }; /* a direct route would copy a shorter part */
 
 /* ---- members ---- */
 
@@ -86,11 +85,10 @@ struct port {
 static NOINLINE int send_packed(struct port *port, int tid, const struct run_head *head,
                                 const void *items, size_t count)
 {
-    const bool is_near = pvmi_group_is_near(tid);
-    if (!is_near && port->wants_routes && head->status >= 0)
+    if (port->wants_routes && head->status >= 0 && !pvmi_group_is_near(tid))
         pvmi_group_want_route(tid);
     buffers_save(&port->around);
-    int status = pvm_initsend(is_near ? PvmDataRaw : PvmDataDefault);
+    int status = items_begin(tid, count * port->item_bytes);
     if (status >= 0)
         status = items_pack(head, HEAD_INTS, PVM_INT);
     if (status >= 0 && count > 0)
@@ -109,9 +107,6 @@ static int port_send(void *context, int member, const struct run_head *head, con
         if (bytes > 0)
             memmove(port->few.items, items, bytes);
         given = pvmi_group_give(port->tids[member], port->tag, &port->few, sizeof(*head) + bytes);
-    } else if (bytes >= FAR_BYTES_MIN) {
-        const struct pvmi_body body = {(void *)head, sizeof(*head), (void *)items, bytes};
-        given = pvmi_group_give_far(port->tids[member], port->tag, &body);
     }
     return given ? MIN_OF(given, 0) : send_packed(port, port->tids[member], head, items, count);
 }

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Makes a call of pvmall.h by a plan: the shell of collective/run.h. Messages are raw for a member
- * that shares memory, and long ones for a member of the same data format on a direct route. All
- * others have the default encoding.
+/* Makes a call of pvmall.h by a plan: the shell of collective/run.h. items_begin() chooses the
+ * encoding of its messages.
  *
- * Those long messages are sealed in place, and an allreduce keeps no copy of its last range.
+ * Long messages to other hosts are sealed in place, and an allreduce keeps no copy of its last range.
  * Without both, a sum of 1 MiB on 4 hosts takes 1.11 times as long: `bench/tunings.py build`. */
 #ifndef LIBGPVM_PLANNED_H
 #define LIBGPVM_PLANNED_H

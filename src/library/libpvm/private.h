@@ -215,6 +215,8 @@ void pvmi_group_warn(const char *text);
 void pvmi_group_collect(const char *name);
 /* True if |tid| shares memory with this task, and so reads its raw data. */
 int pvmi_group_is_near(int tid);
+/* True if a direct route leads to |tid|, which has this task's data format and so reads it too. */
+int pvmi_group_is_alike(int tid);
 /* Asks for a direct route to |tid| and returns at once; messages take the daemons until it is open.
  * It does nothing for a task of this host (compute nodes get the fabric with the third message),
  * with PvmDontRoute, beyond the limit of routes, and after a failure. A repeated call is cheap.
@@ -227,19 +229,12 @@ int pvmi_group_give(int tid, int tag, const void *bytes, size_t length);
  * longer than |room| or not raw, and so still queued; or an error. */
 int pvmi_group_take(int tid, int tag, void *bytes, size_t room);
 
-/* A long raw message. */
-struct pvmi_body {
-    void *head;
-    size_t head_bytes;
-    void *items;
-    size_t items_bytes;
-};
-/* As pvmi_group_give(), for a body in two pieces. pvmi_group_flush() must follow. */
+/* Released group libraries offer a long part to these calls and pvmi_part_lend(). They return 0,
+ * and the caller then packs the part. */
+struct pvmi_body;
 int pvmi_group_lend(int tid, int tag, const struct pvmi_body *body);
-int pvmi_group_flush(void);
-/* As pvmi_group_give(), if a direct route takes the message to a task of the same data format on
- * another host. Long items are sealed straight from the caller's memory. */
 int pvmi_group_give_far(int tid, int tag, const struct pvmi_body *body);
+int pvmi_group_flush(void);
 /* As pvm_recv(). This call and pvmi_part_recv() ignore |body|, which older libraries pass. */
 int pvmi_group_recv(int tid, int tag, const struct pvmi_body *body);
 /* As the pvm_upk call for |type|, which is PVM_STR to PVM_ULONG. */

@@ -458,6 +458,12 @@ int pvmi_group_is_near(int tid)
     return api_unlock(task_tid() && client_is_near(task_client(), tid));
 }
 
+int pvmi_group_is_alike(int tid)
+{
+    lock_enter();
+    return api_unlock(routes_is_alike(tid));
+}
+
 void pvmi_group_want_route(int tid)
 {
     lock_enter();
@@ -530,7 +536,7 @@ int pvmi_group_take(int tid, int tag, void *bytes, size_t room)
 
 int pvmi_group_lend(int tid, int tag, const struct pvmi_body *body)
 {
-    return pvmi_part_lend(&(struct pvmi_part){.tid = tid, .tag = tag}, body);
+    return 0;
 }
 
 int pvmi_group_flush(void)
@@ -539,23 +545,9 @@ int pvmi_group_flush(void)
     return api_unlock(task_tid() ? poll_for_handlers(task_flush()) : PvmSysErr);
 }
 
-static int give_far(int tid, int tag, const struct pvmi_body *body)
-{
-    const struct slice pieces[] = {{.data = body->head, .length = body->head_bytes},
-                                   {.data = body->items, .length = body->items_bytes}};
-    int status = guard_enter(TID_CONTEXT_GROUPS, false);
-    if (status == 0 && routes_is_alike(tid))
-        status = client_send_far_two(task_client(), tid, tag, TID_CONTEXT_GROUPS, pieces);
-    if (status <= 0)
-        return status;
-    status = poll_for_handlers(task_flush());
-    return status < 0 ? status : 1;
-}
-
 int pvmi_group_give_far(int tid, int tag, const struct pvmi_body *body)
 {
-    lock_enter();
-    return api_unlock(give_far(tid, tag, body));
+    return 0;
 }
 
 int pvmi_group_recv(int tid, int tag, const struct pvmi_body *body)
@@ -595,16 +587,7 @@ HOT FLATTEN int pvmi_part_give(int tid, int tag, unsigned stamp, const void *byt
 
 int pvmi_part_lend(const struct pvmi_part *part, const struct pvmi_body *body)
 {
-    const struct slice pieces[] = {{.data = body->head, .length = body->head_bytes},
-                                   {.data = body->items, .length = body->items_bytes}};
-    lock_enter();
-    int status = task_enrol();
-    if (status == 0)
-        status = order_before_send(&part->tid, 1);
-    if (status == 0)
-        status = client_send_near_two(task_client(), part->tid, part->tag, TID_CONTEXT_GROUPS,
-                                      part->stamp, pieces);
-    return api_unlock(status);
+    return 0;
 }
 
 static int search_near_part(struct client *client, const struct receive *call)

@@ -12,8 +12,6 @@
 #include "share/cache.h"
 #include "share/stream_copy.h"
 
-#include <string.h>
-
 enum {
     PARTS = 8, /* of a message, within the bounds below */
     PART_BYTES_MIN = 4096,
@@ -28,24 +26,6 @@ enum {
 };
 
 /* ---- sending ---- */
-
-/* A body in the program's memory is |bytes|, or in a scatter a short head and then the items. */
-static bool is_headed(const struct msg_desc *desc)
-{
-    return desc->context == TID_CONTEXT_GROUPS && desc->piece_count == 2 && !desc->pieces[0].buf &&
-           !desc->pieces[1].buf && desc->pieces[0].length <= SHM_INLINE_BYTES_MAX;
-}
-
-static struct slice head_of(const struct msg_desc *desc)
-{
-    return desc->bytes ? (struct slice){0} : desc->pieces[0];
-}
-
-static struct slice items_of(const struct msg_desc *desc)
-{
-    return desc->bytes ? (struct slice){.data = desc->bytes, .length = desc->length}
-                       : desc->pieces[1];
-}
 
 static bool wakes_for_parts(const struct pair *pair, const struct msg_desc *desc)
 {
@@ -106,7 +86,7 @@ NOINLINE void pipeline_reclaim(void)
 /* Takes blocks for |length| bytes and appends them to *|pieces|. Returns false without memory. */
 static bool add_blocks(struct slice **pieces, size_t *count, size_t length)
 {
-    for (size_t capacity = *count; length > 0; length -= (*pieces)[(*count)++].length) {
+    for (size_t capacity = 0; length > 0; length -= (*pieces)[(*count)++].length) {
         if (MEM_GROW(pieces, &capacity, *count + 1) < 0)
             return false;
         struct buf *buf = shm_heap_get(pairs.own.heap, shm_heap_block_for(length));
@@ -118,36 +98,23 @@ static bool add_blocks(struct slice **pieces, size_t *count, size_t length)
     return true;
 }
 
-/* As fill(), without parts. The head has the first block to itself. */
-static void fill_headed(const struct msg_desc *desc, const struct slice *piece)
-{
-    const struct slice head = head_of(desc), items = items_of(desc);
-    if (head.length > 0)
-        memcpy(piece++->buf->data, head.data, head.length);
-    for (size_t offset = 0; offset < items.length; offset += piece++->length)
-        bulk_copy(piece->buf->data, items.data + offset, piece->length);
-}
-
 NOINLINE enum shm_result pipeline_send(struct pair *pair, const struct msg_desc *desc)
 {
     if (desc->length >= SHM_RELEASE_BYTES) {
-        if (desc->bytes || is_headed(desc))
+        if (desc->bytes)
             pipeline_reclaim();
         pairs.borrowers[pairs.next_borrower++ % BORROWERS_KEPT] = pair->tid;
     }
-    if (!wants_parts(pair, desc) && !is_headed(desc))
+    if (!wants_parts(pair, desc))
         return shm_pair_send(pair->shm, desc);
     struct slice *pieces = NULL;
     size_t count = 0;
     if (!pairs.claim.is_begun)
         shm_pair_collect(pair->shm);
     /* All memory is taken first: a send that fails should not have touched the peer's buffer. */
-    const bool has_room = add_blocks(&pieces, &count, head_of(desc).length) &&
-                          add_blocks(&pieces, &count, items_of(desc).length);
-    if (has_room && desc->bytes)
+    const bool has_room = add_blocks(&pieces, &count, desc->length);
+    if (has_room)
         fill(pair, desc, pieces);
-    else if (has_room)
-        fill_headed(desc, pieces);
     struct msg_desc whole = *desc;
     whole.bytes = NULL;
     whole.pieces = pieces;
