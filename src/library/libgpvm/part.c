@@ -181,6 +181,24 @@ static int unpack_items(const struct transfer *transfer, int tid, void *items, i
     return MIN_OF(status, 0);
 }
 
+/* Combines the items where they have arrived, or else while their copy is in the nearest cache. */
+static int combine_items(const struct transfer *transfer, int tid, void *spare)
+{
+    enum { CHUNK_ITEMS = 1024 };
+    int type = transfer->type, status = 0;
+    const size_t size = items_size(type);
+    for (int done = 0, count; done < transfer->count && status >= 0; done += count) {
+        count = MIN_OF(transfer->count - done, CHUNK_ITEMS);
+        void *items = (void *)pvmi_group_items((size_t)count * size);
+        if (items || (status = items_unpack(spare, count, type)) == 0)
+            transfer->combine(&type, transfer->combined + (size_t)done * size,
+                              items ? items : spare, &count, &status);
+    }
+    if (status == 0 && pvmi_part_unpack(spare, 0, PVM_BYTE) > 0)
+        warn_of_rest(transfer, tid);
+    return status < 0 ? status : PART_COMBINED;
+}
+
 static COLD int unpack_other_type(const struct transfer *transfer, int tid, void *items,
                                   int sent_type)
 {
@@ -222,6 +240,8 @@ NOINLINE int part_receive(const struct transfer *transfer, int tid, void *items)
         return PvmMismatch;
     if (items && is_of_other_type(transfer, head[1]))
         return unpack_other_type(transfer, tid, items, head[1] - 1);
+    if (items && transfer->combine)
+        return combine_items(transfer, tid, items);
     return items ? unpack_items(transfer, tid, items, transfer->type) : PvmNoMem;
 }
 

@@ -20,6 +20,9 @@
 
 enum { FEW = 64, FEW_BYTES = FEW * sizeof(double) };
 enum { REASON_BYTES = 512 };
+enum { PART_COMBINED = 1 };
+
+typedef void (*operator_f)(int *type, void *x, void *y, int *count, int *info);
 
 /* The first error of an operation. */
 struct failure {
@@ -38,6 +41,8 @@ struct transfer {
     size_t bytes;   /* of the items */
     struct surroundings *around;
     struct failure *failure;
+    operator_f combine; /* one that may get any range of the items, or NULL */
+    char *combined;     /* its first operand */
 };
 
 static inline int part_mark(const struct transfer *transfer)
@@ -47,7 +52,8 @@ static inline int part_mark(const struct transfer *transfer)
 
 /* Sends |status|, and the |items| if it is 0. Returns 0 or the error of the send. */
 int part_send(const struct transfer *transfer, int tid, int status, void *items);
-/* Receives from |tid|; |items| may be NULL. Returns 0, the sender's status or a local error. */
+/* Receives from |tid|; |items| may be NULL. Returns 0, the sender's status or a local error.
+ * With |combine| it may return PART_COMBINED, and has then used |items| only as spare memory. */
 int part_receive(const struct transfer *transfer, int tid, void *items);
 /* As those two, with a short cut for few items. part_take() records its error as the failure. */
 int part_give(const struct transfer *transfer, int tid, int status, void *items);

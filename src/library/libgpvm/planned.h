@@ -11,8 +11,6 @@
 #include "libgpvm/part.h"
 #include "libpvm/private.h"
 
-typedef void (*operator_f)(int *type, void *x, void *y, int *count, int *info);
-
 /* The arguments of the program. */
 struct call {
     enum plan_operation operation;

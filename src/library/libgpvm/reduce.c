@@ -184,6 +184,16 @@ static int combine_children(const struct transfer *transfer, const struct branch
     return status;
 }
 
+/* The library's operators need no whole copy of a part. */
+static NOINLINE int combine_long_parts(struct transfer transfer, const struct branch *branch,
+                                       operator_f function, void *data, void *other)
+{
+    if (wide_operator_number(function) && transfer.type > PVM_BYTE && transfer.type <= PVM_LONG)
+        transfer.combine = function;
+    transfer.combined = data;
+    return combine_children(&transfer, branch, function, data, other);
+}
+
 /* A root that fails gets its |data| back, so that it can repeat the call. */
 static int reduce_along_branch(const struct transfer *transfer, const struct branch *branch,
                                operator_f function, void *data)
@@ -194,7 +204,8 @@ static int reduce_along_branch(const struct transfer *transfer, const struct bra
     const size_t room = is_kept ? bytes + MIN_OF(bytes, SIZE_MAX - bytes) : bytes;
     void *other = bytes > FEW_BYTES ? malloc(room) : few;
     char *kept = is_kept && other ? memmove((char *)other + bytes, data, bytes) : NULL;
-    int status = combine_children(transfer, branch, function, data, other);
+    int status = bytes > FEW_BYTES ? combine_long_parts(*transfer, branch, function, data, other)
+                                   : combine_children(transfer, branch, function, data, other);
     if (status < 0 && kept)
         memmove(data, kept, bytes);
     if (branch->parent) {
