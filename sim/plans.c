@@ -43,6 +43,14 @@ struct traffic {
     uint64_t messages[2], bytes[2]; /* out and in */
 };
 
+/* Items that a member has sent and not reclaimed. */
+struct loan {
+    struct loan *next;
+    const void *place;
+    size_t bytes;
+    char copy[];
+};
+
 struct member {
     struct world *world;
     int instance;
@@ -55,6 +63,7 @@ struct member {
     struct plan plan;
     struct run run;
     struct mail *inbox, **inbox_end, *open;
+    struct loan *loans;
     uint64_t depth;
 };
 
@@ -132,6 +141,24 @@ static bool is_lost(struct member *member, int to)
     return world->sends_left < mix((uint64_t)to, (uint64_t)world->seats) % 3 || member->is_dead;
 }
 
+static void lend(struct member *member, const void *items, size_t bytes)
+{
+    struct loan *loan = must(mem_alloc(sizeof(*loan) + bytes));
+    *loan = (struct loan){.next = member->loans, .place = items, .bytes = bytes};
+    memcpy(loan->copy, items, bytes);
+    member->loans = loan;
+}
+
+static void port_reclaim(void *context)
+{
+    struct member *member = context;
+    for (struct loan *loan; (loan = member->loans); mem_free(loan)) {
+        demand(member->world, memcmp(loan->place, loan->copy, loan->bytes) == 0,
+               "items change while they are lent");
+        member->loans = loan->next;
+    }
+}
+
 static int port_send(void *context, int to, const struct run_head *head, const void *items,
                      size_t count)
 {
@@ -142,8 +169,10 @@ static int port_send(void *context, int to, const struct run_head *head, const v
     struct mail *mail = must(mem_alloc(sizeof(*mail) + count * sizeof(struct item)));
     *mail = (struct mail){
         .sender = member->instance, .depth = member->depth + 1, .head = *head, .count = count};
-    if (count > 0)
+    if (count > 0) {
         memcpy(mail->items, items, count * sizeof(struct item));
+        lend(member, items, count * sizeof(struct item));
+    }
     *receiver->inbox_end = mail;
     receiver->inbox_end = &mail->next;
     count_traffic(member->world, member->instance, to, count * member->call->item_bytes);
@@ -200,7 +229,7 @@ static int port_combine(void *context, void *x, void *y, size_t count)
     return is_struck(member, FAULT_OPERATOR) ? OPERATOR_ERROR : 0;
 }
 
-static const struct run_port port = {port_send, port_receive, port_read, port_combine, NULL};
+static const struct run_port port = {port_send, port_receive, port_read, port_combine, NULL, port_reclaim};
 
 /* ---- the checker ---- */
 
@@ -367,6 +396,7 @@ static void begin_call(struct member *member)
 
 static void end_call(struct member *member)
 {
+    port_reclaim(member);
     for (size_t i = 0; i < PLAN_BUFFERS; i++)
         mem_free(member->run.buffers[i]);
     plan_free(&member->plan);

@@ -39,6 +39,9 @@ struct planner {
     int station; /* of this member */
     int core;    /* so many stations exchange; each other one is a child of its neighbour */
     struct family family;
+    struct span {
+        size_t first, end;
+    } sent[PLAN_BUFFERS]; /* covers the items sent since the last step that reclaims */
 };
 
 /* ---- steps ---- */
@@ -55,6 +58,23 @@ static bool grow_plan(struct plan *plan)
     return true;
 }
 
+/* Notes what |step| sends. Returns true if it may write to items that have been sent. */
+static bool must_reclaim(struct planner *planner, const struct plan_step *step)
+{
+    const struct plan_place place = step->kind == PLAN_SEND ? step->from : step->to;
+    const size_t end = place.first + step->count;
+    struct span *sent = &planner->sent[place.buffer];
+    if (step->kind == PLAN_SEND) {
+        sent->first = sent->end ? MIN_OF(sent->first, place.first) : place.first;
+        sent->end = MAX_OF(sent->end, end);
+        return false;
+    }
+    if (place.first >= sent->end || end <= sent->first)
+        return false;
+    memset(planner->sent, 0, sizeof(planner->sent));
+    return true;
+}
+
 /* Appends |step|, as several if its message would be too long. */
 static void add_step(struct planner *planner, struct plan_step step)
 {
@@ -63,6 +83,7 @@ static void add_step(struct planner *planner, struct plan_step step)
                                                : MESSAGE_BYTES / planner->task.item_bytes;
     if (step.to.buffer == PLAN_WORK)
         plan->work_items = MAX_OF(plan->work_items, step.to.first + step.count);
+    step.reclaims = must_reclaim(planner, &step);
     plan->receives |= step.kind == PLAN_RECEIVE;
     do {
         planner->has_failed |= plan->count == plan->capacity && !grow_plan(plan);

@@ -78,6 +78,7 @@ struct plan_step {
     enum plan_kind kind;
     int peer;      /* instance */
     bool combines; /* to = to op from, where it is otherwise to = from */
+    bool reclaims; /* |to| may have been sent since the last such step */
     int rest;      /* in an alltoallv: the items of this part from here on */
     struct plan_place to, from;
     size_t count;

@@ -94,6 +94,8 @@ static bool receive_step(struct run *run, const struct plan_step *step)
         record_error(run, RUN_MISMATCH, tid);
     if (run->status == 0 && head.status != run->word)
         run->word = history_merge(run->word, head.status);
+    if (step->reclaims) /* only now, since the message may have brought an acknowledgement */
+        run->port->reclaim(run->context);
     if (run->status == 0 && step->combines)
         read_and_combine(run, step);
     else if (run->status == 0 && !is_in_vain(run))
@@ -108,6 +110,8 @@ static bool perform_step(struct run *run, const struct plan_step *step)
 {
     if (step->kind == PLAN_RECEIVE)
         return receive_step(run, step);
+    if (step->reclaims)
+        run->port->reclaim(run->context);
     char *from = address_of(run, step->from);
     if (step->kind == PLAN_SEND) {
         struct run_head head = run->head;

@@ -39,6 +39,7 @@ struct run_head {
 
 /* Members are named by instance. Each call returns an error, or else 0 unless noted. */
 struct run_port {
+    /* It may go on reading |items| until reclaim(), or until the run has ended. */
     int (*send)(void *context, int member, const struct run_head *head, const void *items,
                 size_t count);
     /* Takes the next message of |member|, which should have |count| items. Returns 1, or 0 if it
@@ -49,6 +50,7 @@ struct run_port {
     int (*combine)(void *context, void *x, void *y, size_t count);
     /* As read(), but returns where the items lie; NULL if they need a copy. It may be NULL. */
     void *(*view)(void *context, size_t count);
+    void (*reclaim)(void *context);
 };
 
 struct run {

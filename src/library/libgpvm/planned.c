@@ -76,6 +76,7 @@ struct port {
     int type; /* of the items in messages */
     size_t item_bytes;
     bool wants_routes;
+    bool may_have_lent; /* since the last port_reclaim() */
     struct surroundings around;
     const char *unread; /* in |few|; NULL = the message is the receive buffer */
     const char *end;
@@ -88,6 +89,7 @@ static NOINLINE int send_packed(struct port *port, int tid, const struct run_hea
     if (port->wants_routes && head->status >= 0 && !pvmi_group_is_near(tid))
         pvmi_group_want_route(tid);
     buffers_save(&port->around);
+    port->may_have_lent |= count * port->item_bytes >= FAR_BYTES_MIN;
     int status = items_begin(tid, count * port->item_bytes);
     if (status >= 0)
         status = items_pack(head, HEAD_INTS, PVM_INT);
@@ -180,8 +182,17 @@ static void *port_view(void *context, size_t count)
                : (void *)pvmi_group_items(count * port->item_bytes);
 }
 
-static const struct run_port port_calls = {port_send, port_receive, port_read, port_combine,
-                                           port_view};
+/* The next call reports a lost connection. */
+static void port_reclaim(void *context)
+{
+    struct port *port = context;
+    if (port->may_have_lent)
+        pvmi_group_flush();
+    port->may_have_lent = false;
+}
+
+static const struct run_port port_calls = {port_send,    port_receive, port_read,
+                                           port_combine, port_view,    port_reclaim};
 
 /* ---- memory ---- */
 
@@ -268,7 +279,7 @@ static void open_port(struct port *port, const struct call *call, const struct c
     port->type = longs_planned_type(call->type);
     port->item_bytes = items_size(port->type);
     port->wants_routes = has_called_before();
-    port->around.is_entered = false;
+    port->may_have_lent = port->around.is_entered = false;
 }
 
 static struct plan_task task_of(const struct call *call, const struct circle *circle)
@@ -360,6 +371,7 @@ static bool run_once(const struct call *call, struct circle *circle, int era, in
         !(circle_plan(circle, &task) && provide_memory(&memory, &run, call, is_makeshift)))
         run.status = PvmNoMem;
     run_advance(&run);
+    port_reclaim(&port);
     const bool is_final = run.status < 0 || !is_makeshift || run.word == 0;
     release_memory(&memory, run.status < 0 || !is_final);
     buffers_restore(&port.around);

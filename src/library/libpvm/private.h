@@ -234,6 +234,8 @@ int pvmi_group_take(int tid, int tag, void *bytes, size_t room);
 struct pvmi_body;
 int pvmi_group_lend(int tid, int tag, const struct pvmi_body *body);
 int pvmi_group_give_far(int tid, int tag, const struct pvmi_body *body);
+/* A part under a view that is packed in place stays *lent* after its send, since an acknowledgement
+ * may yet spare its copy. The caller may change that memory after this call, even if it fails. */
 int pvmi_group_flush(void);
 /* As pvm_recv(). This call and pvmi_part_recv() ignore |body|, which older libraries pass. */
 int pvmi_group_recv(int tid, int tag, const struct pvmi_body *body);

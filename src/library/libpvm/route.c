@@ -246,6 +246,11 @@ void routes_reclaim(void)
     direct_reclaim();
 }
 
+void routes_end_loans(void)
+{
+    direct_end_loans();
+}
+
 bool routes_announce_sleep(void)
 {
     if (!pairs_are_open())

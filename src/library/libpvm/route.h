@@ -85,6 +85,8 @@ bool routes_can_fill(size_t room);
  * wait up to 50 ms for the fabric to finish writing. */
 void routes_post(const struct want *want);
 void routes_reclaim(void);
+/* Makes the next flush free the memory of the parts that are lent (pvmi_group_flush()). */
+void routes_end_loans(void);
 /* Has senders signal the descriptor of pvm_getfds(). Returns true if input came before that. */
 bool routes_announce_sleep(void);
 /* Gets up to |max| further descriptors for pvm_getfds(). Returns their number. */

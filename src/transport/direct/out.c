@@ -211,6 +211,21 @@ static void replace_zero_copy(struct direct_out *out, struct unacked *next)
     out->zero_copy = next;
 }
 
+void direct_out_lend(struct direct_out *out)
+{
+    struct unacked *newest = LIST_ENTRY(out->unacked.prev, struct unacked, link);
+    newest->is_lent = newest->is_zero_copy && out->seal.mode == SEAL_OFF;
+}
+
+void direct_out_end_loans(struct direct_out *out)
+{
+    LIST_EACH_ENTRY(struct unacked, unacked, &out->unacked, link) {
+        if (unacked->is_lent)
+            replace_zero_copy(out, unacked);
+        unacked->is_lent = false;
+    }
+}
+
 /* The next record of |current|. False: the buffer has no room for it. */
 static bool seal_more(struct direct_out *out)
 {
@@ -236,7 +251,8 @@ static bool seal_more(struct direct_out *out)
     out->done += length;
     if (out->done == unacked->desc.length) {
         unacked->end = out->sealed_bytes;
-        replace_zero_copy(out, unacked);
+        if (!unacked->is_lent)
+            replace_zero_copy(out, unacked);
         out->current = NULL;
     }
     return !out->is_broken;

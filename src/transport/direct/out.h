@@ -53,6 +53,10 @@ void direct_out_fini(struct direct_out *out);
 /* Queues a message; not allowed while direct_out_is_stuck(). The program's memory must not change
  * until direct_out_is_idle(). Returns 0, or -1 without memory. */
 int direct_out_put(struct direct_out *out, const struct msg_desc *desc);
+/* Says that the memory of the newest message stays unchanged until direct_out_end_loans(), and then
+ * until direct_out_is_idle(). An acknowledgement in that time spares the copy of a plain one. */
+void direct_out_lend(struct direct_out *out);
+void direct_out_end_loans(struct direct_out *out);
 /* Copies what is unsent of that memory, which is then free at once. */
 void direct_out_copy(struct direct_out *out);
 /* The bytes to send next; 0 = none. Valid until the next call. The same write may
@@ -64,7 +68,7 @@ void direct_out_sent(struct direct_out *out, size_t length);
 bool direct_out_copy_some(struct direct_out *out);
 /* True if sealed bytes are waiting for the socket. */
 bool direct_out_is_stuck(const struct direct_out *out);
-/* True if every message is sent or diverted, and none refers to the program's memory. */
+/* True if every message is sent or diverted, and only lent ones refer to the program's memory. */
 bool direct_out_is_idle(const struct direct_out *out);
 
 /* Frees messages after the peer has acknowledged |count| in all. Returns -1 if that is invalid. */

@@ -37,6 +37,7 @@ struct unacked {
     bool is_orphan; /* free it when |under_way| reaches 0 */
     /* the pieces still point to the program's memory; their buffers are reserved */
     bool is_zero_copy;
+    bool is_lent; /* that may last beyond the send: direct_out_lend() */
     struct kept_records *records; /* NULL unless each piece is the payload of one record */
     struct slice pieces[];
 };

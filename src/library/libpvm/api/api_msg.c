@@ -542,6 +542,7 @@ int pvmi_group_lend(int tid, int tag, const struct pvmi_body *body)
 int pvmi_group_flush(void)
 {
     lock_enter();
+    routes_end_loans();
     return api_unlock(task_tid() ? poll_for_handlers(task_flush()) : PvmSysErr);
 }
 

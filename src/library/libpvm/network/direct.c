@@ -332,6 +332,16 @@ void direct_reclaim(void)
     stream_reclaim();
 }
 
+void direct_end_loans(void)
+{
+    MAP_EACH(struct direct, route, &directs.by_tid) {
+        if (!route->out.bytes)
+            continue;
+        direct_out_end_loans(&route->out);
+        direct_count_unsent(route, !direct_out_is_idle(&route->out));
+    }
+}
+
 /* ---- the client layer's callbacks ---- */
 
 static void note_tid(int **tids, size_t *count, size_t *capacity, int tid)

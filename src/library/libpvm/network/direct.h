@@ -37,9 +37,10 @@ bool direct_is_likely(int tid);
 bool direct_is_alike(int tid);
 /* As routes_look_until(). */
 bool direct_look_until(uint64_t time);
-/* As routes_post() and routes_reclaim(). */
+/* As routes_post(), routes_reclaim() and routes_end_loans(). */
 void direct_post_buffer(const struct want *want);
 void direct_reclaim(void);
+void direct_end_loans(void);
 
 /* Reads the remaining input from the tasks of a lost |host|, then closes their routes. */
 void direct_host_gone(int host);

@@ -98,6 +98,8 @@ int stream_send(struct client_route *base, const struct msg_desc *desc)
         direct_count_unsent(route, true);
         return 1;
     }
+    if (desc->context == TID_CONTEXT_GROUPS && desc->tag < 0) /* as pvmi_group_flush() says */
+        direct_out_lend(&route->out);
     route->has_sent_long |= desc->length > RECORD_PAYLOAD_MAX;
     stream_push(route);
     exchange_settle();

@@ -225,6 +225,35 @@ static void plain_bytes_stay_in_place(void)
     }
 }
 
+/* Two messages are lent, and some of them acknowledged before the loans end. */
+static void lent_bytes_wait_for_their_copy(void)
+{
+    enum { LENGTH = 300000 };
+    for (int acknowledged = 0; acknowledged <= 2; acknowledged++) {
+        struct ends ends;
+        given_reset();
+        ends_open(&ends, SEAL_OFF);
+        for (int i = 0; i < 2; i++) {
+            put(&ends, LENGTH);
+            direct_out_lend(&ends.out);
+            EQUAL(next(&ends, SIZE_MAX), DIRECT_IN_MESSAGE, "a lent message comes");
+            direct_in_consume(&ends.in);
+        }
+        const struct unacked *first = LIST_ENTRY(ends.out.unacked.next, struct unacked, link);
+        OK(direct_out_is_idle(&ends.out) && first->is_zero_copy, "the sends end without a copy");
+        direct_out_acked(&ends.out, (uint64_t)acknowledged);
+        direct_out_end_loans(&ends.out);
+        EQUAL(direct_out_is_idle(&ends.out), acknowledged == 2, "only the rest needs one");
+        while (direct_out_copy_some(&ends.out))
+            continue;
+        put(&ends, LENGTH + 1);
+        put(&ends, LENGTH + 1);
+        direct_out_divert(&ends.out, true, take, NULL);
+        OK(given_same && given_count == 4 - acknowledged, "which serves for a resend");
+        ends_close(&ends);
+    }
+}
+
 /* Queues a message of two pieces in the program's |memory|. */
 static void put_with_head(struct ends *ends, uint8_t *memory, size_t head, size_t length)
 {
@@ -408,6 +437,7 @@ int main(void)
     TEST(memory_is_returned);
     TEST(records_are_opened_again);
     TEST(plain_bytes_stay_in_place);
+    TEST(lent_bytes_wait_for_their_copy);
     TEST(body_follows_head);
     TEST(other_does_not_read);
     TEST(held);
