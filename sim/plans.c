@@ -179,12 +179,13 @@ static int port_send(void *context, int to, const struct run_head *head, const v
     return 0;
 }
 
-static int port_receive(void *context, int from, struct run_head *head, size_t count)
+static int port_receive(void *context, int from, struct run_head *head, void *place, size_t count)
 {
     struct member *member = context;
     struct world *world = member->world;
     struct mail **link = &member->inbox;
-    (void)count;
+    if (place && count > 0) /* as a message that is left over, or breaks off */
+        memset(place, 0xff, count * sizeof(struct item));
     if (world->lacks_memory && is_struck(member, FAULT_OPERATOR) && member->run.status == 0)
         return NO_MEMORY;
     if (world->is_hesitant && rng_below(&world->chance, 2))

@@ -393,8 +393,8 @@ bool client_is_next(struct client *client, int tid, int tag, const struct msg_de
     const int context = client->thread->context;
     return peer && desc->sequence == peer->next && list_is_empty(&peer->pending) &&
            (int)desc->context == context && (desc->tag == tag || tag == -1) &&
-           desc->tag >= 0 && !client->matcher && handlers_are_idle(&client->handlers) &&
-           !queue_find(&client->queue, tid, tag, context);
+           (desc->tag >= 0 || context == TID_CONTEXT_GROUPS) && !client->matcher &&
+           handlers_are_idle(&client->handlers) && !queue_find(&client->queue, tid, tag, context);
 }
 
 static inline int take_bytes(struct client *client, struct msg *msg, void *bytes, size_t room)

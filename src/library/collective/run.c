@@ -38,12 +38,21 @@ static bool is_left_over(const struct run *run, const struct run_head *head)
            (head->call != run->head.call && head->call != RUN_EVERY_CALL);
 }
 
+/* Where the items of |step| may arrive before their head is checked, or NULL. A reduction would
+ * need a copy of the items there to restore them, which costs as much as it saves. */
+static void *landing_place(const struct run *run, const struct plan_step *step)
+{
+    return step->reclaims || run->task->operation == PLAN_ALLREDUCE ? NULL
+                                                                    : address_of(run, step->to);
+}
+
 /* Returns as the port's receive. */
 static int receive_head(struct run *run, const struct plan_step *step, struct run_head *head)
 {
     int status;
     do
-        status = run->port->receive(run->context, step->peer, head, step->count);
+        status = run->port->receive(run->context, step->peer, head, landing_place(run, step),
+                                    step->count);
     while (status > 0 && is_left_over(run, head));
     return status;
 }

@@ -43,8 +43,9 @@ struct run_port {
     int (*send)(void *context, int member, const struct run_head *head, const void *items,
                 size_t count);
     /* Takes the next message of |member|, which should have |count| items. Returns 1, or 0 if it
-     * has not come yet. */
-    int (*receive)(void *context, int member, struct run_head *head, size_t count);
+     * has not come yet. Unless |place| is NULL, it may write any items there, and read() will be
+     * given the same place. */
+    int (*receive)(void *context, int member, struct run_head *head, void *place, size_t count);
     /* Reads the next items of that message, all or none. */
     int (*read)(void *context, void *items, size_t count);
     int (*combine)(void *context, void *x, void *y, size_t count);

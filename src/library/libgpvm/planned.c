@@ -115,27 +115,31 @@ static int port_send(void *context, int member, const struct run_head *head, con
 
 /* A message that is too short for a head does not come from a plan. The rest of |head| stays 0, so
  * that the run sees a mismatch. */
-static NOINLINE int receive_packed(struct port *port, int tid, struct run_head *head)
+static NOINLINE int receive_packed(struct port *port, int tid, struct run_head *head, void *place,
+                                   size_t bytes)
 {
     buffers_save(&port->around);
     port->unread = NULL;
     *head = (struct run_head){0};
-    const int mid = pvmi_group_recv(tid, port->tag, NULL);
+    const int mid = place && bytes >= FAR_BYTES_MIN && pvmi_group_is_alike(tid)
+                        ? pvmi_group_recv_into(tid, port->tag, sizeof(*head), place, bytes)
+                        : pvmi_group_recv(tid, port->tag, NULL);
     if (mid > 0 && items_unpack(head, HEAD_INTS, PVM_INT) < 0)
         items_unpack(head, 1, PVM_INT);
     return MIN_OF(mid, 1);
 }
 
-static int port_receive(void *context, int member, struct run_head *head, size_t count)
+static int port_receive(void *context, int member, struct run_head *head, void *place, size_t count)
 {
     struct port *port = context;
     const int tid = port->tids[member];
+    const size_t bytes = count * port->item_bytes;
     port->few.head = (struct run_head){0};
-    const int length = count * port->item_bytes <= FEW_BYTES
+    const int length = bytes <= FEW_BYTES
                            ? pvmi_group_take(tid, port->tag, &port->few, sizeof(port->few))
                            : 0;
     if (length == 0)
-        return receive_packed(port, tid, head);
+        return receive_packed(port, tid, head, place, bytes);
     *head = port->few.head;
     port->unread = port->few.items;
     port->end = port->few.items + MAX_OF(length - (int)sizeof(*head), 0);

@@ -73,13 +73,17 @@ static int grow(struct direct_in *in)
 
 static uint8_t *body_place(struct direct_in *in);
 
+static size_t piece_left(const struct direct_in *in)
+{
+    return DIRECT_PIECE_BYTES - in->body_filled % DIRECT_PIECE_BYTES;
+}
+
 /* A plain payload is read into its place. The next header comes along, if the body has room. */
 uint8_t *direct_in_room(struct direct_in *in, size_t *length)
 {
     CHECK(!in->has_desc);
     if (in->plain_left > 0) {
-        const size_t in_piece = DIRECT_PIECE_BYTES - in->body_filled % DIRECT_PIECE_BYTES;
-        *length = MIN_OF(MIN_OF(in_piece, in->desc.length - in->body_filled),
+        *length = MIN_OF(MIN_OF(piece_left(in), in->desc.length - in->body_filled),
                          in->plain_left + RECORD_HEADER_BYTES);
         return body_place(in);
     }
@@ -144,11 +148,12 @@ static enum direct_in_result take_head(struct direct_in *in, const uint8_t *payl
     return is_short ? DIRECT_IN_MESSAGE : DIRECT_IN_ACK;
 }
 
-/* Allocates the body piece by piece as its records arrive, not by the announced length. */
+/* Allocates the body piece by piece as its records arrive, not by the announced length. The list has
+ * room for one more piece, the target. */
 static int body_ready(struct direct_in *in)
 {
     const size_t count = (in->desc.length + DIRECT_PIECE_BYTES - 1) / DIRECT_PIECE_BYTES;
-    if (!in->body && !(in->body = mem_calloc(count, sizeof(*in->body))))
+    if (!in->body && !(in->body = mem_calloc(count + 1, sizeof(*in->body))))
         return -1;
     if (in->body_filled < in->body_count * DIRECT_PIECE_BYTES)
         return 0;
@@ -156,7 +161,7 @@ static int body_ready(struct direct_in *in)
     struct buf *buf = in->room(length);
     if (!buf)
         return -1;
-    in->body[in->body_count++] = (struct slice){.buf = buf, .data = buf->data, .length = length};
+    in->body[in->body_count++] = (struct slice){.buf = buf, .data = buf->data};
     return 0;
 }
 
@@ -164,7 +169,7 @@ static int body_ready(struct direct_in *in)
 static uint8_t *body_place(struct direct_in *in)
 {
     if (in->target)
-        return in->target + in->body_filled;
+        return in->target + (in->body_filled - in->target_from);
     if (body_ready(in) < 0)
         return NULL;
     return in->body[in->body_count - 1].buf->data + in->body_filled % DIRECT_PIECE_BYTES;
@@ -172,36 +177,43 @@ static uint8_t *body_place(struct direct_in *in)
 
 static void body_whole(struct direct_in *in)
 {
-    in->landed = (struct slice){.data = in->target, .length = in->desc.length};
-    in->desc.pieces = in->target ? &in->landed : in->body;
-    in->desc.piece_count = in->target ? 1 : in->body_count;
+    const size_t own = in->target ? in->target_from : in->desc.length;
+    struct slice *pieces = in->body ? in->body : &in->landed;
+    size_t count = 0;
+    for (; count < in->body_count; count++)
+        pieces[count].length = MIN_OF(own - count * DIRECT_PIECE_BYTES, (size_t)DIRECT_PIECE_BYTES);
+    if (in->target)
+        pieces[count++] = (struct slice){.data = in->target, .length = in->desc.length - own};
+    in->desc.pieces = pieces;
+    in->desc.piece_count = count;
 }
 
-bool direct_in_begins(const struct direct_in *in)
+bool direct_in_can_land(const struct direct_in *in, size_t head_bytes)
 {
-    return in->is_open && in->body_filled == 0 && !in->body;
+    return in->is_open && !in->target && in->body_filled >= head_bytes;
 }
 
-void direct_in_set_target(struct direct_in *in, uint8_t *memory)
+void direct_in_set_target(struct direct_in *in, uint8_t *memory, size_t head_bytes)
 {
-    in->target = memory;
+    in->target = memory + (in->body_filled - head_bytes);
+    in->target_from = in->body_filled;
 }
 
 int direct_in_reclaim(struct direct_in *in)
 {
-    uint8_t *landed = in->target;
+    const uint8_t *landed = in->target;
     const size_t filled = in->body_filled;
     in->target = NULL;
-    in->body_filled = 0;
-    while (landed && in->body_filled < filled) {
+    in->body_filled = in->target_from;
+    while (in->body_filled < filled) {
         uint8_t *place = body_place(in);
-        const size_t part = MIN_OF(filled - in->body_filled, (size_t)DIRECT_PIECE_BYTES);
+        const size_t part = MIN_OF(filled - in->body_filled, piece_left(in));
         if (!place)
             return -1;
-        memcpy(place, landed + in->body_filled, part);
+        memcpy(place, landed + (in->body_filled - in->target_from), part);
         in->body_filled += part;
     }
-    if (in->has_desc && landed)
+    if (in->has_desc)
         body_whole(in);
     return 0;
 }

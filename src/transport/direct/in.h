@@ -41,6 +41,7 @@ struct direct_in {
     size_t body_filled; /* bytes */
     size_t plain_left;  /* of an unsealed record that has begun; |bytes| is empty meanwhile */
     uint8_t *target;    /* the program's buffer, used instead of |body|; or NULL */
+    size_t target_from; /* the first byte of the body that goes there */
     struct slice landed;
     bool is_open;   /* a long message is incomplete */
     uint64_t taken; /* messages received or cancelled so far */
@@ -67,12 +68,13 @@ void direct_in_fini(struct direct_in *in);
 uint8_t *direct_in_room(struct direct_in *in, size_t *length);
 void direct_in_filled(struct direct_in *in, size_t length);
 enum direct_in_result direct_in_next(struct direct_in *in);
-/* True between the head of a long message and its body. The shell may then direct the body into the
- * program's |memory|, which must stay valid until the message is consumed. */
-bool direct_in_begins(const struct direct_in *in);
-void direct_in_set_target(struct direct_in *in, uint8_t *memory);
-/* Copies the partial body out of the program's memory. Returns 0, or -1 without memory: the
- * connection must then be closed. */
+/* True within a long body, once its first |head_bytes| have come. The shell may then direct the rest
+ * into the program's |memory|, which stands for all behind those bytes. It must stay valid until
+ * the message is consumed, and is its last piece. */
+bool direct_in_can_land(const struct direct_in *in, size_t head_bytes);
+void direct_in_set_target(struct direct_in *in, uint8_t *memory, size_t head_bytes);
+/* Copies the partial body out of that memory, which must be set. Returns 0, or -1 without memory:
+ * the connection must then be closed. */
 int direct_in_reclaim(struct direct_in *in);
 /* When the pending message reached this host. The kernel has one time for all bytes that waited in
  * the socket, that of the last. The messages before those are dated by the sender's clock. */

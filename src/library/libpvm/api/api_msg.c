@@ -241,6 +241,15 @@ static NOINLINE int receive_by(const struct receive *call)
     return status;
 }
 
+/* The same, but a long body may arrive in the memory of the call. */
+static int receive_posted(const struct receive *call)
+{
+    routes_post(&call->want);
+    const int status = receive_by(call);
+    routes_reclaim();
+    return status;
+}
+
 static int search_buffer(struct client *client, const struct receive *call)
 {
     return client_receive(client, call->want.tid, call->want.tag);
@@ -410,12 +419,7 @@ static int receive_items(int tid, int tag, void *items, int count, int type, int
         .source = source,
         .tag = found_tag,
         .length = length};
-    const bool may_land = routes_can_fill(room);
-    if (may_land)
-        routes_post(&call.want);
-    const int status = receive_by(&call);
-    if (may_land)
-        routes_reclaim();
+    const int status = routes_can_fill(room) ? receive_posted(&call) : receive_by(&call);
     return MIN_OF(status, 0);
 }
 
@@ -443,9 +447,7 @@ int api_receive_own(int tid, int tag, int context, void *bytes, size_t room)
         .want = {.tid = tid, .tag = tag, .memory = bytes, .memory_bytes = room, .context = context},
         .timeout_ns = TASK_FOREVER};
     const int former = task_set_context(context);
-    routes_post(&call.want);
-    const int length = receive_by(&call);
-    routes_reclaim();
+    const int length = receive_posted(&call);
     task_set_context(former);
     return length;
 }
@@ -555,6 +557,16 @@ int pvmi_group_recv(int tid, int tag, const struct pvmi_body *body)
 {
     lock_enter();
     return api_unlock(receive_message(tid, tag, TASK_FOREVER));
+}
+
+int pvmi_group_recv_into(int tid, int tag, uint8_t head_bytes, void *items, size_t bytes)
+{
+    const struct receive call = {
+        .search = search_buffer,
+        .want = {tid, tag, .head_bytes = head_bytes, .memory = items, .memory_bytes = bytes},
+        .timeout_ns = TASK_FOREVER};
+    lock_enter();
+    return api_unlock(receive_posted(&call));
 }
 
 /* ---- the parts of calls with a root ---- */

@@ -22,6 +22,7 @@ struct want {
     bool is_other;             /* neither a message nor an answer */
     bool has_yielded;          /* for as long as that pays, so the wait sleeps at once */
     bool is_slice;             /* it has a time limit, but fails if the sender has ended */
+    uint8_t head_bytes;        /* of a raw part on direct TCP; |memory| is for the rest */
     void *memory;              /* the buffer of pvm_precv() */
     size_t memory_bytes;       /* 0 = none */
     int context;               /* 0 = the current one */

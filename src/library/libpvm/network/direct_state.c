@@ -58,7 +58,8 @@ uint8_t *direct_target(void *route, const struct msg_desc *desc)
 {
     const struct want *want = routes.posted;
     const bool fits = want && want->tid == ((const struct direct *)route)->tid &&
-                      desc->length <= want->memory_bytes &&
+                      desc->length <= want->head_bytes + want->memory_bytes &&
+                      (!want->head_bytes || desc->encoding == client_signature_native()) &&
                       client_is_next(routes.client, want->tid, want->tag, desc);
     return fits ? want->memory : NULL;
 }

@@ -170,10 +170,11 @@ static int take_message(struct direct *route)
 
 static void aim_at_posted_buffer(struct direct *route)
 {
-    uint8_t *memory = direct_target(route, &route->in.desc);
-    direct_in_set_target(&route->in, memory);
-    if (memory)
-        directs.landing = route;
+    const size_t head_bytes = routes.posted->head_bytes;
+    if (!direct_in_can_land(&route->in, head_bytes) || !direct_target(route, &route->in.desc))
+        return;
+    direct_in_set_target(&route->in, routes.posted->memory, head_bytes);
+    directs.landing = route;
 }
 
 /* Returns 0, 1 if the connection must be closed, or PvmNoMem. */
@@ -193,7 +194,7 @@ static int take_record(struct direct *route, enum direct_in_result result)
             acknowledge_messages(route, true);
         break;
     case DIRECT_IN_ACK:
-        if (routes.posted && direct_in_begins(&route->in))
+        if (routes.posted)
             aim_at_posted_buffer(route);
         break;
     case DIRECT_IN_NO_MEMORY:

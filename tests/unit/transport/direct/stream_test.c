@@ -64,10 +64,10 @@ enum { LANDS = 3000000 };
 static void begin_at(struct ends *ends, uint8_t *memory)
 {
     put(ends, LANDS);
-    while (!direct_in_begins(&ends->in))
+    while (!direct_in_can_land(&ends->in, 0))
         if (direct_in_next(&ends->in) == DIRECT_IN_NONE)
             carry(ends, 200);
-    direct_in_set_target(&ends->in, memory);
+    direct_in_set_target(&ends->in, memory, 0);
 }
 
 static void lands(void)
@@ -99,6 +99,42 @@ static void lands(void)
     OK(!ends.in.target, "the next one lies elsewhere");
     ends_close(&ends);
     free(memory);
+}
+
+/* The program begins to wait after |from| bytes, and perhaps ends at |until|. */
+static void land_behind_head(enum seal_mode mode, size_t from, size_t until)
+{
+    enum { HEAD = 24 };
+    struct ends ends;
+    uint8_t *memory = calloc(1, LANDS - HEAD);
+    ends_open(&ends, mode);
+    put(&ends, LANDS);
+    while (!direct_in_can_land(&ends.in, HEAD) || ends.in.body_filled < from)
+        if (direct_in_next(&ends.in) == DIRECT_IN_NONE)
+            carry(&ends, 5000);
+    direct_in_set_target(&ends.in, memory, HEAD);
+    while (ends.in.body_filled < until || (until == LANDS && !ends.in.has_desc))
+        if (direct_in_next(&ends.in) == DIRECT_IN_NONE)
+            carry(&ends, 5000);
+    if (until == LANDS) {
+        const struct slice last = ends.in.desc.pieces[ends.in.desc.piece_count - 1];
+        OK(last.data + last.length == memory + LANDS - HEAD && is_message(&ends.in.desc, 1, LANDS),
+           "the rest of a message arrives in its place");
+    }
+    EQUAL(direct_in_reclaim(&ends.in), 0, "the program takes its memory back");
+    free(memset(memory, 0, LANDS - HEAD));
+    OK(next(&ends, SIZE_MAX) == DIRECT_IN_MESSAGE && is_message(&ends.in.desc, 1, LANDS),
+       "and the message is whole");
+    ends_close(&ends);
+}
+
+static void lands_in_the_middle(void)
+{
+    static const size_t starts[] = {0, DIRECT_PIECE_BYTES, DIRECT_PIECE_BYTES + 100000};
+    for (size_t i = 0; i < ARRAY_LEN(starts); i++) {
+        land_behind_head(SEAL_ENCRYPT, starts[i], i == 1 ? 2200000 : LANDS);
+        land_behind_head(SEAL_OFF, starts[i], i == 0 ? 2200000 : LANDS);
+    }
 }
 
 /* ---- another way ---- */
@@ -199,7 +235,7 @@ static void plain_bytes_stay_in_place(void)
         put(&ends, LENGTH);
         carry(&ends, 100);
         direct_in_next(&ends.in);
-        direct_in_set_target(&ends.in, target);
+        direct_in_set_target(&ends.in, target, 0);
         direct_in_next(&ends.in);
         size_t space;
         const uint8_t *bytes, *place = direct_in_room(&ends.in, &space);
@@ -433,6 +469,7 @@ int main(void)
     TEST(all_sizes);
     TEST(words);
     TEST(lands);
+    TEST(lands_in_the_middle);
     TEST(connection_breaks);
     TEST(memory_is_returned);
     TEST(records_are_opened_again);
