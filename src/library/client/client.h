@@ -294,7 +294,7 @@ int client_mcast(struct client *client, const int *tids, int count, int tag);
 /* |type| is PVM_BYTE and so on (CST-10). */
 int client_psend(struct client *client, int tid, int tag, const void *items, int count, int type);
 /* The same for bytes, with |wait_id| in the head of the message. */
-int client_psend_marked(struct client *client, int tid, int tag, const void *bytes, size_t length,
+int client_psend_marked(struct client *client, int tid, int tag, const void *items, size_t length,
                         uint32_t wait_id);
 /* True if |tid| has a shared-memory route, and therefore the same data format. */
 bool client_is_near(struct client *client, int tid);

@@ -690,19 +690,23 @@ int client_send_near(struct client *client, int tid, int tag, int context, uint3
     struct peer *peer = peer_get(client, tid);
     if (!peer || !peer->is_near || client->parts.is_broken)
         return 0;
-    if (LIKELY(stamp == peer->stamp_out || stamp == 0))
-        return send_raw(client, peer, peer->route, tag, context, &desc);
-    desc.wait_id = stamp;
+    desc.wait_id = stamp == peer->stamp_out ? 0 : stamp;
     const int status = send_raw(client, peer, peer->route, tag, context, &desc);
-    if (status == 1)
+    if (status == 1 && desc.wait_id)
         peer->stamp_out = stamp;
     return status;
 }
 
 /* Sends long data in place. The shell flushes before it returns to the program. */
-static inline int psend_bytes(struct client *client, int tid, int tag, const void *items,
-                              size_t length, uint32_t wait_id)
+int client_psend_marked(struct client *client, int tid, int tag, const void *items, size_t length,
+                        uint32_t wait_id)
 {
+    if ((!tid_is_task(tid) || tag < 0) && !opts_value(client, OPTION_RESERVED_TIDS))
+        return refuse_address(client, tid, tag);
+    if (client->identity.tid == 0)
+        return CLIENT_PvmSysErr;
+    if (length > MSG_BODY_BYTES_MAX)
+        return CLIENT_PvmOverflow;
     struct peer *peer = peer_get(client, tid);
     if (!peer)
         return CLIENT_PvmNoMem;
@@ -736,26 +740,8 @@ int client_psend(struct client *client, int tid, int tag, const void *items, int
         return CLIENT_PvmNotImpl;
     if (item_type < 0)
         return refuse_type(client, type);
-    if ((!tid_is_task(tid) || tag < 0) && !opts_value(client, OPTION_RESERVED_TIDS))
-        return refuse_address(client, tid, tag);
-    if (client->identity.tid == 0)
-        return CLIENT_PvmSysErr;
     if (count < 0)
         return refuse_count(client, count);
-    const size_t size = pack_native_size((enum client_type)item_type);
-    if ((uint64_t)count * size > MSG_BODY_BYTES_MAX)
-        return CLIENT_PvmOverflow;
-    return psend_bytes(client, tid, tag, items, (size_t)count * size, 0);
-}
-
-int client_psend_marked(struct client *client, int tid, int tag, const void *bytes, size_t length,
-                        uint32_t wait_id)
-{
-    if ((!tid_is_task(tid) || tag < 0) && !opts_value(client, OPTION_RESERVED_TIDS))
-        return refuse_address(client, tid, tag);
-    if (client->identity.tid == 0)
-        return CLIENT_PvmSysErr;
-    if (length > MSG_BODY_BYTES_MAX)
-        return CLIENT_PvmOverflow;
-    return psend_bytes(client, tid, tag, bytes, length, wait_id);
+    const uint64_t length = (uint64_t)count * pack_native_size((enum client_type)item_type);
+    return client_psend_marked(client, tid, tag, items, (size_t)MIN_OF(length, SIZE_MAX), 0);
 }
