@@ -315,6 +315,8 @@ bool client_take_relayed(struct client *client);
 uint64_t client_relayed_count(const struct client *client);
 void client_settle(struct client *client, uint64_t count);
 bool client_is_unsettled(const struct client *client);
+/* True if it is unsettled, or has relayed messages, debts or fences to close. */
+bool client_has_order_work(const struct client *client);
 /* True if the last of them took the pair with the daemon, and not its socket. */
 bool client_relayed_by_pair(const struct client *client);
 /* True if a message to |tids| would take another way than those, and so could overtake them. */

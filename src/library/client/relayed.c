@@ -35,6 +35,12 @@ bool client_is_unsettled(const struct client *client)
     return client->settled != client->relayed;
 }
 
+bool client_has_order_work(const struct client *client)
+{
+    return client_is_unsettled(client) || client->has_relayed || client->debts.count > 0 ||
+           client->unfenced.count > 0;
+}
+
 bool client_relayed_by_pair(const struct client *client)
 {
     return client->relayed_by != NULL;

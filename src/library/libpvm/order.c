@@ -51,11 +51,11 @@ NOINLINE int order_before_send(const int *tids, int count)
 
 /* Programs send, meet and then poll once, so the daemon must also have written the messages. It may
  * write its first answer before them. */
-int order_before_barrier(const char *group)
+NOINLINE int order_before_barrier(const char *group)
 {
-    const bool has_relayed = client_take_relayed(routes.client);
-    int status = has_relayed ? ping_daemon(TASK_FOREVER) : 0;
-    if (status == 0 && has_relayed)
+    int status = task_before_report();
+    const int pings = client_take_relayed(routes.client) ? 2 : 0;
+    for (int i = 0; i < pings && status == 0; i++)
         status = ping_daemon(TASK_FOREVER);
     if (status == 0 && client_is_unsettled(routes.client) && routes_barrier(group))
         status = settle_with_daemon();

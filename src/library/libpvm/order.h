@@ -26,7 +26,8 @@
 
 #pragma GCC visibility push(hidden)
 
-/* These precede a message to |tids|, and a barrier of |group|. They return 0 or an error. */
+/* These precede a message to |tids|, and a barrier of |group|. They return 0 or an error. The
+ * second has work only with client_has_order_work(). */
 int order_before_send(const int *tids, int count);
 int order_before_barrier(const char *group);
 /* Follows a search that has returned CLIENT_EARLY. Returns 1 if that should be repeated, or an

@@ -181,16 +181,13 @@ static uint8_t could_meet(void)
 /* As routes_meet(). */
 static bool pass_in_memory(const char *name, int *count, uint32_t *generation, int *status)
 {
-    *status = order_before_barrier(name);
-    if (*status < 0)
-        return true;
     if (!routes_meet(name, count, generation, status))
         return false;
     const bool must_look = routes_have_direct() && !routes_have_tokens(name);
     /* The next call reports a lost connection. */
     (void)(must_look ? task_pump() : task_pump_before_wait());
     handler_run_all(task_client());
-    client_see_all(task_client());
+    client_see_all(routes.client);
     task_update_fd();
     return true;
 }
@@ -306,11 +303,11 @@ static HOT int pass_barrier(const char *name, enum pvmi_group_call call, int cou
 {
     uint32_t generation = 0;
     int status;
-    const bool are_due = call == PVMI_BARRIER && receipts_are_due(task_client());
+    const bool are_due = call == PVMI_BARRIER && receipts_are_due(routes.client);
     const bool are_carried = are_due && routes_have_tokens(name);
     if (are_due && (status = await_receipts(name, &count, are_carried)) < 0)
         return status;
-    if ((status = task_before_report()) < 0)
+    if (client_has_order_work(routes.client) && (status = order_before_barrier(name)) < 0)
         return status;
     if (call == PVMI_BARRIER && pass_in_memory(name, &count, &generation, &status))
         return status;
