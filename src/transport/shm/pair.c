@@ -220,6 +220,11 @@ uint64_t shm_pair_promised(const struct shm_pair *pair)
     return atomic_load_explicit(&pair->out_back->promised_time, memory_order_acquire);
 }
 
+void shm_pair_claim_next(const struct shm_pair *pair)
+{
+    shm_claim_line((uint8_t *)pair->out_slot);
+}
+
 void shm_pair_claim_ahead(const struct shm_pair *pair)
 {
     if (pair->out_next % CLAIMED_SLOTS != 0)

@@ -125,6 +125,8 @@ void shm_pair_prefetch_body(const struct shm_pair *pair, size_t length);
 void shm_pair_claim_slots(const struct shm_pair *pair, size_t length);
 /* For a loan in blocks that hold |block_bytes|. Stops when the peer publishes a slot. */
 void shm_pair_claim_blocks(const struct shm_pair *pair, size_t length, size_t block_bytes);
+/* For a sender that has other work before it fills the next slot. */
+void shm_pair_claim_next(const struct shm_pair *pair);
 /* After a send in a burst: claims a run of slots now and then, so that the messages share the wait
  * for their cache misses. */
 void shm_pair_claim_ahead(const struct shm_pair *pair);

@@ -137,6 +137,7 @@ HOT FLATTEN int pair_send(struct client_route *route, const struct msg_desc *des
 {
     struct pair *pair = CONTAINER_OF(route, struct pair, route);
     struct msg_desc stamped = *desc;
+    shm_pair_claim_next(pair->shm); /* the line travels while the clock is read */
     if (LIKELY(stamped.time == 0))
         stamped.time = next_time();
     const bool is_burst = pairs.claim.bytes > 0; /* nothing has come since the last send */
