@@ -404,6 +404,28 @@ static bool comes_raw(void)
     return info.enc == raw_encoding();
 }
 
+/* Each operation gets long parts, also where its data are its result. */
+static void pass_long_parts(void)
+{
+    static double rooms[3][BYTES_MAX / sizeof(double)];
+    for (int i = 0; i < 4 * OPERATIONS; i++) {
+        const size_t size = i % 4 < 2 ? sizeof(double) : sizeof(short);
+        const struct call call = {.operation = (enum operation)(i / 4),
+                                  .type = i % 4 < 2 ? PVM_DOUBLE : PVM_SHORT,
+                                  .count = (int)(BYTES_MAX / (size_t)members / size) - 1,
+                                  .root = i % 2,
+                                  .size = size,
+                                  .function = PvmSum,
+                                  .salt = (uint64_t)i};
+        if (members == 2 && call.operation <= GATHER && me == call.root)
+            WANT(comes_raw(), true);
+        if (call.operation == REDUCE || call.operation == ALLREDUCE)
+            check_reduction(&call, false, (char *)rooms[0], (char *)rooms[1]);
+        else
+            check_exchange(&call, (char *)rooms[0], (char *)rooms[1], (char *)rooms[2]);
+    }
+}
+
 /* Two members of one data format go on until each has got a raw part. */
 static void sum_long_parts(void)
 {
@@ -424,6 +446,8 @@ static void sum_long_parts(void)
         is_done = was_raw;
         WANT(pvm_allreduce(PvmMin, &is_done, 1, PVM_INT, TAG, group), 0);
     }
+    if (formats == 1)
+        pass_long_parts();
 }
 
 /* ---- faults ---- */
