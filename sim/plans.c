@@ -230,7 +230,15 @@ static int port_combine(void *context, void *x, void *y, size_t count)
     return is_struck(member, FAULT_OPERATOR) ? OPERATOR_ERROR : 0;
 }
 
-static const struct run_port port = {port_send, port_receive, port_read, port_combine, NULL, port_reclaim};
+static void *port_view(void *context, size_t count)
+{
+    (void)context;
+    (void)count;
+    return NULL;
+}
+
+static const struct run_port port = {port_send,    port_receive, port_read,
+                                     port_combine, port_view,    port_reclaim};
 
 /* ---- the checker ---- */
 

@@ -402,7 +402,6 @@ static inline int take_bytes(struct client *client, struct msg *msg, void *bytes
     if (msg->length > room)
         return CLIENT_PvmBadMsg;
     const int length = (int)msg->length;
-    queue_take(&client->queue, msg);
     msg_rewind(msg);
     msg_read(msg, bytes, msg->length);
     bufs_release(client, msg);

@@ -72,7 +72,7 @@ static void read_and_combine(struct run *run, const struct plan_step *step)
     for (size_t done = 0; done < step->count && run->status == 0; done += most) {
         const size_t count = MIN_OF(most, step->count - done);
         char *to = address_of(run, step->to) + done * run->item_bytes;
-        void *items = run->port->view ? run->port->view(run->context, count) : NULL;
+        void *items = run->port->view(run->context, count);
         if (!items)
             record_error(run, run->port->read(run->context, chunk, count), run->tids[step->peer]);
         if (run->status == 0)

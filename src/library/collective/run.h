@@ -49,7 +49,7 @@ struct run_port {
     /* Reads the next items of that message, all or none. */
     int (*read)(void *context, void *items, size_t count);
     int (*combine)(void *context, void *x, void *y, size_t count);
-    /* As read(), but returns where the items lie; NULL if they need a copy. It may be NULL. */
+    /* As read(), but returns where the items lie; NULL if they need a copy. */
     void *(*view)(void *context, size_t count);
     void (*reclaim)(void *context);
 };

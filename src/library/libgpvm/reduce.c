@@ -262,17 +262,10 @@ static COLD int reduce_narrow_longs(const struct transfer *transfer,
 
 /* ---- the call ---- */
 
+/* Stamps number the library's operators in the same order. */
 static enum stamp_function classify_function(operator_f function)
 {
-    if (function == PvmSum)
-        return STAMP_SUM;
-    if (function == PvmMax)
-        return STAMP_MAX;
-    if (function == PvmMin)
-        return STAMP_MIN;
-    if (function == PvmProduct)
-        return STAMP_PRODUCT;
-    return function ? STAMP_OWN : STAMP_NONE;
+    return function ? STAMP_OWN + wide_operator_number(function) : STAMP_NONE;
 }
 
 /* The arguments of the program. */

@@ -4,19 +4,6 @@
 
 #include "pvmall.h"
 
-enum { OPERATOR_MAX = 1, OPERATOR_MIN, OPERATOR_SUM, OPERATOR_PRODUCT };
-
-int wide_operator_number(operator_f function)
-{
-    if (function == PvmSum)
-        return OPERATOR_SUM;
-    if (function == PvmMax)
-        return OPERATOR_MAX;
-    if (function == PvmMin)
-        return OPERATOR_MIN;
-    return function == PvmProduct ? OPERATOR_PRODUCT : 0;
-}
-
 #define EACH(number, item, value)                                                                  \
     for (size_t i = 0; operator==(number) && i < count; i++)                                       \
     a[i] = (item)(value)

@@ -6,8 +6,22 @@
 
 #include "libgpvm/planned.h"
 
-/* 1 to 4 for the library's operators, which may get any range of the items; else 0. */
-int wide_operator_number(operator_f function);
+#include "pvm3.h"
+
+enum { OPERATOR_MAX = 1, OPERATOR_MIN, OPERATOR_SUM, OPERATOR_PRODUCT };
+
+/* One of those for the library's operators, which may get any range of the items; else 0. */
+static inline int wide_operator_number(operator_f function)
+{
+    if (function == PvmSum)
+        return OPERATOR_SUM;
+    if (function == PvmMax)
+        return OPERATOR_MAX;
+    if (function == PvmMin)
+        return OPERATOR_MIN;
+    return function == PvmProduct ? OPERATOR_PRODUCT : 0;
+}
+
 /* Makes x = x op y. Returns false, and does nothing, for another operator or type. Longs must
  * come as libgpvm/longs.h has them. */
 bool wide_combine(operator_f function, int type, void *x, const void *y, size_t count);

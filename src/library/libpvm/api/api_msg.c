@@ -504,8 +504,7 @@ static int give_near(int tid, int tag, unsigned stamp, const void *bytes, size_t
 
 HOT FLATTEN int pvmi_group_give(int tid, int tag, const void *bytes, size_t length)
 {
-    lock_enter();
-    return api_unlock(give_near(tid, tag, 0, bytes, length));
+    return pvmi_part_give(tid, tag, 0, bytes, length);
 }
 
 static int search_part(struct client *client, const struct receive *call)
