@@ -281,6 +281,9 @@ static enum direct_in_result take_record(struct direct_in *in, enum record_kind 
     case RECORD_CLOCK:
         in->sent_ns = (int64_t)(rd_u64(&rd) & CLOCK_NS_MAX);
         return rd_done(&rd) ? DIRECT_IN_ACK : DIRECT_IN_BAD;
+    case RECORD_ALIKE:
+        in->is_alike = true;
+        return payload_length == 0 ? DIRECT_IN_ACK : DIRECT_IN_BAD;
     case RECORD_MORE:
     case RECORD_KINDS:
         break;

@@ -23,6 +23,7 @@ enum record_kind {
     RECORD_TAKEN,       /* acknowledges a total number of messages */
     RECORD_BYE,         /* the last one; asks for a TAKEN */
     RECORD_CLOCK,       /* the sender's wall clock, for the messages that follow */
+    RECORD_ALIKE,       /* the caller has the data format that the invitation names */
     RECORD_KINDS
 };
 

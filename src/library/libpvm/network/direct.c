@@ -312,7 +312,7 @@ bool direct_look_until(uint64_t time)
 bool direct_is_alike(int tid)
 {
     const struct direct *route = direct_find(tid);
-    return route && route->is_used && route->is_alike;
+    return route && route->is_used && (route->is_alike || route->in.is_alike);
 }
 
 /* ---- memory of the program ---- */

@@ -115,7 +115,7 @@ struct direct {
     bool is_forgotten; /* its task has ended; the next flush frees it */
     bool is_out_lost; /* the next flush raises LIFE_OUT_LOST */
     bool sent_bye, got_bye;
-    bool is_alike;       /* the peer has shown that it has this task's data format */
+    bool is_alike;       /* the peer's invitation named this task's data format */
     bool asked_clock;    /* the peer's invitation asked for RECORD_CLOCK */
     bool has_sent_long;  /* so the kernel has measured the link */
     bool has_landed;     /* the last message of this read is in the posted buffer */

@@ -142,13 +142,6 @@ void stream_close_out(struct direct *route)
 
 /* ---- in ---- */
 
-/* True for a raw part of a collective operation, which shows that the peer has this task's data
- * format. A program's raw message would not, since it may be forwarded from a third task. */
-static bool is_raw_part(const struct msg_desc *desc)
-{
-    return desc->context == TID_CONTEXT_GROUPS && desc->encoding == client_signature_native();
-}
-
 /* 0 or PvmNoMem. */
 static int take_message(struct direct *route)
 {
@@ -158,7 +151,6 @@ static int take_message(struct direct *route)
     if (status < 0)
         return status;
     route->has_landed = route->in.target != NULL;
-    route->is_alike |= is_raw_part(&route->in.desc);
     directs.taken++;
     route->ack_due_bytes += route->in.desc.length;
     direct_in_consume(&route->in);
@@ -337,6 +329,8 @@ void stream_send_ready(struct direct *route)
     pairs_open_segment();
     client_want_daemon_route(routes.client);
     direct_out_control(&route->out, RECORD_READY);
+    if (route->is_alike && route->asked_clock) /* an older inviter would close the connection */
+        direct_out_control(&route->out, RECORD_ALIKE);
     send_clock(route);
     stream_push(route);
     socket_again(&route->reading);
