@@ -686,7 +686,7 @@ bool client_is_near(struct client *client, int tid)
 int client_send_near(struct client *client, int tid, int tag, int context, uint32_t stamp,
                      const void *bytes, size_t length)
 {
-    struct msg_desc desc = {.bytes = bytes ? bytes : (const uint8_t *)"", .length = length};
+    struct msg_desc desc = {.bytes = bytes, .length = length};
     struct peer *peer = peer_get(client, tid);
     if (!peer || !peer->is_near || client->parts.is_broken)
         return 0;

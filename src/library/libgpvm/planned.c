@@ -86,7 +86,7 @@ struct port {
 static NOINLINE int send_packed(struct port *port, int tid, const struct run_head *head,
                                 const void *items, size_t count)
 {
-    if (port->wants_routes && head->status >= 0 && !pvmi_group_is_near(tid))
+    if (port->wants_routes && head->status >= 0)
         pvmi_group_want_route(tid);
     buffers_save(&port->around);
     port->may_have_lent |= count * port->item_bytes >= FAR_BYTES_MIN;
