@@ -13,8 +13,8 @@ size_t items_size(int type);
 int items_packed_type(int type);
 /* A direct route would copy a shorter part. */
 enum { FAR_BYTES_MIN = 128 * 1024 };
-/* As pvm_initsend(), for a head and |bytes| of items to |tid|. They are raw for a member that shares
- * memory. Long ones stay in place for a member of the same data format on a direct route. */
+/* As pvm_initsend(), for a head and |bytes| of items to |tid|. They are raw for a member that
+ * shares memory. Long ones stay in place for one of the same data format on a direct route. */
 int items_begin(int tid, size_t bytes);
 /* As the pvm_pk and pvm_upk calls for |type|. */
 int items_pack(const void *items, int count, int type);

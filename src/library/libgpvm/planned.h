@@ -2,8 +2,8 @@
 /* Makes a call of pvmall.h by a plan: the shell of collective/run.h. items_begin() chooses the
  * encoding of its messages.
  *
- * Long messages to other hosts are sealed in place, and an allreduce keeps no copy of its last range.
- * Without both, a sum of 1 MiB on 4 hosts takes 1.11 times as long: `bench/tunings.py build`. */
+ * Long messages to other hosts are sealed in place, and an allreduce keeps no copy of its last
+ * range. Without both, a sum of 1 MiB on 4 hosts takes 1.11 times as long (bench/tunings.py). */
 #ifndef LIBGPVM_PLANNED_H
 #define LIBGPVM_PLANNED_H
 

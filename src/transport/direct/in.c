@@ -148,8 +148,8 @@ static enum direct_in_result take_head(struct direct_in *in, const uint8_t *payl
     return is_short ? DIRECT_IN_MESSAGE : DIRECT_IN_ACK;
 }
 
-/* Allocates the body piece by piece as its records arrive, not by the announced length. The list has
- * room for one more piece, the target. */
+/* Allocates the body piece by piece as its records arrive, not by the announced length. The list
+ * has room for one more piece, the target. */
 static int body_ready(struct direct_in *in)
 {
     const size_t count = (in->desc.length + DIRECT_PIECE_BYTES - 1) / DIRECT_PIECE_BYTES;

@@ -69,9 +69,9 @@ void direct_in_fini(struct direct_in *in);
 uint8_t *direct_in_room(struct direct_in *in, size_t *length);
 void direct_in_filled(struct direct_in *in, size_t length);
 enum direct_in_result direct_in_next(struct direct_in *in);
-/* True within a long body, once its first |head_bytes| have come. The shell may then direct the rest
- * into the program's |memory|, which stands for all behind those bytes. It must stay valid until
- * the message is consumed, and is its last piece. */
+/* True within a long body, once its first |head_bytes| have come. The shell may then direct the
+ * rest into the program's |memory|, which stands for all behind those bytes. It must stay valid
+ * until the message is consumed, and is its last piece. */
 bool direct_in_can_land(const struct direct_in *in, size_t head_bytes);
 void direct_in_set_target(struct direct_in *in, uint8_t *memory, size_t head_bytes);
 /* Copies the partial body out of that memory, which must be set. Returns 0, or -1 without memory:
