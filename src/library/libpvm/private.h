@@ -239,7 +239,7 @@ int pvmi_group_give_far(int tid, int tag, const struct pvmi_body *body);
 int pvmi_group_flush(void);
 /* As pvm_recv(). This call and pvmi_part_recv() ignore |body|, which older libraries pass. */
 int pvmi_group_recv(int tid, int tag, const struct pvmi_body *body);
-/* The same if pvmi_group_is_alike(). What follows the head of a raw message may be in |items|
+/* The same if pvmi_group_is_alike(). The body of a raw message, less its head, may be in |items|
  * already, so that unpacking it to there is free. The caller frees the buffer before it returns. */
 int pvmi_group_recv_into(int tid, int tag, uint8_t head_bytes, void *items, size_t bytes);
 /* As the pvm_upk call for |type|, which is PVM_STR to PVM_ULONG. */
