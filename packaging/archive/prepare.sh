@@ -3,9 +3,10 @@
 # Fetches into /opt/pvm of the build root what the archives and the wheel need and apt cannot
 # install. It does nothing while this script and Debian's versions stay the same.
 set -eu
+lists=/etc/apt/sources.list.d
+sed 's/^deb /deb-src /' /etc/apt/sources.list >$lists/sources.list
 # Debian 13 gives the source of OpenSSL, since the ciphers of Debian 12's 3.0 do not use VAES.
-sed 's/^deb /deb-src /; p; s/ bookworm/ trixie/' /etc/apt/sources.list \
-    >/etc/apt/sources.list.d/sources.list
+sed 's/ bookworm/ trixie/' $lists/sources.list >$lists/trixie.list
 apt-get -q update
 state=$({ cat "$0" && apt-cache show libmicrohttpd-dev libfabric-dev &&
     apt-cache showsrc --only-source openssl; } | sha256sum)
@@ -13,8 +14,9 @@ state=$({ cat "$0" && apt-cache show libmicrohttpd-dev libfabric-dev &&
 rm -rf /opt/pvm
 mkdir -p /opt/pvm
 cd /opt/pvm
-apt-get -q source libmicrohttpd-dev # in the version of that package
-apt-get -q source --only-source openssl # in the newest
+apt-get -q source --only-source openssl
+rm $lists/trixie.list # apt takes the newest source that it knows
+apt-get -q source libmicrohttpd
 mv libmicrohttpd-*/ libmicrohttpd
 mv openssl-*/ openssl
 
