@@ -129,7 +129,7 @@ class Worker:
             _logs.warn_once(unkept)
         if problem := _origin.missing_folder(origin, host):
             self.runner.missing_folder = problem
-            _logs.warn_once(problem)
+            _logs.warn_once(problem, f"{host} {origin.folder}")  # unless the client has told it
         if self.setup.output:
             _replace_streams(channel)
         _process.start_thread(_core.exit_on_message, channel.context, p.TASK_END, PARENT_CHECK_MS)

@@ -149,6 +149,16 @@ def test_a_team_reads_an_input_and_writes_snapshots(vm):
     vm.sh("cat snapshot.*", "7\n14\n21\n" * 2)
 
 
+def test_one_line_names_the_option_for_all_hosts(vm):
+    vm.write("factor", "new\n")
+    tasks = vm.sh("pvm -S north,south -np 6 true").err
+    calls = vm.python(EXECUTOR.replace("copy_folder=True", "")).err
+    for said, remedy in (tasks, "--copy-folder"), (calls, "copy_folder=True"):
+        line, = said.splitlines()
+        assert "north: this folder is missing" in line and "factor differs" in line
+        assert line.endswith("do not come back; if they use files, give " + remedy)
+
+
 # ---- the executor ----
 
 def test_a_late_host_gets_no_worker(vm, hosts):

@@ -39,8 +39,8 @@ pool = pvm.Executor(2, hosts=["north"])
 places, backend = [pool.options(host=host) for host in ("h0", "north")], "pvm"
 """
 CLEANING = f"subprocess.check_call(['{sites.CLEANER}', str(place.submit(os.getpid).result())])"
-ACCEPTED = [judge.Accepted("python.md", "If a host lacks that folder, you get a warning, and the "
-                           "worker runs in the home folder.", said="north lacks the folder.*"),
+ACCEPTED = [judge.Accepted("files.md", "Without the option, one warning names these hosts.",
+                           said="north: this folder is missing.*"),
             judge.Accepted("reference/pvm-python.7.md", "numba keeps no cache for a function of "
                            "the script", files="__pycache__/main.*.nb[ci]")]
 

@@ -55,7 +55,7 @@ class Sandbox(pvmtest.Machine):
         the output lacks the line that names each host with a home of its own."""
         outcome = self.run([python, self.write("script.py", text)], 180)
         assert outcome.status == 0, str(outcome)
-        return re.sub(r"(?m)^node\d: .* stay there; .* it holds your home\n", "", outcome.out)
+        return re.sub(r"(?m)^node\d: .* stay there; .* it holds your home\. .*\n", "", outcome.out)
 
     def background(self, text, **more):
         """Starts a script. Returns the process and a reader of its lines."""

@@ -191,8 +191,9 @@ def test_a_host_without_the_folder_is_named_once(box, caplog, monkeypatch):
         absolute = ex.options(host="node1").submit(os.stat, box.tmp / "none").exception()
         assert type(absolute) is FileNotFoundError and not hasattr(absolute, "__notes__")
     told, = caplog.messages
-    assert told.startswith(f"node1 lacks the folder {folder}, ") and "leave node1 out" in told
-    assert type(error) is FileNotFoundError and error.__notes__ == [told]
+    assert told.startswith("node1: this folder is missing") and "give copy_folder=True" in told
+    note, = error.__notes__
+    assert type(error) is FileNotFoundError and f"node1 lacks the folder {folder}, " in note
 
 
 def test_a_host_with_a_folder_of_its_own_is_named_with_its_stale_files(box, caplog, monkeypatch):
@@ -205,7 +206,7 @@ def test_a_host_with_a_folder_of_its_own_is_named_with_its_stale_files(box, capl
         ex.options(host="node1").submit(os.mknod, "result").result()
         told, = caplog.messages
     assert told.startswith("node1: tasks run in the host's own folder")
-    assert told.endswith("stay there (data differs)")
+    assert "stay there (data differs). So calls" in told
 
 
 def test_the_topic_kept_names_a_file_that_a_task_has_written_on_a_host(box, monkeypatch):

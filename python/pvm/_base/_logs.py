@@ -20,7 +20,7 @@ TAIL_BYTES = 512
 
 Content = tuple[dict[str, Any], list[object]]  # a record's attributes, and where it has gone
 
-_told: set[str] = set()  # in the client: the topics of warn_once()
+told: set[str] = set()  # in the client: the topics of warn_once()
 
 
 class _Written(NamedTuple):
@@ -155,9 +155,9 @@ def handle(content: Content) -> None:
     if not logger.isEnabledFor(record.levelno):
         return
     if topic := getattr(record, "pvm_once", ""):
-        if topic in _told:
+        if topic in told:
             return
-        _told.add(topic)
+        told.add(topic)
     if not places:
         logger.handle(record)
     elif logger.filter(record):

@@ -34,7 +34,7 @@ from .._api._starts import Starts
 from .._base import _blob, _host_marks, _launch, _session
 from .._base._blob import SMALL_BYTES
 from .._base._locks import Lock
-from .._deploy._installer import Place, Installer, Unfit
+from .._deploy._installer import Place, Installer, Unfit, is_local
 from .._objects import _object_server
 from .._objects._object_cache import Offer, Want
 from .._serialize import _code
@@ -420,11 +420,17 @@ class Engine(Loop):
             self.installer.doubt(host, place)
             return partial(self._not_spawned, host, count, f"{host}: {error}")
         is_client = origin.pid == os.getpid()  # and no job's leader
-        if tids and is_client and not self.copies and host not in self._compared:
-            self._compared.add(host)
-            if warning := _own_folder.explain(origin.folder, host, tids[0]):
-                self.warn(warning)
+        if is_client and not (self.copies or is_local(host) or host in self._compared):
+            self._compare_folders()
         return partial(self._spawned, host, tids, place)
+
+    def _compare_folders(self) -> None:
+        with self.lock:
+            new = {tid: name for tid, name in self.hosts.items()
+                   if self.pool.hosts[name].target and name not in self._compared}
+            self._compared.update(new.values())
+        if warning := _own_folder.explain(self.origin.folder, new):
+            self.warn(warning)
 
     def _not_spawned(self, host: str, count: int, problem: str) -> None:
         self.read_hosts()

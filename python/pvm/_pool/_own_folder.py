@@ -1,15 +1,16 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Has the daemons compare the client's folder with a host's own folder of that name: the topics
+"""Has the daemons compare the client's folder with that of each host: the topics
 `folder` and `inventory` of pvm_inquire(3)."""
 import os
 import sys
 from contextlib import suppress
 
 from .. import errors, lib
-from .._base import _memory
+from .._base import _logs, _memory
 
 _SEPARATOR = "\x1f"
-_told: set[tuple[str, str]] = set()
+_REMEDY = ("So calls may read other files than yours, and the files that they write do not come "
+           "back; if they use files, give copy_folder=True")
 
 
 def _mark(folder: str) -> str:
@@ -23,14 +24,18 @@ def _ask(tid: int, *words: str) -> str:
     return ""
 
 
-def explain(folder: str, host: str, tid: int) -> str:
-    """A warning about the `host` of the task `tid`, unless this process has given that warning."""
+def explain(folder: str, hosts: dict[int, str]) -> str:
+    """One warning for the `hosts` that do not share `folder`. It leaves out what this process has
+    told already, and the workers of these hosts do not repeat it."""
+    found: dict[str, list[str]] = {}
     with suppress(OSError):
-        topic = f"folder {folder}", _mark(folder)
-        if brief := _ask(tid, *topic):
-            inventory = _ask(lib.mytid(), f"inventory {folder}", *sys.argv[1:])
-            text = _ask(tid, *topic, inventory) or brief
-            if (warning := f"{host}: {text}", folder) not in _told:
-                _told.add((warning, folder))
-                return warning
-    return ""
+        topic, inventory = (f"folder {folder}", _mark(folder)), ""
+        for tid, host in hosts.items():
+            if "not compared" in (text := _ask(tid, *topic)):
+                inventory = inventory or _ask(lib.mytid(), f"inventory {folder}", *sys.argv[1:])
+                text = _ask(tid, *topic, inventory) or text
+            if text and f"{host} {folder} {text}" not in _logs.told:
+                _logs.told |= {f"{host} {folder} {text}", f"{host} {folder}"}
+                found.setdefault(text, []).append(host)
+    sentences = "".join(f"{', '.join(names)}: {text}. " for text, names in found.items())
+    return sentences and sentences + _REMEDY

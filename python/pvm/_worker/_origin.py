@@ -101,8 +101,7 @@ def missing_folder(origin: Origin, host: str) -> str:
         if not origin.folder or os.path.samefile(origin.folder, "."):
             return ""
     return (f"{host} lacks the folder {origin.folder}, so calls there read and write relative "
-            f"paths in {_launch.current_folder()}; if they use files, share or copy the folder, or "
-            f"leave {host} out")
+            f"paths in {_launch.current_folder()}; if they use files, give copy_folder=True")
 
 
 def enter_allowance(origin: Origin) -> tuple[bytes, str]:

@@ -350,8 +350,8 @@ def test_np_names_hosts_with_a_folder_of_their_own_and_the_files_that_differ(use
         status, _, said = user.run_in(place, line)
         assert status == 0, said
         return {host: rest for hosts, rest in re.findall(
-            r"(?m)^pvm: (.*): tasks run in the host's own folder.* stay there(.*)", said)
-                for host in hosts.split(", ")}
+            r"([\w, ]+): tasks run in the host's own folder.*? stay there(.*?)\.(?= )", said)
+                for host in hosts.strip().split(", ")}
 
     (user.view("south", folder) / "input").write_text("old")
     assert own_folders(folder, "pvm -np 3 true") == {"south": " (input differs)"}

@@ -276,7 +276,8 @@ static void list_folder(struct path_errand *errand)
     strbuf_fini(&words);
 }
 
-/* |text| holds the caller's mark at first, and perhaps its inventory. */
+/* |text| holds the caller's mark at first, and perhaps its inventory. |count| is 1 if the host has a
+ * directory for its tasks, and so misses none. */
 static void compare_folder(struct path_errand *errand)
 {
     char own[FOLDER_MARK_BYTES];
@@ -284,7 +285,9 @@ static void compare_folder(struct path_errand *errand)
     const size_t start = MIN_OF(strlen(strbuf_text(&given)) + 1, given.length);
     errand->text = (struct strbuf){0};
     folder_mark(errand->path, own);
-    if (folder_marks_differ(own, strbuf_text(&given))) {
+    if (!*own && !errand->count) {
+        strbuf_addf(&errand->text, "this folder is missing, so tasks run in the home folder");
+    } else if (folder_marks_differ(own, strbuf_text(&given))) {
         strbuf_addf(&errand->text,
                     "tasks run in the host's own folder of this name, and the files that they "
                     "write stay there%s",
@@ -343,10 +346,11 @@ static void look_at_folder(struct daemon *daemon, const struct effect *effect)
     char path[PATH_MAX];
     const char *folder = strchr(effect->text, ' ') + 1;
     const size_t length = strcspn(folder, FOLDER_SEPARATOR);
-    struct path_errand errand = {
-        .work = str_has_prefix(effect->text, "folder ") ? compare_folder : list_folder,
-        .finish = report_errand,
-        .ticket = effect->ticket};
+    struct path_errand errand = {.work = str_has_prefix(effect->text, "folder ") ? compare_folder
+                                                                                 : list_folder,
+                                 .finish = report_errand,
+                                 .ticket = effect->ticket,
+                                 .count = daemon->tasks.has_directory};
     str_format(path, sizeof(path), "%.*s", (int)length, folder);
     strbuf_addf(&errand.text, "%s", folder[length] ? folder + length + 1 : "");
     replace_bytes(&errand.text, *FOLDER_SEPARATOR, '\0');

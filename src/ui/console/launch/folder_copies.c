@@ -5,7 +5,6 @@
 #include "console/commands/cmds.h"
 #include "publish/host_table.h"
 #include "run/util/text.h"
-#include "wire/tid.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,8 +24,9 @@ bool folder_copies_open(struct launch *launch)
     text_addf(&words, "run%c--hold%c-S", 0, 0);
     HOST_TABLE_EACH(host) {
         text_addf(&words, "%s,", host->hi_name);
-        set_add(&launch->compared, (uint32_t)host->hi_tid & TID_HOST);
+        set_add(&launch->used_hosts, (uint32_t)host->hi_tid);
     }
+    launch->compared_count = launch->used_hosts.count;
     text_addf(&words, "%c--%c", 0, 0);
     for (char **word = launch->argv; *word; word++)
         words_add(&words, *word);

@@ -395,7 +395,7 @@ static int run_loop(struct follower *follower)
         check_tasks(follower);
         const int count = take_messages(follower);
         if (count > 0)
-            own_folders_compare(&follower->owned, &follower->launch->compared);
+            own_folders_compare(&follower->owned, follower->launch);
         send_input(follower);
         if (count < 0 || poll_sources(follower, count == 0) < 0)
             return take_last_messages(follower);

@@ -370,7 +370,7 @@ int launch_run(struct console *console, struct launch *launch)
                 launch->has_lost_daemon || launch->is_cut_off);
     keep_arrived(false);
     strbuf_fini(&launch->input);
-    map_fini(&launch->compared);
+    map_fini(&launch->used_hosts);
     mem_free(tids);
     return status;
 }

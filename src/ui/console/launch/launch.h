@@ -26,7 +26,8 @@ struct launch {
     struct job_hosts hosts;
     struct checkpoint_request checkpoint;
     struct saver *saver; /* while the tasks run; NULL without --checkpoint */
-    struct map compared; /* console/launch/own_folders.h */
+    struct map used_hosts; /* the tids of the daemons that have had a task */
+    size_t compared_count; /* the first so many: console/launch/own_folders.h */
     bool always_copies;  /* --copy */
     bool copies_folder;
     char *folders; /* then the table of base/owner.h */

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Asks first without an inventory, so that a shared folder is never listed. */
+/* Asks first without an inventory, so that the folder is listed only for a host that has its own. */
 #include "console/launch/own_folders.h"
 
 #include "console/common/inquire.h"
 #include "console/common/out.h"
 #include "run/util/text.h"
 #include "system/folder_mark.h"
-#include "wire/tid.h"
 
 #include <unistd.h>
 
@@ -21,9 +20,10 @@ static const char *compare_host(const struct owned *owned, int host, struct strb
         return "";
     folder_mark(".", mark);
     text_addf(topic, "folder %s" FOLDER_SEPARATOR "%s" FOLDER_SEPARATOR, folder, mark);
-    if (!*inquire_quietly(topic->text, host)) {
+    const char *brief = inquire_quietly(topic->text, host);
+    if (!strstr(brief, "not compared")) {
         text_cut(topic, 0);
-        return "";
+        return brief;
     }
     text_addf(&question, "inventory %s", folder);
     for (char **word = owned->launch->argv; *word; word++)
@@ -36,34 +36,28 @@ static const char *compare_host(const struct owned *owned, int host, struct strb
                    "write stay there; the comparison with your folder took too long";
 }
 
-static void tell_hosts(struct strbuf *hosts, struct strbuf *text)
+/* Neighbours in the line share their sentence if that is the same. */
+void own_folders_compare(const struct owned *owned, struct launch *launch)
 {
-    if (hosts->length > 0)
-        out_explain("%s: %s", hosts->text, text->text);
-    strbuf_fini(hosts);
-    strbuf_fini(text);
-}
-
-/* Hosts with the same sentence share a line. */
-void own_folders_compare(const struct owned *owned, struct map *compared)
-{
-    struct strbuf topic = {0}, hosts = {0}, told = {0};
-    for (size_t i = 0; i < owned->hosts.count && !owned->is_halted; i++) {
-        const uint32_t key = (uint32_t)owned->hosts.entries[i].key;
-        const int host = (int)(key | TID_DAEMON);
-        if (key == ((uint32_t)owned->console->tid & TID_HOST) || map_get(compared, key) ||
-            map_put_flags(compared, key, 1) < 0)
+    struct strbuf topic = {0}, line = {0}, last = {0};
+    while (launch->compared_count < launch->used_hosts.count && !owned->is_halted) {
+        const int host = (int)launch->used_hosts.entries[launch->compared_count++].key;
+        if (host == pvm_tidtohost(owned->console->tid))
             continue;
         const char *text = compare_host(owned, host, &topic);
         if (!*text)
             continue;
-        if (!str_equal(text, strbuf_text(&told))) {
-            tell_hosts(&hosts, &told);
-            text_addf(&told, "%s", text);
-        }
-        text_addf(&hosts, "%s%s", hosts.length > 0 ? ", " : "",
-                  notice_host_name(owned->console, host));
+        if (line.length > 0)
+            text_addf(&line, str_equal(text, last.text) ? ", " : ": %s. ", last.text);
+        text_cut(&last, 0);
+        text_addf(&last, "%s", text);
+        text_addf(&line, "%s", notice_host_name(owned->console, host));
     }
-    tell_hosts(&hosts, &told);
+    if (line.length > 0)
+        out_explain("%s: %s. So tasks may read other files than yours, and the files that they "
+                    "write do not come back; if they use files, give --copy-folder",
+                    line.text, last.text);
     strbuf_fini(&topic);
+    strbuf_fini(&line);
+    strbuf_fini(&last);
 }

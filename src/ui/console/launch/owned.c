@@ -33,6 +33,7 @@ static struct owned_task *task_of(struct owned *owned, int tid)
     if (task && !task->tid) {
         *task = (struct owned_task){.tid = tid, .index = -1};
         owned->living++;
+        map_put_flags(&owned->launch->used_hosts, (uint32_t)pvm_tidtohost(tid), 1);
     }
     return task;
 }
