@@ -26,7 +26,7 @@ class FolderCopies:
             self._holder = subprocess.Popen(
                 [os.path.dirname(daemon) + "/pvm-run", "--hold", "-S",
                  ",".join(row.hi_name for row in _host_marks.usable())],
-                stdin=theirs, stdout=theirs)
+                stdin=theirs.fileno(), stdout=theirs.fileno())
         words = os.fsdecode(self._socket.makefile("rb").read()).split("\x1f")
         self.folders = dict(zip(words[1::2], words[2::2]))  # by host
         if not self.folders:
