@@ -42,7 +42,9 @@ FIGURES = """
         with POOL as pool:
             list(pool.map(draw, range(8)))
 """
-STANDARD = "__import__('concurrent.futures').futures.ProcessPoolExecutor(1)"
+# A forked worker may hang in a lock of zarr's threads.
+STANDARD = ("__import__('concurrent.futures').futures.ProcessPoolExecutor("
+            "1, __import__('multiprocessing').get_context('spawn'))")
 
 
 @pytest.mark.parametrize("text, packages, out", [
