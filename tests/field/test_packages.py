@@ -12,6 +12,8 @@ import sites
 from computers import VirtualMachine
 from package_cases import CASES
 
+pytestmark = [pytest.mark.full, pytest.mark.seconds(30)]
+
 LIMIT_S = 300
 LONG_AGO = 1_600_000_000
 MAIN = """
@@ -33,8 +35,6 @@ places, backend = [pool, pool], "loky"
 """
 OURS = """
 import pvm
-
-pytestmark = [pytest.mark.full, pytest.mark.seconds(30)]
 pool = pvm.Executor(2, hosts=["north"])
 places, backend = [pool.options(host=host) for host in ("h0", "north")], "pvm"
 """
