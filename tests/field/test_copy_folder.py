@@ -131,6 +131,33 @@ def test_a_script_imports_from_the_copy_and_a_variable_is_named(vm):
           "python3 main.py", "7\n7\n", err="OUT has the path of this folder")
 
 
+def test_a_program_of_the_folder_runs_in_the_copy_also_by_its_absolute_path(vm):
+    for place in vm.folder, fakessh.own_view(vm.home, "south", "project"):
+        write(place / "bin/sim", '#!/bin/sh\ncat "$(dirname "$0")/../factor"')
+    vm.sh(f"echo 7 >factor; {TASKS} -np 2 $PWD/bin/sim ::: a", "7\n7\n")
+    vm.sh(f"PATH=$PWD/bin:$PATH {TASKS} -np 2 sim", "7\n7\n", err="PATH has the path")
+
+
+def test_a_copy_stays_until_its_files_are_stored(vm, north):
+    vm.sh("mkdir -m 555 closed")
+    said = vm.sh(f"{TASKS} -np 2 sh -c 'chmod u+w closed; echo 1 >closed/a'", status=1).err
+    place, = re.findall(r"the copies stay .*north:(\S+)", said)
+    assert north.sh(f"cat {place}/closed/a").out == "1\n"
+
+
+def test_the_files_of_a_task_without_output_and_of_a_busy_child_come_back(vm):
+    vm.write("late", "#!/bin/sh\nwhile kill -0 $1; do :; done 2>/dev/null; seq 99999 >$2")
+    vm.sh(f"{TASKS} -np 1 sh -c './late $$ child >/dev/null 2>&1 & "
+          "pvm spawn -$(hostname):$PWD ./late $$ task'")
+    vm.sh("tail -qn1 child task", "99999\n99999\n")
+
+
+def test_a_child_that_stays_is_named_and_keeps_its_copy(vm, north):
+    said = vm.sh("pvm --copy-folder --no-local -S north -np 1 sh -c 'sleep 999 >&- 2>&- &'").err
+    place, = re.findall(r"sleep still runs in the copy.* PWD=(\S+);", said)
+    north.sh(f"test -d {place}")
+
+
 @pytest.mark.parametrize("line, said", [
     ("%s -np 1 touch $PWD/x", "leads out of the copy"),
     ("%s -np 1 --checkpoint saved touch x", "only at the end"),
@@ -160,6 +187,15 @@ def test_one_line_names_the_option_for_all_hosts(vm):
 
 
 # ---- the executor ----
+
+def test_an_absolute_path_and_a_changed_input_are_named(vm):
+    vm.write("factor", "7")
+    done = vm.python(EXECUTOR + """
+    print(ex.options(host="south").submit(open, os.path.abspath("factor")).exception())
+    open("factor", "w").write("8")
+    """)
+    assert "leads to this host's own disk" in done.out and "factor has changed here" in done.err
+
 
 def test_a_late_host_gets_no_worker(vm, hosts):
     hosts.make("late")

@@ -443,7 +443,7 @@ class Engine(Loop):
         self.pool.spawned(name, len(tids), tids)
         origin = self.origin._replace(variables=[])
         if self.copies:
-            origin = origin._replace(folder=self.copies.folders.get(name, ""), needs_folder=True)
+            origin = origin._replace(folder=self.copies.folders.get(name, ""), source=origin.folder)
         for tid in tids:
             self.channel.watch(tid)
             # After a reload, only its first call can say with which code a worker initializes.

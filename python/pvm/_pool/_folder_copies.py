@@ -10,8 +10,7 @@ from contextlib import suppress
 from .. import errors, lib
 from .._base import _host_marks, _session
 
-_FAILURE = ("not all files of copy_folder=True have come back, as standard error says; a host that "
-            "was lost or halted keeps them in $TMPDIR/pvm-run.* until `pvm clean`")
+_FAILURE = "not all files of copy_folder=True have come back; standard error says where they are"
 failed: set["FolderCopies"] = set()  # until shutdown() raises that
 
 
@@ -24,7 +23,7 @@ class FolderCopies:
         self._socket.setblocking(True)  # despite socket.setdefaulttimeout()
         with theirs:
             self._holder = subprocess.Popen(
-                [os.path.dirname(daemon) + "/pvm-run", "--hold", "-S",
+                [os.path.dirname(daemon) + "/pvm-run", "--hold", "--for-client", "-S",
                  ",".join(row.hi_name for row in _host_marks.usable())],
                 stdin=theirs.fileno(), stdout=theirs.fileno())
         words = os.fsdecode(self._socket.makefile("rb").read()).split("\x1f")

@@ -5,6 +5,7 @@ An Origin holds secrets. It travels in messages and in the environment, never in
 a job's store.
 """
 import os
+import re
 import resource
 import sys
 from collections.abc import Mapping
@@ -44,7 +45,7 @@ class Origin(NamedTuple):
     start_method: str | None
     needs: Needs | None = None  # of each worker
     allowance: bytes = b""  # its affinity and cgroups
-    needs_folder: bool = False  # copy_folder=True: `folder` is the host's, or empty if it has none
+    source: str = ""  # with copy_folder=True the client's folder; `folder` is the host's, if any
 
 
 def this_computer() -> bytes:
@@ -111,14 +112,26 @@ def enter_allowance(origin: Origin) -> tuple[bytes, str]:
     return (b"", "") if problem is None else (origin.allowance, problem)
 
 
+def _refuse_files_below(folder: str) -> None:
+    """The host may have old files there. Modules and a venv are compared in other ways."""
+    def refuse(event: str, arguments: tuple[object, ...]) -> None:
+        if event == "open" and (path := str(arguments[0])).startswith(folder) and \
+                not re.search(r"\.pyc?\b|/lib/python", path):
+            raise PermissionError(f"{path} leads to this host's own disk, and not to its copy of "
+                                  "the folder; give the path relative to that folder")
+    sys.addaudithook(refuse)
+
+
 def adopt_settings(origin: Origin) -> None:
     """Must run before threads are started, since each thread has a priority of its own."""
-    if origin.needs_folder:
+    if origin.source:
         if not os.path.isdir(origin.folder):
             sys.exit("it has no copy of the folder; copy_folder=True serves only the hosts that "
                      "are there at the start, so name them all in hosts=")
         os.chdir(origin.folder)
         os.environ["PWD"] = origin.folder
+        if os.path.realpath(origin.source) != os.getcwd():
+            _refuse_files_below(origin.source + "/")
     sys.argv = origin.argv
     main = sys.modules["__main__"] = type(sys)("__main__")  # without the names of the bootstrap
     if origin.script:  # libraries take a process without it for an interactive session

@@ -287,6 +287,12 @@ static void stop_store(void *self, const char *failure)
 {
     struct attached *run = self;
     run->progress = progress_of(run);
+    if (run->output->options->holds) {
+        hold_end(&run->hold, run->dispatch,
+                 failure || run->output->error->length > 0 ||
+                     run->progress.done != run->progress.total);
+        dispatch_act(run->dispatch, run->run_status->out);
+    }
 }
 
 static void close_store(void *self)
@@ -299,6 +305,7 @@ static void close_store(void *self)
         strbuf_fini(&kept->values);
     mem_free(run->kept);
     strbuf_fini(&run->hold.table);
+    strbuf_fini(&run->hold.copies);
 }
 
 static void print_summary(const struct attached *run)

@@ -185,7 +185,7 @@ static void gateway_close(struct controller *run)
         machine_abandon();
         return;
     }
-    while (run->stage == CONNECTED && run->run_status.was_watched &&
+    while (run->stage == CONNECTED && (run->run_status.was_watched || run->options->holds) &&
            channel_flush(&run->channel).events & POLLOUT &&
            poll(&(struct pollfd){run->channel.fd, POLLOUT, 0}, 1, LAST_REPORT_MS) > 0)
         continue;

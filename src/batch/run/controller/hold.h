@@ -4,8 +4,10 @@
  * `pvm PROGRAM`, and for Python's workers. Their launcher starts it in the user's folder, with one
  * socket as standard input and output:
  *
- *     pvm-run --hold -S HOST,HOST,... -- ARGUMENT...
+ *     pvm-run --hold [--for-client] -S HOST,HOST,... -- ARGUMENT...
  *
+ * With --for-client the launcher is a program that may write files for its workers, so the end names
+ * a file that has changed here.
  * The ARGUMENTs are those of the tasks. They are only searched for paths that lead out of a copy.
  *
  * Each host gets one job of --nonall, which takes no processor and is never repeated. The job
@@ -14,7 +16,7 @@
  *
  * When the launcher shuts its side or dies, the jobs end, and the changes in their copies come back
  * as those of any job. The status is 0 if all have come. The run itself prints what has failed.
- * A host that is lost keeps its copy, because nobody repeats the work that was done there.
+ * Nobody repeats the work that was done in a copy, so it stays until its files are stored here.
  */
 #ifndef RUN_CONTROLLER_HOLD_H
 #define RUN_CONTROLLER_HOLD_H
@@ -24,16 +26,20 @@
 /* Begins as zeros. */
 struct hold {
     struct strbuf table;
-    size_t host_count, copy_count; /* in |table| */
+    struct strbuf copies; /* text: their places, for the user */
+    size_t host_count;    /* in |table| */
     bool has_table, is_released;
+    bool has_failed; /* a job on a host that is not lost */
 };
 
 /* Takes the output of |job|. */
 void hold_take_folder(struct hold *hold, struct dispatch *dispatch, const struct job *job,
                       struct rd folder);
 /* Call it for each |job| that has failed. */
-void hold_take_failure(const struct hold *hold, struct dispatch *dispatch, const struct job *job);
+void hold_take_failure(struct hold *hold, struct dispatch *dispatch, const struct job *job);
 /* Call it when standard input has ended. */
 void hold_release(struct hold *hold, struct dispatch *dispatch);
+/* Lets the workers remove their copies, unless a file may not be stored here. */
+void hold_end(const struct hold *hold, struct dispatch *dispatch, bool is_cut_short);
 
 #endif

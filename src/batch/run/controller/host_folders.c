@@ -61,7 +61,7 @@ static void describe_copy(const struct strbuf *inventory, bool has_own, struct s
     if (*left_out)
         text_addf(text, "; the copy lacks %s", left_out);
     if (has_own)
-        text_addf(text, "; absolute paths inside files still lead to the host's own folder "
+        text_addf(text, "; absolute paths still lead to the host's own folder "
                         "(`pip install -e` writes such paths)");
 }
 
@@ -213,16 +213,17 @@ void host_folders_tell(struct host_folders *folders, bool may_wait)
  * run may have written files that the jobs read without naming them. */
 static void warn_of_stale(const struct host_folders *folders)
 {
+    const struct options *options = folders->snapshot.plan->options;
     if (!folders->has_jobs_in_copy ||
-        (folders->has_jobs_here && !renewal_has_live_input(folders->snapshot.plan->options)))
+        (folders->has_jobs_here && !renewal_has_live_input(options) && !options->has_client))
         return;
     const char *name = renewal_find_stale(&folders->copies);
     if (name)
         display_say(
             folders->display,
             "%s has changed here during the run, but jobs in a copy had the old file; if they "
-            "read it, name it in their arguments, or write it before the run",
-            name);
+            "read it, %swrite it before the run",
+            name, options->holds ? "" : "name it in their arguments, or ");
 }
 
 void host_folders_fini(struct host_folders *folders)

@@ -543,6 +543,7 @@ static void send_setup(const struct plan *plan, struct site *site)
 {
     const struct options *options = plan->options;
     const bool is_same_computer = is_here(plan, site) && !site->hello.node;
+    const bool keeps_copy = options->holds && site->has_copy;
     struct setup setup = {
         .template = options->template,
         .program = plan->program,
@@ -558,14 +559,14 @@ static void send_setup(const struct plan *plan, struct site *site)
         .run = plan->run,
         .processors = site->entry ? site->entry->processors : 0,
         .is_same_computer = is_same_computer,
-        .has_blocks = options_have_blocks(options) || (options->holds && site->has_copy),
+        .has_blocks = options_have_blocks(options) || keeps_copy,
         .has_private_tmp = options->has_private_tmp,
         .has_environment = !options->no_env,
         .shares_folder = shares_folder(plan, site),
         .makes_folder = options->workdir && str_equal(options->workdir, "."),
         .uses_scratch = plan_uses_scratch(plan, site),
         .returns_in_place = options->locator != NULL,
-        .keeps_copy = options->holds,
+        .keeps_copy = keeps_copy,
         .returns_new_files = !options->workdir &&
                              (options->copies_folder || !options->returns.length)};
     add_named_variables(plan, site, &setup.named_variables);

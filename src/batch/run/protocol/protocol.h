@@ -69,7 +69,7 @@ enum record_type {
     RECORD_BLOCK,   /* job; struct delivery of run/protocol/block.h */
     RECORD_CANCEL,  /* job, which is returned or ended */
     RECORD_DEMAND,  /* offers that are declined; whether jobs wait (1): run/worker/grants.h */
-    RECORD_SAFE,    /* how many OUTPUT and RESULT records a detached run has stored */
+    RECORD_SAFE,    /* how many OUTPUT and RESULT records are stored; it also ends keeps_copy */
     /* Worker to controller. */
     RECORD_HELLO,    /* -; struct hello */
     RECORD_READY,    /* how many jobs fit at a time */
@@ -161,7 +161,7 @@ struct setup {
     bool returns_new_files; /* from there */
     bool has_private_tmp;
     bool returns_in_place; /* also files that are where they belong, for a journal */
-    bool keeps_copy;       /* a lost worker leaves the copy of a job that has not ended */
+    bool keeps_copy;       /* the copy of a job outlives the worker, unless RECORD_SAFE comes */
 };
 
 /* Released workers read the setup, so the fields that protocol.c lists never change. A new one gets

@@ -70,6 +70,13 @@ pid_t job_processes_detached_session(const struct guard *guard)
     return MAX_OF(search.session, 0);
 }
 
+pid_t job_processes_session_with(const char *variable)
+{
+    struct search search = {0};
+    proctable_find((const char *const[]){variable, variable}, take_session, &search);
+    return MAX_OF(search.session, 0);
+}
+
 uint64_t job_processes_marked_job(const struct guard *guard, pid_t pid)
 {
     static struct map jobs; /* by pid */

@@ -23,6 +23,8 @@ struct job_processes job_processes_count(pid_t session);
 /* The session of a process that a job has left, or 0. No job's first process may be running. Mostly
  * one read if the worker adopts orphans. */
 pid_t job_processes_detached_session(const struct guard *guard);
+/* The session of a process that began with this NAME=value, or 0. */
+pid_t job_processes_session_with(const char *variable);
 /* The job that the environment of |pid| names, or 0. The answer is remembered for a second, because
  * environments are slow to read. */
 uint64_t job_processes_marked_job(const struct guard *guard, pid_t pid);

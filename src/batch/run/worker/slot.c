@@ -440,7 +440,12 @@ static void give_up_waiting(struct slot *slot, const struct job_processes *proce
     const char *name = *processes->name ? processes->name : "a process";
     struct strbuf *batch = &slot->outbox->batch;
     drain_pipes(slot);
-    if (is_detached)
+    if (slot->place->setup.keeps_copy)
+        record_put_note(batch,
+                        "%s still runs in the copy, so its further files stay there, in %s; let "
+                        "your program wait for it",
+                        name, slot->place->own[OWN_PWD]);
+    else if (is_detached)
         record_put_note(batch, "a job has detached %s; %s", name, remedy);
     else
         record_put_note(batch,
@@ -451,13 +456,16 @@ static void give_up_waiting(struct slot *slot, const struct job_processes *proce
 }
 
 /* The session of a process that some job has detached, or 0. The search is made only while no other
- * job runs, because it would find that job's processes too. */
+ * job runs, because it would find that job's processes too. A held copy (run/controller/hold.h) has
+ * the processes of others, which began with its path as their PWD. */
 static pid_t detached_session(const struct slot *slot)
 {
     const struct guard *guard = slot->place->guard;
     for (uint32_t i = 0; i < slot->place->setup.slots; i++)
         if (guard->sessions[i] && guard->sessions[i] != slot->session)
             return 0;
+    if (slot->place->setup.keeps_copy)
+        return job_processes_session_with(slot->place->own[OWN_PWD]);
     return slot->outbox->has_given_up ? 0 : job_processes_detached_session(guard);
 }
 
@@ -505,8 +513,8 @@ static void send_files(struct slot *slot)
 static void send_result(struct slot *slot)
 {
     result_put(&slot->outbox->batch, slot->job.number, &slot->result);
-    slot->place->guard->keeps_scratch = false;
-    scratch_release(&slot->place->scratch, slot->job.number);
+    if (!slot->place->setup.keeps_copy)
+        scratch_release(&slot->place->scratch, slot->job.number);
     grants_release(&slot->place->grants, slot->job.slot);
     if (result_is_success(&slot->result))
         collection_settle(&slot->collection);

@@ -115,15 +115,6 @@ static bool export_variable(struct saver *saver)
     return false;
 }
 
-static bool has_host_without_marks(void)
-{
-    const char *report = inquire_quietly("host", pvm_tidtohost(pvm_mytid()));
-    bool is_old = false;
-    FACTS_EACH(facts, report)
-        is_old = facts_number(&facts, "level", 0) < LEVEL_WITH_MARKS;
-    return is_old;
-}
-
 /* A team outlives the loss of its pvm, perhaps in another virtual machine than this one. So each
  * host looks for a process with the earlier job's variable. Returns true after printing where. */
 static bool find_earlier_team(const struct checkpoint_store *store)
@@ -177,7 +168,8 @@ struct saver *saver_open(const struct checkpoint_request *request, int size)
         out_explain(
             "the last pvm in %s has not seen the end of its job; that job was not found, but "
             "only the present hosts were asked%s",
-            request->folder, has_host_without_marks() ? ", and none while one runs PVM 4.0.0" : "");
+            request->folder,
+            inquire_level() < LEVEL_WITH_MARKS ? ", and none while one runs PVM 4.0.0" : "");
     store_mark(&saver->store, getenv(CHECKPOINT_VARIABLE));
     store_explain(&saver->store, "warning: ");
     return saver;

@@ -29,7 +29,8 @@ bool folder_copies_open(struct launch *launch)
     launch->compared_count = launch->used_hosts.count;
     text_addf(&words, "%c--%c", 0, 0);
     for (char **word = launch->argv; *word; word++)
-        words_add(&words, *word);
+        if (!str_has_prefix(*word, ":::"))
+            words_add(&words, *word);
     if (socketpair(AF_UNIX, SOCK_STREAM, 0, ends) < 0 || (holder_pid = fork()) < 0) {
         perror("pvm: pvm-run cannot be started; see `ulimit -a`");
         exit(1);
@@ -57,7 +58,6 @@ bool folder_copies_close(struct launch *launch)
     waitpid(holder_pid, &status, 0);
     free(launch->folders);
     if (status != 0 && has_table)
-        out_explain("not all files of --copy-folder have come back; a host that was lost or halted "
-                    "keeps them in $TMPDIR/pvm-run.* until `pvm clean`");
+        out_explain("not all files of --copy-folder have come back");
     return status == 0;
 }

@@ -282,7 +282,8 @@ static int take_messages(struct follower *follower)
 
 static bool is_over(const struct owned *owned)
 {
-    const bool needs_all = owned->is_ending || owned->launch->ending == LAUNCH_END_AT_ONCE;
+    const bool needs_all = owned->is_ending || owned->launch->ending == LAUNCH_END_AT_ONCE ||
+                           owned->launch->copies_folder;
     return (needs_all ? owned->living : owned->awaited) == 0 && owned->replacing.count == 0;
 }
 

@@ -29,6 +29,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+enum { LEVEL_WITH_COPIES = 12 }; /* of the daemons, for the table of base/owner.h */
+
 /* ---- the command line ---- */
 
 static bool take_flag(struct launch *launch, const char *word)
@@ -263,13 +265,27 @@ static void warn_of_cgroup(const struct console *console)
     strbuf_fini(&warning);
 }
 
+/* Makes |program| relative if it lies in |folder|. No venv is copied, so its Python stays. */
+static void lead_into_copy(char *program, const char *folder)
+{
+    const char *rest = program + strlen(folder);
+    if (str_has_prefix(program, folder) && *rest == '/' && !program_interpreter_folder(program)) {
+        *program = '.';
+        memmove(program + 1, rest, strlen(rest) + 1);
+    }
+}
+
 static int spawn_tasks(const struct console *console, struct launch *launch, int count, int *tids)
 {
     char where[SPAWN_WHERE_BYTES_MAX] = ".:", path[2 * SPAWN_WHERE_BYTES_MAX];
     char *folder = where + strlen(where);
     /* With copies, each daemon knows the folder, and looks there for a relative program. */
-    if (launch->folders || !getcwd(folder, sizeof(where) - strlen(where)))
+    if (!getcwd(folder, sizeof(where) - strlen(where)))
         *folder = '\0';
+    if (launch->folders) {
+        lead_into_copy(launch->program, folder);
+        *folder = '\0';
+    }
     const bool is_relative = program_is_relative_path(launch->program) && !launch->folders;
     str_format(path, sizeof(path), "%s/%s", folder, launch->program);
     const bool is_restart = launch->has_loss;
@@ -343,6 +359,11 @@ int launch_run(struct console *console, struct launch *launch)
     const int count = job_hosts_check(&launch->hosts) ? count_tasks(console, launch) : 0;
     if (!count || !open_saver(launch, count))
         return 1;
+    if (launch->copies_folder && inquire_level() < LEVEL_WITH_COPIES) {
+        out_explain("--copy-folder needs PVM 4.2.0 on all hosts; `pvm conf` shows their versions, "
+                    "and after `pvm halt` the next start has this one");
+        return 1;
+    }
     warn_of_colon(launch);
     warn_of_cgroup(console);
     paths_warn_of_hidden(launch->argv[-1]);
