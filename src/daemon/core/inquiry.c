@@ -2,6 +2,7 @@
 /* Routes inquiries to the hosts concerned and writes the report for each topic. */
 #include "core/inquiry.h"
 
+#include "base/each.h"
 #include "base/report.h"
 #include "core/add/addjob.h"
 #include "core/hosts/losses.h"
@@ -66,8 +67,8 @@ static void answer_asker(struct node *node, const struct asker *asker, int32_t s
 void inquiry_finish(struct node *node, struct wait *wait)
 {
     struct strbuf text = {0};
-    for (size_t i = 0; i < wait->part_count; i++)
-        strbuf_addf(&text, "%s", wait->parts[i].text ? wait->parts[i].text : "");
+    ARRAY_EACH(part, wait->parts, wait->part_count)
+        strbuf_addf(&text, "%s", part->text ? part->text : "");
     if (text.failed || text.length > WIRE_TEXT_BYTES_MAX)
         answer_asker(node, &wait->asker, STATUS_NO_MEM, "");
     else
@@ -604,10 +605,10 @@ static const struct topic {
 
 static const struct topic *topic_find(const char *name)
 {
-    for (size_t i = 0; i < ARRAY_LEN(topics); i++)
-        if (strchr(topics[i].name, ' ') ? str_has_prefix(name, topics[i].name)
-                                        : str_equal(name, topics[i].name))
-            return &topics[i];
+    ARRAY_EACH(topic, topics, ARRAY_LEN(topics))
+        if (strchr(topic->name, ' ') ? str_has_prefix(name, topic->name)
+                                     : str_equal(name, topic->name))
+            return topic;
     return NULL;
 }
 

@@ -2,6 +2,7 @@
 /* The functions of pvm_tickle(). */
 #include "core/tickle.h"
 
+#include "base/each.h"
 #include "core/state/wait.h"
 
 enum {
@@ -69,10 +70,9 @@ static void log_mailboxes(const struct node *node)
 {
     const struct mboxes *mboxes = &node->mboxes;
     LIST_EACH_ENTRY(const struct mbox_class, class, &mboxes->classes, link) {
-        for (size_t i = 0; i < class->count; i++)
+        ARRAY_EACH(entry, class->entries, class->count)
             node_log(node, LOG_LEVEL_INFO, "mailbox \"%s\" %d owner t%x flags 0x%x %zu bytes",
-                     class->name, class->entries[i].index, class->entries[i].owner,
-                     class->entries[i].flags, class->entries[i].body->length);
+                     class->name, entry->index, entry->owner, entry->flags, entry->body->length);
     }
     LIST_EACH_ENTRY(const struct mbox_waiter, waiter, &mboxes->waiters, link) {
         node_log(node, LOG_LEVEL_INFO, "mailbox \"%s\" %d: t%x waits, flags 0x%x", waiter->name,

@@ -12,6 +12,7 @@ enum {
 #define COPIES(variable, otherwise, below) +1 /* NOLINT(bugprone-macro-parentheses) */
 #define STATE(variable, otherwise, below)
     CACHES = 0
+#include "base/each.h"
 #include "base/places.def"
 };
 
@@ -145,9 +146,9 @@ static bool choose_bundle(struct dialog *dialog, struct strbuf *words)
         *blank = '\0';
     if (!blank || !bundle_name_processor(processor, system, blank + 1))
         *processor = '\0';
-    for (size_t i = 0; i < dialog->bundles->count; i++) {
-        if (str_equal(dialog->bundles->items[i].processor, processor)) {
-            dialog->bundle = &dialog->bundles->items[i];
+    ARRAY_EACH(bundle, dialog->bundles->items, dialog->bundles->count) {
+        if (str_equal(bundle->processor, processor)) {
+            dialog->bundle = bundle;
             dialog->state = DIALOG_COPYING;
             return true;
         }

@@ -2,6 +2,7 @@
 /* Keeps the recent configurations of voters and computes the lease. lease.h has the proof. */
 #include "detect/lease.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "detect/verdict.h"
 
@@ -16,10 +17,10 @@ static bool side_majority(const struct voters *voters, bool old,
                           bool (*counts)(const void *context, uint64_t id), const void *context)
 {
     uint64_t whole = 0, part = 0;
-    for (size_t i = 0; i < voters->count; i++) {
-        uint32_t weight = old ? voters->list[i].old_weight : voters->list[i].weight;
+    ARRAY_EACH(voter, voters->list, voters->count) {
+        uint32_t weight = old ? voter->old_weight : voter->weight;
         whole += weight;
-        if (weight && counts(context, voters->list[i].id))
+        if (weight && counts(context, voter->id))
             part += weight;
     }
     return whole == 0 ? old : part * 2 > whole;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The output queues: notes for detect_pull(), findings for detect_next(). */
 #include "base/mem.h"
+#include "base/each.h"
 #include "detect/state.h"
 
 static void add_note(struct detect *detect, const struct outgoing_note *note)
@@ -85,11 +86,11 @@ static const struct {
 
 static bool next_of_member(struct member *member, struct detect_news *news)
 {
-    for (size_t i = 0; i < ARRAY_LEN(news_order); i++) {
-        if (!(member->news & news_order[i].bit))
+    ARRAY_EACH(row, news_order, ARRAY_LEN(news_order)) {
+        if (!(member->news & row->bit))
             continue;
-        member->news &= (uint8_t)~news_order[i].bit;
-        *news = (struct detect_news){.kind = news_order[i].kind, .id = member->id};
+        member->news &= (uint8_t)~row->bit;
+        *news = (struct detect_news){.kind = row->kind, .id = member->id};
         if (news->kind == DETECT_VOTER_HEARD)
             news->at_ns = member->voter_heard_ns;
         return true;

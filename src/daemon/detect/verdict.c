@@ -2,6 +2,7 @@
 /* The leader's inquiries about suspects. lease.h proves that a verdict is safe. */
 #include "detect/verdict.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "detect/lease.h"
 #include "detect/watch.h"
@@ -83,9 +84,9 @@ void verdict_mark_for_removal(struct detect *detect, struct member *member)
 
 static struct answer *answer_find(struct inquiry *inquiry, uint64_t id)
 {
-    for (size_t i = 0; i < inquiry->answer_count; i++) {
-        if (inquiry->answers[i].id == id)
-            return &inquiry->answers[i];
+    ARRAY_EACH(answer, inquiry->answers, inquiry->answer_count) {
+        if (answer->id == id)
+            return answer;
     }
     return NULL;
 }
@@ -100,10 +101,9 @@ static int answers_prepare(struct detect *detect, struct inquiry *inquiry)
         if (MEM_GROW(&inquiry->answers, &inquiry->answer_capacity,
                      inquiry->answer_count + voters->count))
             return -1;
-        for (size_t j = 0; j < voters->count; j++) {
-            if (!answer_find(inquiry, voters->list[j].id))
-                inquiry->answers[inquiry->answer_count++] =
-                    (struct answer){.id = voters->list[j].id};
+        ARRAY_EACH(voter, voters->list, voters->count) {
+            if (!answer_find(inquiry, voter->id))
+                inquiry->answers[inquiry->answer_count++] = (struct answer){.id = voter->id};
         }
     }
     struct answer *own = answer_find(inquiry, detect->self);
@@ -134,9 +134,9 @@ static bool is_gone_for_long(const struct detect *detect, uint64_t id, uint64_t 
 {
     if (member_find(detect, id))
         return false;
-    for (size_t i = 0; i < GONE_KEPT; i++) {
-        if (detect->gone[i].id == id && detect->gone[i].at_ns)
-            return detect->gone[i].at_ns + duration(detect, TIME_REMOVE) <= asked_ns;
+    ARRAY_EACH(gone, detect->gone, GONE_KEPT) {
+        if (gone->id == id && gone->at_ns)
+            return gone->at_ns + duration(detect, TIME_REMOVE) <= asked_ns;
     }
     return false;
 }

@@ -2,6 +2,7 @@
 /* Elections: timeouts, pre-votes and votes (sections 3.4, 3.10, 6.2, 9.6). */
 #include "log/state.h"
 
+#include "base/each.h"
 #include "base/ids.h"
 
 enum { RANK_STEPS = 8 }; /* slots in election_spread_ns, after a death notice */
@@ -350,8 +351,8 @@ static const char *give_vote(struct log *log, uint64_t from, const struct wire_d
 
 static void record_refusal(struct log *log, uint64_t candidate, const char *reason)
 {
-    for (size_t i = 0; i < log->refusal_count; i++) {
-        if (log->refusals[i].candidate == candidate && log->refusals[i].reason == reason)
+    ARRAY_EACH(refusal, log->refusals, log->refusal_count) {
+        if (refusal->candidate == candidate && refusal->reason == reason)
             return;
     }
     if (log->refusal_count < ARRAY_LEN(log->refusals))

@@ -3,6 +3,7 @@
  * stored, so that no later step can fail. */
 #include "log/state.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "wire/rw.h"
 
@@ -96,9 +97,9 @@ void entries_forget(struct log *log, uint64_t index)
     uint64_t term = entry_term(log, index);
     CHECK(index >= log->base_index);
     size_t gone = (size_t)MIN_OF(index - log->base_index, (uint64_t)log->count);
-    for (size_t i = 0; i < gone; i++) {
-        log->bytes -= log->entries[i].length;
-        entry_fini(&log->entries[i]);
+    ARRAY_EACH(entry, log->entries, gone) {
+        log->bytes -= entry->length;
+        entry_fini(entry);
     }
     if (gone)
         memmove(log->entries, log->entries + gone, (log->count - gone) * sizeof(*log->entries));

@@ -7,6 +7,7 @@
  * Their entries introduce the parent. */
 #include "log/state.h"
 
+#include "base/each.h"
 #include "base/ids.h"
 
 #include <string.h>
@@ -34,9 +35,9 @@ int log_set_children(struct log *log, const uint64_t *ids, size_t count)
 
 static struct parent *parent_find(struct log *log, uint64_t id)
 {
-    for (size_t i = 0; i < log->parent_count; i++) {
-        if (log->parents[i].id == id)
-            return &log->parents[i];
+    ARRAY_EACH(parent, log->parents, log->parent_count) {
+        if (parent->id == id)
+            return parent;
     }
     return NULL;
 }

@@ -3,6 +3,7 @@
  * voters. */
 #include "log/state.h"
 
+#include "base/each.h"
 #include "base/ids.h"
 
 #include <string.h>
@@ -24,9 +25,9 @@ size_t voters_all(const struct log_voters *voters, uint64_t ids[LOG_UNION_MAX])
 {
     size_t count = voters->count;
     memcpy(ids, voters->ids, count * sizeof(*ids));
-    for (size_t i = 0; i < voters->old_count; i++) {
-        if (!ids_contain(voters->ids, voters->count, voters->old_ids[i]))
-            ids[count++] = voters->old_ids[i];
+    ARRAY_EACH(id, voters->old_ids, voters->old_count) {
+        if (!ids_contain(voters->ids, voters->count, *id))
+            ids[count++] = *id;
     }
     return count;
 }

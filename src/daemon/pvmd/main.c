@@ -7,6 +7,7 @@
  * (pvmd/state/daemonize.h), and prints its answer with addresses and public key, which the master
  * reads through ssh. Either line comes last, when the directory is locked and the sockets are open,
  * because the reader connects at once. */
+#include "base/each.h"
 #include "base/owner.h"
 #include "base/str.h"
 #include "base/time_units.h"
@@ -392,11 +393,11 @@ static void release_starter(struct parts *parts)
  * host. */
 static void tell_warnings(struct parts *parts)
 {
-    for (size_t i = 0; i < ARRAY_LEN(parts->warnings); i++) {
-        if (parts->warnings[i].length > 0 && has_starter(&parts->config))
-            printf(START_WARNING "%s\n", parts->warnings[i].text);
-        else if (parts->warnings[i].length > 0)
-            complain(parts->warnings[i].text);
+    ARRAY_EACH(warning, parts->warnings, ARRAY_LEN(parts->warnings)) {
+        if (warning->length > 0 && has_starter(&parts->config))
+            printf(START_WARNING "%s\n", warning->text);
+        else if (warning->length > 0)
+            complain(warning->text);
     }
 }
 
@@ -562,9 +563,9 @@ static void log_start(struct parts *parts)
              (unsigned long long)(machine_memory_bytes("") >> 20));
     name_bad_settings(&parts->logfile.sink);
     succession_report_failure(&parts->dir, &parts->logfile.sink);
-    for (size_t i = 0; i < ARRAY_LEN(parts->warnings); i++)
-        if (parts->warnings[i].length > 0)
-            log_line(&parts->logfile.sink, LOG_LEVEL_INFO, "%s", parts->warnings[i].text);
+    ARRAY_EACH(warning, parts->warnings, ARRAY_LEN(parts->warnings))
+        if (warning->length > 0)
+            log_line(&parts->logfile.sink, LOG_LEVEL_INFO, "%s", warning->text);
 }
 
 /* Undoes open_resources(), even a partial one. A daemon that gave up keeps its log file. */

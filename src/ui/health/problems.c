@@ -2,6 +2,7 @@
 /* One function for each kind of problem. */
 #include "health/problems.h"
 
+#include "base/each.h"
 #include "base/hash.h"
 #include "base/json.h"
 #include "base/mem.h"
@@ -429,17 +430,17 @@ int problems_find(const struct survey *survey, struct problems *problems)
     find_late_barriers(survey, problems);
     find_hosts_with(PROBLEM_QUEUE, survey, problems);
     find_hosts_with(PROBLEM_FILE_SYSTEM, survey, problems);
-    for (size_t i = 0; i < problems->count; i++)
-        problems->has_failed |= problems->items[i].title.failed || problems->items[i].text.failed;
+    ARRAY_EACH(problem, problems->items, problems->count)
+        problems->has_failed |= problem->title.failed || problem->text.failed;
     return problems->has_failed ? -1 : 0;
 }
 
 void problems_fini(struct problems *problems)
 {
-    for (size_t i = 0; i < problems->count; i++) {
-        strbuf_fini(&problems->items[i].title);
-        strbuf_fini(&problems->items[i].text);
-        mem_free(problems->items[i].tids);
+    ARRAY_EACH(problem, problems->items, problems->count) {
+        strbuf_fini(&problem->title);
+        strbuf_fini(&problem->text);
+        mem_free(problem->tids);
     }
     mem_free(problems->items);
 }

@@ -2,6 +2,7 @@
 /* Decodes trace messages (wire/trace.h) and output messages into events. */
 #include "trc/reader.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "base/str.h"
 #include "wire/packed.h"
@@ -240,8 +241,8 @@ static int read_record(struct trc_reader *reader, int source, struct rd *rd)
     const struct known *known = map_get(&reader->known, known_key(source, event));
     if (!known || begin(reader, event) < 0)
         return -1;
-    for (size_t i = 0; i < known->count; i++)
-        read_known_field(reader, rd, known->fields[i].id, known->fields[i].type);
+    ARRAY_EACH(field, known->fields, known->count)
+        read_known_field(reader, rd, field->id, field->type);
     return unpack_int(rd) == TRACE_MARK_RECORD - 1 && rd_ok(rd) ? reader_emit(reader) : -1;
 }
 

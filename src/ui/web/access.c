@@ -2,6 +2,7 @@
 /* Finds the uid of a peer, and compares secrets in constant time. */
 #include "web/access.h"
 
+#include "base/each.h"
 #include "base/str.h"
 #include "os/clock.h"
 #include "system/peer.h"
@@ -60,10 +61,10 @@ static bool find_token(const char *token, bool spends)
 {
     bool is_found = false;
     pthread_mutex_lock(&lock);
-    for (size_t i = 0; i < TOKENS_MAX; i++) {
-        if (is_secret(tokens[i].text, token) && clock_now_ns() < tokens[i].expiry_ns) {
+    ARRAY_EACH(known, tokens, TOKENS_MAX) {
+        if (is_secret(known->text, token) && clock_now_ns() < known->expiry_ns) {
             if (spends)
-                tokens[i].expiry_ns = 0;
+                known->expiry_ns = 0;
             is_found = true;
         }
     }

@@ -2,6 +2,7 @@
 /* Makes a survey of the model, and writes its problems. */
 #include "web/findings.h"
 
+#include "base/each.h"
 #include "base/json.h"
 #include "base/mem.h"
 #include "health/problems.h"
@@ -66,9 +67,9 @@ void findings_add(struct strbuf *json)
     problems_write(&problems, SHOWN_MAX, json);
     json_addf(json, "problem_count:%zu failed_jobs:%llu cycles:[", problems.count,
               (unsigned long long)problems.failed_jobs);
-    for (size_t i = 0; i < problems.count; i++)
-        if (problems.items[i].kind == PROBLEM_DEADLOCK)
-            add_cycle(&problems.items[i], json);
+    ARRAY_EACH(problem, problems.items, problems.count)
+        if (problem->kind == PROBLEM_DEADLOCK)
+            add_cycle(problem, json);
     json_addf(json, "] barriers:[");
     for (size_t i = 0; i < problems.count; i++)
         FACTS_EACH(facts, problems.items[i].record) { /* only a barrier has one */

@@ -2,6 +2,7 @@
 /* Runs the rounds of this host's groups, and stops them. */
 #include "core/groups/view_barrier.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "core/tables/local_arrivals.h"
 #include "core/state/state.h"
@@ -54,11 +55,11 @@ static void begin_view(const struct node *node, struct view_barrier *barrier,
     barrier->is_begun = true;
     barrier->rounds.count = (uint32_t)view->host_count;
     barrier->rounds.place = (uint32_t)view_place(view, node->config.number);
-    for (size_t i = 0; i < view->count; i++) {
-        if (!view->tids[i])
+    ARRAY_EACH(tid, view->tids, view->count) {
+        if (!*tid)
             continue;
         barrier->size++;
-        if (node_is_own_tid(node, view->tids[i]))
+        if (node_is_own_tid(node, *tid))
             barrier->members++;
     }
 }

@@ -2,6 +2,7 @@
 /* Passes input to the failure detector and acts on its output. */
 #include "core/hosts/alive.h"
 
+#include "base/each.h"
 #include "base/ids.h"
 #include "core/hosts/master.h"
 #include "core/hosts/suspend.h"
@@ -41,13 +42,13 @@ static size_t list_voters(const struct log_voters *now, struct detect_voter *lis
     size_t count = 0;
     for (size_t i = 0; i < now->count; i++)
         list[count++].id = now->ids[i];
-    for (size_t i = 0; i < now->old_count; i++) {
-        if (!vote_weight(now->ids, now->count, now->tie, now->old_ids[i]))
-            list[count++].id = now->old_ids[i];
+    ARRAY_EACH(id, now->old_ids, now->old_count) {
+        if (!vote_weight(now->ids, now->count, now->tie, *id))
+            list[count++].id = *id;
     }
-    for (size_t i = 0; i < count; i++) {
-        list[i].weight = vote_weight(now->ids, now->count, now->tie, list[i].id);
-        list[i].old_weight = vote_weight(now->old_ids, now->old_count, now->old_tie, list[i].id);
+    ARRAY_EACH(voter, list, count) {
+        voter->weight = vote_weight(now->ids, now->count, now->tie, voter->id);
+        voter->old_weight = vote_weight(now->old_ids, now->old_count, now->old_tie, voter->id);
     }
     return count;
 }

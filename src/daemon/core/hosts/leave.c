@@ -2,6 +2,7 @@
 /* Removes hosts in an orderly way, and transfers leadership if the master is one of them. */
 #include "core/hosts/leave.h"
 
+#include "base/each.h"
 #include "base/ids.h"
 #include "base/mem.h"
 #include "core/hosts/halt.h"
@@ -172,9 +173,9 @@ static void order_to_leave(struct node *node, const struct leave *leave)
 static size_t list_ready(const struct node *node, const struct leave *leave, uint32_t *numbers)
 {
     size_t count = 0;
-    for (size_t i = 0; i < leave->count; i++) {
-        const struct host *host = host_by_epoch(&node->hosts, leave->epochs[i]);
-        const struct peer *peer = peer_find(node, leave->epochs[i]);
+    ARRAY_EACH(epoch, leave->epochs, leave->count) {
+        const struct host *host = host_by_epoch(&node->hosts, *epoch);
+        const struct peer *peer = peer_find(node, *epoch);
         if (host && peer && peer->has_said_goodbye)
             numbers[count++] = host->info.number;
     }

@@ -2,6 +2,7 @@
 /* Tracks which host is master, removes failed hosts and changes the voters. */
 #include "core/hosts/master.h"
 
+#include "base/each.h"
 #include "core/add/add.h"
 #include "core/add/addjob.h"
 #include "core/hosts/alive.h"
@@ -208,8 +209,8 @@ static bool is_mobile(const void *context, uint64_t epoch)
 
 static bool a_voter_leaves(const struct node *node, const struct log_voters *voters)
 {
-    for (size_t i = 0; i < voters->count; i++) {
-        if (voters->ids[i] != node->config.epoch && leave_includes(node, voters->ids[i]))
+    ARRAY_EACH(id, voters->ids, voters->count) {
+        if (*id != node->config.epoch && leave_includes(node, *id))
             return true;
     }
     return false;

@@ -2,6 +2,7 @@
 /* Both sides of DM_REJOIN. */
 #include "core/hosts/rejoin.h"
 
+#include "base/each.h"
 #include "core/add/add.h"
 #include "core/hosts/alive.h"
 #include "core/hosts/halt.h"
@@ -35,9 +36,9 @@ uint64_t rejoin_known_as(const struct node *node)
 
 static struct rejoin_host *rejoin_find(const struct node *node, uint64_t epoch)
 {
-    for (size_t i = 0; i < node->rejoin->count; i++) {
-        if (node->rejoin->hosts[i].info.epoch == epoch)
-            return &node->rejoin->hosts[i];
+    ARRAY_EACH(host, node->rejoin->hosts, node->rejoin->count) {
+        if (host->info.epoch == epoch)
+            return host;
     }
     return NULL;
 }
@@ -73,9 +74,9 @@ static void reach_host(struct node *node, const struct rejoin_host *host)
 
 static void reach_all(struct node *node)
 {
-    for (size_t i = 0; i < node->rejoin->count; i++) {
-        if (!peer_find(node, node->rejoin->hosts[i].info.epoch))
-            reach_host(node, &node->rejoin->hosts[i]);
+    ARRAY_EACH(host, node->rejoin->hosts, node->rejoin->count) {
+        if (!peer_find(node, host->info.epoch))
+            reach_host(node, host);
     }
 }
 

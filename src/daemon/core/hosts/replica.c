@@ -2,6 +2,7 @@
 /* Dispatches commands to the parts of the replicated state, and writes and reads snapshots. */
 #include "core/hosts/replica.h"
 
+#include "base/each.h"
 #include "core/add/addhosts.h"
 #include "core/hosts/suspend.h"
 #include "core/groups/group_request.h"
@@ -64,10 +65,10 @@ static void forget_removed(struct node *node, const struct hosts_change *change)
 
 static void tasks_ended(struct node *node, const struct wire_cmd_tasks_ended *ended)
 {
-    for (size_t i = 0; i < ended->tids.count; i++) {
-        mboxes_task_ended(&node->mboxes, ended->tids.items[i]);
-        teams_task_ended(&node->teams, ended->tids.items[i], ended->how);
-        groups_task_ended(&node->groups, ended->tids.items[i], ended->is_lost);
+    ARRAY_EACH(tid, ended->tids.items, ended->tids.count) {
+        mboxes_task_ended(&node->mboxes, *tid);
+        teams_task_ended(&node->teams, *tid, ended->how);
+        groups_task_ended(&node->groups, *tid, ended->is_lost);
     }
     group_calls_changed(node);
 }

@@ -2,6 +2,7 @@
 /* Receives multicast fragments from tasks and daemons, and delivers them to local tasks. */
 #include "core/messages/mcast.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "core/messages/contact.h"
 #include "core/messages/mcast_tree.h"
@@ -136,8 +137,8 @@ static struct mcast *find_own(const struct sender *sender, uint64_t number)
 
 static void finish_own(struct node *node, struct sender *sender, struct mcast *mcast)
 {
-    for (size_t i = 0; i < mcast->count; i++) {
-        if (sender_note_complete(sender, mcast->entries[i].tid, mcast->entries[i].sequence) < 0)
+    ARRAY_EACH(entry, mcast->entries, mcast->count) {
+        if (sender_note_complete(sender, entry->tid, entry->sequence) < 0)
             node_fatal(node, "no memory for a multicast");
     }
     if (!list_is_empty(&mcast->link))
@@ -227,9 +228,8 @@ static struct mcast *resume_from_peer(struct node *node, struct mcast *old, uint
 
 static bool was_finished(const struct node *node, const struct frame *frame)
 {
-    for (size_t i = 0; i < MCASTS_DONE; i++) {
-        if (node->mcasts_done[i].source == frame->source &&
-            node->mcasts_done[i].number == frame->sequence)
+    ARRAY_EACH(done, node->mcasts_done, MCASTS_DONE) {
+        if (done->source == frame->source && done->number == frame->sequence)
             return true;
     }
     return false;

@@ -3,6 +3,7 @@
 #include "core/messages/mcast_chain.h"
 
 #include "base/check.h"
+#include "base/each.h"
 #include "wire/frame.h"
 
 enum { LAGGARD_FACTOR = 3 }; /* flows that share a link differ by less */
@@ -18,9 +19,9 @@ static uint64_t mean_rate(const struct chain_question *question)
 {
     uint64_t sum = 0;
     size_t known = 0;
-    for (size_t i = 0; i < question->count; i++) {
-        sum += question->paths[i].bytes_per_s;
-        if (question->paths[i].bytes_per_s > 0)
+    ARRAY_EACH(path, question->paths, question->count) {
+        sum += path->bytes_per_s;
+        if (path->bytes_per_s > 0)
             known++;
     }
     return known == 0 || known < question->usual_copies ? 0 : sum / known;

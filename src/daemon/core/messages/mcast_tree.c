@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Sends a multicast to other hosts, tracks confirmations, and replaces failed forwarders. */
 #include "base/mem.h"
+#include "base/each.h"
 #include "core/messages/flow.h"
 #include "core/messages/mcast_chain.h"
 #include "core/messages/mcast_tree.h"
@@ -181,11 +182,11 @@ static struct slice body_for_host(const struct mcast *mcast, size_t host, uint64
         wr_u32(&wr, 0);
         wr_u64(&wr, resumed);
     }
-    for (size_t i = 0; i < mcast->count; i++) {
-        if (!is_for(mcast, host, tid_host_number(mcast->entries[i].tid)))
+    ARRAY_EACH(entry, mcast->entries, mcast->count) {
+        if (!is_for(mcast, host, tid_host_number(entry->tid)))
             continue;
-        wr_u32(&wr, mcast->entries[i].tid);
-        wr_u64(&wr, mcast->entries[i].sequence);
+        wr_u32(&wr, entry->tid);
+        wr_u64(&wr, entry->sequence);
     }
     wr_bytes(&wr, rest.data, rest.length);
     return node_take_bytes(&wr);
@@ -403,9 +404,8 @@ static void dismiss_forwarder(struct node *node, struct mcast *mcast, size_t for
 
 static void mark_slow(struct node *node, const struct mcast *mcast, size_t forwarder)
 {
-    for (size_t i = 0; i < mcast->host_count; i++) {
-        struct peer *peer =
-            mcast->hosts[i].parent == forwarder ? peer_find(node, mcast->hosts[i].epoch) : NULL;
+    ARRAY_EACH(host, mcast->hosts, mcast->host_count) {
+        struct peer *peer = host->parent == forwarder ? peer_find(node, host->epoch) : NULL;
         if (peer)
             peer->direct_until_ns = node->now_ns + MCAST_SLOW_NS;
     }
@@ -477,9 +477,9 @@ void mcast_timer(struct node *node, struct timer *timer)
 
 static struct mcast_host *awaited_find(struct mcast *mcast, uint64_t epoch)
 {
-    for (size_t i = 0; i < mcast->host_count; i++) {
-        if (mcast->hosts[i].epoch == epoch && mcast->hosts[i].is_awaited)
-            return &mcast->hosts[i];
+    ARRAY_EACH(host, mcast->hosts, mcast->host_count) {
+        if (host->epoch == epoch && host->is_awaited)
+            return host;
     }
     return NULL;
 }

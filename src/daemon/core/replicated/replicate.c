@@ -2,6 +2,7 @@
 /* Builds the distribution tree from the host table and introduces parents to new hosts. */
 #include "core/replicated/replicate.h"
 
+#include "base/each.h"
 #include "core/tables/voters.h"
 #include "log/tree.h"
 
@@ -49,9 +50,9 @@ void replicate_announce_voters(struct node *node, uint64_t epoch)
     const struct log_voters *voters = log_voters(node->log);
     struct wire_host hosts[LOG_VOTERS_MAX];
     size_t count = 0;
-    for (size_t i = 0; i < voters->count; i++) {
-        const struct host *host = host_by_epoch(&node->hosts, voters->ids[i]);
-        if (host && voters->ids[i] != node->config.epoch)
+    ARRAY_EACH(id, voters->ids, voters->count) {
+        const struct host *host = host_by_epoch(&node->hosts, *id);
+        if (host && *id != node->config.epoch)
             hosts[count++] = host->info;
     }
     tell(node, epoch, hosts, count);

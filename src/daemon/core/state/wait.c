@@ -2,6 +2,7 @@
 /* Tracks open requests and ends each exactly once. */
 #include "core/state/wait.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "core/tasks/manager.h"
 
@@ -78,9 +79,9 @@ struct wait *wait_find(const struct node *node, uint32_t number, enum wait_kind 
     struct wait *wait = map_get(&node->waits.by_number, number);
     if (!wait || wait->kind != kind)
         return NULL;
-    for (size_t i = 0; i < wait->part_count; i++) {
-        if (wait->parts[i].host == host && !wait->parts[i].is_done) {
-            *part = &wait->parts[i];
+    ARRAY_EACH(each, wait->parts, wait->part_count) {
+        if (each->host == host && !each->is_done) {
+            *part = each;
             return wait;
         }
     }

@@ -2,6 +2,7 @@
 /* Compares, merges and describes lists of addresses. */
 #include "core/tables/addresses.h"
 
+#include "base/each.h"
 #include "core/tables/answer.h"
 #include "core/tables/host.h"
 
@@ -81,11 +82,11 @@ void addresses_prefer(struct wire_address *items, size_t count, const struct wir
 void addresses_describe(struct strbuf *text, struct wire_address_list addresses)
 {
     bool is_first = true;
-    for (size_t i = 0; i < addresses.count; i++) {
-        if (!is_first && is_loopback(addresses.items[i].ip))
+    ARRAY_EACH(address, addresses.items, addresses.count) {
+        if (!is_first && is_loopback(address->ip))
             continue;
         strbuf_addf(text, "%s", is_first ? "" : ", ");
-        address_write_ip(text, &addresses.items[i]);
+        address_write_ip(text, address);
         is_first = false;
     }
 }

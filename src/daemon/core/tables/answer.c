@@ -2,6 +2,7 @@
 /* Text forms of addresses, of a new daemon's answer line and of its arguments. */
 #include "core/tables/answer.h"
 
+#include "base/each.h"
 #include "wire/status.h"
 
 #include <inttypes.h>
@@ -224,9 +225,9 @@ static int parse_error_name(const char *line, int32_t *status)
         {"PvmCantStart", -29},  {"PvmAlready", -30},    {"PvmIPLoopback", -36},
     };
     size_t length = strcspn(line, " \r\n");
-    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-        if (strlen(names[i].name) == length && memcmp(line, names[i].name, length) == 0) {
-            *status = names[i].status;
+    ARRAY_EACH(known, names, ARRAY_LEN(names)) {
+        if (strlen(known->name) == length && memcmp(line, known->name, length) == 0) {
+            *status = known->status;
             return -2;
         }
     }

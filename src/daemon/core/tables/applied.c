@@ -3,6 +3,7 @@
 #include "core/tables/applied.h"
 
 #include "base/check.h"
+#include "base/each.h"
 #include "base/mem.h"
 
 #include <string.h>
@@ -24,9 +25,9 @@ static void forget_first(struct applied_lane *lane, size_t count)
 
 static void asker_destroy(struct applied_asker *asker)
 {
-    for (size_t i = 0; i < COMMAND_LANES; i++) {
-        forget_first(&asker->lanes[i], asker->lanes[i].count);
-        mem_free(asker->lanes[i].known);
+    ARRAY_EACH(lane, asker->lanes, COMMAND_LANES) {
+        forget_first(lane, lane->count);
+        mem_free(lane->known);
     }
     list_remove(&asker->link);
     mem_free(asker);

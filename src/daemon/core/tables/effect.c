@@ -2,6 +2,7 @@
 /* The list of effects of one step. */
 #include "core/tables/effect.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 
 #include <string.h>
@@ -16,9 +17,9 @@ void effects_init(struct effects *effects)
 
 static void effects_drop(struct effects *effects)
 {
-    for (size_t i = 0; i < effects->count; i++) {
-        slice_drop(&effects->items[i].bytes);
-        frame_drop(&effects->items[i].frame);
+    ARRAY_EACH(effect, effects->items, effects->count) {
+        slice_drop(&effect->bytes);
+        frame_drop(&effect->frame);
     }
     effects->count = 0;
 }

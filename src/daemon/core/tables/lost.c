@@ -2,6 +2,7 @@
 /* A bounded list of the keys of removed hosts. */
 #include "core/tables/lost.h"
 
+#include "base/each.h"
 #include "core/tables/host.h"
 
 #include <string.h>
@@ -40,9 +41,9 @@ void lost_forget_deleted(struct lost *lost)
 
 const struct wire_lost *lost_find(const struct lost *lost, uint64_t epoch)
 {
-    for (size_t i = 0; i < lost->count; i++) {
-        if (lost->hosts[i].epoch == epoch)
-            return &lost->hosts[i];
+    ARRAY_EACH(host, lost->hosts, lost->count) {
+        if (host->epoch == epoch)
+            return host;
     }
     return NULL;
 }

@@ -3,6 +3,7 @@
 #include "core/tables/pending_barrier.h"
 
 #include "base/check.h"
+#include "base/each.h"
 #include "base/mem.h"
 #include "base/time_units.h"
 #include "wire/status.h"
@@ -143,9 +144,9 @@ static bool is_empty(const struct pending_barrier *pending, const struct group *
 static void drop_closed_calls(struct pending_barrier *pending, const struct group *group)
 {
     size_t kept = 0;
-    for (size_t i = 0; i < pending->call_count; i++) {
-        if (is_open(group, &pending->calls[i]))
-            pending->calls[kept++] = pending->calls[i];
+    ARRAY_EACH(call, pending->calls, pending->call_count) {
+        if (is_open(group, call))
+            pending->calls[kept++] = *call;
     }
     pending->call_count = kept;
     pending->revision = group->revision;

@@ -2,6 +2,7 @@
 /* The rule for choosing voters. */
 #include "core/tables/voters.h"
 
+#include "base/each.h"
 #include "base/ids.h"
 
 #include <string.h>
@@ -23,9 +24,9 @@ static uint64_t choose_tie(const struct voters_wish *wish, uint64_t now, uint64_
         return now;
     if (is_steady(wish, leader, judge))
         return leader;
-    for (size_t i = 0; i < wish->count; i++) {
-        if (is_steady(wish, wish->ids[i], judge) && judge->answers(judge->context, wish->ids[i]))
-            return wish->ids[i];
+    ARRAY_EACH(id, wish->ids, wish->count) {
+        if (is_steady(wish, *id, judge) && judge->answers(judge->context, *id))
+            return *id;
     }
     if (ids_contain(wish->ids, wish->count, now))
         return now;
@@ -70,9 +71,9 @@ struct voters_wish voters_choose(const struct host_table *table, const struct lo
 {
     struct voters_wish wish = {.count = 0};
     size_t behind = 0;
-    for (size_t i = 0; i < now->count; i++) {
-        if (host_by_epoch(table, now->ids[i]) && judge->stays(judge->context, now->ids[i]))
-            wish.ids[wish.count++] = now->ids[i];
+    ARRAY_EACH(id, now->ids, now->count) {
+        if (host_by_epoch(table, *id) && judge->stays(judge->context, *id))
+            wish.ids[wish.count++] = *id;
     }
     seat_claimant(&wish, now->tie, leader, judge);
     HOSTS_EACH(host, table) {

@@ -2,6 +2,7 @@
 /* Finds and drops what is kept under the tids of ended tasks. */
 #include "core/tasks/cleanup.h"
 
+#include "base/each.h"
 #include "core/messages/contact.h"
 #include "core/messages/flow.h"
 #include "core/messages/mcast.h"
@@ -19,9 +20,9 @@ struct search {
 
 static void add_all(struct search *search, struct map *set, const struct wire_u32s *tids)
 {
-    for (size_t i = 0; i < tids->count; i++) {
-        if (tid_host_number(tids->items[i]) == search->number)
-            search->status |= map_put_flags(set, tids->items[i], 1);
+    ARRAY_EACH(tid, tids->items, tids->count) {
+        if (tid_host_number(*tid) == search->number)
+            search->status |= map_put_flags(set, *tid, 1);
     }
 }
 
@@ -111,9 +112,9 @@ static void drop_watchers(struct search *search, struct map *watchers)
 static void drop_history(struct node *node, bool (*is_meant)(void *, uint32_t), void *context)
 {
     rolls_retire(&node->groups.rolls, is_meant, context);
-    for (size_t i = 0; i < MCASTS_DONE; i++) {
-        if (is_meant(context, node->mcasts_done[i].source))
-            node->mcasts_done[i] = (struct mcast_name){0};
+    ARRAY_EACH(done, node->mcasts_done, MCASTS_DONE) {
+        if (is_meant(context, done->source))
+            *done = (struct mcast_name){0};
     }
 }
 

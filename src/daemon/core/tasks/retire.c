@@ -2,6 +2,7 @@
 /* Asks all hosts about the retiring tids of this host, and frees those that nobody holds. */
 #include "core/tasks/retire.h"
 
+#include "base/each.h"
 #include "core/tasks/cleanup.h"
 #include "core/state/wait.h"
 
@@ -99,9 +100,9 @@ static int list_step(struct node *node, unsigned step, struct wire_u32s *list)
 static void take_held(struct node *node, const struct wire_u32s *held)
 {
     struct map *tids = &node->retiring.tids;
-    for (size_t i = 0; i < held->count; i++) {
-        const unsigned flags = map_get_flags(tids, held->items[i]);
-        if (flags && map_put_flags(tids, held->items[i], flags & ~(unsigned)TID_ASKED) < 0)
+    ARRAY_EACH(tid, held->items, held->count) {
+        const unsigned flags = map_get_flags(tids, *tid);
+        if (flags && map_put_flags(tids, *tid, flags & ~(unsigned)TID_ASKED) < 0)
             node_fatal(node, "no memory for an ended task");
     }
 }

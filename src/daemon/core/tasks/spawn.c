@@ -2,6 +2,7 @@
 /* Sends the parts of a spawn to their hosts and collects the results. */
 #include "core/tasks/spawn.h"
 
+#include "base/each.h"
 #include "base/owner.h"
 #include "core/state/reason.h"
 #include "core/tasks/child.h"
@@ -112,8 +113,8 @@ static void send_parts(struct node *node, struct wait *wait, int32_t status)
 static void describe_and_send(struct node *node, struct wait *wait)
 {
     bool has_other_hosts = false;
-    for (size_t i = 0; i < wait->part_count; i++)
-        has_other_hosts |= is_due(&wait->parts[i]) && wait->parts[i].host != node->config.epoch;
+    ARRAY_EACH(part, wait->parts, wait->part_count)
+        has_other_hosts |= is_due(part) && part->host != node->config.epoch;
     if (!programs_describe(node, wait, has_other_hosts))
         send_parts(node, wait, STATUS_OK);
 }
@@ -126,8 +127,8 @@ void spawn_described(struct node *node, struct wait *wait, int32_t status)
 
 static bool has_refused(const struct wait *wait, uint64_t host)
 {
-    for (size_t i = 0; i < wait->part_count; i++) {
-        if (wait->parts[i].is_refused && wait->parts[i].host == host)
+    ARRAY_EACH(part, wait->parts, wait->part_count) {
+        if (part->is_refused && part->host == host)
             return true;
     }
     return false;
@@ -198,10 +199,10 @@ static bool place_tasks(struct node *node, struct wait *wait, uint32_t first, ui
                                  node->config.number, numbers);
     chosen = drop_unfit_hosts(node, wait, numbers, chosen);
     size_t part_count = place_divide(numbers, chosen, count, &node->placement_next, parts);
-    for (size_t i = 0; i < part_count; i++) {
-        const struct host *host = host_by_number(&node->hosts, parts[i].number);
-        add_part(node, wait, host, first, parts[i].count);
-        first += parts[i].count;
+    ARRAY_EACH(part, parts, part_count) {
+        const struct host *host = host_by_number(&node->hosts, part->number);
+        add_part(node, wait, host, first, part->count);
+        first += part->count;
     }
     if (chosen > 0)
         describe_and_send(node, wait);

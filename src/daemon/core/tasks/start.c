@@ -2,6 +2,7 @@
 /* Creates the tasks of one part of a spawn and builds their arguments and environment. */
 #include "core/tasks/start.h"
 
+#include "base/each.h"
 #include "base/owner.h"
 #include "core/messages/route.h"
 #include "core/state/reason.h"
@@ -34,9 +35,9 @@ enum { OWN_VARIABLES_MAX = ARRAY_LEN(defaults) + ARRAY_LEN(node_defaults) + 10 }
 
 const char *start_find_variable(const struct wire_texts *environment, const char *prefix)
 {
-    for (size_t i = 0; i < environment->count; i++) {
-        if (str_has_prefix(environment->items[i], prefix))
-            return environment->items[i] + strlen(prefix);
+    ARRAY_EACH(variable, environment->items, environment->count) {
+        if (str_has_prefix(*variable, prefix))
+            return *variable + strlen(prefix);
     }
     return NULL;
 }
@@ -222,8 +223,8 @@ static void tell_siblings(struct node *node, uint32_t tid, const struct team *te
     const struct wire_sink to = {(int32_t)tid, TID_CONTEXT_CONTROL, TAG_CONTROL_SIBLINGS};
     struct wr body = {0};
     wr_u32(&body, team->info.size);
-    for (uint32_t i = 0; i < team->info.size; i++)
-        wr_u32(&body, team->seats[i].tid ? team->seats[i].tid : team->seats[i].former);
+    ARRAY_EACH(seat, team->seats, team->info.size)
+        wr_u32(&body, seat->tid ? seat->tid : seat->former);
     if (route_own_message(node, &to, 0, &body) < 0)
         node_fatal(node, "no memory for the siblings of a task");
 }

@@ -3,6 +3,7 @@
 #include "core/teams/rules.h"
 
 #include "base/check.h"
+#include "base/each.h"
 #include "base/mem.h"
 #include "wire/level.h"
 #include "wire/status.h"
@@ -25,9 +26,9 @@ static void leave_groups(struct teams *teams, struct team *team)
 {
     if (team->info.state == TEAM_GATHERING)
         return;
-    for (uint32_t i = 0; i < team->info.size; i++) {
-        groups_task_ended(teams->groups, team->seats[i].tid, true);
-        team->seats[i].has_arrived = false;
+    ARRAY_EACH(seat, team->seats, team->info.size) {
+        groups_task_ended(teams->groups, seat->tid, true);
+        seat->has_arrived = false;
     }
     team->arrived = 0;
 }

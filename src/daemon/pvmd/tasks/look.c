@@ -2,6 +2,7 @@
 /* Answers inquiries about the load, the settings, the log file and the stack of a task. */
 #include "pvmd/tasks/look.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "base/report.h"
 #include "base/time_units.h"
@@ -202,11 +203,11 @@ static const char *setting_in_force(const struct config *config, enum setting se
         {SETTING_PVM_DEAD_AFTER, NULL, (double)((config->dead_after_ns + 500000) / 1000000) / 1e3},
         {SETTING_PVM_MAJORITY_WAIT, NULL, (double)majority_wait_ns / 1e9},
     };
-    for (size_t i = 0; i < ARRAY_LEN(known); i++) {
-        if (known[i].setting != setting || (!known[i].text && known[i].number == 0))
+    ARRAY_EACH(row, known, ARRAY_LEN(known)) {
+        if (row->setting != setting || (!row->text && row->number == 0))
             continue;
-        str_format(number, SETTING_WORD_BYTES, "%.15g", known[i].number);
-        return known[i].text ? known[i].text : number;
+        str_format(number, SETTING_WORD_BYTES, "%.15g", row->number);
+        return row->text ? row->text : number;
     }
     return setting_has(setting, SETTING_GIVEN) ? NULL : settings_text(setting);
 }
