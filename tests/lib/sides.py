@@ -298,8 +298,10 @@ class Harness:
 
     def forget_daemon(self):
         """Removes what a daemon that is gone or broken left, so that a new one can start."""
-        for pid in self.processes():
-            processes.end_pid(pid)
+        while left := self.processes():  # a watchdog would still remove files
+            for pid in left:
+                processes.end_pid(pid)
+            time.sleep(0.01)
         if self.daemon:
             self.daemon.wait()
             self.daemon.stdout.close()

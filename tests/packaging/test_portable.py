@@ -94,11 +94,10 @@ def test_libraries_need_glibc_2_17_and_no_folder_of_the_build_machine(trees, pro
 def test_sbom_agrees_with_the_daemon_and_each_part_has_its_licence(trees, processor):
     tree = trees[processor]
     listed = json.loads((tree / "SBOM.spdx.json").read_text())["packages"][1:]
-    source = "conda" if processor == "x86_64" else "deb"  # of its OpenSSL
-    parts = {part["name"]: part["versionInfo"].partition("-")[0] for part in listed
-             if part["name"] != "openssl" or part["SPDXID"].startswith("SPDXRef-" + source)}
+    parts = {part["name"]: part["versionInfo"].partition("-")[0] for part in listed}
     said = sh(f"{QEMU[processor]} {tree}/lib/pvm3/agent/pvmd-{processor} -t")
     assert "OpenSSL {openssl}, libuv {libuv1}".format(**parts) in said
+    assert openssl_in(said) >= OPENSSL_WITH_VAES
     assert all((tree / "share/doc/pvm/licenses" / name).stat().st_size for name in parts)
 
 
