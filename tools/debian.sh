@@ -21,7 +21,7 @@
 set -eu
 
 NEWER='--suite newer --suite abi --suite xport --suite anywhere conformance/sample'
-NEWER="$NEWER lint/tool-check unit/system_* unit/os_* unit/pvmd_* unit/crypto_*"
+NEWER="$NEWER lint/runner unit/system_* unit/os_* unit/pvmd_* unit/crypto_*"
 README='PVM_TEST_HERE=1 python3 -B -m pytest -rs tests/system/manual/test_readme.py'
 
 cannot() {

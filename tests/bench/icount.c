@@ -4,7 +4,7 @@
  * the C library, for the system, back to the caller). It steps through a call one instruction at a
  * time, so the count is the same on every run and machine; what the C library does inside depends
  * on the processor and is left out. Prints lines "instructions departures name", averages of CALLS
- * calls; ends with 77 where a process may not be traced. icount.py compares with the baseline.
+ * calls; ends with 77 where a process may not be traced. test_instructions.py has the limits.
  *
  * Three processes: the tracer, the subject whose calls are counted, and its peer; the latter two
  * are tasks. While the subject is stepped through, the peer waits in read() outside the library, so
