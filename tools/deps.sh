@@ -43,7 +43,8 @@ esac
 
 # kind, probe, Debian package, groups that need it or (?) can use it | what is lost without it
 # Kind: cmd = a program on PATH or in sbin, lib = a pkg-config module, hdr = a header the compiler
-# finds, file = a path or pattern that exists, py = a package of Debian's Python.
+# finds, file = a path or pattern that exists, py = a package of Debian's Python, mod = a module
+# that the tests' Python can import.
 # "service" among the groups: the package starts a daemon where an init system runs, so it is only
 # installed where there is none. A line without a loss has that of the line above.
 things() {
@@ -66,7 +67,7 @@ cmd  cmake          cmake               ci? field?
 lib  python3        python3-dev         check? bench? python cross | the Python package, its tests
 py   cloudpickle    python3-cloudpickle check? bench? python
 py   numpy          python3-numpy       check? bench?
-py   pytest         python3-pytest      check dist python
+mod  pytest         python3-pytest      check dist python
 cmd  patchelf       patchelf            check? python        | some tests of Python
 py   joblib         python3-joblib      ci? bench?
 py   dask           python3-dask        ci?
@@ -187,6 +188,10 @@ rename_package() {
     Darwin/python3) package=python ;;
     FreeBSD/python3) ;;
     NetBSD/python3) package='python312 pkg_alternatives' ;;
+    Darwin/python3-pytest) # Homebrew's own pytest cannot be imported
+        package='python && python3 -m pip install --user --break-system-packages pytest' ;;
+    FreeBSD/python3-pytest) package=devel/py-pytest ;;
+    NetBSD/python3-pytest) package=py312-test ;;
     */libuv1-dev) package=libuv ;;
     Darwin/libssl-dev) package=openssl@3 ;;
     */libssl-dev) package=openssl ;;
@@ -203,6 +208,11 @@ is_there() { # kind, probe
     lib) command -v pkg-config >/dev/null 2>&1 && pkg-config --exists "$2" ;;
     hdr) echo "#include <$2>" | cc -E - >/dev/null 2>&1 ;;
     py) [ -e "/usr/lib/python3/dist-packages/$2" ] ;;
+    mod)
+        interpreter=python3 # as in tests/meson.build; macOS's own is too old
+        if [ "$system" = Linux ] && [ -x /usr/bin/python3 ]; then interpreter=/usr/bin/python3; fi
+        $interpreter -c "import importlib.util as u; assert u.find_spec('$2')" >/dev/null 2>&1
+        ;;
     file)
         for path in $2; do [ -e "$path" ] && return; done
         return 1

@@ -53,6 +53,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: brew install meson ninja pkgconf libuv openssl@3 libmicrohttpd
+      - run: python3 -m pip install --user --break-system-packages pytest
       - run: .ci/elsewhere
 
   freebsd:
@@ -63,5 +64,7 @@ jobs:
       - uses: vmactions/freebsd-vm@v1
         with:
           copyback: false
-          prepare: pkg install -y meson ninja pkgconf python3 libuv libedit libmicrohttpd
+          prepare: >-
+            pkg install -y meson ninja pkgconf python3 devel/py-pytest
+            libuv libedit libmicrohttpd
           run: .ci/elsewhere

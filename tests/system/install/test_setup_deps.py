@@ -8,7 +8,8 @@ pytestmark = pytest.mark.newer
 
 # The files of the current folder are the state: lacks.LIBRARY, offers.PACKAGE, lists, stale, ...
 MOCKS = {
-    "meson": "", "ninja": "", "cc": "cat >/dev/null", "python3": "", "clang-format": "",
+    "meson": "", "ninja": "", "cc": "cat >/dev/null", "clang-format": "",
+    "python3": "! [ -e lacks.pytest ]",
     "id": "if [ -e root ]; then echo 0; else echo 1000; fi",
     "uname": "cat system 2>/dev/null || echo Linux",
     "pkg-config": '! [ -e "lacks.$2" ]',
@@ -118,6 +119,14 @@ def test_another_system_is_told_its_own_packages_and_none_for_the_tests_of_linux
     assert deps(vm, "check", "lists", "root", *WEB) == (NO_WEB.replace("-dev", ""), [])
     said, calls = deps(vm, "demo", *UV, "lacks.libcrypto", "lacks.libedit", status=1)
     assert said.endswith(f"deps:   {line}\n") and not calls
+
+
+@pytest.mark.parametrize("system, line", [
+    ("Darwin", "pip install --user --break-system-packages pytest"),
+    ("FreeBSD", "pkg install devel/py-pytest"), ("NetBSD", "pkgin install py312-test")])
+def test_the_check_of_another_system_needs_pytest_in_its_own_python(vm, system, line):
+    vm.write("system", system)
+    assert deps(vm, "check", "lacks.pytest", status=1)[0].endswith(line + "\n")
 
 
 def test_an_unknown_target_is_refused(vm):
