@@ -12,6 +12,7 @@ import re
 import shutil
 import subprocess
 import time
+import warnings
 import zipfile
 
 import pytest
@@ -127,7 +128,9 @@ def pythons(build):
 def test_it_passes(pythons, python, name):
     selection = "test_%s.py%s%s" % name.partition("::")
     is_full = pvmtest.NIGHT or selection.startswith(AT_FULL_SIZE)
-    pythons[python].run("-m", "pytest", "-q", selection, PVM_TEST_FULL=str(int(is_full)))
+    said = pythons[python].run("-m", "pytest", "-qrs", selection, PVM_TEST_FULL=str(int(is_full)))
+    for line in re.findall(r"(?m)^SKIPPED.*", said):
+        warnings.warn(line)  # so that it stands in the log
 
 
 def test_the_free_threaded_python_turns_its_gil_on_in_silence(pythons):
