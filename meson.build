@@ -37,7 +37,7 @@ elif platform == 'linux'
     old_libc = meson.current_source_dir() / 'src/common/system/linux/old_libc'
     os_args += ['-idirafter' + old_libc, '-include' + old_libc / 'missing.h']
   endif
-elif host_machine.system() == 'linux' # for dladdr(); tests/generic/symbols.py limits the calls
+elif host_machine.system() == 'linux' # for dladdr(); tests/generic/test_symbols.py limits the calls
   os_args = ['-D_GNU_SOURCE']
 endif
 
