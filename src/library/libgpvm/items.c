@@ -36,9 +36,10 @@ size_t items_size(int type)
     return (size_t)type < sizeof(sizes) ? sizes[type] : 0;
 }
 
+/* Raw longs may be twice as long as packed ones, and must still fit into a message. */
 int items_begin(int tid, size_t bytes)
 {
-    if (bytes >= FAR_BYTES_MIN && pvmi_group_is_alike(tid))
+    if (bytes >= FAR_BYTES_MIN && bytes < INT32_MAX / 2 && pvmi_group_is_alike(tid))
         return pvm_initsend(PvmDataInPlace);
     return pvm_initsend(pvmi_group_is_near(tid) ? PvmDataRaw : PvmDataDefault);
 }

@@ -278,12 +278,12 @@ static enum direct_in_result take_record(struct direct_in *in, enum record_kind 
         return take_count(in, &rd, DIRECT_IN_ACK);
     case RECORD_BYE:
         return take_count(in, &rd, DIRECT_IN_BYE);
-    case RECORD_CLOCK:
-        in->sent_ns = (int64_t)(rd_u64(&rd) & CLOCK_NS_MAX);
+    case RECORD_CLOCK: {
+        const uint64_t word = rd_u64(&rd);
+        in->sent_ns = (int64_t)(word & CLOCK_NS_MAX);
+        in->is_alike = word & RECORD_CLOCK_ALIKE;
         return rd_done(&rd) ? DIRECT_IN_ACK : DIRECT_IN_BAD;
-    case RECORD_ALIKE:
-        in->is_alike = true;
-        return payload_length == 0 ? DIRECT_IN_ACK : DIRECT_IN_BAD;
+    }
     case RECORD_MORE:
     case RECORD_KINDS:
         break;

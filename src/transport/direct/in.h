@@ -44,7 +44,7 @@ struct direct_in {
     size_t target_from; /* the first byte of the body that goes there */
     struct slice landed;
     bool is_open;   /* a long message is incomplete */
-    bool is_alike;  /* RECORD_ALIKE has come */
+    bool is_alike;  /* RECORD_CLOCK_ALIKE has come */
     uint64_t taken; /* messages received or cancelled so far */
     uint64_t told;  /* own messages that the peer has acknowledged */
 

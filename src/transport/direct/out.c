@@ -129,7 +129,7 @@ static void write_count(struct direct_out *out, struct wr *wr)
     out->due &= ~bit_of(RECORD_TAKEN);
 }
 
-/* WELCOME, READY, CANCEL, CLOCK and ALIKE come before any message, TAKEN and BYE after all. */
+/* WELCOME, READY, CANCEL and CLOCK come before any message, TAKEN and BYE after all. */
 static bool seal_due(struct direct_out *out, enum record_kind first, enum record_kind last)
 {
     enum record_kind kind = first;
@@ -143,7 +143,7 @@ static bool seal_due(struct direct_out *out, enum record_kind first, enum record
     if (kind == RECORD_WELCOME)
         wr_u64(&wr, out->id);
     else if (kind == RECORD_CLOCK)
-        wr_u64(&wr, (uint64_t)out->clock_ns);
+        wr_u64(&wr, (uint64_t)out->clock_ns | out->clock_flag);
     else if (kind == RECORD_TAKEN || kind == RECORD_BYE)
         write_count(out, &wr);
     out->due &= ~bit_of(kind);
@@ -279,7 +279,7 @@ static bool seal_next(struct direct_out *out)
     if (out->is_broken || out->kept || out->plain.length > 0 || room < HEAD_ROOM)
         return false;
     if (out->due &&
-        (seal_due(out, RECORD_WELCOME, RECORD_CANCEL) || seal_due(out, RECORD_CLOCK, RECORD_ALIKE)))
+        (seal_due(out, RECORD_WELCOME, RECORD_CANCEL) || seal_due(out, RECORD_CLOCK, RECORD_CLOCK)))
         return true;
     if (out->current)
         return seal_more(out);

@@ -41,6 +41,7 @@ struct direct_out {
     uint32_t due; /* control records to send: a bit for each kind */
     uint64_t id;
     int64_t clock_ns; /* of the last RECORD_CLOCK */
+    uint64_t clock_flag; /* RECORD_CLOCK_ALIKE, or 0 */
     uint64_t came;  /* the acknowledgement that goes with the next record */
     bool is_broken; /* sealing failed: close the connection */
 };
@@ -77,7 +78,7 @@ int direct_out_acked(struct direct_out *out, uint64_t count);
 void direct_out_ack(struct direct_out *out, uint64_t came, bool at_once);
 /* Queues a RECORD_CLOCK, unless the last is recent. An older peer would close the connection. */
 void direct_out_clock(struct direct_out *out, int64_t wall_ns);
-/* Queues a WELCOME, READY, ALIKE or BYE. */
+/* Queues a WELCOME, READY or BYE. */
 void direct_out_control(struct direct_out *out, enum record_kind kind);
 
 /* Passes messages to |give|, oldest first: with |all| the unacknowledged ones, else those not fully

@@ -14,6 +14,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* In a RECORD_CLOCK: the caller has the data format that the invitation names. */
+#define RECORD_CLOCK_ALIKE (UINT64_C(1) << 63)
+
 enum record_kind {
     RECORD_WELCOME = 1, /* accepts the preamble; holds the invitation's id */
     RECORD_READY,       /* the sender has both connections and accepts messages */
@@ -23,7 +26,6 @@ enum record_kind {
     RECORD_TAKEN,       /* acknowledges a total number of messages */
     RECORD_BYE,         /* the last one; asks for a TAKEN */
     RECORD_CLOCK,       /* the sender's wall clock, for the messages that follow */
-    RECORD_ALIKE,       /* the caller has the data format that the invitation names */
     RECORD_KINDS
 };
 

@@ -98,7 +98,9 @@ int stream_send(struct client_route *base, const struct msg_desc *desc)
         direct_count_unsent(route, true);
         return 1;
     }
-    if (desc->context == TID_CONTEXT_GROUPS && desc->tag < 0) /* as pvmi_group_flush() says */
+    /* Only a plan ends its loans, as pvmi_group_flush() says. */
+    if (desc->context == TID_CONTEXT_GROUPS && desc->tag >= TAG_VIEW_FIRST &&
+        desc->tag < TAG_VIEW_END)
         direct_out_lend(&route->out);
     route->has_sent_long |= desc->length > RECORD_PAYLOAD_MAX;
     stream_push(route);
@@ -329,8 +331,7 @@ void stream_send_ready(struct direct *route)
     pairs_open_segment();
     client_want_daemon_route(routes.client);
     direct_out_control(&route->out, RECORD_READY);
-    if (route->is_alike && route->asked_clock) /* an older inviter would close the connection */
-        direct_out_control(&route->out, RECORD_ALIKE);
+    route->out.clock_flag = route->is_alike ? RECORD_CLOCK_ALIKE : 0;
     send_clock(route);
     stream_push(route);
     socket_again(&route->reading);

@@ -451,9 +451,12 @@ static void arrivals_are_dated(void)
                (struct direct_read){6030 * MS, true, true}, at);
     OK(is_about(at[0], 6000) && is_about(at[1], 6010), "no message is older than its route");
     OK(is_about(at[2], 6030), "the kernel dates the last");
+    OK(!ends.in.is_alike, "a plain clock says nothing of the data format");
+    ends.out.clock_flag = RECORD_CLOCK_ALIKE;
     date_batch(&ends, (int64_t[]){1100 * MS, 1200 * MS, 1300 * MS},
                (struct direct_read){6500 * MS, true, true}, at);
     OK(is_about(at[0], 6100) && is_about(at[1], 6200), "the sender's clock dates the others");
+    OK(ends.in.is_alike, "and its highest bit tells of the data format");
     date_batch(&ends, (int64_t[]){1600 * MS, 1700 * MS, 1800 * MS},
                (struct direct_read){9000 * MS, false, true}, at);
     OK(is_about(at[0], 6600), "a delayed message has not shifted that clock");
