@@ -118,6 +118,7 @@ def test_files_come_back_after_ctrl_c(vm):
     assert sorted(os.listdir(vm.folder)) == ["0", "1"]
 
 
+@pytest.mark.faults
 def test_a_descendant_works_in_a_copy_or_does_not_start(vm, hosts):
     hosts.make("late")
     vm.sh("echo 7 >factor; pvm --copy-folder -S south -np 1 sh -c 'pvm add late; for h in late "

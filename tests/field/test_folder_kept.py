@@ -168,7 +168,7 @@ def test_a_file_without_permissions_comes_back(vm):
 def test_the_log_stays_locked_beside_a_copy(vm, north):
     run = f"{RUN} --log log --resume ': >~/started; until [ -e ~/go ]; do sleep .02; done; :' ::: 1"
     vm.sh(f"""{run} & until [ -e {north.home}/started ]; do sleep .02; done
-        timeout 20 {run}; status=$?; : >{north.home}/go; wait; exit $status""", 255)
+        timeout 20 {run}; status=$?; : >{north.home}/go; wait; exit $status""", status=255)
 
 
 CHECKPOINTS = """
@@ -183,7 +183,7 @@ CHECKPOINTS = """
 def test_files_of_an_ended_job_come_back(vm, north, end, status):
     vm.write("job", CHECKPOINTS)
     vm.sh(f"{RUN} --name a ./job ::: 1 & until [ -e {north.home}/started ]; do sleep .02; done;"
-          f"{end}; wait $!", status)
+          f"{end}; wait $!", status=status)
     assert vm.read("checkpoint.1.failed1") == "work\n"
 
 
@@ -202,7 +202,8 @@ def test_a_halt_keeps_the_files_and_the_status(vm, way):
     vm.write("job", CHECKPOINTS)
     vm.sh(f"{RUN} -j2 {way} --halt-on-error now,fail=1 'eval {{}}' ::: './job 1'"
           " 'until [ -e ~/started ]; do sleep .02; done; exit 7'" +
-          "; pvm runs a wait; status=$?; pvm runs a remove --force; exit $status" * bool(way), 7)
+          "; pvm runs a wait; status=$?; pvm runs a remove --force; exit $status" * bool(way),
+          status=7)
     assert vm.read("checkpoint.1.failed1") == "work\n"
 
 

@@ -65,7 +65,7 @@ def in_a_loop(build, name):
     job = re.sub(r"'[^']*'", lambda quoted: quoted[0].replace("${1}", "'$1'"), job)
     line = LOOP.replace("INPUTS", case.inputs).replace("JOB", shlex.quote(job))
     with VirtualMachine(build) as vm:
-        results = list(rounds(vm, case, lambda: vm.sh(line, case.failures, limit_s=LIMIT_S)))
+        results = list(rounds(vm, case, lambda: vm.sh(line, status=case.failures, limit_s=LIMIT_S)))
     assert all("the reader ended with 0" in result.out for result in results), results
     assert results[0] != results[1], "the edit changes nothing"
     return results

@@ -277,7 +277,7 @@ def main(first, end, host, _, *ipython):
                 ex = executor.options(host=host)
                 session.play()
             told = [text for record in warnings
-                    if not (text := record.getMessage()).endswith("it holds your home")]
+                    if "it holds your home. So" not in (text := record.getMessage())]
             assert all(session.initializer and "initializer runs again" in text
                        for text in told), told
         except Exception:
