@@ -169,9 +169,9 @@ static bool has_majorities(const struct detect *detect, struct inquiry *inquiry)
 static uint64_t newest_sign(const struct inquiry *inquiry)
 {
     uint64_t newest_ns = 0;
-    for (size_t i = 0; i < inquiry->answer_count; i++) {
-        if (inquiry->answers[i].has_come)
-            newest_ns = MAX_OF(newest_ns, inquiry->answers[i].until_ns);
+    ARRAY_EACH(heard, inquiry->answers, inquiry->answer_count) {
+        if (heard->has_come)
+            newest_ns = MAX_OF(newest_ns, heard->until_ns);
     }
     return newest_ns;
 }

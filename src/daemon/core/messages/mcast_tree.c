@@ -232,9 +232,9 @@ void mcast_forward(struct node *node, struct mcast *mcast, const struct frame *f
 static uint64_t confirmed_by_all(const struct mcast *mcast)
 {
     uint64_t least = mcast->seen;
-    for (size_t i = 0; i < mcast->host_count; i++) {
-        if (mcast->hosts[i].is_awaited)
-            least = MIN_OF(least, mcast->hosts[i].confirmed);
+    ARRAY_EACH(other, mcast->hosts, mcast->host_count) {
+        if (other->is_awaited)
+            least = MIN_OF(least, other->confirmed);
     }
     return least;
 }

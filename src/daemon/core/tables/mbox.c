@@ -3,6 +3,7 @@
 #include "core/tables/mbox.h"
 
 #include "base/check.h"
+#include "base/each.h"
 #include "base/mem.h"
 #include "wire/status.h"
 #include "wire/tid.h"
@@ -521,11 +522,11 @@ static void entries_sweep(struct mboxes *mboxes, struct mbox_class *class,
                           const void *context)
 {
     size_t kept = 0;
-    for (size_t i = 0; i < class->count; i++) {
-        if (goes(&class->entries[i], context))
-            entry_release(mboxes, &class->entries[i]);
+    ARRAY_EACH(old, class->entries, class->count) {
+        if (goes(old, context))
+            entry_release(mboxes, old);
         else
-            class->entries[kept++] = class->entries[i];
+            class->entries[kept++] = *old;
     }
     class->count = kept;
     class_destroy_if_empty(mboxes, class);
