@@ -34,7 +34,7 @@ def checked(outcome, out=None, status=0, err=None):
     anything."""
     __tracebackhide__ = True
     assert status in (None, outcome.status), f"expected {status}, but it {outcome}"
-    assert out in (None, outcome.out), f"expected the output {out!r}, but it {outcome}"
+    assert out in (None, outcome.out), f"expected {out!r}, got {outcome.out!r}\n{outcome.err}"
     if err is not None:
         is_told = err in outcome.err if err else not outcome.err
         assert is_told, f"expected the message {err!r}, but it {outcome}"

@@ -20,8 +20,7 @@ import pytest
 import pvmtest
 from mutants import MUTANTS
 
-pytestmark = [pytest.mark.full,
-              pytest.mark.skipif(not pvmtest.Build().is_plain(), reason="an instrumented build")]
+pytestmark = pytest.mark.full
 
 BUILD, SOURCE = pvmtest.Build().folder, pvmtest.Build().source
 FIND = pvmtest.setting("FIND", 0)
@@ -86,7 +85,9 @@ def seed_to_record(program, mutant):
 
 @pytest.mark.parametrize("mutant", [mutant for mutant in MUTANTS if FIND or not mutant.rare],
                          ids=lambda mutant: mutant.what)
-def test_the_simulator_finds(tmp_path, mutant):
+def test_the_simulator_finds(build, tmp_path, mutant):
+    if not build.is_plain():
+        pytest.skip("an instrumented build")
     program = build_mutant(tmp_path, mutant)
     if mutant.story:
         done = run([program, "scenario", SOURCE / "tests/scenario" / mutant.story], 60)
