@@ -114,6 +114,10 @@ def test_daemons_and_routes_take_the_named_network_and_another_while_it_fails(ma
     def is_reached_at(address):
         return f"h1 is reached at {address}\n" in machine.console("status").out
 
+    def connections_taken():
+        rows = map(bytes.split, pvmtest.read_proc(machine.master.pid, "net/snmp").splitlines())
+        return int(dict(zip(*(row for row in rows if row[0] == b"Tcp:")))[b"PassiveOpens"])
+
     def fast_megabytes(route):
         def count():
             rows = pvmtest.read_proc(machine.master.pid, "net/dev").splitlines()
@@ -129,6 +133,9 @@ def test_daemons_and_routes_take_the_named_network_and_another_while_it_fails(ma
     machine.start("-a600").console(f'add "h1 ip={named}"')
     assert is_reached_at(named)
     assert 0 not in [fast_megabytes(route) for route in ("daemons", *["direct"] * 4)]
+    if machine.build.is_linux():  # a busy task is no failure of its address
+        before = connections_taken()
+        assert fast_megabytes("busy") and connections_taken() == before + 2
     network.ip("h1", "link set fast down")
     pvmtest.wait_until(lambda: is_reached_at(address_of("h1")), "the other one")
     assert fast_megabytes("direct") == 0

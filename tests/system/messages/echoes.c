@@ -2,8 +2,9 @@
 /*
  * Numbered messages to a task on another host and back, step by step as stdin says.
  *
- *   echoes HOST direct|daemons
+ *   echoes HOST direct|busy|daemons
  *
+ * "busy" is "direct" with a task that makes no call for a second after its invitation.
  * Prints "ready", with a direct route also the two ports of a connection. Then each line
  * "COUNT BYTES" sends messages, "take" waits for all their echoes, and "end" lets the other task
  * leave and waits for the notice. Each is answered with "ok".
@@ -15,6 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 enum { DATA = 1, END, BYTES_MAX = 1 << 20 };
 
@@ -90,8 +92,12 @@ int main(int argc, char **argv)
         return pvm_exit();
     }
     need(argc == 3 && pvm_spawn(argv[0], NULL, PvmTaskHost, argv[1], 1, &other) == 1, "spawn");
-    const int is_direct = strcmp(argv[2], "direct") == 0;
+    const int is_direct = strcmp(argv[2], "daemons") != 0;
     pvm_setopt(PvmRoute, is_direct ? PvmRouteDirect : PvmDontRoute);
+    if (strcmp(argv[2], "busy") == 0) {
+        send_some(1, 0);
+        sleep(1);
+    }
     if (is_direct)
         await_route();
     for (puts("ready"); fgets(line, sizeof(line), stdin); puts("ok")) {

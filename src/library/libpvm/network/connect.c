@@ -2,9 +2,9 @@
 /* Establishes the two TCP connections of a direct route (docs/dev/protocol.md, "Direct routes").
  *
  * The invited task connects to the first address, which the user has named, and sends a preamble.
- * If that fails or takes long, it tries all others at once. The listener answers the first valid
- * preamble with WELCOME. So a private address that leads to some other machine does no harm. The
- * second connection uses the same address as the first. At most GUESTS_MAX connections wait
+ * If that fails, or TCP takes long, it tries all others at once. The listener answers the first
+ * valid preamble with WELCOME. So a private address that leads to some other machine does no harm.
+ * The second connection uses the same address as the first. At most GUESTS_MAX connections wait
  * unauthenticated; a new one displaces an old one. */
 #include "libpvm/network/connect.h"
 
@@ -15,6 +15,7 @@
 #include "libpvm/network/stream.h"
 #include "libpvm/wait/wait.h"
 #include "system/rand.h"
+#include "system/tcp.h"
 #include "system/waitset.h"
 
 #include <string.h>
@@ -281,9 +282,16 @@ static void attempt_failed(struct attempt *attempt)
     begin_others(route);
 }
 
-static void head_start_ended(struct socket *timer)
+/* If the kernel has made the connection, the address works, and one of the two tasks is busy. */
+static void head_start_ended(struct socket *socket)
 {
-    attempt_failed(CONTAINER_OF(timer, struct attempt, socket));
+    struct attempt *timer = CONTAINER_OF(socket, struct attempt, socket);
+    LIST_EACH_ENTRY(struct attempt, attempt, &timer->route->attempts, link)
+        if (tcp_round_trip_ns(attempt->socket.fd) > 0) {
+            attempt_drop(timer);
+            return;
+        }
+    attempt_failed(timer);
 }
 
 /* Its timer is an attempt that only fails. Returns false if there is none. */
