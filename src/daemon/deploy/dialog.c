@@ -2,6 +2,8 @@
 /* Follows the scripts on a new host. */
 #include "deploy/dialog.h"
 
+#include "base/each.h"
+
 #include <string.h>
 
 #define INSTALL "install pvm there, or name it by dx="
@@ -12,7 +14,6 @@ enum {
 #define COPIES(variable, otherwise, below) +1 /* NOLINT(bugprone-macro-parentheses) */
 #define STATE(variable, otherwise, below)
     CACHES = 0
-#include "base/each.h"
 #include "base/places.def"
 };
 

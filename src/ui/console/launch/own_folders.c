@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Asks first without an inventory, so that the folder is listed only for a host that has its own. */
+/* Asks first without an inventory, so the folder is listed only for a host that has its own. */
 #include "console/launch/own_folders.h"
 
 #include "console/common/inquire.h"
