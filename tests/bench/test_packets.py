@@ -55,7 +55,7 @@ def run_kernel(build, tmp_path_factory, request):
 @pytest.mark.parametrize("run_kernel, kernel, steps, name, limit", [
     pytest.param(*kernels.parts(key)[::-1], *case, id=point,
                  marks=pytest.mark.full if key in LEFT_TO_CHECK_ALL else ())
-    for key, *case, point in CASES], indirect=["run_kernel"])
+    for key, *case, point in CASES], indirect=["run_kernel"], scope="module")
 def test_count(run_kernel, kernel, steps, name, limit):
     found = run_kernel(kernel, 0, steps)
     others = PACKETS_PER_S * found["us"] / 1e6 + PACKETS_AT_THE_ENDS / steps

@@ -60,7 +60,7 @@ def test_jobs_run_in_a_copy_also_beside_an_own_folder(vm):
     assert vm.read("out") == "7\n"
 
 
-@pytest.mark.parametrize("way", ["", "--detach --name a"])
+@pytest.mark.parametrize("way", ["", pytest.param("--detach --name a", marks=pytest.mark.full)])
 def test_named_files_do_not_count_for_the_limit(vm, way):
     vm.sh("truncate -s 201M old.out; truncate -s 101M index; echo c >code; echo a >a; echo b >b;"
           "truncate -s 100M unused")

@@ -97,6 +97,7 @@ def test_a_linter_objects_to_a_new_file_but_not_to_a_listed_one(tree, part, lint
     assert tree.objections(part) == []
 
 
+@pytest.mark.full
 @needs("git", "clang-tidy", "flake8")
 def test_no_stamp_hides_a_finding(tree, tmp_path_factory):
     copy = Tree(tmp_path_factory.mktemp("copy"))
