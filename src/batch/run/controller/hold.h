@@ -6,9 +6,9 @@
  *
  *     pvm-run --hold [--for-client] -S HOST,HOST,... -- ARGUMENT...
  *
- * With --for-client the launcher is a program that may write files for its workers, so the end names
- * a file that has changed here.
- * The ARGUMENTs are those of the tasks. They are only searched for paths that lead out of a copy.
+ * With --for-client the launcher is a program that may write files for its workers, so the end
+ * names a file that has changed here. The ARGUMENTs are those of the tasks. They are only searched
+ * for paths that lead out of a copy.
  *
  * Each host gets one job of --nonall, which takes no processor and is never repeated. The job
  * prints its folder. In a copy it then waits for the end of its input. When all jobs have printed,

@@ -277,8 +277,8 @@ static void list_folder(struct path_errand *errand)
     strbuf_fini(&words);
 }
 
-/* |text| holds the caller's mark at first, and perhaps its inventory. |count| is 1 if the host has a
- * directory for its tasks, and so misses none. */
+/* |text| holds the caller's mark at first, and perhaps its inventory. |count| is 1 if the host has
+ * a directory for its tasks, and so misses none. */
 static void compare_folder(struct path_errand *errand)
 {
     char own[FOLDER_MARK_BYTES];
