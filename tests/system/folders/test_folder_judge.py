@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The judge of system/folders accepts right outcomes, and refuses each planted fault for the
-right reason. Job 1 runs in a copy on north, and job 2 on this computer."""
+"""The judge of drawn folders accepts right outcomes, and refuses each planted fault for the right
+reason. Job 1 runs in a copy on north, and job 2 on this computer."""
 import pytest
 
-from planting import CRASH, load
+import folder_case as lib
+import folder_judge as rules
+from planting import CRASH
 
-rules, lib = load("system/folders/folder_judge"), load("system/folders/folder_case")
 Wrong, HERE, Event = rules.Wrong, lib.HERE, lib.Event
 
 KEPT = ".pvm-replaced/2026-01-01_120000/"
