@@ -27,7 +27,7 @@ ROUNDS = 3
 def play_script(player: Any, measure: Measure, scale: Scale) -> dict[str, float]:
     name, *words = measure.command(scale)
     settings = {"BUILD": player.build.folder, "FULL": scale["full"], "SEEDS": int(time.time())}
-    settings.update(word.split("=") for word in words if "=" in word)
+    settings.update(word.partition("=")[::2] for word in words if "=" in word)
     env = {**os.environ, **{"PVM_TEST_" + key: str(value) for key, value in settings.items()}}
     cases = " and ".join(word for word in words if "=" not in word)
     with subprocess.Popen([PYTHON, "-B", "-m", "pytest", "-qs", "-ra", TESTS / name, "-k", cases],
