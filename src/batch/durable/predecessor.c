@@ -2,6 +2,7 @@
 /* Records, rules and words about the runs that a run waits for. */
 #include "durable/predecessor.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 
 enum { NAMED_MAX = 4 };
@@ -49,8 +50,7 @@ int predecessors_apply(struct predecessors *all, struct journal_record record)
     if (!rd_ok(&record.body) || state >= PREDECESSOR_STATE_COUNT)
         return 0;
     seen.state = (enum predecessor_state)state;
-    for (size_t i = 0; i < all->count; i++) {
-        struct predecessor *known = &all->items[i];
+    ARRAY_EACH(known, all->items, all->count) {
         if (known->id != seen.id || known->takes_any != seen.takes_any)
             continue;
         if (known->state == seen.state || predecessor_verdict(known) == PREDECESSOR_MET)
@@ -84,8 +84,7 @@ void predecessors_describe(const struct predecessors *all, const char *name, str
 {
     const char *absent = NULL;
     size_t count = 0;
-    for (size_t i = 0; i < all->count; i++) {
-        const struct predecessor *each = &all->items[i];
+    ARRAY_EACH(each, all->items, all->count) {
         if (predecessor_verdict(each) != PREDECESSOR_AWAITED)
             continue;
         absent = each->state == PREDECESSOR_ABSENT && !absent ? each->name : absent;

@@ -3,6 +3,7 @@
  * text a length (2) and its bytes. */
 #include "jobs/run_report.h"
 
+#include "base/each.h"
 #include "base/str.h"
 
 #include <string.h>
@@ -57,8 +58,7 @@ static void write_text(struct wr *out, const char *text)
 static void write_jobs(struct wr *out, const struct run_jobs *jobs)
 {
     wr_u32(out, (uint32_t)jobs->count);
-    for (size_t i = 0; i < jobs->count; i++) {
-        const struct run_job *job = &jobs->items[i];
+    ARRAY_EACH(job, jobs->items, jobs->count) {
         const size_t begin = record_begin(out);
         wr_u64(out, job->id);
         wr_u64(out, job->serial);

@@ -3,6 +3,7 @@
  * there and returns it; without, it returns the field that it reads from |in|. */
 #include "jobs/stored_run.h"
 
+#include "base/each.h"
 #include "base/logtext.h"
 
 #include <inttypes.h>
@@ -140,8 +141,7 @@ void stored_run_tell_lines(struct strbuf *text, const char *margin, const struct
 void stored_run_tell_failures(struct strbuf *text, const struct run_report *report)
 {
     const size_t shown = MIN_OF(report->failures.count, FAILURES_SHOWN_MAX);
-    for (size_t i = 0; i < shown; i++) {
-        const struct run_job *job = &report->failures.items[i];
+    ARRAY_EACH(job, report->failures.items, shown) {
         strbuf_addf(text, "job %" PRIu64 " failed%s%s (%s): %.200s\n", job->id,
                     *job->host ? " on " : "", job->host, job->status, job->command);
         stored_run_tell_lines(text, "    ", job);

@@ -2,6 +2,7 @@
 /* Descriptions of programs, and the rule. */
 #include "base/program.h"
 
+#include "base/each.h"
 #include "base/elf.h"
 #include "base/hash.h"
 
@@ -21,8 +22,7 @@ void program_write(const struct program *program, struct strbuf *description)
 {
     strbuf_addf(description, MAGIC "%c%s%x%c%s%c", 0, program->is_complete ? "+" : "",
                 (unsigned)program->copy, 0, program->kind, 0);
-    for (size_t i = 0; i < program->count; i++) {
-        const struct program_file *file = &program->files[i];
+    ARRAY_EACH(file, program->files, program->count) {
         const uint64_t numbers[] = {file->size_bytes, file->stamp, (uint64_t)file->changed_ns,
                                     (uint64_t)file->written_s};
         char digest[2 * PROGRAM_DIGEST_BYTES + 1];

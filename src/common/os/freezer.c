@@ -2,6 +2,7 @@
 /* Finds the descendants of tasks in the process table, stops them and continues them. */
 #include "os/freezer.h"
 
+#include "base/each.h"
 #include "base/map.h"
 #include "base/str.h"
 #include "system/proctable.h"
@@ -73,8 +74,7 @@ void freezer_stop(struct freezer *freezer, const _Atomic int32_t *tasks, size_t 
                   const char *const marks[2])
 {
     struct sweep sweep = {.freezer = freezer};
-    for (uint32_t i = 0; i < freezer->count; i++) {
-        struct frozen *frozen = &freezer->processes[i];
+    ARRAY_EACH(frozen, freezer->processes, freezer->count) {
         (void)map_put2(&sweep.frozen, (uint64_t)frozen->pid, frozen->started_ticks, frozen);
     }
     for (size_t i = 0; i < task_count; i++)

@@ -459,8 +459,7 @@ void tallies_request(struct node *node, struct conn *conn, const struct message 
     struct wait *wait = find_inquiry(node, conn, message->tm_tallies.question, &part);
     if (!wait || (part->text && strstr(part->text, "tallies")))
         return;
-    for (size_t i = 0; i < tallies->count; i++) {
-        const struct wire_tally *at = &tallies->items[i];
+    ARRAY_EACH(at, tallies->items, tallies->count) {
         strbuf_addf(&words, "%st%x:%llu:%llu:%u", words.length ? " " : "", at->tid,
                     (unsigned long long)at->sent, (unsigned long long)at->got, at->input);
     }

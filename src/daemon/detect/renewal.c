@@ -2,6 +2,7 @@
 /* Starts, routes, confirms and retries lease renewals. */
 #include "detect/renewal.h"
 
+#include "base/each.h"
 #include "base/ids.h"
 #include "detect/lease.h"
 
@@ -42,8 +43,7 @@ static uint64_t departure_home(struct detect *detect, uint32_t round)
 /* Was a recent renewal lost, not just late? */
 static bool renewal_was_lost(const struct detect *detect)
 {
-    for (size_t i = 0; i < DEPARTURES_KEPT; i++) {
-        const struct departure *departure = &detect->departures[i];
+    ARRAY_EACH(departure, detect->departures, DEPARTURES_KEPT) {
         uint64_t ago_ns = detect->now_ns - departure->at_ns;
         if (departure->round && !departure->is_home && ago_ns >= duration(detect, TIME_GONE) &&
             ago_ns < duration(detect, TIME_LOSSY))
@@ -469,8 +469,7 @@ static void piggyback_confirm(struct detect *detect, struct renewal *renewal,
 static void piggybacks_pass(struct detect *detect, struct renewal *renewal, size_t here)
 {
     size_t kept = 0;
-    for (size_t i = 0; i < renewal->piggyback_count; i++) {
-        struct wire_piggyback *piggyback = &renewal->piggybacks[i];
+    ARRAY_EACH(piggyback, renewal->piggybacks, renewal->piggyback_count) {
         if (piggyback->hop == here) {
             piggyback_home(detect, renewal, piggyback);
             continue;
@@ -556,8 +555,7 @@ static bool is_hop_useful(const struct detect *detect, const struct renewal *ren
     const struct member *member = member_find(detect, renewal->hops[at]);
     bool lives = member && !member->is_dead && !member->is_suspected;
     bool confirms = lives && member_votes(member);
-    for (size_t i = 0; i < renewal->piggyback_count; i++) {
-        const struct wire_piggyback *piggyback = &renewal->piggybacks[i];
+    ARRAY_EACH(piggyback, renewal->piggybacks, renewal->piggyback_count) {
         bool has_seen = piggyback->seen >> at & 1;
         if (piggyback->hop == at || (!has_seen && (confirms || (lives && piggyback->hop == 0))))
             return true;

@@ -3,6 +3,8 @@
  * committed entries, so any parent can be trusted. Only the leader's messages delay an election. */
 #include "log/state.h"
 
+#include "base/each.h"
+
 /* ---- answers ---- */
 
 static void answer(struct log *log, uint64_t to, bool matched, uint64_t index)
@@ -95,8 +97,7 @@ static int take_entry(struct log *log, const struct wire_entry *entry)
 static uint64_t take_entries(struct log *log, const struct wire_dm_append *append)
 {
     uint64_t last = append->previous_index;
-    for (size_t i = 0; i < append->entries.count; i++) {
-        const struct wire_entry *entry = &append->entries.items[i];
+    ARRAY_EACH(entry, append->entries.items, append->entries.count) {
         if (entry->index != last + 1 || take_entry(log, entry) < 0)
             break;
         last = entry->index;

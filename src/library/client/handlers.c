@@ -2,6 +2,7 @@
 /* Keeps the table of message handlers and calls them. */
 #include "client/handlers.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "client/bufs.h"
 #include "client/state.h"
@@ -161,8 +162,7 @@ bool client_has_staged(const struct client *client)
 /* The handler for |msg|, or NULL. Handlers never overlap. */
 static client_handler_f handler_of(const struct handlers *handlers, const struct msg *msg)
 {
-    for (size_t i = 0; i < handlers->count; i++) {
-        const struct handler *row = &handlers->rows[i];
+    ARRAY_EACH(row, handlers->rows, handlers->count) {
         if (row->function && queue_matches(msg, row->source, row->tag, row->context))
             return row->function;
     }

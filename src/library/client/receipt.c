@@ -3,6 +3,7 @@
  * word. */
 #include "client/receipt.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "base/str.h"
 #include "client/send.h"
@@ -178,8 +179,7 @@ static int check_on_receiver(struct client *client, struct receipt_wait *wait,
 
 static bool has_other_count(const struct receipt_wait *wait, const struct wire_tm_groupinfo *all)
 {
-    for (size_t i = 0; i < all->groups.count; i++) {
-        const struct wire_group_info *info = &all->groups.items[i];
+    ARRAY_EACH(info, all->groups.items, all->groups.count) {
         if (str_equal(info->name, wait->group))
             return info->barrier_count != -1 && info->barrier_count != wait->count;
     }

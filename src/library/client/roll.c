@@ -2,6 +2,7 @@
 /* Decides a roll call, and remembers what the next one needs. */
 #include "client/roll.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "client/group.h"
 #include "client/match.h"
@@ -179,8 +180,7 @@ bool roll_has_untold(const struct client *client, const struct roll *roll, const
 
 int roll_find_exited(const struct client *client, const struct roll *roll)
 {
-    for (size_t i = 0; i < roll->count; i++) {
-        const struct wire_roll_seat *seat = &roll->answer.seats.items[i];
+    ARRAY_EACH(seat, roll->answer.seats.items, roll->count) {
         if (seat->state & WIRE_SEAT_EXITED && !seat->is_told && !is_told(client, seat))
             return (int)seat->tid;
     }

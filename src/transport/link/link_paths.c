@@ -7,6 +7,8 @@
  * nothing else, and leaves it as soon as a better one works. */
 #include "link/link.h"
 
+#include "base/each.h"
+
 #include <string.h>
 
 enum { CHECK_SENT_MAX = 3, SEARCH_FIRST_TRIES = 16, MOVES_BURST = 3 };
@@ -166,8 +168,7 @@ static void link_check_path(struct link *link, const struct mesh_address *addres
     struct live *live = link->live;
     const struct seal_crypto *crypto = link->mesh->config.crypto;
     struct path_check *unused = NULL;
-    for (size_t i = 0; i < LINK_CHECKS_MAX; i++) {
-        struct path_check *check = &live->checks[i];
+    ARRAY_EACH(check, live->checks, LINK_CHECKS_MAX) {
         if (!check->is_active)
             unused = check;
         else if (mesh_address_is_same(&check->address, address))
@@ -185,8 +186,7 @@ static void link_check_path(struct link *link, const struct mesh_address *addres
 void link_path_proved(struct link *link, const uint8_t *token, uint64_t now_ns)
 {
     struct live *live = link->live;
-    for (size_t i = 0; i < LINK_CHECKS_MAX; i++) {
-        const struct path_check *check = &live->checks[i];
+    ARRAY_EACH(check, live->checks, LINK_CHECKS_MAX) {
         if (!check->is_active || !check->sent ||
             memcmp(check->token, token, sizeof(check->token)) != 0)
             continue;
@@ -208,8 +208,7 @@ size_t link_pull_path(struct link *link, struct mesh_address *to, uint8_t *bytes
         *to = live->respond_to;
         return link_pull_token(link, FRAME_PATH_RESPONSE, live->respond_token, bytes, now_ns);
     }
-    for (size_t i = 0; i < LINK_CHECKS_MAX; i++) {
-        struct path_check *check = &live->checks[i];
+    ARRAY_EACH(check, live->checks, LINK_CHECKS_MAX) {
         if (!check->is_active || !check->send_now)
             continue;
         /* In a crowd a relay is asked once, and has as long to answer as for all attempts. */
@@ -375,8 +374,7 @@ void link_try_first(struct link *link, uint64_t now_ns)
 void link_expire_paths(struct link *link, uint64_t now_ns)
 {
     struct live *live = link->live;
-    for (size_t i = 0; i < LINK_CHECKS_MAX; i++) {
-        struct path_check *check = &live->checks[i];
+    ARRAY_EACH(check, live->checks, LINK_CHECKS_MAX) {
         if (!check->is_active || check->send_now || now_ns < check->next_ns)
             continue;
         check->send_now = true;

@@ -126,8 +126,7 @@ static void describe_host(const struct survey *survey, const struct seen_host *h
 static void find_hosts_with(enum problem_kind kind, const struct survey *survey,
                             struct problems *problems)
 {
-    for (size_t i = 0; i < survey->host_count; i++) {
-        const struct seen_host *host = &survey->hosts[i];
+    ARRAY_EACH(host, survey->hosts, survey->host_count) {
         if (!host_has(survey, host, kind))
             continue;
         struct problem *problem = add_problem(problems, kind, hash_word(HASH_BEGIN, host->name));
@@ -310,8 +309,7 @@ static struct problem *add_for_run(struct problems *problems, enum problem_kind 
 
 static void find_lost_runs(const struct survey *survey, struct problems *problems)
 {
-    for (size_t i = 0; i < survey->run_count; i++) {
-        const struct surveyed_run *run = &survey->runs[i];
+    ARRAY_EACH(run, survey->runs, survey->run_count) {
         const bool has_gone = run->is_lost || run->is_interrupted;
         struct problem *problem = has_gone ? add_for_run(problems, PROBLEM_LOST_RUN, run) : NULL;
         if (!problem)
@@ -349,8 +347,7 @@ static int commonest_first(const void *a, const void *b)
 static size_t sort_by_cause(const struct run_jobs *failures, struct cause causes[RUN_FAILURES_MAX])
 {
     size_t count = 0;
-    for (size_t i = 0; i < MIN_OF(failures->count, RUN_FAILURES_MAX); i++) {
-        const struct run_job *job = &failures->items[i];
+    ARRAY_EACH(job, failures->items, MIN_OF(failures->count, RUN_FAILURES_MAX)) {
         struct cause *cause = causes;
         while (cause < causes + count && !str_equal(cause->status, job->status))
             cause++;
@@ -403,8 +400,7 @@ static void describe_causes(const struct surveyed_run *run, struct strbuf *text)
 
 static void find_failed_jobs(const struct survey *survey, struct problems *problems)
 {
-    for (size_t i = 0; i < survey->run_count; i++) {
-        const struct surveyed_run *run = &survey->runs[i];
+    ARRAY_EACH(run, survey->runs, survey->run_count) {
         const uint64_t failed = run->report->failed;
         struct problem *problem = failed ? add_for_run(problems, PROBLEM_FAILED_JOBS, run) : NULL;
         if (!problem)
@@ -448,8 +444,7 @@ void problems_fini(struct problems *problems)
 void problems_write(const struct problems *problems, size_t count_max, struct strbuf *json)
 {
     json_addf(json, "[");
-    for (size_t i = 0; i < MIN_OF(problems->count, count_max); i++) {
-        const struct problem *problem = &problems->items[i];
+    ARRAY_EACH(problem, problems->items, MIN_OF(problems->count, count_max)) {
         json_addf(json, "{kind:%s key:'%llx' title:%s text:%s host:%s", kind_names[problem->kind],
                   (unsigned long long)problem->key, strbuf_text(&problem->title),
                   strbuf_text(&problem->text), problem->host);

@@ -2,6 +2,7 @@
 /* Searches the graph of waits for cycles. Each task has at most one edge. */
 #include "health/waits.h"
 
+#include "base/each.h"
 #include "base/hash.h"
 #include "base/mem.h"
 #include "wire/tally.h"
@@ -76,8 +77,7 @@ bool waits_any_under_way(const struct map *tasks, bool (*has_ended)(const void *
                          const void *context)
 {
     MAP_EACH(const struct seen_task, task, tasks) {
-        for (size_t j = 0; j < task->tally_count; j++) {
-            const struct seen_tally *tally = &task->tallies[j];
+        ARRAY_EACH(tally, task->tallies, task->tally_count) {
             const struct seen_task *other = map_get(tasks, (uint64_t)tally->tid);
             if ((other && waits_is_under_way(task, other)) || tally->input == WIRE_INPUT_PARTIAL ||
                 (tally->input == WIRE_INPUT_OPEN && has_ended(context, tally->tid)))

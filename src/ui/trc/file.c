@@ -17,6 +17,7 @@
  */
 #include "trc/writer.h"
 
+#include "base/each.h"
 #include "base/hash.h"
 
 #include <ctype.h>
@@ -44,8 +45,7 @@ static uint64_t kind_of(const struct trc_event *event)
 {
     uint64_t hash = hash_word(HASH_BEGIN, event->name);
     hash = hash_number(hash, (uint64_t)event->step);
-    for (int i = 0; i < event->field_count; i++) {
-        const struct trc_field *field = &event->fields[i];
+    ARRAY_EACH(field, event->fields, event->field_count) {
         hash = hash_word(hash, field->name);
         hash = hash_number(hash, (uint64_t)field->type * 2 + (field->is_array != 0));
     }

@@ -10,6 +10,7 @@
  * Events from trace windows have a field SEQ that identifies their messages, and need no count. */
 #include "trc/writer.h"
 
+#include "base/each.h"
 #include "base/hash.h"
 
 #include <inttypes.h>
@@ -130,8 +131,7 @@ static void write_sent(struct trc_writer *writer, const struct trc_event *event)
     pair.context = field_number(event, "MCX");
     pair.tag = field_number(event, "MC");
     write_arrow(writer, event, false, pair);
-    for (int i = 0; i < event->field_count; i++) {
-        const struct trc_field *field = &event->fields[i];
+    ARRAY_EACH(field, event->fields, event->field_count) {
         for (int to = 0; str_equal(field->name, "MDL") && field->ints && to < field->count; to++) {
             pair.to = (int)field->ints[to];
             pair.index = to;

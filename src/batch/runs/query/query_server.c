@@ -2,6 +2,7 @@
 /* Finds a run on this computer, and answers for it. */
 #include "runs/query/query_server.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "libpvm/private.h"
 #include "os/signals.h"
@@ -197,8 +198,7 @@ static void add_lost_holders(const struct query_server *server)
     char word[LOCATOR_HOST_BYTES + 2];
     machine_ask("lost", true, "host", &lost);
     spec_read_hosts(&server->locator.hosts, false, &options);
-    for (size_t i = 0; i < options.host_list.count; i++) {
-        const struct listed_host *host = &options.host_list.hosts[i];
+    ARRAY_EACH(host, options.host_list.hosts, options.host_list.count) {
         str_format(word, sizeof(word), " %s ", strbuf_text(&host->name));
         if (host_list_can_return(host) && locator_is_holder(&server->locator, host->name.text) &&
             strstr(strbuf_text(&lost), word))

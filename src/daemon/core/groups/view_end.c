@@ -2,6 +2,7 @@
 /* Collects the reports of a view's hosts, and ends the view. */
 #include "core/groups/view_end.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "core/state/state.h"
 
@@ -127,8 +128,7 @@ static int count_next_barrier(struct node *node, const struct view_end *end,
         if (group->view.tids[i])
             arrived.count++;
     }
-    for (size_t i = 0; i < end->call_count; i++) {
-        const struct waiting_call *call = &end->calls[i];
+    ARRAY_EACH(call, end->calls, end->call_count) {
         arrived.grace_ms = call->grace_ms;
         arrived.calls = (struct wire_group_call_list){1, &call->name};
         if (call->passed < end->passed)

@@ -33,8 +33,7 @@ static size_t set_laggards_apart(const struct chain_question *question, uint64_t
 {
     size_t chained = 0;
     *trip_ns = 0;
-    for (size_t i = 0; i < question->count; i++) {
-        struct chain_path *path = &question->paths[i];
+    ARRAY_EACH(path, question->paths, question->count) {
         path->is_apart |= path->bytes_per_s > 0 && path->bytes_per_s < rate / LAGGARD_FACTOR;
         if (path->is_apart)
             continue;

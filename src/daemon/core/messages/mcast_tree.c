@@ -123,8 +123,7 @@ int mcast_plan_own(struct node *node, struct mcast *mcast, uint64_t length)
 {
     if (find_hosts(node, mcast) < 0)
         return -1;
-    for (size_t i = 0; i < mcast->host_count; i++) {
-        struct mcast_host *host = &mcast->hosts[i];
+    ARRAY_EACH(host, mcast->hosts, mcast->host_count) {
         const struct flow *flow = flow_to(node, mcast, host);
         host->is_apart = is_slow(node, host);
         host->queued_until = flow ? flow->acked_bytes + flow_unacked(flow) : 0;

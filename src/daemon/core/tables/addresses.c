@@ -49,8 +49,7 @@ int addresses_merge(struct arena *arena, struct wire_address_list *merged,
         items[list.count] = resolved.items[i];
         items[list.count++].port = reported.items[0].port;
     }
-    for (size_t i = 0; i < reported.count; i++) {
-        const struct wire_address *address = &reported.items[i];
+    ARRAY_EACH(address, reported.items, reported.count) {
         if (has_ip(list, address->ip))
             continue;
         if (list.count < ANSWER_ADDRESSES_MAX)

@@ -181,8 +181,7 @@ static int restore_lane(struct applied *applied, const struct wire_applied *reco
     if (!asker)
         return -1;
     asker->lanes[record->lane].floor = record->floor;
-    for (size_t i = 0; i < record->answers.count; i++) {
-        const struct wire_answer *answer = &record->answers.items[i];
+    ARRAY_EACH(answer, record->answers.items, record->answers.count) {
         struct command_id id = {record->asker, record->lane, answer->number, record->floor};
         if (applied_knows(applied, &id) || applied_note(applied, &id) < 0)
             return -1;
@@ -196,8 +195,7 @@ static int restore_lane(struct applied *applied, const struct wire_applied *reco
 int applied_restore(struct applied *applied, const struct wire_applied_list *askers)
 {
     applied_fini(applied);
-    for (size_t i = 0; i < askers->count; i++) {
-        const struct wire_applied *record = &askers->items[i];
+    ARRAY_EACH(record, askers->items, askers->count) {
         if (record->asker == 0 || record->lane >= COMMAND_LANES || record->floor < 1 ||
             restore_lane(applied, record) < 0)
             return -1;

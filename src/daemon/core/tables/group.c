@@ -3,6 +3,7 @@
 #include "core/tables/group.h"
 
 #include "base/check.h"
+#include "base/each.h"
 #include "base/mem.h"
 #include "wire/status.h"
 #include "wire/tid.h"
@@ -282,8 +283,7 @@ int groups_pass(struct groups *groups, const struct wire_cmd_group_pass *pass, u
         group->view.state = pass->step == VIEW_ENDS ? VIEW_ENDED : VIEW_CLOSING;
     }
     group->revision = ++groups->last_revision;
-    for (size_t i = 0; i < pass->calls.count; i++) {
-        const struct wire_group_call *call = &pass->calls.items[i];
+    ARRAY_EACH(call, pass->calls.items, pass->calls.count) {
         struct group_seat *seat = call->seat < group->seat_count ? &group->seats[call->seat] : NULL;
         if (!seat || !seat->tid || group_next_call(seat) != call->number)
             continue;
@@ -356,8 +356,7 @@ static int restore_group(struct groups *groups, const struct wire_group *record,
     if (!group)
         return -1;
     group->state = (enum group_state)record->state;
-    for (size_t i = 0; i < record->seats.count; i++) {
-        const struct wire_group_seat *from = &record->seats.items[i];
+    ARRAY_EACH(from, record->seats.items, record->seats.count) {
         const struct group_seat seat = {.tid = from->tid,
                                         .was_lost = from->was_lost != 0,
                                         .number = from->number,

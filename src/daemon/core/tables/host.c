@@ -2,6 +2,7 @@
 /* The host table: indexes, commands, snapshots and hash. */
 #include "core/tables/host.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "base/name_map.h"
 
@@ -166,8 +167,7 @@ static uint64_t hash_host(const struct wire_host *info)
     hash = hash_number(hash, (uint32_t)info->speed);
     hash = hash_number(hash, info->signature);
     hash = hash_bytes(hash, info->public_key.bytes, sizeof(info->public_key.bytes));
-    for (size_t i = 0; i < info->addresses.count; i++) {
-        const struct wire_address *address = &info->addresses.items[i];
+    ARRAY_EACH(address, info->addresses.items, info->addresses.count) {
         hash = hash_bytes(hash, address->ip.data, address->ip.length);
         hash = hash_number(hash, address->port);
         hash = hash_number(hash, address->scope_id);

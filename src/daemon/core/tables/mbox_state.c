@@ -2,6 +2,7 @@
 /* Lists, saves and restores the mailboxes. */
 #include "core/tables/mbox_state.h"
 
+#include "base/each.h"
 #include "base/map.h"
 
 /* ---- lists for tasks ---- */
@@ -221,8 +222,7 @@ static int restore_bodies(struct mboxes *mboxes, const struct wire_mbox_body_lis
                           const struct slices *pieces, struct map *bodies)
 {
     size_t used = 0;
-    for (size_t i = 0; i < list->count; i++) {
-        const struct wire_mbox_body *record = &list->items[i];
+    ARRAY_EACH(record, list->items, list->count) {
         if (record->number == 0 || map_get(bodies, record->number))
             return -1;
         const size_t length = mboxes->are_small ? record->bytes.length : record->length;
@@ -256,8 +256,7 @@ static int restore_entry(struct mboxes *mboxes, struct mbox_class *class,
 static int restore_classes(struct mboxes *mboxes, const struct wire_mbox_box_list *list,
                            const struct map *bodies)
 {
-    for (size_t i = 0; i < list->count; i++) {
-        const struct wire_mbox_box *box = &list->items[i];
+    ARRAY_EACH(box, list->items, list->count) {
         struct mbox_class *class = box->entries.count ? mbox_class_create(mboxes, box->name) : NULL;
         if (!class)
             return -1;
@@ -272,14 +271,12 @@ static int restore_classes(struct mboxes *mboxes, const struct wire_mbox_box_lis
 static int restore_askers(struct mboxes *mboxes, const struct wire_cmd_state *state,
                           const struct map *bodies)
 {
-    for (size_t i = 0; i < state->mbox_waiters.count; i++) {
-        const struct wire_mbox_waiter *record = &state->mbox_waiters.items[i];
+    ARRAY_EACH(record, state->mbox_waiters.items, state->mbox_waiters.count) {
         struct mbox_asker asker = {record->asker, record->number, record->tid};
         if (!mbox_waiter_create(mboxes, &asker, record->name, record->index, record->flags))
             return -1;
     }
-    for (size_t i = 0; i < state->mbox_taken.count; i++) {
-        const struct wire_mbox_taken *record = &state->mbox_taken.items[i];
+    ARRAY_EACH(record, state->mbox_taken.items, state->mbox_taken.count) {
         struct mbox_body *body = record->body ? map_get(bodies, record->body) : NULL;
         if ((record->body && (!body || body->uploader)) ||
             !mbox_taken_create(mboxes, record->asker, record->number, record->status, body))

@@ -112,8 +112,7 @@ int pending_barriers_arrive(struct list *pending_barriers, const struct group *g
                             const struct wire_dm_barrier *arrived)
 {
     CHECK(group->id == arrived->group && arrived->kind < GROUP_CALL_KINDS);
-    for (size_t i = 0; i < arrived->calls.count; i++) {
-        const struct wire_group_call *call = &arrived->calls.items[i];
+    ARRAY_EACH(call, arrived->calls.items, arrived->calls.count) {
         if (is_open(group, call) && !is_known(pending_barriers, group->id, call) &&
             add_call(pending_barriers, group, arrived, call) < 0)
             return -1;

@@ -119,8 +119,7 @@ static void settle_version(struct teams *teams, struct team *team,
     info->has_state = call->has_state;
     info->fruitless = is_commit ? 0 : info->fruitless;
     info->unfit.count = 0;
-    for (uint32_t i = 0; i < info->size; i++) {
-        struct wire_team_seat *seat = &team->seats[i];
+    ARRAY_EACH(seat, team->seats, info->size) {
         seat->former = seat->tid;
         seat->is_new = false;
         seat->losses = is_commit ? 0 : seat->losses;
@@ -143,8 +142,7 @@ static uint32_t emptiest_host(const struct teams *teams, const struct team *team
 {
     uint16_t members[HOST_NUMBER_MAX + 1] = {0};
     uint32_t best = 0;
-    for (uint32_t i = 0; i < team->info.size; i++) {
-        const struct wire_team_seat *seat = &team->seats[i];
+    ARRAY_EACH(seat, team->seats, team->info.size) {
         if (seat->tid || seat->spawner)
             members[(seat->tid ? tid_host_number(seat->tid) : seat->host) & HOST_NUMBER_MAX]++;
     }

@@ -2,6 +2,7 @@
 /* Keeps the teams and their seats, and carries them in snapshots. */
 #include "core/teams/table.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 
 #include <string.h>
@@ -170,8 +171,7 @@ int teams_restore(struct teams *teams, const struct wire_cmd_state *state)
 {
     destroy_all(teams);
     teams->last_id = state->last_team;
-    for (size_t i = 0; i < state->teams.count; i++) {
-        const struct wire_team *info = &state->teams.items[i];
+    ARRAY_EACH(info, state->teams.items, state->teams.count) {
         if (info->size == 0 || info->size != info->seats.count || info->state > TEAM_FAILED ||
             !team_create(teams, info))
             return -1;

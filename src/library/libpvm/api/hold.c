@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Holds a temporary virtual machine, and does the daemons' part where they are too old for it. */
+#include "base/each.h"
 #include "base/map.h"
 #include "base/str.h"
 #include "libpvm/api/api.h"
@@ -37,8 +38,7 @@ static int count_entries(const char *prefix, struct map *owners)
     int count = api_success(client_listinfo(task_client(), prefix), TM_INFOLIST, &answer);
     if (count < 0)
         return count;
-    for (size_t i = 0; i < answer.tm_infolist.classes.count; i++) {
-        const struct wire_mbox_class *class = &answer.tm_infolist.classes.items[i];
+    ARRAY_EACH(class, answer.tm_infolist.classes.items, answer.tm_infolist.classes.count) {
         for (size_t k = 0; k < class->places.count && str_has_prefix(class->name, prefix); k++) {
             if (owners && map_put(owners, class->places.items[k].owner, owners) < 0)
                 return PvmNoMem;

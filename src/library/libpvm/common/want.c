@@ -3,6 +3,7 @@
 #include "libpvm/common/want.h"
 
 #include "base/check.h"
+#include "base/each.h"
 #include "client/client.h"
 #include "libpvm/common/clock.h"
 #include "libpvm/common/lock.h"
@@ -82,8 +83,7 @@ void want_answer(struct client *client)
     struct wire_want items[THREADS_SHOWN];
     struct message answer = {.type = TM_WANTS, .tm_wants = {.wants = {.items = items}}};
     const int64_t now_ns = task_now_ns();
-    for (size_t i = 0; i < THREADS_SHOWN; i++) {
-        const struct noted *noted = &wants.threads[i];
+    ARRAY_EACH(noted, wants.threads, THREADS_SHOWN) {
         if (noted->since_ns)
             items[answer.tm_wants.wants.count++] = (struct wire_want){
                 .request = (uint8_t)noted->want.request,

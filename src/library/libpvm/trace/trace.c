@@ -2,6 +2,7 @@
 /* Decides which events are traced, and buffers and sends their records. */
 #include "libpvm/trace/trace.h"
 
+#include "base/each.h"
 #include "base/str.h"
 #include "libpvm/common/lock.h"
 #include "libpvm/common/state.h"
@@ -307,8 +308,7 @@ static void emit_counts(void)
     const char *names[TRACE_EVENTS];
     int counts[TRACE_EVENTS], seconds[TRACE_EVENTS], microseconds[TRACE_EVENTS], calls = 0;
     const bool has_times = option(PvmSelfTraceOptions) == PvmTraceTime;
-    for (int event = 0; event < TRACE_EVENTS; event++) {
-        struct Pvmtevinfo *info = &pvmtevinfo[event];
+    ARRAY_EACH(info, pvmtevinfo, TRACE_EVENTS) {
         if (info->count == 0)
             continue;
         names[calls] = info->name;

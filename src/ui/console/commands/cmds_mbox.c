@@ -2,6 +2,8 @@
 /* Commands about mailboxes: names, put, reset. Layout: CON-18, CON-20. */
 #include "console/commands/cmds.h"
 
+#include "base/each.h"
+
 #include <string.h>
 
 int pvmreset(int mytid, int kill_tasks, char *class_name, int index);
@@ -23,8 +25,7 @@ int command_names(struct console *console, int argc, char **argv)
     if (pvm_getmboxinfo(argc > 1 ? argv[1] : NULL, &count, &classes) < 0)
         return 1;
     out_list("names");
-    for (int i = 0; i < count; i++) {
-        const struct pvmmboxinfo *class = &classes[i];
+    ARRAY_EACH(class, classes, count) {
         out_row();
         out_text("name", "<%s>:\n", class->mi_name);
         out_list("entries");

@@ -2,6 +2,7 @@
 /* Prints the events of a traced job, or writes them to a trace file. */
 #include "console/tasks/events.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "console/common/out.h"
 #include "tracer/hosts.h"
@@ -47,8 +48,7 @@ static void event_describe(const struct trc_event *event, struct strbuf *text)
     static const char *const steps[] = {
         [TRC_HAPPENED] = "", [TRC_ENTERED] = " begins", [TRC_LEFT] = " ends"};
     strbuf_addf(text, "%s%s", event->name, steps[event->step]);
-    for (int i = 0; i < event->field_count; i++) {
-        const struct trc_field *field = &event->fields[i];
+    ARRAY_EACH(field, event->fields, event->field_count) {
         strbuf_addf(text, " %s=", field->name);
         for (int value = 0; value < field->count; value++) {
             strbuf_addf(text, "%s", value > 0 ? "," : "");
