@@ -187,14 +187,6 @@ def how_long(seconds):
     return "until removed" if seconds == UNTIL_OUT else "for %g s" % seconds
 
 
-def print_logs(machine, lines):
-    """The last lines of what each daemon wrote."""
-    for path in sorted(machine.host_folder("x").parent.glob("*/log")):
-        if not path.parent.is_symlink():
-            for line in path.read_text(errors="replace").splitlines()[-lines:]:
-                print("%s: %s" % (path.parent.name, line))
-
-
 class Fault:
     """One fault: what it is called, and whether it may cost hosts their place."""
 

@@ -10,7 +10,7 @@ from cables import HOSTS
 @pytest.fixture
 def vm(vm):
     yield vm
-    injection.print_logs(vm, 30)
+    print(*vm.logs.follow(), sep="\n")
 
 
 @pytest.fixture
@@ -37,4 +37,4 @@ def cabled(build, network):
     """A machine in `network` that is not yet started."""
     with netbed.NetworkedMachine(build, network, injection.SETTINGS) as machine:
         yield machine
-        print(*machine.logs.follow()[-60:], sep="\n")
+        print(*machine.logs.follow(), sep="\n")
