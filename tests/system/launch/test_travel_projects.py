@@ -305,6 +305,33 @@ def test_a_program_has_hundreds_of_libraries(user):
     assert status == 0 and [loaded for _, loaded in results] == [results[0][1]] * 3, said
 
 
+def test_each_program_of_a_job_loads_its_own_of_two_namesakes(user):
+    user.put("namesakes", {
+        "a": user.program.make("a", ["liba.so", LIBRARIES[-1]], run_path="$ORIGIN/v1"),
+        "b": user.program.make("b", ["liba.so"], run_path=f"{user.tmp}/namesakes/v2"),
+        "v1/liba.so": user.library.make("v1"), "v2/liba.so": user.library.make("v2"),
+        "v1/" + LIBRARIES[-1]: user.library.make("pcre")})
+    command = "./a | grep .; ./b; cp v1/liba.so v2; cd v1; ../b"
+    _, got, said = user.run_in("namesakes", f"pvm run --no-local '{command} #' ::: 1")
+    user.put("namesakes", {"v2/liba.so": user.library.make("v2")})
+    wanted = [(True, loaded) for _, loaded in user.run_in("namesakes", command)[1]]
+    assert got == wanted and len(got) == 3, said
+
+
+@pytest.mark.parametrize("index, change, loaded", [
+    (0, "true", "<new><sim>"), (1, "cp built sim", "<built>"), (2, "cp built.so liba.so", None)])
+def test_a_run_path_to_the_hosts_own_folder_gives_no_stale_library(user, index, change, loaded):
+    folder = f"run_path{index}"
+    user.put(folder, {"liba.so": user.library.make("old")}, "north")
+    user.put(folder, {
+        "sim": user.program.make("sim", ["liba.so"], None, DT_RPATH, str(user.tmp / folder)),
+        "liba.so": user.library.make("new"), "built": user.program.make("built"),
+        "built.so": user.library.make("built")})
+    status, got, said = user.run_in(folder, f"pvm run --copy --no-local '{change}; ./sim #' ::: 1")
+    assert (status, got) == ((0, [(True, loaded)]) if loaded else (1, [])), said
+    assert bool(re.search("has changed .*liba.so.*link the program", said)) == (not loaded), said
+
+
 def test_a_copy_finds_versions_of_symbols_and_opens_its_library_by_soname(user):
     user.put("versions", {
         "map": b"V1 { global: f; };", "f.c": b"int f(void) { return 7; }",

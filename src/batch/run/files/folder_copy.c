@@ -310,7 +310,7 @@ struct slot_tree *folder_copy_furnish(struct folder_copy *copy, uint32_t slot, u
     struct baseline *baseline = &tree->baseline;
     char path[PATH_BYTES];
     if (tree->edition != copy->edition) {
-        path_format(path, "%s/slot%u", scratch_trees(copy->scratch), slot);
+        path_format(path, "%s/" SLOT_TREE "%u", scratch_trees(copy->scratch), slot);
         baseline_fini(baseline);
         baseline_begin(baseline, path, &copy->changes);
         restore_part(copy, baseline, "");

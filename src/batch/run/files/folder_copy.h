@@ -22,6 +22,8 @@
 #include "run/files/baseline.h"
 #include "run/files/scratch.h"
 
+#define SLOT_TREE "slot" /* and its number: its name among the trees */
+
 enum { FOLDER_KEY_BYTES = 17 };
 
 struct slot_tree {

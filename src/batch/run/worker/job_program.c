@@ -16,6 +16,7 @@
 #include "os/spawn.h"
 #include "run/options/script.h"
 #include "run/util/tree.h"
+#include "run/worker/starter.h"
 #include "run/worker/way_out.h"
 #include "system/descriptors.h"
 
@@ -31,6 +32,7 @@ struct request {
     struct provision *provision;
     struct program described;
     struct pvmi_program answer;
+    char starter[PATH_BYTES];
 };
 
 /* ---- the jobs' command and environment ---- */
@@ -123,14 +125,6 @@ static bool is_script_of_copy(struct workplace *place, const struct program *des
            access(path_format(lock, "%s/" SCRATCH_LOCK, scratch_top(&place->scratch)), X_OK) == 0;
 }
 
-/* Returns the user's path of a library, if that lies in the run's folder; else NULL. */
-static const char *library_in_folder(const struct workplace *place,
-                                     const struct program_file *library)
-{
-    const char *path = strstr(library->source, place->folders.text);
-    return path && path[strlen(place->folders.text)] == '/' ? path : NULL;
-}
-
 static bool is_library_in_copy(const struct workplace *place, const struct program_file *library)
 {
     const char *path = library_in_folder(place, library);
@@ -145,55 +139,77 @@ static const char *original_of(const char *path, size_t index, char original[PAT
 }
 
 /* Lets the user's own bytes of a program find its libraries. Their places in the copy come first,
- * also where the copy lacks the file, since a job may build it. Then come links into the cache. */
-static void lead_to_libraries(struct workplace *place, const struct program *described,
-                              const char *path, struct strbuf *folders)
+ * also where the copy lacks the file, since a job may build it. Then come links into the cache,
+ * which lie beside the |starter|. */
+static void lead_to_libraries(const struct request *request, const char *starter,
+                              struct strbuf *folders)
 {
     char link[PATH_BYTES] = "", name[PATH_BYTES];
     struct map named = {0};
-    for (size_t i = 1; i < described->count; i++) {
-        const struct program_file *library = &described->files[i];
-        const char *found = library_in_folder(place, library);
+    for (size_t i = 1; i < request->described.count; i++) {
+        const struct program_file *library = &request->described.files[i];
+        const char *found = library_in_folder(request->place, library);
         if (found)
             path_format(name, "%.*s", (int)(program_last_name(found) - found - 1), found);
         if (found && set_add(&named, path_key(name)))
             text_addf(folders, "%s%s", folders->length > 0 ? ":" : "", name);
-        if (is_library_in_copy(place, library))
+        if (is_library_in_copy(request->place, library))
             continue;
-        path_format(link, "%s/lib/%s", scratch_top(&place->scratch),
-                    program_last_name(library->name));
+        path_format(link, "%s" STARTER_LINKS "/%s", starter, program_last_name(library->name));
         make_parents(link);
         unlink(link);
-        (void)!symlink(original_of(path, i, name), link);
+        (void)!symlink(original_of(request->answer.path, i, name), link);
     }
     if (*link)
-        text_addf(folders, "%s%s/lib", folders->length > 0 ? ":" : "",
-                  scratch_top(&place->scratch));
+        text_addf(folders, "%s%s" STARTER_LINKS, folders->length > 0 ? ":" : "", starter);
     map_fini(&named);
 }
 
-/* Makes the jobs find the cache's program of the answer under |name|, or returns false if it must
- * run from the cache. There a program with libraries is patched, and a copy of the folder must not
- * hold such a file. The user's bytes need LD_LIBRARY_PATH, which other programs of the job get too,
- * and which a run path to the host's own folder may beat. Then they run only if the job |may_build|
- * them. */
-static bool put_program(struct request *request, const char *name, bool may_build)
+static bool command_has(const struct workplace *place, const char *text)
+{
+    WORDS_EACH(word, &place->setup.template.words)
+        if (strstr(word, text))
+            return true;
+    return false;
+}
+
+/* Makes the jobs find the cache's program of the answer under |name|. Returns the path by which
+ * they start it, or "" for that name.
+ *
+ * In the cache a program with libraries is patched, and a copy of the folder must not hold such a
+ * file. The user's bytes can meet a library outside the copy, and then run only if the job
+ * |may_build| them. Their folders join the job's LD_LIBRARY_PATH if no library can be mistaken for
+ * another. Otherwise they need a starter, but valgrind would examine that in their place. */
+static const char *put_program(struct request *request, const char *name, bool may_build)
 {
     struct workplace *place = request->place;
     const struct program *described = &request->described;
     const char *path = request->answer.path;
     char original[PATH_BYTES];
+    struct strbuf folders = {0};
+    bool may_leave = place->has_folder, has_paths = false;
     if (!place->copy.scratch || described->count == 1)
-        return folder_copy_put_program(&place->copy, path, name, &place->problem);
-    for (size_t i = 1; i < described->count && !may_build; i++)
-        if (place->has_folder || !is_library_in_copy(place, &described->files[i]))
-            return false;
-    if (!folder_copy_put_program(&place->copy, original_of(path, 0, original), name,
+        return folder_copy_put_program(&place->copy, path, name, &place->problem) ? "" : path;
+    for (size_t i = 1; i < described->count; i++) {
+        may_leave |= !is_library_in_copy(place, &described->files[i]);
+        has_paths |= strchr(described->files[i].name, '/') != NULL;
+    }
+    if ((may_leave && !may_build) ||
+        !folder_copy_put_program(&place->copy, original_of(path, 0, original), name,
                                  &place->problem))
-        return false;
-    lead_to_libraries(place, described, path, &request->provision->folders);
-    set_libraries(request->program);
-    return true;
+        return path;
+    path_format(request->starter, "%s/starter%td", scratch_top(&place->scratch),
+                request->provision - request->program->provisions);
+    if (!(may_leave || has_paths || starter_has_namesakes(&place->copy)) ||
+        command_has(place, "valgrind")) {
+        lead_to_libraries(request, request->starter, &request->provision->folders);
+        set_libraries(request->program);
+        return "";
+    }
+    lead_to_libraries(request, request->starter, &folders);
+    starter_write(place, described, name, path, folders.text, request->starter);
+    strbuf_fini(&folders);
+    return request->starter;
 }
 
 /* ---- the daemon ---- */
@@ -239,10 +255,9 @@ static void warn_of_cache(const struct request *request, const char *path)
 /* Only the job's shell knows the value of an assignment, so the description cannot follow it. */
 static void warn_of_assignment(struct job_program *program)
 {
-    WORDS_EACH(word, &program->place->setup.template.words)
-        if (strstr(word, LOADER_PATH) || strstr(word, LOADER_PRELOAD))
-            warn_once(program, "the command sets LD_LIBRARY_PATH or LD_PRELOAD, so its libraries "
-                               "may be missing or stale; set the variable before `pvm run`");
+    if (command_has(program->place, LOADER_PATH) || command_has(program->place, LOADER_PRELOAD))
+        warn_once(program, "the command sets LD_LIBRARY_PATH or LD_PRELOAD, so its libraries "
+                           "may be missing or stale; set the variable before `pvm run`");
 }
 
 /* Borrows |description|. False if it is none. */
@@ -299,13 +314,12 @@ static void use_as_first_word(struct request *request)
     struct workplace *place = request->place;
     const char *name = place->setup.program.text, *path = request->answer.path;
     const bool is_copy = program_is_copy(path), is_shell = place->setup.template.is_shell;
-    bool keeps_name = is_in_scratch(place, name) ? is_shell || request->described.count == 1
-                                                 : is_shell && !is_copy;
-    if (is_copy && keeps_name)
-        keeps_name = put_program(request, name, false);
+    if (is_in_scratch(place, name) ? is_shell || request->described.count == 1
+                                   : is_shell && !is_copy)
+        path = is_copy ? put_program(request, name, false) : "";
     if (!is_shell)
-        str_copy(place->program, PATH_BYTES, keeps_name ? name : path);
-    rename_word(request, is_shell && !keeps_name ? path : "");
+        str_copy(place->program, PATH_BYTES, *path ? path : name);
+    rename_word(request, is_shell ? path : "");
 }
 
 /* With |insists| a copy takes the place of another build. Returns true if a copy runs. */
@@ -389,11 +403,11 @@ static void provide_code(struct request *request, const struct named_code *code)
             warn_once(request->program, answer->text);
         return;
     }
-    const bool is_renamed = program_is_copy(answer->path) &&
-                            (!keeps_name ||
-                             (!put_program(request, code->name, code->use == CODE_RUN_LATER) &&
-                              is_binary));
-    rename_word(request, is_renamed ? answer->path : "");
+    if (!program_is_copy(answer->path))
+        return;
+    const char *path = keeps_name ? put_program(request, code->name, code->use == CODE_RUN_LATER)
+                                  : answer->path;
+    rename_word(request, is_binary || !keeps_name ? path : "");
 }
 
 /* In a copy of the folder, a script and a program that the job may make again must be the copy's
