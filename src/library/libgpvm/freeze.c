@@ -24,10 +24,10 @@ static bool have_all_joined(const char *census, int size)
 int pvm_freezegroup(char *group, int count)
 {
     struct pvmi_group members;
-    const int error = pvm_errno; /* a refusal leaves it alone (CONV-5) */
+    const int error = *pvmi_last_error(); /* a refusal leaves it alone (CONV-5) */
     const bool is_large = pvmi_group_members(group, &members) >= 0 && !members.is_frozen &&
                           (count > TREE_FAN + 1 || members.count > TREE_FAN + 1);
-    pvm_errno = error;
+    *pvmi_last_error() = error;
     if (!is_large || !all_set_flat(group, members.id))
         return pvmi_group_gate(group, PVMI_FREEZE, count);
     char census[NAME_BYTES];

@@ -103,6 +103,8 @@ struct pvmi_group {
     int waiting_count;
 };
 
+/* The calling thread's last error. Only that of the main thread is pvm_errno. */
+int *pvmi_last_error(void);
 /* The instance, or an error. */
 int pvmi_group_join(const char *name);
 int pvmi_group_leave(const char *name);

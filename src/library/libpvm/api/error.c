@@ -6,6 +6,7 @@
 #include "client/membership.h"
 #include "libpvm/common/lock.h"
 #include "libpvm/common/state.h"
+#include "libpvm/private.h"
 
 #include "pvm3.h"
 #include "libpvm/common/data.h"
@@ -30,8 +31,7 @@ char *pvm_errlist[ERROR_TEXTS] = {[1] = "Error 1",
 #undef ERROR_ROW
 };
 
-/* The calling thread's last error. */
-static int *last_error(void)
+int *pvmi_last_error(void)
 {
     return lock_is_main() ? &pvm_errno : &lock_thread()->error;
 }
@@ -76,7 +76,7 @@ static void store_error(int code)
     const bool is_watched = task_watcher && tells_of_loss(client, code);
     lock_leave();
     if (code != 0)
-        *last_error() = code;
+        *pvmi_last_error() = code;
     if (code == CLIENT_PvmRevoked)
         was_revoked = true;
     if (is_watched)
@@ -140,11 +140,11 @@ int lpvmerr(const char *call, int code)
 
 int pvm_perror(char *message)
 {
-    print_error(message, *last_error());
+    print_error(message, *pvmi_last_error());
     return 0;
 }
 
 char *pvm_strerror(void)
 {
-    return (char *)text_of(*last_error());
+    return (char *)text_of(*pvmi_last_error());
 }
