@@ -100,8 +100,9 @@ void clusters_answer(struct dispatch *dispatch, struct record *record, struct st
     const size_t waiting = count_waiting(dispatch, cluster);
     const size_t running = watch_workers(dispatch, host, (uint32_t)facts_number(&facts, "life", 0),
                                          waiting > 0, out);
-    str_format(cluster->queue, sizeof(cluster->queue), *queue ? "waiting for %s: %s" : "", name,
-               queue);
+    *cluster->queue = '\0';
+    if (*queue)
+        str_format(cluster->queue, sizeof(cluster->queue), "waiting for %s: %s", name, queue);
     if (refusal && !cluster->is_given_up)
         display_say(dispatch->display, "%s gets no jobs: %s", name, refusal);
     else if (*queue && !running && !cluster->has_told_wait)
