@@ -265,7 +265,10 @@ def test_pvm_gstat_and_pvmgroups_say_whether_they_found_a_group(stage):
 
 def text_of(patterns, folder=SOURCE):
     """The files that match, without C comments."""
-    texts = [path.read_text() for pattern in patterns.split() for path in folder.glob(pattern)]
+    texts = []
+    for pattern in patterns.split():
+        assert any(folder.glob(pattern)), f"no file matches {pattern}"
+        texts += [path.read_text() for path in folder.glob(pattern)]
     return re.sub(r"(?s)/\*\s.*?\*/", "", "".join(texts))
 
 
@@ -304,7 +307,7 @@ def test_every_command_and_every_long_option_of_spawn_is_on_the_consoles_page():
 def test_every_option_of_a_host_is_on_the_hostfiles_page():
     # Entries of the form {"speed=", "sp"} are misspellings that the parser only explains.
     keys = set(re.findall(r'"([a-z_-]+=)"(?!, "\w+"})',
-                          text_of("src/daemon/core/hosts/host[sl]*.c")))
+                          text_of("src/daemon/core/hostfile/host[sl]*.c")))
     assert not keys - set(re.findall(r"(?:Cm|,) ([a-z_-]+=)", text_of("pvm_hostfile.5", MANUAL)))
 
 
