@@ -3,6 +3,7 @@
 #include "team/image.h"
 
 #include "base/check.h"
+#include "base/each.h"
 #include "base/mem.h"
 #include "team/bytes.h"
 #include "wire/status.h"
@@ -52,9 +53,9 @@ static size_t region_bytes(const struct region *region)
 
 static struct region *find_region(const struct regions *regions, const void *data)
 {
-    for (size_t i = 0; i < regions->count; i++) {
-        if (regions->items[i].data == data && !regions->items[i].is_dropped)
-            return &regions->items[i];
+    ARRAY_EACH(region, regions->items, regions->count) {
+        if (region->data == data && !region->is_dropped)
+            return region;
     }
     return NULL;
 }
@@ -137,11 +138,11 @@ static void settle_regions(struct regions *regions)
 {
     uint32_t shape = 0;
     regions->filled = 0;
-    for (size_t i = 0; i < regions->count; i++) {
-        regions->items[i].is_dropped = false;
-        if (regions->items[i].count > 0)
+    ARRAY_EACH(region, regions->items, regions->count) {
+        region->is_dropped = false;
+        if (region->count > 0)
             regions->filled++;
-        shape = add_to_shape(shape, regions->items[i].count);
+        shape = add_to_shape(shape, region->count);
     }
     if (!regions->shape)
         regions->shape = (uint16_t)(shape + 1);
@@ -152,8 +153,8 @@ bool regions_measure(struct regions *regions)
     settle_regions(regions);
     regions->head_bytes = FRONT_BYTES + regions->count * ENTRY_BYTES;
     uint64_t length = regions->head_bytes;
-    for (size_t i = 0; i < regions->count; i++)
-        length += region_bytes(&regions->items[i]);
+    ARRAY_EACH(region, regions->items, regions->count)
+        length += region_bytes(region);
     if (length > SIZE_MAX / 2 ||
         MEM_GROW(&regions->head, &regions->head_capacity, regions->head_bytes) < 0)
         return false;
@@ -164,9 +165,9 @@ bool regions_measure(struct regions *regions)
     number_put(&at, sizeof(long), 1);
     number_put(&at, regions->shape, 2);
     number_put(&at, regions->count, 4);
-    for (size_t i = 0; i < regions->count; i++) {
-        number_put(&at, (uint64_t)regions->items[i].type, 4);
-        number_put(&at, regions->items[i].count, 4);
+    ARRAY_EACH(region, regions->items, regions->count) {
+        number_put(&at, (uint64_t)region->type, 4);
+        number_put(&at, region->count, 4);
     }
     return true;
 }
@@ -188,10 +189,10 @@ void regions_capture(const struct regions *regions, struct image *image)
 {
     memcpy(image->bytes, regions->head, regions->head_bytes);
     image->length = regions->head_bytes;
-    for (size_t i = 0; i < regions->count; i++) {
-        const size_t length = region_bytes(&regions->items[i]);
+    ARRAY_EACH(region, regions->items, regions->count) {
+        const size_t length = region_bytes(region);
         if (length > 0)
-            memcpy(image->bytes + image->length, regions->items[i].data, length);
+            memcpy(image->bytes + image->length, region->data, length);
         image->length += length;
     }
 }

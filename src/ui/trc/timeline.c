@@ -118,10 +118,9 @@ static void write_arrow(struct trc_writer *writer, const struct trc_event *event
 /* The number in the field |name|, or |otherwise|. */
 static int field_number(const struct trc_event *event, const char *name)
 {
-    for (int i = 0; i < event->field_count; i++)
-        if (str_equal(event->fields[i].name, name) && event->fields[i].ints &&
-            event->fields[i].count > 0)
-            return (int)event->fields[i].ints[0];
+    ARRAY_EACH(field, event->fields, event->field_count)
+        if (str_equal(field->name, name) && field->ints && field->count > 0)
+            return (int)field->ints[0];
     return 0;
 }
 
@@ -169,9 +168,9 @@ static void write_label(struct trc_writer *writer, const char *what, int tid, co
 
 static const char *first_text(const struct trc_event *event)
 {
-    for (int i = 0; i < event->field_count; i++)
-        if (event->fields[i].type == TRC_TEXT && event->fields[i].count > 0)
-            return event->fields[i].texts[0];
+    ARRAY_EACH(field, event->fields, event->field_count)
+        if (field->type == TRC_TEXT && field->count > 0)
+            return field->texts[0];
     return "";
 }
 

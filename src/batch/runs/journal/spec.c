@@ -2,6 +2,7 @@
 /* Writes and reads the first record of a journal. */
 #include "runs/journal/spec.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "durable/journal.h"
 #include "durable/locator.h"
@@ -183,12 +184,12 @@ const char *spec_problem(const struct options *options)
 void spec_put_hosts(struct strbuf *hosts, const struct host_list *host_list)
 {
     struct wr out = {0};
-    for (size_t i = 0; i < host_list->count; i++) {
-        wr_u8(&out, (uint8_t)host_list->hosts[i].kind);
-        wr_u32(&out, host_list->hosts[i].processors);
-        put_text(&out, &host_list->hosts[i].name);
-        put_text(&out, &host_list->hosts[i].login);
-        put_text(&out, &host_list->hosts[i].spec);
+    ARRAY_EACH(host, host_list->hosts, host_list->count) {
+        wr_u8(&out, (uint8_t)host->kind);
+        wr_u32(&out, host->processors);
+        put_text(&out, &host->name);
+        put_text(&out, &host->login);
+        put_text(&out, &host->spec);
     }
     text_add_rest(hosts, written_reader(&out));
     wr_fini(&out);
