@@ -3,6 +3,8 @@
  *
  *   collectives drawn MEMBERS SEED CALLS    drawn calls, first in an open group and then frozen
  *   collectives long MEMBERS                long parts, until they have taken direct routes
+ *   collectives long 2 reserved             then one with a reserved tag, whose memory is freed
+ *   collectives long 2 huge                 then a sum of 2 GiB of longs
  *   collectives faults MEMBERS
  *   collectives again MEMBERS WAY           a loss leaves the members at different steps
  *   collectives leave MEMBERS               they go straight after their calls
@@ -450,6 +452,47 @@ static void sum_long_parts(void)
         pass_long_parts();
 }
 
+static void *map_zeros(size_t bytes)
+{
+    void *zeros = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    WANT(zeros != MAP_FAILED, true);
+    return zeros;
+}
+
+/* The root has left PVM's calls and acknowledges nothing. So the exit sends the part again, which
+ * needs a copy of it. */
+static void free_part_with_reserved_tag(void)
+{
+    int pid = me * getpid(), number;
+    sigset_t go;
+    sigemptyset(&go);
+    sigaddset(&go, SIGUSR1);
+    sigprocmask(SIG_BLOCK, &go, NULL);
+    WANT(pvm_allreduce(PvmSum, &pid, 1, PVM_INT, TAG, group), 0);
+    if (me == 0) {
+        while (kill(pid, SIGUSR1) == 0)
+            usleep(1000);
+        return;
+    }
+    WANT(sigwait(&go, &number), 0);
+    const size_t bytes = LONG_COUNT * sizeof(int);
+    void *part = map_zeros(bytes);
+    pvm_setopt(PvmResvTids, 1);
+    WANT(pvm_reduce(PvmSum, part, LONG_COUNT, PVM_INT, -5, group, 0), 0);
+    WANT(mprotect(part, bytes, PROT_NONE), 0);
+    pvm_exit();
+}
+
+/* They fit into a message only in the default encoding, which has 4 bytes for each. */
+static void sum_huge_longs(void)
+{
+    const int count = 1 << 28;
+    long *longs = map_zeros((size_t)count * sizeof(long));
+    longs[0] = longs[count - 1] = 20 + me;
+    WANT(pvm_reduce(PvmSum, longs, count, PVM_LONG, TAG, group, 0), 0);
+    WANT(me != 0 || (longs[0] == 41 && longs[1] == 0 && longs[count - 1] == 41), true);
+}
+
 /* ---- faults ---- */
 
 static int ones[LONG_COUNT];
@@ -724,6 +767,10 @@ int main(int argc, char **argv)
         fail_and_exit();
     else
         meet_faults();
+    if (strcmp(argv[argc - 1], "reserved") == 0)
+        free_part_with_reserved_tag();
+    else if (strcmp(argv[argc - 1], "huge") == 0)
+        sum_huge_longs();
     printf("member %d is well\n", me);
     return pvm_exit();
 }

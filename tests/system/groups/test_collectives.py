@@ -57,11 +57,26 @@ def test_survivors_at_different_steps_cannot_repeat_a_call_before(machine, way):
     play(machine, 6, "again", 7, way)
 
 
-@pytest.mark.parametrize("layout", [WIDEST], ids=str)
-def test_long_parts_pass_unconverted_between_hosts_of_one_data_format(machine):
+def play_on_direct_route(machine, *ending):
     if not (machine.build.lib / "libpvm3seal.so").exists():
         pytest.skip("no direct routes on this platform")
-    play(machine, 2, "long", 2)
+    play(machine, 2, "long", 2, *ending)
+
+
+@pytest.mark.parametrize("layout", [WIDEST], ids=str)
+def test_long_parts_pass_unconverted_between_hosts_of_one_data_format(machine):
+    play_on_direct_route(machine)
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("layout", [WIDEST], ids=str)
+def test_longs_that_are_too_many_to_pass_unconverted_are_summed(machine):
+    play_on_direct_route(machine, "huge")
+
+
+def test_a_reduction_with_a_reserved_tag_keeps_no_memory_of_its_caller(vm):
+    vm.env["PVM_SEAL"] = "off"  # a sealed part is a copy anyway
+    play_on_direct_route(Layout(2).start(vm), "reserved")
 
 
 @ends("member 0 is well\n")

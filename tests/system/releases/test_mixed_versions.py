@@ -121,8 +121,8 @@ class MixedMachine(pvmtest.Machine):
 
 
 def for_releases(condition):
-    return pytest.mark.parametrize("release", list(filter(condition, CHOSEN)),
-                                   ids=lambda release: release.commit)
+    return pytest.mark.parametrize("release", [pytest.param(release, id=release.commit)
+                                               for release in CHOSEN if condition(release)])
 
 
 @pytest.fixture(params=CHOSEN, ids=lambda release: release.commit)
@@ -170,6 +170,15 @@ def test_a_program_that_an_old_host_cannot_compare_gets_one_warning(machine, sid
         assert said.count("neither compared nor copied") == expected
     assert "compared" not in machine.pvm("new0", "spawn", "-4", "/bin/true").err
     machine.finish("new0")
+
+
+@pytest.mark.parametrize("own, hosts", [("old", []), ("new", ["old1"])])
+def test_copy_folder_starts_no_task_beside_an_old_daemon(machine, own, hosts):
+    """That daemon would run it in the host's own folder."""
+    machine.begin(*hosts)
+    outcome = machine.pvm(own + "0", "--copy-folder", "-np", "2", "echo", "ran", status=1)
+    assert "--copy-folder needs PVM 4.2.0 on all hosts" in outcome.err and not outcome.out
+    machine.finish(own + "0")
 
 
 @for_releases(lambda release: release.name == "4.0.0")
