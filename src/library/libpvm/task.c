@@ -29,6 +29,7 @@
 
 #include <errno.h>
 #include <pthread.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -591,6 +592,32 @@ static void task_at_exit(void)
     lock_leave();
 }
 
+/* A virtual machine takes PVM_SEAL only at its start. A spawned task's value is not the user's. */
+static void warn_of_weaker_seal(void)
+{
+    static bool has_warned; /* a forked child does not repeat it */
+    const struct setting_value asked = setting_parse(SETTING_PVM_SEAL,
+                                                     settings_text(SETTING_PVM_SEAL));
+    if (has_warned || !asked.is_set || str_has_prefix(asked.word, "off") ||
+        settings_text(SETTING_PVMEPID))
+        return;
+    struct message request = {TM_INQUIRE, .tm_inquire = {.topic = "host", .tid = task_tid()}};
+    struct message answer;
+    char used[16];
+    if (task_answer(client_request(routes.client, &request), &answer) < 0 ||
+        answer.type != TM_REPORT)
+        return;
+    const char *line = strstr(answer.tm_report.text, "\nseal ");
+    has_warned = line && sscanf(line, " seal \"%15[^\"]", used) == 1 &&
+                 !str_equal(used, "encrypt") && !str_equal(used, asked.word);
+    if (has_warned)
+        fprintf(stderr,
+                "pvm: PVM_SEAL=%s has no effect: the virtual machine runs already with "
+                "PVM_SEAL=%s, and does not encrypt its links; end it with `pvm halt`, or set "
+                "PVM_VMID for a second one\n",
+                asked.word, used);
+}
+
 static COLD int enrol_process(void)
 {
     if (task_conn.xport)
@@ -614,7 +641,8 @@ static COLD int enrol_process(void)
     task_is_plain = !membership_of(client);
     trace_inherit(client);
     task_refresh();
-    return 0;
+    warn_of_weaker_seal();
+    return task_conn.xport ? 0 : PvmSysErr;
 }
 
 int task_enrol(void)

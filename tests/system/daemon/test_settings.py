@@ -89,6 +89,21 @@ def test_so_are_those_of_its_pool_which_it_removes_from_its_environment(vm):
     vm.halt()
 
 
+@pytest.mark.parametrize("running, asked, is_named", [
+    ("off", "Encrypt", True), ("integrity", "integrity", False), ("encrypt", "integrity", False),
+    pytest.param("integrity", "encrypt", True, marks=pytest.mark.full),
+    pytest.param("off-forced", "integrity", True, marks=pytest.mark.full),
+    pytest.param("off", "off-forced", False, marks=pytest.mark.full)])
+def test_a_running_machine_with_a_weaker_seal_than_the_variables_is_named(vm, running, asked,
+                                                                          is_named):
+    vm.start("-e" + running)
+    warning = (f"PVM_SEAL={asked.lower()} has no effect: the virtual machine runs already with "
+               f"PVM_SEAL={running},")
+    for command in "pvm conf", "pvm -np 1 pvm conf", "pvm run true ::: 1":
+        said = vm.sh(f"PVM_SEAL={asked} {command}").err
+        assert said.count(warning) == 1 if is_named else said == ""
+
+
 def test_a_daemon_and_a_task_name_a_bad_value_once_and_go_on(vm):
     warning = "PVM_COPY=never: must be off, on or always; using the default on"
     assert vm.sh("PVM_COPY=never pvm add local").err.count(warning) == 1

@@ -148,3 +148,12 @@ def test_without_a_carrier_a_host_behind_a_wall_is_refused_for_its_udp(make_site
     assert "0 successful" in outcome.out and "UDP" in str(outcome)
     site.machine.halt()
     site.expect_empty(*HOSTS)
+
+
+def test_without_a_seal_another_computer_is_refused_for_that(make_site):
+    site = make_site(HOSTS, {"PVM_DEAD_AFTER": "1", "PVM_SEAL": "off"}, shares_product=True)
+    outcome = site.machine.start().add("north")
+    assert "0 successful" in outcome.out and "PVM_SEAL=off" in str(outcome)
+    assert "UDP" not in str(outcome)
+    site.machine.halt()
+    site.expect_empty(*HOSTS)

@@ -103,7 +103,9 @@ def test_two_daemons_with_one_token_are_never_both_in(vm):
 
 
 def test_it_goes_with_its_master_however_that_ends(vm):
+    vm.env["PVM_SEAL"] = "off"  # which is then named as a possible cause, too
     text = ask(vm)[1].read_text()
     vm.master.kill()
     pvmtest.eventually(lambda: tokens(vm), [], "the token goes with its master")
-    assert "did not answer" in refusal(vm, text)
+    said = refusal(vm, text)
+    assert "did not answer" in said and "PVM_SEAL=off" in said and "UDP" not in said

@@ -477,8 +477,17 @@ static bool is_cut_off(const struct node *node, const struct add_item *item)
 static void fail_cut_off(struct node *node, struct add_item *item)
 {
     const struct node_config *config = &node->config;
+    if (addresses_are_loopback(
+            (struct wire_address_list){config->address_count, config->addresses})) {
+        add_item_fail(
+            node, item, STATUS_CANT_START,
+            "no other computer can reach this virtual machine, which listens only on "
+            "loopback. PVM_SEAL=off does that, since it protects nothing; after `pvm "
+            "halt` start without it, or with off-forced if nobody else is on the network");
+        return;
+    }
     const unsigned port = item->addresses.items[0].port;
-    const unsigned own_port = config->address_count ? config->addresses[0].port : 0;
+    const unsigned own_port = config->addresses[0].port;
     struct strbuf words = {0};
     strbuf_addf(&words, "its pvmd started, but no UDP packet of it arrived, neither by itself nor "
                         "in answer to ours. Tried: ");

@@ -37,6 +37,14 @@ bool addresses_overlap(struct wire_address_list a, struct wire_address_list b)
     return false;
 }
 
+bool addresses_are_loopback(struct wire_address_list addresses)
+{
+    ARRAY_EACH(address, addresses.items, addresses.count)
+        if (!is_loopback(address->ip))
+            return false;
+    return true;
+}
+
 /* A resolved loopback address is a tunnel's near end, and means nothing to other hosts. */
 int addresses_merge(struct arena *arena, struct wire_address_list *merged,
                     struct wire_address_list resolved, struct wire_address_list reported)

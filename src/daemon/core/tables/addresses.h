@@ -8,6 +8,7 @@
 
 /* True if the lists share an IP address, whatever the ports. */
 bool addresses_overlap(struct wire_address_list a, struct wire_address_list b);
+bool addresses_are_loopback(struct wire_address_list addresses);
 /* Makes the list for the host table in |arena|: |resolved| with the port of |reported|, which is
  * not empty, and then |reported|. It has at most ANSWER_ADDRESSES_MAX, half of them resolved, and
  * keeps a reported loopback address. Returns 0, or -1 without memory. */

@@ -39,10 +39,13 @@ static void nobody_answered(struct attempt *attempt, const char *what)
         config_fail(attempt->error, "%s: the token expired %llu s ago by this computer's clock",
                     what, (unsigned long long)(now_s - expires_s));
     else
-        config_fail(attempt->error,
-                    "%s: is the token used, expired or damaged, or the master gone or unreachable? "
-                    "A firewall must let UDP through: see PVM_PORTS in pvmd(8)",
-                    what);
+        config_fail(
+            attempt->error,
+            "%s: is the token used, expired or damaged, or the master gone or unreachable? %s",
+            what,
+            attempt->config->loopback_only
+                ? "With PVM_SEAL=off no other computer reaches it; start it without that"
+                : "A firewall must let UDP through: see PVM_PORTS in pvmd(8)");
     end(attempt, -1);
 }
 
