@@ -10,6 +10,7 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 /* ---- SIGTERM of a daemon that halts ---- */
@@ -180,6 +181,17 @@ static PyObject *core_toggle_busy(PyObject *module, PyObject *unused)
     Py_RETURN_NONE;
 }
 
+static void exit_with_failure(void)
+{
+    exit(1);
+}
+
+static PyObject *core_fail_at_exit(PyObject *module, PyObject *unused)
+{
+    Py_AtExit(exit_with_failure);
+    Py_RETURN_NONE;
+}
+
 /* Returns when one call has run for |interval_ms|. Uses no timer while the worker is idle. */
 static void await_long_call(int interval_ms)
 {
@@ -230,6 +242,7 @@ int process_init(PyObject *module)
                                     {"toggle_busy", core_toggle_busy, METH_NOARGS, NULL},
                                     {"await_long_call", core_await_long_call, METH_O, NULL},
                                     {"exit_on_message", core_exit_on_message, METH_VARARGS, NULL},
+                                    {"fail_at_exit", core_fail_at_exit, METH_NOARGS, NULL},
                                     {0}};
     return PyModule_AddFunctions(module, methods);
 }

@@ -78,6 +78,8 @@ def toggle_busy() -> None:
 def await_long_call(interval_ms: int, /) -> None: ...
 def exit_on_message(context: int, tag: int, interval_ms: int, /) -> None:
     """Ends the process if that message comes during a long call, even one that holds the GIL."""
+def fail_at_exit() -> None:
+    """Makes the status 1, after the other exit handlers have run and the files are closed."""
 
 def allowance(may_be_joined: bool, /) -> bytes:
     """Of this thread: src/common/system/allowance.h."""

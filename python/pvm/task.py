@@ -4,10 +4,11 @@ import atexit
 import os
 import sys
 from contextlib import suppress
+from functools import cache
 from typing import NamedTuple, TextIO
 
 from . import _core, errors, lib
-from ._base import _launch, _lifetime, _session
+from ._base import _launch, _lifetime, _logs, _session
 
 
 class Ended(NamedTuple):
@@ -132,6 +133,13 @@ def _path_advice(program: str) -> str:
     return f"; spawn() does not search PATH, so write {found!r}" if found else ""
 
 
+@cache
+def _warn_of_no_copy() -> None:
+    _logs.warn_once("pvm.spawn() gives its tasks no copy of the folder, so they may read old files "
+                    "or none, and their files may not come back; send the data in messages, or "
+                    "use absolute paths on a shared disk")
+
+
 def spawn(program: str | os.PathLike[str], *args: object, count: int = 1, where: str | None = None,
           output: bool = True) -> list[Task]:
     """Starts `count` tasks, all or none, on the host `where` or on the hosts in turn.
@@ -151,6 +159,10 @@ def spawn(program: str | os.PathLike[str], *args: object, count: int = 1, where:
                                "spawn")
     if is_script or os.path.isfile(path) and os.access(path, os.X_OK):
         path = os.path.abspath(path)
+    # Below `pvm --copy-folder` (base/owner.h) a task starts in a copy, but a script then goes to
+    # this process's path.
+    if _session.folder_copies or is_script and "\x1f" in os.getenv("PVMOWNER", ""):
+        _warn_of_no_copy()
     _lifetime.hold_until_exit()
     sink = _own_sink() if output and lib.parent() == lib.PvmNoParent else None
     if is_script:

@@ -19,6 +19,7 @@ EXECUTOR = """
     def on(host, line):
         return ex.options(host=host).submit(subprocess.getoutput, line).result()
 """
+NO_COPY = "gives its tasks no copy of the folder"
 # Member 1 is killed once.
 TEAM = r"""
     #include <pvmteam.h>
@@ -132,6 +133,19 @@ def test_a_script_imports_from_the_copy_and_a_variable_is_named(vm):
           "python3 main.py", "7\n7\n", err="OUT has the path of this folder")
 
 
+def test_each_input_that_a_task_changes_here_is_named(vm):
+    said = vm.sh("touch a b c; pvm --copy-folder -S north -np 1 sh -c 'echo 8 | tee a c'").err
+    assert re.search(": (a, c|c, a) have changed here", said)
+
+
+@pytest.mark.full
+def test_a_task_is_told_that_a_spawned_script_leaves_the_copy(vm):
+    vm.write("child.py", "")
+    vm.python("import pvm")  # skips the test without the package
+    vm.sh(f"pvm --copy-folder -S south -np 1 {sys.executable} -c "
+          """'import pvm; pvm.spawn("child.py")'""", err=NO_COPY)
+
+
 def test_a_program_of_the_folder_runs_in_the_copy_also_by_its_absolute_path(vm):
     for place in vm.folder, fakessh.own_view(vm.home, "south", "project"):
         write(place / "bin/sim", '#!/bin/sh\ncat "$(dirname "$0")/../factor"')
@@ -198,6 +212,19 @@ def test_an_absolute_path_and_a_changed_input_are_named(vm):
     assert "leads to this host's own disk" in done.out and "factor has changed here" in done.err
 
 
+def test_actors_and_spawned_tasks_are_told_to_have_no_copy(vm):
+    said = vm.python(EXECUTOR + """
+    import sys
+    ex.options(host="north").submit(pvm.spawn, "/bin/true").result()
+    print("in the client", file=sys.stderr, flush=True)
+    pvm.spawn("/bin/true"), pvm.spawn("/bin/false")
+    pvm.actor(dict, host="south")
+    """).err
+    in_call, in_client = said.split("in the client")
+    assert in_call.count(NO_COPY) == in_client.count(NO_COPY) == 1
+    assert "an actor gets no copy" in in_client and "give copy_folder" not in said
+
+
 def test_a_late_host_gets_no_worker(vm, hosts):
     hosts.make("late")
     done = vm.python(EXECUTOR + """
@@ -210,12 +237,19 @@ def test_a_late_host_gets_no_worker(vm, hosts):
 @pytest.mark.faults
 @pytest.mark.parametrize("end, said", [("", "pvm: "), ("ex.shutdown()", "Error: ")])
 def test_a_lost_host_fails_the_executor_and_keeps_its_files(vm, north, end, said):
-    done = vm.python(EXECUTOR + f"""
+    done = vm.python("""
+    import atexit, ctypes
+    atexit.register(print, "handled")
+    (log := open("../log", "w")).write("buffered")
+    (libc := ctypes.CDLL(None)).fopen.restype = ctypes.c_void_p
+    libc.fputs(b"in C", ctypes.c_void_p(libc.fopen(b"../c", b"w")))
+    """ + EXECUTOR + f"""
     on("north", "echo 1 >n"), on("south", "echo 2 >s")
     ex.options(host="north", retries=0).submit(lambda: os.kill(os.getppid(), 9)).exception()
     {end}
     """, status=1)
     assert re.search(said + ".*not all files", done.err) and vm.read("s") == "2\n"
+    assert (done.out, vm.read("../log"), vm.read("../c")) == ("handled\n", "buffered", "in C")
     place, = re.findall(r"north is lost, .* stay in (\S+)", done.err)
     assert north.sh(f"cat {place}/n").out == "1\n"
 

@@ -429,7 +429,7 @@ class Engine(Loop):
             new = {tid: name for tid, name in self.hosts.items()
                    if self.pool.hosts[name].target and name not in self._compared}
             self._compared.update(new.values())
-        if warning := _own_folder.explain(self.origin.folder, new):
+        if warning := _own_folder.explain(self.origin.folder, new, self.setup.is_actor):
             self.warn(warning)
 
     def _not_spawned(self, host: str, count: int, problem: str) -> None:

@@ -7,7 +7,7 @@ import subprocess
 import sys
 from contextlib import suppress
 
-from .. import errors, lib
+from .. import _core, errors, lib
 from .._base import _host_marks, _session
 
 _FAILURE = "not all files of copy_folder=True have come back; standard error says where they are"
@@ -23,7 +23,7 @@ class FolderCopies:
         self._socket.setblocking(True)  # despite socket.setdefaulttimeout()
         with theirs:
             self._holder = subprocess.Popen(
-                [os.path.dirname(daemon) + "/pvm-run", "--hold", "--for-client", "-S",
+                [os.path.dirname(daemon) + "/pvm-run", "--hold", "-S",
                  ",".join(row.hi_name for row in _host_marks.usable())],
                 stdin=theirs.fileno(), stdout=theirs.fileno())
         words = os.fsdecode(self._socket.makefile("rb").read()).split("\x1f")
@@ -33,9 +33,11 @@ class FolderCopies:
             self._holder.wait()
             raise errors.Error("a host gets no copy of this folder; standard error has the cause",
                                "Executor")
+        _session.folder_copies.add(self)
 
     def close(self) -> None:
         """Brings the changes back."""
+        _session.folder_copies.remove(self)
         with self._socket, suppress(OSError):
             self._socket.shutdown(socket.SHUT_WR)  # a forked child may have the socket too
         if self._holder.wait():
@@ -51,10 +53,8 @@ class FolderCopies:
 def _exit_if_failed() -> None:
     """Python ignores an exception at its exit, but a script that has lost files must fail."""
     if failed:
-        with suppress(OSError, ValueError):
-            print("pvm:", _FAILURE, file=sys.stderr)
-            sys.stdout.flush()
-        os._exit(1)
+        _core.fail_at_exit()
+        print("pvm:", _FAILURE, file=sys.stderr)
 
 
 os.register_at_fork(after_in_child=failed.clear)

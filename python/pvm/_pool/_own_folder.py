@@ -9,8 +9,10 @@ from .. import errors, lib
 from .._base import _logs, _memory
 
 _SEPARATOR = "\x1f"
-_REMEDY = ("So calls may read other files than yours, and the files that they write do not come "
-           "back; if they use files, give copy_folder=True")
+_RESULT = ("So calls may read other files than yours, and the files that they write do not come "
+           "back; if they use files, ")
+_REMEDY = "give copy_folder=True"
+_ACTORS_REMEDY = "use absolute paths on a shared disk, since an actor gets no copy of the folder"
 
 
 def _mark(folder: str) -> str:
@@ -24,7 +26,7 @@ def _ask(tid: int, *words: str) -> str:
     return ""
 
 
-def explain(folder: str, hosts: dict[int, str]) -> str:
+def explain(folder: str, hosts: dict[int, str], is_actor: bool) -> str:
     """One warning for the `hosts` that do not share `folder`. It leaves out what this process has
     told already, and the workers of these hosts do not repeat it."""
     found: dict[str, list[str]] = {}
@@ -38,4 +40,4 @@ def explain(folder: str, hosts: dict[int, str]) -> str:
                 _logs.told |= {f"{host} {folder} {text}", f"{host} {folder}"}
                 found.setdefault(text, []).append(host)
     sentences = "".join(f"{', '.join(names)}: {text}. " for text, names in found.items())
-    return sentences and sentences + _REMEDY
+    return sentences and sentences + _RESULT + (_ACTORS_REMEDY if is_actor else _REMEDY)

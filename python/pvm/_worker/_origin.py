@@ -13,7 +13,7 @@ from contextlib import suppress
 from typing import NamedTuple
 
 from .. import _core
-from .._base import _accounts, _launch, _memory
+from .._base import _accounts, _launch, _memory, _session
 from .._base._imported import on_import, own_path
 from ._needs import Needs
 
@@ -102,7 +102,8 @@ def missing_folder(origin: Origin, host: str) -> str:
         if not origin.folder or os.path.samefile(origin.folder, "."):
             return ""
     return (f"{host} lacks the folder {origin.folder}, so calls there read and write relative "
-            f"paths in {_launch.current_folder()}; if they use files, give copy_folder=True")
+            f"paths in {_launch.current_folder()}; if they use files, give copy_folder=True "
+            "to an executor (an actor gets no copy)")
 
 
 def enter_allowance(origin: Origin) -> tuple[bytes, str]:
@@ -125,6 +126,7 @@ def _refuse_files_below(folder: str) -> None:
 def adopt_settings(origin: Origin) -> None:
     """Must run before threads are started, since each thread has a priority of its own."""
     if origin.source:
+        _session.folder_copies.add(origin.source)
         if not os.path.isdir(origin.folder):
             sys.exit("it has no copy of the folder; copy_folder=True serves only the hosts that "
                      "are there at the start, so name them all in hosts=")

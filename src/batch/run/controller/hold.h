@@ -4,11 +4,9 @@
  * `pvm PROGRAM`, and for Python's workers. Their launcher starts it in the user's folder, with one
  * socket as standard input and output:
  *
- *     pvm-run --hold [--for-client] -S HOST,HOST,... -- ARGUMENT...
+ *     pvm-run --hold -S HOST,HOST,... -- ARGUMENT...
  *
- * With --for-client the launcher is a program that may write files for its workers, so the end
- * names a file that has changed here. The ARGUMENTs are those of the tasks. They are only searched
- * for paths that lead out of a copy.
+ * The ARGUMENTs are those of the tasks. They are only searched for paths that lead out of a copy.
  *
  * Each host gets one job of --nonall, which takes no processor and is never repeated. The job
  * prints its folder. In a copy it then waits for the end of its input. When all jobs have printed,

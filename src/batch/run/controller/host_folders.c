@@ -210,20 +210,23 @@ void host_folders_tell(struct host_folders *folders, bool may_wait)
 }
 
 /* Jobs in the folder itself change their own files, which is no news. But a program that feeds the
- * run may have written files that the jobs read without naming them. */
+ * run may have written files that the jobs read without naming them, and so may one task for the
+ * others. */
 static void warn_of_stale(const struct host_folders *folders)
 {
     const struct options *options = folders->snapshot.plan->options;
     if (!folders->has_jobs_in_copy ||
-        (folders->has_jobs_here && !renewal_has_live_input(options) && !options->has_client))
+        (folders->has_jobs_here && !renewal_has_live_input(options) && !options->holds))
         return;
-    const char *name = renewal_find_stale(&folders->copies);
-    if (name)
-        display_say(
-            folders->display,
-            "%s has changed here during the run, but jobs in a copy had the old file; if they "
-            "read it, %swrite it before the run",
-            name, options->holds ? "" : "name it in their arguments, or ");
+    struct strbuf names = {0};
+    const size_t count = renewal_name_stale(&folders->copies, &names);
+    if (count > 0)
+        display_say(folders->display,
+                    "%s %s changed here during the run, but jobs in a copy had the old version; "
+                    "if they read a file, %swrite it before the run",
+                    names.text, count == 1 ? "has" : "have",
+                    options->holds ? "" : "name it in their arguments, or ");
+    strbuf_fini(&names);
 }
 
 void host_folders_fini(struct host_folders *folders)

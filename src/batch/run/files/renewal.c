@@ -229,13 +229,18 @@ int renewal_send(struct renewal *renewal, const struct plan *plan, struct site *
     return text_status(problem);
 }
 
-const char *renewal_find_stale(const struct renewal *renewal)
+size_t renewal_name_stale(const struct renewal *renewal, struct strbuf *names)
 {
+    enum { NAMED_MAX = 10 };
     struct stat status;
+    size_t count = 0;
     INVENTORY_EACH(entry, &renewal->inventory)
         if (entry.kind == INVENTORY_FILE && stat(entry.name, &status) == 0 &&
             !inventory_is_current(&entry, entry.name, &status) && !placement_has_name(entry.name) &&
-            !map_get(&renewal->renewed, path_key(entry.name)) && !open_file_is_written(entry.name))
-            return entry.name;
-    return NULL;
+            !map_get(&renewal->renewed, path_key(entry.name)) &&
+            !open_file_is_written(entry.name) && count++ < NAMED_MAX)
+            text_addf(names, "%s%s", count > 1 ? ", " : "", entry.name);
+    if (count > NAMED_MAX)
+        text_addf(names, " and %zu more", count - NAMED_MAX);
+    return count;
 }

@@ -28,8 +28,9 @@ int renewal_send(struct renewal *renewal, const struct plan *plan, struct site *
                  const struct binding *job, struct strbuf *problem);
 /* True if the inputs are read during the run, from a pipe or a file. */
 bool renewal_has_live_input(const struct options *options);
-/* The name of a file that has changed here, and that no job has got anew or returned; or NULL. */
-const char *renewal_find_stale(const struct renewal *renewal);
+/* Counts the files that have changed here, and that no job has got anew or returned. Writes the
+ * first of them into |names|, for the user. */
+size_t renewal_name_stale(const struct renewal *renewal, struct strbuf *names);
 void renewal_fini(struct renewal *renewal);
 
 #endif
