@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The fixtures `build`, `vm` and `hosts`. README.md shows their use, and lib/computers.py has their
 methods. `ours` and `original` are the two sides of lib/sides.py."""
+import gc
 import pathlib
 import signal
 import sys
@@ -9,18 +10,25 @@ import pytest
 
 import fakessh
 import pvmtest
-import sides
 from computers import Hosts, VirtualMachine
 
 # The asserts of the tests' other modules show their values too. Those of python/ travel to workers.
 TESTS = pathlib.Path(__file__).parent
+# Each name slows every import down, so only those with an assert are listed.
 pytest.register_assert_rewrite(*(
     path.stem for pattern in ("*/*.py", "system/*/*.py") for path in TESTS.glob(pattern)
-    if path.stem not in sys.modules and path.parent.name != "python"))
+    if not path.stem.startswith("test_") and path.stem not in sys.modules and
+    path.parent.name != "python" and b"assert " in path.read_bytes()))
+gc.disable()  # while the tests are read
 
 
 def pytest_configure():
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the fixtures clean up
+
+
+def pytest_collection_finish():
+    gc.freeze()  # the imported objects stay, so no collection need look at them
+    gc.enable()
 
 
 @pytest.fixture(scope="session")
@@ -54,9 +62,11 @@ def compiled(tmp_path_factory):
 
 @pytest.fixture(scope="session")
 def ours(compiled):
+    import sides
     return sides.ours(compiled)
 
 
 @pytest.fixture(scope="session")
 def original(compiled):
+    import sides
     return sides.original(compiled) or pytest.skip("the original PVM is not installed")
