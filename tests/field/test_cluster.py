@@ -9,6 +9,8 @@ import fakeslurm
 import pvmtest
 from pvmtest import wait_until
 
+pytestmark = pytest.mark.seconds(35)
+
 WHERE = "--shell 'echo $SLURMD_NODENAME # {}'"
 
 

@@ -9,6 +9,8 @@ import pytest
 
 import pvmtest
 
+pytestmark = pytest.mark.seconds(20)
+
 RUN = "pvm run -kj1 --no-local -S north"
 needs_cc = pytest.mark.skipif(not shutil.which("cc"), reason="no C compiler")
 

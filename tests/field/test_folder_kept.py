@@ -9,6 +9,8 @@ import pytest
 
 import pvmtest
 
+pytestmark = pytest.mark.seconds(30)
+
 RUN = "pvm run -kj1 --no-local -S north"
 DAY_S = 86400
 

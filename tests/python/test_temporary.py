@@ -14,7 +14,7 @@ import pvm
 import pvmtest
 from pvmtest import wait_until
 
-pytestmark = pytest.mark.generic
+pytestmark = [pytest.mark.generic, pytest.mark.seconds(35)]
 
 JOB = ': >{0}.on; until [ -e {0}.go ]; do sleep 0.02; done; echo done'
 SCRIPT = """import subprocess, sys, pvm

@@ -14,8 +14,8 @@ import time
 from collections.abc import Callable, Generator, Iterable, Iterator
 from typing import Any, TypeVar
 
-EXTRA_MAX = 6  # tests beyond the number of processors
-IDLE_SHARE_MIN = 0.2
+EXTRA_MAX = 10  # tests beyond the number of processors
+IDLE_SHARE_MIN = 0.1
 LOOK_S = 0.2
 
 Job = TypeVar("Job")

@@ -11,7 +11,7 @@ import pytest
 from consoles import HOST, PROMPT, Session, add_host
 from pvmtest import NEVER_SILENT
 
-pytestmark = pytest.mark.generic
+pytestmark = [pytest.mark.generic, pytest.mark.seconds(18)]
 
 OLD = 'the last run\n'
 

@@ -21,7 +21,7 @@ from echoes import stopped
 from mppbed import Leader, Multiprocessor
 from pvmtest import end_pid, is_alive, wait_until
 
-pytestmark = [pytest.mark.generic, pytest.mark.faults]
+pytestmark = [pytest.mark.generic, pytest.mark.faults, pytest.mark.seconds(15)]
 
 RESTARTS = pvmtest.setting("RESTARTS", pvmtest.size(4, 15))
 

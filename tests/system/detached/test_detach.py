@@ -12,7 +12,7 @@ import pvmtest
 from detached_runs import (ROLES, expect_no_process, journals, kill_controller, lines, places,
                            prepare, with_role)
 
-pytestmark = [pytest.mark.generic, pytest.mark.seconds(30)]
+pytestmark = [pytest.mark.generic, pytest.mark.seconds(45)]
 
 DETACH = "pvm run --detach --name s "
 THREE = DETACH + "-S local:2 "

@@ -12,7 +12,7 @@ import pvmtest
 import wallbed
 from computers import write
 
-pytestmark = [pytest.mark.root, pytest.mark.generic, pytest.mark.seconds(30)]
+pytestmark = [pytest.mark.root, pytest.mark.generic, pytest.mark.seconds(65)]
 
 HOSTS = ["laptop", "north", "south"]
 LIMIT_S = 120

@@ -11,7 +11,7 @@ import falseroot
 import pvmtest
 from falseroot import BOOT, LIMIT_S
 
-pytestmark = [pytest.mark.sanitize, pytest.mark.generic]
+pytestmark = [pytest.mark.sanitize, pytest.mark.generic, pytest.mark.seconds(45)]
 
 JOB = "touch ~/on; until [ -e ~/go ]; do sleep 0.25; done; echo $1\n"
 

@@ -12,7 +12,7 @@ import pytest
 import pvmtest
 from detached_runs import expect_no_process, journals, lines, with_role
 
-pytestmark = [pytest.mark.sanitize, pytest.mark.generic]
+pytestmark = [pytest.mark.sanitize, pytest.mark.generic, pytest.mark.seconds(20)]
 
 
 def objects(desk, line, status=0):

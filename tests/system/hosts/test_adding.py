@@ -10,7 +10,7 @@ import fakessh
 import pvmtest
 from computers import LINE_LIMIT_S, VirtualMachine
 
-pytestmark = pytest.mark.generic
+pytestmark = [pytest.mark.generic, pytest.mark.seconds(25)]
 
 HOSTS = ["north", "south"]
 ADD = "pvm -nlaptop add north south"

@@ -11,7 +11,7 @@ import pytest
 
 import pvmtest
 
-pytestmark = pytest.mark.root
+pytestmark = [pytest.mark.root, pytest.mark.seconds(45)]
 
 HOSTS = ["laptop", "south", "east"]
 SERVERS = HOSTS[1:]

@@ -14,7 +14,7 @@ import pvmtest
 from echoes import Echoes, stopped
 from netbed import HOSTS, SECOND, SWITCH, address_of
 
-pytestmark = [pytest.mark.generic, pytest.mark.seconds(15)]
+pytestmark = [pytest.mark.generic, pytest.mark.seconds(30)]
 
 BULK = ("%d 300000" % pvmtest.size(5, 20), "take")
 JUMBO = (9000, 9000, 9000)

@@ -9,7 +9,7 @@ import pvmtest
 from pvmtest import NEVER_SILENT, wait_until
 from walled import CARRIED, Rounds, expect_no_ssh, expect_path, paths, start_walled
 
-pytestmark = [pytest.mark.root, pytest.mark.generic, pytest.mark.seconds(25)]
+pytestmark = [pytest.mark.root, pytest.mark.generic, pytest.mark.seconds(35)]
 
 HOSTS = ["home", "north"]
 

@@ -26,7 +26,7 @@ from desk import Desk
 from drawn_lines import SHELL_WORDS, TOOLS, VARIABLES, Piece, draw, same
 from run_lines import gnu_recording
 
-pytestmark = [pytest.mark.root, pytest.mark.seconds(40)]
+pytestmark = [pytest.mark.root, pytest.mark.seconds(15)]
 
 SEEDS = [seed for seed in pvmtest.seeds(51, 101, 501) if seed]  # the recording begins with 1
 AGREEING_SHARE = 0.8  # of all lines; refusals and warnings must stay the exception

@@ -10,7 +10,7 @@ import sshbed
 from desk import Desk
 from run_lines import table
 
-pytestmark = [pytest.mark.root, pytest.mark.generic]
+pytestmark = [pytest.mark.root, pytest.mark.generic, pytest.mark.seconds(25)]
 
 HOSTS = ["north", "south", "east"]
 OWN = "south: jobs run in the host's own folder"

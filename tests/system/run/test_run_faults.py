@@ -17,7 +17,7 @@ import pvmtest
 import slurmbed
 import sshbed
 
-pytestmark = [pytest.mark.root, pytest.mark.generic, pytest.mark.seconds(25)]
+pytestmark = [pytest.mark.root, pytest.mark.generic, pytest.mark.seconds(50)]
 
 VICTIMS = ["run", "job", "worker", "daemon", "master"]
 # Children in the job's process group, in another group, in another session, without environment.

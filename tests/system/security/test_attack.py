@@ -23,7 +23,7 @@ import pvmtest
 from attacker import frame
 from pvmtest import wait_until
 
-pytestmark = [pytest.mark.generic, pytest.mark.faults, pytest.mark.seconds(35)]
+pytestmark = [pytest.mark.generic, pytest.mark.faults, pytest.mark.seconds(50)]
 
 HOSTS = 3
 STREAM, STREAMS = pvmtest.size(((2, 1 << 20, 500), 1), ((8, 1 << 20, 2000), 3))

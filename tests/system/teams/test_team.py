@@ -10,7 +10,8 @@ import pytest
 from computers import VirtualMachine
 from pvmtest import size, wait_until
 
-pytestmark = [pytest.mark.sanitize, pytest.mark.newer, pytest.mark.threads, pytest.mark.generic]
+pytestmark = [pytest.mark.sanitize, pytest.mark.newer, pytest.mark.threads, pytest.mark.generic,
+              pytest.mark.seconds(20)]
 
 MISMATCH, NO_DATA, DENIED, OUT_OF_RES, NO_TASK = -3, -5, -8, -27, -31
 STEPS, KIB = 20, size(40, 9000)

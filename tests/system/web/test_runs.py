@@ -5,7 +5,8 @@ import pytest
 from detached_runs import expect_no_process, kill_controller
 from webdesk import WebDesk
 
-pytestmark = [pytest.mark.sanitize, pytest.mark.threads, pytest.mark.generic]
+pytestmark = [pytest.mark.sanitize, pytest.mark.threads, pytest.mark.generic,
+              pytest.mark.seconds(15)]
 
 JOB = "case $1 in 2) [ -e mended ] || exit 3;; 3) ./hold 3;; esac; echo $1"
 
