@@ -39,11 +39,14 @@ if is_variable('run_dep')
                 'journal': [runs_dep, [], [], '20000'],
                 'journal_index': [runs_dep, [], [], '20000']}
 endif
+replay_main = static_library('replay', 'replay.c', c_args: os_args, include_directories: fuzz_inc,
+                             dependencies: base_dep)
 foreach name, parts : harnesses
   sources = [files(name + '.c')] + parts[1]
   corpus = run_command('find', meson.current_source_dir() / 'corpus' / name, '-type', 'f',
                        check: false).stdout().strip()
-  replay = executable('replay_' + name, sources + files('replay.c'), c_args: os_args,
+  replay = executable('replay_' + name, sources, c_args: os_args,
+                      objects: replay_main.extract_objects('replay.c'),
                       include_directories: fuzz_inc, link_with: parts[2],
                       dependencies: [parts[0], base_dep])
   test('replay_' + name, replay, suite: 'fuzz', protocol: 'tap', timeout: 120,

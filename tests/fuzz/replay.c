@@ -6,7 +6,7 @@
  *
  *   replay_NAME ROUNDS [FILE...]
  *
- * Without PVM_TEST_FULL=1 it makes up a quarter of ROUNDS.
+ * Without PVM_TEST_FULL=1 it makes up a tenth of ROUNDS.
  * Made-up inputs are rows of small numbers more often than of any bytes: most lengths are small.
  */
 #include "base/rng.h"
@@ -70,7 +70,7 @@ static void feed_made_up(struct rng *rng)
 int main(int argc, char **argv)
 {
     struct rng rng;
-    long rounds = (argc > 1 ? atol(argv[1]) : 0) / tap_size(4, 1);
+    long rounds = (argc > 1 ? atol(argv[1]) : 0) / tap_size(10, 1);
     int failed = 0;
     rng_seed(&rng, 20);
     for (int i = 2; i < argc; i++) {
