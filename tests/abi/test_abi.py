@@ -236,7 +236,8 @@ def test_programs_with_functions_of_our_names_link_with_the_archives(build, cc):
 
 
 def test_all_fortran_routines_of_the_original_are_there(build):
-    archive = min(pathlib.Path("/usr/lib").glob("**/libfpvm3.a"), default=None)
+    top = pathlib.Path("/usr/lib")
+    archive = min([*top.glob("libfpvm3.a"), *top.glob("*/libfpvm3.a")], default=None)
     if not archive:
         pytest.skip("its libfpvm3.a is not installed")
     routines = {name for name in defined(archive) if name.endswith("_")}

@@ -153,7 +153,9 @@ def test_pvm_run_with_a_hostfile_brings_the_file_of_each_job_back(user):
 
 
 def test_the_executor_of_python_takes_its_hosts(build, user):
-    python = ["env", f"PYTHONPATH={build.folder}/python", sys.executable, "-c"]
+    # Without bytecode each process on a server would compile the package that has travelled.
+    python = ["env", "-u", "PYTHONDONTWRITEBYTECODE", f"PYTHONPATH={build.folder}/python",
+              sys.executable, "-c"]
     if user.machine.run([*python, "import pvm._core, cloudpickle"]).status:
         pytest.skip("no Python package in this build, or no cloudpickle")
     assert user.result_of(*python, POOL, in_own_folder=SERVERS) == "111\n"
