@@ -146,7 +146,7 @@ def play(side, network, kind, cases):
                environment=network.environment(), hosts=[*map(netbed.address_of, OTHER_HOSTS)])
 
 
-@pytest.mark.parametrize("links", ["fast", "slow"])
+@pytest.mark.parametrize("links", [pytest.param("fast", marks=pytest.mark.full), "slow"])
 def test_results_come_before_the_word_to_finish(side, network, links):
     scales = [scale for scale in order.scales(min(order.BYTES_MAX, order.BYTES_PER_PROGRAM))
               if scale.bytes > order.WORD_BYTES]

@@ -10,7 +10,7 @@ from order import SHARE, cases_of, scales
 from planting import accepts, planted
 
 
-@pytest.mark.parametrize("processors", [1, 2])
+@pytest.mark.parametrize("processors", [pytest.param(1, marks=pytest.mark.full), 2])
 def test_delivery_on_one_host_is_causal(side, processors):
     talks = cases_of([*scales(order.BYTES_MAX)], SHARE)
     allowed = sorted(os.sched_getaffinity(0))

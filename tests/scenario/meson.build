@@ -7,11 +7,11 @@ if is_variable('pvmsim')
   endforeach
   # Each mix and each workload has its own line in the report. Its seeds end at the first number in
   # `make check`, at the second in `make check-all`, and at the third in `make night`.
-  mixes = {'calm': [12, 40, 120], 'wire': [12, 40, 120], 'crashes': [12, 50, 170],
-           'splits': [12, 50, 170], 'outages': [12, 30, 170], 'versions': [12, 60, 120],
-           'walls': [12, 50, 170]}
-  workloads = {'detached': [300, 5000, 10000], 'barriers': [70, 500, 3200],
-               'tokens': [40, 300, 1040], 'teams': [80, 400, 1000], 'plans': [700, 6000, 22000]}
+  mixes = {'calm': [6, 40, 120], 'wire': [6, 40, 120], 'crashes': [6, 50, 170],
+           'splits': [6, 50, 170], 'outages': [6, 30, 170], 'versions': [6, 60, 120],
+           'walls': [6, 50, 170]}
+  workloads = {'detached': [300, 5000, 10000], 'barriers': [35, 500, 3200],
+               'tokens': [20, 300, 1040], 'teams': [40, 400, 1000], 'plans': [350, 6000, 22000]}
   foreach name, ends : mixes + workloads
     done = 0
     foreach step : [[0, '', []], [1, 'more_', ['all']], [2, 'most_', ['night']]]

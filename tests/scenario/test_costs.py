@@ -40,7 +40,7 @@ def rows_of(table):
 
 @pytest.mark.parametrize("hosts, each, operation, part, most", [
     (hosts, each, operation, part, most)
-    for hosts, each in ((8, 1), (8, 4), (256, 1), (1000, 1), (64, 4))
+    for hosts, each in ((8, 1), (8, 4), (256, 1), (64, 4), *size([], [(1000, 1)]))
     for operation, part, *most in limits(hosts, each)])
 def test_a_collective_costs_the_logarithm_or_its_data(pvmsim, hosts, each, operation, part, most):
     counts = pvmsim("plan-cost", operation, hosts, each, part).split()[::2]

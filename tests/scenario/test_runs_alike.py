@@ -10,7 +10,7 @@ import pytest
 import pvmtest
 from computers import write
 
-FIRST, COUNT = 501, pvmtest.size(8, 30, 100)
+FIRST, COUNT = 501, pvmtest.size(3, 30, 100)
 
 
 def compare(pvmsim, *programs):

@@ -255,7 +255,7 @@ def test_run(stage, programs, seed):
     play(*stage, Case(seed, CHOSEN_STATES, programs))
 
 
-@pytest.mark.parametrize("seed", pvmtest.seeds(2, 30, 500))
+@pytest.mark.parametrize("seed", pvmtest.seeds(1, 30, 500))
 @pytest.mark.parametrize("way", tasks.WAYS)
 def test_launch(build, stage, programs, way, seed):
     if way == "executor" and not (build.folder / "python/pvm/_core.abi3.so").exists():

@@ -195,7 +195,7 @@ def test_the_judge(change, is_right):
     assert accepts(judge, outcome, "", {"north": "absent"}, change.get("fault"), "new") == is_right
 
 
-@pytest.mark.parametrize("seed", pvmtest.seeds(14, 56, 280))
+@pytest.mark.parametrize("seed", pvmtest.seeds(7, 56, 280))
 def test_drawn_case(user, seed):
     draw = random.Random(seed)
     way, fault = list(WAYS)[seed % len(WAYS)], draw.choice(FAULTS)

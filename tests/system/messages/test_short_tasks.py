@@ -13,7 +13,7 @@ import pvmtest
 
 pytestmark = pytest.mark.generic
 
-TASKS = max(1000, pvmtest.setting("TASKS", pvmtest.size(1500, 5000, 30000)))
+TASKS = max(1000, pvmtest.setting("TASKS", pvmtest.size(1000, 5000, 30000)))
 CHECKPOINTS = 20
 # Records of ended tasks go in batches, so the peaks of the two halves of the run are compared.
 GROWTH_MAX = {"KiB": 1024, "descriptors": 150}

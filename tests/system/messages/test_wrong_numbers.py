@@ -21,7 +21,7 @@ def test_every_public_call_but_halt_is_tried(build):
 
 
 @pytest.mark.faults
-@pytest.mark.parametrize("seed", range(1, 1 + pvmtest.size(3, 6, 12)))
+@pytest.mark.parametrize("seed", range(1, 1 + pvmtest.size(1, 6, 12)))
 def test_drawn_calls(vm, seed):
     vm.start().add("local")
     program = vm.build.helpers / "wrong_numbers"

@@ -214,7 +214,7 @@ static void tell_with_failures(story_f story, uint64_t allocations, uint64_t str
     int wrong = 0;
     uint64_t whole;
     uint64_t steps;
-    const uint64_t sample = (uint64_t)tap_size(11, 1); /* each allocation gets other steps */
+    const uint64_t sample = (uint64_t)tap_size(23, 1); /* each allocation gets other steps */
     run(story, 0, 0, 0, &wrong, &whole);
     EQUAL(wrong, 0, "the story, with memory");
     OK(whole > 60, "is a long one");
