@@ -53,7 +53,7 @@ def test_generated_sessions(box, other, tool):
     if tool:
         need("IPython")
     outcome = box.run([sys.executable, HERE / "generated/sessions.py", "0",
-                       str(pvmtest.size(4, 20, 60)), "node1", other, *tool], 280)
+                       str(pvmtest.size(2, 20, 60)), "node1", other, *tool], 280)
     assert outcome.status == 0, outcome.err
 
 
@@ -112,6 +112,7 @@ def test_each_cell_of_a_notebook_begins_with_a_look(box):
     """) == "1\n2\n"
 
 
+@only_in_full  # a further case of test_after_a_change_a_worker_is_a_new_one
 def test_a_decorator_is_applied_anew_and_a_failed_initializer_runs_again(box):
     box.write("project/model.py", "def scaled(f): return lambda: f() * 10\n"
                                   "@scaled\ndef score(): return 1\ndef run(): return score()\n")
@@ -132,6 +133,7 @@ def test_a_decorator_is_applied_anew_and_a_failed_initializer_runs_again(box):
     """) == f"10\n{AGAIN % 'model'}\nFileNotFoundError\n20\n"
 
 
+@only_in_full  # a further case of test_after_a_change_a_worker_is_a_new_one
 def test_kept_objects_and_returned_actors_are_like_others(box):
     text = "class Model:\n    def __init__(self, n): self.n = bytes(n)\n    def get(self): return 1"
     box.write("project/model.py", text)
@@ -273,6 +275,7 @@ def test_a_private_copy_hides_no_file_and_loses_none(box, other):
     assert [(other / name).read_text() for name in names] == ["result"] * 3 + ["old"]
 
 
+@only_in_full  # a further case of test_a_private_copy_hides_no_file
 def test_a_file_that_a_sent_package_writes_stays_on_the_host(box, other):
     box.write("project/package/__init__.py", "open(__file__ + '.result', 'w').write('kept')")
     box.write("project/package/data", "")
@@ -318,6 +321,7 @@ def test_a_package_that_looks_above_itself_is_named(box, other):
             for line in lines] == [f"package.{name}" for name in ways]
 
 
+@only_in_full  # a further case of test_a_module_that_was_sent_is_a_real_file
 def test_inspect_and_joblibs_pool_have_the_clients_text(box, other):
     need("joblib")
     box.write("project/model.py", "def f(): return 2")

@@ -149,6 +149,7 @@ def test_a_new_machine_gets_the_same_hosts(box, hosts):
         assert future.result() == "a" and [host.name for host in pvm.hosts()] == names
 
 
+@only_in_full  # test_temporary.py has each kind of last user
 def test_the_last_user_halts_a_temporary_machine(box):
     first, lines = box.background("""
         import pvm

@@ -86,7 +86,7 @@ def test_a_used_value_comes_back_the_same_or_not_at_all(stage):
     assert counts("used", "seeded", "unused", "held", "a", "d") == [2, 2, 2, 1, 1, 2]
 
 
-@pytest.mark.parametrize("keeps", [False, True])
+@pytest.mark.parametrize("keeps", pvmtest.size([False], [False, True]))
 def test_a_value_may_change_if_its_only_reader_is_lost_with_it(stage, keeps):
     def read(block):
         work.hold(f"reading{pvm.attempt()}", "go")
@@ -160,6 +160,7 @@ def test_lost_values_come_back_for_initializers_and_actors(stage):
             readers[1].result(60)
 
 
+@pytest.mark.full  # a further case of the test above
 def test_a_lost_value_comes_back_when_an_initializer_runs_again(stage, monkeypatch):
     stage.vm.write("modules/tuning.py", "")
     monkeypatch.syspath_prepend(stage.vm.tmp / "modules")
@@ -189,7 +190,7 @@ def test_a_callback_does_not_wait_for_a_lost_value(stage):
     assert ref.get()[0] == outcomes.get(True, 60).result(60) == 1
 
 
-@pytest.mark.parametrize("job", [None, "waits"])
+@pytest.mark.parametrize("job", pvmtest.size([None], [None, "waits"]))
 def test_a_callback_cannot_wait_for_its_own_executor_but_for_another(vm, job):
     def wait(_):
         for each in (lambda: ex.submit(abs, -1).result(), lambda: ex.submit(abs, -1).exception(60),

@@ -162,6 +162,7 @@ def test_a_job_has_needs_too(gpus):
         assert ex.submit(os.getenv, "PVM_GPUS").result(60) == "0,1"
 
 
+@only_in_full  # test_hosts.py has workers that end with their client
 def test_parked_and_idle_workers_end_with_their_client(gpus):
     with pvm.Executor(gpus=2) as ex:
         ex.submit(work.hold, "a", "go")
@@ -182,6 +183,7 @@ def test_parked_and_idle_workers_end_with_their_client(gpus):
             gpus.write("go", "")
 
 
+@only_in_full  # run/test_resources.py has the one account of a computer
 def test_compute_nodes_of_one_computer_share_its_gpus(box):
     box.env["PVM_HOST_GPUS"] = "1"
     box.start("-sz", "2", "-pool", "local")

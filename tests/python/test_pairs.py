@@ -105,6 +105,9 @@ class Bench:
 def test_all_pairs(vm, dear):
     vm.add("local")
     pairs = {pair: mark for pair, mark in table().items() if pair & DEAR == set(dear.split())}
+    if not pvmtest.FULL:  # test_libraries.py and test_actors.py have these ways
+        pairs = {pair: mark for pair, mark in pairs.items()
+                 if mark != "+" or pair.isdisjoint(["joblib", "dask", "actor"])}
     with contextlib.ExitStack() as stack:
         bench = Bench(stack)
         for pair in sorted(pairs, key=lambda pair: ("timeout" in pair, sorted(pair))):

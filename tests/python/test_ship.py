@@ -82,6 +82,7 @@ def test_a_venv_travels_once_for_each_content(box):
     assert ship(box) == "2\n" and len(environments(cache)) == 2
 
 
+@only_in_full  # test_current_code.py has the warning about another version
 def test_a_package_beside_the_venv_does_not_travel(box):
     make_venv(box)
     for top, version in (box.tmp, 2), (box.view_of("node1", ""), 1):
