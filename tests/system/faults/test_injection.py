@@ -15,7 +15,7 @@ import injection
 import pvmtest
 from injection import DEAD_AFTER_S, HARMLESS_S, LONG_S, UNTIL_OUT, Injector
 
-pytestmark = [pytest.mark.faults, pytest.mark.generic, pytest.mark.seconds(180)]
+pytestmark = [pytest.mark.faults, pytest.mark.generic, pytest.mark.seconds(165)]
 
 RECOVERY_LIMIT_S = 120
 BEFORE_FAULT_S = 1.0
@@ -23,11 +23,12 @@ HOSTS = 5
 MASTER, HOME, ONE, TWO, THREE = "h0", "h0-1", "h0-2", "h0-3", "h0-4"
 ALL_LOSSES = "drop 50", "burst 10 5", "delay 10 5", "reorder 100 20", "copy 50", "spoil 50"
 BOTH = MASTER, ONE
+SPLITS = pvmtest.size([BOTH], [(ONE, TWO), BOTH])
 # Each has a machine of its own: needs the relay, the fault, its seconds, and its victims in turn.
 # The master is in the last turn, because another host may lead afterwards. tests/README.md names
 # the tests of the other pairs of fault and victim.
 SCRIPTS = {
-    "split_off_for_long": (True, Injector.split, UNTIL_OUT, (ONE, TWO), BOTH),
+    "split_off_for_long": (True, Injector.split, UNTIL_OUT, *SPLITS),
     "all_of_a_host_killed": (False, Injector.kill_host, None, BOTH),
     "frozen_for_long": (False, Injector.freeze, UNTIL_OUT, BOTH),
     "not_heard_for_long": (True, Injector.silence, UNTIL_OUT, BOTH),
@@ -35,7 +36,7 @@ SCRIPTS = {
     "pairs_without_a_path": (True, Injector.cut_pairs, LONG_S, (*BOTH, TWO, THREE)),
     "paths_cut_in_one_direction": (True, Injector.cut_ways, LONG_S, (*BOTH, TWO, THREE)),
     "master_stopped_for_long": (False, Injector.stop, UNTIL_OUT, [MASTER]),
-    "split_off_briefly": (True, Injector.split, HARMLESS_S, (ONE, TWO), BOTH),
+    "split_off_briefly": (True, Injector.split, HARMLESS_S, *SPLITS),
     "daemons_stopped_briefly": (False, Injector.stop, HARMLESS_S, BOTH),
     "frozen_briefly": (False, Injector.freeze, HARMLESS_S, BOTH),
     "not_heard_briefly": (True, Injector.silence, HARMLESS_S, BOTH),

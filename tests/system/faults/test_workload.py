@@ -28,7 +28,7 @@ from workload_journal import Checker, check_growth, host_of
 
 pytestmark = pytest.mark.seconds(80)
 
-PER_HOST = 2
+PER_HOST = pvmtest.size(1, 2)
 WHOLE_LIMIT_S = 240
 # A daemon fills its tables of ended tasks, and keeps the heap that its largest backlog needed.
 GROWTH_BYTES_MAX = 12 << 20
