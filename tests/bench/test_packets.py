@@ -35,7 +35,7 @@ CASES = (
     ("transpose@8", 40, "bytes", HEADERS * 7 * 8192, "in a transpose a host moves only its parts"),
     ("barrier@apart", 300, "watched", 0, "a barrier has none at a master without a member"),
 )
-LEFT_TO_CHECK_ALL = "cg@8", "transpose@8"
+LEFT_TO_CHECK_ALL = "cg@8", "oldcg@8", "halobarrier@8", "transpose@8"
 
 
 @pytest.fixture(scope="module")

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """`bench/run --quick` runs every measure, and its JSON, table and plot are complete. No time
-is judged. Peers take part where they are installed. `make check` takes a sample of the measures,
-and only `make night` has each kernel on each kind of link."""
+is judged. Peers take part where they are installed. `make check` takes a sample of the measures
+and one peer, and only `make night` has each kernel on each kind of link."""
 import itertools
 import json
 import os
@@ -31,6 +31,7 @@ KEYS = [measure.key for measure in measures.MEASURES]
 REPEATS = r"(?!oldcg@)\w+@(8|\d+slow|\d+far)"
 SAMPLE = pvmtest.size(["netpipe", "psend1", "true", "cg@host"],
                       [key for key in KEYS if not re.fullmatch(REPEATS, key)], KEYS)
+PLAYERS = pvmtest.size(["--with", goals.OURS, goals.FLOOR, "Open MPI"], [])
 NEEDS_NETPIPE = ("netpipe", "across")
 
 
@@ -74,7 +75,7 @@ def expected():
 def run(build, tmp_path_factory):
     """The folder of one run, its table and its JSON."""
     out = tmp_path_factory.mktemp("bench")
-    text = bench(build, out, "--only", *SAMPLE)
+    text = bench(build, out, "--only", *SAMPLE, *PLAYERS)
     return out, text, json.loads((out / "bench.json").read_text())
 
 

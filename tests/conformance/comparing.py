@@ -11,6 +11,8 @@ import pytest
 from sides import CONFORMANCE, MODULE
 
 PROGRAM_LIMIT_S = 200  # behind the program's own limit in conf.h
+# core/mbox_test and core/mailbox_test have the limits, and message_64_mb is the same in raw bytes.
+DEAR = ["mbox_limits", "message_64_mb_default"]
 Place = collections.namedtuple("Place", "side hosts nodes")
 PLACES = {"one_host": Place("ours", 1, None), "three_hosts": Place("ours", 3, None),
           "local_nodes": Place("ours", 1, "local"), "far_nodes": Place("ours", 1, "far"),
@@ -100,9 +102,10 @@ def at(where, programs, marks=()):
 
 
 def everywhere(programs):
-    """`make check` has them on one host, and `make check-all` at the other places too."""
-    return [case for where in PLACES
-            for case in at(where, programs, () if where == "one_host" else pytest.mark.full)]
+    """`make check` has them on one host but for the DEAR ones, and `make check-all` has all."""
+    return [case for where in PLACES for program in programs
+            for case in at(where, [program],
+                           [pytest.mark.full] * (where != "one_host" or program.name in DEAR))]
 
 
 def each(cases):

@@ -148,7 +148,8 @@ MAIN = """echo 'int k(void); int main(void) { return k(); }' |
 
 
 @needs_cc
-@pytest.mark.parametrize("folder, run_path", [(".", "'$ORIGIN'"), (".", "$PWD"), ("..", "$HOME")])
+@pytest.mark.parametrize("folder, run_path", [
+    (".", "'$ORIGIN'"), pytest.param(".", "$PWD", marks=pytest.mark.full), ("..", "$HOME")])
 def test_a_copy_holds_the_users_bytes_of_a_program(vm, folder, run_path):
     vm.sh(LIBRARY % (7, folder) + " && " + MAIN % (folder, run_path))
     vm.write("rebuild", "#!/bin/sh\n" + LIBRARY % ("'$1'", "."))

@@ -145,14 +145,14 @@ def test_a_journal_of_sqlite_meets_no_other_jobs_database(vm, order, rows):
     assert done.out.split() == [rows] and re.search(r"stored as r.db(-wal)?.job2", done.err)
 
 
-@pytest.mark.parametrize("way", ["", "--detach --name a"])
+@pytest.mark.parametrize("way", pvmtest.size([""], ["", "--detach --name a"]))
 def test_files_of_a_repeated_attempt_are_kept(vm, way):
     vm.sh(f"{RUN} {way} --retries 2 'echo $PVM_ATTEMPT >{{}}; test $PVM_ATTEMPT = 2' ::: out" +
           " && pvm runs a wait && pvm runs a remove" * bool(way))
     assert kept(vm, "failed") == {"out": "1\n"} and vm.sh("ls; cat out").out == "out\n2\n"
 
 
-@pytest.mark.parametrize("way", ["", "--detach --name a"])
+@pytest.mark.parametrize("way", pvmtest.size([""], ["", "--detach --name a"]))
 def test_an_edit_during_the_job_keeps_its_name(vm, north, way):
     done = vm.sh(f"""echo old >notes
         {RUN} {way} ': >~/started; until [ -e ~/go ]; do sleep .02; done

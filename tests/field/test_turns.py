@@ -126,6 +126,6 @@ def test_spawned_tasks_inherit_the_setting(vm, turns):
     assert vm.sh("PVM_HOST_ORDER=off $PWD/turns setting").out == "inherited 1\n"
 
 
-@pytest.mark.parametrize("unread", ["many", "multicast"])
+@pytest.mark.parametrize("unread", [pytest.param("many", marks=pytest.mark.full), "multicast"])
 def test_a_worker_that_computes_holds_up_no_other(vm, turns, unread):
     assert vm.sh(f"$PWD/turns {unread}").out == "served\n"

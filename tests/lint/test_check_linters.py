@@ -29,6 +29,7 @@ FAULTS = [
     ("shell", "shellcheck", "tools/unquoted", "#!/bin/sh\nrm $1\n"),
     ("Python", "mypy", "tools/untyped.py", UNTYPED),
 ]
+DEAR = "src/redundant.h", "tools/untyped.py"
 
 
 class Tree:
@@ -89,7 +90,8 @@ def tree(tmp_path):
 
 
 @pytest.mark.parametrize("part, linter, name, text", [
-    pytest.param(*row, id=row[2], marks=needs(row[1])) for row in FAULTS])
+    pytest.param(*row, id=row[2], marks=[needs(row[1]), *[pytest.mark.full] * (row[2] in DEAR)])
+    for row in FAULTS])
 def test_a_linter_objects_to_a_new_file_but_not_to_a_listed_one(tree, part, linter, name, text):
     tree.write(name, text)
     assert tree.objections(part) == [linter + " finds no fault"]

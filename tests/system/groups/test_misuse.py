@@ -22,6 +22,7 @@ ACROSS_HOSTS = {"frozen": (*FROZEN, "refuse", "differ_in_count", "differ_in_type
 ALL = 'pvm_allreduce, pvm_allgather or pvm_alltoall for (t\\w+|others) of group "odd"'
 ROOTED = r"pvm_reduce, pvm_gather or pvm_scatter for t\w+, tag 1"
 HANGS = {"hang_in_first": ALL, "hang_in_second": ALL, "hang_at_root": ROOTED}
+HANGS_ON = {"hang_in_first": SIX, "hang_in_second": ONE, "hang_at_root": SIX}  # in `make check`
 # The warnings of calls that return 0. Other stories have none.
 EXITED = r't\w+ of group "odd" has called pvm_exit\(\) before its turn'
 LONGER = r"pvm_(gather|scatter|reduce)\(\): the part of t\w+ has more items"
@@ -45,9 +46,9 @@ CASES = [pytest.param(layout, *case, marks=() if is_short else pytest.mark.full)
          for *case, is_short in cases_on(layout, members)]
 CASES += [(Layout(20), *case) for case in (
     ("keep_bits", 20, "frozen"),  # a long or late sum has the bits of a short one
-    ("keep_bits", 20, "open"),
     ("leave_tree", 20, "frozen"),  # the root names a member that a subtree lacks
     ("run_ahead", 8, "frozen"))]  # a short part fails its own call, and not the next
+CASES += [pytest.param(Layout(20), "keep_bits", 20, "open", marks=pytest.mark.full)]
 
 
 @pytest.mark.parametrize("layout, story, members, state", CASES, ids=str)
@@ -62,8 +63,9 @@ def test_story(machine, story, members, state):
         assert re.match(WARNINGS[story], text)
 
 
-@pytest.mark.parametrize("story", HANGS)
-@pytest.mark.parametrize("layout", [ONE, SIX, pytest.param(NODES, marks=pytest.mark.full)], ids=str)
+@pytest.mark.parametrize("layout, story", [
+    pytest.param(layout, story, marks=[pytest.mark.full] * (layout != HANGS_ON[story]))
+    for layout in (ONE, SIX, NODES) for story in HANGS], ids=str)
 def test_why_names_the_deadlock(machine, story):
     def why():
         text = machine.console("why").out

@@ -14,12 +14,14 @@ import pvmtest
 import transcripts
 from transcripts import SOURCE, SYSTEM_PATH, Given
 
-pytestmark = [pytest.mark.faults, pytest.mark.seconds(40)]
+pytestmark = [pytest.mark.faults, pytest.mark.seconds(25)]
 
 ELSEWHERE = ["hosts.md"]  # hosts/test_check.py follows it, with real sshd and firewalls
 PAGES = ["README.md", "python/README.md", "docs/reference/pvm_fortran.3.md#EXAMPLES",
          *("docs/" + path.name for path in sorted(SOURCE.glob("docs/*.md"))
            if path.name not in ELSEWHERE)]
+# `make check` has python/README.md, and the tutorial's program in hosts/test_separate_hosts.py.
+DEAR = ["docs/python.md", "docs/tutorial.md"]
 HOSTS = ["north", "south", "east", "west"]
 SSH = """#!/bin/sh
 case " $* " in *" -l east "* | *" -l west "*) exec "$HOME/ssh-apart" "$@"; esac
@@ -82,7 +84,8 @@ def furnish(vm, prefix):
     transcripts.give_hosts(vm, SSH, HOSTS)
 
 
-@pytest.mark.parametrize("page", filter(transcripts.blocks_of, PAGES))
+@pytest.mark.parametrize("page", [pytest.param(page, marks=[pytest.mark.full] * (page in DEAR))
+                                  for page in filter(transcripts.blocks_of, PAGES)])
 def test_a_page_works_as_it_stands_and_leaves_nothing_running(vm, prefix, page):
     if vm.build.is_sanitized():
         pytest.skip("its programs are compiled without sanitizers")

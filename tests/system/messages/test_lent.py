@@ -67,7 +67,8 @@ def test_messages_for_a_sleeper_lie_with_their_sender(pair):
         pytest.skip("only Linux takes pages of a segment back; all else has passed")
 
 
-@pytest.mark.parametrize("host", [FAR, "."], ids=["two hosts", "one host"])
+@pytest.mark.parametrize("host", [FAR, pytest.param(".", marks=pytest.mark.full)],
+                         ids=["two hosts", "one host"])
 def test_all_sizes_go_both_ways_to_one_who_listens_now_and_then(pair, host):
     check(pair.end(begin(pair, "sizes", host)), {})
 

@@ -9,7 +9,7 @@ from fakeslurm import Cluster, pvm
 from mppbed import OUT_OF_RES, Multiprocessor
 from pvmtest import Failure, wait_until
 
-pytestmark = [pytest.mark.sanitize, pytest.mark.seconds(50)]
+pytestmark = [pytest.mark.sanitize, pytest.mark.seconds(35)]
 
 POLICIES = ["nodes", "cube", "default", "partition"]
 UNTIL_GO = "until [ -e go ]; do sleep 0.1; done"
@@ -71,8 +71,10 @@ def test_the_daemon_goes_on_when_nodes_are_lost(cluster, policy, loss, hooks):
     machine.finish()
 
 
-@pytest.mark.parametrize("busy", [0, 3], ids=["idle", "busy"])
-@pytest.mark.parametrize("policy", ["nodes", "default", "partition"])
+@pytest.mark.parametrize("policy, busy", [
+    pytest.param(policy, busy, id=f"{policy}-{state}",
+                 marks=[pytest.mark.full] * ((policy == "default") == bool(busy)))
+    for policy in ("nodes", "default", "partition") for state, busy in (("idle", 0), ("busy", 3))])
 def test_a_node_that_dies_is_replaced(cluster, policy, busy):
     machine = cluster(policy, size=3)
     tids = machine.work(3)
