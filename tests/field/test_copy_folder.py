@@ -9,7 +9,10 @@ import tempfile
 import pytest
 
 import fakessh
+import pvmtest
 from computers import write
+
+pytestmark = pytest.mark.seconds(40)
 
 RUN = "pvm run -kj1 --no-local -S north --copy-folder"
 TASKS = "pvm --copy-folder --no-local -S north,south"
@@ -77,7 +80,9 @@ def test_the_line_on_a_large_folder_has_a_command_that_works(vm):
     job = "'cat code; wc -c <{}' ::: 'my data/raw'"
     said = vm.sh(f"{RUN} {job}", status=255).err
     command, = re.findall(r"north gets no jobs: .* write `(pvm run .*) \.\.\.`", said)
-    assert vm.sh(f"{command} --no-local -S north {job}").out == f"c\n{201 << 20}\n"
+    size = pvmtest.size(1, 201) << 20  # the test above sends more than the limit
+    os.truncate(vm.folder / "my data/raw", size)
+    assert vm.sh(f"{command} --no-local -S north {job}").out == f"c\n{size}\n"
 
 
 @pytest.mark.parametrize("size", ["1K", "201M"])
