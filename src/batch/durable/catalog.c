@@ -2,6 +2,7 @@
 /* Applies the records of a journal. */
 #include "durable/catalog.h"
 
+#include "base/each.h"
 #include "base/hash.h"
 #include "base/mem.h"
 #include "base/shell_status.h"
@@ -367,8 +368,8 @@ void catalog_take(struct catalog *catalog, uint64_t number)
 
 void catalog_untake_all(struct catalog *catalog)
 {
-    for (size_t i = 0; i < catalog->count; i++)
-        catalog->jobs[i].is_taken = false;
+    ARRAY_EACH(job, catalog->jobs, catalog->count)
+        job->is_taken = false;
     catalog->untaken = 0;
 }
 

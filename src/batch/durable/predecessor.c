@@ -66,9 +66,9 @@ int predecessors_apply(struct predecessors *all, struct journal_record record)
 
 void predecessors_renew(struct predecessors *all)
 {
-    for (size_t i = 0; i < all->count; i++)
-        if (predecessor_verdict(&all->items[i]) == PREDECESSOR_BROKEN)
-            all->items[i].state = PREDECESSOR_WORKS;
+    ARRAY_EACH(each, all->items, all->count)
+        if (predecessor_verdict(each) == PREDECESSOR_BROKEN)
+            each->state = PREDECESSOR_WORKS;
 }
 
 const struct predecessor *predecessors_find(const struct predecessors *all,

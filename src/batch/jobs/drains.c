@@ -2,15 +2,16 @@
 /* Withholds jobs from the workers of hosts that are drained, and counts those that they have. */
 #include "jobs/drains.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "wire/tid.h"
 
 /* |drainer| 0 is any. */
 static bool has_order(const struct drains *drains, int32_t drainer, uint64_t tid)
 {
-    for (size_t i = 0; i < drains->count; i++)
-        if ((!drainer || drains->orders[i].drainer == drainer) &&
-            tid_host_number((uint32_t)drains->orders[i].host) == tid_host_number((uint32_t)tid))
+    ARRAY_EACH(order, drains->orders, drains->count)
+        if ((!drainer || order->drainer == drainer) &&
+            tid_host_number((uint32_t)order->host) == tid_host_number((uint32_t)tid))
             return true;
     return false;
 }

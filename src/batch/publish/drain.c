@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The drain of pvmjobs.h: its entries in DRAINS_MAILBOX, and its orders to all runs. */
+#include "base/each.h"
 #include "base/mem.h"
 #include "base/str.h"
 #include "publish/host_table.h"
@@ -135,9 +136,9 @@ void pvmjobs_drain_close(struct pvmjobs_drain *drain)
 {
     if (!drain)
         return;
-    for (int i = 0; i < drain->count; i++)
-        if (drain->hosts[i].index >= 0)
-            pvm_delinfo(DRAINS_MAILBOX, drain->hosts[i].index, 0);
+    ARRAY_EACH(host, drain->hosts, drain->count)
+        if (host->index >= 0)
+            pvm_delinfo(DRAINS_MAILBOX, host->index, 0);
     tell_all(drain, false);
     viewer_close(&drain->viewers[0]);
     viewer_close(&drain->viewers[1]);

@@ -6,6 +6,7 @@
  * about to go. Each message has a buffer of its own, so the caller's buffers stay as they are. */
 #include "publish/post.h"
 
+#include "base/each.h"
 #include "base/hash.h"
 #include "base/str.h"
 #include "system/clock.h"
@@ -108,12 +109,12 @@ static void fetch_drain(const struct address *run, int index)
  * So at least one of the two sees the other. */
 static void fetch_drains(const struct run_entry *run)
 {
-    struct pvmmboxinfo *classes;
+    struct pvmmboxinfo *classes = NULL;
     int count = 0, last = -1;
     pvm_getmboxinfo(DRAINS_MAILBOX, &count, &classes);
-    for (int i = 0; i < count; i++)
-        for (int k = 0; k < classes[i].mi_nentries; k++)
-            last = MAX_OF(last, classes[i].mi_indices[k]);
+    ARRAY_EACH(class, classes, count)
+        for (int k = 0; k < class->mi_nentries; k++)
+            last = MAX_OF(last, class->mi_indices[k]);
     for (int index = 0; index <= last; index++)
         fetch_drain(&(struct address){run->tid, run->context, run->tag}, index);
 }

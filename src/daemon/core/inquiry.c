@@ -520,8 +520,8 @@ static void wait_look(struct node *node, struct wait *wait, struct wait_part *pa
 
 static bool has_arrived(const struct pending_barrier *pending, size_t seat)
 {
-    for (size_t i = 0; i < pending->call_count; i++)
-        if (pending->calls[i].seat == seat)
+    ARRAY_EACH(call, pending->calls, pending->call_count)
+        if (call->seat == seat)
             return true;
     return false;
 }

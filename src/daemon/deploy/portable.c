@@ -2,6 +2,7 @@
 /* Changes only strings and tags in their places, so that no address of the file moves. */
 #include "deploy/portable.h"
 
+#include "base/each.h"
 #include "base/elf.h"
 #include "base/str.h"
 
@@ -19,8 +20,8 @@ static bool is_of_host(const char *name)
 
 static bool is_member(const char *name)
 {
-    for (size_t i = 0; i < BUNDLE_MEMBERS; i++)
-        if (*bundle_members[i].suffix && str_equal(bundle_members[i].suffix + 1, name))
+    ARRAY_EACH(member, bundle_members, BUNDLE_MEMBERS)
+        if (*member->suffix && str_equal(member->suffix + 1, name))
             return true;
     return false;
 }

@@ -2,6 +2,7 @@
 /* Waits for the daemons of an ending virtual machine, and preserves the log of a failure. */
 #include "pvmd/succession.h"
 
+#include "base/each.h"
 #include "base/logtext.h"
 #include "os/clock.h"
 #include "os/presence.h"
@@ -117,10 +118,10 @@ void succession_catch_crashes(const struct host_dir *dir, struct logfile *logfil
     crash.host = host;
     if (sigaltstack(NULL, &present) == 0 && (present.ss_flags & SS_DISABLE))
         sigaltstack(&(stack_t){.ss_sp = stack, .ss_size = sizeof(stack)}, NULL);
-    for (size_t i = 0; i < ARRAY_LEN(crash_signals); i++) {
+    ARRAY_EACH(row, crash_signals, ARRAY_LEN(crash_signals)) {
         struct sigaction now;
-        if (sigaction(crash_signals[i].number, NULL, &now) == 0 && now.sa_handler == SIG_DFL)
-            sigaction(crash_signals[i].number, &action, NULL);
+        if (sigaction(row->number, NULL, &now) == 0 && now.sa_handler == SIG_DFL)
+            sigaction(row->number, &action, NULL);
     }
 }
 

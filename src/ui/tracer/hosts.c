@@ -3,6 +3,7 @@
 #include "tracer/hosts.h"
 
 #include "pvm3.h"
+#include "base/each.h"
 #include "system/clock.h"
 
 #include <limits.h>
@@ -42,12 +43,12 @@ void hosts_record(struct trc_reader *reader, const int *tids, int count)
     struct pvmhostinfo *infos;
     if (pvm_config(&hosts, NULL, &infos) < 0)
         return;
-    for (int i = 0; i < hosts; i++) {
+    ARRAY_EACH(host, infos, hosts) {
         bool is_meant = count == 0;
         for (int j = 0; j < count; j++)
-            is_meant |= infos[i].hi_tid == tids[j];
+            is_meant |= host->hi_tid == tids[j];
         if (is_meant)
-            trc_add_host(reader, infos[i].hi_tid, infos[i].hi_name, infos[i].hi_arch,
-                         infos[i].hi_speed, now_us(), clock_delta_us(infos[i].hi_tid));
+            trc_add_host(reader, host->hi_tid, host->hi_name, host->hi_arch, host->hi_speed,
+                         now_us(), clock_delta_us(host->hi_tid));
     }
 }

@@ -3,6 +3,7 @@
 #include "tracer/mask.h"
 
 #include "base/check.h"
+#include "base/each.h"
 #include "base/str.h"
 
 #include <string.h>
@@ -39,9 +40,9 @@ void mask_for_timeline(Pvmtmask mask)
 
 const struct trc_field *event_numbers(const struct trc_event *event, const char *name)
 {
-    for (int i = 0; i < event->field_count; i++)
-        if (str_equal(event->fields[i].name, name) && event->fields[i].ints)
-            return &event->fields[i];
+    ARRAY_EACH(field, event->fields, event->field_count)
+        if (str_equal(field->name, name) && field->ints)
+            return field;
     return NULL;
 }
 

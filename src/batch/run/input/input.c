@@ -321,8 +321,8 @@ static enum input_result next_input(struct input *input, struct strbuf *values)
     } else if (input->reader.options->copies) {
         text_addf(values, "%" PRIu64 "%c", input->reader.given, 0);
     } else {
-        for (size_t i = 0; i < input->count; i++)
-            source_split(&input->sources[i], input->sources[i].item, values);
+        ARRAY_EACH(source, input->sources, input->count)
+            source_split(source, source->item, values);
         step_sources(input);
     }
     check_columns(input, values);

@@ -82,10 +82,10 @@ void output_commit(struct output *output, struct job *job)
 
 void output_discard(struct output *output, struct job *job)
 {
-    for (size_t i = 0; i < STREAM_COUNT; i++) {
-        spool_clear(&output->spools, &job->streams[i].spool);
-        spool_clear(&output->spools, &job->streams[i].unprinted);
-        job->streams[i] = (struct job_stream){0};
+    ARRAY_EACH(stream, job->streams, STREAM_COUNT) {
+        spool_clear(&output->spools, &stream->spool);
+        spool_clear(&output->spools, &stream->unprinted);
+        *stream = (struct job_stream){0};
     }
 }
 

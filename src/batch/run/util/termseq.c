@@ -3,6 +3,7 @@
 #include "run/util/termseq.h"
 
 #include "base/check.h"
+#include "base/each.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -30,10 +31,10 @@ static int read_signal(const char **at)
     char *end;
     const long number = strtol(name, &end, 10);
     *at = name + length;
-    for (size_t i = 0; i < ARRAY_LEN(signals); i++)
-        if ((strlen(signals[i].name) == length && !strncasecmp(name, signals[i].name, length)) ||
-            (end == *at && number > 0 && number == signals[i].number))
-            return signals[i].signal;
+    ARRAY_EACH(known, signals, ARRAY_LEN(signals))
+        if ((strlen(known->name) == length && !strncasecmp(name, known->name, length)) ||
+            (end == *at && number > 0 && number == known->number))
+            return known->signal;
     return 0;
 }
 

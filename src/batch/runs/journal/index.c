@@ -2,6 +2,7 @@
 /* Gathers stretches, and writes and reads their file. */
 #include "runs/journal/index.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "run/util/tree.h"
 #include "system/file.h"
@@ -104,10 +105,10 @@ void index_save(const struct index *index, const char *journal, const struct sta
     char path[PATH_BYTES];
     struct wr body = {0}, out = {0};
     wr_u64(&body, file_mtime_ns(status));
-    for (size_t i = 0; i < index->count; i++) {
-        wr_u64(&body, index->stretches[i].start);
-        wr_u64(&body, index->stretches[i].end);
-        wr_u8(&body, (uint8_t)index->stretches[i].type);
+    ARRAY_EACH(stretch, index->stretches, index->count) {
+        wr_u64(&body, stretch->start);
+        wr_u64(&body, stretch->end);
+        wr_u8(&body, (uint8_t)stretch->type);
     }
     journal_put_header(&out);
     journal_put_written(&out, JOURNAL_INDEX, (uint64_t)status->st_size, &body);

@@ -10,6 +10,7 @@
  */
 #include "runs/query/run_client.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "runs/journal/registry.h"
 #include "runs/query/query_server.h"
@@ -131,9 +132,9 @@ static bool open_far(struct run_client *client, const struct remote_visit *visit
     struct record record;
     remote_query_hosts(visit->locator, false, &options);
     const struct host_list *list = &(visit->options ? visit->options : &options)->host_list;
-    for (size_t i = 0; i < list->count; i++)
-        if (list->hosts[i].kind == LISTED_NAMED)
-            text_addf(&names, "%s%s", names.length ? ", " : "", strbuf_text(&list->hosts[i].name));
+    ARRAY_EACH(host, list->hosts, list->count)
+        if (host->kind == LISTED_NAMED)
+            text_addf(&names, "%s%s", names.length ? ", " : "", strbuf_text(&host->name));
     if (list->count > 0)
         child_channel_open(&client->far, remote_query, (void *)visit, error);
     client->far.speaker = visit->speaker;

@@ -9,6 +9,7 @@
  */
 #include "runs/replica/primary.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "os/clock.h"
 #include "run/protocol/leader_lock.h"
@@ -260,12 +261,12 @@ static void start_task(void *context, struct supervised_task *task)
     size_t fit = 0;
     pvm_config(&count, NULL, &start.table);
     struct succession_host *hosts = allocate((size_t)count + 1, sizeof(*hosts));
-    for (int i = 0; i < count; i++) {
-        const char *name = start.table[i].hi_name;
+    ARRAY_EACH(row, start.table, count) {
+        const char *name = row->hi_name;
         const bool is_origin = str_equal(name, primary->locator.origin);
         const bool is_ours = is_origin || host_choice_uses(&choice, name);
         if (start.is_standby ? is_ours && !str_equal(name, primary->host) : is_origin)
-            hosts[fit++] = (struct succession_host){start.table[i].hi_tid,
+            hosts[fit++] = (struct succession_host){row->hi_tid,
                                                     locator_burden(&primary->locator, name)};
     }
     supervised_start(task, hosts, fit, now_us(), spawn_helper, &start);

@@ -2,6 +2,7 @@
 /* Joins journal and report, and prints a table or JSON. */
 #include "runs/verbs/job_list.h"
 
+#include "base/each.h"
 #include "base/json.h"
 #include "base/mem.h"
 #include "base/shell_status.h"
@@ -52,8 +53,8 @@ static int read_running(struct session *session, struct listing *listing)
     }
     listing->knows_running = ask_report(&session->client, listing, session->error) &&
                              jobs->count >= listing->report.running;
-    for (size_t i = 0; i < jobs->count; i++)
-        need_memory(map_put(&listing->running, jobs->items[i].id, &jobs->items[i]) == 0);
+    ARRAY_EACH(job, jobs->items, jobs->count)
+        need_memory(map_put(&listing->running, job->id, job) == 0);
     for (int pauses = 0; replay_catch_up(&session->replay, session->error) == 0; pauses++) {
         const bool lags = catalog->count - catalog->open_count < listing->report.done;
         if (!lags || pauses == PAUSES_MAX) {

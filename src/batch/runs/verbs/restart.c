@@ -2,6 +2,7 @@
 /* Judges by what the query servers have found, and acts. */
 #include "runs/verbs/restart.h"
 
+#include "base/each.h"
 #include "runs/results/fetch.h"
 #include "runs/verbs/launch.h"
 
@@ -14,9 +15,9 @@ static bool is_seen_without_daemon(const struct run_client *client, const char *
 {
     const struct locator *locator = &client->found.locator;
     const bool is_here = locator_burden(locator, host) > 0 && fetch_is_at_origin(locator);
-    for (size_t i = 0; i < client->count; i++)
-        if (str_equal(client->endpoints[i].host, is_here ? "" : host))
-            return client->endpoints[i].daemon == DAEMON_NONE;
+    ARRAY_EACH(endpoint, client->endpoints, client->count)
+        if (str_equal(endpoint->host, is_here ? "" : host))
+            return endpoint->daemon == DAEMON_NONE;
     return false;
 }
 
@@ -76,10 +77,10 @@ static bool may_go_on(const struct run_client *client, bool has_halted)
     bool has_restarted = has_halted;
     WORDS_EACH(text, &locator->hosts) /* sites kill daemons on login hosts, which leaves no trace */
         has_restarted |= strstr(text, "slurm=") != NULL;
-    for (size_t i = 0; i < client->count; i++) {
-        if (client->endpoints[i].daemon == DAEMON_WAITS)
+    ARRAY_EACH(endpoint, client->endpoints, client->count) {
+        if (endpoint->daemon == DAEMON_WAITS)
             return false;
-        has_restarted |= client->endpoints[i].has_rebooted;
+        has_restarted |= endpoint->has_rebooted;
     }
     return has_restarted && client->found.finding == FOUND_STORED && !run_client_missing(client) &&
            !locator_is_over(locator) && !locator->is_paused;

@@ -145,10 +145,10 @@ static void explain_lost_lease(const struct node *node)
 {
     struct detect_cause causes[DETECT_CAUSES_MAX];
     const size_t count = detect_lease_causes(node->detect, causes);
-    for (size_t i = 0; i < count; i++) {
-        const struct host *host = host_by_epoch(&node->hosts, causes[i].id);
+    ARRAY_EACH(cause, causes, count) {
+        const struct host *host = host_by_epoch(&node->hosts, cause->id);
         node_log(node, LOG_LEVEL_INFO, "lease not renewed: host \"%s\" %s",
-                 host ? host->info.name : "?", causes[i].reason);
+                 host ? host->info.name : "?", cause->reason);
     }
 }
 

@@ -117,8 +117,8 @@ void rejoin_timer(struct node *node)
 
 static void forget_peers(struct node *node)
 {
-    for (size_t i = 0; i < node->rejoin->count; i++)
-        peer_remove(node, node->rejoin->hosts[i].info.epoch, true);
+    ARRAY_EACH(host, node->rejoin->hosts, node->rejoin->count)
+        peer_remove(node, host->info.epoch, true);
 }
 
 /* The link may have failed because the peer had not applied our removal yet. */

@@ -12,8 +12,8 @@ enum { IP_BYTES = 16, RESOLVED_MAX = ANSWER_ADDRESSES_MAX / 2 };
 
 static bool has_ip(struct wire_address_list list, struct wire_bytes ip)
 {
-    for (size_t i = 0; i < list.count; i++) {
-        const struct wire_bytes other = list.items[i].ip;
+    ARRAY_EACH(address, list.items, list.count) {
+        const struct wire_bytes other = address->ip;
         if (other.length == ip.length && memcmp(other.data, ip.data, ip.length) == 0)
             return true;
     }
@@ -30,8 +30,8 @@ static bool is_loopback(struct wire_bytes ip)
 
 bool addresses_overlap(struct wire_address_list a, struct wire_address_list b)
 {
-    for (size_t i = 0; i < a.count; i++) {
-        if (has_ip(b, a.items[i].ip))
+    ARRAY_EACH(address, a.items, a.count) {
+        if (has_ip(b, address->ip))
             return true;
     }
     return false;

@@ -16,8 +16,8 @@ void applied_init(struct applied *applied)
 
 static void forget_first(struct applied_lane *lane, size_t count)
 {
-    for (size_t i = 0; i < count; i++)
-        mem_free(lane->known[i].answer);
+    ARRAY_EACH(known, lane->known, count)
+        mem_free(known->answer);
     lane->count -= count;
     if (count)
         memmove(lane->known, lane->known + count, lane->count * sizeof(*lane->known));
@@ -83,8 +83,8 @@ static struct applied_asker *asker_get(struct applied *applied, uint64_t id)
     if (!asker || asker->asker)
         return asker;
     asker->asker = id;
-    for (size_t i = 0; i < COMMAND_LANES; i++)
-        asker->lanes[i].floor = 1;
+    ARRAY_EACH(each, asker->lanes, COMMAND_LANES)
+        each->floor = 1;
     list_push_back(&applied->askers, &asker->link);
     return asker;
 }

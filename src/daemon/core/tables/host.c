@@ -247,8 +247,8 @@ int hosts_apply(struct host_table *table, const struct message *command,
 
 static bool state_has(const struct wire_cmd_state *state, uint64_t epoch)
 {
-    for (size_t i = 0; i < state->hosts.count; i++) {
-        if (state->hosts.items[i].epoch == epoch)
+    ARRAY_EACH(host, state->hosts.items, state->hosts.count) {
+        if (host->epoch == epoch)
             return true;
     }
     return false;

@@ -2,6 +2,7 @@
 /* Keeps a note for each seat of each group: about its member, or about the last one. */
 #include "core/tables/roll.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "core/tables/group.h"
 #include "wire/exits.h"
@@ -167,9 +168,9 @@ struct wire_roll_seat roll_seat(const struct rolls *rolls, const struct group *g
         return (struct wire_roll_seat){.state = WIRE_SEAT_FREE};
     struct wire_roll_seat seat = {
         .tid = note->tid, .state = (uint8_t)note->state, .is_told = note->left <= own->told};
-    for (size_t i = 0; i < note->gift_count; i++) {
-        if (note->gifts[i].root == own->tid)
-            seat.sequence = note->gifts[i].sequence;
+    ARRAY_EACH(gift, note->gifts, note->gift_count) {
+        if (gift->root == own->tid)
+            seat.sequence = gift->sequence;
     }
     return seat;
 }

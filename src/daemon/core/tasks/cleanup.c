@@ -77,8 +77,8 @@ static void hold_references(const struct node *node, struct search *search)
 {
     TASKS_EACH(task, &node->tasks) {
         hold_tid(search, (uint32_t)task->parent);
-        for (size_t i = 0; i < ARRAY_LEN(task->sinks); i++)
-            hold_tid(search, (uint32_t)task->sinks[i].tid);
+        ARRAY_EACH(sink, task->sinks, ARRAY_LEN(task->sinks))
+            hold_tid(search, (uint32_t)sink->tid);
     }
     MAP_EACH(const struct child, child, &node->children) {
         hold_tid(search, child->tid);

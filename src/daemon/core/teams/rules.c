@@ -243,9 +243,9 @@ static void name_member(const struct teams *teams, const struct team *team, uint
 /* Also gives up the replacements that this member was to spawn: its daemon needs it as a model. */
 static void vacate_seat(struct teams *teams, struct team *team, uint32_t seat)
 {
-    for (uint32_t i = 0; i < team->info.size; i++) {
-        if (team->seats[i].spawner == team->seats[seat].tid)
-            team->seats[i].spawner = 0;
+    ARRAY_EACH(other, team->seats, team->info.size) {
+        if (other->spawner == team->seats[seat].tid)
+            other->spawner = 0;
     }
     team_vacate(teams, team, seat);
 }

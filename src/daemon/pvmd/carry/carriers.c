@@ -2,6 +2,7 @@
 /* Drives the rules for carriers from the daemon's loop. */
 #include "pvmd/carry/carriers.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "os/clock.h"
 #include "pvmd/carry/incoming.h"
@@ -25,9 +26,9 @@ static uint64_t hash_addresses(void *context)
     struct net_address addresses[ADDRESSES_MAX];
     const size_t count = netif_list(addresses, ARRAY_LEN(addresses));
     uint64_t hash = 0;
-    for (size_t i = 0; i < count; i++) {
-        for (size_t j = 0; j < sizeof(addresses[i].ip); j++)
-            hash = hash * 257 + addresses[i].ip[j];
+    ARRAY_EACH(address, addresses, count) {
+        for (size_t j = 0; j < sizeof(address->ip); j++)
+            hash = hash * 257 + address->ip[j];
     }
     return hash;
 }

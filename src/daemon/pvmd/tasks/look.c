@@ -486,9 +486,9 @@ void perform_look(struct daemon *daemon, struct effect *effect)
                  {"folder ", look_at_folder},
                  {"inventory ", look_at_folder}, {"kept ", look_at_kept},
                  {"settings", look_at_settings}, {"marked ", look_at_marked}};
-    for (size_t i = 0; i < ARRAY_LEN(looks); i++) {
-        if (str_has_prefix(effect->text, looks[i].topic)) {
-            looks[i].look(daemon, effect);
+    ARRAY_EACH(row, looks, ARRAY_LEN(looks)) {
+        if (str_has_prefix(effect->text, row->topic)) {
+            row->look(daemon, effect);
             return;
         }
     }

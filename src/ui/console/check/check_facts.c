@@ -210,13 +210,13 @@ static int settle_subjects(struct examination *examination)
 
 static int list_subjects(struct examination *examination)
 {
-    struct pvmhostinfo *hosts;
+    struct pvmhostinfo *hosts = NULL;
     int count = 0;
     const int own = pvm_tidtohost(pvm_mytid()), status = pvm_config(&count, NULL, &hosts);
     examination->subjects = allocate((size_t)count + 1, sizeof(*examination->subjects));
-    for (int i = 0; i < count; i++) {
-        if (hosts[i].hi_tid != own)
-            text_addf(&examination->subjects[examination->count++].name, "%s", hosts[i].hi_name);
+    ARRAY_EACH(host, hosts, count) {
+        if (host->hi_tid != own)
+            text_addf(&examination->subjects[examination->count++].name, "%s", host->hi_name);
     }
     return status;
 }

@@ -5,6 +5,7 @@
  */
 #include "console/commands/cmds.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "base/str.h"
 #include "console/tasks/drain.h"
@@ -37,15 +38,15 @@ int command_conf(struct console *console, int argc, char **argv)
     out_head("%24s %8s %8s%8s %10s%s\n", "HOST", "DTID", "ARCH", "SPEED", "DSIG",
              differ ? "  VERSION" : "");
     out_list("hosts");
-    for (int i = 0; i < host_count; i++) {
+    ARRAY_EACH(host, hosts, host_count) {
         out_row();
-        out_text("host", "%24s", hosts[i].hi_name);
-        out_tid("tid", " %8x", hosts[i].hi_tid);
-        out_text("arch", " %8s", hosts[i].hi_arch);
-        out_number("speed", "%8d", hosts[i].hi_speed);
-        out_number("dsig", " 0x%08x", hosts[i].hi_dsig);
+        out_text("host", "%24s", host->hi_name);
+        out_tid("tid", " %8x", host->hi_tid);
+        out_text("arch", " %8s", host->hi_arch);
+        out_number("speed", "%8d", host->hi_speed);
+        out_number("dsig", " 0x%08x", host->hi_dsig);
         if (differ)
-            out_text("version", "  %s", versions_of(&versions, hosts[i].hi_tid));
+            out_text("version", "  %s", versions_of(&versions, host->hi_tid));
         out_row_end();
     }
     out_list_end();

@@ -155,10 +155,10 @@ static int explain_failure(int status)
 static bool has_had_turn(const struct run_report *report, uint64_t job)
 {
     bool has_later = job <= report->done;
-    for (size_t i = 0; i < report->recent.count; i++)
-        has_later |= job <= report->recent.items[i].id;
-    for (size_t i = 0; i < report->running_jobs.count; i++)
-        has_later |= job <= report->running_jobs.items[i].id;
+    ARRAY_EACH(recent, report->recent.items, report->recent.count)
+        has_later |= job <= recent->id;
+    ARRAY_EACH(running, report->running_jobs.items, report->running_jobs.count)
+        has_later |= job <= running->id;
     return has_later;
 }
 

@@ -266,10 +266,10 @@ static void print_job_long(const struct console *console, const struct job *job,
                            const struct pvmhostinfo *hosts, int host_count)
 {
     out_head("%c%d:\n", job->events ? 'T' : ' ', job->number);
-    for (size_t i = 0; i < job->task_count; i++) {
+    ARRAY_EACH(started, job->tasks, job->task_count) {
         struct pvmtaskinfo *task;
         int count;
-        if (job->tasks[i].ended || pvm_tasks(job->tasks[i].tid, &count, &task) < 0 || count < 1)
+        if (started->ended || pvm_tasks(started->tid, &count, &task) < 0 || count < 1)
             continue;
         task_row_print(console, hosts, host_count, task, false);
     }

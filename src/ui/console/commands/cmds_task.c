@@ -29,10 +29,9 @@ static void flags_format(int flags, char *text, size_t size_bytes)
                    {0x10, 'o'},  {8, 'a'},     {4, 'c'},     {2, 'f'}};
     size_t used = str_format(text, size_bytes, "%x", (unsigned)flags);
     char separator = '/';
-    for (size_t i = 0; i < ARRAY_LEN(letters); i++) {
-        if (flags & letters[i].bit) {
-            used += str_format(text + used, size_bytes - used, "%c%c", separator,
-                               letters[i].letter);
+    ARRAY_EACH(row, letters, ARRAY_LEN(letters)) {
+        if (flags & row->bit) {
+            used += str_format(text + used, size_bytes - used, "%c%c", separator, row->letter);
             separator = ',';
         }
     }
@@ -138,9 +137,9 @@ int command_ps(struct console *console, int argc, char **argv)
         return 1;
     task_head_print(options.is_long);
     out_list("tasks");
-    for (int i = 0; i < task_count; i++) {
-        if (options.is_everything || (tasks[i].ti_tid != 0 && tasks[i].ti_tid != console->tid))
-            task_row_print(console, hosts, host_count, &tasks[i], options.is_long);
+    ARRAY_EACH(task, tasks, task_count) {
+        if (options.is_everything || (task->ti_tid != 0 && task->ti_tid != console->tid))
+            task_row_print(console, hosts, host_count, task, options.is_long);
     }
     out_list_end();
     return options.status;
@@ -200,10 +199,10 @@ static int children_kill(const struct console *console, const char *word)
     bool is_known = false;
     if (parent < 0 || pvm_tasks(0, &count, &tasks) < 0)
         return 1;
-    for (int i = 0; i < count; i++) {
-        is_known |= tasks[i].ti_ptid == parent || tasks[i].ti_tid == parent;
-        if (tasks[i].ti_ptid == parent && tasks[i].ti_tid > 0 && tasks[i].ti_tid != console->tid)
-            status |= pvm_kill(tasks[i].ti_tid) < 0;
+    ARRAY_EACH(task, tasks, count) {
+        is_known |= task->ti_ptid == parent || task->ti_tid == parent;
+        if (task->ti_ptid == parent && task->ti_tid > 0 && task->ti_tid != console->tid)
+            status |= pvm_kill(task->ti_tid) < 0;
     }
     return is_known ? status : explain_no_task(parent);
 }

@@ -2,6 +2,7 @@
 /* The table of runs, the page of one run, and their JSON. */
 #include "console/common/run_text.h"
 
+#include "base/each.h"
 #include "base/json.h"
 #include "base/mem.h"
 #include "base/units.h"
@@ -393,11 +394,11 @@ static void print_jobs(const struct run_job *jobs, size_t count)
 {
     char margin[32];
     int id_width = (int)strlen("JOB"), host_width = (int)strlen("HOST");
-    for (size_t i = 0; i < count; i++) {
+    ARRAY_EACH(job, jobs, count) {
         char id[24];
-        const int digits = (int)str_format(id, sizeof(id), "%" PRIu64, jobs[i].id);
+        const int digits = (int)str_format(id, sizeof(id), "%" PRIu64, job->id);
         id_width = MAX_OF(id_width, digits);
-        host_width = MAX_OF(host_width, (int)strlen(jobs[i].host));
+        host_width = MAX_OF(host_width, (int)strlen(job->host));
     }
     out_head("  %*s  %-*s  %11s  COMMAND\n", id_width, "JOB", host_width, "HOST", "TIME");
     str_format(margin, sizeof(margin), "  %*s  | ", id_width, "");

@@ -2,6 +2,7 @@
 /*
  * Small conversions between PVM's numbers and what a person reads or types; declared in console.h.
  */
+#include "base/each.h"
 #include "console/common/console.h"
 #include "console/common/out.h"
 
@@ -103,9 +104,9 @@ int tid_parse(const char *text)
 
 const char *host_name(const struct pvmhostinfo *hosts, int count, int host_tid)
 {
-    for (int i = 0; i < count; i++) {
-        if (hosts[i].hi_tid == host_tid)
-            return hosts[i].hi_name;
+    ARRAY_EACH(host, hosts, count) {
+        if (host->hi_tid == host_tid)
+            return host->hi_name;
     }
     return "-";
 }

@@ -2,6 +2,7 @@
 /* Reads releases from the daemons' reports, and describes this installation. */
 #include "console/common/versions.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "base/version.h"
 #include "console/common/console.h"
@@ -75,10 +76,11 @@ void versions_explain_silent(void)
     const int status = pvm_config(&count, NULL, &hosts);
     pvm_setopt(PvmAutoErr, report);
     if (status >= 0 && count > 1 && read_answered(inquire_quietly("versions", 0), &answered)) {
-        for (int i = 0; i < count; i++)
-            if (!map_get(&answered, (uint64_t)hosts[i].hi_tid))
+        ARRAY_EACH(host, hosts, count)
+            if (!map_get(&answered, (uint64_t)host->hi_tid))
                 out_explain("host %s does not answer, so its daemon and tasks may remain; if so, "
-                            "kill that pvmd", hosts[i].hi_name);
+                            "kill that pvmd",
+                            host->hi_name);
     }
     map_fini(&answered);
 }

@@ -64,10 +64,10 @@ static void offer_tasks(const struct console *console, struct candidates *candid
     int count;
     if (pvm_tasks(0, &count, &tasks) < 0)
         return;
-    for (int i = 0; i < count; i++) {
-        if (tasks[i].ti_tid <= 0 || tasks[i].ti_tid == console->tid)
+    ARRAY_EACH(task, tasks, count) {
+        if (task->ti_tid <= 0 || task->ti_tid == console->tid)
             continue;
-        str_format(word, sizeof(word), "%s%x", has_prefix ? "t" : "", (unsigned)tasks[i].ti_tid);
+        str_format(word, sizeof(word), "%s%x", has_prefix ? "t" : "", (unsigned)task->ti_tid);
         candidates_offer(candidates, word);
     }
 }

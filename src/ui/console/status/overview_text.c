@@ -100,8 +100,8 @@ static void print_kinds(const struct map *tasks)
     const size_t count = sort_into_kinds(tasks, kinds);
     if (count)
         out_head("Tasks:\n");
-    for (size_t i = 0; i < MIN_OF(count, (size_t)KINDS_MAX); i++)
-        print_task(kinds[i].first, kinds[i].count - 1);
+    ARRAY_EACH(kind, kinds, MIN_OF(count, (size_t)KINDS_MAX))
+        print_task(kind->first, kind->count - 1);
     if (count > KINDS_MAX)
         out_head("    and %zu more kinds: why --json lists all waits\n", count - KINDS_MAX);
     mem_free(kinds);
