@@ -122,8 +122,10 @@ def test_jobs_of_other_hosts_go_on_through_the_loss_of_controllers_standbys_and_
     desk.sh(THREE + "-j1 --results out ./mark ::: a b c")
     desk.wait_for("a.on", "b.on", "c.on")
     kill_controller(desk, "s")
-    for pid in with_role(desk, *ROLES).values():
+    both = with_role(desk, *ROLES).values()
+    for pid in both:
         pvmtest.end_pid(pid)
+    pvmtest.await_end(*both)
     pvmtest.wait_until(lambda: len(with_role(desk, *ROLES)) == 2, "a worker starts a controller")
     assert len(lines(desk, "starts")) == 3
     pvmtest.end_pid(desk.daemons()[places(desk, "s")[0]])

@@ -54,8 +54,7 @@ class Run:
         took_s = time.monotonic() - begin
         assert answer.startswith("ok")
         if self.adder:
-            out = self.vm.end(self.adder, status=None).out
-            assert "successful" in out or "add" in out
+            self.vm.end(self.adder, status=None)  # it may succeed or fail, but must not hang
         # A host that was being added may end with the master, and is then removed as silent.
         hosts = pvmtest.wait_until(self.true_hosts, "the table has the hosts that live", step_s=0.2)
         # Until then it may be given a task, which no other host may lose.
