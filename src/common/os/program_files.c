@@ -27,6 +27,7 @@ enum {
 };
 
 #define TRIED "trying file="
+#define LOADER_CACHE "/etc/ld.so.cache"
 
 /* The arguments are the folder, LD_LIBRARY_PATH, the loader, the program and LD_PRELOAD. With the
  * variable for tracing, a missing library does not end the list. The loaders of the BSDs have no
@@ -113,6 +114,7 @@ static bool is_named_by(const char *folders, const char *path)
     return false;
 }
 
+/* glibc's cache has each path as a string. */
 static bool is_in_loader_cache(const char *path)
 {
     struct strbuf cache = {0};

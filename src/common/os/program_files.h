@@ -13,9 +13,6 @@
  * line with the name, and one with the path, as they were on the user's computer. */
 #define PROGRAM_LISTS "/.pvm-libraries"
 
-/* Of glibc. It has the path of each of the system's libraries as a string. */
-#define LOADER_CACHE "/etc/ld.so.cache"
-
 struct program_search {
     const char *library_path; /* LD_LIBRARY_PATH, or NULL */
     const char *preload;      /* LD_PRELOAD, or NULL */

@@ -318,18 +318,38 @@ def test_each_program_of_a_job_loads_its_own_of_two_namesakes(user):
     assert got == wanted and len(got) == 3, said
 
 
+@pytest.mark.parametrize("index, command", list(enumerate([
+    "pushd debug; ./sim; popd; ./sim", "cat script; [ 1 = 2 ] && cd debug; ./sim",
+    "./abs; ./script | grep .", "cat script; LD_LIBRARY_PATH=other ./sim",
+    "cat script; cd debug && env -i ./sim", "cat script; env a.b=c MEMBER=/usr/bin/env ./sim"])))
+def test_a_check_of_namesakes_changes_no_start_that_is_right(user, index, command):
+    folder = f"right{index}"
+    files = {"abs": user.program.make("abs", [LIBRARIES[-1]], run_path=f"{user.tmp}/{folder}/lib"),
+             "lib/" + LIBRARIES[-1]: user.library.make("pcre"), "script": b"#!/bin/sh\n./abs\n",
+             "other/liba.so": user.library.make("other")}
+    for top in "./", "debug/":
+        files[top + "sim"] = user.program.make(top, ["liba.so"], run_path="$ORIGIN")
+        files[top + "liba.so"] = user.library.make(top + "a")
+    user.put(folder, files)
+    _, got, said = user.run_in(folder, f"pvm run --no-local '{command} #' ::: 1")
+    _, wanted, said_here = user.run_in(folder, command)
+    assert got and [loaded for _, loaded in got] == [loaded for _, loaded in wanted], said
+    assert ("\na.b=c" in said) == ("\na.b=c" in said_here)
+
+
 @pytest.mark.parametrize("index, change, loaded", [
-    (0, "true", "<new><sim>"), (1, "cp built sim", "<built>"), (2, "cp built.so liba.so", None)])
+    (0, "true", "<new><sim>"), (1, "cp built sim", "<built>"), (2, "cp built.so liba.so", None),
+    (3, "cp old.so liba.so", "<old><sim>")])
 def test_a_run_path_to_the_hosts_own_folder_gives_no_stale_library(user, index, change, loaded):
     folder = f"run_path{index}"
     user.put(folder, {"liba.so": user.library.make("old")}, "north")
     user.put(folder, {
         "sim": user.program.make("sim", ["liba.so"], None, DT_RPATH, str(user.tmp / folder)),
         "liba.so": user.library.make("new"), "built": user.program.make("built"),
-        "built.so": user.library.make("built")})
+        "built.so": user.library.make("built"), "old.so": user.library.make("old")})
     status, got, said = user.run_in(folder, f"pvm run --copy --no-local '{change}; ./sim #' ::: 1")
     assert (status, got) == ((0, [(True, loaded)]) if loaded else (1, [])), said
-    assert bool(re.search("has changed .*liba.so.*link the program", said)) == (not loaded), said
+    assert bool(re.search("(?s)has changed .*liba.so.*link the program", said)) == (not loaded), said
 
 
 def test_a_copy_finds_versions_of_symbols_and_opens_its_library_by_soname(user):

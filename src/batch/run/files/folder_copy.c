@@ -167,32 +167,34 @@ static void follow_name(const struct folder_copy *copy, const char *name, struct
     }
 }
 
-bool folder_copy_has_file(const struct folder_copy *copy, const char *name)
+char *folder_copy_resolve(const struct folder_copy *copy, const char *name, char path[PATH_BYTES])
 {
     struct strbuf real = {0};
-    struct inventory_entry entry;
     text_addf(&real, ".");
     follow_name(copy, name, &real, LINKS_MAX);
-    const bool is_there = real.length > 1 && folder_copy_find(copy, real.text + 2, &entry);
+    str_copy(path, PATH_BYTES, real.text);
     strbuf_fini(&real);
-    return is_there;
+    return path;
+}
+
+bool folder_copy_has_file(const struct folder_copy *copy, const char *name)
+{
+    char real[PATH_BYTES];
+    struct inventory_entry entry;
+    return folder_copy_resolve(copy, name, real)[1] && folder_copy_find(copy, real + 2, &entry);
 }
 
 /* It gets the present time, so that no cleaner takes it before the decoy. */
 bool folder_copy_put_program(const struct folder_copy *copy, const char *path, const char *name,
                              struct strbuf *problem)
 {
-    struct strbuf real = {0};
+    char real[PATH_BYTES];
     struct stat status;
-    text_addf(&real, ".");
-    follow_name(copy, name, &real, LINKS_MAX);
-    unlink(real.text);
-    if (make_parents(real.text) < 0 || stat(path, &status) < 0 ||
-        file_copy(path, real.text, status.st_mode | S_IXUSR, clock_wall_us() * NS_PER_US) < 0)
+    unlink(folder_copy_resolve(copy, name, real));
+    if (make_parents(real) < 0 || stat(path, &status) < 0 ||
+        file_copy(path, real, status.st_mode | S_IXUSR, clock_wall_us() * NS_PER_US) < 0)
         fail_to_write(problem, name);
-    const bool can_run = access(real.text, X_OK) == 0;
-    strbuf_fini(&real);
-    return can_run;
+    return access(real, X_OK) == 0;
 }
 
 /* ---- the trees ---- */

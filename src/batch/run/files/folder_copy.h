@@ -59,7 +59,9 @@ uint64_t folder_copy_count_room(struct folder_copy *copy);
 /* True if the copy has an |entry| of that |name|. */
 bool folder_copy_find(const struct folder_copy *copy, const char *name,
                       struct inventory_entry *entry);
-/* The same for a |name| that may have dots, and lead through links of the copy. */
+/* Writes and returns |name| without its dots and the copy's links, as "." or "./NAME". */
+char *folder_copy_resolve(const struct folder_copy *copy, const char *name, char path[PATH_BYTES]);
+/* True if the copy has an entry to which |name| leads. */
 bool folder_copy_has_file(const struct folder_copy *copy, const char *name);
 /* Makes the program |path| the file that all jobs find under |name|, also through links of the
  * copy, and also where jobs run in no copy. The working directory is that of tree 0. Returns false

@@ -32,7 +32,7 @@ struct request {
     struct provision *provision;
     struct program described;
     struct pvmi_program answer;
-    char starter[PATH_BYTES];
+    struct starter starter;
 };
 
 /* ---- the jobs' command and environment ---- */
@@ -86,8 +86,6 @@ static void set_words(struct job_program *program, struct template *template)
 {
     struct strbuf *words = &template->words;
     size_t done = 0;
-    if (program->words.length == 0)
-        text_append(&program->words, words);
     const char *text = program->words.text;
     text_cut(words, 0);
     for (size_t i = 0; i < ARRAY_LEN(program->provisions); i++) {
@@ -125,46 +123,6 @@ static bool is_script_of_copy(struct workplace *place, const struct program *des
            access(path_format(lock, "%s/" SCRATCH_LOCK, scratch_top(&place->scratch)), X_OK) == 0;
 }
 
-static bool is_library_in_copy(const struct workplace *place, const struct program_file *library)
-{
-    const char *path = library_in_folder(place, library);
-    return path && folder_copy_has_file(&place->copy, path + strlen(place->folders.text));
-}
-
-/* Writes and returns the path of file |index| as it came, for the cache's program |path|. */
-static const char *original_of(const char *path, size_t index, char original[PATH_BYTES])
-{
-    return path_format(original, "%.*s../" PROGRAM_ORIGINALS "/%zu",
-                       (int)(program_last_name(path) - path), path, index);
-}
-
-/* Lets the user's own bytes of a program find its libraries. Their places in the copy come first,
- * also where the copy lacks the file, since a job may build it. Then come links into the cache,
- * which lie beside the |starter|. */
-static void lead_to_libraries(const struct request *request, const char *starter,
-                              struct strbuf *folders)
-{
-    char link[PATH_BYTES] = "", name[PATH_BYTES];
-    struct map named = {0};
-    for (size_t i = 1; i < request->described.count; i++) {
-        const struct program_file *library = &request->described.files[i];
-        const char *found = library_in_folder(request->place, library);
-        if (found)
-            path_format(name, "%.*s", (int)(program_last_name(found) - found - 1), found);
-        if (found && set_add(&named, path_key(name)))
-            text_addf(folders, "%s%s", folders->length > 0 ? ":" : "", name);
-        if (is_library_in_copy(request->place, library))
-            continue;
-        path_format(link, "%s" STARTER_LINKS "/%s", starter, program_last_name(library->name));
-        make_parents(link);
-        unlink(link);
-        (void)!symlink(original_of(request->answer.path, i, name), link);
-    }
-    if (*link)
-        text_addf(folders, "%s%s" STARTER_LINKS, folders->length > 0 ? ":" : "", starter);
-    map_fini(&named);
-}
-
 static bool command_has(const struct workplace *place, const char *text)
 {
     WORDS_EACH(word, &place->setup.template.words)
@@ -173,43 +131,48 @@ static bool command_has(const struct workplace *place, const char *text)
     return false;
 }
 
+/* Returns the path of the script, or "". A tool that examines a program would get the script. */
+static const char *lead_to_libraries(struct request *request)
+{
+    const struct workplace *place = request->place;
+    const struct job_program *program = request->program;
+    struct provision *provision = request->provision;
+    struct starter *starter = &request->starter;
+    char word[PATH_BYTES];
+    path_format(starter->path, "%s/starter%td", scratch_top(&request->place->scratch),
+                provision - program->provisions);
+    const bool has_script = starter_lead(starter, &provision->folders) &&
+                            provision->offset < program->words.length &&
+                            !command_has(place, "valgrind") && !command_has(place, "strace") &&
+                            !command_has(place, "ltrace");
+    set_libraries(request->program);
+    if (has_script) {
+        path_format(word, "%.*s", (int)provision->length, program->words.text + provision->offset);
+        starter_write(starter, word, program->libraries.text);
+    }
+    strbuf_fini(&starter->folders);
+    return has_script ? starter->path : "";
+}
+
 /* Makes the jobs find the cache's program of the answer under |name|. Returns the path by which
  * they start it, or "" for that name.
  *
  * In the cache a program with libraries is patched, and a copy of the folder must not hold such a
- * file. The user's bytes can meet a library outside the copy, and then run only if the job
- * |may_build| them. Their folders join the job's LD_LIBRARY_PATH if no library can be mistaken for
- * another. Otherwise they need a starter, but valgrind would examine that in their place. */
+ * file. If the user's bytes could meet a library outside the copy, they run only if the job
+ * |may_build| them. */
 static const char *put_program(struct request *request, const char *name, bool may_build)
 {
     struct workplace *place = request->place;
-    const struct program *described = &request->described;
     const char *path = request->answer.path;
     char original[PATH_BYTES];
-    struct strbuf folders = {0};
-    bool may_leave = place->has_folder, has_paths = false;
-    if (!place->copy.scratch || described->count == 1)
+    if (!place->copy.scratch || request->described.count == 1)
         return folder_copy_put_program(&place->copy, path, name, &place->problem) ? "" : path;
-    for (size_t i = 1; i < described->count; i++) {
-        may_leave |= !is_library_in_copy(place, &described->files[i]);
-        has_paths |= strchr(described->files[i].name, '/') != NULL;
-    }
-    if ((may_leave && !may_build) ||
-        !folder_copy_put_program(&place->copy, original_of(path, 0, original), name,
-                                 &place->problem))
+    request->starter = (struct starter){place, &request->described, name, .cached = path};
+    if ((!may_build && starter_may_leave(&request->starter)) ||
+        !folder_copy_put_program(&place->copy, starter_original(&request->starter, 0, original),
+                                 name, &place->problem))
         return path;
-    path_format(request->starter, "%s/starter%td", scratch_top(&place->scratch),
-                request->provision - request->program->provisions);
-    if (!(may_leave || has_paths || starter_has_namesakes(&place->copy)) ||
-        command_has(place, "valgrind")) {
-        lead_to_libraries(request, request->starter, &request->provision->folders);
-        set_libraries(request->program);
-        return "";
-    }
-    lead_to_libraries(request, request->starter, &folders);
-    starter_write(place, described, name, path, folders.text, request->starter);
-    strbuf_fini(&folders);
-    return request->starter;
+    return lead_to_libraries(request);
 }
 
 /* ---- the daemon ---- */
@@ -459,6 +422,8 @@ void job_program_take(struct job_program *program, const struct record *record)
     struct request request = {program, program->place, .provision = program->provisions};
     if (!request.place->environment || request.place->problem.length > 0)
         return;
+    if (program->words.length == 0)
+        text_append(&program->words, &request.place->setup.template.words);
     if (record->type == RECORD_PROGRAM)
         take_first(&request, record);
     else

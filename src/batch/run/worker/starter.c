@@ -3,105 +3,183 @@
  * fixed text. */
 #include "run/worker/starter.h"
 
-#include "base/each.h"
-#include "os/program_files.h"
 #include "run/options/script.h"
 #include "system/file.h"
 
 #include <string.h>
+#include <unistd.h>
 
-/* Only subshells set variables, so the program gets those of the job. Without PVM_SLOT the job has
- * cleared them, and wants no LD_LIBRARY_PATH. */
+#define LINKS ".lib"      /* after the script's path: links to the libraries that the copy lacks */
+#define SHELL "/bin/bash" /* since dash drops variables with names such as a.b */
+
+/* Only subshells set variables, so the program gets those of the job. */
 static const char fixed_text[] =
     "find_copy() {\n"
     "  describe; top=$trees/" SLOT_TREE "$PVM_SLOT sent=${cached%/*}/../" PROGRAM_ORIGINALS "\n"
-    "  [ \"$name\" -ef \"$top$folder/$name\" ] || name=$top$folder/$name\n"
+    "  word=${word#[\\\"\\']}; word=${word%[\\\"\\']}\n"
+    "  case $word in [/~]*) word=$top$folder/$name ;; esac\n"
     "}\n"
     "library_path() {\n"
-    "  find_copy; path= IFS=:; set -f\n"
-    "  for each in $folders; do\n"
-    "    [ \"$each\" = \"$0" STARTER_LINKS "\" ] || each=$top$each\n"
-    "    path=${path:+$path:}$each\n"
+    "  find_copy; IFS=:; set -f\n"
+    "  for each in ${folders#:}; do\n"
+    "    [ \"$each\" = \"$0" LINKS "\" ] || each=$top$each\n"
+    "    printf %s: \"$each\"\n"
     "  done\n"
-    "  printf %s \"$path${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}\"\n"
-    "}\n"
-    "wrong_libraries() {\n"
-    "  listed=$(LD_LIBRARY_PATH=$(library_path) /usr/bin/ldd \"$name\" 2>&1) || echo ldd fails\n"
-    "  printf '%s\\n' \"$listed\" | while read -r line; do\n"
-    "    line=${line% (0x*}; file=${line#* => }\n"
-    "    ! library \"${line%% => *}\" || [ \"$file\" -ef \"$top$source\" ] ||\n"
-    "      [ \"$file\" -ef \"$sent/$index\" ] || printf '%s\\n' \"$line\"\n"
-    "  done\n"
+    "  printf %s \"$LD_LIBRARY_PATH\"\n"
     "}\n"
     "sum() { command -p cksum <\"$1\"; }\n"
-    "is_built() { [ -f \"$1\" ] && [ \"$(sum \"$1\")\" != \"$(sum \"$sent/$2\")\" ]; }\n"
+    "differ() { [ -f \"$1\" ] && [ \"$(sum \"$1\")\" != \"$(sum \"$2\")\" ]; }\n"
+    "is_right() {\n"
+    "  wanted=$top$source; [ -f \"$wanted\" ] || wanted=$sent/$index\n"
+    "  [[ $1 -ef $wanted || ($1 == \"$top\"/* && $1 -nt $0) ]] ||\n"
+    "    { [ -f \"$1\" ] && ! differ \"$1\" \"$wanted\"; }\n"
+    "}\n"
+    "wrong_libraries() {\n"
+    "  LD_LIBRARY_PATH=$(library_path) /usr/bin/ldd \"$word\" 2>&1 | while read -r line; do\n"
+    "    line=${line% (0x*}\n"
+    "    ! library \"${line%% => *}\" || is_right \"${line#* => }\" || printf '%s\\n' \"$line\"\n"
+    "  done\n"
+    "}\n"
+    "is_in_charge() {\n"
+    "  find_copy; variable=${variable#*=}\n"
+    "  [[ $word -ef $top$folder/$name && $LD_LIBRARY_PATH == \"${variable%%:*}\":* ]]\n"
+    "}\n"
     "program() {\n"
     "  find_copy; wrong=$(wrong_libraries) index=0\n"
-    "  if [ ! \"$wrong\" ] || [ ! -x \"$name\" ] || is_built \"$name\" 0; then\n"
-    "    printf %s \"$name\"; return\n"
+    "  if [[ ! $wrong || ! -x $word ]] || differ \"$word\" \"$sent/0\"; then\n"
+    "    printf %s \"$word\"; return\n"
     "  fi\n"
     "  while library $((index + 1)); do\n"
-    "    is_built \"$top$source\" \"$index\" || continue\n"
-    "    printf >&2 'pvm run: the job has changed %s, but %s would miss it (%s); %s\\n' \\\n"
-    "      \"$source\" \"$name\" \"$wrong\" 'link the program in the job too, or use $ORIGIN'\n"
+    "    differ \"$top$source\" \"$sent/$index\" || continue\n"
+    "    printf >&2 'pvm run: the job has changed %s, so %s must run in the copy, but there\\n' "
+    "\\\n"
+    "      \"$source\" \"$word\"\n"
+    "    printf >&2 'it finds another library (%s); link the program in the job too\\n' "
+    "\"$wrong\"\n"
     "    return\n"
     "  done\n"
     "  printf %s \"$cached\"\n"
     "}\n"
-    "[ \"$PVM_SLOT\" ] || exec \"$(describe; printf %s \"$name\")\" \"$@\"\n"
+    "(is_in_charge) || exec \"$(find_copy; printf %s \"$word\")\" \"$@\"\n"
     "set -- \"$(program)\" \"$@\"\n"
     "[ \"$1\" ] || exit 126\n"
-    "LD_LIBRARY_PATH=$(library_path); export LD_LIBRARY_PATH\n"
+    "LD_LIBRARY_PATH=$(library_path)\n"
     "exec \"$@\"\n";
 
-const char *library_in_folder(const struct workplace *place, const struct program_file *library)
+const char *starter_original(const struct starter *starter, size_t index, char path[PATH_BYTES])
 {
-    const char *path = strstr(library->source, place->folders.text);
-    return path && path[strlen(place->folders.text)] == '/' ? path : NULL;
+    return path_format(path, "%.*s../" PROGRAM_ORIGINALS "/%zu",
+                       (int)(program_last_name(starter->cached) - starter->cached), starter->cached,
+                       index);
 }
 
-bool starter_has_namesakes(const struct folder_copy *copy)
+/* Returns the user's path of library |index|, if that lies in the run's folder; else "". */
+static const char *path_in_folder(const struct starter *starter, size_t index)
 {
-    struct strbuf system = {0};
+    const char *folder = starter->place->folders.text;
+    const char *path = strstr(starter->described->files[index].source, folder);
+    return path && path[strlen(folder)] == '/' ? path : "";
+}
+
+/* |path| is the user's, or "". */
+static bool is_in_copy(const struct workplace *place, const char *path)
+{
+    return *path && folder_copy_has_file(&place->copy, path + strlen(place->folders.text));
+}
+
+bool starter_may_leave(const struct starter *starter)
+{
+    for (size_t i = 1; i < starter->described->count; i++)
+        if (!is_in_copy(starter->place, path_in_folder(starter, i)))
+            return true;
+    return starter->place->has_folder;
+}
+
+static bool has_namesakes(const struct folder_copy *copy)
+{
     struct map names = {0};
-    bool has_namesakes = false;
-    file_read(LOADER_CACHE, SIZE_MAX, &system);
-    WORDS_EACH(path, &system)
-        set_add(&names, path_key(program_last_name(path)));
+    bool is_found = false;
     INVENTORY_EACH(entry, &copy->inventory) {
         const char *name = program_last_name(entry.name);
-        has_namesakes |= strstr(name, ".so") && !set_add(&names, path_key(name));
+        is_found |= strstr(name, ".so") && !set_add(&names, path_key(name));
     }
-    strbuf_fini(&system);
     map_fini(&names);
-    return has_namesakes;
+    return is_found;
+}
+
+/* Appends the way from the program to the user's |folder|. */
+static void add_way(const struct starter *starter, const char *folder, struct strbuf *shared)
+{
+    char real[PATH_BYTES], from[PATH_BYTES];
+    path_format(from, "%s%s", starter->place->folders.text,
+                folder_copy_resolve(&starter->place->copy, starter->name, real) + 1);
+    text_addf(shared, ":$ORIGIN");
+    *strrchr(from, '/') = '\0';
+    while (*from && !path_lies_in(folder, from)) {
+        *strrchr(from, '/') = '\0';
+        text_addf(shared, "/..");
+    }
+    text_addf(shared, "%s", folder + strlen(from));
+}
+
+/* The libraries' places in the copy come first, also where the copy lacks the file, since a job may
+ * build it. Then come the links into the cache. */
+bool starter_lead(struct starter *starter, struct strbuf *shared)
+{
+    char link[PATH_BYTES] = "", name[PATH_BYTES];
+    struct map named = {0};
+    bool needs_script = starter_may_leave(starter) || has_namesakes(&starter->place->copy);
+    for (size_t i = 1; i < starter->described->count; i++) {
+        const char *library = starter->described->files[i].name;
+        const char *found = path_in_folder(starter, i);
+        needs_script |= strchr(library, '/') != NULL;
+        path_format(name, "%.*s", (int)(program_last_name(found) - found - 1), found);
+        if (*found && set_add(&named, path_key(name))) {
+            text_addf(&starter->folders, ":%s", name);
+            add_way(starter, name, shared);
+        }
+        if (is_in_copy(starter->place, found))
+            continue;
+        path_format(link, "%s" LINKS "/%s", starter->path, program_last_name(library));
+        make_parents(link);
+        unlink(link);
+        (void)!symlink(starter_original(starter, i, name), link);
+    }
+    if (*link) {
+        text_addf(&starter->folders, ":%s" LINKS, starter->path);
+        text_addf(shared, ":%s" LINKS, starter->path);
+    }
+    map_fini(&named);
+    return needs_script && file_is_executable(SHELL);
 }
 
 static void add_value(struct strbuf *script, const char *before, const char *value)
 {
     text_addf(script, "%s", before);
-    script_quote(script, value ? value : "");
+    script_quote(script, value);
 }
 
-void starter_write(struct workplace *place, const struct program *described, const char *name,
-                   const char *cached, const char *folders, const char *path)
+void starter_write(const struct starter *starter, const char *word, const char *variable)
 {
+    struct workplace *place = starter->place;
     struct strbuf script = {0};
-    add_value(&script, "#!/bin/sh\ndescribe() { name=", name);
-    add_value(&script, " cached=", cached);
-    add_value(&script, " folders=", folders);
+    add_value(&script, "#!" SHELL " -p\ndescribe() { word=", word);
+    add_value(&script, " name=", starter->name);
+    add_value(&script, " variable=", variable);
+    add_value(&script, " cached=", starter->cached);
+    add_value(&script, " folders=", starter->folders.text);
     add_value(&script, " folder=", place->folders.text);
     add_value(&script, " trees=", scratch_trees(&place->scratch));
     text_addf(&script, "; }\nlibrary() { case $1 in\n");
-    for (size_t i = 1; i < described->count; i++) {
+    for (size_t i = 1; i < starter->described->count; i++) {
         text_addf(&script, "%zu | ", i);
-        script_quote(&script, described->files[i].name);
-        add_value(&script, ") source=", library_in_folder(place, &described->files[i]));
+        script_quote(&script, starter->described->files[i].name);
+        add_value(&script, ") source=", path_in_folder(starter, i));
         text_addf(&script, " index=%zu ;;\n", i);
     }
     text_addf(&script, "*) false ;; esac; }\n%s", fixed_text);
-    if (file_replace(path, script.text, script.length, FILE_EXECUTABLE) < 0)
-        fail_to_write(&place->problem, path);
-    words_add(&place->kept_paths, path);
+    if (file_replace(starter->path, script.text, script.length, FILE_EXECUTABLE) < 0)
+        fail_to_write(&place->problem, starter->path);
+    words_add(&place->kept_paths, starter->path);
     strbuf_fini(&script);
 }

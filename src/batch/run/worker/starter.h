@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A starter is a script that a job runs in place of one program of its copy of the folder.
+ * Lets the user's bytes of a program find their libraries in a copy of the folder.
  *
- * The user's bytes of a program find their libraries by LD_LIBRARY_PATH. If two libraries have one
- * name, no path is right for all programs of a job, and a run path may beat it. So the starter sets
- * the path for its program alone, and asks the loader what that would load. If it is another file
+ * Their folders join the LD_LIBRARY_PATH of the whole job, since a script may start the program
+ * too. They are named from $ORIGIN, so that grep does not get the project's libpcre, nor release/m
+ * the libraries of debug/m.
+ *
+ * But if two libraries have one name, a path may still lead to the wrong one, and a run path may
+ * beat it. Then the command starts the program through a script, its starter. That puts the
+ * program's own folders first, and asks the loader what it would load. If that is another library
  * than the user's, the patched program of the cache runs (base/program.h). Only the starter can
  * decide this, because the job may have built the program or a library anew by then.
  */
@@ -14,16 +18,24 @@
 #include "base/program.h"
 #include "run/worker/workplace.h"
 
-/* After the starter's path: the folder of links to the libraries that the copy lacks. */
-#define STARTER_LINKS ".lib"
+struct starter {
+    struct workplace *place;
+    const struct program *described;
+    const char *name;      /* of the program in the copy */
+    const char *cached;    /* the program's path in the cache */
+    char path[PATH_BYTES]; /* of the script, in the scratch folder */
+    struct strbuf folders; /* of the program's libraries, by the user's paths */
+};
 
-/* Returns the user's path of |library|, if that lies in the run's folder; else NULL. */
-const char *library_in_folder(const struct workplace *place, const struct program_file *library);
-/* True if a library of |copy| has the name of another, or of one of the system. */
-bool starter_has_namesakes(const struct folder_copy *copy);
-/* Writes the script |path|. The copy has the program as |name|, and the cache as |cached|.
- * |folders| are as for LD_LIBRARY_PATH: the user's paths of folders of the copy, and the links. */
-void starter_write(struct workplace *place, const struct program *described, const char *name,
-                   const char *cached, const char *folders, const char *path);
+/* Writes and returns the path of file |index| of the program as it came. */
+const char *starter_original(const struct starter *starter, size_t index, char path[PATH_BYTES]);
+/* True if the program could meet a library outside the copy. */
+bool starter_may_leave(const struct starter *starter);
+/* Appends the folders for the whole job to |shared|, and sets |folders|. Returns true if the
+ * program needs the script. */
+bool starter_lead(struct starter *starter, struct strbuf *shared);
+/* Writes the script. The command has the program as |word|. |variable| is the job's
+ * LD_LIBRARY_PATH; the script does nothing if the job has put another folder first. */
+void starter_write(const struct starter *starter, const char *word, const char *variable);
 
 #endif
