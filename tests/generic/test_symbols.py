@@ -9,7 +9,7 @@ libgen locale math net/if netdb netinet/in poll pthread pwd regex sched setjmp s
 stdlib string strings sys/mman sys/resource sys/select sys/socket sys/stat sys/statvfs sys/time
 sys/uio sys/utsname sys/wait termios time unistd wchar wctype""".split()
 COMMON = set("""dladdr dlinfo environ flock freeifaddrs getentropy getifaddrs getloadavg ioctl
-usleep wait4""".split())
+strsep usleep wait4""".split())
 # Users type these paths, or are told of them: src/common/system/paths.h.
 TEXTS = {"/proc/", "/proc/self/fd/", "/proc/sys/kernel/yama/ptrace_scope"}
 
@@ -31,4 +31,4 @@ def test_no_program_needs_anything_of_linux(build):
         names = re.findall(r" ([a-z]\w*)@GLIBC", output("nm", "-Du", path))
         texts = re.findall(r"(?<![\w.])/(?:proc|sys)\b[\w/]*",
                            output("readelf", "-p", ".rodata", path, errors="replace"))
-        assert not set(names) - known and not set(texts) - TEXTS, path
+        assert sorted(set(names) - known | set(texts) - TEXTS) == [], path

@@ -56,8 +56,11 @@ def test_tasks_are_scheduled_as_their_daemon_is_now(vm):
     if pvmtest.AS_USER and pvmtest.number_of(os.getpid(), "CapEff", base=16) >> CAP_SYS_NICE & 1:
         os.setpriority(os.PRIO_PROCESS, daemon, -1)
         expect_tasks_like_daemon()
-    for command in (f"renice {min(os.nice(0) + 1, 19)} -p", "chrt --batch -p 0",
-                    f"taskset -cp {max(os.sched_getaffinity(0))}", "ionice -n7 -p"):
+    commands = [f"renice {min(os.nice(0) + 1, 19)} -p"]
+    if vm.build.is_linux():  # POSIX cannot ask for these settings of one thread
+        commands += ["chrt --batch -p 0", f"taskset -cp {max(os.sched_getaffinity(0))}",
+                     "ionice -n7 -p"]
+    for command in commands:
         vm.sh(f"{command} {daemon}")
         expect_tasks_like_daemon()
     vm.halt()

@@ -215,7 +215,7 @@ def test_tasks_get_their_own_cores_and_gpus_also_on_the_only_node_of_a_job(site)
         assert printed(site, 2, script, env=env) == ["4,5,6,7 %d" % len(cpus)] * 2
     del env["PVM_BIND"]  # of the second job, whose daemon starts the tasks itself
     os.sched_setaffinity(int(printed(site, 1, "echo $PPID", env=env)[0]), cpus[:1])
-    assert printed(site, 1, "env -i nproc", env=env) == ["1"], "tasks follow `taskset -p`"
+    assert printed(site, 1, "env -i nproc", env=env) == [str(each)], "tasks follow `taskset -p`"
 
 
 def test_no_output_is_lost_while_the_daemon_is_stopped_for_longer_than_a_node_may_be(site):
