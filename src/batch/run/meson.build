@@ -43,6 +43,9 @@ if have_os
     'controller/host_states.c', 'controller/last_output.c', 'controller/offers.c',
     'controller/pacing.c', 'controller/readd_hosts.c',
     'controller/clusters.c', 'controller/recruit.c', 'controller/run_status.c')
+  starter = fs.read('worker/starter.sh').replace('\\', '\\\\').replace('"', '\\"')
+  configure_file(input: 'starter_text.h.in', output: 'starter_text.h',
+                 configuration: {'text': starter.replace('\n', '\\n')})
   run_lib = static_library('run', run_sources, c_args: run_args, dependencies: run_deps,
                            link_with: run_shared_lib)
   run_dep = declare_dependency(link_with: run_lib, dependencies: run_deps, compile_args: run_args)

@@ -88,8 +88,7 @@ static void set_words(struct job_program *program, struct template *template)
     size_t done = 0;
     const char *text = program->words.text;
     text_cut(words, 0);
-    for (size_t i = 0; i < ARRAY_LEN(program->provisions); i++) {
-        const struct provision *each = &program->provisions[i];
+    ARRAY_EACH(each, program->provisions, ARRAY_LEN(program->provisions)) {
         if (each->path.length == 0 || each->offset < done ||
             each->offset >= program->words.length || each->length > strlen(text + each->offset))
             continue;
@@ -134,24 +133,22 @@ static bool command_has(const struct workplace *place, const char *text)
 /* Returns the path of the script, or "". A tool that examines a program would get the script. */
 static const char *lead_to_libraries(struct request *request)
 {
-    const struct workplace *place = request->place;
-    const struct job_program *program = request->program;
+    struct workplace *place = request->place;
+    struct job_program *program = request->program;
     struct provision *provision = request->provision;
     struct starter *starter = &request->starter;
     char word[PATH_BYTES];
-    path_format(starter->path, "%s/starter%td", scratch_top(&request->place->scratch),
+    path_format(starter->path, "%s/starter%td", scratch_top(&place->scratch),
                 provision - program->provisions);
-    const bool has_script = starter_lead(starter, &provision->folders) &&
-                            provision->offset < program->words.length &&
-                            !command_has(place, "valgrind") && !command_has(place, "strace") &&
-                            !command_has(place, "ltrace");
-    set_libraries(request->program);
-    if (has_script) {
-        path_format(word, "%.*s", (int)provision->length, program->words.text + provision->offset);
-        starter_write(starter, word, program->libraries.text);
-    }
-    strbuf_fini(&starter->folders);
-    return has_script ? starter->path : "";
+    const bool needs_script = starter_lead(starter, &provision->folders);
+    set_libraries(program);
+    if (!needs_script || provision->offset >= program->words.length ||
+        command_has(place, "valgrind") || command_has(place, "strace") ||
+        command_has(place, "ltrace"))
+        return "";
+    path_format(word, "%.*s", (int)provision->length, program->words.text + provision->offset);
+    starter_write(starter, word, program->libraries.text);
+    return starter->path;
 }
 
 /* Makes the jobs find the cache's program of the answer under |name|. Returns the path by which

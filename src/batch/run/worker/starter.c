@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A starter has two functions that describe its program, `describe` and `library`, and then the
- * fixed text. */
+/* A starter has two functions that describe its program, and then the text of starter.sh. */
 #include "run/worker/starter.h"
 
 #include "run/options/script.h"
+#include "run/starter_text.h"
 #include "system/file.h"
 
 #include <string.h>
@@ -11,60 +11,6 @@
 
 #define LINKS ".lib"      /* after the script's path: links to the libraries that the copy lacks */
 #define SHELL "/bin/bash" /* since dash drops variables with names such as a.b */
-
-/* Only subshells set variables, so the program gets those of the job. */
-static const char fixed_text[] =
-    "find_copy() {\n"
-    "  describe; top=$trees/" SLOT_TREE "$PVM_SLOT sent=${cached%/*}/../" PROGRAM_ORIGINALS "\n"
-    "  word=${word#[\\\"\\']}; word=${word%[\\\"\\']}\n"
-    "  case $word in [/~]*) word=$top$folder/$name ;; esac\n"
-    "}\n"
-    "library_path() {\n"
-    "  find_copy; IFS=:; set -f\n"
-    "  for each in ${folders#:}; do\n"
-    "    [ \"$each\" = \"$0" LINKS "\" ] || each=$top$each\n"
-    "    printf %s: \"$each\"\n"
-    "  done\n"
-    "  printf %s \"$LD_LIBRARY_PATH\"\n"
-    "}\n"
-    "sum() { command -p cksum <\"$1\"; }\n"
-    "differ() { [ -f \"$1\" ] && [ \"$(sum \"$1\")\" != \"$(sum \"$2\")\" ]; }\n"
-    "is_right() {\n"
-    "  wanted=$top$source; [ -f \"$wanted\" ] || wanted=$sent/$index\n"
-    "  [[ $1 -ef $wanted || ($1 == \"$top\"/* && $1 -nt $0) ]] ||\n"
-    "    { [ -f \"$1\" ] && ! differ \"$1\" \"$wanted\"; }\n"
-    "}\n"
-    "wrong_libraries() {\n"
-    "  LD_LIBRARY_PATH=$(library_path) /usr/bin/ldd \"$word\" 2>&1 | while read -r line; do\n"
-    "    line=${line% (0x*}\n"
-    "    ! library \"${line%% => *}\" || is_right \"${line#* => }\" || printf '%s\\n' \"$line\"\n"
-    "  done\n"
-    "}\n"
-    "is_in_charge() {\n"
-    "  find_copy; variable=${variable#*=}\n"
-    "  [[ $word -ef $top$folder/$name && $LD_LIBRARY_PATH == \"${variable%%:*}\":* ]]\n"
-    "}\n"
-    "program() {\n"
-    "  find_copy; wrong=$(wrong_libraries) index=0\n"
-    "  if [[ ! $wrong || ! -x $word ]] || differ \"$word\" \"$sent/0\"; then\n"
-    "    printf %s \"$word\"; return\n"
-    "  fi\n"
-    "  while library $((index + 1)); do\n"
-    "    differ \"$top$source\" \"$sent/$index\" || continue\n"
-    "    printf >&2 'pvm run: the job has changed %s, so %s must run in the copy, but there\\n' "
-    "\\\n"
-    "      \"$source\" \"$word\"\n"
-    "    printf >&2 'it finds another library (%s); link the program in the job too\\n' "
-    "\"$wrong\"\n"
-    "    return\n"
-    "  done\n"
-    "  printf %s \"$cached\"\n"
-    "}\n"
-    "(is_in_charge) || exec \"$(find_copy; printf %s \"$word\")\" \"$@\"\n"
-    "set -- \"$(program)\" \"$@\"\n"
-    "[ \"$1\" ] || exit 126\n"
-    "LD_LIBRARY_PATH=$(library_path)\n"
-    "exec \"$@\"\n";
 
 const char *starter_original(const struct starter *starter, size_t index, char path[PATH_BYTES])
 {
@@ -134,10 +80,8 @@ bool starter_lead(struct starter *starter, struct strbuf *shared)
         const char *found = path_in_folder(starter, i);
         needs_script |= strchr(library, '/') != NULL;
         path_format(name, "%.*s", (int)(program_last_name(found) - found - 1), found);
-        if (*found && set_add(&named, path_key(name))) {
-            text_addf(&starter->folders, ":%s", name);
+        if (*found && set_add(&named, path_key(name)))
             add_way(starter, name, shared);
-        }
         if (is_in_copy(starter->place, found))
             continue;
         path_format(link, "%s" LINKS "/%s", starter->path, program_last_name(library));
@@ -145,10 +89,8 @@ bool starter_lead(struct starter *starter, struct strbuf *shared)
         unlink(link);
         (void)!symlink(starter_original(starter, i, name), link);
     }
-    if (*link) {
-        text_addf(&starter->folders, ":%s" LINKS, starter->path);
+    if (*link)
         text_addf(shared, ":%s" LINKS, starter->path);
-    }
     map_fini(&named);
     return needs_script && file_is_executable(SHELL);
 }
@@ -167,17 +109,17 @@ void starter_write(const struct starter *starter, const char *word, const char *
     add_value(&script, " name=", starter->name);
     add_value(&script, " variable=", variable);
     add_value(&script, " cached=", starter->cached);
-    add_value(&script, " folders=", starter->folders.text);
     add_value(&script, " folder=", place->folders.text);
     add_value(&script, " trees=", scratch_trees(&place->scratch));
-    text_addf(&script, "; }\nlibrary() { case $1 in\n");
+    text_addf(&script, "/" SLOT_TREE " links=$0" LINKS " sent=${cached%%/*}/../" PROGRAM_ORIGINALS
+                       "; }\nlibrary() { case $1 in\n");
     for (size_t i = 1; i < starter->described->count; i++) {
         text_addf(&script, "%zu | ", i);
         script_quote(&script, starter->described->files[i].name);
         add_value(&script, ") source=", path_in_folder(starter, i));
         text_addf(&script, " index=%zu ;;\n", i);
     }
-    text_addf(&script, "*) false ;; esac; }\n%s", fixed_text);
+    text_addf(&script, "*) false ;; esac; }\n%s", STARTER_TEXT);
     if (file_replace(starter->path, script.text, script.length, FILE_EXECUTABLE) < 0)
         fail_to_write(&place->problem, starter->path);
     words_add(&place->kept_paths, starter->path);

@@ -24,15 +24,13 @@ struct starter {
     const char *name;      /* of the program in the copy */
     const char *cached;    /* the program's path in the cache */
     char path[PATH_BYTES]; /* of the script, in the scratch folder */
-    struct strbuf folders; /* of the program's libraries, by the user's paths */
 };
 
 /* Writes and returns the path of file |index| of the program as it came. */
 const char *starter_original(const struct starter *starter, size_t index, char path[PATH_BYTES]);
 /* True if the program could meet a library outside the copy. */
 bool starter_may_leave(const struct starter *starter);
-/* Appends the folders for the whole job to |shared|, and sets |folders|. Returns true if the
- * program needs the script. */
+/* Appends the folders for the whole job to |shared|. Returns true if the script is needed. */
 bool starter_lead(struct starter *starter, struct strbuf *shared);
 /* Writes the script. The command has the program as |word|. |variable| is the job's
  * LD_LIBRARY_PATH; the script does nothing if the job has put another folder first. */
