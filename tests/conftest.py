@@ -23,7 +23,9 @@ gc.disable()  # while the tests are read
 
 
 def pytest_configure():
-    signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the fixtures clean up
+    for number in signal.SIGHUP, signal.SIGTERM:
+        if signal.getsignal(number) == signal.SIG_DFL:
+            signal.signal(number, signal.default_int_handler)  # so that the fixtures clean up
 
 
 def pytest_collection_finish():

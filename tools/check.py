@@ -86,6 +86,9 @@ def choose(options: argparse.Namespace) -> list[Test]:
     parts = dict.fromkeys(test.part for test in listed)
     if unknown := set(options.part) - set(parts):
         sys.exit(f"check: there is no part {min(unknown)}, only {' '.join(parts)}")
+    for name in options.tests:
+        if not any(changes.matches(test.title, [name]) for test in listed):
+            sys.exit(f"check: {options.build} has no such test: {name}")
     tests = [test for test in listed if is_chosen(test, options)]
     if not tests:
         sys.exit(f"check: {options.build} has no such test; some run only with --all or --night")

@@ -78,8 +78,9 @@ class Build:
     """Where the programs of a build folder are."""
 
     def __init__(self, folder=None):
-        self.folder = pathlib.Path(folder or os.environ.get("PVM_TEST_BUILD", "build")).resolve()
         self.source = pathlib.Path(__file__).resolve().parent.parent.parent
+        self.folder = pathlib.Path(
+            folder or os.environ.get("PVM_TEST_BUILD", self.source / "build")).resolve()
         self.stage = self.folder / "stage"  # laid out as an installation
         self.bin, self.lib = self.stage / "bin", self.stage / "lib"
         self.pvmd, self.pvm = self.bin / "pvmd", self.bin / "pvm"
@@ -313,9 +314,11 @@ class Machine:
         child = self.popen(command, stdin=subprocess.PIPE if text else subprocess.DEVNULL, **more)
         try:
             out, err = child.communicate(text.encode() if text else None, timeout=limit_s)
-        except subprocess.TimeoutExpired:
+        except subprocess.TimeoutExpired as late:
             child.kill()
-            raise Failure("%s: not done after %g s" % (command[0], limit_s)) from None
+            said = b"\n".join(text[-2000:] for text in (late.stdout, late.stderr) if text)
+            raise Failure("%s: not done after %g s\n%s" % (
+                command[0], limit_s, said.decode(errors="replace"))) from None
         return Outcome(child.returncode, out.decode(errors="replace"),
                        err.decode(errors="replace"))
 

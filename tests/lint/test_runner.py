@@ -64,14 +64,27 @@ def test_each_file_of_pytest_is_a_test_with_the_tags_of_its_markers(build):
           "import pytest\npytest.importorskip('a', reason='no sun')")
     write(build / "cases/test_broken.py", "import absent")
     write(build / "cases/test_dies.py", "import os\ndef test_it(): os._exit(0)")
+    write(build / "cases/test_empty.py", "def tset_it(): pass")
     write(build / "cases/test_long.py", "import pytest\npytestmark = pytest.mark.full")
     tests = [listed("pytest", "", cmd=[sys.executable, "-m", "pytest", str(build / "cases")])]
     lines = check(build, tests, status=1)
-    assert lines[-1] == "1 passed, 3 failed, 2 skipped" and lines[-2].startswith("4 tests in")
+    assert lines[-1] == "1 passed, 4 failed, 2 skipped" and lines[-2].startswith("5 tests in")
     assert {"skipped: unit/run/some: no moon here", "skipped: unit/absent: no sun"} <= set(lines)
     assert "(1 + 1) == 3" in "".join(lines)
     assert check(build, tests, "--all", "--suite=sanitize", status=1)[-1].startswith("2 passed")
     assert listing.read(build)[0].usual_s == 7
+
+
+def test_each_file_of_pytest_lies_in_a_folder_that_is_run():
+    tests = SOURCE / "tests"
+    suites = {path.parent.name for path in tests.glob("*/meson.build")
+              if "args: pytest +" in path.read_text()} | {"packaging"}  # that of `make dist`
+    assert [path for path in tests.rglob("test_*.py")
+            if path.relative_to(tests).parts[0] not in suites] == []
+
+
+def test_a_name_that_matches_no_test_is_refused(build):
+    check(build, [listed("moon", SKIP)], "unit/moon", "unit/sun", status=1)
 
 
 def test_the_last_lines_count_tests_and_points(build):

@@ -24,6 +24,8 @@ os.environ.update(PVM_TEST_BUILD=str(pvmtest.Build().folder), OPENBLAS_NUM_THREA
 
 class WithoutPackage(pytest.Module):
     def collect(self):
+        if missing := pvmtest.Build().missing():
+            pytest.fail(f"{pvmtest.Build().folder}: {missing}", pytrace=False)
         pytest.skip("the Python package needs a build without sanitizers, and Python 3.11 with its "
                     "headers, cloudpickle and numpy")
 

@@ -48,6 +48,8 @@ class Result:
             self._count_cases()
             if status not in (0, PYTEST_RAN_NO_CASE) and not self.failed:
                 self.failed.append(f"pytest ended with {status}")
+            elif any(line.startswith("no tests ran") for line in lines):
+                self.failed.append("the file has no case")
         elif self.test.is_tap:
             self._count_tap(lines)
             if status not in (0, STATUS_SKIPPED) and not self.failed:

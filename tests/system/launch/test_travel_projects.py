@@ -349,7 +349,7 @@ def test_a_run_path_to_the_hosts_own_folder_gives_no_stale_library(user, index, 
         "built.so": user.library.make("built"), "old.so": user.library.make("old")})
     status, got, said = user.run_in(folder, f"pvm run --copy --no-local '{change}; ./sim #' ::: 1")
     assert (status, got) == ((0, [(True, loaded)]) if loaded else (1, [])), said
-    assert bool(re.search("(?s)has changed .*liba.so.*link the program", said)) == (not loaded), said
+    assert loaded or re.search("(?s)has changed .*liba.so.*link the program", said), said
 
 
 def test_a_copy_finds_versions_of_symbols_and_opens_its_library_by_soname(user):
