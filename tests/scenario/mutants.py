@@ -31,7 +31,7 @@ MUTANTS = [
            "",
            "teams", 1),
     Mutant("teams: a lost spawner keeps its attempt", "src/daemon/core/teams/rules.c",
-           "            team->seats[i].spawner = 0;\n",
+           "            other->spawner = 0;\n",
            "            continue;\n",
            "teams", 21),
     Mutant("teams: a task starts without a seat", "src/daemon/core/tasks/start.c",
