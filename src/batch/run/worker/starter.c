@@ -72,7 +72,7 @@ static void add_way(const struct starter *starter, const char *folder, struct st
  * build it. Then come the links into the cache. */
 bool starter_lead(struct starter *starter, struct strbuf *shared)
 {
-    char link[PATH_BYTES] = "", name[PATH_BYTES];
+    char link[PATH_BYTES], name[PATH_BYTES];
     struct map named = {0};
     bool needs_script = starter_may_leave(starter) || has_namesakes(&starter->place->copy);
     for (size_t i = 1; i < starter->described->count; i++) {
@@ -89,8 +89,7 @@ bool starter_lead(struct starter *starter, struct strbuf *shared)
         unlink(link);
         (void)!symlink(starter_original(starter, i, name), link);
     }
-    if (*link)
-        text_addf(shared, ":%s" LINKS, starter->path);
+    text_addf(shared, ":%s" LINKS, starter->path);
     map_fini(&named);
     return needs_script && file_is_executable(SHELL);
 }
