@@ -81,6 +81,9 @@ def test_a_run_shows_its_progress_and_its_jobs_are_retried_and_cancelled(web, pa
     page.click("dismiss run")
     page.see("h1", "all well")
     page.see("#runs", r"\A\Z")
+    assert page.script("""return import("./store.js").then(({store, merge}) => {
+        merge({...store.last, runs: [{id: "dismissed", ended: 1, jobs: []}]});
+        return store.runs.size})""") == 0, "an answer from before the click brings nothing back"
 
 
 @pytest.mark.full

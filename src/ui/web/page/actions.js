@@ -58,7 +58,7 @@ function runAtOnce(title, argv) {
 /** Hides a problem or an ended run from all pages. The next answer would bring back a refused one.
  * @param {string} key */
 export function dismiss(key) {
-  request("do", {argv: ["dismiss", key]}).then(() => store.runs.delete(key), () => {}).then(redraw);
+  request("do", {argv: ["dismiss", key]}).then(() => store.runs.delete(key)).then(redraw, redraw);
   const kept = store.last.problems.filter(problem => problem.key !== key && problem.run !== key);
   store.last.problem_count -= store.last.problems.length - kept.length;
   store.last.problems = kept;

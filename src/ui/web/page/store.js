@@ -71,7 +71,9 @@ function mergeRun(news) {
 
 /** @param {Now} now */
 export function merge(now) {
-  store.runs = new Map(now.runs.map(mergeRun));
+  // An answer that was on its way may have only the changes of a run that has been dismissed since.
+  store.runs = new Map(
+    now.runs.filter(news => "trouble" in news || store.runs.has(news.id)).map(mergeRun));
   for (const task of now.tasks) store.tasks.set(task.task, task);
   if (now.forgotten !== store.last.forgotten)
     for (const task of store.tasks.values())
