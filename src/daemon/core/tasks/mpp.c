@@ -15,7 +15,7 @@
 #include "wire/arch.h"
 #include "wire/demand.h"
 
-#include <stdlib.h>
+#include <inttypes.h>
 #include <string.h>
 
 #define RETRY_NS (60 * NS_PER_S)
@@ -193,7 +193,7 @@ void mpp_state_demand(struct node *node, const char *words, uint32_t seconds, st
     char *at;
     uint32_t places = 0, free = 0;
     bool waits = false;
-    const uint32_t key = (uint32_t)strtoul(words, &at, 10);
+    const uint32_t key = (uint32_t)strtoumax(words, &at, 10);
     struct demand *demand = map_get(&node->mpp.demands, key);
     if (!demand && key && node->mpp.state == MPP_READY)
         demand = map_make(&node->mpp.demands, key, sizeof(*demand));
@@ -206,7 +206,7 @@ void mpp_state_demand(struct node *node, const char *words, uint32_t seconds, st
     if (!demand->words[JOBS]) /* the first jobs may be only the beginning */
         demand->retry_at_ns = MAX_OF(demand->retry_at_ns, node->now_ns + NS_PER_S / 4);
     for (int i = 0; i < WORDS && !seconds; i++)
-        demand->words[i] = (uint32_t)strtoul(at, &at, 10);
+        demand->words[i] = (uint32_t)strtoumax(at, &at, 10);
     demands_review(node);
     const bool is_crowded_out = demand->words[JOBS] && node->now_ns >= demand->retry_at_ns &&
                                 !*demand->refusal;
@@ -354,7 +354,7 @@ static void serve_spawn(struct node *node, struct wait *wait, const struct refus
     struct pool_place *sorted = arena_calloc(&node->scratch, count, sizeof(*sorted));
     uint32_t placed = 0;
     if (places && sorted && demand_of(wait)) {
-        placed = pool_place_demanded(&mpp->pool, (uint32_t)strtoul(demand_of(wait), NULL, 10),
+        placed = pool_place_demanded(&mpp->pool, (uint32_t)strtoumax(demand_of(wait), NULL, 10),
                                      count, places);
     } else if (places && sorted && mpp->state == MPP_READY) {
         const bool has_room = pool_has_room(&mpp->pool, count, places);

@@ -11,7 +11,7 @@
 #include "core/tasks/programs.h"
 #include "core/tasks/start.h"
 
-#include <stdlib.h>
+#include <inttypes.h>
 #include <string.h>
 
 static void fill_results(struct wait *wait, uint32_t first, uint32_t count, int32_t result)
@@ -171,8 +171,9 @@ static uint32_t fill_slots(struct node *node, struct wait *wait, uint32_t count)
     char *at = (char *)start_find_variable(&wait->request.tm_spawn.environment, OWNER_SLOTS "=");
     uint32_t placed = 0;
     while (at && placed < count) {
-        const struct host *host = host_by_tid(&node->hosts, (uint32_t)strtoul(at, &at, 10));
-        const uint32_t slots = (uint32_t)strtoul(at, &at, 10), part = MIN_OF(slots, count - placed);
+        const struct host *host = host_by_tid(&node->hosts, (uint32_t)strtoumax(at, &at, 10));
+        const uint32_t slots = (uint32_t)strtoumax(at, &at, 10),
+                       part = MIN_OF(slots, count - placed);
         if (!slots)
             break;
         if (host) {
