@@ -2,6 +2,8 @@
 /* A table of runners, and the reading of their options. */
 #include "base/command_words.h"
 
+#include "base/each.h"
+
 #include <string.h>
 
 /* Programs that run other code. An option counts by its last letter, as in perl -lne. */
@@ -42,9 +44,9 @@ static const struct runner *runner_named(const char *word)
     const size_t length = strcspn(name, "0123456789");
     if (name[length + strspn(name + length, "0123456789.td")])
         return NULL;
-    for (size_t i = 0; i < ARRAY_LEN(runners); i++)
-        if (is_listed(name, length, runners[i].names))
-            return &runners[i];
+    ARRAY_EACH(runner, runners, ARRAY_LEN(runners))
+        if (is_listed(name, length, runner->names))
+            return runner;
     return NULL;
 }
 

@@ -95,10 +95,9 @@ bool program_read(struct program *program, const void *bytes, size_t length)
 uint64_t program_id(const struct program *program)
 {
     uint64_t id = HASH_BEGIN;
-    for (size_t i = 0; i < program->count; i++) {
-        const char *name = program_last_name(program->files[i].name);
-        id = hash_word(id, name);
-        id = hash_bytes(id, program->files[i].digest, PROGRAM_DIGEST_BYTES);
+    ARRAY_EACH(file, program->files, program->count) {
+        id = hash_word(id, program_last_name(file->name));
+        id = hash_bytes(id, file->digest, PROGRAM_DIGEST_BYTES);
     }
     return id;
 }

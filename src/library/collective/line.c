@@ -2,6 +2,7 @@
 /* Sorts the members by site. */
 #include "collective/line.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "wire/tid.h"
 
@@ -30,11 +31,11 @@ static void sort_members(struct member *members, size_t count)
 {
     uint32_t site = 0, name = 0;
     qsort(members, count, sizeof(*members), compare_members);
-    for (size_t i = 0; i < count; i++) {
-        if (members[i].site != site)
-            name = (uint32_t)members[i].instance;
-        site = members[i].site;
-        members[i].site = name;
+    ARRAY_EACH(member, members, count) {
+        if (member->site != site)
+            name = (uint32_t)member->instance;
+        site = member->site;
+        member->site = name;
     }
     qsort(members, count, sizeof(*members), compare_members);
 }

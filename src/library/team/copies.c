@@ -3,6 +3,7 @@
  * member that had the image before, so no stream waits for another stream. */
 #include "team/copies.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "team/bytes.h"
 #include "wire/status.h"
@@ -211,7 +212,7 @@ void copies_adopt(struct copies *copies)
 size_t copies_bytes(const struct copies *copies)
 {
     size_t bytes = copies->own.capacity;
-    for (size_t i = 0; i < copies->held_count; i++)
-        bytes += copies->held[i].image.capacity + copies->held[i].next.capacity;
+    ARRAY_EACH(held, copies->held, copies->held_count)
+        bytes += held->image.capacity + held->next.capacity;
     return bytes;
 }

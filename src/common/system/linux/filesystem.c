@@ -3,6 +3,7 @@
 #include "system/filesystem.h"
 
 #include "base/check.h"
+#include "base/each.h"
 
 #include <link.h>
 #include <stdint.h>
@@ -51,12 +52,12 @@ static int pin_object(struct dl_phdr_info *object, size_t size_bytes, void *cont
     const uintptr_t page_bytes = (uintptr_t)sysconf(_SC_PAGESIZE);
     if (*name != '/' || filesystem_kind(name) != FILESYSTEM_REMOTE)
         return 0;
-    for (size_t i = 0; i < object->dlpi_phnum; i++) {
-        const uintptr_t begin = object->dlpi_addr + object->dlpi_phdr[i].p_vaddr;
-        const size_t length = begin % page_bytes + object->dlpi_phdr[i].p_filesz;
+    ARRAY_EACH(header, object->dlpi_phdr, object->dlpi_phnum) {
+        const uintptr_t begin = object->dlpi_addr + header->p_vaddr;
+        const size_t length = begin % page_bytes + header->p_filesz;
         /* NOLINTNEXTLINE(performance-no-int-to-ptr): the loader gives addresses as numbers */
         void *page = (void *)(begin - begin % page_bytes);
-        if (object->dlpi_phdr[i].p_type == PT_LOAD && mlock(page, length) < 0)
+        if (header->p_type == PT_LOAD && mlock(page, length) < 0)
             madvise(page, length, POPULATE_READ);
     }
     return 0;
