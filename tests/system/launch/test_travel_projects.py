@@ -311,7 +311,8 @@ def test_each_program_of_a_job_loads_its_own_of_two_namesakes(user):
         "b": user.program.make("b", ["liba.so"], run_path=f"{user.tmp}/namesakes/v2"),
         "v1/liba.so": user.library.make("v1"), "v2/liba.so": user.library.make("v2"),
         "v1/" + LIBRARIES[-1]: user.library.make("pcre")})
-    command = "./a | grep .; ./b; cp v1/liba.so v2; cd v1; ../b"
+    # These words name no tool that would end the check.
+    command = "./a | grep .; ./b; cp v1/liba.so v2; cd v1; ../b; true alltrace valgrind.log"
     _, got, said = user.run_in("namesakes", f"pvm run --no-local '{command} #' ::: 1")
     user.put("namesakes", {"v2/liba.so": user.library.make("v2")})
     wanted = [(True, loaded) for _, loaded in user.run_in("namesakes", command)[1]]
@@ -321,12 +322,14 @@ def test_each_program_of_a_job_loads_its_own_of_two_namesakes(user):
 @pytest.mark.parametrize("index, command", list(enumerate([
     "pushd debug; ./sim; popd; ./sim", "cat script; [ 1 = 2 ] && cd debug; ./sim",
     "./abs; ./script | grep .", "cat script; LD_LIBRARY_PATH=other ./sim",
-    "cat script; cd debug && env -i ./sim", "cat script; env a.b=c MEMBER=/usr/bin/env ./sim"])))
+    "cat script; cd debug && env -i ./sim", "cat script; env a.b=c MEMBER=/usr/bin/env ./sim",
+    "./ltrace ./sim"])))
 def test_a_check_of_namesakes_changes_no_start_that_is_right(user, index, command):
     folder = f"right{index}"
     files = {"abs": user.program.make("abs", [LIBRARIES[-1]], run_path=f"{user.tmp}/{folder}/lib"),
              "lib/" + LIBRARIES[-1]: user.library.make("pcre"), "script": b"#!/bin/sh\n./abs\n",
-             "other/liba.so": user.library.make("other")}
+             "other/liba.so": user.library.make("other"),
+             "ltrace": b'#!/bin/sh\nhead -c 4 "$1" | grep -q ELF && "$@"\n'}
     for top in "./", "debug/":
         files[top + "sim"] = user.program.make(top, ["liba.so"], run_path="$ORIGIN")
         files[top + "liba.so"] = user.library.make(top + "a")

@@ -122,11 +122,14 @@ static bool is_script_of_copy(struct workplace *place, const struct program *des
            access(path_format(lock, "%s/" SCRATCH_LOCK, scratch_top(&place->scratch)), X_OK) == 0;
 }
 
-static bool command_has(const struct workplace *place, const char *text)
+/* True if the command has |tool| as a word or at the end of a path, also in a text for a shell. */
+static bool names_tool(const struct workplace *place, const char *tool)
 {
     WORDS_EACH(word, &place->setup.template.words)
-        if (strstr(word, text))
-            return true;
+        for (const char *at = word; (at = strstr(at, tool)); at++)
+            if ((at == word || strchr(" \t\n;&|(`'\"/", at[-1])) &&
+                strchr(" \t'\"", at[strlen(tool)]))
+                return true;
     return false;
 }
 
@@ -143,8 +146,7 @@ static const char *lead_to_libraries(struct request *request)
     const bool needs_script = starter_lead(starter, &provision->folders);
     set_libraries(program);
     if (!needs_script || provision->offset >= program->words.length ||
-        command_has(place, "valgrind") || command_has(place, "strace") ||
-        command_has(place, "ltrace"))
+        names_tool(place, "valgrind") || names_tool(place, "strace") || names_tool(place, "ltrace"))
         return "";
     path_format(word, "%.*s", (int)provision->length, program->words.text + provision->offset);
     starter_write(starter, word, program->libraries.text);
@@ -215,9 +217,10 @@ static void warn_of_cache(const struct request *request, const char *path)
 /* Only the job's shell knows the value of an assignment, so the description cannot follow it. */
 static void warn_of_assignment(struct job_program *program)
 {
-    if (command_has(program->place, LOADER_PATH) || command_has(program->place, LOADER_PRELOAD))
-        warn_once(program, "the command sets LD_LIBRARY_PATH or LD_PRELOAD, so its libraries "
-                           "may be missing or stale; set the variable before `pvm run`");
+    WORDS_EACH(word, &program->place->setup.template.words)
+        if (strstr(word, LOADER_PATH) || strstr(word, LOADER_PRELOAD))
+            warn_once(program, "the command sets LD_LIBRARY_PATH or LD_PRELOAD, so its libraries "
+                               "may be missing or stale; set the variable before `pvm run`");
 }
 
 /* Borrows |description|. False if it is none. */
