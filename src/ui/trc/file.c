@@ -76,10 +76,10 @@ static void describe(struct strbuf *text, const struct trc_event *event, int ind
     strbuf_addf(text, "\n#%d: ", 1000 * (index + 1) + 2 * event->number + step);
     write_name(text, event, index);
     strbuf_addf(text, "\n{\n");
-    for (size_t i = 0; i < ARRAY_LEN(head); i++)
-        describe_field(text, &head[i]);
-    for (int i = 0; i < event->field_count; i++)
-        describe_field(text, &event->fields[i]);
+    ARRAY_EACH(field, head, ARRAY_LEN(head))
+        describe_field(text, field);
+    ARRAY_EACH(field, event->fields, event->field_count)
+        describe_field(text, field);
     strbuf_addf(text, "};;\n\n");
 }
 
