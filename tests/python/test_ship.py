@@ -252,6 +252,23 @@ def test_the_files_of_a_conda_environment_name_the_copy(box):
     assert _cache._is_whole(folder)
 
 
+def test_what_a_process_leaves_that_is_killed_while_it_removes_its_folder_goes_later(box):
+    script = box.write("ending.py", """if True:
+        import os, sys
+        from pvm._deploy import _cache
+        folder = _cache.private_folder([["", os.getcwd(), "/cache"]], 0)
+        for name in "abcd":
+            os.mkdir(f"{folder}/{name}")
+        steps = iter(range(int(sys.argv[1]), -1, -1))
+        sys.addaudithook(lambda event, _: event in ("os.remove", "os.rmdir") and
+                         not next(steps) and os._exit(9))""")
+    for step in range(6):  # four copies, the file USED and the folder
+        assert box.run([sys.executable, script, step]).status == 9
+        assert len(os.listdir("cache/python")) == 1
+    assert box.run([sys.executable, script, 6]).status == 0
+    assert os.listdir("cache/python") == []
+
+
 def test_an_image_whose_file_was_changed_is_not_the_environment(box, monkeypatch):
     monkeypatch.setattr(sys, "prefix", str(box.write("env/pyvenv.cfg", "").parent))
     box.write("env/bin/python", "", 0o755)

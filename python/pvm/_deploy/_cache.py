@@ -35,7 +35,8 @@ STALL_S = 20  # a receiver waits so long for another receiver's copy that does n
 NAME_DIGITS = 16  # of a digest, in the name of its folder
 PIECE_BYTES = 256 * 1024
 USED, FILES, DIGEST = ".pvm-used", ".pvm-files", ".pvm-digest"
-PRIVATE = "pvm-package-"  # begins the name of a folder that one process has for itself
+# Begins the name of a folder that one process has for itself. Hosts may share files but no locks.
+PRIVATE = f"pvm-package-{os.uname().nodename}."
 PLACEHOLDER_BYTES = 255  # the room that conda leaves for a prefix in a binary file
 PIECE_VARIABLE = "PVM_SHIPMENT_%d"
 # In a copy of an environment, so that a worker's subprocesses get the client's modules. Python runs
@@ -132,24 +133,28 @@ def choose(candidates: list[Place], size: int, full: Mapping[str, str] = {}) -> 
                 "another by XDG_CACHE_HOME there")
 
 
-def _private_prefix() -> str:
-    return f"{PRIVATE}{os.uname().nodename}."  # hosts may share files but no locks
+def _remove_private(folder: str) -> None:
+    """The file USED goes last, so that remove_deserted() can finish if this process is killed.
+    multiprocessing often does that to a child that is ending."""
+    for path in *glob.glob(glob.escape(folder) + "/*"), folder:
+        shutil.rmtree(path, ignore_errors=True)
 
 
 def remove_deserted(cache: str) -> None:
     """The private folders of this host's processes that were killed."""
-    for name in os.listdir(cache):
-        if name.startswith(_private_prefix()):
-            with suppress(OSError), open(f"{cache}/{name}/{USED}", "r+b") as used:
-                fcntl.flock(used, fcntl.LOCK_EX | fcntl.LOCK_NB)
-                shutil.rmtree(f"{cache}/{name}")
+    for folder in glob.glob(glob.escape(f"{cache}/{PRIVATE}") + "*"):
+        with suppress(OSError):
+            os.rmdir(folder)  # an empty one has no USED; a living owner makes it again
+        with suppress(OSError), open(f"{folder}/{USED}", "r+b") as used:
+            fcntl.flock(used, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            _remove_private(folder)
 
 
 def private_folder(rows: Rows, size: int) -> str:
     """A new folder that lasts as long as this process, so a temporary place is best."""
     cache = choose(sorted(places(rows), key=lambda place: not place.is_temporary), size)
     remove_deserted(cache)
-    folder, pid = tempfile.mkdtemp("", _private_prefix(), cache), os.getpid()
+    folder, pid = tempfile.mkdtemp("", PRIVATE, cache), os.getpid()
     with suppress(OSError):  # where there are no locks, nobody else removes it
         fcntl.flock(os.open(f"{folder}/new", os.O_CREAT | os.O_RDWR, 0o600), fcntl.LOCK_SH)
         os.rename(f"{folder}/new", f"{folder}/{USED}")
@@ -157,7 +162,7 @@ def private_folder(rows: Rows, size: int) -> str:
     @atexit.register
     def remove() -> None:
         if os.getpid() == pid:
-            shutil.rmtree(folder, ignore_errors=True)
+            _remove_private(folder)
 
     return folder
 
