@@ -16,11 +16,17 @@ tell() { for line; do echo "$name: $line" >&2; done; }
 fail() { tell "$@"; exit 1; }
 nodes_of() { grep -slx "$1" busy/* | sed 's/.*\///' | sort -V | paste -s -d , -; }
 
-end_job() {
+# Stands for Slurm's controller, which starts or ends one job at a time, and finishes that even if
+# the command that asked for it is killed.
+in_controller() { (flock 9 && "$@") 9< ./jobs; }
+
+remove_job() {
     for file in "jobs/$1" $(grep -slx "$1" busy/*); do rm -f "$file"; done
     for file in $(grep -sl "^$1 " steps/*); do kill "${file#*/}" 2> /dev/null; done
     return 0
 }
+
+end_job() { in_controller remove_job "$1"; }
 
 cpus='' is_trial='' sizes='' job='' named='' partition='' format='' component=''
 export=${SLURM_EXPORT_ENV:-ALL}
@@ -73,6 +79,9 @@ take_nodes() {
     [ $# -ge "${range%-*}" ] && for node; do echo $$ > "busy/$node"; done
 }
 
+start_job() { [ "$reason" = Resources ] && take_nodes && echo "R None" > jobs/$$; }
+start_queued_job() { [ -e jobs/$$ ] && start_job; }
+
 do_salloc() {
     failed="error: Job submit/allocate failed:" reason=Resources
     [ "${SALLOC_ACCOUNT:-ours}" = ours ] ||
@@ -80,17 +89,16 @@ do_salloc() {
     [ "${SALLOC_TIMELIMIT:-60}" -le 60 ] || reason=PartitionTimeLimit
     hook submit
     [ -z "$cpus" ] || echo "$cpus" > cpus.$$
-    if [ $reason != Resources ] || ! take_nodes; then
+    if ! in_controller start_job; then
         echo "PD $reason" > jobs/$$
         tell "Pending job allocation $$" "job $$ queued and waiting for resources"
-        until [ $reason = Resources ] && take_nodes; do
+        until in_controller start_queued_job; do
             sleep 0.2
             [ -e jobs/$$ ] ||
                 fail "Job has been cancelled" "$failed Job/step already completing or completed"
         done
         tell "job $$ has been allocated resources"
     fi
-    echo "R None" > jobs/$$
     tell "Granted job allocation $$"
     hook prolog
 }
