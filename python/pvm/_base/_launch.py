@@ -11,7 +11,7 @@ from .. import _core, errors, lib
 from . import _accounts, _session
 from ._locks import Lock
 
-VERSION = "4.2.0"
+VERSION = "4.3.0"
 REVISION = 6  # of _protocol.py; the first one does not name itself
 DIALECT = f"{VERSION}+r{REVISION}"  # a worker or a leader must have the client's
 PYTHON = "%d.%d" % sys.version_info[:2]

@@ -51,7 +51,7 @@ enum {
     PROTOCOL_TASK_MONOTONIC = 8, /* the first whose times are of CLOCK_MONOTONIC */
     PROTOCOL_TASK_FENCES = 8,    /* the first with TAG_CONTROL_FENCE */
     PROTOCOL_TASK_VERSION = 8,
-    PROTOCOL_DAEMON_VERSION = 12, /* the newest: wire/level.h */
+    PROTOCOL_DAEMON_VERSION = 13, /* the newest: wire/level.h */
     WIRE_KEY_BYTES = 32,
     WIRE_TEXT_BYTES_MAX = 1024 * 1024,
     WIRE_MESSAGE_BYTES_MAX = 16 * 1024 * 1024,
