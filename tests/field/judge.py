@@ -44,7 +44,8 @@ def tree_of(folder, varying=""):
     """{path: kind, mode and content}. Files that match |varying| differ between two runs without
     PVM too, by times or paths, so their bytes are left out, but not whether they have any."""
     tree, first_names = {}, {}
-    for path in sorted(folder.rglob("*")):
+    backups = {path for run in folder.glob(".pvm-replaced/2*") for path in run.rglob("*")}
+    for path in sorted(set(folder.rglob("*")) - backups) + sorted(backups):
         name, status = str(path.relative_to(folder)), path.lstat()
         tree[name] = stat.filemode(status.st_mode)
         if path.is_symlink():

@@ -50,6 +50,32 @@ def test_old_runs_go_but_not_the_files_that_no_job_saw(vm):
     assert vm.read(".pvm-replaced/b.earlier1") == "unseen\n"
 
 
+@pytest.mark.parametrize("options", ["", "--return {}.csv"])
+def test_no_search_meets_a_backup(vm, options):
+    vm.sh(f"echo stale >1.csv; {RUN} {options} 'echo fresh >{{}}.csv' ::: 1")
+    vm.sh("grep -r stale .; find . -name '*.csv'", "./1.csv\n")
+    vm.sh("mv ../project ../moved; grep -Rh stale .pvm-replaced; mv ../moved ../project", "stale\n")
+
+
+def test_a_backup_whose_link_has_moved_stays_and_clean_names_it(vm):
+    vm.sh(f"echo 0 >a; for n in 1 2; do {RUN} 'echo {{}} >a' ::: $n; done")
+    first, second = sorted(vm.folder.glob(".pvm-replaced/2*"))
+    expired = second.resolve()
+    vm.sh(f"touch -d 2001-01-01 .pvm-replaced/*/used; mv {first} ~/saved; {RUN} rm ::: a")
+    assert not expired.exists() and not second.is_symlink()
+    assert vm.sh("pvm clean").out.count("has moved or gone") == 1
+    assert vm.read("../saved/changed/a") == "0\n"
+
+
+@pytest.mark.parametrize("mode, found", [("755", 0), ("777", 2)])
+def test_backups_without_a_place_for_state(vm, mode, found):
+    """They go to the folder above, unless others may write there."""
+    done = vm.sh(f"""mkdir -m {mode} disk; mkdir disk/work; cd disk/work; : >~/.local; echo stale >a
+        for n in stale. fresh; do {RUN} 'echo {{}} >a' ::: $n; done; grep -r stale . | wc -l
+        cat .pvm-replaced/*/changed/a""", f"{found}\nstale\nstale.\n")
+    assert done.err.count("where find and grep meet them") == min(found, 1)
+
+
 @pytest.mark.parametrize("mode", ["r", "a"])
 def test_an_open_file_is_left_alone(vm, mode):
     vm.sh("echo old | tee db >db-wal")

@@ -111,6 +111,7 @@ struct aged {
 /* The entries of a cache, except the one that is being written. */
 struct others {
     const char *own_name;
+    bool has_links;
     int64_t now_s;
     struct aged *entries;
     size_t count, capacity;
@@ -133,13 +134,25 @@ static int newest_first(const void *one, const void *other)
     return a->used_s < b->used_s ? 1 : -1;
 }
 
-static void note_other(void *context, const char *entry, const char *name,
-                       const struct stat *status)
+/* Writes the folder for which the entry |path| stands. False for a link to another name. */
+static bool find_folder(const char *path, char folder[ENTRY_PATH_BYTES])
+{
+    const ssize_t length = readlink(path, folder, ENTRY_PATH_BYTES - 1);
+    if (length < 0) {
+        str_copy(folder, ENTRY_PATH_BYTES, path);
+        return true;
+    }
+    folder[length] = '\0';
+    return *folder == '/' && str_equal(strrchr(folder, '/'), strrchr(path, '/'));
+}
+
+static void note_other(void *context, const char *path, const char *name, const struct stat *status)
 {
     struct others *others = context;
-    if (!S_ISDIR(status->st_mode) || name[strspn(name, "0123456789abcdef-_.")] ||
-        strlen(name) != strlen(others->own_name) || !cache_is_marked(entry) ||
-        str_equal(name, others->own_name) ||
+    char entry[ENTRY_PATH_BYTES];
+    if (!(S_ISDIR(status->st_mode) || others->has_links) || !find_folder(path, entry) ||
+        name[strspn(name, "0123456789abcdef-_.")] || strlen(name) != strlen(others->own_name) ||
+        !cache_is_marked(entry) || str_equal(name, others->own_name) ||
         MEM_GROW(&others->entries, &others->capacity, others->count + 1) < 0)
         return;
     cache_remove_old_drafts(entry, others->now_s);
@@ -149,11 +162,11 @@ static void note_other(void *context, const char *entry, const char *name,
 }
 
 /* Takes the time from |entry|, since a file server has its own clock. */
-void cache_trim(const char *entry, uint64_t need_bytes, size_t count_max)
+static void trim_others(const char *entry, bool has_links, uint64_t need_bytes, size_t count_max)
 {
-    char cache[ENTRY_PATH_BYTES], path[ENTRY_PATH_BYTES];
-    struct others others = {strrchr(entry, '/') + 1, .now_s = used_s_of(entry)};
-    str_format(cache, sizeof(cache), "%s/..", entry);
+    char cache[ENTRY_PATH_BYTES], path[ENTRY_PATH_BYTES], folder[ENTRY_PATH_BYTES];
+    struct others others = {strrchr(entry, '/') + 1, has_links, .now_s = used_s_of(entry)};
+    str_format(cache, sizeof(cache), "%.*s", (int)(others.own_name - entry - 1), entry);
     cache_remove_old_drafts(cache, others.now_s);
     file_each(cache, note_other, &others);
     if (others.count > 0)
@@ -164,8 +177,20 @@ void cache_trim(const char *entry, uint64_t need_bytes, size_t count_max)
                                 need_bytes + aged->size_bytes > (uint64_t)CACHE_GIB << 30 ||
                                 i + 1 >= count_max;
         str_format(path, sizeof(path), "%s/%s", cache, aged->name);
-        if (!is_expired || !cache_remove_unless_held(path))
+        if (!is_expired || !find_folder(path, folder) || !cache_remove_unless_held(folder))
             need_bytes += aged->size_bytes;
+        else if (has_links)
+            unlink(path);
     }
     mem_free(others.entries);
+}
+
+void cache_trim(const char *entry, uint64_t need_bytes, size_t count_max)
+{
+    trim_others(entry, false, need_bytes, count_max);
+}
+
+void cache_trim_linked(const char *entry, size_t count_max)
+{
+    trim_others(entry, true, 0, count_max);
 }

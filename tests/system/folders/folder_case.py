@@ -56,12 +56,16 @@ def read_content(path):
     return pathlib.Path(path).read_bytes().decode(errors="surrogateescape")
 
 
+def leads_to_backup(name):
+    return re.fullmatch(re.escape(REPLACED) + r"/([-\d_.]+|(?![-\d_.]+/).*\.earlier\d+)", name)
+
+
 def read_tree(top, below=""):
     """Leaves out each state of the run's log, and Python's caches but not their numbered copies."""
     tree = {}
     for found in os.scandir(top / below):
         name = below + found.name
-        if found.is_symlink():
+        if found.is_symlink() and not leads_to_backup(name):
             tree[name] = Entry("link", os.readlink(found))
         elif found.is_dir():
             tree.update(read_tree(top, name + "/"))

@@ -318,6 +318,10 @@ static void print_summary(const struct attached *run)
     replaced_describe_removed(0, &removed);
     if (removed.length > 0)
         display_say(output->display, "%s", removed.text);
+    text_cut(&removed, 0);
+    replaced_describe_place(&removed);
+    if (removed.length > 0)
+        display_say(output->display, "%s", removed.text);
     strbuf_fini(&removed);
     resume_summarise(&output->resume, run->input_state == INPUT_END);
     if (done != run->progress.total && done > 0 && !options->copies && !options->holds)

@@ -6,6 +6,7 @@
 #include "os/cache.h"
 #include "os/clock.h"
 #include "os/ignore.h"
+#include "run/files/backup_place.h"
 #include "run/util/tree.h"
 #include "system/disk.h"
 #include "system/open_file.h"
@@ -19,6 +20,8 @@
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
+
+#define INSIDE_MARK IGNORE_REPLACED "/.inside" /* a folder: there was no place outside */
 
 enum {
     RUNS_MAX = 1000,
@@ -64,6 +67,38 @@ static bool has_changed(const struct stat *seen, const char *path)
            file_stamp(&status) != file_stamp(seen);
 }
 
+/* Returns true if the run's |folder| is new. The user may have removed the target of its link. */
+static bool make_run_folder(const char *folder)
+{
+    char place[PATH_BYTES], outside[PATH_BYTES];
+    if (access(folder, F_OK) == 0)
+        return false;
+    if (backup_place_make(place)) {
+        mkdir(path_format(outside, "%s/%s", place, program_last_name(folder)), S_IRWXU);
+        if (symlink(outside, folder) == 0 || errno == EEXIST)
+            return true;
+        rmdir(outside);
+    }
+    mkdir(INSIDE_MARK, 0777);
+    return mkdir(folder, S_IRWXU) == 0;
+}
+
+/* Makes the kept file of REPLACED_UNSEEN a link. */
+static void move_outside(const struct replacement *replacement)
+{
+    char place[PATH_BYTES], folder[FOLDER_BYTES], outside[PATH_BYTES];
+    const char *kept = replacement->kept;
+    if (!backup_place_make(place)) {
+        mkdir(INSIDE_MARK, 0777);
+        return;
+    }
+    path_format(outside, "%s/earlier/%s%s", place,
+                program_last_name(run_folder(replacement->run_us, folder)), strchr(kept, '/'));
+    if (file_make_parents(outside, S_IRWXU) == 0 && !file_mode(outside) &&
+        rename(kept, outside) == 0 && symlink(outside, kept) < 0)
+        rename(outside, kept);
+}
+
 /* Writes and returns the beginning of the new names of |kind|, and makes the folders for them. The
  * run's folder is held as long as this process lives, so that no other run removes it. */
 static const char *prepare_place(uint64_t run_us, enum replaced_kind kind, char prefix[PATH_BYTES])
@@ -72,12 +107,11 @@ static const char *prepare_place(uint64_t run_us, enum replaced_kind kind, char 
                                         [REPLACED_REMOVED] = "removed",
                                         [REPLACED_ATTEMPT] = "failed"};
     char folder[FOLDER_BYTES];
-    if (mkdir(IGNORE_REPLACED, 0777) == 0 || access(IGNORE_REPLACED "/.gitignore", F_OK) < 0)
-        file_replace(IGNORE_REPLACED "/.gitignore", "*\n", 2, 0);
+    backup_place_make_entrance(".");
     if (kind == REPLACED_UNSEEN)
         return IGNORE_REPLACED "/";
-    if (mkdir(run_folder(run_us, folder), S_IRWXU) == 0 && cache_hold(folder, false) >= 0)
-        cache_trim(folder, 0, RUNS_MAX);
+    if (make_run_folder(run_folder(run_us, folder)) && cache_hold(folder, false) >= 0)
+        cache_trim_linked(folder, RUNS_MAX);
     return path_format(prefix, "%s/%s/", folder, parts[kind]);
 }
 
@@ -144,6 +178,9 @@ int replaced_move(struct replacement *replacement)
     replacement->is_touched = *replacement->kept && S_ISREG(status.st_mode) &&
                               (open_file_is_written(replacement->kept) ||
                                has_changed(replacement->seen, replacement->kept));
+    if (replacement->kind == REPLACED_UNSEEN && S_ISREG(status.st_mode) &&
+        path_lies_in(replacement->kept, IGNORE_REPLACED))
+        move_outside(replacement);
     return 0;
 }
 
@@ -173,4 +210,12 @@ void replaced_describe_removed(uint64_t run_us, struct strbuf *text)
     if (count > 0)
         text_addf(text, "jobs have removed %zu file%s; %s kept in %s", count, count == 1 ? "" : "s",
                   count == 1 ? "it is" : "they are", removed);
+}
+
+void replaced_describe_place(struct strbuf *text)
+{
+    if (mkdir(INSIDE_MARK "/told", 0777) == 0)
+        text_addf(text, "old files are kept in " IGNORE_REPLACED ", where find and grep meet them, "
+                        "because this disk has no place of yours outside this folder; work in a "
+                        "subfolder to avoid that");
 }

@@ -11,6 +11,9 @@
  *
  * TIME is the start of the run in UTC. These folders are entries of a cache (os/cache.h), so later
  * runs keep them within its bounds. The other two kinds stay for ever.
+ *
+ * TIME and .pvm-replaced/NAME.earlierN are links into the place of run/files/backup_place.h, if
+ * there is one. An entry is removed only through its link, so it stays if the user moves that.
  */
 #ifndef RUN_FILES_REPLACED_H
 #define RUN_FILES_REPLACED_H
@@ -47,5 +50,7 @@ int replaced_choose_name(struct replacement *replacement);
 int replaced_keep_copy(const char *path);
 /* Appends a sentence on the files that the run has removed, if there are any. */
 void replaced_describe_removed(uint64_t run_us, struct strbuf *text);
+/* Appends a sentence if backups lie in the folder itself, but only once for each folder. */
+void replaced_describe_place(struct strbuf *text);
 
 #endif

@@ -5,6 +5,8 @@
 #include "base/copies.h"
 #include "base/logtext.h"
 #include "os/cache.h"
+#include "os/ignore.h"
+#include "run/files/backup_place.h"
 #include "run/files/folder_copy.h"
 #include "run/util/tree.h"
 #include "settings/places.h"
@@ -182,6 +184,25 @@ static void sweep_launcher(struct sweep *sweep)
     strbuf_fini(&script);
 }
 
+/* ---- backups ---- */
+
+/* The user may only have moved the project or the link, so these are named and never removed. */
+static void visit_backup(struct sweep *sweep, const char *path, const char *name)
+{
+    char place[PATH_BYTES], link[PATH_BYTES];
+    path_format(link, "%s/" BACKUP_ORIGIN "/" IGNORE_REPLACED "/%s", parent_of(path, place),
+                cache_is_marked(path) ? name : "");
+    if (access(link, F_OK) < 0)
+        sweep_take(
+            sweep, "backup", path,
+            "its link in " IGNORE_REPLACED " has moved or gone; remove it unless you need it", -1);
+}
+
+static void visit_backups(struct sweep *sweep, const char *path, const char *name)
+{
+    sweep_each(sweep, path, visit_backup);
+}
+
 /* ---- daemons ---- */
 
 static void visit_host(struct sweep *sweep, const char *path, const char *name)
@@ -224,6 +245,8 @@ void leftovers_sweep(struct sweep *sweep)
         if (sweep_folder(sweep, &place, "", visit_daemon) && place.is_temporary)
             sweep_prune(sweep, parent_of(place.path, path));
     }
+    for (size_t next = 0; places_next(PLACE_STATE, &next, &place);)
+        sweep_folder(sweep, &place, BACKUP_PLACES, visit_backups);
     sweep_launcher(sweep);
     sweep_each(sweep, temporary_folder(), visit_temporary);
     if (machines_folder(path)) {

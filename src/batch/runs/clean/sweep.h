@@ -12,7 +12,7 @@
 
 enum sweep_word {
     SWEEP_STATE, /* one of the four below */
-    SWEEP_KIND,  /* daemon, program, python, draft, scratch, folder, log, run or script */
+    SWEEP_KIND,  /* daemon, program, python, draft, scratch, folder, log, run, backup or script */
     SWEEP_BYTES, /* on the disk, in decimal */
     SWEEP_PATH,
     SWEEP_REASON, /* why it stays, or "" */

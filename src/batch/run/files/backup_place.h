@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The place outside the working directory that holds its backups (run/files/replaced.h), so that
+ * find, grep and build tools do not meet them. It is on the same file system, and the user's alone:
+ *
+ *     STATE/replaced/KEY             in a lasting place for state (settings/places.h)
+ *     TOP/.pvm-replaced/.below/KEY   else in the user's highest folder above the working directory
+ *
+ * KEY is a hash of the working directory's path, to which the link BACKUP_ORIGIN in it leads.
+ */
+#ifndef RUN_FILES_BACKUP_PLACE_H
+#define RUN_FILES_BACKUP_PLACE_H
+
+#include "run/util/file.h"
+
+#define BACKUP_PLACES "replaced"
+#define BACKUP_ORIGIN "origin"
+
+/* Makes the place, and writes its absolute path. Returns false if there is none. */
+bool backup_place_make(char path[PATH_BYTES]);
+/* Makes .pvm-replaced in |folder|, and hides it from Git. */
+void backup_place_make_entrance(const char *folder);
+
+#endif
