@@ -10,6 +10,7 @@
 #include "os/signals.h"
 #include "run/controller/attached.h"
 #include "run/controller/host_folders.h"
+#include "run/files/rollback.h"
 #include "run/input/command.h"
 #include "run/input/descriptor.h"
 #include "run/options/host_options.h"
@@ -112,7 +113,9 @@ static int start_run(char **argv, struct options *options, struct strbuf *error)
 {
     struct display display;
     struct plan plan = {0};
-    struct output output = {.options = options, .display = &display, .error = error,
+    struct output output = {.options = options,
+                            .display = &display,
+                            .error = error,
                             .variables = &plan.variables.named};
     struct host_options hosts = {0};
     struct feed feed = {0};
@@ -250,6 +253,10 @@ int main(int argc, char **argv)
     if (argc == 3 && str_has_prefix(argv[1], "--worker") && str_to_i64(argv[2], &gateway) == 0) {
         ignore_write_signals();
         return worker_main((int)gateway, str_equal(argv[1], "--worker-of-copy"), NULL);
+    }
+    if (argc == 2 && str_equal(argv[1], ROLLBACK_OPTION)) {
+        ignore_write_signals();
+        return rollback_main();
     }
     if (argc >= 2 + PROBE_ARGUMENTS_MIN && str_equal(argv[1], PROBE_OPTION))
         return probe_main(argv + 2);

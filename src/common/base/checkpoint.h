@@ -13,6 +13,10 @@
  *   AT      int round, int version: the member has this other version; or an error, if it could
  *           not send its copy
  *   PIECE   the words below, then the bytes. From a member its mark is the round.
+ *   FILES   int round, the member's time (two words), int length, then these bytes: the time of the
+ *           commit (8), and records of wire/written_file.h. Times are nanoseconds since 1970. From
+ *           PVM 4.3.0 it precedes a member's first piece, if the member knows its files.
+ *   UNSAFE  string text: a restart would not fill the regions rightly (team/restart_check.h)
  *   WARNED  none: the member has got a scheduler's signal, and wants a checkpoint
  *   HANDLES int handling: what the program does with SIGUSR1 and SIGUSR2. A member says so before
  *           its first FETCH, and after a commit if it has risen. PVM 4.0.0 does not.
@@ -46,7 +50,9 @@ enum checkpoint_tag {
     CHECKPOINT_TAG_HANDLES,
     CHECKPOINT_TAG_SIGNAL,
     CHECKPOINT_TAG_ENDS,
-    CHECKPOINT_TAG_MAY_END
+    CHECKPOINT_TAG_MAY_END,
+    CHECKPOINT_TAG_FILES,
+    CHECKPOINT_TAG_UNSAFE
 };
 
 enum checkpoint_handling {

@@ -10,6 +10,8 @@
 
 #include "base/checkpoint.h"
 #include "base/owner.h"
+#include "libgpvm/commit_files.h"
+#include "system/clock.h"
 #include "team/bytes.h"
 
 #include <pthread.h>
@@ -174,6 +176,40 @@ int checkpoint_load(const char *name, uint32_t seat, uint32_t size, struct image
 
 /* ---- the committed image ---- */
 
+void checkpoint_record_files(void)
+{
+    uint32_t version = 0;
+    if (saver && member_image(member, &version))
+        commit_files_record(version + 1);
+}
+
+void checkpoint_warn(const char *text)
+{
+    if (!saver)
+        return;
+    const struct aside aside = save_surroundings();
+    if (pvm_initsend(PvmDataDefault) >= 0 && pvm_pkstr((char *)text) == 0)
+        pvm_send(saver, CHECKPOINT_TAG_UNSAFE);
+    restore_surroundings(aside);
+}
+
+/* The files reach their disks first, or a power cut could leave a checkpoint that is ahead of them.
+ * Returns 0 or an error. */
+static int send_files(uint32_t version, unsigned round)
+{
+    const struct wr *list = commit_files_list(version);
+    if (!list)
+        return 0;
+    if (!commit_files_sync())
+        return PvmOutOfRes;
+    const uint64_t now_ns = (uint64_t)clock_read_ns(CLOCK_REALTIME);
+    unsigned head[] = {round, (unsigned)(now_ns >> 32), (unsigned)now_ns, (unsigned)list->length};
+    int status = pack_words(head, ARRAY_LEN(head));
+    if (status == 0)
+        status = pvm_pkbyte((char *)list->bytes, (int)list->length, 1);
+    return status < 0 ? status : pvm_send(saver, CHECKPOINT_TAG_FILES);
+}
+
 /* Sends |image| in pieces. A newer question ends that early. */
 static void send_image(const struct image *image, unsigned round)
 {
@@ -209,7 +245,10 @@ static void answer_saver(void)
             continue;
         answered_round = (int)round;
         const struct aside aside = save_surroundings();
-        if (version == wanted)
+        const int status = version == wanted ? send_files(version, round) : 0;
+        if (status < 0)
+            tell_saver(CHECKPOINT_TAG_AT, round, (unsigned)status);
+        else if (version == wanted)
             send_image(image, round);
         else
             tell_saver(CHECKPOINT_TAG_AT, round, version);
@@ -323,8 +362,10 @@ int checkpoint_attach(struct member *own)
     const char *value = getenv(CHECKPOINT_VARIABLE);
     member = own;
     member_thread = pthread_self();
-    if (!own && saver)
+    if (!own && saver) {
         stop_deferring();
+        commit_files_forget();
+    }
     if (!own || saver || !value)
         return 0;
     const int tid = (int)strtol(value, &end, 10);

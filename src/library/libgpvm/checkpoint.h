@@ -15,6 +15,10 @@ int checkpoint_attach(struct member *own);
 /* As |load| of struct member_port, for the team |name|. */
 int checkpoint_load(const char *name, uint32_t seat, uint32_t size, struct image *image,
                     uint32_t *version, char why[TEAM_REASON_BYTES]);
+/* Call in each commit, when the streams are flushed. */
+void checkpoint_record_files(void);
+/* Has the saver warn that a restart would go wrong. |text| follows the task's name. */
+void checkpoint_warn(const char *text);
 /* Call after each commit and recovery. */
 void checkpoint_offer(void);
 /* Call before the member ends. Waits until the saver has its last version. */

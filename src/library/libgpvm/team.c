@@ -11,6 +11,7 @@
 #include "libpvm/private.h"
 #include "team/bytes.h"
 #include "team/member.h"
+#include "team/restart_check.h"
 
 #include "pvmteam.h"
 
@@ -23,6 +24,7 @@ enum { NAME_BYTES_MAX = 4096, NAME_SHOWN = 200 };
 static struct {
     char *name;
     struct member *member;
+    struct restart_check check;
     int size;                   /* 0 until it has joined */
     int unread_tid, unread_tag; /* at its last vote */
 } team;
@@ -93,6 +95,7 @@ static int port_flush(void *context, char why[TEAM_REASON_BYTES])
     if (flush_streams() != 0 && errno != EPIPE && errno != EBADF)
         return text_put(PvmOutOfRes, why, TEAM_REASON_BYTES, "could not write a file: %s",
                         strerror(errno));
+    checkpoint_record_files();
     (void)pvmi_team_ask(&(struct wire_team_call){.kind = TEAM_FLUSH});
     return 0;
 }
@@ -167,6 +170,7 @@ static void forget_team(void)
 {
     checkpoint_attach(NULL);
     member_destroy(team.member);
+    restart_check_fini(&team.check);
     mem_free(team.name);
     memset(&team, 0, sizeof(team));
 }
@@ -241,16 +245,18 @@ static int keep_region(void *data, int count, int type)
                       "region",
                       REGIONS_MAX);
     if (status == PvmMismatch)
-        explain_error(status,
-                      "pvm_keep() has got a new address, and a restart would not know its region; "
-                      "keep all regions before the first pvm_commit(); to move a region, give its "
-                      "old address the count 0 while no other region is empty");
+        explain_error(
+            status,
+            "pvm_keep() has got a new address, and a restart would not know its region; "
+            "keep all arrays before the loop, each at its largest size, and compute swapped "
+            "pointers from the step; pvm_recover(3) covers arrays that move");
     const int filled = regions_restore_late(regions, member_image(team.member, &version), why,
                                             sizeof(why));
     if (filled < 0)
         stop_member(explain_error(filled, "a member %s", why));
     if (*why)
         port_warn(NULL, why);
+    restart_check_kept(&team.check, regions);
     return status;
 }
 
@@ -310,6 +316,7 @@ static int recover_team(int size, int *tids)
     const int seat = run_member();
     if (seat < 0)
         return seat;
+    restart_check_formed(&team.check, member_regions(team.member));
     status = pvmi_team_resume(member_tids(team.member));
     if (status == 0 && all_fix_order(team.name) == PvmNoMem)
         status = pvmi_group_abandon();
@@ -329,7 +336,10 @@ static COLD void explain_unread(void)
 
 static int commit_version(void)
 {
+    char why[TEAM_REASON_BYTES];
     require_all_regions();
+    if (!restart_check_commit(&team.check, member_regions(team.member), why, sizeof(why)))
+        checkpoint_warn(why);
     member_commit(team.member);
     const int version = run_member();
     if (version == PvmMismatch && team.unread_tid && !member_is_over(team.member))

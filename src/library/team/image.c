@@ -44,7 +44,7 @@ static uint64_t bytes_of(int type, uint32_t count, struct layout layout)
     return (uint64_t)count * types[type].words * word_bytes(type, layout);
 }
 
-static size_t region_bytes(const struct region *region)
+size_t region_bytes(const struct region *region)
 {
     return (size_t)bytes_of(region->type, region->count, own_layout());
 }
@@ -81,9 +81,31 @@ static uint32_t add_to_shape(uint32_t shape, uint32_t count)
     return (uint32_t)(((uint64_t)shape * SHAPE_FACTOR + count) % SHAPE_PRIME);
 }
 
+/* |region| is about to be kept again, with |count| items; NULL for a new address. */
+static void note_spare(struct regions *regions, struct region *region, int count)
+{
+    if (region && regions->has_added_empty && count > 0 && region->count == (uint32_t)count) {
+        struct region *empty = &regions->items[regions->count - 1];
+        empty->is_spare = empty->type == region->type;
+    }
+    if (region)
+        region->is_spare = false;
+    regions->has_added_empty = false;
+}
+
+void regions_end_setup(struct regions *regions)
+{
+    while (regions->is_setting_up && regions->count > 0 &&
+           regions->items[regions->count - 1].is_spare)
+        regions->shape = regions->items[--regions->count].shape_before;
+    regions->is_setting_up = regions->has_added_empty = false;
+}
+
 int regions_keep(struct regions *regions, void *data, int count, int type)
 {
     struct region *region = find_region(regions, data);
+    const uint16_t shape_before = regions->shape;
+    note_spare(regions, region, count);
     if (count == 0 && region) {
         region->is_dropped = region->count > 0 || regions->is_setting_up;
         region->count = 0;
@@ -106,10 +128,15 @@ int regions_keep(struct regions *regions, void *data, int count, int type)
         if (MEM_GROW(&regions->items, &regions->capacity, regions->count + 1) < 0)
             return STATUS_NO_MEM;
         region = &regions->items[regions->count++];
+        regions->has_added_empty = count == 0;
         if (regions->is_setting_up)
             regions->shape = (uint16_t)(add_to_shape(regions->shape, (uint32_t)count) + 1);
     }
-    *region = (struct region){data, (uint32_t)count, type, .room = MAX_OF(room, (uint32_t)count)};
+    *region = (struct region){.data = data,
+                              .count = (uint32_t)count,
+                              .type = type,
+                              .room = MAX_OF(room, (uint32_t)count),
+                              .shape_before = shape_before};
     return 0;
 }
 

@@ -28,6 +28,8 @@ struct region {
     int type;
     uint32_t room;   /* its largest count so far */
     bool is_dropped; /* it was emptied after the last image, so its address counts as a new one */
+    bool is_spare;   /* see regions_end_setup() */
+    uint16_t shape_before; /* of the regions, when it was added */
 };
 
 /* Initially zero. */
@@ -45,8 +47,9 @@ struct regions {
     bool is_loose;  /* see regions_replace() */
     bool restarts;  /* after a loss all members start again, and none is replaced */
     bool is_setting_up;
-    bool is_open;    /* set it before regions_restore() if the image may have late regions */
-    size_t restored; /* from the open image */
+    bool has_added_empty; /* the last regions_keep() has */
+    bool is_open;         /* set it before regions_restore() if the image may have late regions */
+    size_t restored;      /* from the open image */
 };
 
 /* Initially zero. It owns |bytes|, which come from base/mem.h. */
@@ -55,9 +58,15 @@ struct image {
     size_t length, capacity;
 };
 
+size_t region_bytes(const struct region *region);
+
 /* As pvm_keep(). Returns 0, PvmBadParam, PvmOutOfRes or PvmNoMem. With |restarts| it
  * returns PvmMismatch for a new address whose place in the order of the set-up is not certain. */
 int regions_keep(struct regions *regions, void *data, int count, int type);
+/* Call at each commit. A program that swaps two arrays keeps the spare one with the count 0, and
+ * then the present one. If the arrays are as at the start, that adds an empty region, which no
+ * set-up would keep. So a region that only such a pair of calls has named is removed again. */
+void regions_end_setup(struct regions *regions);
 /* Makes these regions the only ones. From now on regions_restore() only checks an image, which the
  * caller reads by image_items(). Returns 0, PvmOutOfRes or PvmNoMem. */
 int regions_replace(struct regions *regions, const struct region *items, size_t count);

@@ -236,7 +236,7 @@ static int begin_commit(struct member *member)
     const int flushed = member->port->flush ? member->port->flush(member->context, why) : 0;
     if (flushed < 0)
         return give_up(member, flushed, why);
-    member->regions.is_setting_up = false;
+    regions_end_setup(&member->regions);
     member->phase = PHASE_TRANSFER;
     return copies_plan_commit(&member->copies, &member->regions)
                ? GOES_ON

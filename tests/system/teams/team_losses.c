@@ -3,8 +3,9 @@
  *
  * Without STEPS it goes on until FOLDER has a file "stop". In each step each member prints a sum
  * whose bits depend on all values and bytes of all members, and appends that line to FOLDER/series.
- * Only the commits flush these lines. A member prints long lines while a file in FOLDER has its pid
- * as the name. One region shrinks, grows, and is empty at times.
+ * Only the commits flush these lines. It also appends the line to FOLDER/ownN, in two writes. A
+ * member prints long lines while a file in FOLDER has its pid as the name. One region shrinks,
+ * grows, and is empty at times.
  *
  * With RESTARTS set it is a program for `pvm --restart`: it learns a size by a message, keeps its
  * regions late, and ignores all errors. */
@@ -21,7 +22,7 @@ static char team[] = "losses";
 static int me, tids[SIZE], step, steps, ballast_bytes, ballast_bytes_max;
 static double cells[CELLS];
 static unsigned char *ballast;
-static FILE *series, *members;
+static FILE *series, *own;
 static int restarts;
 
 static int fails(int status)
@@ -59,20 +60,42 @@ static int resize_ballast(void)
     return pvm_keep(team, ballast, bytes, PVM_BYTE);
 }
 
+/* This file is never open at a commit, so no restart cuts it. */
+static void report(const char *words, const char *pid)
+{
+    FILE *members = fopen("members", "a");
+    if (!members || fprintf(members, "member %d %s%s\n", me, words, pid) < 0 ||
+        fclose(members) != 0)
+        exit(2);
+}
+
+/* A job that starts from the beginning empties its files, as teams.md advises. */
+static void prepare_files(void)
+{
+    char name[16];
+    (void)snprintf(name, sizeof(name), "own%d", me);
+    if ((!own && !(own = fopen(name, step > 0 ? "a" : "w"))) ||
+        (restarts && step == 0 && me == 0 && truncate("series", 0) < 0))
+        exit(2);
+}
+
 static int solve(void)
 {
     char pid[16];
     (void)snprintf(pid, sizeof(pid), "%d", (int)getpid());
-    (void)fprintf(members, "member %d pid %s\n", me, pid);
-    (void)fflush(members);
+    prepare_files();
+    report("pid ", pid);
     for (double sums[2] = {0}; sums[1] == 0;) {
         const int width = access(pid, F_OK) == 0 ? LOUD_BYTES : 0;
         if (resize_ballast() < 0)
             exit(2);
         for (int i = 0; i < PERIOD; i++) {
+            (void)fprintf(own, "%d %d", me, step + 1);
+            (void)fflush(own);
             if (advance(sums) < 0)
                 return -1;
             printf("%d %d %a%*s;\n", me, step, sums[0], width, "");
+            (void)fprintf(own, " %a;\n", sums[0]);
             (void)fprintf(series, "%d %d %a;\n", me, step, sums[0]);
         }
         if (fails(pvm_commit(team)))
@@ -83,8 +106,7 @@ static int solve(void)
 
 int main(int argc, char **argv)
 {
-    if (argc < 3 || chdir(argv[1]) < 0 || !(series = fopen("series", "a")) ||
-        !(members = fopen("members", "a")))
+    if (argc < 3 || chdir(argv[1]) < 0 || !(series = fopen("series", "a")))
         return 2;
     ballast_bytes_max = (int)strtol(argv[2], NULL, 10) * 1024;
     steps = argc > 3 ? (int)strtol(argv[3], NULL, 10) : 0;
@@ -106,6 +128,6 @@ int main(int argc, char **argv)
             return 1;
         }
     } while (solve() < 0);
-    (void)fprintf(members, "member %d has finished\n", me);
+    report("has finished", "");
     return pvm_exit() < 0;
 }

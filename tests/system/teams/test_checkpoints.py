@@ -217,9 +217,10 @@ def test_checkpoint_of_a_smaller_problem_fills_no_larger_region_unless_forced(ru
 
 
 @pytest.mark.skipif(sys.byteorder != "little", reason="its state is in little-endian bytes")
-def test_checkpoint_of_f62fb806_goes_on_and_only_with_its_own_program(running, saved):
+@pytest.mark.parametrize("release", ["f62fb806", "a97ca6ee-team", "e3ef5487-team"])
+def test_released_checkpoint_goes_on_and_only_with_its_own_program(running, saved, release):
     saved.parent.mkdir(parents=True)
-    shutil.copyfile(TESTS / "system/releases/stored/f62fb806/pvm.checkpoint", saved)
+    shutil.copyfile(TESTS / f"system/releases/stored/{release}/pvm.checkpoint", saved)
     running.write("start.sh", "#!/bin/sh\nexec ./seats # edited\n")
     running.sh(f"{STORE} -np 2 ./start.sh", status=1, err="another program or build")
     running.write("start.sh", "#!/bin/sh\nexec ./seats\n")

@@ -10,7 +10,8 @@ from the last, so that no state loses all its copies. With a slow reader it also
 unread output has stopped the team.
 
 Half of the teams replace their members, and half run under --restart. If such a job loses the host
-of its `pvm`, the same command is given on another host."""
+of its `pvm`, the same command is given on another host. After restarts, the file of each member has
+the bytes of the undisturbed run, and the file of all has each line once."""
 import collections
 import contextlib
 import os
@@ -82,7 +83,8 @@ class Run:
         self.restarts = seed % 4 in (1, 2)
         self.folder, self.may_read = machine.tmp / "results", threading.Event()
         self.pids, self.ended, self.lines, self.lost = {}, set(), [], []
-        self.first_home = self.home
+        self.first_home, self.has_lost_pvm = self.home, False
+        self.cuts_files = machine.build.is_linux()
 
     def __str__(self):
         return "pvm%s on %s, %d KiB, %s, a %s reader: %s" % (
@@ -213,7 +215,7 @@ class Run:
         assert self.job.wait(pvmtest.STEP_LIMIT_S) != 0
         self.reader.join()
         pvmtest.wait_until(lambda: not self.machine.tasks(PROGRAM), "the other members end")
-        self.first_home, self.lines = self.home, []
+        self.first_home, self.lines, self.has_lost_pvm = self.home, [], True
         self.start_job()
 
     def suffer(self):
@@ -226,12 +228,15 @@ class Run:
                 self.resume_job()
             pvmtest.wait_until(self.is_whole, "the team is whole")
         if self.restarts:  # or it would stop before a step that a killed member has written
-            reach = max(self.written_steps(), default=0)
+            reach = max([*self.written_steps(), self.last_printed_step()])
             pvmtest.wait_until(lambda: max(self.written_steps(), default=0) > reach + PERIOD,
                                "it has caught up", step_s=0.1)
 
     def written_steps(self):
         return map(int, re.findall(r"(?m)^\d (\d+) ", self.read("series")))
+
+    def last_printed_step(self):
+        return max((int(line.split()[1]) for line in self.lines[:]), default=0)
 
     def check(self):
         (self.folder / "stop").touch()
@@ -268,7 +273,10 @@ class Run:
         commits = [int(commit or 0) for _, commit in starts]
         assert status == 0 and len(commits) > 1
         assert steps_of(written)[0] == calm, "the file"
-        judge_repeats(written, commits[1:])
+        judge_repeats(written, [] if self.cuts_files else commits[1:])
+        for name in [f"own{seat}" for seat in range(SIZE) if self.cuts_files]:
+            assert self.read(name) == self.read("calm/" + name), "the bytes of " + name
+        assert not list(self.folder.glob("*.commit*")) or self.has_lost_pvm, "a copy is left"
         first = max(index for index, (verb, _) in enumerate(starts) if verb != "restarts")
         found = steps_of(self.lines)[0]
         for member, steps in calm.items():
@@ -303,13 +311,14 @@ WRONG_RUNS = dict(lost_line={"lines": STEPS[1:]}, lost_line_of_file={"series": S
 
 def is_accepted(folder, change, restarts=False):
     files = {"series": "\n".join(change.get("series", STEPS)),
+             "own1": change.get("own", "1 1 7;\n"), "calm/own1": "1 1 7;\n",
              "members": "member 0 pid 1\nmember 0 pid 2\n" + "finished\n" * 4}
     return accepts(Run.check, Stub(
         folder=folder, read=files.get, reader=Stub(join=int), kib=0, faults=[],
         job=Stub(wait=lambda _: change.get("status", 0)), pvm=lambda *_: "\n".join(STEPS),
         machine=Stub(build=Stub(helpers=folder)), lines=change.get("lines", STEPS),
         errors=lambda: change.get("errors", "has recovered"), first_home="north",
-        home=change.get("home", "north"), restarts=restarts))
+        home=change.get("home", "north"), restarts=restarts, cuts_files=True, has_lost_pvm=False))
 
 
 @planted(**WRONG_RUNS, joined_lines={"lines": ["0 1 0 1 7;", *STEPS]},
@@ -321,7 +330,7 @@ def test_judge(tmp_path, change, is_right):
 
 
 @planted(**WRONG_RUNS, repeated_checkpoint={"lines": STEPS + STEPS[8:]},
-         twice={"series": STEPS + STEPS[12:] * 2},
+         twice={"series": STEPS + STEPS[12:]}, torn={"own": "1 11 1 7;\n"},
          no_restart={"errors": "the job starts from the beginning", "lines": STEPS})
 def test_judge_of_restarts(tmp_path, change, is_right):
     right = {"errors": RESTARTED, "lines": STEPS + STEPS[12:]}

@@ -23,6 +23,7 @@ void checkpoint_fini(struct checkpoint *checkpoint)
     for (uint32_t i = 0; checkpoint->seats && i < checkpoint->job.size; i++)
         mem_free(checkpoint->seats[i].places);
     mem_free(checkpoint->seats);
+    strbuf_fini(&checkpoint->files);
     checkpoint_job_fini(&checkpoint->job);
     *checkpoint = (struct checkpoint){0};
 }
@@ -115,8 +116,17 @@ enum checkpoint_result checkpoint_add(struct checkpoint *checkpoint,
     wr_u64(&body, piece->offset);
     journal_put_text(&body, piece->bytes.at, rd_left(&piece->bytes));
     put_record(out, RECORD_PIECE, checkpoint->version, &body);
-    if (checkpoint_is_whole(checkpoint))
-        put_record(out, RECORD_END, checkpoint->version, &(struct wr){0});
+    checkpoint->length += out->length - before;
+    return out->bad ? CHECKPOINT_NO_MEMORY : CHECKPOINT_OK;
+}
+
+enum checkpoint_result checkpoint_end(struct checkpoint *checkpoint, struct rd files,
+                                      struct wr *out)
+{
+    const size_t before = out->length;
+    if (rd_left(&files) > JOURNAL_BODY_BYTES_MAX)
+        return CHECKPOINT_NO_MEMORY;
+    journal_put(out, (enum journal_type)RECORD_END, checkpoint->version, files.at, rd_left(&files));
     checkpoint->length += out->length - before;
     return out->bad ? CHECKPOINT_NO_MEMORY : CHECKPOINT_OK;
 }
@@ -181,6 +191,12 @@ static enum checkpoint_result read_header(struct checkpoint *checkpoint, checkpo
     return checkpoint->format == CHECKPOINT_FORMAT ? CHECKPOINT_OK : CHECKPOINT_NEWER;
 }
 
+static enum checkpoint_result take_end(struct checkpoint *checkpoint, struct rd body)
+{
+    strbuf_add(&checkpoint->files, (const char *)body.at, rd_left(&body));
+    return checkpoint->files.failed ? CHECKPOINT_NO_MEMORY : CHECKPOINT_OK;
+}
+
 static enum checkpoint_result take_record(struct checkpoint *checkpoint,
                                           const struct journal_record *record)
 {
@@ -192,7 +208,8 @@ static enum checkpoint_result take_record(struct checkpoint *checkpoint,
     if (record->number != checkpoint->version)
         return CHECKPOINT_DAMAGED;
     if (checkpoint_is_whole(checkpoint))
-        return (int)record->type == RECORD_END ? CHECKPOINT_OK : CHECKPOINT_DAMAGED;
+        return (int)record->type == RECORD_END ? take_end(checkpoint, record->body)
+                                               : CHECKPOINT_DAMAGED;
     return read_piece(*record, &piece) ? take_piece(checkpoint, &piece) : CHECKPOINT_DAMAGED;
 }
 

@@ -37,6 +37,7 @@ struct checkpoint {
     uint64_t version;
     uint64_t time_s; /* since 1970 */
     struct checkpoint_seat *seats;
+    struct strbuf files; /* the body of its end, when it was read: console/checkpoint/job_files.h */
     uint32_t whole_count; /* of the seats */
     uint64_t length;      /* of the file, as far as it is in order */
 };
@@ -56,13 +57,15 @@ enum checkpoint_result {
 void checkpoint_job_fini(struct checkpoint_job *job);
 void checkpoint_fini(struct checkpoint *checkpoint);
 
-/* These append the next bytes of the file to |out|. The piece that completes the last seat also
- * brings the end. A piece that does not continue its seat is CHECKPOINT_DAMAGED. */
+/* These append the next bytes of the file to |out|. The end follows when all seats are whole.
+ * A piece that does not continue its seat is CHECKPOINT_DAMAGED. */
 enum checkpoint_result checkpoint_begin(struct checkpoint *checkpoint,
                                         const struct checkpoint_job *job, uint64_t version,
                                         uint64_t time_s, struct wr *out);
 enum checkpoint_result checkpoint_add(struct checkpoint *checkpoint,
                                       const struct checkpoint_piece *piece, struct wr *out);
+enum checkpoint_result checkpoint_end(struct checkpoint *checkpoint, struct rd files,
+                                      struct wr *out);
 bool checkpoint_is_whole(const struct checkpoint *checkpoint);
 
 /* Checks a whole file. Any bytes are safe. */

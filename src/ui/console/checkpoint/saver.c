@@ -17,10 +17,12 @@
 #include "base/checkpoint.h"
 #include "base/mem.h"
 #include "base/owner.h"
+#include "console/checkpoint/job_files.h"
 #include "console/common/console.h"
 #include "console/common/inquire.h"
 #include "console/common/out.h"
 #include "libpvm/private.h"
+#include "publish/host_table.h"
 #include "run/util/sync_batch.h"
 #include "settings/settings.h"
 #include "system/clock.h"
@@ -47,6 +49,8 @@ struct saver {
     const struct checkpoint_request *request;
     struct checkpoint_job job;
     struct checkpoint_store store;
+    struct job_files files;
+    struct map host_names;   /* by the tids of their daemons, since the team was last seated */
     struct sync_batch syncs; /* of the job's results */
     int context;
     const int *tids;     /* NULL until the team has formed */
@@ -65,7 +69,7 @@ struct saver {
     int64_t due_ms, began_ms, heard_ms;
     bool is_hurried, is_last;
     bool was_hurried;
-    bool is_failing, has_refused;
+    bool is_failing, has_refused, has_warned_of_regions;
     uint8_t bytes[CHECKPOINT_PIECE_BYTES];
 };
 
@@ -138,6 +142,7 @@ static void saver_free(struct saver *saver)
 {
     store_explain(&saver->store, "");
     store_close(&saver->store);
+    map_free_values(&saver->host_names);
     sync_batch_fini(&saver->syncs);
     checkpoint_job_fini(&saver->job);
     mem_free(saver);
@@ -172,6 +177,7 @@ struct saver *saver_open(const struct checkpoint_request *request, int size)
             inquire_level() < LEVEL_WITH_MARKS ? ", and none while one runs PVM 4.0.0" : "");
     store_mark(&saver->store, getenv(CHECKPOINT_VARIABLE));
     store_explain(&saver->store, "warning: ");
+    job_files_open(&saver->files, &saver->store, request->arguments);
     return saver;
 }
 
@@ -193,6 +199,8 @@ void saver_close(struct saver *saver, bool is_good, bool may_go_on)
     const char *folder = saver->store.folder;
     const bool may_be_early = saver->was_hurried && saver->handling != CHECKPOINT_HANDLING_NONE;
     const bool is_over = is_good && saver->tids && !may_be_early;
+    if (!may_go_on)
+        job_files_finish(&saver->files);
     if (is_over && saver->stored)
         retire_checkpoint(saver);
     const bool is_kept = store_explain(&saver->store, "") || !is_over;
@@ -207,6 +215,7 @@ void saver_close(struct saver *saver, bool is_good, bool may_go_on)
         out_explain("the same command resumes from commit %d in %s", saver->stored, folder);
     else if (!is_over && saver->tids)
         out_explain("%s has no checkpoint, so the same command starts from the beginning", folder);
+    job_files_close(&saver->files);
     if (!may_go_on)
         store_mark(&saver->store, "");
     saver_free(saver);
@@ -244,6 +253,17 @@ bool saver_restart(struct saver *saver)
         out_explain("the job restarts from the beginning, and repeats %s of work", lost);
     need_memory(pvm_export(OWNER_BUILD) == 0);
     return true;
+}
+
+void saver_roll_back(struct saver *saver)
+{
+    job_files_restart(&saver->files);
+}
+
+void saver_take_input(struct saver *saver, const void *bytes, size_t length)
+{
+    if (saver)
+        job_files_take_input(&saver->files, bytes, length);
 }
 
 /* ---- the stored state ---- */
@@ -299,6 +319,7 @@ static void got_fetch(struct saver *saver, int source, int length)
 static void begin_round(struct saver *saver, int version)
 {
     store_drop_draft(&saver->store);
+    job_files_begin_draft(&saver->files);
     saver->wanted = version;
     saver->behind = 0;
     saver->draft_sum = 0;
@@ -367,8 +388,8 @@ static void got_at(struct saver *saver, int source)
     if (pvm_upkint(words, WORDS, 1) < 0 || words[ROUND] != saver->round || !saver->wanted)
         return;
     if (words[VERSION] < 0) {
-        text_fail(&saver->store.error, "task t%x cannot send its copy: %s", (unsigned)source,
-                  pvm_text(words[VERSION]));
+        text_fail(&saver->store.error, "task t%x cannot write its files or send its copy: %s",
+                  (unsigned)source, pvm_text(words[VERSION]));
         store_drop_draft(&saver->store);
         note_outcome(saver);
     } else if (words[VERSION] > saver->wanted) {
@@ -408,6 +429,38 @@ static void got_ends(struct saver *saver, int source)
     send_words(saver, source, CHECKPOINT_TAG_MAY_END, may_end, 0);
 }
 
+static void got_unsafe(struct saver *saver, int source, int length)
+{
+    char *text = (char *)saver->bytes;
+    if (saver->has_warned_of_regions || length >= CHECKPOINT_PIECE_BYTES || pvm_upkstr(text) < 0)
+        return;
+    saver->has_warned_of_regions = true;
+    out_explain("warning: task t%x %s", (unsigned)source, text);
+}
+
+static void got_files(struct saver *saver, int source, int length)
+{
+    enum { ROUND, TIME, LENGTH = 3, WORDS };
+    unsigned head[WORDS];
+    if (pvm_upkuint(head, WORDS, 1) < 0 || !saver->wanted ||
+        head[ROUND] != (unsigned)saver->round || head[LENGTH] > (unsigned)length)
+        return;
+    const char *host = map_get(&saver->host_names, (uint32_t)pvm_tidtohost(source));
+    char *list = allocate(head[LENGTH], 1);
+    if (pvm_upkbyte(list, (int)head[LENGTH], 1) == 0)
+        job_files_take_list(&saver->files, host ? host : "a lost host",
+                            checkpoint_number(head + TIME), rd_init(list, head[LENGTH]));
+    mem_free(list);
+}
+
+static void complete_draft(struct saver *saver)
+{
+    struct wr files = {0};
+    job_files_end_draft(&saver->files, saver->job.size, &files);
+    store_complete(&saver->store, written_reader(&files));
+    wr_fini(&files);
+}
+
 static void got_piece(struct saver *saver, int source)
 {
     unsigned head[CHECKPOINT_WORDS];
@@ -425,7 +478,10 @@ static void got_piece(struct saver *saver, int source)
         saver->began_ms = clock_monotonic_ms();
     for (size_t i = 0; i < head[CHECKPOINT_LENGTH]; i++)
         saver->draft_sum += (uint64_t)(saver->bytes[i] * saver->bytes[i] + 1);
-    if (store_add(&saver->store, &saver->job, (uint64_t)saver->wanted, &piece) != 0)
+    const int status = store_add(&saver->store, &saver->job, (uint64_t)saver->wanted, &piece);
+    if (status > 0)
+        complete_draft(saver);
+    if (status != 0)
         note_outcome(saver);
     saver->heard_ms = clock_monotonic_ms();
 }
@@ -445,6 +501,10 @@ int saver_take_messages(struct saver *saver)
             got_at(saver, source);
         else if (tag == CHECKPOINT_TAG_PIECE)
             got_piece(saver, source);
+        else if (tag == CHECKPOINT_TAG_FILES)
+            got_files(saver, source, length);
+        else if (tag == CHECKPOINT_TAG_UNSAFE)
+            got_unsafe(saver, source, length);
         else if (tag == CHECKPOINT_TAG_ENDS)
             got_ends(saver, source);
         else if (tag == CHECKPOINT_TAG_HANDLES && pvm_upkint(&handling, 1, 1) == 0)
@@ -459,12 +519,22 @@ int saver_take_messages(struct saver *saver)
     return count;
 }
 
+static void read_host_names(struct saver *saver)
+{
+    map_free_values(&saver->host_names);
+    HOST_TABLE_EACH(host) {
+        char *name = mem_strdup(host->hi_name);
+        need_memory(name && map_put(&saver->host_names, (uint32_t)host->hi_tid, name) == 0);
+    }
+}
+
 void saver_seated(struct saver *saver, const int *tids)
 {
     if (!saver)
         return;
     const bool is_first = !saver->tids;
     saver->tids = tids;
+    read_host_names(saver);
     store_forget_found(&saver->store);
     /* --restart stores its first commit at once. After a restart that would pass for progress, and
      * a crash would be repeated once for each commit before it. */
@@ -483,6 +553,8 @@ void saver_tick(struct saver *saver)
 {
     if (!saver || !saver->tids)
         return;
+    if (!saver->is_hurried && !saver->is_last)
+        job_files_tick(&saver->files);
     if (!saver->wanted && !saver->is_last && clock_monotonic_ms() >= saver->due_ms)
         begin_checkpoint(saver);
     if (saver->is_hurried && clock_monotonic_ms() > saver->heard_ms + silence_ms()) {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The console's side of base/checkpoint.h: gives the members their stored state at the start, and
  * collects a committed version now and then. It prints what the user must know. All calls but
- * saver_open(), saver_pass_signal() and the two for --restart do nothing for a |saver| that is
+ * saver_open(), saver_pass_signal() and the three for --restart do nothing for a |saver| that is
  * NULL. */
 #ifndef CONSOLE_CHECKPOINT_SAVER_H
 #define CONSOLE_CHECKPOINT_SAVER_H
@@ -21,6 +21,10 @@ bool saver_misses_end(const struct saver *saver);
 /* Call under --restart when all tasks have ended after a loss. Prints how much work is lost, and
  * prepares the next spawn. Returns false after printing why the tasks must not start again. */
 bool saver_restart(struct saver *saver);
+/* Then takes the job's files back to the checkpoint, on the hosts that are there by now. */
+void saver_roll_back(struct saver *saver);
+/* Call with the bytes that are read from standard input, and with |length| 0 at its end. */
+void saver_take_input(struct saver *saver, const void *bytes, size_t length);
 
 /* The team has formed or recovered. |tids| is by seat, and stays valid. */
 void saver_seated(struct saver *saver, const int *tids);

@@ -3,6 +3,7 @@
 #include "console/checkpoint/store.h"
 
 #include "console/common/out.h"
+#include "system/clock.h"
 #include "system/disk.h"
 
 #include <errno.h>
@@ -10,10 +11,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
-#define NAME "pvm.checkpoint"
 #define ANEW "; to start from the beginning, remove that file"
 
 static void close_fd(int *fd)
@@ -79,6 +80,7 @@ void store_forget_found(struct checkpoint_store *store)
 static int lock_folder(struct checkpoint_store *store)
 {
     char path[PATH_BYTES];
+    struct stat status;
     struct flock whole = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
     str_format(path, sizeof(path), "%s.lock", store->path);
     if (make_parents(path) < 0 ||
@@ -91,6 +93,8 @@ static int lock_folder(struct checkpoint_store *store)
                          "name another folder",
                          store->folder);
     (void)!pread(store->lock_fd, store->mark, sizeof(store->mark) - 1, 0);
+    const bool has_ended = !*store->mark && fstat(store->lock_fd, &status) == 0;
+    store->ended_ns = has_ended ? (uint64_t)timespec_ns(status.st_mtim) : UINT64_MAX;
     return 0;
 }
 
@@ -107,10 +111,10 @@ int store_open(struct checkpoint_store *store, const char *folder)
 {
     *store = (struct checkpoint_store){
         .folder = folder, .lock_fd = -1, .found_fd = -1, .draft_fd = -1};
-    if (strlen(folder) + sizeof("/" NAME ".draft") > PATH_BYTES)
+    if (strlen(folder) + sizeof("/" STORE_NAME ".draft") > PATH_BYTES)
         return text_fail(&store->error, "the path of --checkpoint is too long; give a shorter one");
     const char *slash = folder[strlen(folder) - 1] == '/' ? "" : "/";
-    str_format(store->path, PATH_BYTES, "%s%s" NAME, folder, slash);
+    str_format(store->path, PATH_BYTES, "%s%s" STORE_NAME, folder, slash);
     str_format(store->draft_path, PATH_BYTES, "%s.draft", store->path);
     str_format(store->ended_path, PATH_BYTES, "%s.ended", store->path);
     if (lock_folder(store) < 0)
@@ -199,21 +203,40 @@ static int add_piece(struct checkpoint_store *store, const struct checkpoint_job
     }
     if (write_room(store) < 0)
         return -1;
-    if (!checkpoint_is_whole(&store->draft))
-        return 0;
-    if (disk_sync(store->draft_fd) < 0 || rename(store->draft_path, store->path) < 0)
+    return checkpoint_is_whole(&store->draft) ? 1 : 0;
+}
+
+/* As store_complete(), but with errno. */
+static int complete_draft(struct checkpoint_store *store, struct rd files)
+{
+    store->room.length = 0;
+    if (checkpoint_end(&store->draft, files, &store->room) != CHECKPOINT_OK) {
+        errno = ENOMEM;
+        return -1;
+    }
+    if (write_room(store) < 0 || disk_sync(store->draft_fd) < 0 ||
+        rename(store->draft_path, store->path) < 0)
         return -1;
     close_fd(&store->draft_fd);
-    return disk_sync_name(store->path) < 0 ? -1 : 1;
+    return disk_sync_name(store->path);
 }
 
 int store_add(struct checkpoint_store *store, const struct checkpoint_job *job, uint64_t version,
               const struct checkpoint_piece *piece)
 {
     const int status = add_piece(store, job, version, piece);
+    if (status < 0) {
+        fail_to_write(&store->error, store->draft_path);
+        store_drop_draft(store);
+    }
+    return status;
+}
+
+int store_complete(struct checkpoint_store *store, struct rd files)
+{
+    const int status = complete_draft(store, files);
     if (status < 0)
         fail_to_write(&store->error, store->draft_path);
-    if (status != 0)
-        store_drop_draft(store);
+    store_drop_draft(store);
     return status;
 }

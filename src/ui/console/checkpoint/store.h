@@ -8,12 +8,15 @@
 #include "console/checkpoint/format.h"
 #include "run/util/file.h"
 
+#define STORE_NAME "pvm.checkpoint" /* begins the names of all its files */
+
 enum { STORE_MARK_BYTES = 96 };
 
 struct checkpoint_store {
     const char *folder;
     char path[PATH_BYTES], draft_path[PATH_BYTES], ended_path[PATH_BYTES];
     char mark[STORE_MARK_BYTES];     /* of an earlier job whose end no pvm has seen; or "" */
+    uint64_t ended_ns;               /* of the earlier job, since 1970; UINT64_MAX = unknown */
     int lock_fd, found_fd, draft_fd; /* -1 = closed */
     struct checkpoint found;         /* at the last start; its version is 0 if there was none */
     struct checkpoint draft;
@@ -39,9 +42,11 @@ int store_read(struct checkpoint_store *store, uint32_t seat, size_t number,
 void store_forget_found(struct checkpoint_store *store);
 
 /* Adds a piece to the draft of |version|, which it begins if there is none. Returns 1 if the draft
- * has become the checkpoint, else 0. A failure drops the draft. */
+ * has all pieces, else 0. A failure drops the draft. */
 int store_add(struct checkpoint_store *store, const struct checkpoint_job *job, uint64_t version,
               const struct checkpoint_piece *piece);
+/* Then ends the draft with |files|, and makes it the checkpoint. */
+int store_complete(struct checkpoint_store *store, struct rd files);
 void store_drop_draft(struct checkpoint_store *store);
 /* Renames the checkpoint to |ended_path|, so that the next job starts from the beginning. */
 int store_retire(struct checkpoint_store *store);

@@ -247,6 +247,7 @@ static void read_input(struct follower *follower)
                     strerror(error));
         follower->has_failed = true;
     }
+    saver_take_input(follower->launch->saver, bytes, (size_t)MAX_OF(got, 0));
     if (got > 0)
         text_add(&follower->launch->input, bytes, (size_t)got);
     else

@@ -328,6 +328,8 @@ static bool open_saver(struct launch *launch, int count)
     launch->checkpoint.program = launch->program;
     launch->checkpoint.arguments = launch->argv;
     launch->saver = saver_open(&launch->checkpoint, count);
+    if (!inherit_has_input())
+        saver_take_input(launch->saver, "", 0);
     return launch->saver != NULL;
 }
 
@@ -384,6 +386,7 @@ int launch_run(struct console *console, struct launch *launch)
         if (!launch->has_loss || !saver_restart(launch->saver))
             break;
         job_hosts_readd(&launch->hosts, began_ms);
+        saver_roll_back(launch->saver);
     }
     if (launch->copies_folder && !folder_copies_close(launch) && status == 0)
         status = 1;

@@ -20,7 +20,10 @@ static enum checkpoint_result add(struct checkpoint *draft, uint32_t seat, uint6
                                   uint64_t offset, const char *text)
 {
     const struct checkpoint_piece piece = {seat, total, offset, rd_init(text, strlen(text))};
-    return checkpoint_add(draft, &piece, &file);
+    const enum checkpoint_result result = checkpoint_add(draft, &piece, &file);
+    if (result == CHECKPOINT_OK && checkpoint_is_whole(draft))
+        return checkpoint_end(draft, rd_init("files", 5), &file);
+    return result;
 }
 
 static enum checkpoint_result load(void)

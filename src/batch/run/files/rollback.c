@@ -1,0 +1,271 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* No byte is cut off before its backup is on the disk. A step that was interrupted can be repeated,
+ * because a copy has the same name each time. */
+#include "run/files/rollback.h"
+
+#include "base/hash.h"
+#include "base/mem.h"
+#include "base/program.h"
+#include "run/files/replaced.h"
+#include "run/util/tree.h"
+#include "settings/settings.h"
+#include "system/descriptors.h"
+#include "system/disk.h"
+#include "system/folder_mark.h"
+#include "system/open_file.h"
+#include "system/own_files.h"
+#include "wire/written_file.h"
+
+#include <fcntl.h>
+#include <inttypes.h>
+#include <poll.h>
+#include <pvm3.h>
+
+enum { CLOSE_LOOKS = 80, CLOSE_PAUSE_MS = 25 };
+
+/* The work on one file. */
+struct rollback {
+    struct written_file file;
+    unsigned commit;
+    const char *folder; /* of pvm */
+    struct stat status;
+    char copy[PATH_BYTES];
+    unsigned flags;
+    struct strbuf words;
+};
+
+/* ---- contents ---- */
+
+static bool hash_beginning(const char *path, uint64_t length, uint64_t *hash)
+{
+    int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    *hash = HASH_BEGIN;
+    const bool is_read = fd >= 0 && own_files_hash(fd, 0, length, hash);
+    fd_close(&fd);
+    return is_read;
+}
+
+static bool begins_as_committed(const char *path, const struct written_file *file)
+{
+    uint64_t hash;
+    return file->kind == WRITTEN_AT_END && hash_beginning(path, file->length, &hash) &&
+           hash == file->digest;
+}
+
+static int copy_bytes(int from, uint64_t begin, uint64_t end, int to)
+{
+    static char bytes[CHUNK_BYTES];
+    while (begin < end) {
+        const ssize_t got = pread(from, bytes, (size_t)MIN_OF(end - begin, sizeof(bytes)),
+                                  (off_t)begin);
+        if (got == 0)
+            errno = EBUSY; /* somebody has shortened it */
+        if (got <= 0 || write_all(to, bytes, (size_t)got) < 0)
+            return -1;
+        begin += (uint64_t)got;
+    }
+    return disk_sync(to);
+}
+
+/* Makes the new file |path| of a part of the file. 0, or -1 with errno and no such file. */
+static int save_part(const struct rollback *work, uint64_t begin, uint64_t end, const char *path)
+{
+    int to = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, work->status.st_mode & 0666);
+    if (to < 0)
+        return -1;
+    int from = open(work->file.path, O_RDONLY | O_CLOEXEC);
+    const bool is_saved = from >= 0 && copy_bytes(from, begin, end, to) == 0 &&
+                          disk_sync_path(path) == 0;
+    fd_close(&from);
+    fd_close(&to);
+    if (!is_saved)
+        unlink(path);
+    return is_saved ? 0 : -1;
+}
+
+/* Enters the folder whose backups take |path|, and returns the name of |path| in there. */
+static const char *enter_folder(const struct rollback *work, const char *path)
+{
+    char parent[PATH_BYTES];
+    const char *name = program_last_name(path);
+    if (strlen(work->folder) > 1 && path_lies_in(path, work->folder) && chdir(work->folder) == 0)
+        return path + strlen(work->folder) + 1;
+    return chdir(path_format(parent, "%.*s", (int)(name - path), path)) == 0 ? name : path;
+}
+
+/* ---- before the members start ---- */
+
+/* The members of a daemon that was lost may still be dying. All files share one wait. */
+static bool stays_open(const char *path)
+{
+    static int looks;
+    while (open_file_is_used(path)) {
+        if (++looks > CLOSE_LOOKS * settings_number_or(SETTING_PVM_PATIENCE, 1))
+            return true;
+        poll(NULL, 0, CLOSE_PAUSE_MS);
+    }
+    return false;
+}
+
+/* Returns NULL, or why the file stays as it is. */
+static const char *move_rest(struct rollback *work, struct replacement *rest)
+{
+    const struct written_file *file = &work->file;
+    struct stat now;
+    if (stays_open(file->path))
+        return "another process has it open";
+    if (stat(file->path, &work->status) < 0 || replaced_choose_name(rest) < 0 ||
+        save_part(work, file->length, (uint64_t)work->status.st_size, rest->kept) < 0 ||
+        stat(file->path, &now) < 0)
+        return strerror(errno);
+    if (file_stamp(&now) != file_stamp(&work->status))
+        return "another process writes it";
+    return truncate(file->path, (off_t)file->length) < 0 ? strerror(errno) : NULL;
+}
+
+static void cut_file(struct rollback *work)
+{
+    struct replacement rest = {.kind = REPLACED_ATTEMPT,
+                               .path = enter_folder(work, work->file.path)};
+    const char *cause = move_rest(work, &rest);
+    if (cause) {
+        text_addf(&work->words,
+                  "is not cut back to commit %u (%s), so after byte %" PRIu64
+                  " it may have torn and repeated lines",
+                  work->commit, cause, work->file.length);
+        return;
+    }
+    work->flags |= ROLLBACK_CUT;
+    text_addf(&work->words, "is cut back to commit %u, and the rest is in %s", work->commit,
+              rest.kept);
+    struct strbuf place = {0};
+    replaced_describe_place(&place);
+    if (place.length > 0)
+        text_addf(&work->words, "; %s", place.text);
+    strbuf_fini(&place);
+}
+
+static void make_copy(struct rollback *work, uint64_t length)
+{
+    struct stat other;
+    struct replacement aside = {.kind = REPLACED_BESIDE, .path = work->copy, .seen = &other};
+    if ((lstat(work->copy, &other) < 0 || replaced_move(&aside) == 0) &&
+        save_part(work, 0, length, work->copy) == 0) {
+        work->flags |= ROLLBACK_COPIED;
+        return;
+    }
+    work->flags &= ~(unsigned)ROLLBACK_CUT; /* so its line is a warning */
+    text_addf(&work->words,
+              "%scannot be copied (%s), so its content is lost if the program empties it",
+              work->words.length > 0 ? "; it " : "", strerror(errno));
+}
+
+static void begin_rollback(struct rollback *work)
+{
+    const struct written_file *file = &work->file;
+    const uint64_t length = (uint64_t)work->status.st_size;
+    const bool is_intact = begins_as_committed(file->path, file);
+    const bool has_copy = file->length > 0 && begins_as_committed(work->copy, file);
+    const bool is_untouched = length == file->length &&
+                              file_mtime_ns(&work->status) == file->mtime_ns;
+    if (is_intact && length > file->length)
+        cut_file(work);
+    else if (!is_intact && !is_untouched && !has_copy)
+        text_addf(&work->words, "%s commit %u, and is left as it is; check it",
+                  length < file->length ? "is shorter than at" : "has changed since", work->commit);
+    const uint64_t kept_bytes = is_intact ? file->length : length;
+    if (has_copy)
+        work->flags |= ROLLBACK_COPIED;
+    else if (kept_bytes > 0 && file->kind != WRITTEN_NEVER)
+        make_copy(work, kept_bytes);
+}
+
+/* ---- after the set-up ---- */
+
+/* A file such as one of HDF5 differs from its copy also if it was not emptied. */
+static void finish_rollback(struct rollback *work)
+{
+    struct stat copy;
+    uint64_t old_hash, new_hash;
+    if (stat(work->copy, &copy) < 0)
+        return;
+    work->flags |= ROLLBACK_FOUND;
+    const bool is_as_long = hash_beginning(work->file.path, (uint64_t)copy.st_size, &new_hash);
+    if (is_as_long && hash_beginning(work->copy, (uint64_t)copy.st_size, &old_hash) &&
+        old_hash == new_hash) {
+        unlink(work->copy);
+        return;
+    }
+    struct replacement backup = {
+        .kind = REPLACED_CHANGED, .path = enter_folder(work, work->copy), .seen = &copy};
+    if (is_as_long && work->file.kind == WRITTEN_ANYWHERE && replaced_move(&backup) == 0)
+        text_addf(&work->words,
+                  "was changed in place; its content from before the restart is in %s",
+                  backup.kept);
+    else
+        text_addf(&work->words,
+                  "was written anew, so its part up to commit %u stays beside it as %s; to get one "
+                  "file, open it for appending",
+                  work->commit, program_last_name(work->copy));
+}
+
+/* ---- the request ---- */
+
+static bool is_recorded_file(const struct rollback *work, enum rollback_proof proof)
+{
+    const struct written_file *file = &work->file;
+    char mark[FOLDER_MARK_BYTES];
+    folder_mark(file->path, mark);
+    if (proof == ROLLBACK_BY_PATH || (*mark && !folder_marks_differ(mark, file->mark)))
+        return true;
+    return proof == ROLLBACK_BY_MARK_OR_CONTENT && file->length > 0 &&
+           (begins_as_committed(file->path, file) || begins_as_committed(work->copy, file));
+}
+
+static void take_step(struct rollback *work, enum rollback_step step, enum rollback_proof proof)
+{
+    path_format(work->copy, "%s.commit%u", work->file.path, work->commit);
+    if (!is_recorded_file(work, proof))
+        return;
+    if (step == ROLLBACK_FINISH) {
+        finish_rollback(work);
+    } else if (stat(work->file.path, &work->status) == 0 && S_ISREG(work->status.st_mode)) {
+        work->flags |= ROLLBACK_FOUND;
+        begin_rollback(work);
+    }
+}
+
+static void serve_request(struct rd request, struct wr *answer)
+{
+    const enum rollback_step step = rd_u8(&request);
+    const unsigned commit = rd_u32(&request);
+    const char *folder = written_next_string(&request);
+    for (struct written_file file; written_file_next(&request, &file);) {
+        struct rollback work = {.file = file, .commit = commit, .folder = folder};
+        take_step(&work, step, rd_u8(&request));
+        wr_u8(answer, (uint8_t)work.flags);
+        written_put_string(answer, strbuf_text(&work.words));
+        strbuf_fini(&work.words);
+    }
+}
+
+int rollback_main(void)
+{
+    struct wr answer = {0};
+    int length;
+    const int parent = pvm_parent();
+    if (parent < 0 || pvm_recv(parent, ROLLBACK_TAG) < 0 || pvm_upkint(&length, 1, 1) < 0 ||
+        length < 0)
+        return EXIT_TROUBLE;
+    char *request = allocate((size_t)length, 1);
+    if (pvm_upkbyte(request, length, 1) == 0)
+        serve_request(rd_init(request, (size_t)length), &answer);
+    length = (int)answer.length;
+    need_memory(!answer.bad && pvm_initsend(PvmDataDefault) >= 0 && pvm_pkint(&length, 1, 1) == 0 &&
+                pvm_pkbyte((char *)answer.bytes, length, 1) == 0);
+    pvm_send(parent, ROLLBACK_TAG);
+    mem_free(request);
+    wr_fini(&answer);
+    pvm_exit();
+    return 0;
+}

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* A file that a member of a team had open for writing at a commit. This record goes from the member
+ * into the checkpoint (pvm-checkpoint(5)), and before a restart back to the file's host. */
+#ifndef WIRE_WRITTEN_FILE_H
+#define WIRE_WRITTEN_FILE_H
+
+#include "wire/rw.h"
+
+enum written_kind {
+    WRITTEN_AT_END,   /* the member's next byte would be appended */
+    WRITTEN_ANYWHERE, /* as HDF5 does; such a file is never cut */
+    WRITTEN_NEVER     /* it may be an input: Fortran opens these for writing too */
+};
+
+struct written_file {
+    const char *path; /* absolute */
+    const char *mark; /* system/folder_mark.h */
+    enum written_kind kind;
+    bool is_read_too; /* it is open for both, and not for appending */
+    uint64_t length, mtime_ns;
+    uint64_t digest; /* for WRITTEN_AT_END: hash_bytes() of the bytes as they were appended */
+};
+
+void written_file_put(struct wr *out, const struct written_file *file);
+/* The strings point into the reader's bytes. Returns false at the end, and for damage. */
+bool written_file_next(struct rd *in, struct written_file *file);
+
+/* A string with its NUL. A reader that finds none turns bad, and gives "". */
+void written_put_string(struct wr *out, const char *text);
+const char *written_next_string(struct rd *in);
+
+#endif

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The input with which a job has begun: standard input, and the files of
+ * console/checkpoint/search.h. Each checkpoint passes it on to the next, along with the changes
+ * that were found, because the state still stems from that first input.
+ *
+ * No system tells who has written a file. So a file is taken for an output only if the job is known
+ * to write it, or if it has appeared while the job ran. Any other change is named. */
+#ifndef CONSOLE_CHECKPOINT_INPUTS_H
+#define CONSOLE_CHECKPOINT_INPUTS_H
+
+#include "run/util/text.h"
+
+#include <sys/stat.h>
+
+/* Standard input, as far as it was read. */
+struct input_stream {
+    uint64_t length, digest;
+    bool has_ended;
+};
+
+struct inputs {
+    struct map files; /* by the hash of their names */
+    uint64_t hashed_bytes;
+    struct input_stream stored, present;
+    bool has_other_stream;
+};
+
+void inputs_init(struct inputs *inputs);
+void inputs_fini(struct inputs *inputs);
+/* The bytes of pvm-checkpoint(5). Any bytes are safe. */
+void inputs_write(const struct inputs *inputs, struct wr *out);
+void inputs_read(struct inputs *inputs, struct rd *in);
+
+/* Adds a file unless it is known. |is_new|: the user has made or changed it after the job's end. */
+void inputs_add(struct inputs *inputs, const char *name, const struct stat *status, bool is_new);
+/* The job writes this file, so its changes are not named. */
+void inputs_note_output(struct inputs *inputs, const char *name);
+/* True if the file is an input, and had this size and time at the last start. */
+bool inputs_has(const struct inputs *inputs, const char *name, uint64_t length, uint64_t mtime_ns);
+/* True if the file is known, and is as at the first start. */
+bool inputs_is_same(const struct inputs *inputs, const char *name, const struct stat *status);
+
+/* Looks for changed files. The job has changed none after |ended_ns|, since 1970. */
+void inputs_compare(struct inputs *inputs, uint64_t ended_ns);
+/* Takes the files for outputs that have changed during an earlier run, and again during this
+ * one. */
+void inputs_note_rewritten(struct inputs *inputs);
+/* Takes the next bytes of standard input, or with |length| 0 its end. Returns true if they are the
+ * first that differ from the stored ones. */
+bool inputs_take_stream(struct inputs *inputs, const void *bytes, size_t length);
+/* Appends the names of all that has changed, for the user. */
+void inputs_list_changes(const struct inputs *inputs, struct strbuf *text);
+
+#endif

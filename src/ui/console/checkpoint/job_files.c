@@ -1,0 +1,255 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Each start from a checkpoint takes three steps: the inputs are compared, a search names the
+ * closed files that were written after the commit, and the hosts roll the open ones back. */
+#include "console/checkpoint/job_files.h"
+
+#include "base/hash.h"
+#include "base/program.h"
+#include "console/checkpoint/rollbacks.h"
+#include "console/checkpoint/search.h"
+#include "console/common/out.h"
+#include "system/clock.h"
+#include "system/filesystem.h"
+#include "system/open_file.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+enum {
+    NAMED_MAX = 5,
+    LOG_AGE_S = 10,                /* at most, since pvm has just printed a line */
+    FILE_CLOCK_NS = 10 * NS_PER_MS /* by which the time of a file may lag */
+};
+
+/* The search before a start. Times are since 1970. */
+struct review {
+    struct job_files *files;
+    bool takes_inputs;            /* none are known yet */
+    uint64_t commit_ns, ended_ns; /* the work between them is repeated */
+    struct map written;           /* the files of that time, by the hash of their names */
+    struct strbuf written_names;
+};
+
+static uint64_t wall_ns(void)
+{
+    return (uint64_t)clock_read_ns(CLOCK_REALTIME);
+}
+
+static void warn_of_changes(const struct job_files *files, const char *beginning)
+{
+    struct strbuf changes = {0}, path = {0};
+    inputs_list_changes(&files->inputs, &changes);
+    for (const char *at = files->store->path; *at; at++) {
+        const bool is_special = *at == ' ' || (ispunct((unsigned char)*at) && !strchr("/._-", *at));
+        text_addf(&path, "%s%c", is_special ? "\\" : "", *at);
+    }
+    if (changes.length > 0)
+        out_explain(
+            "warning: %s from before a change of %s; to start anew, type `rm -f %s` and then "
+            "the same command",
+            beginning, changes.text, strbuf_text(&path));
+    strbuf_fini(&changes);
+    strbuf_fini(&path);
+}
+
+/* ---- starts ---- */
+
+/* True for a file that gets the output of pvm, perhaps through a pipe and `tee`. */
+static bool is_log_of_pvm(const char *name, const struct stat *status)
+{
+    struct stat stream;
+    bool has_pipe = false;
+    for (int fd = STDOUT_FILENO; fd <= STDERR_FILENO && fstat(fd, &stream) == 0; fd++) {
+        if (stream.st_dev == status->st_dev && stream.st_ino == status->st_ino)
+            return true;
+        has_pipe |= S_ISFIFO(stream.st_mode);
+    }
+    return has_pipe && status->st_mtime + LOG_AGE_S > time(NULL) && status->st_uid == geteuid() &&
+           filesystem_kind(name) == FILESYSTEM_LOCAL && open_file_is_written(name);
+}
+
+/* False for a file that may be an input, which the user has edited while a member had it open. */
+static bool is_output(const struct written_file *record)
+{
+    return !record->is_read_too || record->kind == WRITTEN_AT_END;
+}
+
+/* The record of |path| at the commit of the last start, or NULL. */
+static const struct written_file *find_record(const struct job_files *files, const char *path)
+{
+    const struct output_file *file = outputs_namesake(&files->resumed, path);
+    while (file && !str_equal(file->record.path, path))
+        file = file->namesake;
+    return file ? &file->record : NULL;
+}
+
+static bool is_of_editor(const char *name)
+{
+    return *program_last_name(name) == '.' || strchr("~#", name[strlen(name) - 1]);
+}
+
+static void review_file(void *context, const char *name, const struct stat *status)
+{
+    struct review *review = context;
+    struct inputs *inputs = &review->files->inputs;
+    const uint64_t mtime_ns = (uint64_t)timespec_ns(status->st_mtim);
+    char path[PATH_BYTES];
+    const bool has_records = review->files->resumed.files.count > 0;
+    const struct written_file *record = has_records && realpath(name, path)
+                                            ? find_record(review->files, path)
+                                            : NULL;
+    if ((record && is_output(record)) || is_log_of_pvm(name, status)) {
+        inputs_add(inputs, name, status, true);
+        inputs_note_output(inputs, name);
+        return;
+    }
+    const bool is_new = mtime_ns > review->ended_ns && !is_of_editor(name);
+    const bool is_same = inputs_is_same(inputs, name, status);
+    if (review->takes_inputs || is_new)
+        inputs_add(inputs, name, status, is_new);
+    if (mtime_ns > review->commit_ns && !record && !is_new && !is_of_editor(name) && !is_same &&
+        set_add(&review->written, hash_text(HASH_BEGIN, name)) &&
+        review->written.count <= NAMED_MAX)
+        text_addf(&review->written_names, "%s%s", review->written.count > 1 ? ", " : "", name);
+}
+
+static void explain_written(struct review *review)
+{
+    if (review->written.count > NAMED_MAX)
+        text_addf(&review->written_names, " and %zu more", review->written.count - NAMED_MAX);
+    if (review->written.count > 0)
+        out_explain("written during the work that is repeated, and left as found: %s; lines that "
+                    "the job appends there may come twice",
+                    review->written_names.text);
+}
+
+/* Reads the outputs of the found checkpoint. Returns the rest of its end. */
+static struct rd read_outputs(struct job_files *files)
+{
+    const struct checkpoint *found = &files->store->found;
+    struct rd end = text_reader(&found->files);
+    outputs_fini(&files->resumed);
+    outputs_read(&files->resumed, files->folder, &end);
+    files->resumed.commit = (uint32_t)found->version;
+    if (!files->resumed.commit_ns)
+        files->resumed.commit_ns = found->version ? found->time_s * NS_PER_S : files->started_ns;
+    return end;
+}
+
+static void prepare_start(struct job_files *files, bool takes_inputs, uint64_t ended_ns)
+{
+    struct review review = {.files = files,
+                            .takes_inputs = takes_inputs,
+                            .commit_ns = files->resumed.commit_ns,
+                            .ended_ns = ended_ns};
+    if (files->resumed.commit)
+        inputs_compare(&files->inputs, ended_ns);
+    if (!search_files(files->folder, files->arguments, review_file, &review) &&
+        files->resumed.commit)
+        out_explain("warning: only the first %d files of this folder are compared with the "
+                    "checkpoint; list the folders of results in .pvmignore",
+                    SEARCH_ENTRIES_MAX);
+    warn_of_changes(files, "the job goes on with a state");
+    explain_written(&review);
+    map_fini(&review.written);
+    strbuf_fini(&review.written_names);
+    rollbacks_begin(&files->resumed, files->folder);
+    files->started_ns = wall_ns();
+}
+
+void job_files_open(struct job_files *files, const struct checkpoint_store *store, char **arguments)
+{
+    *files = (struct job_files){.store = store, .arguments = arguments, .started_ns = UINT64_MAX};
+    if (!getcwd(files->folder, sizeof(files->folder)))
+        *files->folder = '\0';
+    inputs_init(&files->inputs);
+    struct rd rest = read_outputs(files);
+    const bool knows_inputs = rd_left(&rest) > 0;
+    if (knows_inputs)
+        inputs_read(&files->inputs, &rest);
+    prepare_start(files, !knows_inputs, store->found.version ? store->ended_ns : UINT64_MAX);
+}
+
+void job_files_restart(struct job_files *files)
+{
+    job_files_finish(files);
+    read_outputs(files);
+    prepare_start(files, false, UINT64_MAX);
+}
+
+void job_files_take_input(struct job_files *files, const void *bytes, size_t length)
+{
+    if (inputs_take_stream(&files->inputs, bytes, length))
+        warn_of_changes(files, "the job goes on with a state");
+}
+
+/* ---- ends ---- */
+
+void job_files_tick(struct job_files *files)
+{
+    if (files->stored.files.count > 0)
+        rollbacks_finish_reopened(&files->resumed, &files->stored, files->folder);
+    outputs_fini(&files->stored);
+}
+
+void job_files_finish(struct job_files *files)
+{
+    job_files_tick(files);
+    rollbacks_finish(&files->resumed, files->folder);
+}
+
+void job_files_close(struct job_files *files)
+{
+    inputs_note_rewritten(&files->inputs);
+    warn_of_changes(files, "the job has gone on with a state");
+    inputs_fini(&files->inputs);
+    outputs_fini(&files->resumed);
+    outputs_fini(&files->stored);
+    outputs_fini(&files->draft);
+}
+
+/* ---- drafts ---- */
+
+void job_files_begin_draft(struct job_files *files)
+{
+    outputs_fini(&files->draft);
+    files->list_count = 0;
+}
+
+/* Fortran opens its inputs for writing too, and a line that the user adds there must not be cut. */
+void job_files_take_list(struct job_files *files, const char *host, uint64_t sent_ns,
+                         struct rd list)
+{
+    /* The time of the message's way makes it too large, so the earliest commit is the best. */
+    const uint64_t clock_difference_ns = wall_ns() - sent_ns;
+    const uint64_t commit_ns = rd_u64(&list) + clock_difference_ns;
+    if (files->list_count++ == 0 || commit_ns < files->draft.commit_ns)
+        files->draft.commit_ns = commit_ns;
+    for (struct written_file record; written_file_next(&list, &record);) {
+        const char *name = outputs_name_in(files->folder, record.path);
+        const struct written_file *former = find_record(files, record.path);
+        if (record.is_read_too && !(former && is_output(former))) {
+            if (inputs_has(&files->inputs, name, record.length, record.mtime_ns))
+                continue;
+            if (record.mtime_ns + clock_difference_ns + FILE_CLOCK_NS < files->started_ns)
+                record.kind = WRITTEN_NEVER;
+        }
+        if (is_output(&record))
+            inputs_note_output(&files->inputs, name);
+        outputs_add(&files->draft, &record, host);
+    }
+}
+
+void job_files_end_draft(struct job_files *files, uint32_t size, struct wr *out)
+{
+    /* A member without a list may have appended to any file after the others had looked. */
+    MAP_EACH(struct output_file, file, &files->draft.files)
+        if (files->list_count < size && file->record.kind == WRITTEN_AT_END)
+            file->record.kind = WRITTEN_ANYWHERE;
+    outputs_write(&files->draft, files->folder, out);
+    inputs_write(&files->inputs, out);
+    outputs_fini(&files->stored);
+    files->stored = files->draft;
+    files->draft = (struct outputs){0};
+}

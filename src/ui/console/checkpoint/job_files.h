@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The part of the saver that looks after the job's files: its inputs (inputs.h), and its outputs
+ * (outputs.h, rollbacks.h). It prints what the user must know. */
+#ifndef CONSOLE_CHECKPOINT_JOB_FILES_H
+#define CONSOLE_CHECKPOINT_JOB_FILES_H
+
+#include "console/checkpoint/inputs.h"
+#include "console/checkpoint/outputs.h"
+#include "console/checkpoint/store.h"
+
+struct job_files {
+    const struct checkpoint_store *store;
+    char **arguments;
+    char folder[PATH_BYTES]; /* of pvm */
+    struct inputs inputs;
+    struct outputs resumed; /* at the commit from which the members have started */
+    struct outputs stored;  /* at a later checkpoint, until job_files_tick() */
+    struct outputs draft;
+    uint32_t list_count; /* the members that have sent theirs for |draft| */
+    uint64_t started_ns; /* of the members, since 1970 */
+};
+
+/* Call before the first start, from the checkpoint that |store| has found or from the beginning. */
+void job_files_open(struct job_files *files, const struct checkpoint_store *store,
+                    char **arguments);
+/* The same before each later start. */
+void job_files_restart(struct job_files *files);
+/* Call now and then while the members run. After a restart it may wait for the hosts. */
+void job_files_tick(struct job_files *files);
+/* Call when the members have ended, if the hosts can still be asked. */
+void job_files_finish(struct job_files *files);
+/* Prints the job's last line, if its input has changed. */
+void job_files_close(struct job_files *files);
+
+/* Takes the next bytes of standard input, or with |length| 0 its end. */
+void job_files_take_input(struct job_files *files, const void *bytes, size_t length);
+
+void job_files_begin_draft(struct job_files *files);
+/* Takes the |list| of CHECKPOINT_TAG_FILES, which a member on |host| has sent at its time
+ * |sent_ns|. */
+void job_files_take_list(struct job_files *files, const char *host, uint64_t sent_ns,
+                         struct rd list);
+/* Writes the end of the draft of a team of |size| members. */
+void job_files_end_draft(struct job_files *files, uint32_t size, struct wr *out);
+
+#endif

@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* First all hosts work at once, each on the files that were written there. A host may be lost while
+ * its files lie on a shared disk, so the other hosts are then asked in turn for the rest. */
+#include "console/checkpoint/rollbacks.h"
+
+#include "base/mem.h"
+#include "console/common/out.h"
+#include "publish/host_table.h"
+#include "run/files/rollback.h"
+#include "run/protocol/protocol.h"
+#include "settings/settings.h"
+#include "system/folder_mark.h"
+
+#include <stdlib.h>
+
+enum { NAMED_CUTS_MAX = 4 };
+
+/* One step for all files that are sought. */
+struct pass {
+    struct outputs *outputs;
+    const char *folder;
+    enum rollback_step step;
+    struct strbuf hosts; /* word list; the first is that of pvm */
+    size_t cut_count;
+};
+
+static void list_hosts(struct strbuf *hosts)
+{
+    words_add(hosts, host_table_name(pvm_mytid()));
+    HOST_TABLE_EACH(host)
+        if (!str_equal(host->hi_name, hosts->text))
+            words_add(hosts, host->hi_name);
+}
+
+/* The helper is no task of the job, so it gets neither the job's variables nor its output stream.
+ * Returns its tid, or an error. */
+static int spawn_helper(const char *host)
+{
+    int tid = PvmSysErr;
+    struct strbuf exported = {0};
+    const char *names = settings_text(SETTING_PVM_EXPORT);
+    text_addf(&exported, "%s", names ? names : "");
+    unsetenv("PVM_EXPORT");
+    const int sink = pvm_setopt(PvmOutputTid, 0);
+    pvm_spawn(WORKER_PROGRAM, (char *[]){ROLLBACK_OPTION, NULL}, PvmTaskHost | PvmMppFront,
+              (char *)host, 1, &tid);
+    pvm_setopt(PvmOutputTid, sink);
+    need_memory(exported.length == 0 || setenv("PVM_EXPORT", exported.text, 1) == 0);
+    strbuf_fini(&exported);
+    return tid;
+}
+
+static enum rollback_proof choose_proof(const struct pass *pass, const struct output_file *file,
+                                        const char *host)
+{
+    if (str_equal(file->host, host))
+        return ROLLBACK_BY_PATH;
+    return outputs_count_path(pass->outputs, file->record.path) == 1 ? ROLLBACK_BY_MARK_OR_CONTENT
+                                                                     : ROLLBACK_BY_MARK;
+}
+
+/* Asks |host| for its own files, or else for those of the others. Returns the helper, if that is
+ * above 0. */
+static int ask_host(const struct pass *pass, const char *host, bool is_for_own)
+{
+    struct wr request = {0};
+    int helper = 0;
+    wr_u8(&request, (uint8_t)pass->step);
+    wr_u32(&request, pass->outputs->commit);
+    written_put_string(&request, pass->folder);
+    MAP_EACH(struct output_file, file, &pass->outputs->files) {
+        const bool is_own = str_equal(file->host, host);
+        if (!file->is_sought || is_own != is_for_own)
+            continue;
+        if (!helper)
+            helper = spawn_helper(host);
+        file->helper = helper;
+        written_file_put(&request, &file->record);
+        wr_u8(&request, (uint8_t)choose_proof(pass, file, host));
+    }
+    int length = (int)request.length;
+    if (helper > 0) {
+        need_memory(!request.bad && pvm_initsend(PvmDataDefault) >= 0 &&
+                    pvm_pkint(&length, 1, 1) == 0 &&
+                    pvm_pkbyte((char *)request.bytes, length, 1) == 0);
+        pvm_send(helper, ROLLBACK_TAG);
+    }
+    wr_fini(&request);
+    return helper;
+}
+
+static void explain_file(const struct pass *pass, const struct output_file *file,
+                         const char *prefix, const char *words)
+{
+    const char *name = outputs_name_in(pass->folder, file->record.path);
+    if (str_equal(file->host, pass->hosts.text))
+        out_explain("%s%s %s", prefix, name, words);
+    else
+        out_explain("%s%s on %s %s", prefix, name, file->host, words);
+}
+
+static void take_outcome(struct pass *pass, struct output_file *file, const char *host,
+                         struct rd *answer)
+{
+    const unsigned flags = rd_u8(answer);
+    const char *words = written_next_string(answer);
+    file->helper = 0;
+    if (!(flags & ROLLBACK_FOUND))
+        return;
+    file->is_sought = false;
+    file->has_copy = (flags & ROLLBACK_COPIED) != 0;
+    file->host = arena_strdup(&pass->outputs->arena, host);
+    need_memory(file->host != NULL);
+    if (!(flags & ROLLBACK_CUT) && *words)
+        explain_file(pass, file, "warning: ", words);
+    else if ((flags & ROLLBACK_CUT) && pass->cut_count++ < NAMED_CUTS_MAX)
+        explain_file(pass, file, "", words);
+}
+
+/* The receive fails if the helper ends without an answer, as that of an older PVM does. */
+static void take_answer(struct pass *pass, const char *host, int helper)
+{
+    int length = 0;
+    if (helper <= 0 || pvm_recv(helper, ROLLBACK_TAG) < 0 || pvm_upkint(&length, 1, 1) < 0 ||
+        length < 0)
+        return;
+    char *bytes = allocate((size_t)length, 1);
+    struct rd answer = rd_init(bytes, pvm_upkbyte(bytes, length, 1) == 0 ? (size_t)length : 0);
+    MAP_EACH(struct output_file, file, &pass->outputs->files)
+        if (file->helper == helper)
+            take_outcome(pass, file, host, &answer);
+    mem_free(bytes);
+}
+
+static void ask_all_hosts(struct pass *pass)
+{
+    int *helpers = allocate(words_count(&pass->hosts), sizeof(*helpers)), *helper = helpers;
+    WORDS_EACH(host, &pass->hosts)
+        *helper++ = ask_host(pass, host, true);
+    helper = helpers;
+    WORDS_EACH(host, &pass->hosts)
+        take_answer(pass, host, *helper++);
+    WORDS_EACH(host, &pass->hosts)
+        take_answer(pass, host, ask_host(pass, host, false));
+    mem_free(helpers);
+}
+
+static void explain_missing(const struct pass *pass, const struct output_file *file)
+{
+    struct strbuf words = {0};
+    const unsigned commit = pass->outputs->commit;
+    text_addf(&words, "is missing or out of reach");
+    if (pass->step == ROLLBACK_BEGIN)
+        text_addf(&words,
+                  "; its first %llu bytes are the output up to commit %u, which the job does not "
+                  "write again",
+                  (unsigned long long)file->record.length, commit);
+    else
+        text_addf(&words,
+                  "; its part up to commit %u was copied beside it, with the ending .commit%u",
+                  commit, commit);
+    if (file->record.kind != WRITTEN_NEVER)
+        explain_file(pass, file, "warning: ", words.text);
+    strbuf_fini(&words);
+}
+
+static void run_pass(struct outputs *outputs, const char *folder, enum rollback_step step)
+{
+    struct pass pass = {.outputs = outputs, .folder = folder, .step = step};
+    bool has_work = false;
+    MAP_EACH(const struct output_file, file, &outputs->files)
+        has_work |= file->is_sought;
+    if (!has_work)
+        return;
+    const int auto_error = pvm_setopt(PvmAutoErr, 0);
+    list_hosts(&pass.hosts);
+    ask_all_hosts(&pass);
+    pvm_setopt(PvmAutoErr, auto_error);
+    if (pass.cut_count > NAMED_CUTS_MAX)
+        out_explain("%zu files in all are cut back in this way", pass.cut_count);
+    MAP_EACH(struct output_file, file, &outputs->files) {
+        if (!file->is_sought)
+            continue;
+        explain_missing(&pass, file);
+        file->is_sought = file->has_copy = false;
+    }
+    strbuf_fini(&pass.hosts);
+}
+
+void rollbacks_begin(struct outputs *outputs, const char *folder)
+{
+    MAP_EACH(struct output_file, file, &outputs->files)
+        file->is_sought = true;
+    run_pass(outputs, folder, ROLLBACK_BEGIN);
+}
+
+static bool is_reopened(const struct output_file *file, const struct output_file *namesake)
+{
+    for (; namesake; namesake = namesake->namesake)
+        if (!folder_marks_differ(file->record.mark, namesake->record.mark) ||
+            (str_equal(file->host, namesake->host) &&
+             str_equal(file->record.path, namesake->record.path)))
+            return true;
+    return false;
+}
+
+void rollbacks_finish_reopened(struct outputs *outputs, const struct outputs *later,
+                               const char *folder)
+{
+    MAP_EACH(struct output_file, file, &outputs->files) {
+        const struct output_file *namesake = outputs_namesake(later, file->record.path);
+        if (!file->has_copy || !namesake)
+            continue;
+        file->is_sought = is_reopened(file, namesake);
+        if (file->is_sought || file->is_split || str_equal(file->host, namesake->host))
+            continue;
+        file->is_split = true;
+        out_explain(
+            "warning: %s has its part up to commit %u on %s, and goes on at %s; unless these "
+            "hosts share the folder, join the parts",
+            outputs_name_in(folder, file->record.path), (unsigned)outputs->commit, file->host,
+            namesake->host);
+    }
+    run_pass(outputs, folder, ROLLBACK_FINISH);
+}
+
+void rollbacks_finish(struct outputs *outputs, const char *folder)
+{
+    MAP_EACH(struct output_file, file, &outputs->files)
+        file->is_sought = file->has_copy;
+    run_pass(outputs, folder, ROLLBACK_FINISH);
+}

@@ -1,0 +1,213 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""A job that goes on from a checkpoint names its changed input, and tears and loses no output.
+test_team_losses.py draws the moments of losses."""
+import re
+import shutil
+
+import pytest
+
+import pvmtest
+
+pytestmark = [pytest.mark.sanitize]
+
+PVM = "pvm --restart --checkpoint saved"
+ONE, TWO = f"{PVM} -np 1 ./team_files", f"{PVM} -np 2 ./team_files"
+TORN = "4 whole\n5 to"
+
+
+def lines(first=1, last=9, times=1):
+    return "".join(f"{step} whole\n" * times for step in range(first, last + 1))
+
+
+@pytest.fixture(autouse=True)
+def program(vm):
+    if not vm.build.is_linux():
+        pytest.skip("only Linux tells which files a member has open")
+    pvmtest.give(shutil.copy(vm.build.helpers / "team_files", vm.folder))
+
+
+def fail(vm, line, step=5):
+    """Returns when the clock of files has passed the job's end."""
+    done = vm.sh(f"export FAIL={step}; {line}", status=75)
+    vm.sh("until touch ../now; [ ../now -nt saved/pvm.checkpoint.lock ]; do :; done")
+    return done
+
+
+def changes(done):
+    return re.findall(r"before a change of (.*); to start anew", done.err)
+
+
+def visible(vm):
+    return set(vm.sh("ls").out.split()) - {"saved", "team_files"}
+
+
+# ---- input ----
+
+def test_each_changed_input_is_named_first_and_last_and_the_advice_works(vm):
+    vm.sh("mkdir deep; for name in deck deep/table gone same ../far; do echo 1 >$name; done")
+    job = f"{ONE} a series read ../far"
+    fail(vm, job)
+    vm.sh("cp -p deck ../old; echo 2 | tee deck deep/table new >>../far; touch -r ../old deck; "
+          "rm gone; touch same deck~")
+    for done in fail(vm, job, step=8), fail(vm, job, step=8):  # also after a later checkpoint
+        assert [set(names.split(", ")) for names in changes(done)] == [
+            {"deck", "deep/table", "gone", "new", "../far"}] * 2
+    assert vm.read("../far") == "1\n2\n"
+    advice = re.search("`(.*)`", done.err.splitlines()[-1])[1]
+    assert not changes(vm.sh(f"{advice}; {job}", err="starts from the beginning"))
+
+
+@pytest.mark.parametrize("source, is_other", [
+    ("seq 30000 |", False), ("seq 30000 | tr 5 6 |", True), ("seq 30001 |", True),
+    ("</dev/null", True)])
+def test_other_standard_input_is_named(vm, source, is_other):
+    fail(vm, f"seq 30000 | {ONE}")
+    assert changes(vm.sh(f"{source} {ONE}")) == ["standard input"] * 2 * is_other
+
+
+def test_an_edit_during_the_run_is_named(vm):
+    vm.sh("echo 1 >deck")
+    job = f"{PVM} -np 1 sh -c '${{FAIL:+sed -i s/1/2/ deck}}; exec ./team_files'"
+    fail(vm, job)
+    assert changes(vm.sh(job)) == ["deck (unless the job itself wrote that)"] * 2
+
+
+def test_outputs_and_logs_are_no_changed_input(vm):
+    job = f"{ONE} a series closed steps"
+    vm.sh("echo earlier | tee series >log")
+    fail(vm, f"{job} >>log 2>&1")
+    fail(vm, f"set -o pipefail; {job} 2>&1 | tee -a piped", step=8)
+    vm.sh(f"{job} >>log 2>&1")
+    assert "warning" not in vm.read("log") + vm.read("piped")
+
+
+# ---- output ----
+
+def test_grown_files_are_cut_and_the_rest_is_kept(vm):
+    job = f"{TWO} a common a+ own%"
+    fail(vm, job)
+    assert "warning" not in vm.sh(job, err="own1 is cut back to commit 1").err
+    assert [vm.read(name) for name in sorted(visible(vm))] == [lines(times=2), lines(), lines()]
+    vm.sh("cat .pvm-replaced/*/failed/own1", TORN)
+
+
+def test_a_finished_job_is_extended_with_each_line_once(vm):
+    vm.sh(f"STEPS=5 {ONE} a series && mv saved/pvm.checkpoint{{.ended,}} && {ONE} a series")
+    assert vm.read("series") == lines()
+
+
+def test_other_changed_files_are_named_and_never_cut(vm):
+    job = f"{ONE} counted table closed steps locked guarded a short a gone"
+    fail(vm, job)
+    err = vm.sh(f"truncate -s 8 short; rm gone; {job}").err
+    for words in ("table has changed since commit 1", "left as found: steps;", "short is shorter",
+                  "guarded has changed", "gone is missing"):
+        assert words in err
+    for name in "table", "steps", "guarded":
+        assert vm.read(name).endswith(lines(last=3) + TORN + lines(4))
+
+
+def test_a_file_that_another_process_has_open_is_not_cut(vm):
+    fail(vm, f"{ONE} a series")
+    with open(vm.folder / "series"):
+        vm.sh(f"PVM_PATIENCE=1 {ONE} a series", err="another process has it open")
+    assert vm.read("series") == lines(last=3) + TORN + lines(4)
+
+
+def test_the_committed_parts_of_an_emptied_file_stay_beside_it(vm):
+    job = f"{ONE} w series"
+    vm.sh("echo mine >series.commit1")
+    for step in 5, 5, 8:
+        fail(vm, job, step)
+    vm.sh(job, err="stays beside it as series.commit2")
+    assert {name: vm.read(name) for name in visible(vm)} == {
+        "series.commit1": lines(1, 3), "series.commit2": lines(4, 6), "series": lines(7),
+        "series.commit1.earlier1": "mine\n"}
+
+
+def test_a_copy_of_the_project_leaves_the_original_alone(vm):
+    fail(vm, f"{ONE} a series")
+    assert not changes(vm.sh(f"cp -r . ../copy; cd ../copy; {ONE} a series"))
+    assert (vm.read("../copy/series"), vm.read("series")) == (lines(), lines(last=3) + TORN)
+
+
+def test_each_host_cuts_its_own_files_and_parts_are_named(vm, hosts):
+    north, south = hosts.make("north"), hosts.make("south")
+    job = PVM + " -S {} -np 2 ./team_files a series a own%"
+    fail(vm, job.format("north"))
+    fail(vm, job.format("north"), step=8)
+    err = vm.sh(job.format("south,north")).err
+    assert vm.read("series") == lines()
+    parts = [host.sh("cat own1 || true").out for host in (north, south)]
+    assert "".join(parts) == lines()
+    assert ("commit 2 on north, and goes on at south" in err) == bool(parts[1])
+
+
+def test_a_file_of_a_lost_host_is_named(vm, hosts):
+    hosts.make("north")
+    job = "-np 2 ./team_files a own%"
+    hosts["north"].sh(f"mkdir -p {vm.folder}")
+    fail(vm, f"{PVM} -S north {job}")
+    vm.sh(f"echo other >own1; {PVM} {job}", err="own1 on north is missing or out of reach")
+    assert vm.read("own1") == "other\n" + lines(4)
+
+
+def test_python(vm):
+    vm.python("import pvm")
+    vm.write("walk.py", """
+        import os, pvm
+        team = pvm.team("walk")
+        def solve(done):
+            with open("series", "a") as series, open("anew", "w") as anew:
+                for step in range(done + 1, int(os.getenv("STEPS", 9)) + 1):
+                    for file in series, anew:
+                        print(step, "whole", file=file)
+                    if str(step) == os.getenv("FAIL"):
+                        exit(75)
+                    if step % 3 == 0:
+                        team.commit(step)
+        team.run(solve, 0)
+    """)
+    job = f"{PVM} -np 1 python3 walk.py"
+    fail(vm, job)
+    vm.sh(f"STEPS=6 {job} && mv saved/pvm.checkpoint{{.ended,}} && {job}")
+    vm.sh("cat series anew.commit? anew", lines() * 2)
+
+
+def test_fortran(vm):
+    if not shutil.which("gfortran") or vm.build.is_sanitized():
+        pytest.skip("it needs gfortran, and a build without sanitizers")
+    vm.write("walk.f90", """
+        program walk
+          include 'fpvm3.h'
+          integer :: step, tids(1), info, fault
+          common step
+          open (10, file='deck')
+          read (10, *) fault
+          open (11, file='series', position='append')
+          open (12, file='anew', status='replace')
+          step = 0
+          call pvmfrecover('walk', 1, tids, info)
+          call pvmfkeep('walk', step, 1, INTEGER4, info)
+          do while (step < 9)
+            step = step + 1
+            write (11, '(i0, a)') step, ' whole'
+            write (12, '(i0, a)') step, ' whole'
+            if (step == fault) stop 75
+            if (mod(step, 3) == 0) call pvmfcommit('walk', info)
+          end do
+          call pvmfexit(info)
+        end program
+    """)
+    lib, job = vm.build.bin.parent / "lib", f"{PVM} -np 1 ./walk"
+    vm.sh(f"gfortran walk.f90 -o walk -I{vm.build.source}/include -L{lib} -Wl,-rpath,{lib} "
+          "-lfpvm3 -lgpvm3 -Wl,--no-as-needed -lpvm3; printf 5 >deck")
+    fail(vm, job)
+    assert changes(vm.sh(f"echo 0 >>deck; {job}")) == ["deck"] * 2
+    vm.sh("cat series anew.commit1 anew deck", lines() * 2 + "50\n")
+
+
+# ---- regions ----
+
+def test_rotating_arrays_are_reported_once_in_the_undisturbed_run(vm):
+    assert vm.sh(f"{TWO} rotate -").err.count("a restart would exchange the arrays") == 1
