@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Signals, and the watch over a worker's long calls: the things that must work without the GIL. */
+/* Signals and the exit status: the things that must work without the GIL. */
 #include "core.h"
 
 #include "system/proctable.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
@@ -160,26 +159,7 @@ static PyObject *core_uninterrupted(PyObject *module, PyObject *args)
     return result;
 }
 
-/* ---- long calls of a worker ---- */
-
-static struct {
-    _Atomic unsigned phase; /* counts the starts and ends of calls, so it is odd during one */
-    _Atomic bool has_sleepers;
-    pthread_mutex_t lock;
-    pthread_cond_t changed;
-} work = {.lock = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
-
-static PyObject *core_toggle_busy(PyObject *module, PyObject *unused)
-{
-    work.phase++;
-    if (work.has_sleepers) {
-        pthread_mutex_lock(&work.lock);
-        work.has_sleepers = false;
-        pthread_cond_broadcast(&work.changed);
-        pthread_mutex_unlock(&work.lock);
-    }
-    Py_RETURN_NONE;
-}
+/* ---- the exit status ---- */
 
 static void exit_with_failure(void)
 {
@@ -192,46 +172,6 @@ static PyObject *core_fail_at_exit(PyObject *module, PyObject *unused)
     Py_RETURN_NONE;
 }
 
-/* Returns when one call has run for |interval_ms|. Uses no timer while the worker is idle. */
-static void await_long_call(int interval_ms)
-{
-    for (;;) {
-        const unsigned phase = work.phase;
-        poll(NULL, 0, interval_ms);
-        if (phase != work.phase)
-            continue;
-        if (phase % 2)
-            return;
-        pthread_mutex_lock(&work.lock);
-        work.has_sleepers = true;
-        if (phase == work.phase)
-            pthread_cond_wait(&work.changed, &work.lock);
-        pthread_mutex_unlock(&work.lock);
-    }
-}
-
-static PyObject *core_await_long_call(PyObject *module, PyObject *interval)
-{
-    int interval_ms;
-    if (to_int(interval, &interval_ms) < 0)
-        return NULL;
-    WITHOUT_GIL_IF(true, await_long_call(interval_ms));
-    Py_RETURN_NONE;
-}
-
-static PyObject *core_exit_on_message(PyObject *module, PyObject *args)
-{
-    int context, tag, interval_ms;
-    if (!PyArg_ParseTuple(args, "iii", &context, &tag, &interval_ms))
-        return NULL;
-    PyEval_SaveThread();
-    pvm_setcontext(context);
-    do
-        await_long_call(interval_ms);
-    while (pvm_trecv(-1, tag, &(struct timeval){0}) == 0);
-    _exit(0);
-}
-
 int process_init(PyObject *module)
 {
     static PyMethodDef methods[] = {{"survive_halt", core_survive_halt, METH_VARARGS, NULL},
@@ -239,9 +179,6 @@ int process_init(PyObject *module)
                                     {"release_terminate", core_release_terminate, METH_O, NULL},
                                     {"halted_enrolment", core_halted_enrolment, METH_NOARGS, NULL},
                                     {"uninterrupted", core_uninterrupted, METH_VARARGS, NULL},
-                                    {"toggle_busy", core_toggle_busy, METH_NOARGS, NULL},
-                                    {"await_long_call", core_await_long_call, METH_O, NULL},
-                                    {"exit_on_message", core_exit_on_message, METH_VARARGS, NULL},
                                     {"fail_at_exit", core_fail_at_exit, METH_NOARGS, NULL},
                                     {0}};
     return PyModule_AddFunctions(module, methods);

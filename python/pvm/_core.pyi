@@ -76,8 +76,19 @@ def uninterrupted(function: Callable[[_T], _R], argument: _T, /) -> _R:
 def toggle_busy() -> None:
     """A worker calls this before and after each call."""
 def await_long_call(interval_ms: int, /) -> None: ...
-def exit_on_message(context: int, tag: int, interval_ms: int, /) -> None:
-    """Ends the process if that message comes during a long call, even one that holds the GIL."""
+def interruptible(number: int, function: Callable[..., _R], args: tuple[Any, ...],
+                  kwargs: dict[str, Any] = ..., /) -> _R:
+    """Calls the function. Raises KeyboardInterrupt if the call `number` is withdrawn or the worker
+    aborted, even if the function catches that."""
+def watch_until_abort(context: int, interrupt_tag: int, abort_tag: int, end_tag: int,
+                      interval_ms: int, exit_after_s: int, /) -> None:
+    """Obeys these messages during long calls, even those that hold the GIL. After one of the last
+    two it returns, and the process has `exit_after_s` left."""
+def was_interrupted() -> bool:
+    """For the last function that interruptible() has called."""
+def note_abort() -> None:
+    """For an ABORT that the main thread has received."""
+def is_aborted() -> bool: ...
 def fail_at_exit() -> None:
     """Makes the status 1, after the other exit handlers have run and the files are closed."""
 

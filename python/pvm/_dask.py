@@ -291,7 +291,7 @@ def _holds_deferred(value: object) -> bool:
 
 
 def compute(executor: "Submitter", graph: Any, keys: Any, options: dict[str, Any]) -> Any:
-    """A failure or Ctrl-C ends the tasks that run, except in a job."""
+    """A failure or Ctrl-C interrupts the tasks that run, except in a job."""
     dask = __import__("dask.local")
     executor, wanted = executor.options(keep=False), dict.fromkeys(dask.core.flatten([keys]))
     if not executor._options.retry_on and _asks_for_retries(graph, options):
@@ -330,8 +330,7 @@ def compute(executor: "Submitter", graph: Any, keys: Any, options: dict[str, Any
         return resolved(keys, dask.local.get_async(submit, executor._max_workers, graph, keys,
                                                    **options))
     except BaseException:
-        for future in [] if executor._is_job else list(running):
-            _loop.kill(future)
+        _loop.interrupt(executor._loop, running.copy())
         raise
 
 

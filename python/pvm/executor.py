@@ -292,7 +292,7 @@ class Submitter(concurrent.futures.Executor):
             progress: bool = False) -> Iterator[T]:
         """Like the built-in map(). Takes its input at once, or only `buffersize` items ahead.
 
-        Short items travel in chunks without `chunksize`. Ctrl-C ends the map's calls.
+        Short items travel in chunks without `chunksize`. Ctrl-C interrupts the map's calls.
         """
         deadline = math.inf if timeout is None else time.monotonic() + timeout
         _at_least(1, "chunksize", chunksize)
@@ -311,8 +311,8 @@ class Submitter(concurrent.futures.Executor):
                           self._unread_maps)
         try:
             results.start()
-        except BaseException:
-            results.abandon(kill=True)
+        except BaseException as error:
+            results.abandon(error)
             raise
         line = Progress(function.name, results.total, loop) if progress else None
         return results.iterate(deadline, line, self)
@@ -414,7 +414,7 @@ class Executor(Submitter):
         self._finish_maps(cancel_futures)
         self._loop.close()
         if cancel_futures:
-            self._loop.post(self._loop.cancel_all, False)
+            self._loop.post(self._loop.cancel_all)
         if wait:
             self._loop.join()
             self._functions.clear()
@@ -426,7 +426,7 @@ class Executor(Submitter):
         cancelled."""
         self.shutdown(wait=False, cancel_futures=True)
         self._loop.installer.stop()
-        self._loop.post(self._loop.cancel_all, True)
+        self._loop.post(self._loop.kill_workers, False)
 
     terminate_workers = kill_workers
 
@@ -435,11 +435,11 @@ class Executor(Submitter):
             unread.finish_reading(cancel or self._broken)
 
     def _abort(self) -> None:
-        self.kill_workers()
-        self._loop.join()
+        self.shutdown(wait=False, cancel_futures=True)
+        self._loop.abort(sys.exception())
 
     def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
-        """Waits for the calls. Ctrl-C, before or meanwhile, ends them."""
+        """Waits for the calls. Ctrl-C, before or meanwhile, interrupts them."""
         try:
             if not isinstance(error, KeyboardInterrupt):
                 self._finish_maps(cancel=error is not None)

@@ -23,7 +23,7 @@ from ._deploy._installer import Installer
 from ._job._leader import POLL_S, Candidates, Streak, is_foreign
 from ._job._store import CALLS, RESULTS, Batch, Result, Unclaimed, enter, open_store
 from ._pool._call import Call, Options
-from ._pool._loop import Broken, Loop, log
+from ._pool._loop import Broken, Loop, explain_new_workers, log
 from ._serialize import _code
 from ._serialize._data_watch import DataWatch, Files
 from ._serialize._modules import (folder_of, is_apart, list_files, may_read_neighbours, name_some,
@@ -235,6 +235,8 @@ class Client(Loop):
         self._has_news = True
         if first_page is not None:
             self._streak.reset()
+        if first_page and self._setup.initializer:
+            self.warn_once("initializer", explain_new_workers("an earlier controller of the job"))
         if self._doubts_position and first_page is not None:
             self._doubts_position = False
             self._read_results()
@@ -313,7 +315,7 @@ class Client(Loop):
         if self._calls.get(call.index) is call:
             self._kills.add(call.index)
 
-    def cancel_all(self, kill: bool) -> None:
+    def cancel_all(self) -> None:
         self._is_detached = True
 
     def try_to_end(self) -> bool:

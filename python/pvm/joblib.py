@@ -140,6 +140,9 @@ class _Shared(Executor):
         start = options.get("initializer"), tuple(options.get("initargs", ()))
         settings = variables, start[0], digest(start)
         if cls._latest is None or cls._latest.is_outdated() or cls._latest._settings != settings:
+            if start[0] and cls._latest and cls._latest._settings == settings:
+                _loop.log.warning("%s", _loop.explain_new_workers(
+                    "a failure, or a change of the folder or the environment"))
             cls._latest = cls(settings, variables, start)
         return cls._latest
 
@@ -288,12 +291,11 @@ class Backend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[misc]
         return future.result()
 
     def abort_everything(self, ensure_ready: bool = True) -> None:
-        futures = [] if self._in_use and self._in_use._is_job else list(self._futures)
-        for future in futures:
-            future.cancel()
-        for future in futures:
-            if isinstance(future, Call):
-                _loop.kill(future)
+        if self._in_use and not self._in_use._is_job:
+            calls = [future for future in list(self._futures) if isinstance(future, Call)]
+            for call in calls:
+                call.cancel()
+            _loop.interrupt(self._in_use._loop, calls)
 
     def terminate(self) -> None:
         self.reset_batch_stats()

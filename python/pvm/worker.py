@@ -21,7 +21,7 @@ from ._worker._needs import IDLE_S, Tenancy
 from ._worker._runner import Runner
 
 LONG_CALL_MS = 50
-PARENT_CHECK_MS = 250
+PARENT_CHECK_MS = 100
 
 
 class Parent(p.Channel):
@@ -132,8 +132,14 @@ class Worker:
             _logs.warn_once(problem, f"{host} {origin.folder}")  # unless the client has told it
         if self.setup.output:
             _replace_streams(channel)
-        _process.start_thread(_core.exit_on_message, channel.context, p.TASK_END, PARENT_CHECK_MS)
+        _process.start_thread(self.watch_parent)
         _process.start_thread(self.return_backlog)
+
+    def watch_parent(self) -> None:
+        """The parent's end is an abort. A living parent kills the worker first, and says so."""
+        _core.watch_until_abort(self.channel.context, p.INTERRUPT, p.ABORT, p.TASK_END,
+                                PARENT_CHECK_MS, (_process.ABORT_S + 1) * _process.patience())
+        _process.end_after(_process.CLEANUP_S * _process.patience())  # the call may be deaf
 
     def return_backlog(self) -> None:
         """Gives back the items that wait behind a long one, and answers questions meanwhile."""
@@ -158,6 +164,8 @@ class Worker:
         try:
             result = self.runner.run(parts, number, key, flags)
         except BaseException as error:
+            if _core.is_aborted():
+                return _flush()
             result = _core.dumps(self.runner.failure(error))
             raised = "\n".join(class_names(type(error))).encode()
         if result is None:
@@ -179,31 +187,36 @@ class Worker:
                 self.tenancy.begin_work()
             self.channel.tell(p.READY)
         except BaseException as error:
+            if _core.is_aborted():
+                return
             import logging
             failure = self.runner.failure(error)
             logging.getLogger("concurrent.futures").critical("Exception in initializer:",
                                                              exc_info=True)
             self.channel.tell(p.FAILED, failure)
-        _core.toggle_busy()
+        finally:
+            _core.toggle_busy()
 
     def serve(self) -> None:
         wanted = (self.channel.enrolment, self.channel.context, self.channel.parent, -1,
                   IDLE_S if self.tenancy else _process.SLEEP_S, 1)
-        while True:
+        while not _core.is_aborted():
             while not (messages := _core.receive(*wanted, [])):
                 if self.tenancy:
                     self.tenancy.offer_back(is_idle=True)
                 elif self.channel.receive(tag=p.TASK_END, timeout=0, limit=1):
                     return  # a receive with a timeout does not notice the parent's end
             message = messages.pop()
-            if message.tag == p.GO:
-                return
             if message.tag == p.ITEM:
                 _core.toggle_busy()
                 self.run(message._parts)
                 _core.toggle_busy()
             elif message.tag == p.FUNCTION:
                 self.runner.take_function(message._parts)
+            elif message.tag == p.GO:
+                return
+            elif message.tag == p.ABORT:
+                _core.note_abort()
             elif message.tag == p.SEEK:
                 self.seek(message.obj)
             del message  # frees the arguments before the wait
@@ -228,6 +241,8 @@ def main(version: str) -> None:
         place = worker.runner.place
         worker.get_ready()
         worker.serve()
+        if worker.setup.is_actor and _core.is_aborted():  # its __del__ might save half a state
+            _process.end_after(0)
     _core.toggle_busy()  # an exit handler that hangs must not outlive the parent
     _instance.finalise()
     _process.await_threads(place)

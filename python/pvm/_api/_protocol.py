@@ -24,6 +24,8 @@ SETUP = 1  # its host's name, its index, threads, Setup, Origin, whether its fir
 FUNCTION = 2  # (key, epoch of its modules, keys to forget), the pickle
 ITEM = 3  # ITEM_HEAD, then (args, kwargs[, callable]); JOINT has a list of args, CHUNK of items
 GO = 5  # end now
+INTERRUPT = 32  # the number of an item, as a long of C; its RESULT is the answer
+ABORT = 33  # interrupt whatever runs, and end without its RESULT
 # From a worker; READY, FAILED, RECORD and TEXT also from a leader.
 READY = 6
 FAILED = 7  # a Failure that ends the executor

@@ -16,7 +16,10 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import NoReturn
 
+from .. import _core
+
 THREADS_LIMIT_S = 10.0
+CLEANUP_S, ABORT_S = 1, 3  # after an abort: for the call's `finally`, and for the whole end
 # The longest sleep of an idle thread. In a free-threaded Python, an object that another thread has
 # dropped is freed only when the thread that made the object runs.
 SLEEP_S = 1.0 if "t" in sys.abiflags else math.inf
@@ -38,6 +41,12 @@ trap '' TERM
     }
     signal TERM "$@" && sleep 1 && signal KILL "$@"
 ) &"""
+
+_ending = _thread.allocate_lock()  # the thread that takes it runs the exit handlers
+
+
+def patience() -> int:
+    return int(_core.setting("PVM_PATIENCE"))
 
 
 def start_thread(function: Callable[..., object], *args: object) -> None:
@@ -68,7 +77,8 @@ def is_failure(error: BaseException | None) -> bool:
 
 
 class Guard:
-    """A shell that ends the worker's descendants when the worker ends without dismiss().
+    """A shell that ends the worker's descendants if the worker is killed or aborted, or if its last
+    call was interrupted.
 
     It is no child of the worker, where a call's os.wait() would wait for it.
     """
@@ -94,7 +104,8 @@ class Guard:
 
     def dismiss(self) -> None:
         with suppress(OSError):
-            os.write(self._pipe, b"\n")
+            if not (_core.is_aborted() or _core.was_interrupted()):
+                os.write(self._pipe, b"\n")
 
 
 def mark() -> str:
@@ -124,11 +135,22 @@ def end_now() -> NoReturn:
     os._exit(0)
 
 
-def _end_despite_threads(deciding: _thread.LockType, place: str) -> None:
+def end_after(seconds: float) -> NoReturn:
+    """Only waits if another thread has begun to end the process by then."""
+    time.sleep(seconds)
+    _ending.acquire()
+    end_now()
+
+
+def _other_threads() -> list[str]:
+    return [thread.name for thread in threading.enumerate()
+            if not thread.daemon and thread is not threading.main_thread()]
+
+
+def _end_despite_threads(place: str) -> None:
     time.sleep(THREADS_LIMIT_S)
-    if deciding.acquire(False):
-        names = [thread.name for thread in threading.enumerate()
-                 if not thread.daemon and thread is not threading.main_thread()]
+    if _ending.acquire(False):
+        names = _other_threads()
         print(f"pvm: the worker {place} ends although threads have kept running for "
               f"{THREADS_LIMIT_S:g} s: {', '.join(names)}; join them in the call", file=sys.stderr)
         end_now()
@@ -136,9 +158,7 @@ def _end_despite_threads(deciding: _thread.LockType, place: str) -> None:
 
 def await_threads(place: str) -> None:
     """As Python does at its exit, but a thread that a call has left cannot keep the worker."""
-    if all(thread.daemon or thread is threading.main_thread() for thread in threading.enumerate()):
-        return
-    deciding = _thread.allocate_lock()
-    start_thread(_end_despite_threads, deciding, place)
-    getattr(threading, "_shutdown")()
-    deciding.acquire()
+    if _other_threads():
+        start_thread(_end_despite_threads, place)
+        getattr(threading, "_shutdown")()
+    _ending.acquire()

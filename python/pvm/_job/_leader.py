@@ -317,9 +317,7 @@ class Leader:
             self.tell_clients(p.FAILED, failure_of(error))
         if self.standby:
             self.channel.kill(self.standby)
-        self.engine.post(self.engine.cancel_all, True)
-        self.engine.close()
-        self.engine.join()
+        self.engine.abort(None)
 
 
 def _installer_for(mark: str) -> Installer:

@@ -184,7 +184,8 @@ def _content(key: int, is_private: bool, question: Any) -> Any:
     place, tid = own_place(), lib.mytid()
     for want in ([Want(key, question, place, not tid & TID_NODE)] * ATTEMPTS +
                  [Want(key, question, f"{place} {tid:x}", False)] * ATTEMPTS):
-        answer = _ask_client(p.WANT_DATA, want)
+        # After an interrupt, the next question would get this one's answer.
+        answer = _core.uninterrupted(partial(_ask_client, p.WANT_DATA), want)
         if isinstance(answer, bytes):
             return bytearray(answer) if is_private else answer
         if answer and (mapping := _regions.map_region(answer, is_private)):

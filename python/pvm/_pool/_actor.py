@@ -37,11 +37,11 @@ _serials = itertools.count()
 class ActorEngine(Engine):
     life: "Life | None" = None
 
-    def withdraw(self, call: Call, error: BaseException) -> None:
+    def withdraw(self, call: Call, error: BaseException, keeps_worker: bool = False) -> None:
         pool = self.pool
         if self.life and pool.calls.get(call.number) is call and pool.host_of(call.number):
             self.life.cause = str(error)
-        super().withdraw(call, error)
+        super().withdraw(call, error, keeps_worker)
 
     def wait_again(self, call: Call) -> None:
         assert self.life
@@ -51,9 +51,9 @@ class ActorEngine(Engine):
     def destroy(self, error: BaseException) -> None:
         """Also ends a worker that has no call, or hangs at its end."""
         self.fail_all(error)
-        for tid in self.pool.workers:
-            with suppress(errors.Error):
-                self.stop(tid, by_force=True)
+        with self.lock:
+            for worker in self.pool.workers.values():
+                self.pool.abort(worker)
 
     def advance(self) -> float:
         return min(super().advance(), self.life.advance() if self.life else math.inf)
@@ -112,14 +112,15 @@ class Life(PendingCalls):
         self.engine.post(self._expect_end, error)
 
     def end(self, error: BaseException | None) -> None:
-        """Waits for its calls, and for the end of its worker. Ctrl-C meanwhile kills it."""
+        """Waits for its calls, and for the end of its worker. Ctrl-C interrupts the calls."""
         try:
             self.expect_end(error)
             self.engine.close()
             self.engine.join()
-        except BaseException:
-            self.kill()
-            self.engine.join()
+        except BaseException as cause:
+            if not self.calls():
+                self.kill()
+            self.engine.abort(cause)
             raise
 
     # ---- its queue ----
@@ -237,7 +238,7 @@ class Life(PendingCalls):
 
     def _expect_end(self, error: BaseException | None) -> None:
         if isinstance(error, KeyboardInterrupt):
-            self.engine.cancel_all(kill=True)
+            self.engine.interrupt_calls(None, error)
         self._is_impatient |= is_failure(error)
         if self._look_at == math.inf:
             self._check_progress(time.monotonic())

@@ -21,7 +21,8 @@ import math
 import os
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
+from concurrent.futures import CancelledError
 from contextlib import suppress
 from functools import partial
 from queue import SimpleQueue
@@ -29,7 +30,7 @@ from typing import Any, NamedTuple
 
 from .. import _core, errors
 from .._api import _protocol as p
-from .._api._failure import Failure, class_names, exception_of
+from .._api._failure import Failure, exception_of
 from .._api._starts import Starts
 from .._base import _blob, _host_marks, _launch, _session
 from .._base._blob import SMALL_BYTES
@@ -47,11 +48,12 @@ from ..task import Ended, how_ended
 from . import _own_folder
 from ._call import Call, describe_loss
 from ._cluster import Cluster
+from ._interrupts import Deadline, Interrupts
 from ._missing_packages import MissingPackages
 from ._pending_calls import PendingCalls, futures_of
-from ._loop import Broken, Loop, log
+from ._loop import Broken, Loop, explain_new_workers, log
 from ._placement import Claim
-from ._pool import BACKLOG_US, Host, Pool, State
+from ._pool import BACKLOG_US, End, Host, Pool, State
 from ._results import LargeResults, lost_values
 from ._status import Home, RunStatus
 
@@ -83,6 +85,7 @@ class Engine(Loop):
 
         # The lock guards these.
         self.pool = Pool(self, max_workers, setup.max_tasks, bool(origin.needs))
+        self.interrupts = Interrupts(self)
         self.held: set[Call] = set()  # accepted, and waiting in a queue
         self._remotes: dict[int, _Remote] = {}  # by worker
         self._is_dispatch_due = False  # once the dependants of a large result are in the pool
@@ -96,10 +99,8 @@ class Engine(Loop):
         self._missing = MissingPackages(self.pool, lambda *message: self.channel.send(*message),
                                         installer.advice)
         self._starts = Starts()
-        self._deadlines: dict[int, tuple[float, int]] = {}  # by worker: the time and the call
         self._failing: set[Call] = set()  # out of the pool, and not yet finished; effects add them
         self._reload_epoch = 0  # the latest one for which a worker was outdated
-        self._told: set[object] = set()  # the topics of warnings
 
         # These pass the receiver's role to a caller and back.
         self._receiving = Lock()  # the receiver holds it
@@ -136,14 +137,6 @@ class Engine(Loop):
         now = time.monotonic()
         self._tell_wait_at = min(self._tell_wait_at, now + _needs.unserved_s())
         return _needs.explain_wait(self.origin.needs) if now >= self._tell_wait_at else ""
-
-    def warn(self, text: str) -> None:
-        log.warning("%s", text)
-
-    def warn_once(self, topic: object, text: str) -> None:
-        if topic not in self._told:
-            self._told.add(topic)
-            self.warn(text)
 
     def await_start(self, has_named_hosts: bool) -> None:
         """With named hosts it waits for all workers, so that an unfit host is an error here. Else
@@ -303,11 +296,24 @@ class Engine(Loop):
         self.request(self._spawn, host, count)
 
     def stop(self, tid: int, by_force: bool) -> None:
-        with suppress(errors.NoDaemon):
-            if by_force:
-                self.channel.kill(tid)
-            else:
+        if not by_force:
+            with suppress(errors.NoDaemon):
                 self.channel.send(tid, p.GO)
+        elif self._may_have_run_code(tid):
+            self.interrupts.abort(tid)
+        else:
+            self.interrupts.kill(tid)
+
+    def _may_have_run_code(self, tid: int) -> bool:
+        is_parked = self.origin.needs and not self.pool.workers[tid].has_grant
+        return bool(self._remotes[tid].functions or (self.setup.initializer and not is_parked))
+
+    def interrupt(self, tid: int, number: int) -> None:
+        self.interrupts.interrupt(tid, number)
+
+    def replaced(self, end: End) -> None:
+        if self.setup.initializer and end is not End.NEW_CODE:  # _take_outdated() has named that
+            self.post(self.warn_once, end, explain_new_workers(end.value))
 
     def demand(self, tid: int, is_wanted: bool) -> None:
         with suppress(errors.NoDaemon):
@@ -460,7 +466,7 @@ class Engine(Loop):
         self._requester = thread
 
     def connected(self) -> None:
-        self._remotes, self._deadlines, self._starts = {}, {}, Starts()
+        self._remotes, self.interrupts, self._starts = {}, Interrupts(self), Starts()
         self.pool.disconnected()
         self.request(self.run_status.announce)
 
@@ -506,7 +512,7 @@ class Engine(Loop):
                 run_us += message.nbytes >> 10 if len(parts) > 1 else BACKLOG_US
                 if not succeeded and (call := self.pool.calls.get(number)) and call.may_repeat(
                         str(parts[0][p.RESULT_HEAD.size:], "utf-8").split("\n")):
-                    self._deadlines.pop(tid, None)
+                    self.interrupts.time_limits.pop(tid, None)
                     self.pool.repeat(tid, number)
                 if call := self.pool.result(tid, number, run_us):
                     host = self.pool.workers[tid].host.name
@@ -591,11 +597,11 @@ class Engine(Loop):
                 self.pool.ended(tid, _launch.explain_failure(worker.host.name, output))
                 del self._remotes[tid]
 
-    def withdraw(self, call: Call, error: BaseException) -> None:
+    def withdraw(self, call: Call, error: BaseException, keeps_worker: bool = False) -> None:
         with self.lock:
             host = self.pool.host_of(call.number)
             is_ours = call in self.held or (self.pool.calls.get(call.number) is call and
-                                            self.pool.withdraw(call.number))
+                                            self.pool.withdraw(call.number, keeps_worker))
             self.held.discard(call)
         if is_ours:
             self._fail(call, error, host)
@@ -603,10 +609,26 @@ class Engine(Loop):
     def kill(self, call: Call) -> None:
         self.withdraw(call, errors.WorkerLost(f"{call.title} was killed", "kill"))
 
-    def cancel_all(self, kill: bool) -> None:
+    def cancel_all(self) -> None:
         for call in self.open_calls():
-            if call.cancel() or kill:
-                self.kill(call)
+            if call.cancel():
+                self.withdraw(call, CancelledError())
+
+    def interrupt_calls(self, calls: Iterable[Call] | None, cause: BaseException | None) -> None:
+        if isinstance(cause, KeyboardInterrupt):
+            with self.lock:
+                self.interrupts.note_ctrl_c(cause)
+        for call in self.open_calls() if calls is None else calls:
+            call.cancel()
+            self.withdraw(call, errors.WorkerLost(f"{call.title} was interrupted", "kill"), True)
+
+    def kill_workers(self, is_all: bool) -> None:
+        for call in self.open_calls():
+            call.cancel()
+            self.kill(call)
+        with self.lock:
+            for tid in list(self.pool.workers) if is_all else self.interrupts.unanswered():
+                self.interrupts.kill(tid)
 
     def fail_all(self, error: BaseException) -> None:
         """Breaks the executor: the open calls, and all later ones, fail."""
@@ -623,7 +645,7 @@ class Engine(Loop):
                 self._missing.settle()
                 self.pool.renew()  # only now are the dependants of the last results in the pool
                 self.pool.dispatch()
-        return min(self._watch_wait(), self._watch_deadlines(), self._starts.sleep_s(),
+        return min(self._watch_wait(), self.interrupts.advance(), self._starts.sleep_s(),
                    self._watch_placement(), self.results.advance(),
                    *map(Cluster.advance, self.pool.clusters()))
 
@@ -642,25 +664,6 @@ class Engine(Loop):
         if reason and not reason.startswith("waiting"):  # a cluster tells that itself
             self.warn_once("wait", f"the {reason}. `pvm runs` lists those runs")
         return math.inf if reason else max(self._tell_wait_at - time.monotonic(), 0)
-
-    def _watch_deadlines(self) -> float:
-        if not self._deadlines:
-            return math.inf
-        now = time.monotonic()
-        for tid, (deadline, number) in list(self._deadlines.items()):
-            call = self.pool.call_of(tid)
-            if call is None or call.number != number:
-                del self._deadlines[tid]
-            elif deadline <= now and call.may_repeat(class_names(TimeoutError)):
-                del self._deadlines[tid]
-                with self.lock:
-                    self.pool.release(self.pool.workers[tid])
-                    self.stop(tid, by_force=True)
-            elif deadline <= now:
-                self.withdraw(call, TimeoutError(
-                    f"{call.title} ran for more than {call.options.timeout:g} s on "
-                    f"{self.pool.workers[tid].host.name}, and its worker was ended"))
-        return max(min(self._deadlines.values(), default=(math.inf, 0))[0] - now, 0)
 
     def try_to_end(self) -> bool:
         with self.lock:
@@ -702,7 +705,8 @@ class Engine(Loop):
 
     def _take_begun(self, tid: int, number: int) -> None:
         if call := self.pool.calls.get(number):
-            self._deadlines[tid] = time.monotonic() + (call.options.timeout or 0), number
+            time_s = time.monotonic() + (call.options.timeout or 0)
+            self.interrupts.time_limits[tid] = Deadline(time_s, number)
 
     def _take_cut(self, tid: int, number: int, values: list[Any], dropped: int) -> None:
         if call := self.pool.calls.get(number):
@@ -724,9 +728,8 @@ class Engine(Loop):
         if epoch > self._reload_epoch:
             self._reload_epoch = epoch
             if self.setup.initializer:
-                self.warn(f"new workers take over after the change of {name_some(modules)}; the "
-                          "initializer runs again in each, so a fixed seed in it repeats the "
-                          "random numbers")
+                self.warn_once(End.MAX_TASKS if self.setup.max_tasks else epoch,
+                               explain_new_workers(f"the change of {name_some(modules)}"))
 
     def _take_missing(self, tid: int, number: int, key: int) -> None:
         """The call waits again, until its lost arguments are computed anew."""
@@ -753,7 +756,7 @@ class Engine(Loop):
         _object_server.want(self.channel, tid, want, self._remotes[tid].place)
 
     def _take_offer(self, tid: int, offer: Offer) -> None:
-        self._deadlines.pop(tid, None)
+        self.interrupts.time_limits.pop(tid, None)
         self.results.take_offer(tid, self._remotes[tid].place, offer)
 
     def _take_fingerprint(self, tid: int, number: int, fingerprint: object) -> None:

@@ -6,7 +6,7 @@ import sys
 import threading
 from abc import ABC, abstractmethod
 from collections import deque
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures.process import BrokenProcessPool
 from contextlib import suppress
 from functools import partial
@@ -32,6 +32,11 @@ class Broken(errors.Error, BrokenProcessPool):
     """The executor cannot run any more calls."""
 
 
+def explain_new_workers(cause: str) -> str:
+    return (f"new workers take over after {cause}; the initializer runs again in each, so a fixed "
+            "seed in it repeats the random numbers")
+
+
 class Loop(ABC):
     def __init__(self, installer: Installer) -> None:
         self.installer = installer
@@ -43,6 +48,7 @@ class Loop(ABC):
         self.copies: FolderCopies | None = None
         self._host_lines: list[str] = []
         self._job: str | None = None
+        self._told: set[object] = set()  # the topics of warnings
         self._posted: deque[partial[object]] = deque()
         self._waits: list[tuple[Callable[[], bool], threading.Event]] = []
         self._ended = threading.Event()
@@ -96,6 +102,27 @@ class Loop(ABC):
             thread.join()
             self._thread = None
 
+    def warn(self, text: str) -> None:
+        log.warning("%s", text)
+
+    def warn_once(self, topic: object, text: str) -> None:
+        if topic not in self._told:
+            self._told.add(topic)
+            self.warn(text)
+
+    def abort(self, cause: BaseException | None) -> None:
+        """Interrupts all calls, and waits for the end. Ctrl-C meanwhile kills the workers."""
+        try:
+            self.close()
+            self.installer.stop()
+            if self in running:  # or `cause` would stay here, with its frames
+                self.post(self.interrupt_calls, None, cause)
+            self.join()
+        except BaseException:
+            self.post(self.kill_workers, True)
+            self.join()
+            raise
+
     def check_open(self) -> None:
         if self.failure:
             raise self.failure
@@ -116,7 +143,13 @@ class Loop(ABC):
     def kill(self, call: Call) -> None: ...
 
     @abstractmethod
-    def cancel_all(self, kill: bool) -> None: ...
+    def cancel_all(self) -> None: ...
+
+    def interrupt_calls(self, calls: Iterable[Call] | None, cause: BaseException | None) -> None:
+        """Ends them, and keeps their workers. None stands for all. A job's calls go on."""
+
+    def kill_workers(self, is_all: bool) -> None:
+        """After close(). Unless `is_all`, the idle ones end in order. A job's workers go on."""
 
     @abstractmethod
     def connected(self) -> None:
@@ -236,7 +269,16 @@ def kill(call: Call) -> None:
     """Only the executor or actor that has the call acts."""
     call.cancel()
     for loop in list(running):
-        loop.post(loop.kill, call._call if type(call) is Handle else call)
+        loop.post(loop.kill, _engines_own(call))
+
+
+def interrupt(loop: Loop, calls: Iterable[Call]) -> None:
+    """For the calls of a library that an exception is leaving."""
+    loop.post(loop.interrupt_calls, list(map(_engines_own, calls)), sys.exception())
+
+
+def _engines_own(call: Call) -> Call:
+    return call._call if type(call) is Handle else call
 
 
 def _after_fork() -> None:

@@ -70,8 +70,8 @@ class Results:
     def fill(self, is_waiting: bool = False) -> None:
         """Adds calls."""
 
-    def abandon(self, kill: bool) -> None:
-        """The remaining results are not wanted."""
+    def abandon(self, cause: BaseException | None) -> None:
+        """The remaining results are not wanted. A `cause` also interrupts the calls that run."""
 
     def _count_done(self) -> int:
         count = self.taken
@@ -127,7 +127,7 @@ class Results:
                     yield values.pop()
                 self.fill()
         except BaseException as error:
-            self.abandon(kill=isinstance(error, KeyboardInterrupt))
+            self.abandon(error if isinstance(error, KeyboardInterrupt) else None)
             raise
         finally:
             if progress:
@@ -395,20 +395,22 @@ class Map(Results):
                 self.calls.append(self.failed(self.engine.failure or CancelledError(
                     "the executor was shut down before map() had read all its input")))
 
-    def abandon(self, kill: bool) -> None:
+    def abandon(self, cause: BaseException | None) -> None:
         self._is_abandoned = True
         self._unread.discard(self)
-        self.engine.post(self._cancel, kill)
+        self.engine.post(self._cancel, cause)
 
-    def _cancel(self, kill: bool) -> None:
+    def _cancel(self, cause: BaseException | None) -> None:
         with self._lock:
             calls, self.calls = self.calls, deque()
+        unwanted = []
         while calls:
             call = calls.pop()
             if isinstance(call, Piece):
                 calls.extend(call.rest)
-            if call.cancel() or kill:
-                self.engine.kill(call)
+            if call.cancel() or cause is not None:
+                unwanted.append(call)
+        self.engine.interrupt_calls(unwanted, cause)
 
 
 def _fits_chunk(item: Item) -> bool:

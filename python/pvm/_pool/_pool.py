@@ -53,6 +53,16 @@ class State(enum.IntEnum):
     ENDING = 6
 
 
+class End(enum.Enum):
+    """Why a worker has ended. Each value follows "new workers take over after"."""
+
+    LOST = "the loss of a worker"
+    ABORTED = "a call that was ended with its worker"
+    MAX_TASKS = "max_tasks_per_child calls"
+    NEW_CODE = "a change of the code"
+    GAVE_WAY = "others have given up their host or their resources"
+
+
 class Host:
     def __init__(self, name: str, place: int) -> None:
         self.name, self.place = name, place
@@ -87,8 +97,14 @@ class Worker:
         self.results = 0
         self.epochs = range(sys.maxsize)  # of the calls that may fit its code
         self.state = State.STARTING
+        self.end: End | None = None  # once it is ready; LOST unless the pool ends it
+        self.withdrawn: dict[int, bool] = {}  # the calls to interrupt, and whether that is done
         self.is_parked = self.is_wanted = self.has_grant = False
         self.computer = b""  # of its grant
+
+    def note_end(self, end: End) -> None:
+        if self.end is End.LOST:
+            self.end = end
 
     def has_outlived(self, results: int) -> bool:
         """True if it is still there, or has given more than so many results."""
@@ -122,6 +138,12 @@ class Effects(Protocol):
     def stop(self, tid: int, by_force: bool) -> None:
         """Pool.ended() must follow."""
 
+    def interrupt(self, tid: int, number: int) -> None:
+        """The call's result must follow, or Pool.abort()."""
+
+    def replaced(self, end: End) -> None:
+        """A new worker is ready in the place of one that has ended."""
+
     def demand(self, tid: int, is_wanted: bool) -> None:
         """Tells a parked worker whether calls wait for it."""
 
@@ -137,6 +159,7 @@ class Pool:
         # A lone worker runs the calls in their order, which a returned backlog may leave.
         self.queue = _core.Queue(0 if max_tasks or max_workers == 1 else BACKLOG_US, BACKLOG_MAX)
         self._free_indices: list[int] = []  # a heap of those that workers have had
+        self._ends: dict[int, End] = {}  # by index, of the last worker that had it
         self._placement = Placement(keeps_order=max_workers == 1)
         self._last_begun = 0  # the highest number that the queue has assigned
         self.last_number = 0
@@ -212,7 +235,7 @@ class Pool:
         if worker := self.workers.get(tid):
             worker.results += 1
             if self._max_tasks and worker.results >= self._max_tasks:
-                self._wind_down(worker, State.RETIRING)
+                self.retire(tid, End.MAX_TASKS)
         if tid in self.winding_down:
             self._settle_worker(self.workers[tid])
         elif (self._placement.calls and self.queue.running_on(tid) and
@@ -226,11 +249,14 @@ class Pool:
             self.queue.returned(tid, number)
         self._wind_down(self.workers[tid], State.PAUSED)
 
-    def withdraw(self, number: int) -> Call | None:
-        """Takes a call out. Its worker is killed if it runs the call, or when it gets to it."""
+    def withdraw(self, number: int, keeps_worker: bool = False) -> Call | None:
+        """Takes a call out. Its worker is aborted if it runs the call, or when it gets to it. With
+        `keeps_worker` it is only interrupted."""
         self.queue.cancel(number)
         call = self._remove(number)
         if tid := self.queue.worker_of(number):
+            if keeps_worker:
+                self.workers[tid].withdrawn[number] = False
             self._wind_down(self.workers[tid], State.PAUSED)
         if self._has_needs:
             self._tell_demand()
@@ -403,9 +429,16 @@ class Pool:
             if worker.computer == computer and self._is_idle(worker):
                 return self.retire(worker.tid)
 
-    def retire(self, tid: int) -> None:
+    def retire(self, tid: int, end: End = End.GAVE_WAY) -> None:
         """The worker ends after the calls that it has, and a new one takes its place."""
+        self.workers[tid].note_end(end)
         self._wind_down(self.workers[tid], State.RETIRING)
+
+    def abort(self, worker: Worker) -> None:
+        """Ends it in the middle of a call. Its calls go to others without using a retry."""
+        worker.note_end(End.ABORTED)
+        self.release(worker)
+        self._effects.stop(worker.tid, True)
 
     def outdated(self, tid: int, epoch: int, is_newer: bool) -> None:
         """The worker has other code than the calls of `epoch`. returned() follows."""
@@ -431,7 +464,7 @@ class Pool:
                     self._give(own[0], worker)
             elif waiting[-1].epoch >= worker.epochs.stop or self.is_started():
                 worker.host.epoch = waiting[0].epoch
-                self.retire(worker.tid)
+                self.retire(worker.tid, End.NEW_CODE)
 
     def _first_waiting(self, epoch: int, host: str) -> Call | None:
         return next((call for number, call in self._by_epoch[epoch].items()
@@ -442,6 +475,9 @@ class Pool:
         worker.host.failures = 0
         worker.is_parked = False
         if worker.state is State.STARTING:
+            worker.end = End.LOST
+            if worker.index in self._ends:
+                self._effects.replaced(self._ends.pop(worker.index))
             self._resume(worker)
             # Its first call decides about its code, and one with other code may be first in line.
             if call := self._first_waiting(worker.host.epoch, worker.host.name):
@@ -482,10 +518,12 @@ class Pool:
         for worker in workers:
             del self.workers[worker.tid], worker.host.workers[worker.tid]
             heapq.heappush(self._free_indices, worker.index)
+            if worker.end:
+                self._ends[worker.index] = worker.end
 
     def _wind_down(self, worker: Worker, state: State) -> None:
         if worker.state is State.STARTING:
-            self._stop(worker, by_force=True)
+            self.abort(worker)
         elif worker.state is not State.ENDING:
             worker.state = max(worker.state, state)
             self.queue.worker_drain(worker.tid)
@@ -496,20 +534,23 @@ class Pool:
         running = self.queue.running_on(worker.tid)
         if running in self.calls:
             return
-        if running or worker.state is State.RETIRING:
-            self._stop(worker, by_force=bool(running))
+        if running in worker.withdrawn:
+            if not worker.withdrawn[running]:
+                worker.withdrawn[running] = True
+                self._effects.interrupt(worker.tid, running)
+        elif running:
+            self.abort(worker)
+        elif worker.state is State.RETIRING:
+            self._mark_ending(worker)
+            self._effects.stop(worker.tid, False)
         elif worker.state is State.PAUSED:
             self._resume(worker)
 
     def _resume(self, worker: Worker) -> None:
         self.winding_down.discard(worker.tid)
-        worker.state = State.READY
+        worker.state, worker.withdrawn = State.READY, {}
         self.queue.worker_remove(worker.tid, False)
         self.queue.worker_add(worker.tid, worker.host.place)
-
-    def _stop(self, worker: Worker, by_force: bool) -> None:
-        self._mark_ending(worker)
-        self._effects.stop(worker.tid, by_force)
 
     def _mark_ending(self, worker: Worker) -> None:
         worker.state, worker.is_parked = State.ENDING, False
@@ -597,7 +638,7 @@ class Pool:
         processes = len(self.workers) + self._spawning()
         for host in self.hosts.values():
             for worker in host.active()[host.target:]:
-                self._wind_down(worker, State.RETIRING)
+                self.retire(worker.tid)
             missing = host.target - len(host.workers) - host.spawning
             if self.max_workers:
                 missing = min(missing, self.max_workers - processes)

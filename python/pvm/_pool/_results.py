@@ -130,11 +130,13 @@ class LargeResults:
             engine.channel.send(tid, p.DATA, Verdict())
 
     def _call_of(self, stay: Stay) -> Call | None:
-        """None if its worker is gone."""
+        """None if its worker is gone, or its call withdrawn. The worker then drops the result."""
         engine = self._engine
-        call = engine.pool.calls.get(stay.offer.number)
-        is_there = stay.channel is engine.channel and stay.tid in engine.pool.workers
-        return call if is_there and call and call.stay is stay else None
+        if stay.channel is not engine.channel or stay.tid not in engine.pool.workers:
+            return None
+        if (call := engine.pool.calls.get(stay.offer.number)) is None:
+            stay.channel.send(stay.tid, p.DATA, Verdict())
+        return call if call and call.stay is stay else None
 
     def _reserve(self, stay: Stay) -> None:
         """Leaves room for the next result of each worker on that host."""

@@ -23,6 +23,7 @@ from .._api._failure import Failure, ValueLost
 from .._api._pickling import ATOMS, Namespace, Parts
 from .._base import _accounts, _logs
 from .._base._imported import top_of
+from .._core import interruptible
 from .._serialize._importer import Importer
 from .._serialize._remote_main import Code, remote_main, script_globals
 from .._serialize._sources import imports
@@ -30,6 +31,7 @@ from .._serialize._to_client import failure_of, make_pickler
 from ._children import tell_subprocesses
 from ._instance import explain_kept_modules
 
+INITIALIZER = -1  # in the place of a call's number
 CHUNK_LIMIT_NS = 25_000_000
 OFFERED_BYTES = 256 << 10  # a smaller result is sent sooner than the client is asked
 
@@ -134,9 +136,9 @@ class Runner:
         if self.setup.initializer:
             loaded = pickle.loads(self.setup.initializer)
             if isinstance(loaded, Code):
-                _initialize(loaded)
+                interruptible(INITIALIZER, _initialize, (loaded,))
             else:
-                _initialize_old(*loaded)
+                interruptible(INITIALIZER, _initialize_old, tuple(loaded))
         self._is_initialized = True
 
     def _move_to(self, epoch: int, number: int) -> bool:
@@ -182,7 +184,10 @@ class Runner:
             return None
         if flags & p.TIMED:
             self.channel.tell(p.BEGUN, number)
-        value = [call(*item) for item in args] if flags & p.JOINT else call(*args, **kwargs)
+        if flags & p.JOINT:
+            value = [interruptible(number, call, tuple(item)) for item in args]
+        else:
+            value = interruptible(number, call, tuple(args), kwargs)
         result = _pickled(value)
         if flags & p.MAY_STAY and sum(map(len, result)) >= OFFERED_BYTES:
             del call, args, kwargs
@@ -197,15 +202,15 @@ class Runner:
         try:
             while (item := _pop(items.popleft)) is not None:
                 if type(item) is tuple:
-                    value = function.copy()(*item)
+                    value = interruptible(number, function.copy(), item)
                 else:
                     args, _, call = function.with_arguments(*pickle.loads(b"".join(item)))
-                    value = call(*args)
+                    value = interruptible(number, call, tuple(args))
                 values.append(value if type(value) in ATOMS else _pickled(value, copy=True))
                 if perf_counter_ns() > deadline_ns:
                     break
         except BaseException as error:
-            if type(error) is ValueLost and not values:
+            if (type(error) is ValueLost and not values) or _core.is_aborted():
                 raise
             return values, self.failure(error)
         finally:
