@@ -13,29 +13,39 @@ import os
 import stat
 import sys
 from collections.abc import Iterable
-from contextlib import suppress
 from importlib import machinery
 from typing import Any
 
 from .. import _core
 from ._imported import is_installed
+from ._memory import boot_id
 
 VARIABLE = "PVM_CLIENT_FOLDERS"
 
 _refused: dict[str, str] = {}  # by a module's name: the file that another account has for it
 
 
-def _identity(folder: str) -> str:
-    """Empty if anybody can write there. Owners compare only where the user has one number."""
-    with suppress(OSError):
-        if not (status := os.stat(folder)).st_mode & stat.S_IWOTH:
-            return f"{status.st_ino}.{status.st_uid}.{os.geteuid()}"
-    return ""
+def _identities(folder: str) -> list[str]:
+    """Two processes see the same folder if they agree on one of these. There is none if anybody can
+    write there.
+
+    Owners compare only where the user has one number, and a user namespace hides all other owners.
+    Then the device tells under one kernel, and elsewhere the time of the last change, which no
+    account can choose."""
+    try:
+        status = os.stat(folder)
+    except OSError:
+        return []
+    marks = [f"{status.st_uid}.{os.geteuid()}", f"{status.st_ctime_ns}ns"]
+    if kernel := boot_id().strip():
+        marks.append(f"{status.st_dev}@{kernel}")
+    return [] if status.st_mode & stat.S_IWOTH else [f"{status.st_ino}.{mark}" for mark in marks]
 
 
 def describe(folders: Iterable[str]) -> bytes:
     """In the client: VARIABLE and its value, for a spawn."""
-    lines = (f"{_identity(folder)} {os.path.abspath(folder)}" for folder in folders)
+    lines = (f"{identity} {folder}" for folder in dict.fromkeys(map(os.path.abspath, folders))
+             for identity in _identities(folder) or [""])
     return os.fsencode(VARIABLE + "=" + "\n".join(lines))
 
 
@@ -45,7 +55,7 @@ def _needs_check(path: str) -> bool:
     for line in os.getenv(VARIABLE, "").splitlines():
         identity, _, folder = line.partition(" ")
         if os.path.join(path, "").startswith(os.path.join(folder, "")):
-            if identity and identity == _identity(folder):
+            if identity in _identities(folder):
                 return False
             is_below = True
     return is_below and not is_installed(path)
@@ -59,7 +69,7 @@ def is_foreign(path: str) -> bool:
 def may_have_foreign(folder: str) -> bool:
     """For the search path of a new interpreter, which has no guard()."""
     return is_foreign(folder) or (_needs_check(os.path.abspath(folder)) and
-                                  os.path.isdir(folder) and not _identity(folder))
+                                  os.path.isdir(folder) and not _identities(folder))
 
 
 def explain(path: str) -> str:
