@@ -64,7 +64,7 @@ class Client(Loop):
         self._batches: list[Batch] = []  # all, because a new machine needs them again
         self._calls: dict[int, Call] = {}  # by their indices
         self._must_withdraw_failures = retry_failed
-        self._streak = Streak()
+        self._streak, self._data = Streak(), DataWatch()
         self._is_detached = False
 
     @property
@@ -128,7 +128,6 @@ class Client(Loop):
                                       self.installer)
         self._doubts_position = False  # in the ledger
         self._kills: set[int] = set()
-        self._data = DataWatch()
         self._stored_files: dict[str, tuple[int, Files]] = {}  # with the serial number of edits
 
     def _read_batches(self) -> None:
@@ -160,7 +159,7 @@ class Client(Loop):
         """The store has a package's files as they were when its code last changed."""
         for folder in stored_now:
             self._stored_files[folder] = self._data.add(folder), list_files(folder).files
-            imports.data_watches.add(self._data)
+            imports.file_watches.add(self._data)
         for folder, (since, files) in list(self._stored_files.items()):
             serial, names = self._data.edits(folder, since)
             now = list_files(folder).files if files.keys() & names else files
@@ -322,6 +321,7 @@ class Client(Loop):
         return self._is_detached or not self._calls
 
     def ended(self) -> None:
+        imports.file_watches.discard(self._data)
         with suppress(errors.NoDaemon):
             self._tell_leader(p.BYE, self.channel.context)
         with self.lock:

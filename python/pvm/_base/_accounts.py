@@ -13,6 +13,7 @@ import os
 import stat
 import sys
 from collections.abc import Iterable
+from contextlib import suppress
 from importlib import machinery
 from typing import Any
 
@@ -37,7 +38,7 @@ def _identities(folder: str) -> list[str]:
     except OSError:
         return []
     marks = [f"{status.st_uid}.{os.geteuid()}", f"{status.st_ctime_ns}ns"]
-    if kernel := boot_id().strip():
+    if kernel := boot_id():
         marks.append(f"{status.st_dev}@{kernel}")
     return [] if status.st_mode & stat.S_IWOTH else [f"{status.st_ino}.{mark}" for mark in marks]
 
@@ -80,8 +81,14 @@ def explain(path: str) -> str:
 class _OwnFiles(machinery.FileFinder):
     """Hides the other accounts' files of one folder."""
 
+    inner: Any = None  # the finder of the next path hook, which may be a library's
+
+    def invalidate_caches(self) -> None:
+        if hasattr(self.inner, "invalidate_caches"):
+            self.inner.invalidate_caches()
+
     def find_spec(self, name: str, target: Any = None) -> machinery.ModuleSpec | None:
-        spec = super().find_spec(name, target)
+        spec = self.inner.find_spec(name, target) if self.inner else None
         loader = getattr(sys.modules.get(name.rpartition(".")[0]), "__loader__", None)
         if type(loader) is machinery.SourceFileLoader and os.path.dirname(loader.path) == self.path:
             return spec  # of a package from this folder; one that the client has sent is not judged
@@ -104,9 +111,12 @@ def _make_finder(entry: str) -> _OwnFiles:
     """A path hook. For a zip file the finder finds nothing."""
     if not (is_foreign(entry) or os.path.isdir(entry) and _needs_check(os.path.abspath(entry))):
         raise ImportError("Python's own hooks serve this entry")
-    return _OwnFiles(entry, (machinery.ExtensionFileLoader, machinery.EXTENSION_SUFFIXES),
-                     (machinery.SourceFileLoader, machinery.SOURCE_SUFFIXES),
-                     (machinery.SourcelessFileLoader, machinery.BYTECODE_SUFFIXES))
+    finder = _OwnFiles(entry)
+    for hook in sys.path_hooks if os.path.isdir(entry) else ():
+        if hook is not _make_finder and not finder.inner:
+            with suppress(ImportError):
+                finder.inner = hook(entry)
+    return finder
 
 
 def guard() -> None:

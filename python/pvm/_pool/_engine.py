@@ -94,7 +94,7 @@ class Engine(Loop):
 
         # The receiver owns these.
         self.run_status = RunStatus(self, name, job_id, kind)
-        self.modules = Modules()
+        self.modules = Modules(follows_saves=bool(setup.max_tasks))
         self.results = LargeResults(self, not (setup.max_tasks or setup.is_actor or origin.needs))
         self._missing = MissingPackages(self.pool, lambda *message: self.channel.send(*message),
                                         installer.advice)
@@ -676,6 +676,7 @@ class Engine(Loop):
                 call.fail(self.failure)
             self.pool.close()
         _object_server.leave(self)
+        self.modules.close()
         self._requests.put(None)
         if self._requester:
             self._requester.join()

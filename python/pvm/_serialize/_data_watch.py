@@ -86,7 +86,7 @@ class DataWatch:
             edits = self._folders[path].edits
             return self._serial, sorted(name for name in edits if edits[name] > since)
 
-    def look(self, is_in_doubt: bool) -> bool:
+    def look(self, is_in_doubt: bool, *_: object) -> bool:
         """True if it has found an edit."""
         if monotonic() < self._paid_until_s and not is_in_doubt:
             return False

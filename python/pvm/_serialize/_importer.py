@@ -19,6 +19,7 @@ import itertools
 import os
 import re
 import sys
+import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from functools import cache, partial
@@ -31,7 +32,7 @@ from .. import _core
 from .._api import _protocol as p
 from .._base import _logs
 from .._base._imported import find_on_host, is_installed, top_of
-from . import _compiled, _sources
+from . import _compiled, _hooks, _sources
 from ._module_merge import note_import
 from ._modules import (FILES_MIB, Listing, folder_of, is_apart, may_read_neighbours, name_some,
                        other_neighbours)
@@ -50,10 +51,19 @@ _sent: set[str] = set()  # the private files that have the client's bytes
 
 
 class _Loader(SourceFileLoader):
-    def __init__(self, name: str, path: str, source: Source, real_file: str) -> None:
+    def __init__(self, name: str, path: str, source: Source, real_file: str, hosts: object) -> None:
+        """`hosts` is the loader that the worker's path hooks have for the module."""
         super().__init__(name, path)
-        self.source, self._real_file = source, real_file
+        self.source, self.real_file, self._hosts = source, real_file, hosts
         self.client_version = self  # stands for a _sources.Version, if a worker has workers
+
+    def is_saved(self) -> bool:
+        return False  # the first client tells that
+
+    def file_for_hook(self) -> str:
+        if _sources.read_file(self.real_file) != self.source.text:  # there was no room before
+            self.real_file = _copy_beside_links(self.path, self.source.text)
+        return self.real_file
 
     def get_source(self, name: str) -> str:
         return decode_source(self.source.text)
@@ -63,12 +73,16 @@ class _Loader(SourceFileLoader):
         with suppress(SyntaxError, UnicodeError):  # for tracebacks, also after the next save
             lines = re.findall(r".*\n|.+", self.get_source(name))
             linecache.cache[self.path] = 0, None, lines, self.path  # without a time, it stays
-        code = self.source.compiled() or self.source_to_code(self.source.text, self._real_file)
-        getattr(_imp, "_fix_co_filename")(code, self._real_file)  # as for a .pyc that has moved
+        code = self.source.compiled() or self.source_to_code(self.source.text, self.real_file)
+        getattr(_imp, "_fix_co_filename")(code, self.real_file)  # as for a .pyc that has moved
         return code
 
     def exec_module(self, module: ModuleType) -> None:
-        super().exec_module(module)
+        if hook := _hooks.loader_for(self.name, self.source.hook, self._hosts):
+            hook.name, hook.path = self.name, self.file_for_hook()
+            hook.exec_module(module)
+        else:
+            super().exec_module(module)
         note_import(module)
         for warning in self.source.warnings:
             _logs.warn_once(warning)
@@ -163,6 +177,8 @@ class Importer:
         self._digests: dict[tuple[str, str], bytes] = {}  # by name and Modules.source()'s folder
         self._packages: dict[str, tuple[Source, str]] = {}  # own ones, with their folders here
         self._followers: dict[tuple[str, str], tuple[int, _Follower]] = {}  # by folder, module
+        self._began_s = time.time()
+        _hooks.serve_earlier_finders(self, self._spec_for_hook)
 
     def arguments(self) -> tuple[int, int, str, int | None]:
         """For the Importer of a child that starts now."""
@@ -213,7 +229,7 @@ class Importer:
                 is_in_foreign and place and file and place.startswith(os.path.dirname(file))):
             return None
         folder = self._added_folder(place) if place and not package else ""
-        source = self.ask_client("brief_source", name, self.epoch, folder, target is not None)
+        source = self.ask_client("source_to_import", name, self.epoch, folder, target is not None)
         if not isinstance(source, Source):
             if local and place:
                 self._check_hosts_own(name, place, bool(local.origin), source)
@@ -222,6 +238,14 @@ class Importer:
             raise ImportError(source.problem, name=name, path=source.path)
         self._digests.setdefault((name, folder), source.digest)
         return self._spec(name, source, local, folder)
+
+    def _spec_for_hook(self, name: str, path: Sequence[str] | None,
+                       target: object) -> ModuleSpec | None:
+        with _hooks.on_host:
+            spec = self.find_spec(name, path, target)
+        if spec and isinstance(spec.loader, _Loader):
+            spec.loader.path = spec.loader.file_for_hook()
+        return spec
 
     def _check_hosts_own(self, name: str, place: str, is_file: bool, has_client: bool) -> None:
         package = name.rpartition(".")[0]
@@ -282,6 +306,9 @@ class Importer:
         if source.has_other_code or _sources.read_file(path) != source.text:
             with suppress(ImportError, OSError):  # a host without room can still import
                 copy = _copy_beside_links(path, source.text)
+            if not self.is_with_client:
+                self._warn_if_written_here(name, path, source)
+        hosts = _hooks.hosts_loader(name, [path, copy])
         rest, readings = re.subn(_READS_ITSELF, b"", source.text)
         if copy == path or self.is_with_client:
             pass
@@ -290,7 +317,15 @@ class Importer:
                             f"{path}; if it reads that file, copy it there")
         elif readings or not source.is_package:
             path = copy
-        return _Loader(name, path, source, copy)
+        return _Loader(name, path, source, copy, hosts)
+
+    def _warn_if_written_here(self, name: str, path: str, source: Source) -> None:
+        with suppress(OSError):
+            if (path not in _sent and os.stat(path).st_ctime > self._began_s and
+                    digest_of_file(path) != self.ask_client(
+                        "digests", "/", [source.path]).get(source.path)):
+                _logs.warn_once(f"{path} was written on {self.host}, but calls there import the "
+                                f"client's {name}; pass its values as arguments")
 
     # ---- modules that are not Python's text ----
 

@@ -5,7 +5,8 @@ Modules answers from the client's imports and disk. StoredModules answers for a 
 what the client has put into the store.
 
 A module that only calls import is read when the first worker asks for it. It keeps that text for as
-long as the executor lives, except between the cells of a notebook.
+long as the executor lives, except between the cells of a notebook. But an executor that asks for
+new processes by max_tasks_per_child follows each save. The user is told of a save in either case.
 """
 import os
 import sys
@@ -17,6 +18,7 @@ from .._base import _logs, _session
 from . import _sources
 from ._data_watch import DataWatch, Files, data_in, files_in
 from ._patches import notebook_shell
+from ._saves import Saves
 from ._sources import Source, Version, at_epoch, digest_of_file, imports
 
 FILES_MIB = 32  # travel with a package, the smallest files first
@@ -147,15 +149,17 @@ class Modules:
     package: Callable[..., Package] = staticmethod(read_package)
     digests: Callable[..., object] = staticmethod(digests_in)
 
-    def __init__(self) -> None:
-        self._first_epoch = imports.epoch()
+    def __init__(self, follows_saves: bool) -> None:
+        self._first_epoch, self._follows_saves = imports.epoch(), follows_saves
         # The histories of the modules that only calls import, by name and folder.
         self._unimported: dict[tuple[str, str], list[tuple[int, Version]]] = {}
-        self._data = DataWatch()
+        self._data, self._saves = DataWatch(), Saves()
         self.edits = self._data.edits  # a question too
-        imports.senders.add(self)
         # A worker's import of these has made this executor, and so would that of each new worker.
         self._makers = [*filter(_is_being_imported, [*sys.modules])] if _session.to_parent else []
+
+    def close(self) -> None:
+        imports.file_watches -= {self, self._data}
 
     def answer(self, question: str, *args: Any) -> Any:
         """`question` names one of the methods below."""
@@ -181,28 +185,45 @@ class Modules:
             return version.source
         if history and history[0][0] <= epoch:
             return at_epoch(history, epoch).source
-        if (name, folder) not in self._unimported:
+        if (name, folder) not in self._unimported or (self._follows_saves and not history):
             if isinstance(version := history[0][1] if history else _read(name, folder), bool):
                 return version
-            self._unimported[name, folder] = [(epoch, version)]
+            self._unimported.setdefault((name, folder), [(epoch, version)])
+            imports.file_watches.add(self)
             mark = hash(version.text)
             if _first_sent.setdefault(version.path, mark) != mark and not notebook_shell():
-                _logs.warn_once(f"{version.path} was saved after an earlier executor had sent it, "
-                                "and this one runs the new text; to keep one text, import the "
-                                "module in the script")
+                self._saves.warn(version, "was saved after earlier calls had imported it, and new "
+                                 "workers run the new text; to keep one text, import the module in "
+                                 "the script")
+            return version.source
         return at_epoch(self._unimported[name, folder], epoch).source
 
-    def take_edits(self, epoch: int) -> None:
-        """The edited files of _unimported count from `epoch` on."""
+    def look(self, is_in_doubt: bool, next_epoch: int, is_between_cells: bool) -> bool:
+        """At the files of _unimported, as a _sources.FileWatch."""
+        if not (is_in_doubt or self._saves.is_due(self._unimported)):
+            return False
+        has_taken = False
         for (name, folder), history in self._unimported.copy().items():
             _, last = history[-1]
-            if isinstance(version := _read(name, folder), Version) and version.text != last.text:
-                history.append((epoch, version))
+            if (name in imports.history and not folder) or not last.is_saved():
+                continue
+            if not (self._follows_saves or is_between_cells):
+                self._saves.warn_if_old(last)
+            elif isinstance(version := _read(name, folder), Version):
+                history.append((next_epoch, version))
+                has_taken = True
+        return has_taken
 
-    def brief_source(self, *question: Any) -> Source | bool:
-        """Leaves out the bytes of a compiled module, which the host may have."""
-        source = self.source(*question)
-        return source if isinstance(source, bool) or source.is_python else source._replace(text=b"")
+    def source_to_import(self, name: str, epoch: int | None, folder: str,
+                         is_reload: bool) -> Source | bool:
+        """Leaves out the bytes of a compiled module, which the host may have. A call from before
+        a reload gets its older text without a warning."""
+        if isinstance(source := self.source(name, epoch, folder, is_reload), bool):
+            return source
+        for history in imports.history.get(name), self._unimported.get((name, folder)):
+            if history and history[-1][1].source is source and not source.problem:
+                self._saves.warn_if_old(history[-1][1])
+        return source if source.is_python else source._replace(text=b"")
 
     def changed(self, digests: Mapping[tuple[str, str], bytes],
                 epoch: int) -> tuple[list[str], list[str]]:
@@ -217,12 +238,13 @@ class Modules:
 
     def watch(self, folder: str) -> int | None:
         """Returns the first serial number for edits(), or None if the files never change."""
-        imports.data_watches.add(self._data)
+        imports.file_watches.add(self._data)
         return self._data.add(folder)
 
 
 class StoredModules(Modules):
     def __init__(self) -> None:
+        super().__init__(follows_saves=False)
         self.epoch = 0
         self._history: dict[str, list[tuple[int, Source]]] = {}
         self._packages: dict[str, Package] = {}

@@ -21,6 +21,7 @@ from .._api._pickling import ATOMS, CACHED, Names, Namespace, contents_of
 from .._base._imported import top_of
 from . import _sources
 from ._by_value import names_in
+from ._saves import Saves
 
 DATA_OBJECTS_MAX = 100_000  # looked into, in search of code
 
@@ -152,6 +153,7 @@ class Code:
         self._modules: dict[str, _sources.Source] = {}
         self._state = -1, 0  # the epoch and the size of _unimported when _modules was made
         self._unimported: dict[str, _sources.Version | None] = {}
+        self._saves = Saves()
         self._imports = cache(self._imports_of)
 
     def digest_of(self, title: str, value: object, stamp: int | None) -> bytes:
@@ -198,5 +200,8 @@ class Code:
         if self._state != (epoch, len(self._unimported)):
             self._modules = self.reach([*_sources.imports.history, *self._unimported])
             self._state = epoch, len(self._unimported)
+        if self._saves.is_due(self._modules):
+            for version in filter(None, map(self._version, self._modules)):
+                self._saves.warn_if_old(version)
         return Reach(_joined(search.helpers), _joined(search.values) | {"initargs": self._initargs},
                      self._modules)

@@ -4,13 +4,12 @@
 Python keeps no module's text, so a finder reads each when another has found it. A module
 that came before `import pvm` is read then, and compared with what is in memory. Each import,
 reload, patch (_patches.py) or edit of a watched data file (_data_watch.py) begins a new epoch, and
-a call runs with the modules of the epoch in which it was made. Saving a module begins none, except
-between the cells of a notebook.
+a call runs with the modules of the epoch in which it was made. Saving a module begins none, unless
+an executor takes the new text (_modules.py).
 """
 import marshal
 import os
 import sys
-import weakref
 from collections.abc import Sequence
 from contextlib import suppress
 from functools import cache, cached_property, lru_cache
@@ -18,12 +17,13 @@ from importlib.machinery import EXTENSION_SUFFIXES, ModuleSpec, PathFinder, Sour
 from importlib.util import MAGIC_NUMBER, cache_from_source
 from time import monotonic, time
 from types import CodeType, ModuleType
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple, Protocol, TypeVar
 
 from .._api._pickling import Names, Namespace
 from .._base._imported import find_on_host, is_installed, top_of
 from .._base._locks import Lock
-from ._data_watch import DataWatch, pay_for_look
+from . import _hooks
+from ._data_watch import pay_for_look
 from ._patches import Text, Watch, notebook_shell
 
 PYC_HEAD_BYTES = 16
@@ -34,6 +34,10 @@ LOOK_PAUSE_S = 100e-6  # at least, between two
 LOOK_SHARE = 0.01  # of all time
 MODULE_S, SLOT_S, CHANGED_SLOT_S = 3e-6, 50e-9, 2e-6  # their costs, by which the share is counted
 _namespace = vars(ModuleType)["__dict__"].__get__  # a subclass may import all when it is asked
+# A module is passed over if it or its file goes during a look, if another thread changes
+# it meanwhile, or if a library has put other things into its spec or its classes than Python does.
+_ODD_MODULE = (OSError, ImportError, KeyError, RuntimeError, AttributeError, TypeError, ValueError,
+               SyntaxError)
 
 T = TypeVar("T")
 
@@ -56,6 +60,7 @@ class Source(NamedTuple):
     swaps: tuple[object, ...] = ()
     warnings: Names = ()
     has_other_code: bool = False  # than its text: the file was saved before PVM could read it
+    hook: _hooks.Hook | None = None  # through which the client imports it
 
     @property
     def is_python(self) -> bool:
@@ -144,6 +149,12 @@ def digest_of_file(path: str) -> bytes:
     return b""
 
 
+def _changed_ns(path: str) -> int:
+    with suppress(OSError):
+        return os.stat(path).st_mtime_ns
+    return 0
+
+
 class Version:
     """A module's files at one moment. Making its Source waits until a worker wants it."""
 
@@ -156,12 +167,19 @@ class Version:
         self.text = b"" if spec.origin is None or is_large else read_file(path)
         self.module: object = None  # set if the files were read after the import
         self._spec, self._pyc, self._is_pyc_used = spec, b"", False
+        self._changed_ns = 0 if self.is_python else _changed_ns(path)
         with suppress(OSError, NotImplementedError), open(cache_from_source(path), "rb") as file:
-            if (pyc := file.read()).startswith(MAGIC_NUMBER):
+            if (pyc := file.read()).startswith(MAGIC_NUMBER) and not _hooks.is_hook(spec.loader):
                 self._pyc, self._is_pyc_used = pyc[PYC_HEAD_BYTES:], self._passes_for_current(pyc)
 
     def read_again(self) -> bytes | None:
         return read_file(self.path)
+
+    def is_saved(self) -> bool:
+        """Whether the file has another text by now."""
+        if self.is_python:
+            return self.read_again() not in (None, self.text)
+        return bool(self._spec.origin) and _changed_ns(self.path) not in (0, self._changed_ns)
 
     def _passes_for_current(self, pyc: bytes) -> bool:
         flags, seconds, size = (int.from_bytes(pyc[at:at + 4], "little") for at in (4, 8, 12))
@@ -215,18 +233,20 @@ class Version:
         data = MAGIC_NUMBER + marshal.dumps(code) if code else b""
         content = text if is_written else (text, code)
         return Source(self.path, text, self.is_package, data, has_other_code=not is_written,
+                      hook=_hooks.describe(self.name, self._spec.loader),
                       digest=digest((content, self.reloads) if self.reloads else content))
 
     def with_source(self, source: Source) -> "Version":
         patched = object.__new__(Version)
-        vars(patched).update(vars(self), source=source)
+        vars(patched).update(vars(self), source=source, text=source.text)
         return patched
 
 
 def find_in(name: str, folders: Sequence[str]) -> ModuleSpec | None:
     """Among the files of these folders."""
     package, _, last = name.rpartition(".")
-    spec = PathFinder.find_spec(last, folders)
+    with _hooks.on_host:
+        spec = PathFinder.find_spec(last, folders)
     if spec and package and spec.origin is None:  # its own list would search sys.path again
         spec.submodule_search_locations = [path for folder in folders
                                            if os.path.isdir(path := os.path.join(folder, last))]
@@ -241,7 +261,8 @@ def find(name: str) -> ModuleSpec | None:
     if package:
         folders = list(imports.names_of(package).get("__path__") or
                        getattr(find(package), "submodule_search_locations", None) or ())
-    with suppress(Exception):  # a finder may rely on the import of the package
+    # A finder may rely on the import of the package.
+    with suppress(ImportError, KeyError, AttributeError), _hooks.on_host:
         return find_on_host(name, folders)
     return find_in(name, sys.path if folders is None else folders)
 
@@ -250,6 +271,11 @@ def read(name: str, spec: ModuleSpec | None) -> Version | None:
     """An own module as its files are at present."""
     path = _own_place(name, spec)
     return Version(name, spec, path) if spec and path else None
+
+
+class FileWatch(Protocol):
+    def look(self, is_in_doubt: bool, next_epoch: int, is_between_cells: bool, /) -> bool:
+        """True if calls are to see an edit from `next_epoch` on."""
 
 
 class Imports:
@@ -262,16 +288,15 @@ class Imports:
 
     def __init__(self) -> None:
         self.history: dict[str, list[tuple[int, Version]]] = {}  # each with its first epoch
-        self.senders = weakref.WeakSet[Any]()  # each _modules.Modules
+        self.file_watches: set[FileWatch] = set()  # of executors, until they end
         self.began_s = time()
-        self._epoch = self._count = 0
+        self._epoch = 0
+        self._count = 0  # of sys.modules at the last take_news(); 0 once an import has begun
         self._lock = Lock()
         self._specs: dict[str, object] = {}
         self._coming: dict[str, Version] = {}
         self._watches: dict[str, Watch] = {}
-        self.data_watches = weakref.WeakSet[DataWatch]()  # each edit of theirs begins an epoch
-        self._has_news = True
-        self._is_in_doubt = self._doubts_data = False
+        self._is_in_doubt = False
         self._look_at = self._paid_until_s = 0.0
         self._shell: Any = None
 
@@ -287,13 +312,13 @@ class Imports:
     def find_spec(self, name: str, path: Sequence[str] | None,
                   target: Any = None) -> ModuleSpec | None:
         """Asks the finders behind it itself, since one may answer only once."""
-        self._has_news = True
+        self._count = 0
         later = sys.meta_path[sys.meta_path.index(self) + 1:] if self in sys.meta_path else []
         for finder in () if top_of(name) in sys.stdlib_module_names else later:
             if not hasattr(finder, "find_spec"):
                 break
             if spec := finder.find_spec(name, path, target):
-                with suppress(Exception):  # its loader says what is wrong
+                with suppress(*_ODD_MODULE):
                     if version := read(name, spec):
                         self._coming[name] = version
                 return spec
@@ -301,17 +326,20 @@ class Imports:
 
     def doubt(self, *_: object) -> None:
         """The next epoch() looks at all modules. Takes no lock."""
-        self._is_in_doubt = self._doubts_data = True
+        self._is_in_doubt = True
 
     def epoch(self) -> int:
         """That of a call which is made now."""
-        if self._has_news or self._count != len(sys.modules):
+        if self._count != len(sys.modules):
             self.take_news()
-        if self._watches and (self._is_in_doubt or monotonic() > self._look_at):
+        if self._is_in_doubt:
+            self._look_at_all(is_between_cells=False)
+        if self._watches and monotonic() > self._look_at:
             with self._lock:
-                self._look_for_patches()
-        if self.data_watches:
-            self._look_for_edits()
+                self._look_for_patches(False)
+        if self.file_watches:
+            with self._lock:
+                self._look_for_edits(False, False)
         return self._epoch
 
     def changed_since(self, epoch: int) -> list[str]:
@@ -320,21 +348,26 @@ class Imports:
                 if history[0][0] <= epoch < history[-1][0] and history[-1][1].source.digest !=
                 at_epoch(history, epoch).source.digest]
 
-    def _look_for_edits(self) -> None:
+    def _look_at_all(self, is_between_cells: bool) -> None:
         with self._lock:
-            is_in_doubt, self._doubts_data = self._doubts_data, False
-            for watch in list(self.data_watches):
-                if watch.look(is_in_doubt):
-                    self._epoch += 1
+            self._is_in_doubt = False
+            self._look_for_patches(True)
+            self._look_for_edits(True, is_between_cells)
 
-    def _look_for_patches(self) -> None:
-        is_in_doubt, self._is_in_doubt, cost_s, names = self._is_in_doubt, False, 0.0, []
+    def _look_for_edits(self, is_in_doubt: bool, is_between_cells: bool) -> None:
+        for watch in self.file_watches.copy():
+            if watch.look(is_in_doubt, self._epoch + 1, is_between_cells):
+                self._epoch += 1
+
+    def _look_for_patches(self, is_in_doubt: bool) -> None:
+        cost_s, names = 0.0, []
         for name, watch in self._watches.items():
             cost_s += MODULE_S + len(watch.ids) * SLOT_S
             if is_in_doubt or watch.may_have_changed():
                 cost_s += 0 if is_in_doubt else len(watch.ids) * CHANGED_SLOT_S
                 names.append(name)
         if names:
+            self._note_imports(names)  # a finder before this one hides a reload
             self._look(names)
         self._paid_until_s = pay_for_look(self._paid_until_s, cost_s / LOOK_SHARE)
         self._look_at = max(self._paid_until_s, monotonic() + LOOK_PAUSE_S)
@@ -342,17 +375,21 @@ class Imports:
     def take_news(self) -> None:
         """Notes the imports and reloads since the last call."""
         with self._lock:
-            if not self._has_news and self._count == len(sys.modules):
-                return
-            self._has_news, self._count, new = False, len(sys.modules), []
-            for name in sys.modules.copy():
-                if (spec := self.names_of(name).get("__spec__")) is not self._specs.get(name):
-                    self._specs[name] = spec
-                    with suppress(Exception):
-                        if spec and spec.name == name:
-                            self._note_import(name, sys.modules[name], spec)
-                            new.append(name)
-            self._look(new)
+            if self._count != len(sys.modules):
+                self._count = len(sys.modules)
+                self._look(self._note_imports(list(sys.modules.copy())))
+
+    def _note_imports(self, names: list[str]) -> list[str]:
+        """Returns those that are new."""
+        new = []
+        for name in names:
+            if (spec := self.names_of(name).get("__spec__")) is not self._specs.get(name):
+                self._specs[name] = spec
+                if isinstance(spec, ModuleSpec) and spec.name == name:
+                    with suppress(*_ODD_MODULE):
+                        self._note_import(name, sys.modules[name], spec)
+                        new.append(name)
+        return new
 
     def _note_import(self, name: str, module: object, spec: ModuleSpec) -> None:
         brought = getattr(spec.loader, "client_version", None)
@@ -387,13 +424,8 @@ class Imports:
 
     def _look_at_cell(self, *_: object) -> None:
         """Reads what %autoreload has just taken in, before the user edits the file again."""
-        self.doubt()
         self.take_news()
-        with self._lock:
-            self._look_for_patches()
-            self._epoch += 1
-            for sender in list(self.senders):
-                sender.take_edits(self._epoch)
+        self._look_at_all(is_between_cells=True)
 
     def _end_cell(self, *_: object) -> None:
         """The cell may have loaded %autoreload, whose callback must precede ours."""
@@ -406,7 +438,7 @@ class Imports:
         while names := [*filter(self._watches.__contains__, names)] or [
                 name for name, watch in self._watches.items() if watch.is_due]:
             for name in names:
-                with suppress(Exception):  # of an object that allows no look
+                with suppress(*_ODD_MODULE):
                     if source := self._watches[name].look():
                         self._add(name, self.history[name][-1][1].with_source(source))
             names = []
