@@ -24,7 +24,7 @@ import sys
 import tempfile
 import zlib
 from collections import Counter, defaultdict
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from concurrent.futures import Future
 from contextlib import suppress
 from functools import partial
@@ -35,7 +35,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, NoReturn
 from . import _memmap, errors
 from ._api._digest import digest
 from ._api._pickling import ForClient, Reduced, Reduction
-from ._base import _blob, _logs
+from ._base import _blob
 from ._base._locks import Lock
 from ._objects import _object_cache
 from ._pool import _loop
@@ -54,6 +54,19 @@ Appended = list[tuple[int, dict[Any, bytes]]]  # the key of a Store, and data by
 # With these dask itself looks at the values.
 _WATCHING_OPTIONS = "cache", "rerun_exceptions_locally", "dumps", "loads", "get_id"
 _BLIND_CALLBACKS = "ProgressBar", "Profiler", "TqdmCallback"
+# The annotations and options that other schedulers honour.
+_REMEDIES = {
+    "resources": "give cpus=, gpus= or memory= to the executor",
+    "workers": "use scheduler=ex.options(host=...)",
+    "retries": "use scheduler=ex.options(retry_on=Exception, retries=N)",
+    "priority": "compute the urgent results first",
+    "executor": "each task runs in the main thread of a worker",
+    "actors": "use pvm.actor()",
+    "num_workers": "give max_workers= to the executor",
+    "initializer": "give it to the executor",
+    "pool": "leave out either that or scheduler=",
+}
+_IGNORED_SETTINGS = "num_workers", "multiprocessing.initializer"  # of dask.config
 _WRITERS = "store_chunk", "load_store_chunk"  # of dask.array.core
 _TOKEN = re.compile("[0-9a-f]{12}")  # in a key; it may be drawn anew in each run
 
@@ -265,11 +278,25 @@ def _are_values_watched(options: dict[str, Any]) -> bool:
                for hooks in list(callbacks) for hook in hooks[2:4] if hook)  # around each task
 
 
-def _asks_for_retries(graph: Any, options: dict[str, Any]) -> bool:
+def _annotations_of(graph: Any) -> Iterator[tuple[str, object]]:
     if hasattr(graph, "__dask_annotations__"):
-        return bool(options.get("retries") or graph.__dask_annotations__().get("retries"))
-    return bool(options.get("retries")) or any((layer.annotations or {}).get("retries")
-                                               for layer in getattr(graph, "layers", {}).values())
+        yield from graph.__dask_annotations__().items()
+    for layer in graph.layers.values() if hasattr(type(graph), "get_all_dependencies") else ():
+        yield from (layer.annotations or {}).items()
+
+
+def warn_of_ignored(executor: "Submitter", graph: Any, options: dict[str, Any],
+                    collections: Iterable[Any]) -> None:
+    """dask's optimizer drops the annotations of arrays, which only the `collections` still have."""
+    dask = __import__("dask")
+    asked = [*options.items(), *getattr(dask, "get_annotations", dict)().items(),
+             *((key.rpartition(".")[2], dask.config.get(key, None)) for key in _IGNORED_SETTINGS)]
+    for each in graph, *(getattr(it, "dask", None) for it in collections
+                         if not hasattr(type(it), "expr")):
+        asked += _annotations_of(each)
+    for name, value in asked:
+        if name in _REMEDIES and value and not (name == "retries" and executor._options.retry_on):
+            executor._loop.warn_once(name, f"dask's {name}= has no effect here; {_REMEDIES[name]}")
 
 
 class _Finder(pickle.Pickler):
@@ -294,9 +321,7 @@ def compute(executor: "Submitter", graph: Any, keys: Any, options: dict[str, Any
     """A failure or Ctrl-C interrupts the tasks that run, except in a job."""
     dask = __import__("dask.local")
     executor, wanted = executor.options(keep=False), dict.fromkeys(dask.core.flatten([keys]))
-    if not executor._options.retry_on and _asks_for_retries(graph, options):
-        _logs.warn_once("dask's retries= repeats no task here; use "
-                        "scheduler=ex.options(retry_on=Exception, retries=N)")
+    options.pop("num_workers", None)
     places = {}
     if executor._is_job:
         graph = dict(graph if isinstance(graph, Mapping) else graph.__dask_graph__())

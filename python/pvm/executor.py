@@ -224,6 +224,10 @@ class Submitter(concurrent.futures.Executor):
 
     def __call__(self, graph: Any, keys: Any, **options: Any) -> Any:
         """dask calls this for scheduler=ex."""
+        caller = sys._getframe(1)
+        is_dasks = caller.f_globals.get("__name__") == "dask.base"
+        _dask.warn_of_ignored(self, graph, options,
+                              caller.f_locals.get("collections", ()) if is_dasks else ())
         return _dask.compute(self, graph, keys, options)
 
     @property
@@ -302,6 +306,9 @@ class Submitter(concurrent.futures.Executor):
             iterables = itertools.repeat(*first), *iterables
         loop.check_open()
         if isinstance(loop, Client):
+            if buffersize or chunksize > 1:
+                loop.warn_once("map", "buffersize= and chunksize= have no effect with job=, which "
+                               "stores all items at once and runs each by itself; leave them out")
             calls = loop.submit(packer, function, ((args, {}) for args in zip(*iterables)),
                                 self._options)
             results = Results(calls, len(calls))
@@ -374,6 +381,8 @@ class Executor(Submitter):
                                   "after this process ends; use `pvm run --detach`", "Executor")
         name = "" if name is None else check_name(name)
         functions = _code.Functions(is_job=job is not None)
+        if not initializer and isinstance(initargs, (tuple, list)) and initargs:
+            _logs.warn("initargs= has no effect without initializer=")
         initargs = tuple(initargs) if initializer else ()
         start, blobs = (functions.initializer(partial(initializer, *initargs)) if initializer
                         else (None, []))
