@@ -23,7 +23,7 @@ daemon_rules = static_library('daemon_rules', python_pvm_source / 'src/common/os
 python_targets = [shared_module('_core', '../core/calls.c', '../core/environment.c',
   '../core/items.c', '../core/message.c', '../core/module.c', '../core/parts.c',
   '../core/process.c', '../core/queue.c', '../core/run.c', '../core/account_client.c',
-  '../core/succession.c', '../core/mapping.c', '../core/watcher.c',
+  '../core/succession.c', '../core/mapping.c', '../core/tables.c', '../core/watcher.c',
   name_prefix: '', name_suffix: get_variable('python_core_suffix', 'abi3.so'),
   gnu_symbol_visibility: 'hidden', include_directories: python_core_inc, link_with: daemon_rules,
   dependencies: [own_runtime] + python_core_deps + [dependency('threads'), dependency('dl')],

@@ -27,6 +27,7 @@ from .._base._arrays import is_ndarray
 from . import _remote_main, _reducers
 from ._module_merge import is_source
 from ._module_objects import index, is_registered, may_have_state
+from ._named_objects import named, stand_in
 from ._object_refs import JobRefs, ObjectRefs, is_users
 from ._sources import imports
 
@@ -203,7 +204,8 @@ class _EndOfFunction:
 class ToWorker(Pickler):
     """Notes the globals of the script that the pickle needs, and those that its code sets.
 
-    A module's object that a function holds stays the module's. As an argument it is copied.
+    A module's object that a function holds stays the module's. As an argument it is copied, unless
+    pickle refuses it and the module is an installed one (_named_objects.py).
     """
 
     depth = 0  # the functions and globals around the present object
@@ -222,6 +224,8 @@ class ToWorker(Pickler):
             return tuple, ()
         if kind is CellType:
             return _reducers.cell(obj, self.held)
+        if named and id(obj) in named and (self.depth or index.is_installed(obj)):
+            return stand_in(obj).__reduce__()
         if self.depth and is_source(obj) and (key := index.key_of_source(obj)):
             return _remote_main.own_source, (key, self.spare_copy(obj, key))
         if Executor in kind.__mro__ and kind.__module__.startswith(("pvm.", "concurrent.")):

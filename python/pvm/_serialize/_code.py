@@ -6,7 +6,8 @@ import pickle
 import weakref
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
-from functools import cached_property, partial
+from functools import cache, cached_property, partial
+from importlib import import_module
 from types import BuiltinFunctionType, CodeType, FunctionType, ModuleType
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -21,14 +22,18 @@ from ._object_refs import (LARGE_BYTES, Contents, Copies, Held, JobRefs, ObjectR
 from ._remote_main import Code, Variables
 from ._sharing import objects_in
 from ._sources import imports
+from ._tables import Table, table_of
 
 if TYPE_CHECKING:
     from ._script import Script, Snapshot
 
 CACHED_FUNCTIONS = 16
 CACHED_BYTES = 64 << 20
+LONG_ITEMS = 64  # of a tuple that is not to be walked at each submit
 _IMMUTABLE = ATOMS | {range, ModuleType, CodeType}
 _MISSING = range(0)  # the reading of a global that does not exist
+
+_Constants = dict[int, tuple[object, bool]]  # by its id: a tuple, and the answer of _is_constant()
 
 
 class Reading(NamedTuple):
@@ -66,6 +71,19 @@ class Arguments(NamedTuple):
         return PartsWithRefs.of(parts, self.refs) if self.refs else parts
 
 
+@cache
+def _late(name: str) -> Any:
+    """A module that needs cloudpickle, unlike most workers. An import statement in a function would
+    cost a microsecond each time."""
+    return import_module("." + name, __package__)
+
+
+def _names_refused(obj: object, error: Exception) -> bool:
+    """True if the object may now be pickled, with parts that go by their names."""
+    from ._named_objects import REFUSALS, name_refused
+    return isinstance(error, REFUSALS) and name_refused(obj, _late("_by_value").ToWorker)
+
+
 def name_of(function: object) -> str:
     if isinstance(function, partial):
         return name_of(function.func)
@@ -81,19 +99,29 @@ def make_room(sizes: dict[Any, int], size: int) -> list[Any]:
     return keys
 
 
-def _is_fixed(value: Any, readings: list[Reading], seen: set[object]) -> bool:
+def _is_constant(value: object, known: _Constants) -> bool:
+    """True for a tuple of plain data that holds nothing mutable."""
+    if (entry := known.get(id(value))) is None:
+        if len(known) >= CACHED_FUNCTIONS:
+            known.clear()
+        entry = known[id(value)] = value, table_of(value) == Table([], [])
+    return entry[1]
+
+
+def _is_fixed(value: Any, readings: list[Reading], seen: set[object], constants: _Constants) -> bool:
     """True if the pickle of `value` stays the same as long as the readings do."""
     if type(value) in (tuple, frozenset):
-        return all(_is_fixed(item, readings, seen) for item in value)
+        if len(value) > LONG_ITEMS and _is_constant(value, constants):
+            return True
+        return all(_is_fixed(item, readings, seen, constants) for item in value)
     if not isinstance(value, (FunctionType, BuiltinFunctionType, type)):
         return type(value) in _IMMUTABLE
     if value in seen or is_importable(value):
         return True
     if not isinstance(value, FunctionType) or vars(value):
         return False
-    from ._by_value import names_in
     seen.add(value)
-    names = *names_in(value.__code__).used, *script_name(value).split(".")[:1]
+    names = *_late("_by_value").names_in(value.__code__).used, *script_name(value).split(".")[:1]
     getters: list[Callable[[], object]] = [
         *(partial(getattr, value, name) for name in ("__code__", "__defaults__")),
         vars(value).__len__,
@@ -102,7 +130,7 @@ def _is_fixed(value: Any, readings: list[Reading], seen: set[object]) -> bool:
         *(partial(value.__globals__.get, name, _MISSING) for name in names)]
     own = [Reading(read, read()) for read in getters]
     readings += own
-    return all(_is_fixed(reading.value, readings, seen) for reading in own)
+    return all(_is_fixed(reading.value, readings, seen, constants) for reading in own)
 
 
 def _is_reusable(fn: object) -> bool:
@@ -147,9 +175,8 @@ class Packer:
 
     def _by_value(self, obj: object, keep: Any, refs: ObjectRefs) -> tuple[bytes, Any]:
         """The pickle, and the pickler, which knows the globals that the object needs."""
-        from ._by_value import ToWorker
         file = io.BytesIO()
-        pickler = ToWorker(file, keep, refs)
+        pickler = _late("_by_value").ToWorker(file, keep, refs)
         pickler.dump(obj)
         return file.getvalue(), pickler
 
@@ -166,6 +193,8 @@ class Packer:
             raise _unsendable(f"the variable {name!r} that {name_of(self.fn)}() uses",
                               cause) from None
         except Exception as error:
+            if _names_refused(self.fn, error):
+                return self.code(refs)
             raise _unsendable(f"a variable that {name_of(self.fn)}() uses", error) from None
         return Code(variables, data, _is_reusable(self.fn))
 
@@ -173,11 +202,16 @@ class Packer:
         """With `is_flat` there is only one part. If `refs` is given, it sees every object."""
         buffers = _pickling.Copies()
         keep = None if is_flat else buffers.keep
-        if refs is None and (data := _pickling.plain(obj, keep)) is not None:
-            return Arguments(b"", (data, *buffers))
-        buffers.clear()
-        refs = refs or self._functions.argument_refs()
-        data, pickler = self._by_value(obj, keep, refs)
+        try:
+            if refs is None and (data := _pickling.plain(obj, keep)) is not None:
+                return Arguments(b"", (data, *buffers))
+            buffers.clear()
+            refs = refs or self._functions.argument_refs()
+            data, pickler = self._by_value(obj, keep, refs)
+        except Exception as error:
+            if not _names_refused(obj, error):
+                raise
+            return self.pack(obj, is_flat, refs)
         if (needs := tuple(pickler.needs)) not in self._prefixes:
             variables = self._snapshot.variables(pickler)
             self._prefixes[needs] = _remote_main.prefix_for(variables) if variables else b""
@@ -249,6 +283,7 @@ class Functions:
         self._held: Held = weakref.WeakKeyDictionary()
         self._lock = Lock()
         self._fixed: dict[int, _Fixed] = {}  # by the callable's id
+        self._constants: _Constants = {}
         self._known: dict[object, Function] = {}
         self._sizes: dict[object, int] = {}
         # Only their calls keep these functions alive, so that the blobs are freed with the calls.
@@ -257,17 +292,18 @@ class Functions:
 
     @property
     def script(self) -> "Script":
-        from ._script import Script  # with cloudpickle, which most workers never need
         with self._lock:
-            self._script = self._script or Script()
-        return self._script
+            if self._script is None:
+                from ._script import Script  # with cloudpickle, which most workers never need
+                self._script = Script()
+            return self._script
 
     def clear(self) -> None:
         """Frees the copies of large data, after the last call."""
         with self._lock:
             self._copies.clear()
             self._held.clear()
-            self._fixed, self._script = {}, None
+            self._fixed, self._constants, self._script = {}, {}, None
 
     def code_refs(self) -> ObjectRefs:
         return JobRefs() if self._is_job else ObjectRefs(self._copies)
@@ -296,7 +332,7 @@ class Functions:
                 return fixed.function
         readings: list[Reading] = []
         try:
-            is_fixed = _is_fixed(fn, readings, set())
+            is_fixed = _is_fixed(fn, readings, set(), self._constants)
         except ValueError:  # an empty cell
             is_fixed = False
         code = packer.code(refs := self.code_refs())

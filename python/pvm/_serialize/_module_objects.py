@@ -73,6 +73,9 @@ class Index:
                     return key
         return ""
 
+    def is_installed(self, obj: object) -> bool:
+        return id(obj) in self._installed
+
     def key_of_source(self, obj: object) -> str:
         """For an object of _module_merge.is_source(), whose name in its module may be private."""
         title = type(obj).__module__

@@ -72,6 +72,7 @@ def _content(data: bytes | int) -> bytes | memoryview:
 class RemoteMain:
     def __init__(self) -> None:
         self.changes = 0
+        self.is_initializing = False  # while the initializer and its globals are loaded
         self.initialized: set[str] = set()  # the client's later values do not replace these
         self._loaded: dict[str, _Loaded] = {}
         self._last = b"", 0

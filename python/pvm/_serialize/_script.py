@@ -12,19 +12,23 @@ import logging
 import os
 import pickle
 from collections.abc import Callable, Collection, Iterable
+from time import thread_time
 from types import CodeType, ModuleType
 from typing import Any
 
 from .._api._digest import Hasher
-from .._api._pickling import ATOMS, is_definition, is_importable, script_name
+from .._api._pickling import ATOMS, PROTOCOL, is_definition, is_importable, script_name
 from .._base._blob import Blob
 from .._base._locks import RLock
 from ._module_merge import is_source
 from ._module_objects import index, value_of
+from ._named_objects import REFUSALS, name_refused, named, stand_in
 from ._by_value import ToWorker
 from ._object_refs import ObjectRefs
 from ._remote_main import Unsendable, Variable, Variables, remote_main, script_globals
+from ._tables import SlowGlobals, Table, table_of
 
+_STEADY_LOOKS = 3  # after which a global that has changed before is worth a Table again
 _VALUES = ATOMS | {tuple, frozenset, CodeType, ModuleType, pickle.PickleBuffer}
 
 
@@ -55,6 +59,13 @@ class _OfGlobal(ToWorker):
         return value
 
 
+class _Whole(_OfGlobal):
+    """Enters all definitions of the script."""
+
+    def goes_by_name(self, name: str) -> bool:
+        return False
+
+
 class _Fingerprint(_OfGlobal):
     """Of the script's definitions it enters only those named in `inside`."""
 
@@ -73,14 +84,17 @@ def fingerprint(value: object, inside: Collection[str]) -> bytes:
     hasher = Hasher()
     pickler = _Fingerprint(hasher, hasher.write)
     pickler.inside = inside
-    pickler.dump(value)
+    pickler.dump(stand_in(value) if named else value)
     return hasher.hash.digest()
 
 
 class _Sent:
     """A global as it was pickled. It keeps the objects, so that their ids stay theirs."""
 
-    def __init__(self, name: str, value: object, pickler: "_GlobalPickler", data: bytes) -> None:
+    def __init__(self, name: str, value: object, pickler: "_GlobalPickler", data: bytes,
+                 table: Table | None) -> None:
+        """A `table` must be older than the pickle, since another thread may change the value."""
+        self._table, self._slow_looks = table, 0
         self.value, self.objects, self.uses = value, pickler.objects, list(pickler.uses)
         self.needs, self.stored, self.inside = pickler.needs, pickler.stored, pickler.inside
         self._is_alias = not self.objects and any(used.value is value for used in self.uses)
@@ -99,8 +113,14 @@ class _Sent:
         if type(value) in ATOMS:
             return value is self.value or ({type(value), type(self.value)} in ({int}, {str}) and
                                            value == self.value)
+        if value is not self.value:
+            return False
+        if self._table and self._table.is_unchanged():
+            return True
+        self._slow_looks += 1
         try:
-            return value is self.value and fingerprint(value, self.inside) == self.fingerprint
+            self._table = table_of(value) if self._slow_looks == _STEADY_LOOKS else None
+            return fingerprint(value, self.inside) == self.fingerprint
         except Exception:
             return False
 
@@ -108,7 +128,7 @@ class _Sent:
 class _GlobalPickler(_OfGlobal):
     def __init__(self, file: io.BytesIO, snapshot: "Snapshot", name: str) -> None:
         super().__init__(file, None, snapshot.new_refs())
-        self._snapshot, self.name = snapshot, name
+        self._snapshot, self.name, self.file = snapshot, name, file
         self.inside: set[str] = {name}  # the globals whose definitions are in this pickle
         self.objects: list[object] = []
         self.uses: dict[_Sent, int] = {}
@@ -118,6 +138,13 @@ class _GlobalPickler(_OfGlobal):
         self.needs[name] = None
         self.inside.add(name)
         return False
+
+    def dump_global(self, value: object) -> None:
+        if ":" in self.name and id(value) in named:  # a dict or a list meets no reducer_override()
+            self.objects.append(value)
+            self.file.write(pickle.dumps((own := stand_in(value), [own]), PROTOCOL))
+        else:
+            self.dump((value, self.objects))
 
     def persistent_id(self, obj: object) -> tuple[int, int] | None:
         if type(obj) in _VALUES or id(obj) in self.seen or not _has_identity(obj):
@@ -143,6 +170,8 @@ class Script:
         self.owners: dict[int, tuple[_Sent, int]] = {}  # by an object's id; with its index there
         self.initialized: set[str] = set()  # the initializer sets these, so they need not travel
         self.generators: set[str] = set()  # the globals of which the user has been warned
+        self.pickled: set[str] = set()  # ever
+        self.slow = SlowGlobals()
         index.expire()
 
     def add(self, sent: _Sent) -> None:
@@ -190,7 +219,7 @@ class Snapshot:
                 continue
             found[name] = None
             try:
-                sent = self._take_global(name)
+                sent = self._taken.get(name) or self._look_at(name)
             except Exception as error:
                 if name in self._script.initialized:
                     continue
@@ -199,6 +228,17 @@ class Snapshot:
                          found)
             del found[name]
             found[name] = sent.variable
+
+    def _look_at(self, name: str) -> _Sent:
+        began_s = thread_time()
+        try:
+            sent = self._take_global(name)
+        except REFUSALS:
+            if name in self._script.initialized or not name_refused(_value(name, None), _Whole):
+                raise
+            return self._look_at(name)
+        self._script.slow.note_look(name, thread_time() - began_s)
+        return sent
 
     def _is_current(self, sent: _Sent) -> bool:
         name = sent.variable.name
@@ -217,13 +257,15 @@ class Snapshot:
             file, value = io.BytesIO(), _value(name, None)
             if type(value) not in ATOMS:
                 index.update()
+            table = None if name in self._script.pickled else table_of(value)
+            self._script.pickled.add(name)
             pickler = _GlobalPickler(file, self, name)
             self._open.append(pickler)
             try:
-                pickler.dump((value, pickler.objects))
+                pickler.dump_global(value)
             finally:
                 self._open.pop()
-            self._taken[name] = _Sent(name, value, pickler, file.getvalue())
+            self._taken[name] = _Sent(name, value, pickler, file.getvalue(), table)
             self._script.add(self._taken[name])
         return self._taken[name]
 
