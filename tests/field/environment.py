@@ -17,6 +17,7 @@ import tool_cases
 
 BASE = ["python=3.12", "cloudpickle"]
 RECIPES = {"conda", "uv"}  # for test_recipes.py
+DAILY = {"beartype", "typeguard", "ipykernel", "loguru"}  # for test_daily_python.py
 LIMIT_S = 1800
 
 
@@ -42,7 +43,7 @@ def install(folder, packages):
 def main():
     folder = folder_in(sys.argv[1])
     cases = [*package_cases.CASES, *tool_cases.CASES]
-    wanted = sorted({package for case in cases for package in case.conda.split()} | RECIPES)
+    wanted = sorted({package for case in cases for package in case.conda.split()} | RECIPES | DAILY)
     absent = missing(folder, wanted)
     if absent and os.environ.get("OFFLINE") != "1" and shutil.which("micromamba"):
         print(f"field: installing {len(absent)} packages of conda-forge in {folder}", flush=True)

@@ -323,6 +323,14 @@ CASES = [
         def work():
             return yaml.compose(yaml.safe_dump({"rates": [0.1, 0.2]}))
     """),
+    Case("loguru", "loguru", """
+        from loguru import logger
+        def work():
+            logger.remove()
+            logger.add((lines := []).append, format="{level} {message}")
+            logger.bind(step=1).warning("a rate of {}", 0.5)
+            return lines[0].record["level"]
+    """),
     Case("tqdm", "tqdm", """
         import io, tqdm
         def work():

@@ -70,3 +70,21 @@ def test_a_package_keeps_its_parts_after_its_import(box):
             there = ex.options(host="node1")
             print(there.submit(lambda: (pvm.Team.__name__, pvm.__file__)).result())
     """) == f"('Team', '{box.tmp}/site/pvm/__init__.py')\n"
+
+
+def test_a_shared_folder_counts_although_a_namespace_hides_its_owner(box):
+    if not pvmtest.AS_USER:
+        pytest.skip("only root can make another account's files")
+    box.need_own_folders()
+    with mock.patch.multiple(os, geteuid=lambda: pvmtest.UID, getegid=lambda: pvmtest.UID):
+        box.fake_nodes(shared=["roots"])
+    box.write("roots/tool.py", "print('root')")
+    pvmtest.give(box.tmp)
+    subprocess.run(["chown", "-R", "0", "roots"], check=True)
+    box.env["PYTHONPATH"] += f":{box.tmp}/roots"
+    assert box.python("""
+        import subprocess, sys, pvm
+        with pvm.Executor(1, hosts="node1") as ex:
+            words = [sys.executable, "-m", "tool"]
+            print(ex.options(host="node1").submit(subprocess.check_output, words).result())
+    """) == "b'root\\n'\n"

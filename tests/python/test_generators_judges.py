@@ -100,3 +100,18 @@ def test_dask(kind, change, is_right):
               for rows in (change.get("rows", right), right)]
     values = [frame.to_numpy() if kind == "array" else frame for frame in frames]
     assert accepts(generator("loss_dask").require_same, *values) == is_right
+
+
+ROWS = "sample a 0.32383276483316237\ncleanup 0\nsample b 0.15084917392450192\n"
+
+
+@planted(lost_row={"files": [ROWS.rpartition("sample")[0]]}, lost_file={"parts": []},
+         no_cleanup={"files": [ROWS.replace("cleanup 0\n", "")]}, new_worker={"files": [ROWS, ""]},
+         repeated_sample={"samples": dict.fromkeys("ab", 0.32383276483316237)},
+         warning={"warnings": ["the initializer runs again"]})
+def test_interrupts(change, is_right):
+    interrupts, numbers = generator("interrupts"), random.Random(7)
+    right = dict(files=[ROWS], samples={label: numbers.random() for label in "ab"}, parts=["0"])
+    got = {name: change.get(name, value) for name, value in right.items()}
+    assert accepts(interrupts.judge, interrupts.summary(**right), interrupts.summary(**got),
+                   change.get("warnings")) == is_right

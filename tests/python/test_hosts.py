@@ -179,6 +179,7 @@ def test_scripts_that_start_and_end_together(box):
     (False, signal.SIGKILL), (True, signal.SIGINT),
     *size([], [(True, signal.SIGKILL), (False, signal.SIGINT)])])
 def test_workers_end_with_the_client_even_holding_the_gil(box, is_temporary, number):
+    box.env["PVM_PATIENCE"] = "1"
     if not is_temporary:
         box.start()
     client, lines = box.background("""

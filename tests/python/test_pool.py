@@ -28,6 +28,7 @@ class World:
         self.tids = itertools.count(1)
         self.calls, self.spawns, self.starting, self.stopping = [], [], [], []
         self.hands, self.places, self.hosts = {}, {}, {"a": 2}
+        self.spared = {}  # withdrawn calls whose workers stay: whether an interrupt may come
         self.answers = collections.Counter()
         self.epoch, self.codes = 0, {}  # by worker: the epoch of the first call that it has run
         self.tell_hosts()
@@ -59,7 +60,15 @@ class World:
 
     def stop(self, tid, by_force):
         assert not self.hands[tid] or (by_force and self.answers[self.hands[tid][0]])
+        assert self.spared.keys().isdisjoint(self.hands[tid][:1])
         self.stopping.append(tid)
+
+    def interrupt(self, tid, number):
+        assert self.hands[tid][0] == number and self.spared[number]
+        self.spared[number] = False
+
+    def replaced(self, end):
+        assert len(self.places) > len(self.hands)
 
     def demand(self, tid, is_wanted):
         assert self.parked[tid] != is_wanted
@@ -155,7 +164,9 @@ class World:
         if self.pool.calls:
             number = self.draw.choice(list(self.pool.calls))
             self.answers[number] += 1
-            assert self.pool.withdraw(number)
+            if self.draw.random() < 0.5:
+                self.spared[number] = True
+            assert self.pool.withdraw(number, keeps_worker=number in self.spared)
 
     def hurry(self):
         for call in self.calls[-6:]:

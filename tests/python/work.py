@@ -204,3 +204,29 @@ def fail_once(number):
     note(number, 0)
     if text_of("order").split().count(str(number)) == 1:
         raise KeyError(number)
+
+
+def open_rows():
+    global rows
+    rows = open("rows", "a")
+
+
+def add_row(text):
+    """Nothing flushes it before the worker's end."""
+    print(text, file=rows)
+    return os.getpid()
+
+
+def tidy(name):
+    try:
+        hold(name)
+    finally:
+        add_row("finally")
+
+
+def deaf(name):
+    while True:
+        try:
+            hold(name)
+        except KeyboardInterrupt:
+            name = "ignored"

@@ -28,7 +28,7 @@ from ._object_refs import ObjectRefs
 from ._remote_main import Unsendable, Variable, Variables, remote_main, script_globals
 from ._tables import SlowGlobals, Table, table_of
 
-_STEADY_LOOKS = 3  # after which a global that has changed before is worth a Table again
+_STEADY_LOOKS = 2  # after which a global that has changed before is worth a Table again
 _VALUES = ATOMS | {tuple, frozenset, CodeType, ModuleType, pickle.PickleBuffer}
 
 

@@ -12,7 +12,7 @@ from .._api._pickling import ATOMS
 from .._base import _logs
 
 # A warning needs so many slow looks in a row, which have taken so long together.
-SLOW_S, SLOW_LOOKS, SLOW_TOTAL_S = 0.002, 3, 0.1
+SLOW_S, SLOW_LOOKS, SLOW_TOTAL_S = 0.002, 4, 0.1
 
 _MUTABLE = {dict, list, set}
 _CONTAINERS = _MUTABLE | {tuple, frozenset}

@@ -1,0 +1,126 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""A worker imports as the program would: rewritten modules, import hooks and modules' objects."""
+import pytest
+
+pytestmark = pytest.mark.newer
+
+HEAD = """
+    import importlib, logging, os, pathlib, sys, pvm.executor
+    logging.basicConfig(stream=sys.stdout, format="%(message)s")
+    pvm._serialize._saves.READ_S = 0
+    def rate():
+        import params
+        return params.RATE
+    def save(value): pathlib.Path("params.py").write_text(f"RATE = {value}")
+"""
+HOOKS = """
+    import sys
+    from importlib.machinery import FileFinder, PathFinder, SourceFileLoader
+    class Loader(SourceFileLoader):
+        def get_code(self, name):
+            return compile(self.get_data(self.path) + b"\\nK += 100", self.path, "exec")
+    class Finder:
+        def __init__(self, start): self.start = start
+        def find_spec(self, name, path, target=None):
+            if name.startswith(self.start) and (spec := PathFinder.find_spec(name, path, target)):
+                spec.loader = Loader(spec.loader.name, spec.loader.path)
+                return spec
+    def on_path(folders):
+        def hook(folder):
+            if folder not in folders:
+                raise ImportError
+            return FileFinder(folder, (Loader, [".py"]))
+        sys.path_hooks.insert(-1, hook)
+        sys.path_importer_cache.clear()
+"""
+OLD = "params.py has changed, but calls keep the earlier text of params"
+
+
+@pytest.mark.parametrize("initializer", ["None", pytest.param("rate", marks=pytest.mark.full)])
+def test_a_sweep_in_new_processes_gets_each_text(vm, initializer):
+    told = vm.python(HEAD + f"""
+    save(0)
+    with pvm.Executor(1, initializer={initializer}, max_tasks_per_child=1) as ex:
+        print([save(value) or ex.submit(rate).result() for value in (1, 2, 1)])
+    """)
+    assert told.endswith("[1, 2, 1]\n") and told.count("params.py was saved") == 1
+    assert OLD not in told
+
+
+@pytest.mark.parametrize("before, options", [
+    ("", ""), ("import params", "max_tasks_per_child=2"),
+    pytest.param("", "job='j', max_tasks_per_child=1", marks=pytest.mark.full)])
+def test_an_older_text_is_named_once(vm, before, options):
+    told = vm.python(HEAD + f"""
+    save(1); {before}
+    with pvm.Executor(1, {options}) as ex:
+        print([save(value) or ex.submit(rate).result() for value in (1, 20, 300)])
+    """).splitlines()
+    assert len(told) == 2 and OLD in told[0] and told[1] == "[1, 1, 1]"
+
+
+def test_hooks_load_the_clients_text_on_a_host_with_an_old_one(box):
+    box.need_own_folders()
+    box.fake_nodes()
+    box.write("hooks.py", HOOKS)
+    for folder, value in (box.tmp, 2), (box.view_of("node1", ""), 1):
+        box.write(folder / "by_path/__init__.py", "import hooks; hooks.on_path(__path__)")
+        box.write(folder / "by_finder/__init__.py",
+                  "import hooks, sys; sys.meta_path.insert(0, hooks.Finder('by_finder.'))")
+        for name in "by_path/core", "by_finder/core", "by_script", "by_main", "plain":
+            box.write(folder / f"{name}.py", f"K = {value}")
+    lines = box.python(HEAD + """
+    import hooks
+    sys.meta_path[:0] = hooks.Finder("by_script"), hooks.Finder("by_main")
+    import by_script, by_main
+    class Own(hooks.Loader): pass
+    by_main.__spec__.loader.__class__ = Own
+    def load(*names): return [importlib.import_module(name).K for name in names]
+    with pvm.Executor(1, hosts="node1") as executor:
+        ex = executor.options(host="node1")
+        print(ex.submit(load, "by_path.core", "by_finder.core", "by_script", "plain").result())
+        ex.submit(load, "by_main").result()
+        save(1)
+        ex.submit(lambda: save(2) or rate()).result()
+        pathlib.Path("by_script.py").write_text("K = 3")
+        importlib.reload(by_script)
+        pvm._sources.imports.doubt()
+        print(ex.submit(load, "by_script").result())
+    """).splitlines()
+    assert len(lines) == 4 and (lines[0], lines[3]) == ("[102, 102, 102, 2]", "[103]"), lines
+    assert lines[1].startswith("the client imports by_main through __main__.Own, but a worker")
+    assert "params.py was written on node1, but calls there import the client's" in lines[2]
+
+
+def test_an_object_that_pickle_refuses_goes_by_its_name(vm):
+    text = """
+        import threading
+        class Guarded:
+            def __init__(self): self.lock, self.level = threading.Lock(), 1
+            def get(self): return self.level
+        one, table, late = Guarded(), {"lock": threading.Lock()}, None
+    """
+    vm.write("site-packages/library.py", text)
+    vm.write("own.py", text)
+    vm.env["PYTHONPATH"] += f":{vm.tmp}/site-packages"
+    assert vm.python(HEAD + """
+    import library, multiprocessing, own
+    from library import one
+    from own import table
+    late = own.late = own.Guarded()
+    queue = own.queue = multiprocessing.SimpleQueue()
+    inside, get = [own.one], one.get
+    def same(it): return it is one is library.one and table is own.table and inside[0] is own.one
+    with pvm.Executor(1) as ex:
+        print(ex.submit(same, one).result(), ex.submit(lambda: get()).result())
+        one.level = 2
+        ex.submit(same, None).result()
+        for call in [lambda: late], [lambda: queue], [id, own.one]:
+            try:
+                ex.submit(*call).result()
+            except TypeError as error:
+                print(str(error).partition(" cannot")[0])
+    """).splitlines() == [
+        "True 1", "library.one cannot be pickled, so each worker uses its own, which differs from "
+        "the client's in level; set it up in the initializer", "own.late",
+        "the variable 'queue' that <lambda>() uses", "argument 'obj' of id()"]
