@@ -146,12 +146,14 @@ class Worker:
         with suppress(errors.Error):
             while True:
                 _core.await_long_call(LONG_CALL_MS)
-                if items := self.channel.receive(tag=p.ITEM, timeout=0):
-                    self.channel.tell(p.RETURNED,
-                                      *[p.ITEM_HEAD.unpack(item._parts[0])[0] for item in items])
+                self.return_items()
                 self.runner.give_back()
                 for question in self.channel.receive(tag=p.SEEK, timeout=0):
                     self.seek(question.obj)
+
+    def return_items(self) -> None:
+        if items := self.channel.receive(tag=p.ITEM, timeout=0):
+            self.channel.tell(p.RETURNED, *[p.ITEM_HEAD.unpack(item._parts[0])[0] for item in items])
 
     def seek(self, module: str) -> None:
         self.channel.tell(p.SOUGHT, module, _sources.find(module) is not None)
@@ -170,6 +172,8 @@ class Worker:
             raised = "\n".join(class_names(type(error))).encode()
         if result is None:
             return
+        if _core.was_interrupted():  # the items behind it are probably withdrawn too
+            self.return_items()
         _flush()
         run_us = (perf_counter_ns() - began_ns) // 1000
         head = p.RESULT_HEAD.pack(number, run_us, not raised) + raised

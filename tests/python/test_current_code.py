@@ -27,6 +27,8 @@ HEAD = """
 """
 AGAIN = ("new workers take over after the change of %s; the initializer runs again in each, so a "
          "fixed seed in it repeats the random numbers")
+OLD = ("/project/{0}.py has changed, but calls keep the earlier text of {0}; to run the new one, "
+       "import it in the script, and importlib.reload({0}) after each change")
 EXTENSION = """
     #include <Python.h>
     int library(void);
@@ -172,8 +174,10 @@ def test_a_save_changes_nothing_until_the_program_asks(box):
     def read(load=lambda module: module):
         import late
         return load(late).V, early.V, early.__file__
-    with pvm.Executor(1, max_tasks_per_child=2) as ex:
+    with pvm.Executor(1, retries=0) as ex:
         for value in 2, 3, 4:
+            if value == 4:
+                ex.submit(os._exit, 1).exception()
             print(*ex.submit(read).result())
             write("project/late.py", f"V = {value}\\n")
             write("project/early.py", f"V, count = {value}, 0\\n")
@@ -182,15 +186,16 @@ def test_a_save_changes_nothing_until_the_program_asks(box):
     with pvm.Executor(1) as ex:
         print(ex.submit(read).result()[0], "late" in sys.modules)
     """).replace(str(box.tmp), "").splitlines() == [
-        *["1 1 /project/early.py"] * 3, "4", "/project/late.py was saved after an earlier executor "
-        "had sent it, and this one runs the new text; to keep one text, import the module in the "
-        "script", "4 False"]
+        same := "1 1 /project/early.py", OLD.format("late"), same, OLD.format("early"), same, "4",
+        OLD.format("early"), "/project/late.py was saved after earlier calls had imported it, and "
+        "new workers run the new text; to keep one text, import the module in the script", "4 False"]
 
 
 def test_old_and_new_calls_keep_their_code_and_workers_change_once(box):
     box.write("project/model.py", "import os\ndef f(_): return 1, os.getpid()\n")
     assert box.python(HEAD + """
     import concurrent.futures, model
+    logging.disable()  # a worker may import between the save and the reload
     def versions(results):
         results = set(results)
         return {version for version, _ in results}, len(results) <= 2

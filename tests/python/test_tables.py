@@ -22,7 +22,7 @@ def drawn(draw, depth, mutable):
 def change(draw, it):
     new = draw.choice([*ATOMS, it])
     draw.choice({
-        dict: [lambda: it.update(a=new), lambda: it.update(a=it.pop("a")), it.popitem,
+        dict: [lambda: it.update(a=new), lambda: it.update(a=it.pop("a")), lambda: it.pop("b"),
                lambda: it.update(c=it.pop("b"))],
         list: [lambda: it.__setitem__(1, new), lambda: it.append(new), it.pop],
         set: [it.pop, lambda: it.add(draw.choice(ATOMS))]}[type(it)])()

@@ -56,6 +56,8 @@ def sleeping(mark):
 def holding_the_gil(mark):
     pattern = re.compile("(a+)+b")
     os.mkdir(mark)
+    while not os.path.exists(mark.partition(".")[0] + ".over"):  # a call may wait behind this one
+        time.sleep(0.001)
     pattern.match("a" * 99)
 
 

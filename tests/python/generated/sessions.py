@@ -9,7 +9,8 @@ sees in the place of the current folder; it gets older copies of everything. Wit
 steps are cells of a shell, whose %autoreload 2 does the patching.
 
 The initializer and two imports have drawn EFFECTS, which go wrong if they happen twice in one
-process. Only new code or a loss may bring a new process. Only the initializer may bring a warning.
+process. Only new code or a loss may bring a new process. Only the initializer and a saved file
+may bring a warning, as pvm-python(7) says under WORKERS.
 """
 import collections
 import concurrent.futures
@@ -88,7 +89,7 @@ def marked(function, *args):
 class Session:
     def __init__(self, seed, shell):
         self.seed, self.draw, self.shell = seed, random.Random(seed), shell
-        self.steps, self.count = [], 1
+        self.steps, self.count, self.saved = [], 1, set()
         self.values = dict.fromkeys(PARTS, 1)  # in the file
         self.late_in_file, self.late_in_calls = 1, None
         self.marks = collections.defaultdict(list)  # by the effect's name and the process
@@ -151,6 +152,7 @@ if os.getpid() != {os.getpid()}:
 
     def save(self, path, text):
         self.steps.append(f"# edit {path}: {self.values}")
+        self.saved.add(os.path.abspath(path))
         changed_s = os.stat(path).st_mtime + 2  # a .pyc tells only whole seconds apart
         pathlib.Path(path).write_text(text)
         os.utime(path, (changed_s, changed_s))
@@ -278,7 +280,8 @@ def main(first, end, host, _, *ipython):
                 session.play()
             told = [text for record in warnings
                     if "it holds your home. So" not in (text := record.getMessage())]
-            assert all(session.initializer and "initializer runs again" in text
+            assert all(session.initializer and "initializer runs again" in text or
+                       text.partition(" has changed, but calls keep")[0] in session.saved
                        for text in told), told
         except Exception:
             print(f"seed {seed}:", *session.steps, sep="\n", file=sys.stderr)
