@@ -381,8 +381,6 @@ class Executor(Submitter):
                                   "after this process ends; use `pvm run --detach`", "Executor")
         name = "" if name is None else check_name(name)
         functions = _code.Functions(is_job=job is not None)
-        if not initializer and isinstance(initargs, (tuple, list)) and initargs:
-            _logs.warn("initargs= has no effect without initializer=")
         initargs = tuple(initargs) if initializer else ()
         start, blobs = (functions.initializer(partial(initializer, *initargs)) if initializer
                         else (None, []))

@@ -159,7 +159,7 @@ class Client(Loop):
         """The store has a package's files as they were when its code last changed."""
         for folder in stored_now:
             self._stored_files[folder] = self._data.add(folder), list_files(folder).files
-            imports.file_watches.add(self._data)
+            imports.follow(self._data)
         for folder, (since, files) in list(self._stored_files.items()):
             serial, names = self._data.edits(folder, since)
             now = list_files(folder).files if files.keys() & names else files

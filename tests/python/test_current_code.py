@@ -440,6 +440,7 @@ def test_compiled_modules(box, other):
         importlib.reload(importlib.import_module("alien"))
         print(ex.options(host="node1").submit(lambda: __import__("alien").fast.K).result())
     """).replace(str(box.tmp), "").splitlines()
+    assert lines.pop(0).endswith("earlier text of fast; to run the new one, start the script again")
     assert lines[:2] == ["fast uses /libown.so, which on node1 is not the client's; copy it there, "
                          "or into the folder of the package", "12"]
     assert lines[2].startswith("the client's build of alien.fast does not run on node1 (")

@@ -237,9 +237,9 @@ def test_options_without_effect_are_named_once(vm, caplog):
     dask, array = need("dask"), need("dask.array")
     with dask.annotate(resources={"GPU": 1}, remark="any"):
         total = (array.ones(2, chunks=2) + 1).sum()
-    with pvm.Executor(1, initargs=[1]) as ex:
+    with pvm.Executor(1) as ex:
         assert [total.compute(scheduler=ex, num_workers=n) for n in (None, 3)] == [4, 4]
     with pvm.Executor(1, job="j") as ex:
         assert list(ex.map(abs, [], buffersize=1)) == []
     assert [text.partition("=")[0] for text in caplog.messages] == [
-        "initargs", "dask's resources", "dask's num_workers", "buffersize"]
+        "dask's resources", "dask's num_workers", "buffersize"]

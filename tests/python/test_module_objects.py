@@ -126,11 +126,7 @@ def test_a_module_sees_what_calls_and_the_client_do_to_its_objects(box):
             assert not log.buffer
             CODES[0] = 2
             assert run(lambda: CODES[0]) == 2
-            try:
-                run(lambda: LOCKED)
-                raise AssertionError
-            except TypeError as error:
-                assert "'LOCKED'" in str(error)
+            assert run(lambda: LOCKED is settings.LOCKED)
         assert "settings.CODES differs in the client" in log.buffer[0].getMessage()
     """)
 

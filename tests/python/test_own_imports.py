@@ -124,3 +124,20 @@ def test_an_object_that_pickle_refuses_goes_by_its_name(vm):
         "True 1", "library.one cannot be pickled, so each worker uses its own, which differs from "
         "the client's in level; set it up in the initializer", "own.late",
         "the variable 'queue' that <lambda>() uses", "argument 'obj' of id()"]
+
+
+def test_so_does_an_object_whose_pickle_is_of_no_use(vm):
+    vm.write("own.py", """
+        import ctypes
+        class Options:
+            def __init__(self): self.values = {"rate": 3}
+            def __getattr__(self, name): return self.values[name]
+            def __reduce__(self): return object.__new__, (Options,), vars(self)
+        options, system = Options(), ctypes.CDLL(None)
+    """)
+    warning, result = vm.python(HEAD + """
+    from own import options, system
+    with pvm.Executor(1) as ex:
+        print(ex.submit(lambda: system.labs(options.rate)).result())
+    """).splitlines()
+    assert warning.startswith("own.options cannot be unpickled (RecursionError") and result == "3"

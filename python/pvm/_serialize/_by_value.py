@@ -129,6 +129,8 @@ class Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
         reduced = super().reducer_override(kind)
         if reduced is NotImplemented or len(reduced) < 6:
             return reduced
+        if type(kind).__name__ == "PyCFuncPtrType":  # its library would arrive with an address
+            raise TypeError("cannot pickle a library or a function of ctypes")
         return _reducers.mended_class(kind, reduced, isinstance(self, ToClient))
 
     def _reduce_plain(self, function: FunctionType) -> Reduction:

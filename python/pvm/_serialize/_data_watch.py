@@ -68,7 +68,7 @@ class _Folder:
 
 class DataWatch:
     def __init__(self) -> None:
-        self._serial, self._paid_until_s = 0, 0.0
+        self._serial, self.due_s = 0, 0.0
         self._folders: dict[str, _Folder] = {}
         self._lock = Lock()
 
@@ -88,7 +88,7 @@ class DataWatch:
 
     def look(self, is_in_doubt: bool, *_: object) -> bool:
         """True if it has found an edit."""
-        if monotonic() < self._paid_until_s and not is_in_doubt:
+        if monotonic() < self.due_s and not is_in_doubt:
             return False
         with self._lock:
             serial, cost_s = self._serial + 1, 0.0
@@ -96,5 +96,5 @@ class DataWatch:
                 for name in folder.look(path):
                     folder.edits[name] = self._serial = serial
                 cost_s += FOLDER_S + len(folder.files) * FILE_S
-            self._paid_until_s = pay_for_look(self._paid_until_s, cost_s / SHARE)
+            self.due_s = pay_for_look(self.due_s, cost_s / SHARE)
             return self._serial == serial

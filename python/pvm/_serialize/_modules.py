@@ -189,7 +189,7 @@ class Modules:
             if isinstance(version := history[0][1] if history else _read(name, folder), bool):
                 return version
             self._unimported.setdefault((name, folder), [(epoch, version)])
-            imports.file_watches.add(self)
+            imports.follow(self)
             mark = hash(version.text)
             if _first_sent.setdefault(version.path, mark) != mark and not notebook_shell():
                 self._saves.warn(version, "was saved after earlier calls had imported it, and new "
@@ -197,6 +197,10 @@ class Modules:
                                  "the script")
             return version.source
         return at_epoch(self._unimported[name, folder], epoch).source
+
+    @property
+    def due_s(self) -> float:
+        return self._saves.due_s
 
     def look(self, is_in_doubt: bool, next_epoch: int, is_between_cells: bool) -> bool:
         """At the files of _unimported, as a _sources.FileWatch."""
@@ -238,7 +242,7 @@ class Modules:
 
     def watch(self, folder: str) -> int | None:
         """Returns the first serial number for edits(), or None if the files never change."""
-        imports.file_watches.add(self._data)
+        imports.follow(self._data)
         return self._data.add(folder)
 
 

@@ -69,6 +69,20 @@ def _content(data: bytes | int) -> bytes | memoryview:
     return load_part(data, False)
 
 
+def _of_module(key: str, unpickler: _Unpickler) -> tuple[object, list[object]]:
+    """Some objects show only here that they cannot be pickled."""
+    from ._module_merge import adopt, find
+    try:
+        copy, parts = unpickler.load()
+    except (TypeError, AttributeError, KeyError, RecursionError) as error:
+        if type(own := find(key)) in (object, type(None)):  # the import makes none
+            raise
+        _logs.warn_once(f"{key.replace(':', '.')} cannot be unpickled ({error!r}), so each worker "
+                        "uses its own; if the client changes it, do that in the initializer", key)
+        return own, [own]
+    return adopt(key, copy, parts)
+
+
 class RemoteMain:
     def __init__(self) -> None:
         self.changes = 0
@@ -133,10 +147,7 @@ class RemoteMain:
         if not loaded or loaded.stamp != stamp or [*map(id, uses)] != [*map(id, loaded.uses)]:
             unpickler = _Unpickler(io.BytesIO(_content(data)))
             unpickler.uses = uses
-            value, objects = unpickler.load()
-            if ":" in name:
-                from ._module_merge import adopt
-                value, objects = adopt(name, value, objects)
+            value, objects = _of_module(name, unpickler) if ":" in name else unpickler.load()
             loaded = self._loaded[name] = _Loaded(stamp, value, objects, uses, content)
             self.changes += 1
             if name not in self.initialized and ":" not in name:

@@ -4,8 +4,8 @@ from collections.abc import Collection
 from time import monotonic
 
 from .._base import _logs
-from ._data_watch import SHARE, pay_for_look
-from ._sources import Version
+from ._data_watch import pay_for_look
+from ._sources import LOOK_SHARE, Version
 
 READ_S = 20e-6  # the cost of a look at one file
 
@@ -14,14 +14,14 @@ class Saves:
     """Of one executor, which warns once for each file."""
 
     def __init__(self) -> None:
-        self._paid_until_s = 0.0
+        self.due_s = 0.0
         self._told: set[str] = set()
 
     def is_due(self, files: Collection[object]) -> bool:
-        """Whether the caller may look at them now. Dense calls have only SHARE of the time."""
-        if monotonic() < self._paid_until_s:
+        """Whether the caller may look at them now. Dense calls spend only LOOK_SHARE on it."""
+        if monotonic() < self.due_s:
             return False
-        self._paid_until_s = pay_for_look(self._paid_until_s, len(files) * READ_S / SHARE)
+        self.due_s = pay_for_look(self.due_s, len(files) * READ_S / LOOK_SHARE)
         return True
 
     def warn(self, version: Version, text: str) -> None:
@@ -30,7 +30,14 @@ class Saves:
             _logs.warn(f"{version.path} {text}")
 
     def warn_if_old(self, version: Version) -> None:
-        if version.path not in self._told and (version.is_saved() or version.source.has_other_code):
-            self.warn(version, f"has changed, but calls keep the earlier text of {version.name}; to "
-                      f"run the new one, import it in the script, and importlib.reload("
-                      f"{version.name}) after each change")
+        name, is_saved = version.name, version.is_saved()
+        if not (is_saved or version.source.has_other_code):
+            return
+        if not version.is_python:
+            remedy = "start the script again"
+        elif is_saved:
+            remedy = f"import it in the script, and importlib.reload({name}) after each change"
+        else:  # Python takes a .pyc for current if the size and the second are the same
+            remedy = f"remove its file in __pycache__, and importlib.reload({name})"
+        self.warn(version, f"has changed, but calls keep the earlier text of {name}; to run the "
+                  f"new one, {remedy}")

@@ -274,6 +274,10 @@ def read(name: str, spec: ModuleSpec | None) -> Version | None:
 
 
 class FileWatch(Protocol):
+    @property
+    def due_s(self) -> float:
+        """The time of its next look, unless there is a doubt."""
+
     def look(self, is_in_doubt: bool, next_epoch: int, is_between_cells: bool, /) -> bool:
         """True if calls are to see an edit from `next_epoch` on."""
 
@@ -297,7 +301,7 @@ class Imports:
         self._coming: dict[str, Version] = {}
         self._watches: dict[str, Watch] = {}
         self._is_in_doubt = False
-        self._look_at = self._paid_until_s = 0.0
+        self._look_at = self._edits_at = self._paid_until_s = 0.0
         self._shell: Any = None
 
     @staticmethod
@@ -324,6 +328,11 @@ class Imports:
                 return spec
         return None
 
+    def follow(self, watch: FileWatch) -> None:
+        with self._lock:
+            self.file_watches.add(watch)
+            self._edits_at = 0
+
     def doubt(self, *_: object) -> None:
         """The next epoch() looks at all modules. Takes no lock."""
         self._is_in_doubt = True
@@ -337,7 +346,7 @@ class Imports:
         if self._watches and monotonic() > self._look_at:
             with self._lock:
                 self._look_for_patches(False)
-        if self.file_watches:
+        if self.file_watches and monotonic() >= self._edits_at:
             with self._lock:
                 self._look_for_edits(False, False)
         return self._epoch
@@ -358,6 +367,7 @@ class Imports:
         for watch in self.file_watches.copy():
             if watch.look(is_in_doubt, self._epoch + 1, is_between_cells):
                 self._epoch += 1
+        self._edits_at = min((watch.due_s for watch in self.file_watches.copy()), default=0)
 
     def _look_for_patches(self, is_in_doubt: bool) -> None:
         cost_s, names = 0.0, []

@@ -12,7 +12,7 @@ from .._api._pickling import ATOMS
 from .._base import _logs
 
 # A warning needs so many slow looks in a row, which have taken so long together.
-SLOW_S, SLOW_LOOKS, SLOW_TOTAL_S = 0.002, 4, 0.1
+SLOW_S, SLOW_LOOKS, SLOW_TOTAL_S = 0.005, 4, 0.1
 
 _MUTABLE = {dict, list, set}
 _CONTAINERS = _MUTABLE | {tuple, frozenset}
@@ -58,5 +58,5 @@ class SlowGlobals:
         if len(times_s) >= SLOW_LOOKS and sum(times_s) >= SLOW_TOTAL_S:
             self._told.add(name)
             _logs.warn(f"each submit takes {1000 * min(times_s):.0f} ms to see whether the variable "
-                       f"{name.replace(':', '.')!r} has changed; if it never does, replace it by "
-                       "its reference from put(), or use one map()")
+                       f"{name.replace(':', '.')!r} has changed; if it never does, replace its "
+                       "data by a reference from put(), or use one map()")
