@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Compares containers with their earlier content by identity, for _serialize/_tables.py. */
+/* Compares containers with their earlier content by identity, for _api/_tables.py. */
 #include "core.h"
 
 static bool dict_holds(PyObject *dict, PyObject *content)

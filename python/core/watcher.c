@@ -22,8 +22,8 @@ static struct {
 
     pthread_mutex_t lock; /* guards the rest */
     pthread_cond_t changed;
-    long running;   /* the number of the call whose function runs, or 0 */
-    long withdrawn; /* the number of the last call that the client has taken back */
+    long running;      /* the number of the call whose function runs, or 0 */
+    long withdrawn;    /* the number of the last call that the client has taken back */
     bool is_signalled; /* the last function that has begun */
 } work = {.lock = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
 

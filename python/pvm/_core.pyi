@@ -74,7 +74,7 @@ def halted_enrolment() -> int:
 def uninterrupted(function: Callable[[_T], _R], argument: _T, /) -> _R:
     """Calls the function, and delays Ctrl-C until it has returned."""
 def hold_the_same(containers: list[Any], contents: list[tuple[object, ...]], /) -> bool:
-    """See _serialize/_tables.py."""
+    """See _api/_tables.py."""
 def toggle_busy() -> None:
     """A worker calls this before and after each call."""
 def await_long_call(interval_ms: int, /) -> None: ...

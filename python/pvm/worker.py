@@ -153,7 +153,8 @@ class Worker:
 
     def return_items(self) -> None:
         if items := self.channel.receive(tag=p.ITEM, timeout=0):
-            self.channel.tell(p.RETURNED, *[p.ITEM_HEAD.unpack(item._parts[0])[0] for item in items])
+            self.channel.tell(p.RETURNED,
+                              *[p.ITEM_HEAD.unpack(item._parts[0])[0] for item in items])
 
     def seek(self, module: str) -> None:
         self.channel.tell(p.SOUGHT, module, _sources.find(module) is not None)

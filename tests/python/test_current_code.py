@@ -188,7 +188,8 @@ def test_a_save_changes_nothing_until_the_program_asks(box):
     """).replace(str(box.tmp), "").splitlines() == [
         same := "1 1 /project/early.py", OLD.format("late"), same, OLD.format("early"), same, "4",
         OLD.format("early"), "/project/late.py was saved after earlier calls had imported it, and "
-        "new workers run the new text; to keep one text, import the module in the script", "4 False"]
+        "new workers run the new text; to keep one text, import the module in the script",
+        "4 False"]
 
 
 def test_old_and_new_calls_keep_their_code_and_workers_change_once(box):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""However a call is stopped, its `finally` runs, and the rows of finished calls reach their file."""
+"""However a call is stopped, its `finally` runs, and no row of a finished call is lost."""
 import contextlib
 import os
 import signal

@@ -3,7 +3,7 @@
 import random
 
 import pvmtest
-from pvm._serialize._tables import SlowGlobals, table_of
+from pvm._api._tables import SlowGlobals, table_of
 
 ATOMS = 0, 0.0, -0.0, False, 1, True, "a", None
 

@@ -45,8 +45,8 @@ def _identities(folder: str) -> list[str]:
 
 def describe(folders: Iterable[str]) -> bytes:
     """In the client: VARIABLE and its value, for a spawn."""
-    lines = (f"{identity} {folder}" for folder in dict.fromkeys(map(os.path.abspath, folders))
-             for identity in _identities(folder) or [""])
+    paths = dict.fromkeys(os.path.abspath(folder) for folder in folders)
+    lines = (f"{identity} {path}" for path in paths for identity in _identities(path) or [""])
     return os.fsencode(VARIABLE + "=" + "\n".join(lines))
 
 
@@ -88,7 +88,7 @@ class _OwnFiles(machinery.FileFinder):
             self.inner.invalidate_caches()
 
     def find_spec(self, name: str, target: Any = None) -> machinery.ModuleSpec | None:
-        spec = self.inner.find_spec(name, target) if self.inner else None
+        spec: machinery.ModuleSpec | None = self.inner and self.inner.find_spec(name, target)
         loader = getattr(sys.modules.get(name.rpartition(".")[0]), "__loader__", None)
         if type(loader) is machinery.SourceFileLoader and os.path.dirname(loader.path) == self.path:
             return spec  # of a package from this folder; one that the client has sent is not judged

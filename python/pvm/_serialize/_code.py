@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from .. import errors
 from .._api import _pickling
 from .._api._pickling import ATOMS, PROTOCOL, Names, Parts, is_importable, script_name
+from .._api._tables import Table, table_of
 from .._base._blob import Blob
 from .._base._locks import Lock
 from . import _remote_main
@@ -22,7 +23,6 @@ from ._object_refs import (LARGE_BYTES, Contents, Copies, Held, JobRefs, ObjectR
 from ._remote_main import Code, Variables
 from ._sharing import objects_in
 from ._sources import imports
-from ._tables import Table, table_of
 
 if TYPE_CHECKING:
     from ._script import Script, Snapshot
@@ -108,7 +108,8 @@ def _is_constant(value: object, known: _Constants) -> bool:
     return entry[1]
 
 
-def _is_fixed(value: Any, readings: list[Reading], seen: set[object], constants: _Constants) -> bool:
+def _is_fixed(value: Any, readings: list[Reading], seen: set[object],
+              constants: _Constants) -> bool:
     """True if the pickle of `value` stays the same as long as the readings do."""
     if type(value) in (tuple, frozenset):
         if len(value) > LONG_ITEMS and _is_constant(value, constants):

@@ -29,10 +29,11 @@ from types import CodeType, ModuleType
 from typing import Any
 
 from .. import _core
+from .._api import _hooks
 from .._api import _protocol as p
 from .._base import _logs
 from .._base._imported import find_on_host, is_installed, top_of
-from . import _compiled, _hooks, _sources
+from . import _compiled, _sources
 from ._module_merge import note_import
 from ._modules import (FILES_MIB, Listing, folder_of, is_apart, may_read_neighbours, name_some,
                        other_neighbours)

@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress
 from typing import Any, NamedTuple
 
-from .._base import _logs, _session
+from .._base import _session
 from . import _sources
 from ._data_watch import DataWatch, Files, data_in, files_in
 from ._patches import notebook_shell

@@ -113,7 +113,7 @@ def own_object(key: str, kind: str, clients: Outline) -> object:
     before = _compared.get(key) or (clients if remote_main.is_initializing else _outline_of(own))
     _compared[key] = clients
     if ways := sorted({way for way, _ in before.items() ^ clients.items()}):
-        _logs.warn_once(f"{name} cannot be pickled, so each worker uses its own, which differs from "
-                        f"the client's in {name_some([way.lstrip('.') or 'size' for way in ways])}"
-                        "; set it up in the initializer", key)
+        parts = name_some([way.lstrip(".") or "size" for way in ways])
+        _logs.warn_once(f"{name} cannot be pickled, so each worker uses its own, which differs "
+                        f"from the client's in {parts}; set it up in the initializer", key)
     return own

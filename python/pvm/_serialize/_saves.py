@@ -7,7 +7,7 @@ from .._base import _logs
 from ._data_watch import pay_for_look
 from ._sources import LOOK_SHARE, Version
 
-READ_S = 20e-6  # the cost of a look at one file
+READ_S = 50e-6  # the cost of a look at one file
 
 
 class Saves:

@@ -18,6 +18,7 @@ from typing import Any
 
 from .._api._digest import Hasher
 from .._api._pickling import ATOMS, PROTOCOL, is_definition, is_importable, script_name
+from .._api._tables import SlowGlobals, Table, table_of
 from .._base._blob import Blob
 from .._base._locks import RLock
 from ._module_merge import is_source
@@ -26,7 +27,6 @@ from ._named_objects import REFUSALS, name_refused, named, stand_in
 from ._by_value import ToWorker
 from ._object_refs import ObjectRefs
 from ._remote_main import Unsendable, Variable, Variables, remote_main, script_globals
-from ._tables import SlowGlobals, Table, table_of
 
 _STEADY_LOOKS = 2  # after which a global that has changed before is worth a Table again
 _VALUES = ATOMS | {tuple, frozenset, CodeType, ModuleType, pickle.PickleBuffer}

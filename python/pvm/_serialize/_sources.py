@@ -19,10 +19,10 @@ from time import monotonic, time
 from types import CodeType, ModuleType
 from typing import Any, NamedTuple, Protocol, TypeVar
 
+from .._api import _hooks
 from .._api._pickling import Names, Namespace
 from .._base._imported import find_on_host, is_installed, top_of
 from .._base._locks import Lock
-from . import _hooks
 from ._data_watch import pay_for_look
 from ._patches import Text, Watch, notebook_shell
 

@@ -8,8 +8,8 @@ from itertools import chain
 from typing import Any, NamedTuple
 
 from .. import _core
-from .._api._pickling import ATOMS
 from .._base import _logs
+from ._pickling import ATOMS
 
 # A warning needs so many slow looks in a row, which have taken so long together.
 SLOW_S, SLOW_LOOKS, SLOW_TOTAL_S = 0.005, 4, 0.1
@@ -57,6 +57,6 @@ class SlowGlobals:
         (times_s := self._times_s.setdefault(name, [])).append(cpu_s)
         if len(times_s) >= SLOW_LOOKS and sum(times_s) >= SLOW_TOTAL_S:
             self._told.add(name)
-            _logs.warn(f"each submit takes {1000 * min(times_s):.0f} ms to see whether the variable "
-                       f"{name.replace(':', '.')!r} has changed; if it never does, replace its "
-                       "data by a reference from put(), or use one map()")
+            _logs.warn(f"each submit takes {1000 * min(times_s):.0f} ms to see whether the "
+                       f"variable {name.replace(':', '.')!r} has changed; if it never does, "
+                       "replace its data by a reference from put(), or use one map()")

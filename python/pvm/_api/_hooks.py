@@ -7,6 +7,8 @@ file with the client's text. It comes in one of three ways:
 - The client sends its own, since the script's top level, which may have installed it, does not run.
 - A path hook of the worker has found it for the host's file.
 - A finder that stands before the Importer asks PathFinder for the file, and replaces the loader.
+
+Stored jobs name Hook and _beartypes_loader().
 """
 import os
 import pickle
@@ -16,8 +18,8 @@ from collections.abc import Callable, Sequence
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from typing import Any, NamedTuple, TypeGuard
 
-from .._api._pickling import Reduced, plain
 from .._base import _logs
+from ._pickling import Reduced, plain
 
 Finder = Callable[[str, Sequence[str] | None, Any], ModuleSpec | None]
 
@@ -115,8 +117,8 @@ def serve_earlier_finders(importer: object, find: Finder) -> None:
     def find_spec(kind: type, fullname: str, path: Sequence[str] | None = None,
                   target: object = None) -> Any:
         if not on_host.depth and is_overtaken():
-            package = sys.modules.get(fullname.rpartition(".")[0])
-            if path is getattr(package, "__path__", None) and (spec := find(fullname, path, target)):
+            usual = getattr(sys.modules.get(fullname.rpartition(".")[0]), "__path__", None)
+            if path is usual and (spec := find(fullname, path, target)):
                 return spec
         return find_hosts.__func__(kind, fullname, path, target)
 
