@@ -126,6 +126,11 @@ static int start_run(char **argv, struct options *options, struct strbuf *error)
     if (options->holds)
         setsid(); /* Ctrl-C is for the tasks, whose files must still come back */
     display_init(&display, options);
+    if (options_among_inputs(options))
+        display_say(&display,
+                    "%s stands after :::, so it is an input and not an option; write "
+                    "options before the command, or -- there to hide this warning",
+                    options_among_inputs(options));
     host_options_open(&hosts, options, error);
     if (options->detaches && spec_problem(options))
         text_fail(error, "--detach: %s", spec_problem(options));

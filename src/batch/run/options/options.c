@@ -366,19 +366,26 @@ static int refuse_option(struct parser *parser, const char *dashes, const char *
                      dashes, name);
 }
 
+static const struct option *find_long_option(const char *name)
+{
+    ARRAY_EACH(option, table, ARRAY_LEN(table))
+        if (isalnum((unsigned char)*name) &&
+            (option_names_match(name, option->name) ||
+             option_names_match(name, option->other_name) ||
+             (!name[1] && *name == option->letter && *name != 'n')))
+            return option;
+    return NULL;
+}
+
 static int take_long_option(struct parser *parser, const char *word)
 {
     char name[64];
     const size_t length = strcspn(word, "=");
     str_format(name, sizeof(name), "%.*s", (int)length, word);
-    if (!isalnum((unsigned char)*name))
+    const struct option *option = find_long_option(name);
+    if (!option)
         return refuse_option(parser, "--", name);
-    ARRAY_EACH(option, table, ARRAY_LEN(table))
-        if (option_names_match(name, option->name) ||
-            option_names_match(name, option->other_name) ||
-            (length == 1 && *name == option->letter && *name != 'n'))
-            return apply_option(parser, option, name, word[length] ? word + length + 1 : NULL);
-    return refuse_option(parser, "--", name);
+    return apply_option(parser, option, name, word[length] ? word + length + 1 : NULL);
 }
 
 static int take_short_options(struct parser *parser, const char *letters)
@@ -418,6 +425,30 @@ bool is_source_mark(const char *word)
 {
     return (skip_prefix(&word, "::::") || skip_prefix(&word, ":::")) &&
            (!*word || str_equal(word, "+"));
+}
+
+/* A letter counts alone or with a number, as in -j4. So -0, -1.5 and -Ofast are plain inputs. */
+static bool is_option(const char *word)
+{
+    char name[64];
+    if (skip_prefix(&word, "--")) {
+        str_format(name, sizeof(name), "%.*s", (int)strcspn(word, "="), word);
+        return find_long_option(name) != NULL;
+    }
+    if (!skip_prefix(&word, "-") || !isalpha((unsigned char)*word))
+        return false;
+    ARRAY_EACH(option, table, ARRAY_LEN(table))
+        if (option->letter == *word)
+            return !word[1] || (*option->value && isdigit((unsigned char)word[1]));
+    return false;
+}
+
+const char *options_among_inputs(const struct options *options)
+{
+    for (char **at = options->sources; !options->is_literal && *at; at++)
+        if (is_option(*at))
+            return *at;
+    return NULL;
 }
 
 void options_patterns(const struct options *options, struct strbuf *patterns)
@@ -571,6 +602,7 @@ int options_parse(struct options *options, char **argv, struct strbuf *error)
             words_add(&options->template.words, *parser.next);
     }
     options->sources = parser.next;
+    options->is_literal = is_literal;
     add_implied(options);
     const char *problem = find_conflict(options);
     return problem ? text_fail(error, "%s", problem) : refuse_foreign_strings(options, error);

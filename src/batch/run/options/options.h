@@ -45,7 +45,8 @@ struct halt {
 /* A strbuf is a word list unless it is called text. The pointers lead into argv. */
 struct options {
     struct template template;
-    char **sources; /* from the first ::: or :::: to NULL */
+    bool is_literal; /* -- stands before the command */
+    char **sources;  /* from the first ::: or :::: to NULL */
     struct strbuf arg_files;
     struct strbuf delimiter; /* text */
     const char *colsep, *replace;
@@ -93,6 +94,8 @@ struct options {
 
 /* |argv| lacks the program's name and ends with NULL. 0, or -1 with |error|. */
 int options_parse(struct options *options, char **argv, struct strbuf *error);
+/* The first input that is one of our options, or NULL; also NULL if -- has ended the options. */
+const char *options_among_inputs(const struct options *options);
 void options_fini(struct options *options);
 /* Lists the options that the guides begin with, or else all options under headings. */
 void options_help(struct strbuf *text, bool lists_all);
