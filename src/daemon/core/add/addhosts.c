@@ -107,13 +107,29 @@ int added_answer(struct node *node, struct command_origin *origin,
 
 /* ---- at the master ---- */
 
-static bool is_busy(const struct node *node)
+static bool is_asked_for(const struct node *node, const char *line)
 {
-    ADD_JOBS_EACH(job, node) {
-        if (job->kind == ADD_ASKED)
-            return true;
+    struct host_spec spec;
+    char error[LOG_LINE_BYTES_MAX];
+    bool is_open = false;
+    if (host_spec_parse(line, &spec, error, sizeof(error)) < 0)
+        return false;
+    ADD_ITEMS_EACH(item, node)
+    {
+        is_open |= item->job->kind == ADD_ASKED && !add_item_is_over(item) && spec.name &&
+                   str_equal(item->name, spec.name);
     }
-    return false;
+    host_spec_fini(&spec);
+    return is_open;
+}
+
+/* A run may try a computer that is off for hours, so only a request for nothing else must wait. */
+static bool is_repeated(const struct node *node, const struct wire_texts *names)
+{
+    size_t i = 0;
+    while (i < names->count && is_asked_for(node, names->items[i]))
+        i++;
+    return i == names->count;
 }
 
 static void answer_status(struct node *node, const struct command_id *id, int32_t status)
@@ -125,7 +141,7 @@ static void answer_status(struct node *node, const struct command_id *id, int32_
 void addhosts_work(struct node *node, const struct command_id *id, const struct message *request)
 {
     const struct wire_texts *names = &request->dm_addhosts.hosts;
-    if (is_busy(node)) {
+    if (is_repeated(node, names)) {
         answer_status(node, id, STATUS_ALREADY);
         return;
     }

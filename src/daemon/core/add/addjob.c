@@ -155,6 +155,8 @@ static int add_one(struct node *node, struct add_job *job, const struct host_spe
                       "out for this host");
     else if (is_taken && job->kind == ADD_HOSTFILE)
         item->state = ADD_DONE;
+    else if (is_taken && !present)
+        add_item_fail(node, item, STATUS_DUP_HOST, "it is being added already; see `pvm conf`");
     else if (is_taken)
         add_item_fail(node, item, STATUS_DUP_HOST, "this name is in the virtual machine already");
     return 0;

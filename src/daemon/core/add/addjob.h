@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The master's record of a request to add hosts: a job with one item for each host. Only one job
- * for pvm_addhosts() exists at a time (DMN-8), but any number for hostfiles and rejoining hosts.
- * This file builds and frees jobs; core/add/add.h runs them. A job owns its items and their
- * strings. */
+/* The master's record of a request to add hosts: a job with one item for each host. Several jobs
+ * may run at a time. This file builds and frees them; core/add/add.h runs them. A job owns its
+ * items and their strings. */
 #ifndef CORE_ADD_ADDJOB_H
 #define CORE_ADD_ADDJOB_H
 

@@ -15,10 +15,11 @@
 #include "console/common/versions.h"
 #include "publish/host_table.h"
 
+#include <poll.h>
 #include <string.h>
 #include <sys/stat.h>
 
-enum { HOSTS_PER_ADD_MAX = 4095 };
+enum { HOSTS_PER_ADD_MAX = 4095, TURN_PAUSE_MS = 200 };
 
 int command_conf(struct console *console, int argc, char **argv)
 {
@@ -227,6 +228,17 @@ static void suggest_check(const struct additions *list)
     }
 }
 
+/* Another task may be trying the same hosts, and an older master takes one request at a time. */
+static int add_in_turn(const struct additions *list)
+{
+    int added = pvm_addhosts(list->names.words, list->names.count, list->results);
+    if (added == PvmAlready)
+        out_explain("another task is adding hosts; waiting for that");
+    while (added == PvmAlready && poll(NULL, 0, TURN_PAUSE_MS) == 0)
+        added = pvm_addhosts(list->names.words, list->names.count, list->results);
+    return added;
+}
+
 int command_add(struct console *console, int argc, char **argv)
 {
     struct additions list = {0};
@@ -240,7 +252,7 @@ int command_add(struct console *console, int argc, char **argv)
         const int report = pvm_setopt(PvmAutoErr, 0); /* the reasons follow the table */
         char *paths = reach_paths(console->tid);
         struct strbuf reasons = {0}, present = {0};
-        int added = pvm_addhosts(list.names.words, list.names.count, list.results);
+        int added = add_in_turn(&list);
         pvm_setopt(PvmAutoErr, report);
         if (added < 0) {
             out_say("add: %s\n%s", pvm_text(added), reason_lines());

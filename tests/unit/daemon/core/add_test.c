@@ -130,9 +130,12 @@ static void test_one_at_a_time(void)
     fake->hosts_are_silent = true;
     fake_ask(fake, a, &request);
     fake_run(fake);
-    EQUAL(add_one(fake, c, "d"), STATUS_ALREADY, "one at a time, wherever it is asked");
+    EQUAL(add_one(fake, c, "b"), STATUS_ALREADY,
+          "one try of a host at a time, wherever it is asked");
     struct message starting = {.type = TM_STARTING};
     EQUAL(fake_request(fake, a, &starting).tm_done.status, 1, "one is being tried");
+    fake->hosts_are_silent = false;
+    OK(add_one(fake, c, "d") > 0, "another host joins meanwhile");
     fake_destroy(fake);
 }
 

@@ -107,7 +107,7 @@ static void test_busy_master(void)
     add_one(fake, fake_task(fake, master, 0, 0), "late so=tk:1000");
     EQUAL(add_one(fake, a, "b"), 0, "the founder waits while the master adds another host");
     fake_advance(fake, fake->nodes[0].node->config.dead_after_ns + second);
-    EQUAL(fake_answer(fake, a).tm_added.status, STATUS_ALREADY, "and in the end asks that master");
+    EQUAL(fake_answer(fake, a).tm_added.hosts.count, 1, "and in the end asks that master");
     EQUAL(fake_master(fake), master, "which stays");
     add_one(fake, a, "c");
     fake_close(fake, a);
