@@ -86,7 +86,7 @@ cmd  ps             procps              check?
 cmd  ssh-keygen     openssh-client      check? dist | the tests of hosts behind ssh
 cmd  sshd           openssh-server      ci? dist? service
 cmd  nft            nftables            ci?
-cmd  busybox        busybox-static      ci? dist
+cmd  busybox        busybox-static      ci? field? dist
 cmd  bmake          bmake               ci?         | the tests with the make of the BSDs
 cmd  csh            tcsh                ci?         | the tests of other shells
 cmd  zsh            zsh                 ci?
@@ -154,6 +154,8 @@ cmd  pdflatex       texlive-latex-base  field?
 cmd  gmx            gromacs             field?
 cmd  hg             mercurial           field?
 file /usr/lib/locale/de_DE.utf8 locales-all field?
+lib  blas           libblas-dev         field?
+file /lib/ld-musl-* musl                field?
 cmd  musl-gcc       musl-tools          all?        | the build with musl
 cmd  qemu-s390x     qemu-user           all?        | the tests of other processors
 cmd  s390x-linux-gnu-ld binutils-s390x-linux-gnu all?
@@ -161,7 +163,7 @@ cmd  qemu-system-x86_64 qemu-system-x86 all?        | the tests in guests with t
 cmd  mmdebstrap     mmdebstrap          all?
 cmd  mke2fs         e2fsprogs           all?
 cmd  runsc          runsc               all?        | the conformance programs under gVisor
-cmd  debootstrap    debootstrap         dist debian | the check on a bare Debian
+cmd  debootstrap    debootstrap  dist debian field? | the check on a bare Debian
 file /usr/share/keyrings/debian-archive-keyring.* debian-archive-keyring debian?
 cmd  xz             xz-utils            dist
 cmd  mpirun.openmpi openmpi-bin         ci? bench?  | the test and the benchmarks with MPI
@@ -262,6 +264,43 @@ $(things)
 END
 }
 
+# The least versions, as in the files of Meson: probe, Debian package, version, name.
+LEAST='meson meson 1.0 Meson
+libcrypto libssl-dev 3.0 OpenSSL
+libuv libuv1-dev 1.30 libuv'
+
+# Prints the installed version, or else the one that apt would install, or nothing.
+version_of() { # probe, package
+    case "$missing /$1" in
+    *" $1 "*)
+        LC_ALL=C apt-cache policy "$2" |
+            awk '$1 == "Candidate:" && $2 ~ /^[0-9]/ { sub(/.*:/, "", $2); print $2 }'
+        ;;
+    */meson) meson --version ;;
+    *) pkg-config --modversion "$1" ;;
+    esac 2>/dev/null || true
+}
+
+refuse_old_versions() {
+    case " $groups " in *' demo '*) ;; *) return 0 ;; esac
+    is_old=''
+    while read -r probe package least name; do
+        version=$(version_of "$probe" "$package")
+        [ -n "$version" ] || continue
+        awk -v has="$version" -v least="$least" 'BEGIN {
+            split(has, a, /[^0-9]/); split(least, b, /[^0-9]/)
+            exit (a[1] * 1000 + a[2] < b[1] * 1000 + b[2]) }' && continue
+        say "PVM needs $name $least or newer, and this system has $version"
+        is_old=yes
+    done <<END
+$LEAST
+END
+    [ -n "$is_old" ] || return 0
+    say "nothing was installed; build PVM on a newer computer, which can add this one as a host,"
+    say "or name newer versions in PATH and PKG_CONFIG_PATH (docs/building.md)"
+    exit 1
+}
+
 # Prints the words before apt-get, or fails. Only needed things may ask for a password.
 root_by() { # needed|wanted
     unasked=DEBIAN_FRONTEND=noninteractive
@@ -332,6 +371,7 @@ bring() { # needed|wanted, packages
             if update; then sort_out "$@"; fi
         fi
     fi
+    refuse_old_versions # the lists may be new
     [ -z "$unknown" ] || say "this system's archive has no$unknown"
     [ -n "$known" ] || return 0
     apt_install $known || { update && apt_install $known; } || true
@@ -343,6 +383,7 @@ if [ "$target" = absent ]; then
     echo "$absent"
     exit 0
 fi
+refuse_old_versions
 # shellcheck disable=SC2086
 [ -z "$needed" ] || bring needed $needed
 if [ -n "$needed" ]; then

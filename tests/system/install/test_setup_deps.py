@@ -8,18 +8,19 @@ pytestmark = pytest.mark.newer
 
 # The files of the current folder are the state: lacks.LIBRARY, offers.PACKAGE, lists, stale, ...
 MOCKS = {
-    "meson": "", "ninja": "", "cc": "cat >/dev/null", "clang-format": "",
+    "meson": "cat version.meson", "ninja": "", "cc": "cat >/dev/null", "clang-format": "",
     "python3": "! [ -e lacks.pytest ]",
     "id": "if [ -e root ]; then echo 0; else echo 1000; fi",
     "uname": "cat system 2>/dev/null || echo Linux",
-    "pkg-config": '! [ -e "lacks.$2" ]',
+    "pkg-config": '[ "$1" = --modversion ] && exec cat "version.$2"; ! [ -e "lacks.$2" ]',
     "sudo": """[ "$1" = -n ] && shift && ! [ -e password ] || exit 1
         case $1 in *=*) [ -e no-setenv ] && exit 1; shift ;; esac
         [ "$1" = apt-get ] && BY_SUDO=1 exec "$@" """,
     "apt-cache": r"""shift
         for name; do
             [ -e lists ] && [ -e "offers.$name" ] || continue
-            printf '%s:\n  Installed: (none)\n  Candidate: 1.0\n' "$name"
+            printf '%s:\n  Installed: (none)\n  Candidate: %s\n' "$name" \
+                "$(cat "version.$name" 2>/dev/null || echo 10.0)"
         done""",
     "apt-get": """case $* in
         --version) exit ;;
@@ -67,6 +68,16 @@ def test_it_says_what_and_how_much_installs_and_is_silent_afterwards(vm, who):
         "deps: with dependencies 7 packages, 2.5 MB to fetch, 48.2 MB on disk\n",
         ["install libmicrohttpd-dev"])
     assert deps(vm, "build") == ("", [])
+
+
+@pytest.mark.parametrize("thing, version, state, words", [
+    ("meson", "0.56.2", ["lists"], "Meson 1.0 or newer, and this system has 0.56.2"),
+    ("libcrypto", "1.1.1w", ["lists"], "OpenSSL 3.0 or newer, and this system has 1.1.1w"),
+    ("libuv1-dev", "2:1.9.1-3", [], "libuv 1.30 or newer, and this system has 1.9.1-3")])
+def test_a_version_that_is_too_old_is_told_before_any_install(vm, thing, version, state, words):
+    vm.write(f"version.{thing}", version)
+    said, calls = deps(vm, "build", *state, *UV, *WEB, status=1)
+    assert words in said and set(calls) <= {"update"}
 
 
 def test_the_demo_installs_nothing_optional(vm):
