@@ -110,6 +110,10 @@ if have_python
     link_args: ['-Lstage/lib', '-lgpvm3', '-lpvm3', '-Wl,-rpath,' + origin / '../../stage/lib'])
   python_core_deps = [python_dep.partial_dependency(compile_args: true), publish_dep, system_dep,
                       accounting_dep, leader_lock_dep, staged_libraries]
+  if platform == 'linux'
+    python_core_deps += declare_dependency(
+      sources: files('src/common/system/linux/old_libc/fallbacks.c'))
+  endif
   python_core_inc = include_directories('src/common', 'src/daemon')
   python_core_needs = [stamps['libgpvm3'], stamps['libpvm3']]
   subdir('python/pvm')

@@ -76,6 +76,9 @@ system_lib = static_library('system_layer', system_sources, include_directories:
                       : ['-D_DEFAULT_SOURCE'])
 python_core_deps = [python.dependency(), headers, declare_dependency(link_args: libraries),
                     declare_dependency(link_with: system_lib, include_directories: system_inc)]
+if is_on_linux
+  python_core_deps += declare_dependency(sources: files(system_folder / 'old_libc/fallbacks.c'))
+endif
 if '@0@'.format(python.get_variable('Py_GIL_DISABLED', 0)) == '1' # it has no stable ABI
   python_core_suffix = python.get_variable('EXT_SUFFIX').substring(1)
 endif

@@ -16,6 +16,12 @@ if "t" in sys.abiflags:  # free-threaded; or each worker would say it again
     warnings.filterwarnings("ignore", r".*\(GIL\) has been enabled .* 'pvm\._core'", RuntimeWarning)
 
 try:
+    import_module("._core", __name__)
+except ImportError as refusal:
+    if "version `GLIBC_" in refusal.msg:
+        import_module("._base._old_libc", __name__).load_core(__path__[0], refusal)
+
+try:
     from ._core import recv, recv_into, send, send_array
 
     if not getattr(sys, "_is_gil_enabled", lambda: True)():
