@@ -3,6 +3,7 @@
 # Makes and enters the Debian roots in which releases are built and tested. Needs root.
 #
 #   root.sh make NAME [PACKAGE...]                a minimal Debian with these packages
+#   root.sh base SUITE                            the root base-SUITE, as debootstrap makes it
 #   root.sh fetch [-b DIR:INSIDE]... NAME CMD...  runs CMD with the network, and keeps its changes
 #   root.sh run [-b DIR:INSIDE]... NAME CMD...    runs CMD offline, and drops its changes
 #   root.sh path NAME                             prints the root's folder
@@ -52,11 +53,15 @@ bootstrap() {
     mv "$new" "$roots/$base"
 }
 
+make_base() {
+    mkdir -p "$roots"
+    (flock 9 && if ! [ -d "$roots/$base" ]; then bootstrap; fi) 9>"$roots/lock"
+}
+
 make_root() { # name, packages
     name=$1
     shift
-    mkdir -p "$roots"
-    (flock 9 && if ! [ -d "$roots/$base" ]; then bootstrap; fi) 9>"$roots/lock"
+    make_base
     if [ "$(cat "$roots/$name.packages" 2>/dev/null)" != "with $*" ]; then
         rm -rf "${roots:?}/$name" "$roots/$name.packages"
         cp -a "$roots/$base" "$roots/$name"
@@ -111,16 +116,17 @@ enter() { # fetch|run, then the arguments of that command
         ${VERSION:+"VERSION=$VERSION"} sh -c '"$@"; exit' sh "$@"
 }
 
-[ $# -ge 2 ] || die "usage: root.sh make|fetch|run|path NAME ...; the top of $0 explains them"
+[ $# -ge 2 ] || die "usage: root.sh make|base|fetch|run|path NAME ...; the top of $0 explains them"
 [ "$(id -u)" = 0 ] || die "only root can make and enter a root; use sudo"
 umask 022
 command=$1
 shift
 case $command in
 make) make_root "$@" ;;
+base) DEBIAN_SUITE=$1 suite=$1 base=base-$1 && make_base ;;
 fetch) exec unshare --mount --pid --kill-child "$0" enter fetch "$@" ;;
 run) exec unshare --mount --pid --kill-child --net --uts --ipc "$0" enter run "$@" ;;
 enter) [ $$ = 1 ] && enter "$@" ;;
 path) echo "$roots/$1" ;;
-*) die "unknown command $command; use make, fetch, run or path" ;;
+*) die "unknown command $command; use make, base, fetch, run or path" ;;
 esac

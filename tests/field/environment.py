@@ -40,10 +40,20 @@ def install(folder, packages):
         return False
 
 
+def make_roots():
+    """Those of tests/lib/systems.py."""
+    source = pathlib.Path(__file__).resolve().parents[2]
+    if os.geteuid() == 0 and os.environ.get("OFFLINE") != "1":
+        for suite in "bullseye", "bookworm", "trixie":
+            subprocess.call([source / "packaging/root.sh", "base", suite])
+
+
 def main():
+    make_roots()
     folder = folder_in(sys.argv[1])
     cases = [*package_cases.CASES, *tool_cases.CASES]
-    wanted = sorted({package for case in cases for package in case.conda.split()} | RECIPES | DAILY)
+    wanted = sorted({package for case in cases for package in case.conda.split()} | RECIPES |
+                    DAILY | {"sysroot_linux-64=2.17"})
     absent = missing(folder, wanted)
     if absent and os.environ.get("OFFLINE") != "1" and shutil.which("micromamba"):
         print(f"field: installing {len(absent)} packages of conda-forge in {folder}", flush=True)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Fuzzes the index of a bundle, an ELF file in it, and the lines of a new host. An empty line ends
  * a command. */
+#include "base/elf_fit.h"
 #include "base/mem.h"
 #include "deploy/dialog.h"
 #include "deploy/portable.h"
@@ -17,6 +18,11 @@ static void rewrite(const uint8_t *data, size_t size)
     portable_add_needs(&bundle, bytes, size);
     portable_rewrite(&bundle, bytes, size, "$ORIGIN");
     mem_free(bytes);
+    struct strbuf file = {0};
+    strbuf_add(&file, (const char *)data, size);
+    if (elf_fit(&file, &(struct elf_fit){"/ld.so", "$ORIGIN", (const char *[]){"libm.so", NULL}}))
+        CHECK(file.length > size);
+    strbuf_fini(&file);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -39,8 +45,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         else
             dialog_line(&dialog, line);
     }
-    CHECK((copies > 0) == (dialog.bundle != NULL) && (size_t)copies <= dialog.refusal_count + 1);
-    CHECK(dialog.received_bytes <= (copies ? bundle_bytes(dialog.bundle) : 0));
+    CHECK((copies > 0) == (dialog.bundle != NULL));
+    CHECK((size_t)copies <= (dialog.refusal_count + 1) * (*bundles.libc_processor ? 2 : 1));
+    CHECK(dialog.wants_libc || dialog.received_bytes <= (copies ? bundle_bytes(dialog.bundle) : 0));
     strbuf_fini(&words);
     mem_free(text);
     return 0;

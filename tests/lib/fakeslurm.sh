@@ -119,13 +119,13 @@ do_squeue() {
 }
 
 run_task() {
-    cpus=$FAKE_CPUS
+    cpus=$FAKE_CPUS enter= # a hook may name a command that enters the node
     [ ! -e "cpus.$job" ] || read -r cpus < "cpus.$job"
     hook task
     (read -r pid _ < /proc/self/stat
      echo "$job $node $$" > "steps/$pid"
      [ -e "jobs/$job" ] && cd "$start" &&
-        SLURM_JOB_ID=$job SLURMD_NODENAME=$node SLURM_CPUS_ON_NODE=${cpus:-4} exec "$@") &
+        SLURM_JOB_ID=$job SLURMD_NODENAME=$node SLURM_CPUS_ON_NODE=${cpus:-4} exec $enter "$@") &
     wait $! 2> /dev/null
     [ $? != 137 ] || kill -USR1 $$
     rm -f "steps/$!"

@@ -11,8 +11,7 @@ struct segment {
     uint64_t type, offset, address, size_bytes;
 };
 
-/* Returns 0 beyond the file. */
-static uint64_t number_at(const struct elf *elf, uint64_t offset, unsigned size_bytes)
+uint64_t elf_value(const struct elf *elf, uint64_t offset, unsigned size_bytes)
 {
     uint64_t value = 0;
     if (offset > elf->length - size_bytes)
@@ -26,13 +25,13 @@ static uint64_t number_at(const struct elf *elf, uint64_t offset, unsigned size_
 static struct segment find_segment(const struct elf *elf, uint64_t type, uint64_t address)
 {
     const uint64_t word = elf->word;
-    const uint64_t step = number_at(elf, 30 + 3 * word, 2);
-    const uint64_t count = number_at(elf, 32 + 3 * word, 2);
-    uint64_t at = number_at(elf, 24 + word, elf->word);
+    const uint64_t step = elf_value(elf, 30 + 3 * word, 2);
+    const uint64_t count = elf_value(elf, 32 + 3 * word, 2);
+    uint64_t at = elf_value(elf, 24 + word, elf->word);
     for (uint64_t i = 0; i < count && i < SEGMENTS_MAX; i++, at += step) {
-        const struct segment segment = {number_at(elf, at, 4), number_at(elf, at + word, elf->word),
-                                        number_at(elf, at + 2 * word, elf->word),
-                                        number_at(elf, at + 4 * word, elf->word)};
+        const struct segment segment = {elf_value(elf, at, 4), elf_value(elf, at + word, elf->word),
+                                        elf_value(elf, at + 2 * word, elf->word),
+                                        elf_value(elf, at + 4 * word, elf->word)};
         if (segment.type == type && (!address || address - segment.address < segment.size_bytes))
             return segment;
     }
@@ -42,8 +41,8 @@ static struct segment find_segment(const struct elf *elf, uint64_t type, uint64_
 /* Returns the tag of the dynamic entry at *|at|, or 0 at the end, and advances. */
 static uint64_t next_entry(const struct elf *elf, uint64_t *at, uint64_t *value)
 {
-    const uint64_t tag = elf->dynamic ? number_at(elf, *at, elf->word) : 0;
-    *value = number_at(elf, *at + elf->word, elf->word);
+    const uint64_t tag = elf->dynamic ? elf_value(elf, *at, elf->word) : 0;
+    *value = elf_value(elf, *at + elf->word, elf->word);
     *at += tag ? 2 * (uint64_t)elf->word : 0;
     return tag;
 }

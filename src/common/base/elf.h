@@ -32,5 +32,7 @@ struct elf_name {
 bool elf_open(struct elf *elf, const void *bytes, size_t length);
 /* Advances |name|, which begins as zeros. Returns false after the last. */
 bool elf_next_name(const struct elf *elf, struct elf_name *name);
+/* The number of 1 to 8 bytes at |offset|, in the file's byte order; 0 beyond the file. */
+uint64_t elf_value(const struct elf *elf, uint64_t offset, unsigned size_bytes);
 
 #endif

@@ -5,7 +5,10 @@
  * libraries that it needs. Another host compares that with its own files, and runs those or a copy
  * in its cache: PLACE/programs/ID/bin/NAME. A copy asks for its libraries by private names, which
  * exist only in ID/lib. So no run path leads it to another file, and that folder can stand in
- * LD_LIBRARY_PATH without serving another program. */
+ * LD_LIBRARY_PATH without serving another program.
+ *
+ * If the loader refuses that, the host borrows the system's libraries from a host on which the
+ * program loads (core/state/lenders.h), and runs a fitted copy (pvmd/tasks/program_fit.h). */
 #ifndef BASE_PROGRAM_H
 #define BASE_PROGRAM_H
 
@@ -18,9 +21,18 @@
 #define PROGRAM_CALLER_FOLDER PROGRAM_CALLER "WD=" /* if it names a relative path */
 #define PROGRAM_CALLER_COPY PROGRAM_CALLER "COPY=" /* its own path, if that is in a cache */
 #define PROGRAM_CALLER_ROOT PROGRAM_CALLER "ROOT=" /* stands for / in the paths of the files */
+/* And a task that starts processes itself adds these. */
+#define PROGRAM_CALLER_STARTS PROGRAM_CALLER "STARTS=" /* no shell can change the environment */
+#define PROGRAM_CALLER_LACKS PROGRAM_CALLER "LACKS="   /* the loader_verdict of its compute node */
 
 #define PROGRAM_CACHE "programs"
 #define PROGRAM_ORIGINALS "sent" /* in the entry of a program with libraries: its files, by index */
+#define PROGRAM_BORROWED "borrowed" /* in the entry of a fitted copy: the system's libraries */
+
+/* The piece at these offsets is no part of a program, but describes the system's libraries for it:
+ * those with which it loads on the asked host, or else also those that this host has borrowed. */
+#define PROGRAM_OFFSET_OWN_LIBRARIES (UINT64_C(1) << 62)
+#define PROGRAM_OFFSET_ANY_LIBRARIES (PROGRAM_OFFSET_OWN_LIBRARIES + 1)
 
 enum {
     PROGRAM_FILES_MAX = 1024,

@@ -30,11 +30,14 @@ enum {
 #define LOADER_CACHE "/etc/ld.so.cache"
 
 /* The arguments are the folder, LD_LIBRARY_PATH, the loader, the program and LD_PRELOAD. With the
- * variable for tracing, a missing library does not end the list. The loaders of the BSDs have no
- * --list. */
+ * variable for tracing, a missing library does not end the list. LD_WARN and LD_BIND_NOW make
+ * glibc's loader name missing functions too, but not with --list. So it gets an idle option of its
+ * own, which keeps any other loader from running the program. Those of the BSDs have no --list. */
 static const char listing_script[] =
     "cd \"$1\" || cd /; unset LD_PRELOAD LD_AUDIT LD_DEBUG_OUTPUT; export LD_LIBRARY_PATH=\"$2\";"
-    "LD_PRELOAD=\"$5\" LD_DEBUG=libs LD_TRACE_LOADED_OBJECTS=1 \"$3\" --list \"$4\" 2>&1 ||"
+    "p=$5; list() { LD_PRELOAD=$p LD_DEBUG=libs LD_TRACE_LOADED_OBJECTS=1 LD_WARN=1 LD_BIND_NOW=1 "
+    "\"$@\" 2>&1; };"
+    "list \"$3\" --inhibit-rpath /dev/null \"$4\" || list \"$3\" --list \"$4\" ||"
     "/usr/bin/ldd \"$4\"";
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* never held while blocking */
@@ -43,6 +46,8 @@ static struct answer {
     uint64_t stamp;    /* of the files in |tried| */
     struct strbuf tried;
     struct strbuf libraries; /* as in PROGRAM_LISTS */
+    enum loader_verdict verdict;
+    struct strbuf complaint;
 } answers[ANSWERS_KEPT];
 
 void program_file_note(struct program_file *file, const struct stat *status)
@@ -204,12 +209,24 @@ static void note_tried(struct answer *answer, const char *path)
         answer->question = 0;
 }
 
+/* Keeps the first of the worst complaints. Those of LD_DEBUG, behind a process number, repeat. */
+static void judge_line(struct answer *answer, const char *line)
+{
+    const enum loader_verdict verdict = *line == ' ' ? LOADER_ACCEPTS : loader_judge(line);
+    if (verdict <= answer->verdict)
+        return;
+    answer->verdict = verdict;
+    strbuf_fini(&answer->complaint);
+    strbuf_addf(&answer->complaint, "%s", line + strspn(line, "\t"));
+}
+
 /* The line of a library is "\tNAME => PATH (ADDRESS)", or "\tPATH (ADDRESS)" if these are equal. */
 static void read_line(struct answer *answer, const char *folder, char *line)
 {
     char whole[PATH_BYTES];
     char *tried = strstr(line, TRIED), *arrow = strstr(line, " => "), *address = strrchr(line, '(');
     const char *path = line + 1;
+    judge_line(answer, line);
     if (tried)
         path = tried + strlen(TRIED);
     else if (*line == '\t' && address)
@@ -228,10 +245,20 @@ static void read_line(struct answer *answer, const char *folder, char *line)
         strbuf_addf(&answer->libraries, "%s\n%s\n", line + 1, path);
 }
 
+/* The cache is the user's alone, whoever owns the folders above it. */
+static bool may_run_loader(const char *loader, const char *program)
+{
+    char real[PATH_BYTES];
+    return program_files_are_trusted(loader) ||
+           (program_is_copy(program) && realpath(loader, real) &&
+            strncmp(real, program,
+                    (size_t)(program_last_name(program) - program) - strlen("bin/")) == 0);
+}
+
 /* |words| are the arguments of listing_script. Returns 0 or an errno value. */
 static int ask_loader(struct answer *answer, const char *const words[5])
 {
-    const char *loader = program_files_are_trusted(words[2]) ? words[2] : "false";
+    const char *loader = may_run_loader(words[2], words[3]) ? words[2] : "false";
     const char *argv[] = {"/bin/sh", "-c",   listing_script, "sh",     words[0],
                           words[1],  loader, words[3],       words[4], NULL};
     char *rest;
@@ -240,8 +267,7 @@ static int ask_loader(struct answer *answer, const char *const words[5])
     char *const *command = (char *const *)argv;
     int failure = capture_run(
         &(struct capture){.argv = command, .is_detached = true, .output = &output});
-    if (!strstr(strbuf_text(&output), TRIED) || strstr(output.text, " => not found") ||
-        strstr(output.text, "cannot be preloaded"))
+    if (!strstr(strbuf_text(&output), TRIED) || strstr(output.text, "cannot be preloaded"))
         answer->question = 0;
     note_tried(answer, LOADER_CACHE);
     note_tried(answer, words[3]);
@@ -249,7 +275,7 @@ static int ask_loader(struct answer *answer, const char *const words[5])
         read_line(answer, words[0], line);
     if (output.failed || answer->tried.failed || answer->libraries.failed)
         failure = ENOMEM;
-    if (failure)
+    if (failure || answer->verdict > LOADER_LACKS_SYMBOL)
         answer->question = 0;
     strbuf_fini(&output);
     return failure;
@@ -268,12 +294,26 @@ static void answer_fini(struct answer *answer)
 {
     strbuf_fini(&answer->tried);
     strbuf_fini(&answer->libraries);
+    strbuf_fini(&answer->complaint);
+}
+
+static int report_answer(const struct answer *answer, const char *loader, struct arena *arena,
+                         struct loader_report *report)
+{
+    *report = (struct loader_report){
+        answer->verdict, arena_strdup(arena, strbuf_text(&answer->complaint)),
+        arena_strdup(arena, loader), arena_strdup(arena, strbuf_text(&answer->libraries))};
+    if (access(loader, F_OK) < 0) {
+        report->verdict = LOADER_LACKS_LIBC;
+        report->complaint = arena_format(arena, "there is no %s", loader);
+    }
+    return report->complaint && report->loader && report->libraries ? 0 : ENOMEM;
 }
 
 /* Appends the libraries of the ELF file |path| to |libraries|. Returns 0 or an errno value. The
  * answer leaves the table while it is checked, since that may block. */
 static int list_libraries(const char *path, const char *loader, const struct program_search *search,
-                          struct strbuf *libraries)
+                          struct arena *arena, struct strbuf *libraries)
 {
     char real[PATH_BYTES]; /* from which the kernel would take $ORIGIN */
     const char *const words[] = {search->folder ? search->folder : "/",
@@ -294,6 +334,8 @@ static int list_libraries(const char *path, const char *loader, const struct pro
         failure = ask_loader(&answer, words);
     }
     strbuf_addf(libraries, "%s", strbuf_text(&answer.libraries));
+    if (!failure && search->report)
+        failure = report_answer(&answer, loader, arena, search->report);
     swap_answer(question, &answer);
     answer_fini(&answer);
     return failure;
@@ -356,7 +398,7 @@ static int list_below_root(struct program *program, const char *loader, const ch
     program->is_complete = false;
     walk_tree(&(struct walk){add_folders, .context = &folders}, root);
     const struct program_search search = {.library_path = strbuf_text(&folders), .folder = root};
-    failure = list_libraries(program->files->source, loader, &search, libraries);
+    failure = list_libraries(program->files->source, loader, &search, NULL, libraries);
     strbuf_fini(&folders);
     return failure;
 }
@@ -370,13 +412,15 @@ int program_files_list(struct program *program, struct arena *arena, const char 
     struct strbuf libraries = {0};
     program->count = 0;
     program->is_complete = true;
+    if (search->report)
+        *search->report = (struct loader_report){.complaint = "", .loader = ""};
     int failure = add_file(program, arena, path, root, path, loader);
     if (failure || !*loader)
         return failure;
     if (*root)
         failure = list_below_root(program, loader, root, &libraries);
     else
-        failure = list_libraries(path, loader, search, &libraries);
+        failure = list_libraries(path, loader, search, arena, &libraries);
     if (libraries.failed)
         failure = ENOMEM;
     for (char *text = libraries.text; !failure && libraries.text; text = NULL) {

@@ -5,6 +5,7 @@
 #define OS_PROGRAM_FILES_H
 
 #include "base/arena.h"
+#include "base/loader.h"
 #include "base/program.h"
 
 #include <sys/stat.h>
@@ -13,12 +14,21 @@
  * line with the name, and one with the path, as they were on the user's computer. */
 #define PROGRAM_LISTS "/.pvm-libraries"
 
+/* The loader's whole answer about a program. Its strings are in the arena of the list. */
+struct loader_report {
+    enum loader_verdict verdict;
+    const char *complaint; /* the loader's line for that verdict */
+    const char *loader;    /* its path; "" for a script or a static program */
+    char *libraries;       /* all, in the order of loading and as in PROGRAM_LISTS; or NULL */
+};
+
 struct program_search {
-    const char *library_path; /* LD_LIBRARY_PATH, or NULL */
-    const char *preload;      /* LD_PRELOAD, or NULL */
-    const char *folder;       /* for their relative parts; NULL = they do not count */
-    const char *home;         /* may be NULL */
-    const char *root;         /* NULL, or it stands for /, and all below it is the user's */
+    const char *library_path;     /* LD_LIBRARY_PATH, or NULL */
+    const char *preload;          /* LD_PRELOAD, or NULL */
+    const char *folder;           /* for their relative parts; NULL = they do not count */
+    const char *home;             /* may be NULL */
+    const char *root;             /* NULL, or it stands for /, and all below it is the user's */
+    struct loader_report *report; /* NULL, or it is filled in; below a |root| all is accepted */
 };
 
 /* True if the user or root owns the file at the absolute |path|, and each folder and link on the

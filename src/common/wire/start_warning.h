@@ -5,5 +5,7 @@
 #define WIRE_START_WARNING_H
 
 #define START_WARNING "pvmd warns: "
+/* The same for a line of the master's own, which is no warning. */
+#define START_NOTE "pvmd notes: "
 
 #endif

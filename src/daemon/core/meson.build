@@ -7,6 +7,7 @@ core_sources = files(
   'tables/occupant.c', 'tables/sender.c', 'tables/view.c', 'tables/voters.c',
   'teams/report.c', 'teams/rules.c', 'teams/table.c',
   'state/download.c', 'state/node_io.c', 'state/node_role.c', 'state/node_state.c',
+  'state/lenders.c',
   'state/reason.c', 'state/sources.c', 'state/task.c', 'state/timer.c', 'state/wait.c',
   'replicated/all_applied.c', 'replicated/command.c', 'replicated/holders.c',
   'replicated/mbox_request.c', 'replicated/negotiate.c', 'replicated/replicate.c',

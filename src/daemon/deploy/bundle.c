@@ -14,6 +14,7 @@
 #define NAME_CHARACTERS PROCESSOR_CHARACTERS ".+"
 #define PRIVATE "pvm"
 #define NONE "none "
+#define LIBC "libc "
 
 const struct bundle_member bundle_members[BUNDLE_MEMBERS] = {
     {"pvmd-", "", "pvmd"},
@@ -175,6 +176,10 @@ int bundles_add(struct bundles *bundles, const char *line)
 {
     if (str_has_prefix(line, NONE)) {
         str_copy(bundles->problem, sizeof(bundles->problem), line + strlen(NONE));
+        return 0;
+    }
+    if (str_has_prefix(line, LIBC)) {
+        str_copy(bundles->libc_processor, sizeof(bundles->libc_processor), line + strlen(LIBC));
         return 0;
     }
     if (bundles->count == BUNDLES_MAX || !begins_with_hash(line, ' ') ||

@@ -4,7 +4,8 @@
  * as it is and unpacks the rest. It lies at CACHE/HASH/pvmd, where HASH begins its SHA-256.
  *
  * A dynamic daemon also has its needs there, the libraries without which it does not start
- * (deploy/portable.h). Then all parts are whole blocks, so that a shell can cut them out. */
+ * (deploy/portable.h). Then all parts are whole blocks, so that a shell can cut them out. If the
+ * host's loader refuses that daemon, the C library follows (pvmd/hosts/bundle_libc.h). */
 #ifndef DEPLOY_BUNDLE_H
 #define DEPLOY_BUNDLE_H
 
@@ -60,7 +61,8 @@ struct bundle_part {
 struct bundles {
     struct bundle items[BUNDLES_MAX];
     size_t count;
-    char problem[256]; /* why one is missing */
+    char problem[256];                           /* why one is missing */
+    char libc_processor[BUNDLE_PROCESSOR_BYTES]; /* for which the master has a C library; or "" */
 };
 
 /* Writes the name for a kind of host, from what `uname -s` and `uname -m` print: x86_64 on Linux,
@@ -81,7 +83,8 @@ size_t bundle_disk_bytes(const struct bundle *bundle);
 size_t bundle_index_write(const struct bundle *bundle, char index[BUNDLE_INDEX_BYTES_MAX]);
 /* Reads the index at the end of |file|. Returns 0, or -1 unless it describes exactly that file. */
 int bundle_index_read(struct bundle *bundle, const char *file, size_t file_bytes);
-/* Takes a line "HASH INDEX" or "none PROBLEM". Returns 0, or -1 for another or a full list. */
+/* Takes a line "HASH INDEX", "none PROBLEM" or "libc PROCESSOR". Returns 0, or -1 for another or a
+ * full list. */
 int bundles_add(struct bundles *bundles, const char *line);
 
 bool bundle_is_hash(const char *name);

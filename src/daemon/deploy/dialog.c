@@ -3,13 +3,15 @@
 #include "deploy/dialog.h"
 
 #include "base/each.h"
+#include "base/loader.h"
 
 #include <string.h>
 
 #define INSTALL "install pvm there, or name it by dx="
+#define ILLEGAL_INSTRUCTION "status 132" /* of a shell whose command has got SIGILL */
 #define OR_STATIC "build pvm there, or put a release's static daemon into lib/pvm3/agent here"
 
-enum { MEGABYTE = 1000000 };
+enum { MEGABYTE = 1000000, LIBC_BYTES_MAX = 100 * MEGABYTE };
 enum {
 #define COPIES(variable, otherwise, below) +1 /* NOLINT(bugprone-macro-parentheses) */
 #define STATE(variable, otherwise, below)
@@ -54,7 +56,7 @@ static bool take_received(struct dialog *dialog, const char *text)
 {
     int64_t bytes;
     if (!text || str_to_i64(text, &bytes) < 0 || bytes <= (int64_t)dialog->received_bytes ||
-        bytes > (int64_t)bundle_bytes(dialog->bundle))
+        bytes > (dialog->wants_libc ? LIBC_BYTES_MAX : (int64_t)bundle_bytes(dialog->bundle)))
         return false;
     dialog->received_bytes = (size_t)bytes;
     return true;
@@ -84,7 +86,24 @@ static bool advance_to_next_cache(struct dialog *dialog)
     take_refusal(dialog, refusal);
     *dialog->folder = *dialog->write_error = '\0';
     dialog->received_bytes = 0;
+    dialog->wants_libc = false;
     return dialog->refusal_count < CACHES;
+}
+
+bool dialog_has_libc(const struct dialog *dialog)
+{
+    return dialog->bundle->need_count > 0 &&
+           str_equal(dialog->bundle->processor, dialog->bundles->libc_processor);
+}
+
+static bool advance_to_libc(struct dialog *dialog)
+{
+    if (!*dialog->run_error || dialog->wants_libc || !dialog_has_libc(dialog))
+        return false;
+    *dialog->folder = *dialog->run_error = '\0';
+    dialog->received_bytes = 0;
+    dialog->wants_libc = true;
+    return true;
 }
 
 static enum dialog_line take_line_of_copy(struct dialog *dialog, const char *line)
@@ -166,10 +185,19 @@ static bool choose_bundle(struct dialog *dialog, struct strbuf *words)
 static void explain_unfit(const struct dialog *dialog, struct strbuf *words)
 {
     const char *error = dialog->run_error, *version = strstr(error, "GLIBC_");
+    const enum loader_verdict verdict = str_has_prefix(error, ILLEGAL_INSTRUCTION)
+                                            ? LOADER_LACKS_INSTRUCTION
+                                            : loader_judge(error);
     strbuf_addf(words, "the pvmd of this installation does not run on %s", dialog->host);
-    if (version)
-        strbuf_addf(words, ", whose C library is older and lacks %.*s",
-                    (int)strcspn(version, "' "), version);
+    if (verdict > LOADER_LACKS_LIBC) {
+        strbuf_addf(words, " (%s): %s", error, loader_explain(verdict));
+        return;
+    }
+    if (dialog->wants_libc)
+        strbuf_addf(words, ", not even with this host's C library (%s)", error);
+    else if (version)
+        strbuf_addf(words, ", whose C library is older and lacks %.*s", (int)strcspn(version, "' "),
+                    version);
     else if (!strstr(error, "loading") && (strstr(error, "not found") || strstr(error, "No such")))
         strbuf_addf(words, ", which has another C library than this host, such as musl, or none");
     else
@@ -187,6 +215,9 @@ static void explain_copy(const struct dialog *dialog, const char *how, struct st
                            "or repair it, " INSTALL, dialog->host, dialog->refusals, needed_mb);
     else if (*dialog->run_error)
         explain_unfit(dialog, words);
+    else if (dialog->wants_libc)
+        strbuf_addf(words, "copying the C library to %s stopped (%s); add the host again",
+                    dialog->host, how);
     else if (dialog->received_bytes == bytes)
         strbuf_addf(words, "the pvmd copied to %s:%s does not run (%s); " INSTALL, dialog->host,
                     dialog->folder, how);
@@ -203,7 +234,8 @@ bool dialog_ended(struct dialog *dialog, const char *how, struct strbuf *words)
 {
     if (dialog->state == DIALOG_ASKED)
         return choose_bundle(dialog, words);
-    if (dialog->state == DIALOG_COPYING && advance_to_next_cache(dialog))
+    if (dialog->state == DIALOG_COPYING &&
+        (advance_to_next_cache(dialog) || advance_to_libc(dialog)))
         return true;
     if (dialog->state == DIALOG_COPYING)
         explain_copy(dialog, how, words);

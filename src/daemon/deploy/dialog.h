@@ -8,7 +8,8 @@
  *   pvm-folder FOLDER            it begins to receive
  *   pvm-received BYTES           in total
  *   pvm-unwritten REASON         a write failed, so another login tries the next row
- *   pvm-unfit REASON             a program of the bundle does not run there
+ *   pvm-unfit REASON             a program of the bundle does not run there, so the C library
+ *                                follows in another login, if the master has one for it
  *   pvm-stored, pvm-cached       the bundle is in place, by this copy or by another host's */
 #ifndef DEPLOY_DIALOG_H
 #define DEPLOY_DIALOG_H
@@ -25,6 +26,7 @@ struct dialog {
     enum dialog_state state;
     const struct bundle *bundle; /* set from DIALOG_COPYING on */
     bool has_gzip;
+    bool wants_libc; /* the bundle has arrived, and the next or present copy is the C library */
     size_t received_bytes;
     size_t refusal_count; /* the rows that are used up */
     char machine[64], folder[256], write_error[128], run_error[256], refusals[1024];
@@ -35,9 +37,11 @@ struct dialog {
 enum dialog_line { DIALOG_OTHER, DIALOG_PROGRESS, DIALOG_STORED };
 
 enum dialog_line dialog_line(struct dialog *dialog, const char *line);
-/* The command has ended without a daemon's answer, as |how| says. Returns true, at most once for
- * each place, if the caller must now send |bundle|. Otherwise it appends the message for the user
- * to |words|. */
+/* True if the C library may follow |bundle|. */
+bool dialog_has_libc(const struct dialog *dialog);
+/* The command has ended without a daemon's answer, as |how| says. Returns true, at most twice for
+ * each place, if the caller must now send |bundle| or its C library. Otherwise it appends the
+ * message for the user to |words|. */
 bool dialog_ended(struct dialog *dialog, const char *how, struct strbuf *words);
 
 #endif

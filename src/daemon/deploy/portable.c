@@ -8,8 +8,7 @@
 
 #include <string.h>
 
-/* True for the parts of the C library and the compiler's runtimes, which a bundle leaves out. */
-static bool is_of_host(const char *name)
+bool portable_is_left_out(const char *name)
 {
     static const char *const prefixes[] = {
         "ld-",         "ld64.",       "ld.",      "libc.",    "libm.",     "libdl.",   "librt.",
@@ -40,7 +39,7 @@ const char *portable_add_needs(struct bundle *bundle, const char *bytes, size_t 
     if (!elf_open(&elf, bytes, length))
         return NULL;
     for (struct elf_name name = {0}; elf_next_name(&elf, &name);) {
-        if (name.tag == ELF_NEEDED && !is_of_host(name.text) && !is_member(name.text) &&
+        if (name.tag == ELF_NEEDED && !portable_is_left_out(name.text) && !is_member(name.text) &&
             !is_need(bundle, name.text) &&
             bundle_add_need(bundle, name.text, strlen(name.text)) < 0)
             return name.text;

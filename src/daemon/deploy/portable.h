@@ -9,6 +9,8 @@
 
 #include "deploy/bundle.h"
 
+/* True for the parts of the C library and the compiler's runtimes, which a bundle leaves out. */
+bool portable_is_left_out(const char *name);
 /* Adds the libraries that the ELF file |bytes| needs, and that must travel, to the needs of
  * |bundle|. Returns NULL, or the name of one that cannot, which lies in |bytes|. */
 const char *portable_add_needs(struct bundle *bundle, const char *bytes, size_t length);

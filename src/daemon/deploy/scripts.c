@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The texts of the two scripts. In both, $h is the bundle's hash, $n its size, $r a row of
  * base/places.def, $c the cache of that row, $d the bundle's folder in the cache, and $q the caches
- * that were tried already. The store script receives into the temporary file $d/$t. */
+ * that were tried already. The store script receives into the temporary file $d/$t. cached()
+ * sets $y to the daemon that runs on this host; another host that shares $d may need the other. */
 #include "deploy/scripts.h"
 
 #include "base/copies.h"
+#include "base/loader.h"
 
 /* The empty line ends a banner that has no line end. pick() takes the row $r, and mine() has the
  * rule of settings/places.h for levels; it follows links if $1 is L. size() sets $s by ls, because
@@ -23,11 +25,14 @@
     "}; "                                                                                          \
     "size() { set -- $(LS_BLOCK_SIZE=1 ls -ln \"$1\"); s=$5; }; "                                  \
     "whole() { test -f \"$1\" && size \"$1\" && test $s = $n; }; "                                 \
-    "runs() { \"$1\" --version >/dev/null </dev/null; }; "                                         \
-    "cached() { "                                                                                  \
-        "whole \"$d/pvmd\" && mine \"$o\" \"${c%/*}\" && mine \"$o\" \"$c\" && "                   \
-        "mine \"\" \"$d\" && mine \"\" \"$d/pvmd\" && runs \"$d/pvmd\"; "                          \
-    "} >/dev/null; "
+    "runs() { \"$@\" --version >/dev/null </dev/null; }; "                                         \
+    "choose() { "                                                                                  \
+        "y=$d/" COPY_FITTED "/pvmd; "                                                              \
+        "if runs \"$d/pvmd\" && if test -f \"$y\"; then runs \"$d/pvm-run\"; fi; "                 \
+        "then y=$d/pvmd; else runs \"$y\"; fi; "                                                   \
+    "} 2>/dev/null; "                                                                              \
+    "owned() { mine \"$o\" \"${c%/*}\" && mine \"$o\" \"$c\" && mine \"\" \"$d\"; }; "             \
+    "cached() { whole \"$d/pvmd\" && owned && mine \"\" \"$d/pvmd\" && choose; } >/dev/null; "
 
 /* A row is the word OTHERWISE:VALUE:BELOW. */
 #define COPIES(variable, otherwise, below)                                                         \
@@ -50,13 +55,13 @@ const char deploy_find_script[] =
         "b=${b#*/}; h=${b%/*} n=${b#*/}; "
         "q=; for r in"
 #include "base/places.def"
-        "; do pick && cached && exec \"$d/pvmd\" \"$@\"; done; "
+        "; do pick && cached && exec \"$y\" \"$@\"; done; "
     "done; "
     "command -v gzip >/dev/null && echo pvm-gzip; "
     "echo \"pvm-agent? $m\"; exit 127";
 
 const char deploy_store_script[] =
-    COMMON "h=$1 n=$2 t=new.$3 z=$4 l=$5 k=$6 q=; shift 6; "
+    COMMON "h=$1 n=$2 t=new.$3 z=$4 l=$5 k=$6 w=$7 q=; shift 7; "
     "clean() { "
         "rm -rf \"$d/$t\" \"$d/$t.d\"; test -f \"$d/pvmd\" || rm -f \"$d/" COPY_MARK "\"; "
         "rmdir \"$d\" 2>/dev/null; "
@@ -73,34 +78,43 @@ const char deploy_store_script[] =
     /* It works in pieces, so that the master can tell a slow line from a dead one. */
     "receive() { "
         "s=0; "
-        "while e=$(dd bs=65536 count=8 2>&1 >>\"$d/$t\"); do "
-            "b=$s; size \"$d/$t\"; test $s -gt $b || return 0; echo pvm-received $s; "
+        "while e=$(dd bs=65536 count=8 2>&1 >>\"$1\"); do "
+            "b=$s; size \"$1\"; test $s -gt $b || return 0; echo pvm-received $s; "
         "done; "
         "echo \"pvm-unwritten ${e##*: }\"; false; "
     "}; "
+    "unzip() { if test $z = gzip; then gzip -dc | receive \"$1\"; else receive \"$1\"; fi; }; "
     "parts() { "
-        "mkdir -p \"$x/lib/pvm3\" && for f in $l; do "
+        "mkdir -p \"$x/lib/pvm3\" \"$x/" LOADER_LIBC_FOLDER "\" && for f in $l; do "
             "b=${f#*:}; "
-            "dd if=\"$d/$t\" of=\"$x/${f%%:*}\" bs=4096 skip=${b%:*} count=${b#*:} || return; "
+            "dd if=\"$1\" of=\"$x/${f%%:*}\" bs=4096 skip=${b%:*} count=${b#*:} || return; "
         "done; "
     "}; "
-    /* A host can do without the console. */
-    "stage() { "
-        "x=$d/$t.d; "
-        "e=$(umask 077; parts 2>&1) || { echo \"pvm-unwritten ${e##*: }\"; return 1; }; "
+    "split() { "
+        "e=$(umask 077; parts \"$1\" 2>&1) || { echo \"pvm-unwritten ${e##*: }\"; false; }; "
+    "}; "
+    /* A host can do without the console. The arguments are the words of a loader. */
+    "try() { "
         "for f in \"$x\"/pvm?*; do "
             "chmod 700 \"$f\"; "
-            "e=$(LC_ALL=C; export LC_ALL; runs \"$f\" 2>&1) || "
-            "{ echo \"pvm-unfit status $?${e:+: }${e#*\"$f\": }\"; return 1; }; "
+            "e=$(LC_ALL=C; export LC_ALL; runs \"$@\" \"$f\" 2>&1) && continue; "
+            "echo \"status $?${e:+: }${e#*\"$f\": }\" | { read -r e; echo \"pvm-unfit $e\"; }; "
+            "test $w = first && trap - EXIT; return 1; "
         "done; "
-        "x=$x/pvmd; "
+    "}; "
+    "bundle() { "
+        "unzip \"$d/$t\" && whole \"$d/$t\" && y=$d/$t && "
+        "{ test -z \"$l\" || { split \"$y\" && try && y=$x/pvmd; }; } && "
+        "\"$y\" -bundle unpack \"$d/$t\"; "
+    "}; "
+    "libc() { "
+        "y=$x/" LOADER_LIBC_FOLDER "; set -- \"$y/" LOADER_NAME "\" --library-path \"$y\"; "
+        "unzip \"$x/all\" && read n l <\"$x/all\" && whole \"$x/all\" && split \"$x/all\" && "
+        "chmod 700 \"$1\" && try \"$@\" && \"$@\" \"$x/pvmd\" -bundle fit \"$d/$t\" \"$y\"; "
     "}; "
     "store() ( "
         "trap clean EXIT; trap \"exit 1\" HUP INT PIPE TERM; trap \"\" XFSZ; "
-        "echo \"pvm-folder $d\"; "
-        "if test $z = gzip; then gzip -dc | receive; else receive; fi && "
-        "whole \"$d/$t\" && x=$d/$t && { test -z \"$l\" || stage; } && "
-        "\"$x\" -bundle unpack \"$d/$t\" && echo pvm-stored; "
+        "echo \"pvm-folder $d\"; x=$d/$t.d; $1 && echo pvm-stored; "
     "); "
     "for r in"
 #include "base/places.def"
@@ -108,8 +122,9 @@ const char deploy_store_script[] =
         "k=$(($k - 1)); "
         "pick || { test $k -ge 0 || echo pvm-refused; continue; }; "
         "test $k -lt 0 || continue; "
-        "if cached; then echo pvm-cached; "
-        "elif e=$(umask 077; prepare 2>&1); then store || exit; "
+        "if cached; then echo pvm-cached; test $w = libc && clean; "
+        "elif test $w = libc; then owned && store libc && choose || exit; "
+        "elif e=$(umask 077; prepare 2>&1); then store bundle || exit; y=$d/pvmd; "
         "else echo \"pvm-refused $c: ${e##*: }\"; continue; fi; "
-        "exec \"$d/pvmd\" \"$@\" </dev/null; "
+        "exec \"$y\" \"$@\" </dev/null; "
     "done; exit 1";

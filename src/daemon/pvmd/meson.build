@@ -17,13 +17,13 @@ if have_pvmd
     'nodes/pool.c', 'nodes/pool_check.c', 'nodes/pool_state.c', 'nodes/remote_node.c',
     'nodes/scheduler.c',
     'hosts/bundle_cache.c', 'hosts/bundle_file.c', 'hosts/bundle_make.c', 'hosts/deploy.c',
-    'hosts/launcher.c',
+    'hosts/bundle_libc.c', 'hosts/launcher.c',
     'hosts/hosts.c',
     'hosts/lookup.c', 'hosts/old_master.c', 'hosts/own_addresses.c', 'hosts/peers.c',
     'hosts/token_join.c', 'hosts/visit.c',
     'tasks/descendants.c', 'tasks/kept_file.c', 'tasks/look.c', 'tasks/owned.c',
     'tasks/program_cache.c', 'tasks/program_search.c', 'tasks/programs.c', 'tasks/samples.c',
-    'tasks/tasks.c',
+    'tasks/program_fit.c', 'tasks/program_lend.c', 'tasks/program_question.c', 'tasks/tasks.c',
     'daemon_signals.c', 'loop.c', 'names.c', 'profile.c', 'rejoin.c', 'succession.c')
   pvmd_args = os_args + (platform == 'linux' ? [] : ['-D_DEFAULT_SOURCE'])
   pvmd_deps = [base_dep, wire_dep, link_dep, carry_dep, log_dep, core_dep, crypto_dep, os_dep,

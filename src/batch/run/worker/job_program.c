@@ -12,13 +12,14 @@
 #include "base/each.h"
 #include "libpvm/private.h"
 #include "os/cache.h"
-#include "os/program_files.h"
+#include "os/fitted.h"
 #include "os/spawn.h"
 #include "run/options/script.h"
 #include "run/util/tree.h"
 #include "run/worker/starter.h"
 #include "run/worker/way_out.h"
 #include "system/descriptors.h"
+#include "wire/tid.h"
 
 #include <pvm3.h>
 #include <stdlib.h>
@@ -33,6 +34,7 @@ struct request {
     struct program described;
     struct pvmi_program answer;
     struct starter starter;
+    bool is_direct; /* the worker itself starts it */
 };
 
 /* ---- the jobs' command and environment ---- */
@@ -156,20 +158,22 @@ static const char *lead_to_libraries(struct request *request)
 /* Makes the jobs find the cache's program of the answer under |name|. Returns the path by which
  * they start it, or "" for that name.
  *
- * In the cache a program with libraries is patched, and a copy of the folder must not hold such a
- * file. If the user's bytes could meet a library outside the copy, they run only if the job
- * |may_build| them. */
+ * In the cache a program with libraries is patched, as is a fitted one, and a copy of the folder
+ * must not hold such a file. If the user's bytes could meet a library outside the copy, or the
+ * loader refuses them, they run only if the job |may_build| them. */
 static const char *put_program(struct request *request, const char *name, bool may_build)
 {
     struct workplace *place = request->place;
     const char *path = request->answer.path;
     char original[PATH_BYTES];
-    if (!place->copy.scratch || request->described.count == 1)
+    const bool is_fitted = fitted_is_program(path);
+    if (!is_fitted && (!place->copy.scratch || request->described.count == 1))
         return folder_copy_put_program(&place->copy, path, name, &place->problem) ? "" : path;
-    request->starter = (struct starter){place, &request->described, name, .cached = path};
-    if ((!may_build && starter_may_leave(&request->starter)) ||
+    request->starter = (struct starter){place, &request->described, name, path, is_fitted, ""};
+    if ((!is_fitted && !may_build && starter_may_leave(&request->starter)) ||
         !folder_copy_put_program(&place->copy, starter_original(&request->starter, 0, original),
-                                 name, &place->problem))
+                                 name, &place->problem) ||
+        (is_fitted && !may_build))
         return path;
     return lead_to_libraries(request);
 }
@@ -231,6 +235,52 @@ static bool set_description(struct request *request, struct rd description)
     return program_read(&request->described, description.at, rd_left(&description));
 }
 
+/* Returns what this compute node lacks for the answer's file, which the loader of the daemon's host
+ * has judged. */
+static enum loader_verdict ask_own_loader(const struct request *request)
+{
+    struct arena arena = {0};
+    struct program files;
+    struct loader_report report;
+    const char *own = request->answer.libraries;
+    const char *given = given_variable(request->place, LOADER_PATH) + strlen(LOADER_PATH);
+    const struct program_search search = {
+        .library_path = arena_format(&arena, "%s%s%s", own, *own && *given ? ":" : "", given),
+        .folder = request->place->here,
+        .report = &report};
+    const int failure = program_files_list(&files, &arena, request->answer.path, &search);
+    arena_fini(&arena);
+    return failure ? LOADER_ACCEPTS : report.verdict;
+}
+
+static int ask_daemon(struct request *request, const char *own, const char *copy)
+{
+    struct workplace *place = request->place;
+    const struct pvmi_program question = request->answer;
+    const bool is_on_node = tid_is_node((uint32_t)pvm_mytid());
+    char folder[PATH_BYTES + 32], how[64] = PROGRAM_CALLER_STARTS;
+    const char *variables[] = {given_variable(place, LOADER_PATH),
+                               given_variable(place, LOADER_PRELOAD),
+                               folder,
+                               how,
+                               copy,
+                               NULL};
+    str_format(folder, sizeof(folder), PROGRAM_CALLER_FOLDER "%s", place->here);
+    for (enum loader_verdict lacked = LOADER_ACCEPTS, verdict;; lacked = verdict) {
+        if (is_on_node || !request->is_direct)
+            str_format(how, sizeof(how), PROGRAM_CALLER_LACKS "%d", (int)lacked);
+        request->answer = question;
+        /* NOLINTNEXTLINE(performance-no-int-to-ptr): only drops the const, as for execve() */
+        char **list = (char **)variables;
+        const int status = pvmi_program(&request->answer, own, *request->program->gateway, list);
+        if (status < 0)
+            return status;
+        warn_once(request->program, request->answer.text);
+        if (!is_on_node || (verdict = ask_own_loader(request)) <= lacked)
+            return 0;
+    }
+}
+
 /* Asks the daemon which file to run instead of |own|, and notes its libraries. |copy| is the
  * variable PVM_COPY, or NULL. Returns 0, or an error with the cause in the answer. */
 static int provide_file(struct request *request, const char *own, const char *copy)
@@ -238,15 +288,9 @@ static int provide_file(struct request *request, const char *own, const char *co
     struct workplace *place = request->place;
     struct provision *provision = request->provision;
     struct pvmi_program *answer = &request->answer;
-    char folder[PATH_BYTES + 32];
-    const char *variables[] = {given_variable(place, LOADER_PATH),
-                               given_variable(place, LOADER_PRELOAD), folder, copy, NULL};
-    str_format(folder, sizeof(folder), PROGRAM_CALLER_FOLDER "%s", place->here);
-    /* NOLINTNEXTLINE(performance-no-int-to-ptr): only drops the const, as for execve() */
-    const int status = pvmi_program(answer, own, *request->program->gateway, (char **)variables);
+    const int status = ask_daemon(request, own, copy);
     if (status < 0)
         return status;
-    warn_once(request->program, answer->text);
     if (program_is_copy(answer->path))
         hold_copy(provision, answer->path);
     else
@@ -296,6 +340,7 @@ static bool provide_first(struct request *request, bool insists)
     if (workplace_find(place, "", name, own) < 0)
         *own = '\0';
     text_cut(&program->files, 0);
+    request->is_direct = !place->setup.template.is_shell;
     if (provide_file(request, own, insists ? "PVM_COPY=always" : NULL) < 0) {
         text_fail(&place->problem, "%s", answer->text);
         return false;

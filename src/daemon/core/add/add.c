@@ -324,6 +324,10 @@ void add_progressed(struct node *node, const struct event *event)
         tell_requester(node, item,
                        arena_format(&node->scratch, "host \"%s\": warning: %s", item->name,
                                     event->text + strlen(START_WARNING)));
+    else if (event->text && str_has_prefix(event->text, START_NOTE))
+        tell_requester(node, item,
+                       arena_format(&node->scratch, "host \"%s\": %s", item->name,
+                                    event->text + strlen(START_NOTE)));
     else if (event->text && host_spec_starter(&item->spec) == HOST_STARTER_SSH)
         tell_requester(node, item,
                        arena_format(&node->scratch,

@@ -57,10 +57,25 @@ struct wait_part {
 
 /* The program of a wait: core/tasks/programs.h. The texts are in its arena. */
 struct wait_program {
-    enum { PROGRAM_UNASKED, PROGRAM_ASKED, PROGRAM_FETCHING, PROGRAM_KNOWN } state;
-    bool was_fetched;
+    enum {
+        PROGRAM_UNASKED,
+        PROGRAM_ASKED,
+        PROGRAM_BORROWING,
+        PROGRAM_FETCHING,
+        PROGRAM_KNOWN
+    } state;
     bool is_cancelled; /* start: meanwhile its spawner has given up (core/tasks/mpp.h) */
-    uint64_t id, origin;
+    uint64_t origin;
+    struct {
+        uint64_t id, from; /* of the present or last copy */
+        unsigned count;
+    } fetch;
+    struct {                   /* core/state/lenders.h */
+        uint64_t host, ticket; /* that was asked last */
+        uint32_t number;       /* the hosts up to this one have had their turn */
+        unsigned round;        /* 0 = nobody was asked */
+        struct wire_bytes offer;
+    } lender;
     struct wire_bytes description;
     struct program_found found; /* |path| NULL = each start searches for it */
 };

@@ -145,6 +145,8 @@ struct child_start {
 /* A question about a program. */
 struct program_query {
     struct wire_bytes description;
+    struct wire_bytes offer; /* a lender's description of libraries (core/state/lenders.h) */
+    bool has_asked_lenders;
     const char *file;
     const char *const *environment; /* of its tasks; NULL-terminated */
     bool is_for_nodes;

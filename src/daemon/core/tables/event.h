@@ -68,7 +68,8 @@ enum event_kind {
     EVENT_JOB_ENDING,
     EVENT_DISOWNED, /* the starter of this virtual machine has started another in its place */
     /* ticket; bytes = a description or none, found or NULL, text = a warning or NULL. Or status and
-     * text. Or status PROGRAM_MUST_BE_FETCHED */
+     * text. Or status PROGRAM_MUST_BE_FETCHED, with bytes if that is meant of these libraries of
+     * the lender. Or status PROGRAM_NEEDS_LENDER */
     EVENT_PROGRAM_FOUND,
     EVENT_PROGRAM_READ, /* peer, ticket, count as in the effect; bytes, or text */
     /* ticket; status is an enum program_stored, with text = the folder or the cause. After an
@@ -78,7 +79,7 @@ enum event_kind {
     EVENT_KINDS
 };
 
-enum { PROGRAM_MUST_BE_FETCHED = 1 };
+enum { PROGRAM_MUST_BE_FETCHED = 1, PROGRAM_NEEDS_LENDER };
 
 enum program_stored {
     STORED_PART,

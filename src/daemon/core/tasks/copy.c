@@ -108,21 +108,21 @@ static void ask_source(struct node *node, struct copy *copy, int pieces)
     }
 }
 
-bool copy_begin(struct node *node, const struct wait *wait)
+bool copy_begin(struct node *node, struct wire_bytes description, uint64_t origin, uint64_t *id)
 {
-    const struct wait_program *wanted = &wait->program;
-    const struct wire_bytes description = wanted->description;
     struct program program;
-    if (map_get2(&node->copies, wanted->id, wanted->origin))
+    if (!program_read(&program, description.data, description.length))
+        return false;
+    *id = program_id(&program);
+    if (map_get2(&node->copies, *id, origin))
         return true;
     struct copy *copy = mem_calloc(1, sizeof(*copy) + description.length);
-    if (!copy || !program_read(&program, description.data, description.length) ||
-        map_put2(&node->copies, wanted->id, wanted->origin, copy) < 0) {
+    if (!copy || map_put2(&node->copies, *id, origin, copy) < 0) {
         mem_free(copy);
         return false;
     }
-    copy->id = wanted->id;
-    copy->origin = wanted->origin;
+    copy->id = *id;
+    copy->origin = origin;
     copy->size_bytes = program_bytes(&program);
     copy->length = description.length;
     memcpy(copy->description, description.data, description.length);
@@ -146,6 +146,8 @@ void copy_piece_message(struct node *node, uint64_t peer, const struct message *
 {
     const struct wire_dm_copy_piece *piece = &message->dm_copy_piece;
     struct copy *copy = find_attempt(node, piece->ticket);
+    if (piece->offset >= PROGRAM_OFFSET_OWN_LIBRARIES)
+        programs_offered(node, peer, piece);
     if (!copy || copy->source != peer || !copy->folder)
         return;
     const uint64_t due_bytes = MIN_OF(copy->size_bytes - copy->received_bytes,
@@ -238,6 +240,7 @@ void copy_state_message(struct node *node, uint64_t peer, const struct message *
 void copies_host_gone(struct node *node, uint64_t host)
 {
     const char *cause = "the host that had it was lost; spawn again";
+    programs_lender_gone(node, host);
     sources_host_gone(&node->sources, host);
     name_sources(node);
     MAP_EACH_BACKWARDS(struct copy, copy, &node->copies) {

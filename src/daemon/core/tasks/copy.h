@@ -16,9 +16,9 @@
 
 enum { COPY_WINDOW = 4 };
 
-/* Fetches the program of |wait|, unless it is being fetched already. programs_fetched() follows, in
- * a later step. Returns false without memory. */
-bool copy_begin(struct node *node, const struct wait *wait);
+/* Fetches the files of |description|, unless they are being fetched already, and sets their |id|.
+ * programs_fetched() follows, in a later step. Returns false without memory. */
+bool copy_begin(struct node *node, struct wire_bytes description, uint64_t origin, uint64_t *id);
 void copies_host_gone(struct node *node, uint64_t host);
 void copies_fini(struct node *node);
 

@@ -4,6 +4,7 @@
 
 #include "base/command_words.h"
 #include "base/owner.h"
+#include "core/state/lenders.h"
 #include "core/state/reason.h"
 #include "core/tables/place.h"
 #include "core/tasks/copy.h"
@@ -13,7 +14,16 @@
 
 #include <string.h>
 
+enum { FETCHES_MAX = 3 }; /* a program, the system's libraries, and the C library */
+
 /* ---- questions ---- */
+
+static struct wire_bytes keep_bytes(struct arena *arena, struct wire_bytes bytes)
+{
+    uint8_t *copy = bytes.length > 0 ? arena_alloc(arena, bytes.length) : NULL;
+    return copy ? (struct wire_bytes){memcpy(copy, bytes.data, bytes.length), bytes.length}
+                : (struct wire_bytes){0};
+}
 
 struct program_query *programs_query(struct node *node, struct wire_bytes description)
 {
@@ -139,6 +149,8 @@ static void ask_shell(struct node *node, struct wait *wait, enum effect_kind kin
     wait->program.state = PROGRAM_ASKED;
     if (!query)
         return;
+    query->offer = keep_bytes(&node->effects->arena, wait->program.lender.offer);
+    query->has_asked_lenders = wait->program.lender.round > 0;
     query->file = node_text(node, command_of(wait).file);
     query->is_compared = is_compared(wait, is_for_others);
     query->environment = environment_for(
@@ -192,17 +204,18 @@ static void take_description(struct wait *wait, struct wire_bytes description, u
     if (!program_read(&program, description.data, description.length))
         return;
     wait->program.description = description;
-    wait->program.id = program_id(&program);
     wait->program.origin = origin;
 }
 
 /* A program for compute nodes is searched even without a description: the nodes need its whole
  * path, and a misspelt name must fail before the wait in a scheduler's queue. The host that has
- * just described the program need not compare it. */
+ * just described the program need not compare it, unless it has found no file that its loader
+ * accepts. */
 bool programs_provide(struct node *node, struct wait *start)
 {
     const struct wire_dm_spawn *spawn = &start->request.dm_spawn;
-    if (start->asker.peer != node->config.epoch || is_replacement(start))
+    if (start->asker.peer != node->config.epoch || is_replacement(start) ||
+        (!start->program.found.path && !script_of(start)))
         take_description(start, spawn->program, start->asker.peer);
     if (is_script_described(start) && mpp_is_meant(node, spawn->flags) && !is_replacement(start))
         start->program.description = (struct wire_bytes){0};
@@ -298,15 +311,19 @@ static void fail_to_copy(struct node *node, struct wait *wait, const char *cause
     fail_wait(node, wait, STATUS_NO_FILE, text ? text : cause);
 }
 
-static void fetch_program(struct node *node, struct wait *wait)
+/* Fetches these |libraries| from the lender, or without any the program from its origin. */
+static void fetch_program(struct node *node, struct wait *wait, struct wire_bytes libraries)
 {
-    const uint64_t origin = wait->program.origin;
+    const bool is_lent = libraries.length > 0;
+    const uint64_t origin = is_lent ? wait->program.lender.host : wait->program.origin;
+    wait->program.fetch.from = origin;
     wait->program.state = PROGRAM_FETCHING;
-    if (wait->program.was_fetched || origin == node->config.epoch)
+    if (wait->program.fetch.count++ == FETCHES_MAX || origin == node->config.epoch)
         fail_to_copy(node, wait, "its copy is gone from the cache; start it again");
     else if (!host_by_epoch(&node->hosts, origin))
         fail_to_copy(node, wait, "the host that had it was lost; start it again");
-    else if (!copy_begin(node, wait))
+    else if (!copy_begin(node, is_lent ? libraries : wait->program.description, origin,
+                         &wait->program.fetch.id))
         fail_to_copy(node, wait, "no memory");
 }
 
@@ -314,14 +331,37 @@ void programs_fetched(struct node *node, uint64_t id, uint64_t origin, const cha
 {
     LIST_EACH_ENTRY(struct wait, wait, &node->waits.all, link) {
         struct wait_program *program = &wait->program;
-        if (program->state != PROGRAM_FETCHING || program->id != id || program->origin != origin)
+        if (program->state != PROGRAM_FETCHING || program->fetch.id != id ||
+            program->fetch.from != origin)
             continue;
-        program->was_fetched = true;
         if (cause)
             fail_to_copy(node, wait, cause);
         else
             ask_shell(node, wait, EFFECT_PROGRAM_PROVIDE, false);
     }
+}
+
+static void seek_lender(struct node *node, struct wait *wait)
+{
+    if (wait->program.lender.offer.length > 0 || !lenders_ask(node, &wait->program))
+        ask_shell(node, wait, EFFECT_PROGRAM_PROVIDE, false);
+}
+
+void programs_offered(struct node *node, uint64_t host, const struct wire_dm_copy_piece *offer)
+{
+    LIST_EACH_ENTRY(struct wait, wait, &node->waits.all, link) {
+        if (!lenders_await(&wait->program, host) || wait->program.lender.ticket != offer->ticket)
+            continue;
+        wait->program.lender.offer = keep_bytes(&wait->arena, offer->bytes);
+        seek_lender(node, wait);
+    }
+}
+
+void programs_lender_gone(struct node *node, uint64_t host)
+{
+    LIST_EACH_ENTRY(struct wait, wait, &node->waits.all, link)
+        if (lenders_await(&wait->program, host))
+            seek_lender(node, wait);
 }
 
 bool programs_keep(struct wait *wait, const struct program_found *found)
@@ -337,11 +377,11 @@ bool programs_keep(struct wait *wait, const struct program_found *found)
 
 static bool keep_description(struct wait *wait, struct slice bytes)
 {
-    uint8_t *copy = bytes.length > 0 ? arena_alloc(&wait->arena, bytes.length) : NULL;
-    if (copy)
-        wait->program.description = (struct wire_bytes){memcpy(copy, bytes.data, bytes.length),
-                                                        bytes.length};
-    return copy || bytes.length == 0;
+    const struct wire_bytes copy = keep_bytes(&wait->arena,
+                                              (struct wire_bytes){bytes.data, bytes.length});
+    if (copy.length > 0)
+        wait->program.description = copy;
+    return copy.length == bytes.length;
 }
 
 /* A copy of the script takes the place of its argument, and the program is searched as usual. */
@@ -384,7 +424,9 @@ void programs_found(struct node *node, const struct event *event)
     if (!wait || wait->program.state != PROGRAM_ASKED)
         return;
     if (event->status == PROGRAM_MUST_BE_FETCHED)
-        fetch_program(node, wait);
+        fetch_program(node, wait, (struct wire_bytes){event->bytes.data, event->bytes.length});
+    else if (event->status == PROGRAM_NEEDS_LENDER)
+        seek_lender(node, wait);
     else if (event->status < 0)
         fail_wait(node, wait, event->status, event->text);
     else if (wait->kind == WAIT_PROGRAM)

@@ -30,6 +30,9 @@ bool programs_store(struct node *node, struct asker asker,
 bool programs_keep(struct wait *wait, const struct program_found *found);
 /* The copy of the program |id| from |origin| has succeeded, or has failed by |cause|. */
 void programs_fetched(struct node *node, uint64_t id, uint64_t origin, const char *cause);
+/* A host has answered the question of core/state/lenders.h, or is gone. */
+void programs_offered(struct node *node, uint64_t host, const struct wire_dm_copy_piece *offer);
+void programs_lender_gone(struct node *node, uint64_t host);
 /* Returns a query that lives as long as the effects of this step. */
 struct program_query *programs_query(struct node *node, struct wire_bytes description);
 

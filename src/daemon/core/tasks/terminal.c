@@ -3,6 +3,7 @@
 #include "core/tasks/terminal.h"
 
 #include "base/hash.h"
+#include "base/loader.h"
 #include "base/logtext.h"
 #include "core/tasks/child.h"
 
@@ -71,8 +72,9 @@ void terminal_tell(struct node *node, uint32_t tid, const char *format, ...)
  * is too old. */
 static const char *find_remedy(const char *line, int exit_status)
 {
-    if (strstr(line, "not found (required by "))
-        return "compile it on the oldest host, or link it statically";
+    const enum loader_verdict verdict = loader_judge(line);
+    if (verdict != LOADER_ACCEPTS)
+        return loader_explain(verdict);
     if (exit_status != EXIT_CANNOT_EXECUTE && exit_status != EXIT_NOT_FOUND)
         return NULL;
     return strstr(line, "librar") ? "install that library there, or link statically"
@@ -90,8 +92,10 @@ void terminal_tell_end(struct node *node, const struct child *child, int32_t wai
                       "%s has an instruction that this processor lacks; compile it without "
                       "-march=native",
                       task ? task->name : "the program");
-    /* A task without a cookie has enrolled, so it did start. A sink has got the line already. */
-    if (length == 0 || !task || !task->cookie || child->sink.tid > 0)
+    /* A task without a cookie has enrolled, so it did start. A sink has got the line already, and
+     * lacks only the remedy for a loader's. */
+    if (length == 0 || !task || !task->cookie ||
+        (child->sink.tid > 0 && loader_judge(line) == LOADER_ACCEPTS))
         return;
     const char *remedy = find_remedy(line, wait_status >> 8 & 0xff);
     const int name_length = (int)strlen(task->name);

@@ -9,6 +9,7 @@
  * it. */
 #include "pvmd/agent/node_agent.h"
 
+#include "base/copies.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/str.h"
@@ -27,6 +28,7 @@
 #include "pvmd/common/node_channel.h"
 #include "settings/settings.h"
 #include "system/filesystem.h"
+#include "system/self.h"
 #include "wire/status.h"
 
 #include <signal.h>
@@ -163,6 +165,17 @@ static const char **copy_with_null(const struct wire_texts *texts, size_t spare)
     return items;
 }
 
+/* If this node needs the fitted copy of the daemon (base/loader.h), so does the worker of a run. */
+static const char *file_to_run(const char *file)
+{
+    static char path[CHILD_PATH_BYTES];
+    if (!str_equal(program_last_name(file), "pvm-run") || !self_program(path, sizeof(path)) ||
+        !strstr(path, "/" COPY_FITTED "/pvmd"))
+        return file;
+    const size_t length = (size_t)(program_last_name(path) - path);
+    return str_copy(path + length, sizeof(path) - length, "pvm-run") == 0 ? path : file;
+}
+
 static enum child_result task_launch(struct agent_task *task, const struct wire_nm_start *start,
                                      char error[CHILD_ERROR_BYTES])
 {
@@ -170,7 +183,7 @@ static enum child_result task_launch(struct agent_task *task, const struct wire_
     const char **argv = copy_with_null(&start->argv, 0);
     const char **environment = copy_with_null(&start->environment, 2);
     const struct bound_request request = {
-        .child = {.file = start->file,
+        .child = {.file = file_to_run(start->file),
                   .directory = start->directory,
                   .debugger = *start->debugger ? start->debugger : NULL,
                   .argv = argv,

@@ -3,6 +3,7 @@
 #include "pvmd/hosts/bundle_cache.h"
 
 #include "base/copies.h"
+#include "base/loader.h"
 #include "deploy/bundle.h"
 #include "os/cache.h"
 #include "pvmd/hosts/bundle_file.h"
@@ -17,6 +18,7 @@
 #define LIBRARY_PATH "LD_LIBRARY_PATH"
 
 static char folder[PATH_MAX]; /* CACHE/HASH; "" if this program is no bundle */
+static char libc_folder[PATH_MAX];
 static int used_fd = -1;
 
 /* A bundle has expired when both its folder and its file `used` are old. */
@@ -54,11 +56,15 @@ static const char *append_libraries(struct strbuf *text, const char *search)
 
 int bundle_cache_enter(const char *own_path, const char *machine)
 {
-    const int unpacked = bundle_file_unpack(own_path);
+    char path[PATH_MAX];
+    const char *original = bundle_file_original(own_path, path);
+    const int unpacked = bundle_file_unpack(original);
     if (unpacked <= 0)
         return unpacked;
-    str_copy(folder, sizeof(folder), own_path);
+    str_copy(folder, sizeof(folder), original);
     *strrchr(folder, '/') = '\0';
+    if (original != own_path)
+        str_format(libc_folder, sizeof(libc_folder), "%s/" LOADER_LIBC_FOLDER, folder);
     if (!str_has_prefix(machine, COPY_CLEANING_MACHINE)) {
         used_fd = cache_hold(folder, true);
         expire_others();
@@ -76,6 +82,11 @@ int bundle_cache_enter(const char *own_path, const char *machine)
 bool bundle_cache_is_entered(void)
 {
     return *folder != '\0';
+}
+
+const char *bundle_cache_libc(void)
+{
+    return *libc_folder ? libc_folder : NULL;
 }
 
 void bundle_cache_renew(void)

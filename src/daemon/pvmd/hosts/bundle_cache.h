@@ -14,6 +14,8 @@
  * expired ones and offers its console. Returns 0, or -1 after a message. */
 int bundle_cache_enter(const char *own_path, const char *machine);
 bool bundle_cache_is_entered(void);
+/* The folder of the C library that was sent for this daemon; NULL if it runs with the host's. */
+const char *bundle_cache_libc(void);
 /* Renews the time of the file `used`. May block. */
 void bundle_cache_renew(void);
 /* If a task's |environment| overrides LD_LIBRARY_PATH, writes that variable with the bundle's

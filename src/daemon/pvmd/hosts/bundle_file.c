@@ -2,11 +2,15 @@
 /* Reads and writes the files of bundles. */
 #include "pvmd/hosts/bundle_file.h"
 
+#include "base/copies.h"
+#include "base/loader.h"
 #include "base/str.h"
 #include "crypto/crypto.h"
 #include "deploy/bundle.h"
 #include "os/cache.h"
+#include "pvmd/hosts/bundle_libc.h"
 #include "pvmd/hosts/bundle_make.h"
+#include "settings/places.h"
 #include "system/file.h"
 #include "system/rand.h"
 
@@ -71,7 +75,9 @@ static void list_one(const char *own_path, const char *processor)
 
 static int list_all(const char *own_path)
 {
-    char hash[BUNDLE_HASH_DIGITS + 1];
+    char hash[BUNDLE_HASH_DIGITS + 1], own[BUNDLE_PROCESSOR_BYTES];
+    if (bundle_own_processor(own) && !strchr(own, '-')) /* only Linux keeps its system calls */
+        printf("libc %s\n", own);
     if (is_in_cache(own_path, hash))
         list_one(own_path, "");
     else
@@ -89,6 +95,18 @@ static int send_one(const char *own_path, const char *processor)
     strbuf_fini(&content);
     strbuf_fini(&problem);
     return !is_sent;
+}
+
+static int send_libc(const char *own_path)
+{
+    struct strbuf content = {0};
+    const int failure = bundle_libc_pack(&content, own_path);
+    const bool is_sent = !failure && fwrite(content.text, content.length, 1, stdout) == 1;
+    if (failure)
+        fprintf(stderr, "pvmd: the C library cannot be read: %s; install pvm on that host\n",
+                strerror(failure));
+    strbuf_fini(&content);
+    return is_sent ? 0 : 1;
 }
 
 /* ---- unpacking; these functions return 0 or an errno value ---- */
@@ -175,10 +193,79 @@ int bundle_file_unpack(const char *own_path)
     return result;
 }
 
+const char *bundle_file_original(const char *own_path, char path[PATH_MAX])
+{
+    static const char ending[] = "/" COPY_FITTED "/pvmd";
+    char hash[BUNDLE_HASH_DIGITS + 1];
+    const int length = (int)strlen(own_path) - (int)strlen(ending);
+    if (length <= 0 || !str_equal(own_path + length, ending))
+        return own_path;
+    str_format(path, PATH_MAX, "%.*s/pvmd", length, own_path);
+    return is_in_cache(path, hash) ? path : own_path;
+}
+
+static int unpack_and_fit(const char *bundle, const char *libc)
+{
+    if (bundle_file_unpack(bundle) != 1)
+        return 1;
+    const int failure = bundle_libc_install(bundle, libc);
+    if (failure)
+        printf("pvm-unwritten %s\n", strerror(failure)); /* deploy/dialog.h */
+    return failure ? 1 : 0;
+}
+
+/* Returns 0 or an errno value. A static daemon needs no C library. */
+static int store_with_libc(const char *own_path, const struct bundle *bundle,
+                           const struct strbuf *content, const char *folder)
+{
+    char path[PATH_MAX], libc[PATH_MAX];
+    const bool is_dynamic = bundle->need_count > 0;
+    str_format(path, sizeof(path), "%s/pvmd", folder);
+    cache_mark(folder);
+    int failure = unpack_member(path, "pvmd", content->text, content->length);
+    if (!failure)
+        failure = unpack_all(path, bundle, content->text);
+    if (!failure && is_dynamic && !file_exists_in(folder, COPY_FITTED "/pvmd")) {
+        failure = bundle_libc_copy(bundle_beside(path, LOADER_LIBC_FOLDER, libc), own_path);
+        if (!failure)
+            failure = bundle_libc_install(path, libc);
+    }
+    if (!failure)
+        printf("%s%s/pvmd\n", folder, is_dynamic ? "/" COPY_FITTED : "");
+    return failure;
+}
+
+static int store_for_nodes(const char *own_path, const char *original)
+{
+    char own[BUNDLE_PROCESSOR_BYTES], folder[PLACE_PATH_BYTES];
+    struct strbuf content = {0}, problem = {0};
+    struct bundle bundle;
+    size_t place = 0;
+    int failure = ENOENT;
+    if (bundle_own_processor(own) && assemble(&content, original, own, &problem) &&
+        describe(&bundle, &content) &&
+        places_make(PLACE_COPIES, &place, bundle.hash, bundle_disk_bytes(&bundle), folder,
+                    &problem))
+        failure = store_with_libc(own_path, &bundle, &content, folder);
+    if (failure)
+        fprintf(stderr, "pvmd: no copy for the nodes can be stored (%s); build PVM on a node\n",
+                problem.length ? problem.text : strerror(failure));
+    strbuf_fini(&content);
+    strbuf_fini(&problem);
+    return failure ? 1 : 0;
+}
+
 int bundle_file_main(const char *own_path, char *const *words)
 {
-    const char *word = words[0];
+    char path[PATH_MAX];
+    const char *word = words[0], *original = bundle_file_original(own_path, path);
     if (str_equal(word, "unpack"))
-        return bundle_file_unpack(words[1] ? words[1] : own_path) != 1;
-    return str_equal(word, "list") ? list_all(own_path) : send_one(own_path, word);
+        return bundle_file_unpack(words[1] ? words[1] : original) != 1;
+    if (str_equal(word, "fit") && words[1] && words[2])
+        return unpack_and_fit(words[1], words[2]);
+    if (str_equal(word, "nodes"))
+        return store_for_nodes(own_path, original);
+    if (str_equal(word, "libc"))
+        return send_libc(own_path);
+    return str_equal(word, "list") ? list_all(original) : send_one(original, word);
 }

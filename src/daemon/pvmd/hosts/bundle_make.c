@@ -71,7 +71,7 @@ static bool add_static(struct making *making, char path[PATH_MAX])
 
 /* ---- this program ---- */
 
-static bool name_own_processor(char name[BUNDLE_PROCESSOR_BYTES])
+bool bundle_own_processor(char name[BUNDLE_PROCESSOR_BYTES])
 {
     struct utsname host;
     return uname(&host) >= 0 && bundle_name_processor(name, host.sysname, host.machine);
@@ -188,9 +188,9 @@ bool bundle_make(struct strbuf *content, const char *own_path, const char *proce
     char path[PATH_MAX], index[BUNDLE_INDEX_BYTES_MAX], own[BUNDLE_PROCESSOR_BYTES];
     str_copy(making.bundle.processor, sizeof(making.bundle.processor), processor);
     const bool is_static = find_static(&making, 0, path);
-    if (!is_static && (!name_own_processor(own) || !str_equal(own, processor))) {
+    if (!is_static && (!bundle_own_processor(own) || !str_equal(own, processor))) {
         strbuf_addf(problem, "there is no %s", path);
-        if (name_own_processor(own))
+        if (bundle_own_processor(own))
             strbuf_addf(problem, ", and this computer's kind is %s", own);
         return false;
     }
@@ -206,7 +206,7 @@ void bundle_each_processor(const char *own_path,
 {
     const char *prefix = bundle_members[0].prefix;
     char path[PATH_MAX], own[BUNDLE_PROCESSOR_BYTES] = "";
-    if (name_own_processor(own))
+    if (bundle_own_processor(own))
         visit(own_path, own);
     DIR *listing = opendir(bundle_beside(own_path, STATIC_FOLDER, path));
     if (!listing)

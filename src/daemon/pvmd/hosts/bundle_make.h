@@ -5,6 +5,7 @@
 #define PVMD_BUNDLE_MAKE_H
 
 #include "base/str.h"
+#include "deploy/bundle.h"
 
 #include <limits.h>
 #include <stdbool.h>
@@ -18,6 +19,8 @@ bool bundle_make(struct strbuf *content, const char *own_path, const char *proce
 void bundle_each_processor(const char *own_path,
                            void (*visit)(const char *own_path, const char *processor));
 
+/* As bundle_name_processor(), for this host. */
+bool bundle_own_processor(char name[BUNDLE_PROCESSOR_BYTES]);
 /* Returns the |path| of |name| in the folder of |own_path|. */
 char *bundle_beside(const char *own_path, const char *name, char path[PATH_MAX]);
 

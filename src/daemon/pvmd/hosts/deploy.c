@@ -18,6 +18,7 @@
 #include "pvmd/state/path_errand.h"
 #include "settings/settings.h"
 #include "system/rand.h"
+#include "wire/start_warning.h"
 
 #include <inttypes.h>
 
@@ -31,6 +32,7 @@ enum { COPIES_AT_ONCE_MAX = 4 };
 
 struct deploy {
     uint64_t ticket;
+    uint64_t unique; /* names its temporary files */
     struct arena strings;
     struct starter_target target;
     struct dialog dialog;
@@ -118,20 +120,28 @@ static int start_search(struct daemon *daemon, const struct deploy *deploy)
     return 0;
 }
 
+static const char *step_of(const struct dialog *dialog)
+{
+    if (dialog->wants_libc)
+        return "libc";
+    return dialog_has_libc(dialog) ? "first" : "only";
+}
+
 static int start_copy(struct daemon *daemon, const struct deploy *deploy)
 {
     const struct bundle *bundle = deploy->dialog.bundle;
     char pipeline[128];
     struct strbuf arguments = {0};
     const bool compresses = deploy->dialog.has_gzip && daemon->deploys->has_gzip;
-    str_format(pipeline, sizeof(pipeline), "\"$0\" -bundle %s | %s\"$@\"", bundle->processor,
+    str_format(pipeline, sizeof(pipeline), "\"$0\" -bundle %s | %s\"$@\"",
+               deploy->dialog.wants_libc ? "libc" : bundle->processor,
                compresses ? "gzip -1 | " : "");
     strbuf_addf(&arguments, "%s %zu %" PRIx64 " %s '", bundle->hash, bundle_bytes(bundle),
-                rand_u64(), compresses ? "gzip" : "plain");
+                deploy->unique, compresses ? "gzip" : "plain");
     for (struct bundle_part part = {0}; bundle->need_count && bundle_next_part(bundle, &part);)
         strbuf_addf(&arguments, "%s:%zu:%zu ", part.path, part.offset / BUNDLE_BLOCK_BYTES,
                     part.bytes / BUNDLE_BLOCK_BYTES);
-    strbuf_addf(&arguments, "' %zu", deploy->dialog.refusal_count);
+    strbuf_addf(&arguments, "' %zu %s", deploy->dialog.refusal_count, step_of(&deploy->dialog));
     const char *const wrapper[] = {"/bin/sh", "-c", pipeline, daemon->own_path, NULL};
     return run_script(daemon, deploy, wrapper, deploy_store_script, &arguments);
 }
@@ -199,6 +209,7 @@ int deploy_begin(struct daemon *daemon, uint64_t ticket, const char *host,
     if (!deploy)
         return -1;
     *deploy = (struct deploy){.ticket = ticket,
+                              .unique = rand_u64(),
                               .target = *target,
                               .dialog = {.host = host, .bundles = &deploys->bundles}};
     if (keep_strings(deploy) && (deploys->is_listing || start_search(daemon, deploy) == 0))
@@ -220,6 +231,16 @@ void deploy_forget(struct daemon *daemon, uint64_t ticket)
     mem_free(deploy);
 }
 
+static void tell_of_libc(struct daemon *daemon, const struct deploy *deploy)
+{
+    char text[LOG_LINE_BYTES_MAX];
+    str_format(text, sizeof(text),
+               START_NOTE "its C library does not suit PVM, so yours was sent too (%.1f MB)",
+               (double)deploy->dialog.received_bytes / 1e6);
+    daemon_event(daemon, &(struct event){
+                             .kind = EVENT_HOST_PROGRESS, .ticket = deploy->ticket, .text = text});
+}
+
 bool deploy_progress(void *context, uint64_t ticket, const char *line)
 {
     struct daemon *daemon = context;
@@ -236,7 +257,10 @@ bool deploy_progress(void *context, uint64_t ticket, const char *line)
     const struct dialog *dialog = &deploy->dialog;
     if (kind == DIALOG_STORED)
         log_line(daemon->log, LOG_LEVEL_INFO, "host \"%s\": copied pvmd-%s (%zu bytes) to %s",
-                 dialog->host, dialog->bundle->processor, dialog->received_bytes, dialog->folder);
+                 dialog->host, dialog->bundle->processor, bundle_bytes(dialog->bundle),
+                 dialog->folder);
+    if (kind == DIALOG_STORED && dialog->wants_libc)
+        tell_of_libc(daemon, deploy);
     report_progress(daemon, ticket);
     return true;
 }

@@ -6,6 +6,7 @@
  *   ssh HOST find-script
  *   pvmd -bundle PROCESSOR | gzip | ssh HOST store-script         if the host asks for it, and
  *                                                                 again after a full disk
+ *   pvmd -bundle libc | gzip | ssh HOST store-script              if its loader refuses that
  *
  * deploy/dialog.h has the rules. */
 #ifndef PVMD_DEPLOY_H

@@ -32,7 +32,7 @@ static const char body[] =
     "done\n"
     "top=${copy%/*}\n"
     "if [ -O \"${top%/agent}\" ] && [ ! -h \"${top%/agent}\" ]; then\n"
-    "    for pvm in \"$copy/pvm\" \"$top\"/*/pvm; do\n"
+    "    for pvm in \"$copy/pvm\" \"$copy/" COPY_FITTED "/pvm\" \"$top\"/*/pvm; do\n"
     "        [ -O \"$pvm\" ] && \"$pvm\" --version >/dev/null 2>&1 && exec \"$pvm\" \"$@\"\n"
     "    done\n"
     "fi\n"

@@ -2,6 +2,7 @@
 /* Gathers launches into commands, and follows these to their end. */
 #include "pvmd/nodes/node_launcher.h"
 
+#include "base/loader.h"
 #include "base/mem.h"
 #include "os/clock.h"
 #include "os/fds.h"
@@ -19,8 +20,9 @@ enum { NAMES_BYTES_MAX = 100000 /* Linux takes 128 KiB in one argument */ };
 struct launchers {
     struct daemon *daemon;
     struct node_listener *listener;
-    struct list noted; /* struct launch */
-    struct list all;   /* struct launcher */
+    struct list noted;    /* struct launch */
+    struct list all;      /* struct launcher */
+    bool needs_libraries; /* a node has refused the agent, so all later ones get a fitted copy */
 };
 
 /* One command. It lives until that has ended and no launch is left. */
@@ -33,6 +35,7 @@ struct launcher {
     struct loop_timer *patience; /* with late agents, and until the command is stopped */
     int leash;                   /* scheduler_load(); -1 = none */
     bool has_loss;               /* it may wait for an agent for good */
+    bool has_libraries;
     char id[SCHEDULER_ID_BYTES];
 };
 
@@ -96,12 +99,17 @@ static void printed(void *context, enum command_stream stream, const char *line)
 {
     struct launcher *launcher = context;
     const struct log_sink *log = launcher->launchers->daemon->log;
+    const enum loader_verdict verdict = loader_judge(line);
+    launcher->launchers->needs_libraries |= verdict != LOADER_ACCEPTS &&
+                                            verdict <= LOADER_LACKS_LIBC;
     if (launcher->count > 1 || list_is_empty(&launcher->launches)) {
         log_line(log, LOG_LEVEL_INFO, "allocation %s: %s", launcher->id, line);
         return;
     }
     struct launch *launch = LAUNCH_OF(list_first(&launcher->launches));
     log_line(log, LOG_LEVEL_INFO, "compute node %s: %s", launch->plan->name, line);
+    if (verdict != LOADER_ACCEPTS && !*launch->why)
+        scheduler_note_error(launch->why, loader_explain(verdict));
     scheduler_note_error(launch->why, line);
 }
 
@@ -121,7 +129,7 @@ static void ended(void *context, int wait_status, bool timed_out)
     struct launcher *launcher = context;
     launcher->command = NULL;
     let_go(launcher);
-    if (launcher->count > 1)
+    if (launcher->count > 1 || launcher->has_libraries != launcher->launchers->needs_libraries)
         start_missing_alone(launcher);
     else if (!launcher->connected && !list_is_empty(&launcher->launches))
         fail(LAUNCH_OF(list_first(&launcher->launches)), wait_status);
@@ -160,6 +168,7 @@ static void run(struct launcher *launcher, const char *names, char error[SCHEDUL
         .component = LAUNCH_OF(list_first(&launcher->launches))->plan->component,
         .variables = (const char *const[]){token[0], token[1], token[2],
                                            owns_jobs ? NODE_FREES_JOB "=1" : NULL, NULL},
+        .needs_libraries = launcher->has_libraries,
         .leash = launcher->count > 1 ? &launcher->leash : NULL};
     if (make_tokens(launcher, token) == 0)
         launcher->command = scheduler_load(daemon, &step, &handler, error);
@@ -193,6 +202,7 @@ static struct launcher *launcher_create(struct launchers *launchers, const char 
     }
     *launcher = (struct launcher){.launchers = launchers, .patience = patience, .leash = -1};
     str_copy(launcher->id, sizeof(launcher->id), id);
+    launcher->has_libraries = launchers->needs_libraries;
     list_init(&launcher->launches);
     list_push_back(&launchers->all, &launcher->link);
     return launcher;
@@ -237,6 +247,7 @@ static void start_alone(struct launch *launch)
     node_listener_forget(before->launchers->listener, launch->token);
     before->has_loss = true;
     launch->has_connected = false;
+    *launch->why = '\0';
     list_remove(&launch->link);
     list_init(&one);
     list_push_back(&one, &launch->link);

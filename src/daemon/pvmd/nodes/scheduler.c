@@ -159,14 +159,17 @@ static const char slurm_allocate[] =
     "--mem=0 --cpu-bind=none --export=ALL --no-kill --kill-on-bad-exit=0 --wait=0 --mpi=none "     \
     "-J pvm -Q $gpus"
 
+#define CHOOSE_AGENT "agent=$4; [ -z \"$7\" ] || agent=$(\"$4\" -bundle nodes) || exit\n"
+
 /* The leash is standard input. Its watcher outlives the signals of the job, and keeps the number of
  * srun, which leads its process group, from being reused. */
 static const char slurm_agents[] =
+    CHOOSE_AGENT
     "exec 3<&0 < /dev/null\n"
     "if [ $6 != 1 ]; then\n"
     "  (trap '' TERM USR1 USR2; read -r line; kill -CONT $$) <&3 > /dev/null 2>&1 &\n"
     "fi\n"
-    "exec 3<&-\n" FIND_GPUS "exec " SRUN " \"$4\" -node";
+    "exec 3<&-\n" FIND_GPUS "exec " SRUN " \"$agent\" -node";
 
 /* The daemon stays in the foreground, or its step would end. The script ends after its answer. */
 static const char slurm_host[] = FIND_GPUS "{ " SRUN " sh -c \"$4 -f\" & } | sed '/^ddpro/q'";
@@ -242,7 +245,7 @@ const char **scheduler_hidden_variables(void)
 
 struct script {
     const char *text;
-    const char *arguments[6];
+    const char *arguments[7];
     const char *const *variables;
     int *input;        /* gets a pipe to it; NULL = none */
     uint64_t limit_ns; /* 0 = none */
@@ -376,9 +379,10 @@ struct command *scheduler_load(struct daemon *daemon, const struct scheduler_ste
     const struct script script = {
         .text = scheduler_is_slurm(daemon)
                     ? slurm_agents
-                    : "set -- \"$1\" \"$2\" \"$4\" -node; eval \"${PVM_LOAD:?} \\\"\\$@\\\"\"",
+                    : CHOOSE_AGENT
+                      "set -- \"$1\" \"$2\" \"$agent\" -node; eval \"${PVM_LOAD:?} \\\"\\$@\\\"\"",
         .arguments = {step->id, step->names, component_text(step->component, component),
-                      daemon->own_path, gpus_text(), count},
+                      daemon->own_path, gpus_text(), count, step->needs_libraries ? "1" : ""},
         .variables = step->variables,
         .input = step->leash};
     str_format(count, sizeof(count), "%zu", step->count);

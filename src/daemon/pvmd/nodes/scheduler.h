@@ -73,6 +73,7 @@ struct scheduler_step {
     size_t count;
     int component; /* as in struct slurm_node */
     const char *const *variables;
+    bool needs_libraries; /* a node's loader has refused this program (base/loader.h) */
     int *leash; /* gets the command's input, at whose end the command gets SIGCONT; may be NULL */
 };
 

@@ -115,11 +115,18 @@ const char *program_cache_path(const struct program *program, const char *folder
     return path;
 }
 
+static bool has_private_names(const struct program *program)
+{
+    return program->count > 1 && program->copy != PROGRAM_OF_SYSTEM;
+}
+
 /* The path from which file |index| is loaded. |id| is the program_id(). */
 static const char *loaded_path(const struct program *program, uint64_t id, size_t index,
                                const char *folder, char path[PLACE_PATH_BYTES])
 {
     char name[PROGRAM_NAME_BYTES];
+    if (!has_private_names(program))
+        return program_cache_original(program, index, folder, path);
     if (index == 0)
         return program_cache_path(program, folder, path);
     str_format(path, PLACE_PATH_BYTES, "%s/lib/%s", folder,
@@ -127,9 +134,8 @@ static const char *loaded_path(const struct program *program, uint64_t id, size_
     return path;
 }
 
-/* The path of file |index| as it came. */
-static const char *sent_path(const struct program *program, size_t index, const char *folder,
-                             char path[PLACE_PATH_BYTES])
+const char *program_cache_original(const struct program *program, size_t index, const char *folder,
+                                   char path[PLACE_PATH_BYTES])
 {
     if (program->count == 1)
         return program_cache_path(program, folder, path);
@@ -153,7 +159,7 @@ static bool find_entry(const struct program *program, char folder[PLACE_PATH_BYT
         if (!place_has(&place, entry_name(program, name), folder))
             continue;
         for (i = 0; i < program->count; i++)
-            if (!is_intact(sent_path(program, i, folder, path), &program->files[i]) ||
+            if (!is_intact(program_cache_original(program, i, folder, path), &program->files[i]) ||
                 access(loaded_path(program, id, i, folder, path), F_OK) < 0)
                 break;
         if (i == program->count)
@@ -169,7 +175,7 @@ bool program_cache_take(const struct program *program, char folder[PLACE_PATH_BY
         return false;
     program_holds_take(folder);
     /* Until it was held, another host or `pvm clean` could still remove the entry. */
-    return access(program_cache_path(program, folder, path), F_OK) == 0;
+    return access(program_cache_original(program, 0, folder, path), F_OK) == 0;
 }
 
 /* Hosts that share the cache may have different installations. The link to the folder of the
@@ -223,7 +229,7 @@ static bool read_span(const struct program *program, const char *folder, struct 
 {
     char path[PLACE_PATH_BYTES];
     const struct program_file *file = &program->files[span.index];
-    int fd = open(folder ? sent_path(program, span.index, folder, path) : file->source,
+    int fd = open(folder ? program_cache_original(program, span.index, folder, path) : file->source,
                   O_RDONLY | O_CLOEXEC);
     const ssize_t got = fd < 0 ? -1 : pread(fd, bytes, span.length, span.offset);
     const bool is_read = got == (ssize_t)span.length && (folder || is_unchanged(fd, file));
@@ -310,7 +316,8 @@ static bool make_private(const struct program_draft *draft, size_t index, struct
     char sent[PLACE_PATH_BYTES];
     struct strbuf bytes = {0};
     unlink(made->source);
-    errno = file_read(sent_path(draft->program, index, draft->folder, sent), SIZE_MAX, &bytes);
+    errno = file_read(program_cache_original(draft->program, index, draft->folder, sent), SIZE_MAX,
+                      &bytes);
     const bool is_made = errno == 0 &&
                          ((!program_make_private(draft->program, bytes.text, bytes.length) &&
                            link(sent, made->source) == 0) ||
@@ -343,8 +350,9 @@ static enum program_stored publish_draft(const struct program_draft *draft)
     enum program_stored stored = publish_description(draft) ? STORED_WHOLE : STORED_UNWRITTEN;
     for (size_t i = program->count; stored == STORED_WHOLE && i-- > 0;) {
         struct program_file made = {.source = draft_path(draft, i, from)};
-        stored = publish_file(from, sent_path(program, i, draft->folder, to), &program->files[i]);
-        if (stored == STORED_WHOLE && program->count > 1)
+        stored = publish_file(from, program_cache_original(program, i, draft->folder, to),
+                              &program->files[i]);
+        if (stored == STORED_WHOLE && has_private_names(program))
             stored = make_private(draft, i, &made)
                          ? publish_file(from, loaded_path(program, id, i, draft->folder, to), &made)
                          : STORED_UNWRITTEN;

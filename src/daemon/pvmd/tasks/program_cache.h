@@ -7,8 +7,11 @@
  *   sent/INDEX           if it has libraries, all files as they came, and the source of those two
  *   pvm.HASH/NAME        links to the libraries of one installation of PVM
  *   description          as it came, for a copy that spawns itself
+ *   offer                of the last lender (pvmd/tasks/program_lend.h)
  *   used                 its users lock it and renew its time (pvmd/state/program_holds.h)
  *   new.*                files that are arriving
+ *
+ * Borrowed libraries have entries of their own, as PROGRAM_OF_SYSTEM and without private names.
  *
  * The files that came are not synced. Instead a daemon compares each with its digest before it uses
  * it first, and after any change, so what a power cut has spoilt is fetched again. A file in which
@@ -30,6 +33,9 @@ bool program_cache_take(const struct program *program, char folder[PLACE_PATH_BY
 /* Writes the path of the program in |folder|, and returns it. */
 const char *program_cache_path(const struct program *program, const char *folder,
                                char path[PLACE_PATH_BYTES]);
+/* The same for file |index| as it came. */
+const char *program_cache_original(const struct program *program, size_t index, const char *folder,
+                                   char path[PLACE_PATH_BYTES]);
 /* Returns a folder with only PVM's libraries from |libraries|, where other software may have its
  * own. It lies in the entry |folder|, and is written to |path|. */
 const char *program_cache_link_pvm(const char *folder, const char *libraries,

@@ -4,24 +4,18 @@
 
 #include "base/program.h"
 #include "os/child_find.h"
-#include "os/program_files.h"
+#include "os/fitted.h"
 #include "os/revalidate.h"
 #include "os/spawn.h"
 #include "pvmd/tasks/program_cache.h"
+#include "pvmd/tasks/program_fit.h"
+#include "pvmd/tasks/program_lend.h"
 #include "wire/status.h"
 
 #include <errno.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
-
-void program_answer_fini(struct program_answer *answer)
-{
-    strbuf_fini(&answer->description);
-    strbuf_fini(&answer->text);
-    strbuf_fini(&answer->files);
-    arena_fini(&answer->arena);
-}
 
 static bool find_from(const char *folder, const char *file, char path[CHILD_PATH_BYTES])
 {
@@ -56,59 +50,12 @@ static bool find_script(const char *folder, const char *script, char path[CHILD_
            stat(path, &status) == 0 && S_ISREG(status.st_mode);
 }
 
-static int list_files(const struct program_question *question, const char *path,
-                      const char *libraries, struct program *program, struct program_answer *answer)
-{
-    const struct program_search search = {
-        .library_path = libraries ? libraries : question->library_path,
-        .preload = question->preload,
-        .folder = question->caller_folder ? question->caller_folder : question->owner_folder,
-        .home = question->home,
-        .root = question->root};
-    program->kind = question->kind;
-    return program_files_list(program, &answer->arena, path, &search);
-}
-
-/* The start of a task fails if |files| have changed by then. |files| may be NULL. */
-static void answer_with(struct program_answer *answer, const char *path, const char *libraries,
-                        const struct program *files)
-{
-    uint64_t stamp = 0;
-    for (size_t i = 0; files && i < files->count; i++) {
-        if (strchr(files->files[i].source, '\n'))
-            continue;
-        strbuf_addf(&answer->files, "%s\n", files->files[i].source);
-        stamp += files->files[i].stamp;
-    }
-    answer->found = (struct program_found){arena_strdup(&answer->arena, path), libraries,
-                                           strbuf_text(&answer->files), stamp};
-    if (!answer->found.path || !libraries || answer->files.failed)
-        answer->status = STATUS_NO_MEM;
-}
-
-static void answer_with_copy(const struct program_question *question, const struct program *program,
-                             const char *folder, struct program_answer *answer)
-{
-    char path[PLACE_PATH_BYTES];
-    const char *pvm = *program->kind && question->own_libraries
-                          ? program_cache_link_pvm(folder, question->own_libraries, path)
-                          : "";
-    const char *libraries = arena_strdup(&answer->arena, pvm);
-    if (program->count > 1)
-        libraries = arena_format(&answer->arena, "%s/lib%s%s", folder, *pvm ? ":" : "", pvm);
-    answer_with(answer, program_cache_path(program, folder, path), libraries, NULL);
-}
-
 /* Copies the program from its sources into the cache. Returns false if it may not be copied. */
 static bool keep_copy(const struct program_question *question, const struct program *program)
 {
-    struct strbuf ignored = {0};
-    if (program_decide(program, PROGRAM_ABSENT, program->kind,
-                       question->copy != PROGRAM_COPY_OFF) != PROGRAM_RUN_COPY)
+    if (!program_question_may_copy(question, program))
         return false;
-    program_cache_keep(
-        &(struct program_draft){.program = program, .writer = question->writer, .cause = &ignored});
-    strbuf_fini(&ignored);
+    program_question_keep(question, program);
     return true;
 }
 
@@ -139,7 +86,8 @@ static bool describe_copy(const struct program_question *question, struct progra
     if (is_copy) {
         program.copy = question->copy == PROGRAM_COPY_OFF ? question->copy : PROGRAM_COPY_ALWAYS;
         program_write(&program, &answer->description);
-        answer_with_copy(question, &program, folder, answer);
+        if (!fitted_is_program(path)) /* else this host provides it as the others do */
+            program_answer_with_copy(question, &program, folder, answer);
     }
     strbuf_fini(&stored);
     return is_copy;
@@ -154,7 +102,7 @@ static void describe_system_program(const struct program_question *question, con
         .copy = PROGRAM_OF_SYSTEM, .kind = "", .count = 1, .files = {{.name = path, .source = ""}}};
     if (program_is_relative_path(question->query.file) && question->query.is_compared)
         program_write(&program, &answer->description);
-    answer_with(answer, path, "", NULL);
+    program_answer_with(answer, path, "", NULL);
 }
 
 static const char *explain_unread(int failure)
@@ -169,7 +117,7 @@ static void describe_user_program(const struct program_question *question, const
                                   struct program_answer *answer)
 {
     struct program program;
-    int failure = list_files(question, path, NULL, &program, answer);
+    int failure = program_question_list(question, path, "", &program, answer);
     program.copy = question->copy;
     for (size_t i = 0; !failure && question->query.is_compared && i < program.count; i++)
         failure = program_cache_digest(&program.files[i]);
@@ -183,9 +131,14 @@ static void describe_user_program(const struct program_question *question, const
     } else {
         if (question->query.is_compared)
             program_write(&program, &answer->description);
+        if (question->query.is_for_others)
+            program_lend_remember(question, &program);
         if (question->query.is_for_task)
             keep_copy(question, &program);
-        answer_with(answer, path, "", &program);
+        /* A file that the loader refuses is provided as on another host. */
+        if (question->query.is_for_task || !question->query.is_for_others ||
+            answer->report.verdict < LOADER_LACKS_LIBRARY)
+            program_answer_with(answer, path, "", &program);
     }
 }
 
@@ -279,13 +232,14 @@ static void compare_at(const struct program_question *question, const struct pro
                        struct program_answer *answer)
 {
     struct program_file first = {.source = result->path};
+    answer->report.verdict = LOADER_ACCEPTS;
     program_file_stat(&first);
     result->own.files[0] = first;
     result->own.count = 1;
     result->match = compare_files(program, result);
     if (result->of_other || !*program->kind)
         return;
-    if (list_files(question, result->path, libraries, &result->own, answer) == 0) {
+    if (program_question_list(question, result->path, libraries, &result->own, answer) == 0) {
         result->match = compare_files(program, result);
     } else {
         result->own.files[0] = first;
@@ -315,7 +269,7 @@ static void compare_with_own(const struct program_question *question, const stru
     result->match = PROGRAM_ABSENT;
     result->of_other = NULL;
     if (find_own(question, program, result))
-        compare_at(question, program, NULL, result, answer);
+        compare_at(question, program, "", result, answer);
 }
 
 /* An NFS client may have cached an earlier state of files that it shares with the origin. */
@@ -359,28 +313,20 @@ static void refuse_file(const struct program_question *question, const struct pr
 /* Asks the loader about the copy too. The system's libraries know no private names, and the copy's
  * run path or LD_PRELOAD may lead to files of this host. A replacement must not load another build
  * that way. */
-static void provide_copy(const struct program_question *question, const struct program *program,
-                         struct comparison *result, struct program_answer *answer)
+static void provide_entry(const struct program_question *question, const struct program *program,
+                          const char *folder, struct comparison *result,
+                          struct program_answer *answer)
 {
     const char *remedy =
         question->preload && *question->preload
             ? "copy the files of LD_PRELOAD there, or link the program itself with your libraries"
             : "link the program itself with each library of yours that it needs";
-    char folder[PLACE_PATH_BYTES];
-    if (!program_cache_take(program, folder)) {
-        answer->status = PROGRAM_MUST_BE_FETCHED;
-        return;
-    }
-    answer_with_copy(question, program, folder, answer);
+    program_answer_with_copy(question, program, folder, answer);
     if (answer->status < 0)
         return;
-    const char *others = question->library_path ? question->library_path : "";
-    const char *between = *answer->found.libraries && *others ? ":" : "";
     str_copy(result->path, sizeof(result->path), answer->found.path);
     result->copy = folder;
-    compare_at(question, program,
-               arena_format(&answer->arena, "%s%s%s", answer->found.libraries, between, others),
-               result, answer);
+    compare_at(question, program, answer->found.libraries, result, answer);
     result->copy = NULL;
     if (result->of_other)
         refuse_file(question, result->of_other, answer);
@@ -391,6 +337,33 @@ static void provide_copy(const struct program_question *question, const struct p
                     program->files->name, remedy);
     if (question->query.is_for_team && answer->status == 0 && result->match == PROGRAM_DIFFERS)
         answer->status = STATUS_NO_FILE;
+}
+
+static void provide_copy(const struct program_question *question, const struct program *program,
+                         struct comparison *result, struct program_answer *answer)
+{
+    char folder[PLACE_PATH_BYTES];
+    if (program_cache_take(program, folder))
+        provide_entry(question, program, folder, result, answer);
+    else
+        answer->status = PROGRAM_MUST_BE_FETCHED;
+}
+
+/* The host's own build stays if it can start at all. */
+static void heed_loader(const struct program_question *question, const struct program *program,
+                        struct comparison *result, struct program_answer *answer)
+{
+    char folder[PLACE_PATH_BYTES];
+    if (answer->status != 0 || !str_equal(program->kind, question->kind) ||
+        (result->match == PROGRAM_DIFFERS && answer->report.verdict < LOADER_LACKS_LIBRARY) ||
+        !program_fit(question, program, folder, answer))
+        return;
+    struct strbuf note = answer->text;
+    answer->text = (struct strbuf){0};
+    provide_entry(question, program, folder, result, answer);
+    if (note.length > 0 && answer->status == 0)
+        strbuf_addf(&answer->text, "%s%s", answer->text.length > 0 ? "; " : "", note.text);
+    strbuf_fini(&note);
 }
 
 static void refuse_program(const struct program_question *question, const struct program *program,
@@ -425,7 +398,7 @@ void program_search_provide(const struct program_question *question, struct prog
     if (!program_read(&program, description.data, description.length)) {
         revalidate_program(question->query.file, question->search);
         if (find_as_named(question, result.path, result.error))
-            answer_with(answer, result.path, "", NULL);
+            program_answer_with(answer, result.path, "", NULL);
         else
             refuse_program(question, NULL, PROGRAM_NOT_USERS, &result, answer);
         return;
@@ -465,7 +438,9 @@ void program_search_provide(const struct program_question *question, struct prog
     if (verdict == PROGRAM_RUN_COPY)
         provide_copy(question, &program, &result, answer);
     else if (verdict == PROGRAM_RUN_OWN || verdict == PROGRAM_RUN_OWN_AND_WARN)
-        answer_with(answer, result.path, "", &result.own);
+        program_answer_with(answer, result.path, "", &result.own);
     else
         refuse_program(question, &program, verdict, &result, answer);
+    if (answer->found.path)
+        heed_loader(question, &program, &result, answer);
 }

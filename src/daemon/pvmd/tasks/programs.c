@@ -12,6 +12,7 @@
 #include "pvmd/root.h"
 #include "pvmd/tasks/owned.h"
 #include "pvmd/tasks/program_cache.h"
+#include "pvmd/tasks/program_lend.h"
 #include "pvmd/tasks/program_search.h"
 #include "settings/settings.h"
 #include "wire/status.h"
@@ -36,14 +37,26 @@ struct job {
 
 /* ---- in a thread ---- */
 
+static size_t read_offer(struct job *job, const struct program *program)
+{
+    struct strbuf *offer = &job->answer.description;
+    program_lend_offer(&job->question, program, job->event.count == PROGRAM_OFFSET_ANY_LIBRARIES,
+                       offer);
+    memcpy(job->piece.buf->data, strbuf_text(offer), offer->length);
+    return offer->length;
+}
+
 static void read_piece(struct job *job, const struct program *program)
 {
     struct strbuf *cause = &job->answer.text;
+    job->piece.length = 0;
     if (job->question.copy == PROGRAM_COPY_OFF)
         strbuf_addf(cause, "the host that has it forbids that by PVM_COPY=0");
-    job->piece.length = cause->length ? 0
-                                      : program_cache_read(program, job->event.count,
-                                                           job->piece.buf->data, cause);
+    else if (job->event.count >= PROGRAM_OFFSET_OWN_LIBRARIES)
+        job->piece.length = read_offer(job, program);
+    else
+        job->piece.length = program_cache_read(program, job->event.count, job->piece.buf->data,
+                                               cause);
 }
 
 static void store_piece(struct job *job, const struct program *program)
@@ -211,11 +224,38 @@ static const char *own_libraries(const char *own_path)
     return folder;
 }
 
+/* A task gets the libraries of a bundle too, also if it brings its own variable. */
+static const char *library_path_of(struct job *job, const struct program_query *query)
+{
+    struct strbuf extended = {0};
+    const char *path = environment_value(query->environment, LOADER_PATH);
+    if (path && !query->is_for_task && bundle_cache_library_path(query->environment, &extended))
+        path = extended.text + strlen(LOADER_PATH);
+    path = keep_text(job, path ? path : getenv("LD_LIBRARY_PATH"));
+    strbuf_fini(&extended);
+    return path;
+}
+
+static bool is_direct(const struct program_query *query)
+{
+    if (query->is_for_task)
+        return environment_value(query->environment, PROGRAM_CALLER_STARTS) != NULL;
+    return !query->is_for_nodes && !environment_value(query->environment, PROGRAM_CALLER_SCRIPT);
+}
+
+static enum loader_verdict verdict_of_node(const char *const *environment)
+{
+    const char *text = environment_value(environment, PROGRAM_CALLER_LACKS);
+    int64_t verdict;
+    return text && str_to_i64(text, &verdict) == 0 && verdict >= 0 && verdict <= LOADER_LACKS_LIBC
+               ? (enum loader_verdict)verdict
+               : LOADER_ACCEPTS;
+}
+
 static void fill_question(struct job *job, const struct program_query *query)
 {
     const struct daemon *daemon = job->daemon;
     const char *const *given = query->environment;
-    const char *libraries = environment_value(given, LOADER_PATH);
     struct owner owner = {.directory = ""};
     char copy[PATH_MAX];
     owner_parse(&owner, environment_value(given, OWNER_VARIABLE "="));
@@ -223,9 +263,10 @@ static void fill_question(struct job *job, const struct program_query *query)
         .query = *query,
         .search = keep_text(job, daemon_search(daemon, query->file, query->is_for_nodes)),
         .home = keep_text(job, getenv("HOME")),
-        .library_path = keep_text(job, libraries ? libraries : getenv("LD_LIBRARY_PATH")),
+        .library_path = library_path_of(job, query),
         .preload = keep_text(job, environment_value(given, LOADER_PRELOAD)),
         .own_libraries = own_libraries(daemon->own_path),
+        .own_libc = bundle_cache_libc(),
         .owner_folder = keep_text(job, owned_directory(daemon, &owner, copy)),
         .caller_folder = keep_text(job, environment_value(given, PROGRAM_CALLER_FOLDER)),
         .caller_copy = keep_text(job, environment_value(given, PROGRAM_CALLER_COPY)),
@@ -233,9 +274,12 @@ static void fill_question(struct job *job, const struct program_query *query)
         .script = keep_text(job, environment_value(given, PROGRAM_CALLER_SCRIPT)),
         .kind = own_kind(),
         .copy = copy_wanted(given),
+        .is_direct = is_direct(query),
+        .of_node = verdict_of_node(given),
         .has_directory = daemon->tasks.has_directory || owned_has_copies(&owner)};
     struct program_query *kept = &job->question.query;
     kept->environment = NULL;
+    kept->offer.data = (const uint8_t *)keep_bytes(job, query->offer.data, query->offer.length);
     kept->file = keep_text(job, query->file);
     kept->description.data = (const uint8_t *)keep_bytes(job, query->description.data,
                                                          query->description.length);

@@ -2,6 +2,7 @@
 /* The steps of `pvm check`, in their order. Each returns whether the next can be judged. */
 #include "console/check/check_text.h"
 
+#include "base/copies.h"
 #include "console/check/check_facts.h"
 #include "console/common/inquire.h"
 #include "console/common/out.h"
@@ -112,6 +113,14 @@ static bool judge_daemon(const struct check_text *text)
         return print_step(text, "daemon", RESULT_OK, "started");
     return print_step(text, "daemon", RESULT_OK, "PVM %s, %s%s", text_of(text, "version"), program,
                       is_taken ? "; the host is in your virtual machine already" : "");
+}
+
+static bool judge_libc(const struct check_text *text)
+{
+    return !strstr(text_of(text, "program"), "/" COPY_FITTED "/pvmd") ||
+           print_step(text, "libc", RESULT_NOTE,
+                      "its C library does not suit PVM, so yours is sent; your programs get it "
+                      "too, with their other libraries, if they need it");
 }
 
 static bool print_failed_link(const struct check_text *text)
@@ -227,7 +236,8 @@ bool check_text_print(const struct check_text *text)
 {
     if (has_value(text, "step", "known"))
         return print_step(text, "name", RESULT_UNNEEDED, "this computer, or a host named before");
-    if (!judge_name(text) || !judge_login(text) || !judge_daemon(text) || !judge_link(text))
+    if (!judge_name(text) || !judge_login(text) || !judge_daemon(text) || !judge_libc(text) ||
+        !judge_link(text))
         return false;
     judge_probe(text);
     return judge_slurm(text);

@@ -80,13 +80,31 @@ static void test_unfit(void)
         {"pvm-unfit status 127: cannot execute: required file not found", "such as musl"},
         {"pvm-unfit status 127: error while loading shared libraries: libm.so.6: No such file",
          "libm.so.6: No such file); build"},
-        {"pvm-unfit status 132", "north (status 132); build"},
+        {"pvm-unfit status 132", "lacks an instruction set; compile"},
+        {"pvm-unfit status 127: FATAL: kernel too old", "update its kernel"},
         {"pvm-unfit status 133", "`pvmd -bundle x86_64 >pvmd-x86_64`"}};
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         ask(&two, "pvm-agent? Linux x86_64");
         dialog_line(&dialog, cases[i][0]);
         OK(strstr(outcome(), cases[i][1]), cases[i][0]);
     }
+}
+
+static void test_libc(void)
+{
+    static struct bundles dynamic;
+    bundles_add(&dynamic, "0123456789abcdef pvm-bundle-1 x86_64 4096 0 0 0 0 0 libuv.so.1 4096");
+    bundles_add(&dynamic, "libc x86_64");
+    ask(&dynamic, "pvm-agent? Linux x86_64");
+    dialog_line(&dialog, "pvm-unfit status 127: not found");
+    OK(str_equal(outcome(), "x86_64") && dialog.wants_libc, "the C library follows a refusal");
+    dialog_line(&dialog, "pvm-folder /c/0123");
+    dialog_line(&dialog, "pvm-unwritten full");
+    OK(str_equal(outcome(), "x86_64") && !dialog.wants_libc, "the next place needs the bundle");
+    dialog_line(&dialog, "pvm-unfit status 127: not found");
+    outcome();
+    dialog_line(&dialog, "pvm-unfit status 139");
+    OK(strstr(outcome(), "not even with this host's C library"), "a second refusal is the end");
 }
 
 static void test_refusals(void)
@@ -107,6 +125,7 @@ int main(void)
     TEST(test_choice);
     TEST(test_copy);
     TEST(test_unfit);
+    TEST(test_libc);
     TEST(test_refusals);
     return tap_done();
 }

@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* A written file has no known digest, so it is on the disk before it gets its name. */
+#include "os/fitted.h"
+
+#include "base/each.h"
+#include "base/elf_fit.h"
+#include "system/file.h"
+
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { PATH_BYTES = 4096 };
+
+/* Passes over what is no file, such as the kernel's vdso. */
+static int add_library(struct program *all, const char *name, const char *source)
+{
+    struct program_file file = {.name = name, .source = source};
+    if (!source)
+        return ENOMEM;
+    if (all->count == PROGRAM_FILES_MAX)
+        return E2BIG;
+    program_file_stat(&file);
+    if (file.size_bytes > 0)
+        all->files[all->count++] = file;
+    return 0;
+}
+
+static int complete_libc(struct program *all, struct arena *arena)
+{
+    const size_t index = program_find_library(all, libc_parts->name);
+    const char *libc = all->files[index].source;
+    const int folder_length = (int)(program_last_name(libc) - libc);
+    int failure = 0;
+    ARRAY_EACH(part, libc_parts, LIBC_PARTS)
+        if (index > 0 && !failure && !program_find_library(all, part->name))
+            failure = add_library(all, part->name,
+                                  arena_format(arena, "%.*s%s", folder_length, libc, part->name));
+    return failure;
+}
+
+int fitted_list_libraries(struct loader_report *report, struct arena *arena, struct program *all)
+{
+    char *rest;
+    *all = (struct program){.copy = PROGRAM_OF_SYSTEM, .kind = "", .is_complete = true};
+    int failure = add_library(all, "/" LOADER_NAME, report->loader);
+    if (all->count == 0 || !report->libraries)
+        return ENOEXEC;
+    for (char *text = report->libraries; !failure; text = NULL) {
+        const char *name = strtok_r(text, "\n", &rest);
+        const char *source = name ? strtok_r(NULL, "\n", &rest) : NULL;
+        if (!source)
+            return complete_libc(all, arena);
+        if (!strchr(name, '/') && !str_equal(source, report->loader) && !program_is_of_pvm(name) &&
+            !loader_stays_on_host(name))
+            failure = add_library(all, name, source);
+    }
+    return failure;
+}
+
+bool fitted_is_program(const char *path)
+{
+    char entry[PATH_BYTES];
+    str_format(entry, sizeof(entry), "%.*s..", (int)(program_last_name(path) - path), path);
+    return program_is_copy(path) && file_exists_in(entry, PROGRAM_BORROWED);
+}
+
+static bool is_intact(const char *path, const struct strbuf *bytes)
+{
+    struct strbuf found = {0};
+    const bool is_equal = access(path, X_OK) == 0 && file_read(path, bytes->length, &found) == 0 &&
+                          found.length == bytes->length &&
+                          memcmp(strbuf_text(&found), strbuf_text(bytes), found.length) == 0;
+    strbuf_fini(&found);
+    return is_equal;
+}
+
+/* |fit| may be NULL. */
+static int copy_file(const char *from, const char *to, const struct elf_fit *fit)
+{
+    struct strbuf bytes = {0};
+    int failure = file_read(from, SIZE_MAX, &bytes);
+    if (!failure && fit && !elf_fit(&bytes, fit))
+        failure = ENOEXEC;
+    if (!failure && !is_intact(to, &bytes) &&
+        (file_make_parents(to, 0700) < 0 ||
+         file_replace(to, bytes.text, bytes.length, FILE_SYNCED | FILE_EXECUTABLE) < 0))
+        failure = errno;
+    strbuf_fini(&bytes);
+    return failure;
+}
+
+int fitted_write(const struct fitted_copy *copy)
+{
+    const char *libraries[PROGRAM_FILES_MAX + LIBC_PARTS + 1] = {0};
+    char loader[PATH_BYTES];
+    size_t count = 0;
+    for (; copy->libraries && copy->libraries[count] && count < PROGRAM_FILES_MAX; count++)
+        libraries[count] = copy->libraries[count];
+    ARRAY_EACH(part, libc_parts, LIBC_PARTS)
+        if (copy->libc && part->is_linked && file_exists_in(copy->libc, part->name))
+            libraries[count++] = part->name;
+    str_format(loader, sizeof(loader), "%s/" LOADER_NAME, copy->libc ? copy->libc : "");
+    return copy_file(copy->original, copy->path,
+                     &(struct elf_fit){copy->libc ? loader : NULL, copy->run_path, libraries});
+}
+
+int fitted_copy_file(const char *from, const char *to)
+{
+    return copy_file(from, to, NULL);
+}
+
+int fitted_link(const char *from, const char *to)
+{
+    struct stat wanted, present;
+    if (stat(from, &wanted) < 0)
+        return errno;
+    if (stat(to, &present) == 0 && present.st_dev == wanted.st_dev &&
+        present.st_ino == wanted.st_ino)
+        return 0;
+    return file_make_parents(to, 0700) == 0 && link(from, to) == 0 ? 0 : copy_file(from, to, NULL);
+}
+
+struct filling {
+    const char *folder;
+    int (*bring)(const char *from, const char *to);
+    int failure;
+};
+
+static void bring_file(void *context, const char *path, const char *name, const struct stat *status)
+{
+    struct filling *filling = context;
+    char to[PATH_BYTES];
+    str_format(to, sizeof(to), "%s/%s", filling->folder, name);
+    const int failure = filling->bring(path, to);
+    if (failure && failure != ENOENT) /* a draft of another host may have gone */
+        filling->failure = failure;
+}
+
+int fitted_fill(const char *folder, const char *from, int (*bring)(const char *, const char *))
+{
+    struct filling filling = {folder, bring, 0};
+    file_each(from, bring_file, &filling);
+    return filling.failure;
+}

@@ -1,0 +1,176 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Hosts whose loaders refuse PVM or the user's programs get the libraries too."""
+import shlex
+import sys
+
+import pytest
+
+import fakeslurm
+import fakessh
+import systems
+
+pytestmark = [pytest.mark.newer, pytest.mark.seconds(20)]
+
+# It needs libuv, which stands for any library of the system, and a version of glibc 2.35.
+PROGRAM = r"""
+    #include <pwd.h>
+    #include <stdio.h>
+    #include <stdlib.h>
+    #include <sys/epoll.h>
+    #include <unistd.h>
+    const char *uv_err_name(int);
+    int main(int argc, char **argv)
+    {
+        epoll_pwait2(-1, NULL, 0, NULL, NULL);
+        if (argc > 2)
+            return system(argv[2]) != 0;
+        printf("%s %s\n", uv_err_name(-2), *argv[1] == '?' ? getpwuid(54321)->pw_name : argv[1]);
+    }
+"""
+TASK = r"""
+    #include <pvm3.h>
+    #include <stdio.h>
+    const char *uv_err_name(int);
+    int main(int argc, char **argv)
+    {
+        int child;
+        if (argc > 1 && (pvm_spawn(argv[0], argv + 2, PvmTaskHost, argv[1], 1, &child) != 1 ||
+                         pvm_recv(child, 1) < 0))
+            return 1;
+        if (pvm_parent() > 0)
+            pvm_psend(pvm_parent(), 1, "", 0, PVM_BYTE);
+        else
+            puts(uv_err_name(-2));
+        return pvm_exit();
+    }
+"""
+THERE = "pvm run -S old --no-local -k"
+SENT = "so yours were sent too"
+
+
+@pytest.fixture
+def old(vm, hosts):
+    vm.ordinary += [r".*copied pvmd", f".*{SENT}"]
+    del vm.env["PVM_DPATH"]
+    vm.write("m.c", PROGRAM)
+    vm.sh("cc m.c -o m -luv")
+    return hosts.make("old")
+
+
+def lack_libuv(host):
+    systems.without_library(host, host.vm.folder / "m", "libuv.so.1")
+
+
+def compile_task(vm):
+    vm.write("task.c", TASK)
+    vm.sh(f"cc task.c -o task -I{vm.build.source}/include -L{vm.build.lib} "
+          f"-Wl,-rpath,{vm.build.lib} -lpvm3 -luv")
+
+
+def test_the_daemon_gets_the_c_library_once_and_check_tells_it(vm, old):
+    systems.older_libc(old)
+    vm.sh(f"{THERE} echo ::: 1", "1\n", err="its C library does not suit PVM, so yours was sent")
+    assert "C library" not in vm.sh(f"{THERE} ./m ::: 2", "ENOENT 2\n").err
+    assert not list(old.home.glob(".cache/pvm/*/new.*"))
+    assert "libc    note" in vm.sh("pvm check old").out
+    assert "pvm" in old.sh("~/.local/bin/pvm --version").out
+
+
+def test_a_missing_library_travels_alone_and_the_hosts_programs_do_not_get_it(vm, old):
+    lack_libuv(old)
+    assert "C library" not in vm.sh(f"{THERE} ./m ::: 1", "ENOENT 1\n", err="): libuv.so.1").err
+    done = vm.sh(f"{THERE} ./m 1 ::: 'env; cat /proc/self/maps'")
+    assert "libc.so" in done.out and "borrowed" not in done.out and SENT not in done.err
+
+
+def test_no_changed_binary_comes_back_and_a_job_may_build_its_own(vm, old):
+    systems.older_libc(old, "GLIBC_2.35")
+    vm.sh("pvm add old; cp m before")
+    vm.sh(f"{THERE} './m {{}} && cp m first' ::: 1", "ENOENT 1\n", err="and the C library")
+    vm.sh(f"{THERE} 'cp m second && ./m {{}}' ::: 2", "ENOENT 2\n")
+    vm.sh("cmp before m && cmp m first && cmp m second")
+    vm.sh(f"{THERE} 'cp /bin/echo m && ./m {{}}' ::: 3", "3\n")
+
+
+@pytest.mark.parametrize("flags", ["-no-pie", pytest.param("-s -z now", marks=pytest.mark.full)])
+def test_a_library_of_the_user_with_a_run_path_finds_what_was_sent(vm, old, flags):
+    systems.older_libc(old, "GLIBC_2.35")
+    lack_libuv(old)
+    vm.sh(f"""cc -shared -fPIC m.c -o libown.so -luv -Wl,--enable-new-dtags,-rpath,/none &&
+              cc {flags} -o outer -L. -lown -Wl,-rpath,$PWD""")
+    vm.sh(f"{THERE} ./outer ::: 1", "ENOENT 1\n", err=SENT)
+
+
+def test_tasks_spawn_themselves_on_hosts_without_any_c_library(vm, old, hosts):
+    systems.busybox(old)
+    systems.busybox(hosts.make("older"))
+    compile_task(vm)
+    vm.start().sh("pvm add old older")
+    vm.sh("./task old old older h0", "ENOENT\n", err=SENT)
+
+
+def test_a_detached_run_borrows_from_the_users_computer(vm, old):
+    lack_libuv(old)
+    vm.sh(f"pvm add old && {THERE} --detach --name far ./m ::: 1 2")
+    vm.sh("pvm runs far wait >&2 && pvm runs far fetch", "ENOENT 1\nENOENT 2\n")
+
+
+def test_accounts_are_found_by_the_hosts_own_module(vm, old):
+    vm.write("nss.c", """
+        #include <pwd.h>
+        int _nss_lab_getpwuid_r(uid_t uid, struct passwd *user)
+        {
+            *user = (struct passwd){"ada", "*", uid, uid, "", "/", "/bin/sh"};
+            return 1;
+        }
+    """)
+    vm.sh(f"cc -shared -fPIC nss.c -o {old.home}/libnss_lab.so.2")
+    vm.sh(f"/sbin/ldconfig -X -C {old.home}/cache {old.home}", status=None)
+    systems.replace_file(old, "/etc/ld.so.cache", (old.home / "cache").read_bytes())
+    systems.replace_file(old, "/etc/nsswitch.conf", b"passwd: lab\nhosts: files\n")
+    systems.older_libc(old, "GLIBC_2.35")
+    vm.sh(f"{THERE} ./m ::: '?'", "ENOENT ada\n", err=SENT)
+
+
+@pytest.mark.faults
+def test_what_cannot_work_is_told_with_its_remedy(vm, old):
+    vm.write("trap.c", "#include <signal.h>\nint main(void) { return raise(SIGILL); }")
+    vm.sh("""cc trap.c -o trap && cc -shared trap.c -o stub.so -Wl,-soname,libnvidia-none.so.1 &&
+             cc -o gpu stub.so && pvm add old""")
+    for line, words in [(f"{THERE} ./gpu ::: 1", "drivers are not sent; install it there"),
+                        ("pvm spawn -old ./gpu", "drivers are not sent; install it there"),
+                        (f"{THERE} ./trap ::: 1", "compile without -march=native")]:
+        done = vm.sh(line, status=None)
+        assert done.status != 0 and words in done.out + done.err
+
+
+def test_python_works_with_the_hosts_c_library(vm, old):
+    systems.older_libc(old, own_programs=[sys.executable])
+    assert vm.python("""
+        import pvm
+        with pvm.Executor(2, hosts=["old"]) as ex:
+            maps = ex.options(host="old").submit(lambda: open("/proc/self/maps").read()).result()
+        print("for-old-libc" in maps)
+    """).out == "True\n"
+
+
+def test_a_library_that_lacks_a_function_is_replaced(vm, old):
+    vm.sh("cc -shared -x c /dev/null -o empty.so -Wl,-soname,libuv.so.1")
+    systems.replace_file(old, systems.libraries_of(vm.folder / "m")["libuv.so.1"],
+                         (vm.folder / "empty.so").read_bytes())
+    old.as_root(f"mount -t tmpfs none {vm.build.bin}")
+    vm.sh(f"{THERE} ./m ::: 1", "ENOENT 1\n", err=SENT)
+
+
+@pytest.mark.faults
+def test_compute_nodes_that_are_older_than_their_login_host(vm, old, hosts):
+    node, slurm = hosts.make("node"), vm.home / "slurm"
+    node.as_root = (mounts := []).append
+    systems.older_libc(node)
+    lack_libuv(node)
+    fakeslurm.install(slurm, 2)
+    (slurm / "hooks/task").write_text("enter=" + str(vm.write("../enter", f"""#!/bin/sh
+        exec {shlex.join(fakessh.in_namespaces("m", "; ".join(mounts)))} "$@" """)))
+    vm.env.update(PATH=f"{slurm}/bin:{vm.env['PATH']}", SLURM_CONF=str(slurm / "nodes"),
+                  FAKE_SLURM=str(slurm))
+    vm.sh("pvm run -S 'local slurm=1' --no-local ./m ::: 1", "ENOENT 1\n", err=SENT)
