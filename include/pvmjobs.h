@@ -188,6 +188,9 @@ struct pvmjobs_summary {
     const char *remark;  /* why it stands still or stops */
     const char *standby; /* the host of a task that would take over */
     const char *results; /* where they are kept */
+    /* The hosts that get no jobs because theirs fail: |host|, and the last error in |failure|. */
+    const struct pvmjobs_note *resting;
+    size_t resting_count;
 };
 
 /* Each function may be NULL. The texts that one gives must last until the next is called. */

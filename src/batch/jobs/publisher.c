@@ -174,6 +174,17 @@ static void estimate_time_left(const struct publisher *publisher, struct run_rep
             (double)(report->total - report->done) * 1e6 / report->rate, 1e18);
 }
 
+static struct run_jobs resting_hosts(const struct pvmjobs_summary *summary, struct arena *arena)
+{
+    const size_t count = summary->has_ended ? 0 : MIN_OF(summary->resting_count, RUN_FAILURES_MAX);
+    struct run_job *hosts = count > 0 ? arena_calloc(arena, count, sizeof(*hosts)) : NULL;
+    for (size_t i = 0; hosts && i < count; i++)
+        hosts[i] = (struct run_job){.outcome = JOB_FAILED,
+                                    .host = copy_of(arena, summary->resting[i].host),
+                                    .status = copy_of(arena, summary->resting[i].failure)};
+    return (struct run_jobs){hosts, hosts ? count : 0};
+}
+
 static void fill_report(const struct publisher *publisher, bool is_last, struct run_report *report,
                         struct arena *arena)
 {
@@ -191,6 +202,7 @@ static void fill_report(const struct publisher *publisher, bool is_last, struct 
     report->command = config->command;
     report->phase = phase_of(publisher, &summary);
     report->remark = copy_of(arena, summary.remark);
+    report->resting = resting_hosts(&summary, arena);
     report->orders = orders_of(config);
     report->home = (struct run_home){summary.is_detached, copy_of(arena, summary.standby),
                                      copy_of(arena, summary.results)};

@@ -127,6 +127,8 @@ void run_report_write(struct wr *out, const struct run_report *report)
     write_jobs(out, &report->running_jobs);
     write_jobs(out, &report->recent);
     write_jobs(out, &report->failures);
+    if (report->resting.count > 0)
+        write_jobs(out, &report->resting);
     record_end(out, begin);
 }
 
@@ -292,5 +294,6 @@ enum run_reading run_report_read(struct rd in, struct arena *arena, struct run_r
     report->running_jobs = read_jobs(&in, arena);
     report->recent = read_jobs(&in, arena);
     report->failures = read_jobs(&in, arena);
+    report->resting = rd_left(&in) > 0 ? read_jobs(&in, arena) : (struct run_jobs){0};
     return reading_of(head, &in);
 }

@@ -20,7 +20,7 @@ static const char *const kind_names[] = {
     [PROBLEM_LOST_RUN] = "lost run",       [PROBLEM_DEADLOCK] = "deadlock",
     [PROBLEM_FAILED_JOBS] = "failed jobs", [PROBLEM_FAILED_TASKS] = "failed tasks",
     [PROBLEM_BARRIER] = "barrier",         [PROBLEM_QUEUE] = "queue",
-    [PROBLEM_FILE_SYSTEM] = "file system"};
+    [PROBLEM_FILE_SYSTEM] = "file system", [PROBLEM_RESTING_HOST] = "resting host"};
 
 static const char *plural(size_t count)
 {
@@ -412,6 +412,25 @@ static void find_failed_jobs(const struct survey *survey, struct problems *probl
     }
 }
 
+static void find_resting_hosts(const struct survey *survey, struct problems *problems)
+{
+    ARRAY_EACH(run, survey->runs, survey->run_count) {
+        const struct run_jobs *hosts = &run->report->resting;
+        const bool has_any = hosts->count > 0 && !run->is_lost && !run->is_interrupted;
+        struct problem *problem = has_any ? add_for_run(problems, PROBLEM_RESTING_HOST, run) : NULL;
+        if (!problem)
+            continue;
+        if (hosts->count == 1)
+            strbuf_addf(&problem->title, "%s gets no jobs", hosts->items->host);
+        else
+            strbuf_addf(&problem->title, "%zu hosts get no jobs", hosts->count);
+        strbuf_addf(&problem->text, "Those of run %s fail there", run->name);
+        ARRAY_EACH(host, hosts->items, MIN_OF(hosts->count, (size_t)NAMED_MAX))
+            strbuf_addf(&problem->text, "; last on %s: %s", host->host, host->status);
+        strbuf_addf(&problem->text, ". Check the files and programs there; the run tries again.");
+    }
+}
+
 /* ---- the list ---- */
 
 int problems_find(const struct survey *survey, struct problems *problems)
@@ -422,6 +441,7 @@ int problems_find(const struct survey *survey, struct problems *problems)
     find_lost_runs(survey, problems);
     find_deadlocks(survey, problems);
     find_failed_jobs(survey, problems);
+    find_resting_hosts(survey, problems);
     find_failed_tasks(survey, problems);
     find_late_barriers(survey, problems);
     find_hosts_with(PROBLEM_QUEUE, survey, problems);

@@ -16,6 +16,7 @@ enum problem_kind {
     PROBLEM_LOST_RUN,
     PROBLEM_DEADLOCK,
     PROBLEM_FAILED_JOBS,  /* of one run */
+    PROBLEM_RESTING_HOST, /* of one run */
     PROBLEM_FAILED_TASKS, /* of one program that ended alike; the newest first */
     PROBLEM_BARRIER,      /* its tids are the missing members */
     PROBLEM_QUEUE,

@@ -162,8 +162,14 @@ static void act_on_verdict(struct dispatch *dispatch, struct job *job, enum verd
 static void attempt_ended(struct dispatch *dispatch, struct remote *remote, struct job *job)
 {
     const double factor = dispatch->options->timeout.factor;
+    struct strbuf error = {0};
+    if (!result_is_success(&job->result)) {
+        last_output_describe(job, &error);
+        if (!remote->site.is_own || remote->site.hello.node)
+            notes_tell_refusal(&dispatch->notes, dispatch->display, job);
+    }
     const struct attempt attempt = {remote->id, job->binding.number, job->result.run_us,
-                                    result_is_success(&job->result)};
+                                    result_is_success(&job->result), error.text};
     if (attempt.has_succeeded && factor > 0) {
         const double timeout_us = factor * (double)median_add(&dispatch->median, attempt.run_us);
         dispatch->timeout_us = (uint64_t)MIN_OF(MAX_OF(timeout_us, TIMEOUT_US_MIN), 1e15);
@@ -175,27 +181,14 @@ static void attempt_ended(struct dispatch *dispatch, struct remote *remote, stru
                        attempt.run_us);
     else
         act_on_verdict(dispatch, job, health_take(&dispatch->health, &attempt, now_us()));
+    strbuf_fini(&error);
 }
 
 static void tell_health(void *context, const struct health_event *event)
 {
     const struct dispatch *dispatch = context;
-    struct display *display = dispatch->display;
-    const char *line;
-    if (event->kind == HEALTH_REST) {
-        display_host(display, "rest", event->host, "jobs", event->count, NULL);
-        display_say(display, "%s gets no jobs for %" PRIu64 " min: they fail there and succeed "
-                    "elsewhere, so its failed jobs run again; check its files and programs",
-                    event->host, event->rest_us / US_PER_S / 60);
-        return;
-    }
-    const struct job *job = job_of(dispatch, event->job);
-    const int length = last_output_complaint(job, &line);
-    display_retry(display, job);
-    if (event->kind == HEALTH_TRIAL)
-        display_say(display, "%s has failed %" PRIu64 " in a row, so job %" PRIu64 " runs again on "
-                    "another host%s%.*s", event->host, event->count, event->job,
-                    length ? "; it said: " : "", length, line);
+    notes_tell_health(dispatch->display, event,
+                      event->kind == HEALTH_REST ? NULL : job_of(dispatch, event->job));
 }
 
 static void discard_attempt(const struct dispatch *dispatch, struct job *job)

@@ -8,6 +8,7 @@
 enum {
     SUSPICIOUS_STREAK = 3,
     TRIALS_MAX = 2,
+    ERROR_BYTES = 300,
     ASIDE_MAX = 256, /* then a suspect gets no jobs until the verdict */
     ASIDE_US = 5 * US_PER_S,
     REST_US = 60 * US_PER_S,
@@ -28,7 +29,8 @@ struct standing {
     size_t aside_count, aside_capacity;
     uint64_t trial; /* job; 0 = none */
     unsigned failed_trials, rest_count;
-    uint64_t due_us; /* the end of its rest, or of the wait for more failures */
+    uint64_t due_us;         /* the end of its rest, or of the wait for more failures */
+    char error[ERROR_BYTES]; /* its last */
 };
 
 /* The workers as a whole, as far as a verdict depends on them. */
@@ -167,6 +169,7 @@ enum verdict health_take(struct health *health, const struct attempt *attempt, u
     if (is_trial || (accuser && is_thriving(worker)))
         return count(health, attempt);
     health->has_doubts = true;
+    str_copy(worker->error, sizeof(worker->error), attempt->error ? attempt->error : "");
     if (worker->state != RESTING)
         worker->streak++;
     if (status->failures >= status->job.retries &&
@@ -308,6 +311,16 @@ void health_remove(struct health *health, uint64_t id)
     struct standing *worker = map_get(&health->workers, id);
     if (worker)
         worker->state = GONE;
+}
+
+size_t health_list_resting(const struct health *health, struct pvmjobs_note *hosts,
+                           size_t count_max)
+{
+    size_t listed = 0;
+    MAP_EACH(const struct standing, worker, &health->workers)
+        if (worker->state == RESTING && listed < count_max)
+            hosts[listed++] = (struct pvmjobs_note){.host = worker->host, .failure = worker->error};
+    return listed;
 }
 
 void health_fini(struct health *health)

@@ -40,6 +40,7 @@ struct health {
 struct attempt {
     uint64_t worker, job, run_us;
     bool has_succeeded;
+    const char *error; /* of a failure, in a line; may be NULL */
 };
 
 enum verdict { VERDICT_FINAL, VERDICT_RETRY, VERDICT_OPEN };
@@ -57,5 +58,9 @@ void health_retry(struct health *health, uint64_t job, void (*taken)(void *conte
                   void *context);
 /* Call it before pvmjobs_next(), with the input read. Returns when it is due at the latest. */
 uint64_t health_review(struct health *health, uint64_t now_us);
+/* Lists the hosts that rest, as in struct pvmjobs_summary, and returns how many. The texts last
+ * until the next result. */
+size_t health_list_resting(const struct health *health, struct pvmjobs_note *hosts,
+                           size_t count_max);
 
 #endif

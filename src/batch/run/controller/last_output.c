@@ -26,3 +26,12 @@ int last_output_complaint(const struct job *job, const char **line)
     const struct strbuf *text = job->result.reason.length > 0 ? &job->result.reason : tail;
     return logtext_last_line(text, 200, line);
 }
+
+void last_output_describe(const struct job *job, struct strbuf *text)
+{
+    const char *line;
+    const int length = logtext_last_line(&job->last_output, 200, &line);
+    result_describe(&job->result, text);
+    if (length > 0)
+        text_addf(text, ": %.*s", length, line);
+}

@@ -10,5 +10,7 @@ void last_output_keep(struct job *job, uint32_t stream, struct rd bytes);
 /* Sets |line| to the last line that the job wrote to standard error, as far as it is still in
  * memory. Returns its length. */
 int last_output_complaint(const struct job *job, const char **line);
+/* Appends how the job has failed, with its last line. */
+void last_output_describe(const struct job *job, struct strbuf *text);
 
 #endif

@@ -2,6 +2,12 @@
 /* Remembers the lines that were told, up to a limit. */
 #include "run/controller/notes.h"
 
+#include "base/loader.h"
+#include "run/controller/last_output.h"
+
+#include <inttypes.h>
+#include <signal.h>
+
 enum { NOTES_TOLD_MAX = 20 };
 
 void notes_tell(struct notes *notes, struct display *display, const char *host, struct rd text)
@@ -16,6 +22,44 @@ void notes_tell(struct notes *notes, struct display *display, const char *host, 
             display_say(display, "further such warnings are not shown");
     }
     strbuf_fini(&line);
+}
+
+void notes_tell_refusal(struct notes *notes, struct display *display, const struct job *job)
+{
+    struct strbuf text = {0};
+    enum loader_verdict verdict = loader_judge(job->has_errors ? strbuf_text(&job->last_output)
+                                                               : "");
+    if (job->result.signal == SIGILL)
+        verdict = LOADER_LACKS_INSTRUCTION;
+    if (verdict == LOADER_ACCEPTS)
+        return;
+    text_addf(&text, "a program of a job cannot run: %s", loader_explain(verdict));
+    if (verdict == LOADER_LACKS_LIBRARY || verdict == LOADER_LACKS_LIBC)
+        text_addf(&text, "; libraries are sent only for your programs that the command starts");
+    notes_tell(notes, display, job->host, text_reader(&text));
+    strbuf_fini(&text);
+}
+
+void notes_tell_health(struct display *display, const struct health_event *event,
+                       const struct job *job)
+{
+    const char *line;
+    if (event->kind == HEALTH_REST) {
+        display_host(display, "rest", event->host, "jobs", event->count, NULL);
+        display_say(display,
+                    "%s gets no jobs for %" PRIu64 " min: they fail there and succeed "
+                    "elsewhere, so its failed jobs run again; check its files and programs",
+                    event->host, event->rest_us / US_PER_S / 60);
+        return;
+    }
+    const int length = last_output_complaint(job, &line);
+    display_retry(display, job);
+    if (event->kind == HEALTH_TRIAL)
+        display_say(display,
+                    "%s has failed %" PRIu64 " in a row, so job %" PRIu64 " runs again on "
+                    "another host%s%.*s",
+                    event->host, event->count, event->job, length ? "; it said: " : "", length,
+                    line);
 }
 
 void notes_fini(struct notes *notes)

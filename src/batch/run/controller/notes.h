@@ -3,6 +3,7 @@
 #ifndef RUN_CONTROLLER_NOTES_H
 #define RUN_CONTROLLER_NOTES_H
 
+#include "run/controller/health.h"
 #include "run/protocol/display.h"
 
 /* Begins as zeros. */
@@ -11,6 +12,11 @@ struct notes {
 };
 
 void notes_tell(struct notes *notes, struct display *display, const char *host, struct rd text);
+/* If a loader or the processor has refused a program of the failed |job|, tells the remedy. */
+void notes_tell_refusal(struct notes *notes, struct display *display, const struct job *job);
+/* This is told each time. |job| is the one that runs again, or NULL for a rest. */
+void notes_tell_health(struct display *display, const struct health_event *event,
+                       const struct job *job);
 void notes_fini(struct notes *notes);
 
 #endif

@@ -101,6 +101,9 @@ static void summarise_run(void *context, struct pvmjobs_summary *summary)
     const struct pvmjobs_counts counts = pvmjobs_count(dispatch->queue);
     summary->done += counts.skipped;
     summary->is_stopping = dispatch->is_stopping;
+    summary->resting = run_status->resting;
+    summary->resting_count = health_list_resting(&dispatch->health, run_status->resting,
+                                                 ARRAY_LEN(run_status->resting));
     summary->remark = explain_wait(run_status, &counts);
     dispatch->store->summarise(dispatch->store->self, summary);
     if (run_status->is_cancelled)

@@ -98,6 +98,13 @@ static void add_report(struct strbuf *json, const struct run_report *report)
     json_addf(json, report->rate > 0 ? "rate:%.6g" : "rate:null", report->rate);
     json_addf(json, report->left_us != RUN_UNKNOWN_US ? "left:%.3f" : "left:null",
               seconds(report->left_us));
+    if (report->resting.count == 0)
+        return;
+    json_addf(json, "resting:[");
+    for (size_t i = 0; i < report->resting.count; i++)
+        json_addf(json, "{host:%s error:%s}", report->resting.items[i].host,
+                  report->resting.items[i].status);
+    json_addf(json, "]");
 }
 
 static void add_run(struct strbuf *json, const char *name, const struct seen_run *run,
@@ -297,6 +304,9 @@ static void print_trouble(const struct seen_run *run)
                  (unsigned)run->tid);
     else if (*run->report.remark)
         out_head("%s: %s\n", run->name, run->report.remark);
+    for (size_t i = 0; i < run->report.resting.count; i++)
+        out_head("%s: %s gets no jobs for now; its last error: %s\n", run->name,
+                 run->report.resting.items[i].host, run->report.resting.items[i].status);
 }
 
 static bool reports_itself(const struct viewer *viewer, const char *name)

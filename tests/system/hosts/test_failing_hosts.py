@@ -1,0 +1,45 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""A host that is off, or on which all work fails, keeps nothing else from working."""
+import json
+
+import pytest
+
+from waiting import wait_until
+
+pytestmark = pytest.mark.faults
+
+
+def test_a_host_is_added_while_another_is_being_tried(vm, hosts):
+    hosts.make("off").at_login('touch "$top/tried"; until [ -e "$top/on" ]; do sleep 0.1; done')
+    hosts.make("north")
+    first = vm.start().begin("pvm add off")
+    wait_until((vm.home / "tried").exists, "the first login")
+    assert "1 successful" in vm.sh("pvm add north").out
+    second = vm.begin("pvm add off")
+    assert b"waiting" in second.stderr.readline()
+    (vm.home / "on").touch()
+    vm.end(first)
+    assert "Duplicate host" in vm.end(second, status=None).out
+
+
+def test_the_views_show_a_resting_host_with_its_error(vm, hosts):
+    hosts.make("north")
+    vm.write("job", """
+        #!/bin/sh
+        [ "$(hostname)" != north ] || { echo no licence >&2; exit 7; }
+        sleep 0.2
+    """)
+    vm.sh("pvm add north && pvm run --detach --name sweep -j 1 ./job ::: $(seq 5000)")
+    wait_until(lambda: "north gets no jobs" in vm.sh("pvm runs", status=None).out, "the rest")
+    for view in "runs sweep", "status", "why":
+        assert "7: no licence" in vm.sh(f"pvm {view}", status=None).out
+    found = json.loads(vm.sh("pvm why --json", status=None).out)  # the page shows these problems
+    assert "resting host" in [problem["kind"] for problem in found["problems"]]
+    vm.sh("pvm runs sweep cancel")
+
+
+def test_an_option_among_the_inputs_is_named(vm):
+    vm.sh("pvm run --dry-run echo ::: 1 -H hosts.txt", err="-H stands after :::")
+    vm.sh("pvm run --dry-run echo ::: 1 --jobs=2", err="--jobs=2 stands after :::")
+    vm.sh("pvm run --dry-run echo ::: -0 -1.5 -Ofast - --other", err="")
+    vm.sh("pvm run --dry-run -- echo ::: -H", err="")
