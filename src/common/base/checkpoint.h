@@ -24,7 +24,8 @@
  *           a wrapping script instead.
  *   DONE    int is_last: SIGTERM may now end the member; and from now on, if |is_last|
  *
- *   ENDS    int version: the member is about to end. It asks until the answer is 1.
+ *   ENDS    int version, int is_at_commit: the member is about to end. It asks until the answer
+ *           is 1. |is_at_commit|: it has made no step since that version.
  *   MAY_END int may_end: the saver has the member's copy of that version, or wants none
  *
  * No member waits for the saver between its start and its end. Members commit while an ASK travels,

@@ -4,6 +4,7 @@
 #define SYSTEM_OWN_FILES_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 #include <sys/stat.h>
 
@@ -16,5 +17,7 @@ int own_files_reopen(int fd);
 /* Adds the bytes from |begin| up to |end| to |*hash|, by hash_bytes(). Returns false, with |*hash|
  * unchanged, if not all can be read. */
 bool own_files_hash(int fd, uint64_t begin, uint64_t end, uint64_t *hash);
+/* Copies memory of this process that may have been freed. False if it has gone, and in posix/. */
+bool own_files_read_memory(void *copy, const void *memory, size_t length);
 
 #endif

@@ -9,9 +9,11 @@
 #include "libgpvm/checkpoint.h"
 
 #include "base/checkpoint.h"
+#include "base/each.h"
 #include "base/owner.h"
 #include "libgpvm/commit_files.h"
 #include "system/clock.h"
+#include "system/own_files.h"
 #include "team/bytes.h"
 
 #include <pthread.h>
@@ -24,7 +26,7 @@
 #include <unistd.h>
 
 static int saver, saver_context; /* 0 = no checkpoints */
-static const struct member *member;
+static struct member *member;
 static pthread_t member_thread; /* no other thread may touch the member's image */
 static bool is_answering;
 static _Thread_local int asides;  /* that are open */
@@ -313,6 +315,29 @@ void checkpoint_offer(void)
 
 /* ---- start and end ---- */
 
+/* True if there are counters, and all are as in the last commit. */
+static bool is_at_commit(void)
+{
+    uint8_t counter[COUNTER_BYTES_MAX];
+    size_t left, equal_count = 0;
+    const struct regions *regions = member_regions(member);
+    const uint8_t *items = image_items(member_image(member, &(uint32_t){0}), &left);
+    ARRAY_EACH(region, regions->items, regions->count) {
+        const size_t length = region_bytes(region);
+        if (length > left)
+            return false;
+        if (length > 0 && length <= sizeof(counter)) {
+            if (!own_files_read_memory(counter, region->data, length) ||
+                memcmp(counter, items, length) != 0)
+                return false;
+            equal_count++;
+        }
+        items += length;
+        left -= length;
+    }
+    return equal_count > 0;
+}
+
 /* The handler sends the image during the receive. */
 void checkpoint_finish(void)
 {
@@ -321,8 +346,9 @@ void checkpoint_finish(void)
         !pthread_equal(member_thread, pthread_self()))
         return;
     const struct aside aside = save_surroundings();
+    const unsigned at_commit = is_at_commit() ? 1 : 0;
     int may_end = 0;
-    while (!may_end && tell_saver(CHECKPOINT_TAG_ENDS, version, 0) &&
+    while (!may_end && tell_saver(CHECKPOINT_TAG_ENDS, version, at_commit) &&
            pvm_recv(saver, CHECKPOINT_TAG_MAY_END) > 0)
         pvm_upkint(&may_end, 1, 1);
     restore_surroundings(aside);

@@ -249,7 +249,7 @@ static int keep_region(void *data, int count, int type)
             status,
             "pvm_keep() has got a new address, and a restart would not know its region; "
             "keep all arrays before the loop, each at its largest size, and compute swapped "
-            "pointers from the step; pvm_recover(3) covers arrays that move");
+            "pointers from the step; move only one array at a time, as in pvm_recover(3)");
     const int filled = regions_restore_late(regions, member_image(team.member, &version), why,
                                             sizeof(why));
     if (filled < 0)

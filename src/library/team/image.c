@@ -314,7 +314,8 @@ static int copy_items(struct regions *regions, const struct image *image, const 
                      "keeps %u of PVM_%s as region %zu, but its last commit has %u of PVM_%s; %s",
                      region->count, type_names[region->type], number, stored, type_names[type],
                      fits ? "if the sizes of your data have changed, start from the beginning; if "
-                            "only their limits have, --checkpoint-force is right"
+                            "an array grows, keep it again before each commit; if only the limits "
+                            "of sizes have changed, --checkpoint-force is right"
                           : "if the sizes of your data have changed, start from the beginning; if "
                             "the region grows, first keep it with room for its largest size");
         if (!fits || (is_of_other_problem && head->shape && !regions->is_forced))

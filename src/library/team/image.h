@@ -21,6 +21,8 @@
 #include <stdint.h>
 
 enum { IMAGE_LENGTH_BYTES = 8, REGIONS_MAX = 4096 };
+/* Such small regions, the *counters*, hold the step or the time, and so show each step. */
+enum { COUNTER_BYTES_MAX = 64 };
 
 struct region {
     void *data;

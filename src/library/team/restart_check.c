@@ -10,7 +10,7 @@
 
 #define SAFE_WAY "keep all arrays before the loop, and compute swapped pointers from the step"
 
-enum { COUNTER_BYTES_MAX = 64, COUNTER_PLACES = 256 };
+enum { COUNTER_PLACES = 256 };
 
 static uint64_t hash_counters(const struct regions *regions, size_t count)
 {

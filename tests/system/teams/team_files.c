@@ -3,12 +3,14 @@
  *
  * It makes 9 steps, or $STEPS, and commits after every third. In each step each member writes a
  * line to each file NAME, in which % stands for its number. With $FAIL all members write half a
- * line in that step, and exit with status 75. WAY is a mode of fopen(), or:
+ * line in that step, and exit with status 75. With $TRAILER the first file gets a line after the
+ * last step. WAY is a mode of fopen(), or:
  *
  *   closed   the file is open only for that line
  *   counted  its first byte counts the lines
  *   locked   it has a lock, which must last
  *   read     it is only read, but open for writing too, as in Fortran
+ *   lazy     it is emptied in step 8, as by the first write to a unit of Fortran
  *   rotate   no file: three arrays rotate through two regions */
 #include <pvmteam.h>
 
@@ -38,7 +40,7 @@ static FILE *open_file(const char *way, const char *name)
 {
     if (is(way, "rotate") || is(way, "closed"))
         return NULL;
-    if (is(way, "counted"))
+    if (is(way, "counted") || is(way, "lazy"))
         return fopen(name, access(name, F_OK) == 0 ? "r+" : "w+");
     if (!is(way, "read") && !is(way, "locked"))
         return fopen(name, way);
@@ -70,8 +72,13 @@ static void write_line(const char *way, const char *name, FILE *file, const char
         (void)fprintf(own, "%d%s", step, ending);
         (void)fclose(own);
     }
-    if (!file || is(way, "read"))
+    if (!file || is(way, "read") || (is(way, "lazy") && step < 8))
         return;
+    if (is(way, "lazy") && step == 8) {
+        while (access("first.commit1", F_OK) == 0) /* pvm has looked at the files of commit 2 */
+            pvm_trecv(-1, 1, &(struct timeval){.tv_usec = 10000});
+        (void)!ftruncate(fileno(file), 0);
+    }
     if (is(way, "locked"))
         require_lock(file);
     if (is(way, "counted")) {
@@ -111,5 +118,7 @@ int main(int argc, char **argv)
         if (step % 3 == 0)
             pvm_commit(team);
     }
+    if (files[0] && setting("TRAILER", 0))
+        (void)fputs("held back\n", files[0]);
     return pvm_exit();
 }

@@ -48,7 +48,7 @@ def test_each_changed_input_is_named_first_and_last_and_the_advice_works(vm):
     job = f"{ONE} a series read ../far"
     fail(vm, job)
     vm.sh("cp -p deck ../old; echo 2 | tee deck deep/table new >>../far; touch -r ../old deck; "
-          "rm gone; touch same deck~")
+          "rm gone; touch -d 2001-01-01 new; touch same deck~")
     for done in fail(vm, job, step=8), fail(vm, job, step=8):  # also after a later checkpoint
         assert [set(names.split(", ")) for names in changes(done)] == [
             {"deck", "deep/table", "gone", "new", "../far"}] * 2
@@ -96,12 +96,38 @@ def test_a_finished_job_is_extended_with_each_line_once(vm):
     assert vm.read("series") == lines()
 
 
+def test_a_job_that_has_ended_at_its_commit_keeps_what_it_wrote_last(vm):
+    vm.sh(f"STEPS=6 TRAILER=1 {TWO} a own% && mv saved/pvm.checkpoint{{.ended,}} && {TWO} a own%",
+          err="own1 keeps the 10 bytes")
+    assert vm.read("own1") == lines(last=6) + "held back\n" + lines(7)
+
+
+def test_a_file_that_is_emptied_after_the_next_checkpoint_is_kept_too(vm):
+    fail(vm, f"{ONE} a first a second")
+    vm.sh(f"{PVM} --checkpoint-force --checkpoint-every 0 -np 1 ./team_files a first lazy second")
+    vm.sh("cat second.commit1 second", lines(last=3) + lines(8))
+
+
+def test_lines_of_another_job_are_not_cut(vm):
+    fail(vm, f"{ONE} a series")
+    # The hosts compare ages, which are no more exact than the start of a process.
+    vm.sh(f"touch -d '-2 hours' saved/*.lock; echo other >>series; {ONE} a series",
+          err="written after the job had ended")
+    assert "other" in vm.read("series")
+
+
+def test_lines_that_do_not_come_again_are_named(vm):
+    job = f"{PVM} -np 1 sh -c 'exec ./team_files a series 7>>unflushed'"
+    vm.sh(f"STEPS=4 {job}; sed -i 's/4 whole/3 later/' series; mv saved/pvm.checkpoint{{.ended,}}")
+    assert "unflushed was empty at commit 1" in vm.sh(job, err="series has not got the line").err
+
+
 def test_other_changed_files_are_named_and_never_cut(vm):
-    job = f"{ONE} counted table closed steps locked guarded a short a gone"
-    fail(vm, job)
+    job = f"{ONE} counted table closed steps locked guarded a short a gone a packed"
+    fail(vm, f"echo | gzip >packed; {job}")
     err = vm.sh(f"truncate -s 8 short; rm gone; {job}").err
     for words in ("table has changed since commit 1", "left as found: steps;", "short is shorter",
-                  "guarded has changed", "gone is missing"):
+                  "guarded has changed", "gone is missing", "it is compressed"):
         assert words in err
     for name in "table", "steps", "guarded":
         assert vm.read(name).endswith(lines(last=3) + TORN + lines(4))
@@ -123,6 +149,12 @@ def test_the_committed_parts_of_an_emptied_file_stay_beside_it(vm):
     assert {name: vm.read(name) for name in visible(vm)} == {
         "series.commit1": lines(1, 3), "series.commit2": lines(4, 6), "series": lines(7),
         "series.commit1.earlier1": "mine\n"}
+
+
+def test_a_closed_file_that_the_setup_empties_is_kept_too(vm):
+    job = f"{PVM} -np 1 sh -c ': >steps; exec ./team_files closed steps'"
+    fail(vm, job, step=7)
+    vm.sh(f"{job}; cat steps.commit2 steps", lines(last=6) + "7 to" + lines(7), err="steps.commit2")
 
 
 def test_a_copy_of_the_project_leaves_the_original_alone(vm):

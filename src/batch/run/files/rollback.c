@@ -3,12 +3,14 @@
  * because a copy has the same name each time. */
 #include "run/files/rollback.h"
 
+#include "base/each.h"
 #include "base/hash.h"
 #include "base/mem.h"
 #include "base/program.h"
 #include "run/files/replaced.h"
 #include "run/util/tree.h"
 #include "settings/settings.h"
+#include "system/clock.h"
 #include "system/descriptors.h"
 #include "system/disk.h"
 #include "system/folder_mark.h"
@@ -16,23 +18,38 @@
 #include "system/own_files.h"
 #include "wire/written_file.h"
 
+#include <ctype.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <poll.h>
 #include <pvm3.h>
+#include <stdlib.h>
 
-enum { CLOSE_LOOKS = 80, CLOSE_PAUSE_MS = 25 };
+enum { CLOSE_LOOKS = 80, CLOSE_PAUSE_MS = 25, LINE_BYTES = 1024 };
 
 /* The work on one file. */
 struct rollback {
     struct written_file file;
     unsigned commit;
     const char *folder; /* of pvm */
+    uint64_t ended_ns;  /* the end of the last job by this host's clock; UINT64_MAX = unknown */
     struct stat status;
     char copy[PATH_BYTES];
+    char cut_line[LINE_BYTES];
     unsigned flags;
     struct strbuf words;
 };
+
+static PRINTF_LIKE(2, 3) void add_warning(struct rollback *work, const char *format, ...)
+{
+    va_list args;
+    work->flags &= ~(unsigned)ROLLBACK_CUT;
+    if (work->words.length > 0)
+        text_addf(&work->words, "; it ");
+    va_start(args, format);
+    strbuf_addf_args(&work->words, format, args);
+    va_end(args);
+}
 
 /* ---- contents ---- */
 
@@ -50,6 +67,36 @@ static bool begins_as_committed(const char *path, const struct written_file *fil
     uint64_t hash;
     return file->kind == WRITTEN_AT_END && hash_beginning(path, file->length, &hash) &&
            hash == file->digest;
+}
+
+/* |bytes| stay as they are beyond the file's end. */
+static void read_at(const char *path, uint64_t offset, char *bytes, size_t length)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    (void)!pread(fd, bytes, length, (off_t)offset);
+    fd_close(&fd);
+}
+
+/* No stream can be read behind one that lacks its end. */
+static bool is_compressed(const char *path)
+{
+    static const char *const beginnings[] = {"\x1f\x8b\x08",     /* gzip */
+                                             "\x28\xb5\x2f\xfd", /* zstd */
+                                             "\3757zXZ", "BZh", NULL};
+    char head[8] = "";
+    read_at(path, 0, head, sizeof(head) - 1);
+    return str_has_any_prefix(head, beginnings);
+}
+
+static bool ends_within_line(const struct written_file *file)
+{
+    char tail[256] = "";
+    const size_t length = (size_t)MIN_OF(file->length, sizeof(tail));
+    read_at(file->path, file->length - length, tail, length);
+    ARRAY_EACH(byte, tail, length)
+        if (iscntrl((unsigned char)*byte) && !isspace((unsigned char)*byte))
+            return false;
+    return length > 0 && tail[length - 1] != '\n';
 }
 
 static int copy_bytes(int from, uint64_t begin, uint64_t end, int to)
@@ -112,6 +159,12 @@ static const char *move_rest(struct rollback *work, struct replacement *rest)
 {
     const struct written_file *file = &work->file;
     struct stat now;
+    /* The times in a copy of the project tell nothing. A mark begins with the inode. */
+    if (file_mtime_ns(&work->status) > work->ended_ns &&
+        strtoull(file->mark, NULL, 10) == work->status.st_ino)
+        return "it was written after the job had ended";
+    if (is_compressed(file->path))
+        return "it is compressed";
     if (stays_open(file->path))
         return "another process has it open";
     if (stat(file->path, &work->status) < 0 || replaced_choose_name(rest) < 0 ||
@@ -121,6 +174,13 @@ static const char *move_rest(struct rollback *work, struct replacement *rest)
     if (file_stamp(&now) != file_stamp(&work->status))
         return "another process writes it";
     return truncate(file->path, (off_t)file->length) < 0 ? strerror(errno) : NULL;
+}
+
+static void note_cut_line(struct rollback *work, const char *rest)
+{
+    read_at(rest, 0, work->cut_line, sizeof(work->cut_line) - 1);
+    const char *end = strchr(work->cut_line, '\n');
+    work->cut_line[end ? end + 1 - work->cut_line : 0] = '\0';
 }
 
 static void cut_file(struct rollback *work)
@@ -135,9 +195,10 @@ static void cut_file(struct rollback *work)
                   work->commit, cause, work->file.length);
         return;
     }
-    work->flags |= ROLLBACK_CUT;
     text_addf(&work->words, "is cut back to commit %u, and the rest is in %s", work->commit,
               rest.kept);
+    note_cut_line(work, rest.kept);
+    work->flags |= ROLLBACK_CUT;
     struct strbuf place = {0};
     replaced_describe_place(&place);
     if (place.length > 0)
@@ -154,13 +215,11 @@ static void make_copy(struct rollback *work, uint64_t length)
         work->flags |= ROLLBACK_COPIED;
         return;
     }
-    work->flags &= ~(unsigned)ROLLBACK_CUT; /* so its line is a warning */
-    text_addf(&work->words,
-              "%scannot be copied (%s), so its content is lost if the program empties it",
-              work->words.length > 0 ? "; it " : "", strerror(errno));
+    add_warning(work, "cannot be copied (%s), so its content is lost if the program empties it",
+                strerror(errno));
 }
 
-static void begin_rollback(struct rollback *work)
+static void begin_rollback(struct rollback *work, bool may_cut)
 {
     const struct written_file *file = &work->file;
     const uint64_t length = (uint64_t)work->status.st_size;
@@ -168,12 +227,22 @@ static void begin_rollback(struct rollback *work)
     const bool has_copy = file->length > 0 && begins_as_committed(work->copy, file);
     const bool is_untouched = length == file->length &&
                               file_mtime_ns(&work->status) == file->mtime_ns;
-    if (is_intact && length > file->length)
+    if (is_intact && length > file->length && may_cut)
         cut_file(work);
+    else if (is_intact && length > file->length)
+        text_addf(&work->words,
+                  "keeps the %" PRIu64
+                  " bytes that were written after commit %u, because the job had ended there",
+                  length - file->length, work->commit);
     else if (!is_intact && !is_untouched && !has_copy)
         text_addf(&work->words, "%s commit %u, and is left as it is; check it",
                   length < file->length ? "is shorter than at" : "has changed since", work->commit);
-    const uint64_t kept_bytes = is_intact ? file->length : length;
+    if (is_intact && may_cut && (file->length == 0 || ends_within_line(file)))
+        add_warning(work,
+                    "%s at commit %u, so lines are missing unless the program flushes it before "
+                    "each commit",
+                    file->length == 0 ? "was empty" : "ended within a line", work->commit);
+    const uint64_t kept_bytes = is_intact && may_cut ? file->length : length;
     if (has_copy)
         work->flags |= ROLLBACK_COPIED;
     else if (kept_bytes > 0 && file->kind != WRITTEN_NEVER)
@@ -181,6 +250,21 @@ static void begin_rollback(struct rollback *work)
 }
 
 /* ---- after the set-up ---- */
+
+/* A line that is written just after its step's commit never comes again. Members that share the
+ * file may write in another order this time. */
+static void look_for_cut_line(struct rollback *work)
+{
+    char *later = allocate(CHUNK_BYTES + 1, 1);
+    read_at(work->file.path, work->file.length, later, CHUNK_BYTES);
+    if (strlen(later) >= strlen(work->cut_line) && !strstr(later, work->cut_line))
+        add_warning(work,
+                    "has not got the line again that was cut off after byte %" PRIu64 "; unless "
+                    "such lines differ from run to run, take it from the rest, and let the program "
+                    "write and flush before each commit",
+                    work->file.length);
+    mem_free(later);
+}
 
 /* A file such as one of HDF5 differs from its copy also if it was not emptied. */
 static void finish_rollback(struct rollback *work)
@@ -194,13 +278,13 @@ static void finish_rollback(struct rollback *work)
     if (is_as_long && hash_beginning(work->copy, (uint64_t)copy.st_size, &old_hash) &&
         old_hash == new_hash) {
         unlink(work->copy);
+        look_for_cut_line(work);
         return;
     }
     struct replacement backup = {
         .kind = REPLACED_CHANGED, .path = enter_folder(work, work->copy), .seen = &copy};
     if (is_as_long && work->file.kind == WRITTEN_ANYWHERE && replaced_move(&backup) == 0)
-        text_addf(&work->words,
-                  "was changed in place; its content from before the restart is in %s",
+        text_addf(&work->words, "was overwritten; its content from before the restart is in %s",
                   backup.kept);
     else
         text_addf(&work->words,
@@ -231,7 +315,7 @@ static void take_step(struct rollback *work, enum rollback_step step, enum rollb
         finish_rollback(work);
     } else if (stat(work->file.path, &work->status) == 0 && S_ISREG(work->status.st_mode)) {
         work->flags |= ROLLBACK_FOUND;
-        begin_rollback(work);
+        begin_rollback(work, step == ROLLBACK_BEGIN);
     }
 }
 
@@ -239,12 +323,19 @@ static void serve_request(struct rd request, struct wr *answer)
 {
     const enum rollback_step step = rd_u8(&request);
     const unsigned commit = rd_u32(&request);
+    const uint64_t age_ns = rd_u64(&request);
+    const uint64_t ended_ns = age_ns ? (uint64_t)clock_read_ns(CLOCK_REALTIME) - age_ns
+                                     : UINT64_MAX;
     const char *folder = written_next_string(&request);
     for (struct written_file file; written_file_next(&request, &file);) {
-        struct rollback work = {.file = file, .commit = commit, .folder = folder};
-        take_step(&work, step, rd_u8(&request));
+        struct rollback work = {
+            .file = file, .commit = commit, .folder = folder, .ended_ns = ended_ns};
+        const enum rollback_proof proof = rd_u8(&request);
+        str_copy(work.cut_line, sizeof(work.cut_line), written_next_string(&request));
+        take_step(&work, step, proof);
         wr_u8(answer, (uint8_t)work.flags);
         written_put_string(answer, strbuf_text(&work.words));
+        written_put_string(answer, work.cut_line);
         strbuf_fini(&work.words);
     }
 }

@@ -41,3 +41,13 @@ int own_files_reopen(int fd)
     str_format(link, sizeof(link), "/proc/self/fd/%d", fd);
     return open(link, O_RDONLY | O_CLOEXEC);
 }
+
+bool own_files_read_memory(void *copy, const void *memory, size_t length)
+{
+    const int fd = open("/proc/self/mem", O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    const ssize_t got = pread(fd, copy, length, (off_t)(uintptr_t)memory);
+    close(fd);
+    return got == (ssize_t)length;
+}

@@ -11,3 +11,8 @@ int own_files_reopen(int fd)
 {
     return -1;
 }
+
+bool own_files_read_memory(void *copy, const void *memory, size_t length)
+{
+    return false;
+}

@@ -133,25 +133,14 @@ void inputs_compare(struct inputs *inputs, uint64_t ended_ns)
     struct stat status;
     MAP_EACH(struct input_file, file, &inputs->files) {
         const bool is_there = stat(file->name, &status) == 0;
-        /* Jobs remove their scratch files, and empty files that serve as signals. */
-        const bool differs = is_there ? file->state == INPUT_SAME && !is_same(file, &status)
-                                      : file->length > 0 && has_changed_after(file->name, ended_ns);
-        if (file->state == INPUT_SAME && differs)
+        /* Jobs remove empty files that serve as signals. */
+        if (file->state == INPUT_SAME && (is_there ? !is_same(file, &status) : file->length > 0))
             file->state = INPUT_CHANGED_IN_RUN;
         if (file->state == INPUT_CHANGED_IN_RUN && has_changed_after(file->name, ended_ns))
             file->state = INPUT_CHANGED;
         if (is_there)
             take_status(file, &status);
     }
-}
-
-void inputs_note_rewritten(struct inputs *inputs)
-{
-    struct stat status;
-    MAP_EACH(struct input_file, file, &inputs->files)
-        if (file->state == INPUT_CHANGED_IN_RUN && stat(file->name, &status) == 0 &&
-            file->mtime_ns != (uint64_t)timespec_ns(status.st_mtim))
-            file->state = INPUT_IS_OUTPUT;
 }
 
 static void list_files(const struct inputs *inputs, enum input_state state, struct strbuf *text)

@@ -42,9 +42,6 @@ bool inputs_is_same(const struct inputs *inputs, const char *name, const struct 
 
 /* Looks for changed files. The job has changed none after |ended_ns|, since 1970. */
 void inputs_compare(struct inputs *inputs, uint64_t ended_ns);
-/* Takes the files for outputs that have changed during an earlier run, and again during this
- * one. */
-void inputs_note_rewritten(struct inputs *inputs);
 /* Takes the next bytes of standard input, or with |length| 0 its end. Returns true if they are the
  * first that differ from the stored ones. */
 bool inputs_take_stream(struct inputs *inputs, const void *bytes, size_t length);

@@ -3,13 +3,16 @@
  * closed files that were written after the commit, and the hosts roll the open ones back. */
 #include "console/checkpoint/job_files.h"
 
+#include "base/each.h"
 #include "base/hash.h"
 #include "base/program.h"
 #include "console/checkpoint/rollbacks.h"
 #include "console/checkpoint/search.h"
 #include "console/common/out.h"
+#include "publish/host_table.h"
 #include "system/clock.h"
 #include "system/filesystem.h"
+#include "system/folder_mark.h"
 #include "system/open_file.h"
 
 #include <ctype.h>
@@ -18,8 +21,15 @@
 
 enum {
     NAMED_MAX = 5,
+    GUARDED_MAX = 16, /* of the closed files, since a job may have made thousands of snapshots */
+    GUARDED_BYTES_MAX = 64 << 20,
     LOG_AGE_S = 10,                /* at most, since pvm has just printed a line */
     FILE_CLOCK_NS = 10 * NS_PER_MS /* by which the time of a file may lag */
+};
+
+struct closed_file {
+    char path[PATH_BYTES];
+    uint64_t length, mtime_ns;
 };
 
 /* The search before a start. Times are since 1970. */
@@ -29,6 +39,7 @@ struct review {
     uint64_t commit_ns, ended_ns; /* the work between them is repeated */
     struct map written;           /* the files of that time, by the hash of their names */
     struct strbuf written_names;
+    struct closed_file newest[GUARDED_MAX]; /* of the job's files without a record */
 };
 
 static uint64_t wall_ns(void)
@@ -89,11 +100,46 @@ static bool is_of_editor(const char *name)
     return *program_last_name(name) == '.' || strchr("~#", name[strlen(name) - 1]);
 }
 
+static void note_closed_file(struct review *review, const char *name, const struct stat *status)
+{
+    struct closed_file *oldest = review->newest;
+    struct closed_file file = {.length = (uint64_t)status->st_size,
+                               .mtime_ns = (uint64_t)timespec_ns(status->st_mtim)};
+    ARRAY_EACH(other, &review->newest[0], GUARDED_MAX)
+        if (other->mtime_ns < oldest->mtime_ns)
+            oldest = other;
+    if (file.mtime_ns > oldest->mtime_ns && file.length > 0 && file.length <= GUARDED_BYTES_MAX &&
+        realpath(name, file.path))
+        *oldest = file;
+    if (file.mtime_ns > review->commit_ns &&
+        set_add(&review->written, hash_text(HASH_BEGIN, name)) &&
+        review->written.count <= NAMED_MAX)
+        text_addf(&review->written_names, "%s%s", review->written.count > 1 ? ", " : "", name);
+}
+
+/* Many programs write a heading with "w", and open the file again for each line. */
+static void guard_closed_files(const struct review *review)
+{
+    char mark[FOLDER_MARK_BYTES];
+    ARRAY_EACH(file, &review->newest[0], GUARDED_MAX) {
+        if (file->length == 0)
+            continue;
+        folder_mark(file->path, mark);
+        const struct written_file record = {.path = file->path,
+                                            .mark = mark,
+                                            .kind = WRITTEN_ANYWHERE,
+                                            .is_read_too = true,
+                                            .length = file->length,
+                                            .mtime_ns = file->mtime_ns};
+        outputs_add(&review->files->resumed, &record, host_table_name(pvm_mytid()))->is_closed =
+            true;
+    }
+}
+
 static void review_file(void *context, const char *name, const struct stat *status)
 {
     struct review *review = context;
     struct inputs *inputs = &review->files->inputs;
-    const uint64_t mtime_ns = (uint64_t)timespec_ns(status->st_mtim);
     char path[PATH_BYTES];
     const bool has_records = review->files->resumed.files.count > 0;
     const struct written_file *record = has_records && realpath(name, path)
@@ -104,14 +150,14 @@ static void review_file(void *context, const char *name, const struct stat *stat
         inputs_note_output(inputs, name);
         return;
     }
-    const bool is_new = mtime_ns > review->ended_ns && !is_of_editor(name);
+    /* `mv` and `tar` bring a file with its old mtime. */
+    const struct timespec came = review->files->store->is_copy ? status->st_mtim : status->st_ctim;
+    const bool is_new = (uint64_t)timespec_ns(came) > review->ended_ns && !is_of_editor(name);
     const bool is_same = inputs_is_same(inputs, name, status);
     if (review->takes_inputs || is_new)
         inputs_add(inputs, name, status, is_new);
-    if (mtime_ns > review->commit_ns && !record && !is_new && !is_of_editor(name) && !is_same &&
-        set_add(&review->written, hash_text(HASH_BEGIN, name)) &&
-        review->written.count <= NAMED_MAX)
-        text_addf(&review->written_names, "%s%s", review->written.count > 1 ? ", " : "", name);
+    if (!record && !is_new && !is_of_editor(name) && !is_same)
+        note_closed_file(review, name, status);
 }
 
 static void explain_written(struct review *review)
@@ -154,6 +200,9 @@ static void prepare_start(struct job_files *files, bool takes_inputs, uint64_t e
     explain_written(&review);
     map_fini(&review.written);
     strbuf_fini(&review.written_names);
+    if (files->resumed.commit)
+        guard_closed_files(&review);
+    files->resumed.ended_ns = ended_ns;
     rollbacks_begin(&files->resumed, files->folder);
     files->started_ns = wall_ns();
 }
@@ -165,6 +214,9 @@ void job_files_open(struct job_files *files, const struct checkpoint_store *stor
         *files->folder = '\0';
     inputs_init(&files->inputs);
     struct rd rest = read_outputs(files);
+    files->resumed.is_last_step = store->found.version == (uint64_t)store->ended_at;
+    if (files->resumed.is_last_step)
+        files->resumed.commit_ns = UINT64_MAX; /* no work is repeated */
     const bool knows_inputs = rd_left(&rest) > 0;
     if (knows_inputs)
         inputs_read(&files->inputs, &rest);
@@ -188,7 +240,7 @@ void job_files_take_input(struct job_files *files, const void *bytes, size_t len
 
 void job_files_tick(struct job_files *files)
 {
-    if (files->stored.files.count > 0)
+    if (files->stored.commit_ns)
         rollbacks_finish_reopened(&files->resumed, &files->stored, files->folder);
     outputs_fini(&files->stored);
 }
@@ -201,7 +253,6 @@ void job_files_finish(struct job_files *files)
 
 void job_files_close(struct job_files *files)
 {
-    inputs_note_rewritten(&files->inputs);
     warn_of_changes(files, "the job has gone on with a state");
     inputs_fini(&files->inputs);
     outputs_fini(&files->resumed);
@@ -233,7 +284,7 @@ void job_files_take_list(struct job_files *files, const char *host, uint64_t sen
             if (inputs_has(&files->inputs, name, record.length, record.mtime_ns))
                 continue;
             if (record.mtime_ns + clock_difference_ns + FILE_CLOCK_NS < files->started_ns)
-                record.kind = WRITTEN_NEVER;
+                record.kind = former ? former->kind : WRITTEN_NEVER;
         }
         if (is_output(&record))
             inputs_note_output(&files->inputs, name);

@@ -27,7 +27,8 @@ size_t outputs_count_path(const struct outputs *outputs, const char *path)
     return count;
 }
 
-void outputs_add(struct outputs *outputs, const struct written_file *record, const char *host)
+struct output_file *outputs_add(struct outputs *outputs, const struct written_file *record,
+                                const char *host)
 {
     struct output_file *first = outputs_namesake(outputs, record->path), *file = first;
     while (file && folder_marks_differ(file->record.mark, record->mark))
@@ -36,9 +37,8 @@ void outputs_add(struct outputs *outputs, const struct written_file *record, con
     const bool is_anywhere = record->kind == WRITTEN_ANYWHERE ||
                              (file && file->record.kind == WRITTEN_ANYWHERE);
     if (!file) {
-        file = arena_calloc(&outputs->arena, 1, sizeof(*file));
-        need_memory(file && map_put(&outputs->files, outputs->files.count, file) == 0 &&
-                    map_put(&outputs->names, name_key(record->path), file) == 0);
+        file = entry_make(&outputs->files, outputs->files.count, sizeof(*file));
+        need_memory(map_put(&outputs->names, name_key(record->path), file) == 0);
         file->namesake = first;
     }
     if (record->length >= file->record.length) {
@@ -50,6 +50,7 @@ void outputs_add(struct outputs *outputs, const struct written_file *record, con
     }
     if (is_anywhere)
         file->record.kind = WRITTEN_ANYWHERE;
+    return file;
 }
 
 const char *outputs_name_in(const char *folder, const char *path)
@@ -86,7 +87,7 @@ void outputs_read(struct outputs *outputs, const char *folder, struct rd *in)
 
 void outputs_fini(struct outputs *outputs)
 {
-    map_fini(&outputs->files);
+    map_free_values(&outputs->files);
     map_fini(&outputs->names);
     arena_fini(&outputs->arena);
     *outputs = (struct outputs){0};

@@ -13,15 +13,19 @@ struct output_file {
     const char *host;
     struct output_file *namesake; /* the next with the same last name */
     /* For console/checkpoint/rollbacks.h. */
-    bool is_sought; /* no host has taken the present step for it */
-    int helper;     /* the task that is asked about it, or 0 */
+    bool is_sought;       /* no host has taken the present step for it */
+    int helper;           /* the task that is asked about it, or 0 */
+    bool is_closed;       /* no member had it open, so it is only guarded against the set-up */
+    const char *cut_line; /* the first line that was cut off, or NULL */
     bool has_copy, is_split;
 };
 
 /* It begins as zeros. */
 struct outputs {
     uint32_t commit;
+    bool is_last_step;  /* the job has ended right at that commit */
     uint64_t commit_ns; /* since 1970; 0 = unknown */
+    uint64_t ended_ns;  /* likewise the end of the last job; UINT64_MAX = unknown */
     struct map files;   /* by their numbers */
     struct map names;   /* by the hash of a last name: the first namesake */
     struct arena arena;
@@ -29,7 +33,8 @@ struct outputs {
 
 /* Of several records of one file the longest counts: each member has looked after its own flush,
  * and none writes again before all have. */
-void outputs_add(struct outputs *outputs, const struct written_file *record, const char *host);
+struct output_file *outputs_add(struct outputs *outputs, const struct written_file *record,
+                                const char *host);
 /* The first file with the last name of |path|, or NULL. */
 struct output_file *outputs_namesake(const struct outputs *outputs, const char *path);
 /* Counts the files of this |path|, which hosts with their own disks may each have. */

@@ -9,6 +9,7 @@
 #include "run/files/rollback.h"
 #include "run/protocol/protocol.h"
 #include "settings/settings.h"
+#include "system/clock.h"
 #include "system/folder_mark.h"
 
 #include <stdlib.h>
@@ -59,24 +60,33 @@ static enum rollback_proof choose_proof(const struct pass *pass, const struct ou
                                                                      : ROLLBACK_BY_MARK;
 }
 
+static void begin_request(const struct pass *pass, struct wr *request)
+{
+    const uint64_t now_ns = (uint64_t)clock_read_ns(CLOCK_REALTIME);
+    wr_u8(request, (uint8_t)pass->step);
+    wr_u32(request, pass->outputs->commit);
+    wr_u64(request, now_ns - MIN_OF(pass->outputs->ended_ns, now_ns));
+    written_put_string(request, pass->folder);
+}
+
 /* Asks |host| for its own files, or else for those of the others. Returns the helper, if that is
  * above 0. */
 static int ask_host(const struct pass *pass, const char *host, bool is_for_own)
 {
     struct wr request = {0};
     int helper = 0;
-    wr_u8(&request, (uint8_t)pass->step);
-    wr_u32(&request, pass->outputs->commit);
-    written_put_string(&request, pass->folder);
     MAP_EACH(struct output_file, file, &pass->outputs->files) {
         const bool is_own = str_equal(file->host, host);
         if (!file->is_sought || is_own != is_for_own)
             continue;
-        if (!helper)
+        if (!helper) {
             helper = spawn_helper(host);
+            begin_request(pass, &request);
+        }
         file->helper = helper;
         written_file_put(&request, &file->record);
         wr_u8(&request, (uint8_t)choose_proof(pass, file, host));
+        written_put_string(&request, file->cut_line ? file->cut_line : "");
     }
     int length = (int)request.length;
     if (helper > 0) {
@@ -104,13 +114,15 @@ static void take_outcome(struct pass *pass, struct output_file *file, const char
 {
     const unsigned flags = rd_u8(answer);
     const char *words = written_next_string(answer);
+    const char *cut_line = written_next_string(answer);
     file->helper = 0;
     if (!(flags & ROLLBACK_FOUND))
         return;
     file->is_sought = false;
     file->has_copy = (flags & ROLLBACK_COPIED) != 0;
     file->host = arena_strdup(&pass->outputs->arena, host);
-    need_memory(file->host != NULL);
+    file->cut_line = arena_strdup(&pass->outputs->arena, cut_line);
+    need_memory(file->host && file->cut_line);
     if (!(flags & ROLLBACK_CUT) && *words)
         explain_file(pass, file, "warning: ", words);
     else if ((flags & ROLLBACK_CUT) && pass->cut_count++ < NAMED_CUTS_MAX)
@@ -150,7 +162,7 @@ static void explain_missing(const struct pass *pass, const struct output_file *f
     struct strbuf words = {0};
     const unsigned commit = pass->outputs->commit;
     text_addf(&words, "is missing or out of reach");
-    if (pass->step == ROLLBACK_BEGIN)
+    if (pass->step != ROLLBACK_FINISH)
         text_addf(&words,
                   "; its first %llu bytes are the output up to commit %u, which the job does not "
                   "write again",
@@ -191,17 +203,18 @@ void rollbacks_begin(struct outputs *outputs, const char *folder)
 {
     MAP_EACH(struct output_file, file, &outputs->files)
         file->is_sought = true;
-    run_pass(outputs, folder, ROLLBACK_BEGIN);
+    run_pass(outputs, folder, outputs->is_last_step ? ROLLBACK_BEGIN_UNCUT : ROLLBACK_BEGIN);
 }
 
-static bool is_reopened(const struct output_file *file, const struct output_file *namesake)
+static const struct output_file *find_reopened(const struct output_file *file,
+                                               const struct output_file *namesake)
 {
     for (; namesake; namesake = namesake->namesake)
         if (!folder_marks_differ(file->record.mark, namesake->record.mark) ||
             (str_equal(file->host, namesake->host) &&
              str_equal(file->record.path, namesake->record.path)))
-            return true;
-    return false;
+            break;
+    return namesake;
 }
 
 void rollbacks_finish_reopened(struct outputs *outputs, const struct outputs *later,
@@ -209,10 +222,13 @@ void rollbacks_finish_reopened(struct outputs *outputs, const struct outputs *la
 {
     MAP_EACH(struct output_file, file, &outputs->files) {
         const struct output_file *namesake = outputs_namesake(later, file->record.path);
+        file->is_sought = file->has_copy && file->is_closed;
         if (!file->has_copy || !namesake)
             continue;
-        file->is_sought = is_reopened(file, namesake);
-        if (file->is_sought || file->is_split || str_equal(file->host, namesake->host))
+        /* A Fortran unit that is not at its file's end empties the file only at its first write. */
+        const struct output_file *reopened = find_reopened(file, namesake);
+        file->is_sought = reopened && reopened->record.kind == WRITTEN_AT_END;
+        if (reopened || file->is_split || str_equal(file->host, namesake->host))
             continue;
         file->is_split = true;
         out_explain(

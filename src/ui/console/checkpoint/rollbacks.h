@@ -8,8 +8,8 @@
 
 /* Call before the members start from the commit of |outputs|. */
 void rollbacks_begin(struct outputs *outputs, const char *folder);
-/* Finishes the files that the members have open again in |later|, and names those that go on at
- * another host. */
+/* Finishes the closed files, and those that the members append to again in |later|, and names those
+ * that go on at another host. */
 void rollbacks_finish_reopened(struct outputs *outputs, const struct outputs *later,
                                const char *folder);
 /* Call when the members have ended. */

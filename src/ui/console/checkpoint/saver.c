@@ -61,6 +61,7 @@ struct saver {
     uint64_t stored_sum, draft_sum;
     int restarts_max, fruitless; /* restarts in a row without a new state */
     int last;                    /* the version at which a member has ended, or 0 */
+    struct map at_commit;        /* the seats that have made no step between that and their end */
     int handling;                /* the highest enum checkpoint_handling of the members */
     int round;
     int wanted;      /* the version of this round; 0 = none is under way */
@@ -143,6 +144,7 @@ static void saver_free(struct saver *saver)
     store_explain(&saver->store, "");
     store_close(&saver->store);
     map_free_values(&saver->host_names);
+    map_fini(&saver->at_commit);
     sync_batch_fini(&saver->syncs);
     checkpoint_job_fini(&saver->job);
     mem_free(saver);
@@ -217,7 +219,7 @@ void saver_close(struct saver *saver, bool is_good, bool may_go_on)
         out_explain("%s has no checkpoint, so the same command starts from the beginning", folder);
     job_files_close(&saver->files);
     if (!may_go_on)
-        store_mark(&saver->store, "");
+        store_mark_end(&saver->store, saver->at_commit.count == saver->job.size ? saver->last : 0);
     saver_free(saver);
 }
 
@@ -245,6 +247,7 @@ bool saver_restart(struct saver *saver)
     saver->stored_ms = now_ms;
     saver->tids = NULL;
     saver->wanted = saver->last = 0;
+    map_fini(&saver->at_commit);
     saver->is_hurried = false;
     if (saver->stored)
         out_explain("the job restarts from commit %d, and repeats about %s of work", saver->stored,
@@ -414,10 +417,12 @@ static uint32_t seat_of(const struct saver *saver, int tid)
 /* No commit can follow the end of a member, so its version is the one to store. */
 static void got_ends(struct saver *saver, int source)
 {
-    int version = 0;
+    int version = 0, is_at_commit = 0;
     const uint32_t seat = seat_of(saver, source);
     bool may_end = seat < saver->job.size;
     pvm_upkint(&version, 1, 1);
+    if (may_end && pvm_upkint(&is_at_commit, 1, 1) == 0 && is_at_commit)
+        set_add(&saver->at_commit, seat);
     if (may_end && version > saver->last) {
         saver->last = version;
         if (version > saver->stored && version != saver->wanted)

@@ -10,6 +10,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -95,16 +96,29 @@ static int lock_folder(struct checkpoint_store *store)
     (void)!pread(store->lock_fd, store->mark, sizeof(store->mark) - 1, 0);
     const bool has_ended = !*store->mark && fstat(store->lock_fd, &status) == 0;
     store->ended_ns = has_ended ? (uint64_t)timespec_ns(status.st_mtim) : UINT64_MAX;
+    store->is_copy = has_ended && timespec_ns(status.st_ctim) != timespec_ns(status.st_mtim);
+    store->ended_at = has_ended ? (int)strtol(store->mark + 1, NULL, 10) : 0;
+    return 0;
+}
+
+static int write_lock(struct checkpoint_store *store, const char *mark, size_t length)
+{
+    if (ftruncate(store->lock_fd, 0) < 0 ||
+        pwrite(store->lock_fd, mark, length, 0) != (ssize_t)length || disk_sync(store->lock_fd) < 0)
+        return fail_to_write(&store->error, store->folder);
     return 0;
 }
 
 int store_mark(struct checkpoint_store *store, const char *mark)
 {
-    const size_t length = strlen(mark);
-    if (ftruncate(store->lock_fd, 0) < 0 ||
-        pwrite(store->lock_fd, mark, length, 0) != (ssize_t)length || disk_sync(store->lock_fd) < 0)
-        return fail_to_write(&store->error, store->folder);
-    return 0;
+    return write_lock(store, mark, strlen(mark));
+}
+
+/* The number follows an empty mark, at which earlier releases stop reading. */
+int store_mark_end(struct checkpoint_store *store, int commit)
+{
+    char bytes[STORE_MARK_BYTES] = "";
+    return write_lock(store, bytes, 1 + str_format(bytes + 1, sizeof(bytes) - 1, "%d", commit));
 }
 
 int store_open(struct checkpoint_store *store, const char *folder)

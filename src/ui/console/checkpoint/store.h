@@ -17,6 +17,8 @@ struct checkpoint_store {
     char path[PATH_BYTES], draft_path[PATH_BYTES], ended_path[PATH_BYTES];
     char mark[STORE_MARK_BYTES];     /* of an earlier job whose end no pvm has seen; or "" */
     uint64_t ended_ns;               /* of the earlier job, since 1970; UINT64_MAX = unknown */
+    int ended_at;                    /* see store_mark_end() */
+    bool is_copy;                    /* the folder was copied with its times since then */
     int lock_fd, found_fd, draft_fd; /* -1 = closed */
     struct checkpoint found;         /* at the last start; its version is 0 if there was none */
     struct checkpoint draft;
@@ -32,8 +34,10 @@ void store_close(struct checkpoint_store *store);
 /* Prints the error, if there is one, behind |prefix|, and forgets it. Returns true if it has. */
 bool store_explain(struct checkpoint_store *store, const char *prefix);
 
-/* Puts the |mark| of the running job on the disk, or with "" takes it back. */
+/* Puts the |mark| of the running job on the disk. */
 int store_mark(struct checkpoint_store *store, const char *mark);
+/* Takes it back. All members have ended right at |commit|, so no step will be repeated; else 0. */
+int store_mark_end(struct checkpoint_store *store, int commit);
 
 /* Piece |number| of a seat of |found|, valid until the next call. */
 int store_read(struct checkpoint_store *store, uint32_t seat, size_t number,

@@ -55,8 +55,11 @@ void own_folders_compare(const struct owned *owned, struct launch *launch)
     }
     if (line.length > 0)
         out_explain("%s: %s. So tasks may read other files than yours, and the files that they "
-                    "write do not come back; if they use files, give --copy-folder",
-                    line.text, last.text);
+                    "write do not come back; if they use files, %s",
+                    line.text, last.text,
+                    launch->checkpoint.folder
+                        ? "leave these to member 0, or work in a folder that all hosts share"
+                        : "give --copy-folder");
     strbuf_fini(&topic);
     strbuf_fini(&line);
     strbuf_fini(&last);
