@@ -505,7 +505,7 @@ MUTANTS = [
            ".after = count_of(node, subject, watcher)", ".after = 0", "calm",
            seed=1),
     Mutant("messages are delivered as they come", "src/library/client/seq.c",
-           "    if (msg->sequence == 0 || (fence_is(msg)", "    if (true || (fence_is(msg)", "wire",
+           "    if (msg->sequence == 0)\n", "    if (true)\n", "wire",
            seed=17),
     Mutant("messages behind a lost one are delivered", "src/library/client/seq.c",
            "        pending_remove(client, msg);\n        msg_destroy(msg);\n",

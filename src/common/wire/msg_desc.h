@@ -15,6 +15,7 @@ struct msg_desc {
     uint32_t wait_id;
     uint32_t other_tid;       /* to a daemon: destination tid; from a daemon: source tid; else 0 */
     bool is_mcast;        /* the first piece is the target list of FRAME_MCAST, the rest the body */
+    bool is_quiet;        /* its receiver need not wake for it */
     uint64_t sequence;    /* as in a frame */
     uint64_t time;        /* of the sender's clock; 0 = none */
     const uint8_t *bytes; /* the body, or NULL if it is in |pieces| */

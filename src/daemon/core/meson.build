@@ -14,6 +14,7 @@ core_sources = files(
   'replicated/service.c',
   'messages/conn.c', 'messages/contact.c', 'messages/flow.c', 'messages/full.c', 'messages/mcast.c',
   'messages/mcast_tree.c', 'messages/route.c', 'messages/service_msg.c', 'messages/peer.c',
+  'messages/fences.c',
   'messages/context.c', 'messages/rescue.c', 'messages/mcast_chain.c', 'messages/unknown_host.c',
   'tasks/child.c', 'tasks/ended.c', 'tasks/enrol.c', 'tasks/launch.c',
   'tasks/life.c', 'tasks/manager.c', 'tasks/mpp.c', 'tasks/notify.c', 'tasks/owner.c',

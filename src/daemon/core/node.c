@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "base/owner.h"
+#include "core/messages/fences.h"
 #include "core/state/download.h"
 #include "core/add/add.h"
 #include "core/add/addfile.h"
@@ -85,6 +86,7 @@ static const task_handler_f task_handlers[MESSAGE_NUMBERS] = {
     [TM_BROKER] = broker_request,     [TM_AWAIT_HALT] = await_halt_request,
     [TM_PUTPIECE] = putpiece_request, [TM_MORE] = more_request,
     [TM_TEAM] = team_request,         [TM_TALLIES] = tallies_request,
+    [TM_CAUSE] = cause_request,
 };
 
 static void task_message(struct node *node, struct conn *conn, const struct frame *frame)

@@ -3,6 +3,7 @@
 #include "client/bypass.h"
 
 #include "client/bufs.h"
+#include "client/hold.h"
 #include "client/seq.h"
 #include "client/state.h"
 
@@ -11,7 +12,7 @@
 bool client_can_bypass(const struct client *client)
 {
     return client->queue.count == 0 && !client->needs_queue &&
-           handlers_are_idle(&client->handlers) && list_is_empty(&client->fences);
+           handlers_are_idle(&client->handlers) && !holds_exist(client);
 }
 
 bool client_bypass_matches(struct client *client, int source, int tag, int context,
@@ -27,6 +28,7 @@ bool client_bypass_matches(struct client *client, int source, int tag, int conte
 static void count_received(struct client *client, const struct msg_desc *desc)
 {
     client->recent->next++;
+    chain_learn(client, client->recent->cause);
     queue_see_all(&client->queue);
     client->queue.seen_time = MAX_OF(client->queue.seen_time, desc->time);
 }

@@ -49,6 +49,7 @@ typedef int (*client_send_f)(struct client_route *route, const struct msg_desc *
 struct client_route {
     client_send_f send;
     struct client_route *standby; /* a direct route that this shared-memory route displaces */
+    bool is_current;              /* the peer has the library of 4.3.0, or a later one */
 };
 
 /* Callbacks of a shell that has routes besides the daemon's socket. Each may be NULL. */
@@ -334,17 +335,25 @@ struct client_times {
 struct client_times client_times(const struct client *client);
 /* All messages up to |time| are delivered. A new client has no horizon. */
 void client_set_horizon(struct client *client, uint64_t time);
-/* The time of the oldest message that a fence has announced and that has not come (client/fence.h),
- * or UINT64_MAX. The horizon must not pass it. */
-uint64_t client_fenced_time(const struct client *client);
+/* True if a message for this receive is on its way, and comes before one that the program has got
+ * (client/hold.h). */
+bool client_lacks_older(const struct client *client, int tid, int tag);
 /* Queues the closing fences and returns 1 if a report could overtake a message of the program, else
  * 0; or PvmNoMem. */
 int client_close_fences(struct client *client);
-/* The debts of client/fence.h. The second call returns 0 or PvmNoMem, and may unsettle the task. */
-bool client_has_debts(const struct client *client);
-int client_pass_debts(struct client *client);
 /* The messages to |tid| so far are no reason for that. */
 void client_spare_fence(struct client *client, int tid);
+/* Spares that report before a part that goes by |leader| to |root|. False if it cannot. */
+bool client_hand_names(struct client *client, int leader, int root);
+/* False if a message to this host needs neither settling nor the next two calls. */
+bool client_has_order_to_keep(const struct client *client);
+/* These three return 0 or PvmNoMem. The first may unsettle the task (client/debt.h). The second
+ * comes right before a message to |tids|, and the third before the exit (client/chain.h). */
+int client_pass_debts(struct client *client);
+int client_tell_cause(struct client *client, const int *tids, int count);
+int client_tell_last_cause(struct client *client);
+/* Follows a barrier without the daemon. |has_unread|: that may have frames for this task. */
+void client_barrier_passed(struct client *client, bool has_unread);
 /* As pvmi_skip_fences(). */
 void client_skip_fences(struct client *client, bool is_on);
 /* True if a staged message is older than a queued one. */

@@ -1,143 +1,266 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Sends fences, and dates the messages before them. */
+/* Keeps the marks of this task's messages to other hosts, and sends them as fences or names. */
 #include "client/fence.h"
 
+#include "base/each.h"
 #include "base/mem.h"
+#include "client/debt.h"
+#include "client/marks.h"
 #include "client/relayed.h"
 #include "client/send.h"
 #include "client/seq.h"
 
-#include <string.h>
-
 enum {
-    CIRCLE_MAX = 32, /* receivers on one host among which a task turns without the daemons */
-    DEBTS_MAX = 4096
+    CIRCLE_MAX = 256,  /* receivers on one host among which a task turns without the daemons */
+    OPENED_MAX = 4096, /* receivers of one opening fence, whose list must fit a frame */
+    NAMES_BYTES_MAX = 4096 /* a direct route copies no longer body */
 };
 
-/* ---- sending ---- */
+/* The recent receivers on one host. Each change of receivers is a *turn*. */
+struct circle {
+    struct list receivers; /* latest turn first */
+    size_t count;
+    uint64_t turn;
+    size_t turn_count; /* receivers of that turn */
+    bool has_dropped; /* receivers whose closing fences may still be on their way */
+};
 
-static uint32_t wait_id_for(struct peer *peer)
+struct receiver {
+    struct list link;
+    struct circle *circle;
+    struct peer *peer;
+    uint64_t turn;   /* of its last message */
+    uint64_t marked; /* the sequence of its last mark, or of opening fences right behind that */
+    struct marks marks;
+};
+
+void fences_forget(struct peer *peer)
+{
+    if (!peer->receiver)
+        return;
+    list_remove(&peer->receiver->link);
+    peer->receiver->circle->count--;
+    mem_free(peer->receiver);
+    peer->receiver = NULL;
+}
+
+void fences_clear(struct client *client)
+{
+    map_free_values(&client->circles);
+    map_fini(&client->unfenced);
+    LIST_EACH_ENTRY(struct msg, handed, &client->handed, link)
+        msg_destroy(handed);
+}
+
+/* A send may have failed after its mark was made. */
+static uint32_t wait_id_for(struct peer *peer, uint64_t last)
 {
     const bool may_lose = *peer_direct(peer) || peer->direct_losses;
-    return (uint32_t)peer->sent << 1 | (may_lose ? FENCE_MAY_LOSE : 0);
+    return (uint32_t)MIN_OF(last, peer->sent) << 1 | (may_lose ? FENCE_MAY_LOSE : 0);
 }
 
-/* The recent receivers on one host. Each message to that host is a turn. */
-struct circle {
-    struct map turns; /* tid -> uint64_t, that of its last message */
-    uint64_t turn, closed_turn;
-    size_t last_count; /* receivers of the last message */
+/* True if a task whose last message was of |turn| could overtake that of |mark|. */
+static bool is_news(const struct mark *mark, uint64_t turn)
+{
+    return mark->turn > turn || (mark->turn == turn && !mark->is_dealt);
+}
+
+/* ---- through the daemons ---- */
+
+/* Closes the marks that are news since |turn|. Returns their number, or PvmNoMem. */
+static int close_since(struct client *client, struct circle *circle, uint64_t turn)
+{
+    int count = 0;
+    LIST_EACH_ENTRY(struct receiver, receiver, &circle->receivers, link) {
+        if (receiver->turn < turn)
+            break;
+        ARRAY_EACH(mark, receiver->marks.items, receiver->marks.count) {
+            if (!is_news(mark, turn))
+                continue;
+            const uint32_t wait_id = wait_id_for(receiver->peer, mark->last);
+            if (!mark->is_closed &&
+                send_closing(client, (uint32_t)receiver->peer->tid,
+                             desc_quiet(TAG_CONTROL_FENCE, mark->label, wait_id, NULL)) < 0)
+                return CLIENT_PvmNoMem;
+            mark->is_closed = true;
+            count++;
+        }
+    }
+    return count;
+}
+
+/* An older daemon takes only a multicast with one receiver for a fence. */
+static size_t opened_max(const struct client *client)
+{
+    return client->identity.protocol >= PROTOCOL_TASK_CAUSES ? OPENED_MAX : 1;
+}
+
+static int open_to(struct client *client, const uint32_t *tids, size_t count)
+{
+    const size_t step = opened_max(client);
+    uint32_t wait_id = 0;
+    for (size_t i = 0; i < count; i++)
+        wait_id |= wait_id_for(peer_find(client, (int)tids[i]), 0);
+    for (size_t done = 0; done < count; done += step)
+        if (send_opening(client, tids + done, MIN_OF(count - done, step),
+                         desc_quiet(TAG_CONTROL_FENCE, ENCODING_NAMES, wait_id, NULL)) < 0)
+            return CLIENT_PvmNoMem;
+    return 0;
+}
+
+/* ---- by names ---- */
+
+struct names {
+    struct wr wr;
+    struct name last;
 };
 
-static uint64_t turn_of(const struct circle *circle, uint32_t tid)
+/* Only a task with a direct route can tell whether a debt is meant for it (client/debt.h). Any
+ * other spoils the list. */
+static void add_name(const struct client *client, struct names *names,
+                     const struct receiver *receiver, const struct mark *mark)
 {
-    const uint64_t *turn = map_get(&circle->turns, tid);
-    return turn ? *turn : 0;
+    const struct name name = {(uint32_t)client->identity.tid, (uint32_t)receiver->peer->tid & TID_LOCAL,
+                              wait_id_for(receiver->peer, mark->last), mark->label};
+    name_write(&names->wr, &names->last, &name);
+    names->wr.bad |= !receiver->peer->route;
 }
 
-/* The tid of a task that this one has forgotten may have a new owner. */
-static int close_circle(struct client *client, struct circle *circle)
+/* False if |peer| has no route that takes the opening fence. */
+static bool send_names(struct peer *peer, const struct wr *names)
 {
-    for (size_t i = 0; i < circle->turns.count; i++) {
-        const uint32_t tid = (uint32_t)circle->turns.entries[i].key;
-        struct peer *peer = map_get(&client->peers, tid);
-        if (peer && peer->sent && turn_of(circle, tid) > circle->closed_turn &&
-            send_fence(client, tid, 0, wait_id_for(peer), NULL) < 0)
-            return CLIENT_PvmNoMem;
-    }
-    circle->closed_turn = circle->turn;
-    return 0;
-}
-
-static int open_to(struct client *client, uint32_t tid)
-{
-    struct peer *peer = peer_get(client, (int)tid);
-    if (!peer || send_fence(client, tid, peer->sent + 1, wait_id_for(peer), NULL) < 0)
-        return CLIENT_PvmNoMem;
-    peer->sent++;
-    return 0;
-}
-
-/* False if |peer| has no route that takes the fence. */
-static bool send_by_route(const struct peer *peer, uint64_t sequence, uint32_t wait_id,
-                          const struct wr *body)
-{
-    const struct msg_desc desc = {.tag = TAG_CONTROL_FENCE,
-                                  .context = TID_CONTEXT_CONTROL,
-                                  .encoding = ENCODING_XDR,
-                                  .wait_id = wait_id,
-                                  .sequence = sequence,
-                                  .bytes = body->bytes,
-                                  .length = body->length};
-    return peer->route && peer->route->send(peer->route, &desc) == 1;
-}
-
-/* Names to |tid| the other receivers since its last message. False if one has no direct route. */
-static bool name_others(struct client *client, const struct circle *circle, uint32_t tid)
-{
-    const uint64_t since = turn_of(circle, tid);
-    uint8_t bytes[CIRCLE_MAX * 8];
-    struct wr wr;
-    wr_init_fixed(&wr, bytes, sizeof(bytes));
-    for (size_t i = 0; i < circle->turns.count; i++) {
-        const uint32_t other = (uint32_t)circle->turns.entries[i].key;
-        if (other == tid || turn_of(circle, other) < since)
-            continue;
-        struct peer *peer = map_get(&client->peers, other);
-        if (!peer || !peer->route)
-            return false;
-        wr_u32(&wr, other);
-        wr_u32(&wr, wait_id_for(peer));
-    }
-    struct peer *peer = map_get(&client->peers, tid);
-    if (wr.length == 0)
-        return true;
-    if (!peer || !send_by_route(peer, peer->sent + 1, wait_id_for(peer), &wr))
+    struct msg_desc desc = desc_quiet(TAG_CONTROL_FENCE, ENCODING_NAMES, 0, names);
+    desc.sequence = peer->sent + 1;
+    if (!peer->route || !peer->route->is_current || names->length > NAMES_BYTES_MAX || peer->route->send(peer->route, &desc) != 1)
         return false;
     peer->sent++;
     return true;
 }
 
-static int send_turn(struct client *client, struct circle *circle, const uint32_t *tids,
-                     size_t count)
+/* Names to |to| what has gone to others since its last message. False if that is impossible. */
+static bool name_others(const struct client *client, const struct receiver *to)
 {
-    uint64_t oldest = circle->turn;
-    for (size_t i = 0; i < count; i++)
-        oldest = MIN_OF(oldest, turn_of(circle, tids[i]));
-    if (circle->turn == 0 || (oldest == circle->turn && count == circle->last_count))
-        return 0;
-    bool is_named = oldest > 0 && circle->turns.count <= CIRCLE_MAX;
-    for (size_t i = 0; is_named && i < count; i++)
-        is_named = name_others(client, circle, tids[i]);
-    if (is_named)
-        return 0;
-    int status = close_circle(client, circle);
-    for (size_t i = 0; status == 0 && i < count; i++)
-        status = open_to(client, tids[i]);
-    if (status == 0 && circle->turns.count + count > CIRCLE_MAX)
-        map_free_values(&circle->turns);
-    return status;
+    struct names names = {0};
+    LIST_EACH_ENTRY(const struct receiver, other, &to->circle->receivers, link) {
+        if (other->turn < to->turn || names.wr.bad)
+            break;
+        ARRAY_EACH(mark, other->marks.items, other->marks.count) {
+            if (other != to && is_news(mark, to->turn))
+                add_name(client, &names, other, mark);
+        }
+    }
+    const bool is_done = !names.wr.bad && (names.wr.length == 0 || send_names(to->peer, &names.wr));
+    wr_fini(&names.wr);
+    return is_done;
 }
 
-/* |tids| are on |host|. */
-static int turn_to(struct client *client, uint32_t host, const uint32_t *tids, size_t count)
+/* ---- turns ---- */
+
+/* A new one has the turn 0. NULL without memory. */
+static struct receiver *receiver_get(struct client *client, struct circle *circle, uint32_t tid)
 {
-    struct circle *circle = map_make(&client->circles, host, sizeof(*circle));
-    if (!circle || send_turn(client, circle, tids, count) < 0)
-        return CLIENT_PvmNoMem;
-    circle->turn++;
-    circle->last_count = count;
+    struct peer *peer = peer_get(client, (int)tid);
+    if (!peer || peer->receiver)
+        return peer ? peer->receiver : NULL;
+    struct receiver *receiver = mem_alloc(sizeof(*receiver));
+    if (!receiver)
+        return NULL;
+    *receiver = (struct receiver){.circle = circle, .peer = peer};
+    list_push_back(&circle->receivers, &receiver->link);
+    circle->count++;
+    return peer->receiver = receiver;
+}
+
+/* Sends the fences before a turn to |tids|, of which none had its last message before the turn
+ * |oldest|. A multicast takes the daemons anyway. Returns 0 or PvmNoMem. */
+static int begin_turn(struct client *client, struct circle *circle, const uint32_t *tids,
+                      size_t count, uint64_t oldest)
+{
+    if (count == 1 && oldest > 0 && name_others(client, peer_find(client, (int)tids[0])->receiver))
+        return 0;
+    const int closed = close_since(client, circle, oldest);
+    if (closed < 0 || (closed == 0 && oldest > 0))
+        return closed;
+    return open_to(client, tids, count);
+}
+
+/* A message without a mark may stand before this one. Its receiver then cannot take a multicast
+ * that its neighbours have, so that gets a mark which is not dealt. */
+static void mark_message(struct receiver *receiver, uint32_t label, bool is_dealt)
+{
+    const uint64_t sent = receiver->peer->sent;
+    if (is_dealt && receiver->marked < sent)
+        marks_add(&receiver->marks, &(struct mark){.last = sent,
+                                                   .label = label_of(TID_CONTEXT_CONTROL, 0),
+                                                   .turn = receiver->turn});
+    receiver->marked = sent + 1;
+    marks_add(&receiver->marks, &(struct mark){.last = sent + 1,
+                                               .label = label,
+                                               .turn = receiver->turn,
+                                               .is_dealt = is_dealt});
+}
+
+/* Call when all marks of earlier turns are closed. */
+static void drop_former_receivers(struct circle *circle)
+{
+    LIST_EACH_ENTRY(struct receiver, receiver, &circle->receivers, link)
+        if (receiver->turn < circle->turn)
+            fences_forget(receiver->peer);
+    circle->has_dropped = true;
+}
+
+/* Makes |tids| the receivers of the present turn. Returns 0 or PvmNoMem. */
+static int turn_to(struct client *client, struct circle *circle, const uint32_t *tids, size_t count)
+{
+    uint64_t oldest = circle->turn;
+    const struct receiver *last = NULL;
     for (size_t i = 0; i < count; i++) {
-        uint64_t *turn = map_make(&circle->turns, tids[i], sizeof(*turn));
-        if (!turn || (client->thread->context != TID_CONTEXT_GROUPS &&
-                      map_put_flags(&client->unfenced, tids[i], 1) < 0))
+        last = receiver_get(client, circle, tids[i]);
+        if (!last)
             return CLIENT_PvmNoMem;
-        *turn = circle->turn;
+        oldest = MIN_OF(oldest, last->turn);
+    }
+    if (!last || (oldest == circle->turn && count == circle->turn_count))
+        return 0;
+    const bool is_crowded = circle->count > CIRCLE_MAX;
+    const uint64_t sent = last->peer->sent;
+    if (circle->turn > 0 && begin_turn(client, circle, tids, count, is_crowded ? 0 : oldest) < 0)
+        return CLIENT_PvmNoMem;
+    const uint64_t openings = last->peer->sent - sent;
+    circle->turn++;
+    circle->turn_count = count;
+    for (size_t i = 0; i < count; i++) {
+        struct receiver *receiver = peer_find(client, (int)tids[i])->receiver;
+        receiver->turn = circle->turn;
+        if (count > 1)
+            receiver->marked += openings;
+        list_remove(&receiver->link);
+        list_push_front(&circle->receivers, &receiver->link);
+    }
+    if (is_crowded)
+        drop_former_receivers(circle);
+    return 0;
+}
+
+/* No receive from any task takes a part of a collective operation, so that needs no mark. */
+static int send_to_host(struct client *client, const uint32_t *tids, size_t count, int tag)
+{
+    const int context = client->thread->context;
+    struct circle *circle = map_make(&client->circles, tids[0] & TID_HOST, sizeof(*circle));
+    if (circle && circle->count == 0)
+        list_init(&circle->receivers);
+    if (!circle || turn_to(client, circle, tids, count) < 0)
+        return CLIENT_PvmNoMem;
+    for (size_t i = 0; i < count && context != TID_CONTEXT_GROUPS; i++) {
+        if (map_put_flags(&client->unfenced, tids[i], 1) < 0)
+            return CLIENT_PvmNoMem;
+        mark_message(peer_get(client, (int)tids[i])->receiver, label_of(context, tag),
+                     count > 1 && count <= opened_max(client));
     }
     return 0;
 }
 
-int fences_send(struct client *client, const uint32_t *tids, size_t count)
+int fences_send(struct client *client, const uint32_t *tids, size_t count, int tag)
 {
     int status = 0;
     for (size_t first = 0, end = 0; first < count && status == 0; first = end) {
@@ -145,20 +268,17 @@ int fences_send(struct client *client, const uint32_t *tids, size_t count)
         while (end < count && (tids[end] & TID_HOST) == host)
             end++;
         if (!is_on_this_host(client, (int)host))
-            status = turn_to(client, host, tids + first, end - first);
+            status = send_to_host(client, tids + first, end - first, tag);
     }
     return status;
 }
 
-void fences_clear(struct client *client)
+void client_skip_fences(struct client *client, bool is_on)
 {
-    for (size_t i = 0; i < client->circles.count; i++)
-        map_free_values(&((struct circle *)client->circles.entries[i].value)->turns);
-    map_free_values(&client->circles);
-    map_fini(&client->unfenced);
-    map_free_values(&client->debts);
-    list_init(&client->fences);
+    client->thread->skips_fences = is_on;
 }
+
+/* ---- reports that are no messages ---- */
 
 void client_spare_fence(struct client *client, int tid)
 {
@@ -169,165 +289,74 @@ int client_close_fences(struct client *client)
 {
     if (client->unfenced.count == 0)
         return 0;
-    for (size_t i = 0; i < client->circles.count; i++)
-        if (close_circle(client, client->circles.entries[i].value) < 0)
+    MAP_EACH(struct circle, circle, &client->circles) {
+        if (close_since(client, circle, 0) < 0)
             return CLIENT_PvmNoMem;
+        LIST_EACH_ENTRY(struct receiver, receiver, &circle->receivers, link)
+            ARRAY_EACH(mark, receiver->marks.items, receiver->marks.count)
+                mark->is_reported = true;
+        circle->has_dropped = false;
+    }
     map_fini(&client->unfenced);
     return 1;
 }
 
-void client_skip_fences(struct client *client, bool is_on)
+bool client_hand_names(struct client *client, int leader, int root)
 {
-    client->thread->skips_fences = is_on;
-}
-
-/* ---- passing on ---- */
-
-struct debt {
-    uint32_t wait_id;
-    uint64_t time; /* at which this task learnt of it */
-};
-
-uint64_t fence_clock(const struct client *client)
-{
-    return client->config.routes.next_time ? client->config.routes.next_time() : 1;
-}
-
-bool client_has_debts(const struct client *client)
-{
-    return client->debts.count > 0;
-}
-
-/* Makes no record of the receiver, which may have retired. */
-static int pass_debt(struct client *client, uint64_t key, const struct debt *debt)
-{
-    const uint32_t tid = (uint32_t)key;
-    struct peer *peer = map_get(&client->peers, tid);
-    uint8_t bytes[16];
-    struct wr wr;
-    wr_init_fixed(&wr, bytes, sizeof(bytes));
-    wr_u32(&wr, (uint32_t)(key >> 32));
-    wr_u32(&wr, debt->wait_id);
-    wr_u64(&wr, debt->time);
-    if (peer && peer->is_near && send_by_route(peer, 0, 0, &wr))
-        return 0;
-    client->relayed++;
-    client->relayed_by = NULL;
-    return send_fence(client, tid, 0, 0, &wr);
-}
-
-int client_pass_debts(struct client *client)
-{
-    for (size_t i = 0; i < client->debts.count; i++)
-        if (pass_debt(client, client->debts.entries[i].key, client->debts.entries[i].value) < 0)
-            return CLIENT_PvmNoMem;
-    map_free_values(&client->debts);
-    return 0;
-}
-
-static void take_names(struct client *client, int source, struct rd *rd)
-{
-    const uint64_t time = fence_clock(client);
-    while (rd_left(rd) >= 8) {
-        const uint64_t key = (uint64_t)source << 32 | rd_u32(rd);
-        const struct debt debt = {rd_u32(rd), time};
-        struct debt *kept = map_make(&client->debts, key, sizeof(debt));
-        if (kept)
-            *kept = debt;
-        else
-            pass_debt(client, key, &debt);
-    }
-    if (client->debts.count > DEBTS_MAX)
-        client_pass_debts(client);
-}
-
-/* A debt from before the direct route is meant for an earlier holder of this task's tid. */
-static void take_debt(struct client *client, uint64_t time, struct rd *rd)
-{
-    const uint32_t source = rd_u32(rd);
-    const struct msg_desc closing = {.tag = TAG_CONTROL_FENCE,
-                                     .context = TID_CONTEXT_CONTROL,
-                                     .wait_id = rd_u32(rd),
-                                     .time = time};
-    const struct peer *peer = map_get(&client->peers, source);
-    if (peer && peer->opened_time && peer->opened_time <= rd_u64(rd))
-        client_input_desc(client, (int)source, &closing);
-}
-
-static bool is_debt(const struct msg *fence)
-{
-    return (fence->sequence & FENCE_CLOSES) && fence->length > 0;
-}
-
-static void take_body(struct client *client, struct msg *fence)
-{
-    uint8_t bytes[CIRCLE_MAX * 8] = {0};
-    struct rd rd = rd_init(bytes, MIN_OF(fence->length, sizeof(bytes)));
-    msg_read(fence, bytes, rd_left(&rd));
-    if (is_debt(fence))
-        take_debt(client, fence->time, &rd);
-    else if (client->identity.protocol >= PROTOCOL_TASK_FENCES)
-        take_names(client, fence->source, &rd);
-}
-
-/* ---- receiving ---- */
-
-/* How many messages before |fence| are not delivered; negative if later ones are. */
-static int32_t count_missing(const struct peer *peer, const struct msg *fence)
-{
-    if (!(fence->sequence & FENCE_CLOSES))
-        return (int32_t)(fence->sequence - MIN_OF(fence->sequence, peer->next));
-    return (int32_t)(uint32_t)(fence->sequence - fence_key(peer->next - 1)) / 2;
-}
-
-/* The time of the messages before |fence|. Without one from the daemon, they go between those that
- * have come before the fence and those that come after it. */
-static uint64_t time_before(struct queue *queue, struct msg *fence)
-{
-    if (fence->time == 0)
-        fence->time = MAX_OF(queue->latest_time, queue->seen_time) + 2;
-    queue_date(queue, fence);
-    return fence->time - 1;
-}
-
-static uint64_t held_time(const struct list *node)
-{
-    return LIST_ENTRY(node, struct msg, hold_link)->time - 1;
-}
-
-bool fence_hold(struct client *client, const struct peer *peer, struct msg *fence)
-{
-    const uint64_t time = time_before(&client->queue, fence);
-    struct list *place = client->fences.prev;
-    while (place != &client->fences && held_time(place) > time)
-        place = place->prev;
-    list_insert_between(&fence->hold_link, place, place->next);
-    if (is_debt(fence) || count_missing(peer, fence) <= 0 || peer->is_over ||
-        peer->next == SEQUENCE_CUT)
+    struct circle *circle = map_get(&client->circles, (uint32_t)root & TID_HOST);
+    if (!circle || client->unfenced.count == 0)
+        return true;
+    struct peer *peer = peer_get(client, leader);
+    if (!peer || circle->has_dropped || chain_is_blind(client))
         return false;
-    if (fence->wait_id & FENCE_MAY_LOSE) /* its end limits the wait */
-        client_watch(client, fence->source);
-    return true;
-}
-
-uint64_t client_fenced_time(const struct client *client)
-{
-    return list_is_empty(&client->fences) ? UINT64_MAX : held_time(client->fences.next);
-}
-
-void fence_deliver(struct client *client, struct peer *peer, struct msg *fence)
-{
-    struct handlers *handlers = &client->handlers;
-    const uint64_t time = time_before(&client->queue, fence);
-    const uint64_t last = peer->next - 1 + (uint64_t)(int64_t)count_missing(peer, fence);
-    if (peer->time > time && !is_debt(fence)) {
-        if (last >= peer->next - 1)
-            peer->time = time;
-        queue_backdate(&client->queue, fence->source, last, time);
-        queue_backdate_list(&handlers->staged, !handlers->is_unsorted, fence->source, last, time);
-        handlers->is_unsorted = true;
+    struct names names = {0};
+    LIST_EACH_ENTRY(struct receiver, receiver, &circle->receivers, link) {
+        ARRAY_EACH(mark, receiver->marks.items, receiver->marks.count) {
+            if (!mark->is_reported && mark->handed_for != (uint32_t)root)
+                add_name(client, &names, receiver, mark);
+            mark->handed_for = (uint32_t)root;
+        }
     }
-    if (fence->length > 0)
-        take_body(client, fence);
-    msg_destroy(fence);
+    const struct msg_desc desc =
+        desc_quiet(TAG_CONTROL_FENCE, ENCODING_HANDED, (uint32_t)root, &names.wr);
+    const bool is_done =
+        !names.wr.bad && (desc.length == 0 || send_ahead(client, peer, desc) == 0);
+    wr_fini(&names.wr);
+    return is_done;
+}
+
+void fences_keep_handed(struct client *client, struct msg *handed)
+{
+    list_push_back(&client->handed, &handed->link);
+}
+
+/* Without a route for names, they become debts that take the flow of fences. */
+static int forward_names(struct client *client, uint32_t tid,
+                         const struct wr *names)
+{
+    if (names->length == 0 || send_names(peer_find(client, (int)tid), names))
+        return 0;
+    struct rd rd = rd_init(names->bytes, names->length);
+    for (struct name name = {0}; name_read(&rd, &name);)
+        if (debt_send_far(client, tid & TID_HOST, &name) < 0)
+            return CLIENT_PvmNoMem;
+    return open_to(client, &tid, 1);
+}
+
+int fences_send_handed(struct client *client, uint32_t tid)
+{
+    struct wr names = {0};
+    LIST_EACH_ENTRY(struct msg, handed, &client->handed, link) {
+        uint8_t *room = handed->wait_id == (int)tid ? wr_space(&names, handed->length) : NULL;
+        msg_rewind(handed);
+        if (room)
+            msg_read(handed, room, handed->length);
+    }
+    const int status =
+        names.bad ? CLIENT_PvmNoMem : forward_names(client, tid, &names);
+    wr_fini(&names);
+    LIST_EACH_ENTRY(struct msg, handed, &client->handed, link)
+        if (status == 0 && handed->wait_id == (int)tid)
+            msg_destroy(handed);
+    return status;
 }

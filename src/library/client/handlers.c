@@ -5,6 +5,7 @@
 #include "base/each.h"
 #include "base/mem.h"
 #include "client/bufs.h"
+#include "client/hold.h"
 #include "client/state.h"
 
 enum { ANY = -1, NO_ROW = -1 };
@@ -216,6 +217,7 @@ static int run_handler(struct client *client, struct msg *msg, client_handler_f 
     msg_rewind(msg);
     msg->is_reading = true;
     queue_see_all(&client->queue); /* the queued messages came before |msg| */
+    chain_learn(client, msg->cause);
     call(function, mid, msg->context);
     client->thread = thread;
     client_freebuf(client, thread->send_mid);
@@ -262,40 +264,48 @@ static int pass_others(struct client *client)
     return is_any;
 }
 
-/* Queues the staged messages that no handler holds up. Returns 1 if there were any. */
-static int pass_plain(struct client *client)
+/* Queues the staged messages that no handler holds up. Returns 1 if there were any. Sets *|next| to
+ * the message whose handler is due, or NULL. Behind a held one for a handler, only those stay that
+ * are held too (client/hold.h). */
+static int pass_plain(struct client *client, struct msg **next)
 {
     struct handlers *handlers = &client->handlers;
-    bool is_any = false;
+    bool is_any = false, is_behind = false;
+    *next = NULL;
     sort_staged(handlers);
     if (handlers->is_running)
         return pass_others(client);
     LIST_EACH_ENTRY(struct msg, msg, &handlers->staged, link) {
-        if (handler_of(handlers, msg))
+        const bool has_handler = handler_of(handlers, msg);
+        if ((has_handler || is_behind) && hold_keeps(client, msg)) {
+            is_behind = true;
+            continue;
+        }
+        if (has_handler) {
+            *next = msg;
             return is_any;
+        }
         pass_to_queue(client, msg);
         is_any = true;
     }
-    handlers->is_overtaken = false;
+    handlers->is_overtaken &= is_behind;
     return is_any;
 }
 
 bool client_handler_is_next(struct client *client)
 {
-    pass_plain(client);
-    return client_has_staged(client) && !client->handlers.is_running &&
-           client->queue.seen == client->queue.arrivals;
+    struct msg *next;
+    pass_plain(client, &next);
+    return next && client->queue.seen == client->queue.arrivals;
 }
 
 static int handle_one(struct client *client, client_call_f call)
 {
     struct handlers *handlers = &client->handlers;
-    if (pass_plain(client))
+    struct msg *msg;
+    if (pass_plain(client, &msg))
         return 1;
-    if (handlers->is_running || !client_has_staged(client))
-        return 0;
-    struct msg *msg = LIST_ENTRY(list_first(&handlers->staged), struct msg, link);
-    if (msg->time > client_fenced_time(client))
+    if (!msg)
         return 0;
     handlers->is_running = true;
     const int status = run_handler(client, msg, handler_of(handlers, msg), call);
@@ -309,10 +319,11 @@ static int handle_one(struct client *client, client_call_f call)
 int client_handle_next(struct client *client, client_call_f call)
 {
     const client_call_f caller = call ? call : call_plainly;
-    int status = handle_one(client, caller);
+    const int first = handle_one(client, caller);
+    int status = first;
     while (status > 0 && client->handlers.is_overtaken && !client->handlers.is_running)
-        status = handle_one(client, caller) < 0 ? CLIENT_PvmNoMem : 1;
-    return status;
+        status = handle_one(client, caller);
+    return status < 0 ? status : first;
 }
 
 int client_run_handlers(struct client *client, client_call_f call)

@@ -61,7 +61,8 @@ struct client *client_create(const struct client_config *config)
     client->identity.host_name = "";
     list_init(&client->route_watches);
     list_init(&client->lacking);
-    list_init(&client->fences);
+    list_init(&client->handed);
+    list_init(&client->held_peers);
     list_init(&client->roll.givings);
     opts_init(client);
     return client;

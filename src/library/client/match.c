@@ -4,6 +4,7 @@
 #include "client/match.h"
 
 #include "client/bufs.h"
+#include "client/hold.h"
 #include "client/membership.h"
 #include "client/pack.h"
 #include "client/request.h"
@@ -110,14 +111,14 @@ int client_match_default(const struct client *client, int mid, int tid, int tag)
 }
 
 /* True if a search among senders must take nothing of |time| yet, since an older message may be
- * under way. There is no *error if the horizon has come up to a fence. */
+ * under way. */
 static bool is_early(struct client *client, uint64_t time, int *error)
 {
     struct queue *queue = &client->queue;
     if (time <= queue->horizon)
         return false;
     queue->early_time = time;
-    *error = queue->horizon < client_fenced_time(client) ? CLIENT_EARLY : 0;
+    *error = CLIENT_EARLY;
     return true;
 }
 
@@ -145,8 +146,7 @@ static struct msg *find_ranked(struct client *client, int tid, int tag, bool is_
 {
     struct queue *queue = &client->queue;
     queue_sort(queue);
-    const uint64_t fenced_time = client_fenced_time(client);
-    if (is_early(client, MIN_OF(last_time(queue), fenced_time), error))
+    if (is_early(client, last_time(queue), error))
         return NULL;
     const uint64_t refused = client_skip_refused(client, 0);
     bool may_see_more = true;
@@ -154,11 +154,11 @@ static struct msg *find_ranked(struct client *client, int tid, int tag, bool is_
     int best_rank = 0;
     LIST_EACH_ENTRY(struct msg, msg, &queue->messages, link) {
         const bool is_seen = queue_is_seen(queue, msg);
-        if (msg->arrival <= refused || msg->time > fenced_time ||
-            (!is_seen && (best || !may_see_more)))
+        if (msg->arrival <= refused || (!is_seen && (best || !may_see_more)) ||
+            hold_keeps(client, msg))
             continue;
         may_see_more &= is_seen || !is_poll;
-        queue_see(queue, msg);
+        match_found(client, msg);
         const int mid = bufs_give_mid(client, msg);
         const int rank = mid < 0 ? mid : client->matcher(mid, tid, tag);
         if (rank < 0) {
@@ -176,13 +176,13 @@ static struct msg *find_ranked(struct client *client, int tid, int tag, bool is_
 }
 
 /* The oldest match; a receive sees every message up to it. */
-static inline struct msg *find_oldest(struct queue *queue, int tid, int tag, int context)
+static inline struct msg *find_oldest(struct client *client, int tid, int tag, int context)
 {
-    struct msg *msg = queue_find(queue, tid, tag, context);
+    struct msg *msg = queue_find(&client->queue, tid, tag, context);
     if (msg)
-        queue_see(queue, msg);
+        match_found(client, msg);
     else
-        queue_see_all(queue);
+        queue_see_all(&client->queue);
     return msg;
 }
 
@@ -192,11 +192,13 @@ static NOINLINE struct msg *find_oldest_of_all(struct client *client, int tag, i
     struct queue *queue = &client->queue;
     queue_sort(queue);
     struct msg *msg = queue_find(queue, -1, tag, client->thread->context);
+    if (msg && holds_exist(client))
+        msg = holds_skip(client, msg, tag, false);
     if (!msg)
         queue_see_all(queue);
     if (!msg || is_early(client, msg->time, error))
         return NULL;
-    queue_see(queue, msg);
+    match_found(client, msg);
     return msg;
 }
 
@@ -208,12 +210,14 @@ static inline struct msg *match_find(struct client *client, int tid, int tag, in
         return find_ranked(client, tid, tag, false, error);
     if (tid == -1)
         return find_oldest_of_all(client, tag, error);
-    return find_oldest(&client->queue, tid, tag, client->thread->context);
+    return find_oldest(client, tid, tag, client->thread->context);
 }
 
 static struct msg *find_in_reach(struct client *client, int tid, int tag)
 {
     struct msg *msg = queue_find(&client->queue, tid, tag, client->thread->context);
+    if (msg && tid == -1 && holds_exist(client))
+        msg = holds_skip(client, msg, tag, true);
     return msg && queue_is_in_reach(&client->queue, msg) ? msg : NULL;
 }
 
@@ -229,8 +233,8 @@ static struct msg *match_poll(struct client *client, int tid, int tag, int *erro
     if (msg && tid == -1 && is_early(client, msg->time, error))
         return NULL;
     if (msg)
-        queue_see(&client->queue, msg);
-    else
+        match_found(client, msg);
+    else if (!holds_exist(client) || holds_polled(client, tid, tag))
         queue_see_next(&client->queue);
     return msg;
 }
@@ -252,7 +256,8 @@ uint64_t client_arrivals(const struct client *client)
 
 uint64_t client_refused(const struct client *client)
 {
-    return last_time(&client->queue) <= client->queue.horizon ? client->queue.arrivals : 0;
+    const struct queue *queue = &client->queue;
+    return last_time(queue) <= queue->horizon && !holds_exist(client) ? queue->arrivals : 0;
 }
 
 uint64_t client_skip_refused(struct client *client, uint64_t arrivals)
@@ -410,7 +415,7 @@ static inline int take_bytes(struct client *client, struct msg *msg, void *bytes
 
 int client_take_near(struct client *client, int tid, int tag, int context, void *bytes, size_t room)
 {
-    struct msg *msg = find_oldest(&client->queue, tid, tag, context);
+    struct msg *msg = find_oldest(client, tid, tag, context);
     if (!msg || msg->encoding != client->config.signature)
         return msg ? CLIENT_PvmBadMsg : 0;
     return take_bytes(client, msg, bytes, room);
@@ -418,7 +423,7 @@ int client_take_near(struct client *client, int tid, int tag, int context, void 
 
 int match_take_bytes(struct client *client, int tid, int tag, int context, void *bytes, size_t room)
 {
-    struct msg *msg = find_oldest(&client->queue, tid, tag, context);
+    struct msg *msg = find_oldest(client, tid, tag, context);
     return msg ? take_bytes(client, msg, bytes, room) : 0;
 }
 

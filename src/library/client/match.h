@@ -16,4 +16,11 @@ int match_first_int(const struct client *client, const struct msg *msg);
 int match_take_bytes(struct client *client, int tid, int tag, int context, void *bytes,
                      size_t room);
 
+/* The program gets |msg|, and has seen all messages before it. */
+static inline void match_found(struct client *client, const struct msg *msg)
+{
+    queue_see(&client->queue, msg);
+    chain_learn(client, msg->cause);
+}
+
 #endif

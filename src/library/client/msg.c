@@ -3,6 +3,7 @@
 #include "client/msg.h"
 
 #include "base/mem.h"
+#include "client/cause.h"
 
 enum { POOL_MESSAGES_MAX = 256 };
 
@@ -37,7 +38,7 @@ struct msg *msg_create(struct msg_pool *pool, uint32_t encoding)
     msg->length = 0;
     msg_rewind(msg);
     msg->pool = pool;
-    msg->next_free = NULL;
+    msg->cause = NULL;
     return msg;
 }
 
@@ -60,6 +61,8 @@ void msg_destroy(struct msg *msg)
     msg_clear(msg);
     if (msg->fragments != &msg->first)
         mem_free(msg->fragments);
+    if (UNLIKELY(msg->cause != NULL))
+        shared_cause_drop(msg->cause);
     struct msg_pool *pool = msg->pool;
     if (!pool || pool->free_count == POOL_MESSAGES_MAX) {
         mem_free(msg);

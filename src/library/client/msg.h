@@ -80,7 +80,11 @@ struct msg {
     size_t read_total;     /* bytes of the body read */
     struct msg_pool *pool; /* or NULL */
     struct msg *next_free;
-    struct list hold_link; /* only of a pending fence that is complete: client/fence.h */
+    struct shared_cause *cause; /* or NULL: client/chain.h */
+    struct {
+        uint64_t reported; /* no report that may have overtaken its message is older */
+        bool is_skipped, is_polled;
+    } hold; /* only of a closing fence: client/hold.h */
     uint8_t small[MSG_SMALL_BYTES];
 };
 

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "client/bufs.h"
 #include "client/match.h"
+#include "client/relayed.h"
 #include "client/seq.h"
 #include "client/state.h"
 
@@ -144,6 +145,8 @@ bool parts_arrive(struct client *client, struct msg *msg)
     struct peer *peer = peer_find(client, msg->source);
     if (peer)
         msg->wait_id = (int)peer_take_stamp(peer, (uint32_t)msg->wait_id);
+    if ((msg->wait_id & PART_COMBINED_BIT) && msg->tag >= 0 && !is_on_this_host(client, msg->source))
+        chain_learn_all(client);
     return client->parts.channels.count == 0 || !is_unwanted(client, msg);
 }
 
@@ -165,7 +168,7 @@ static int find_to_receive(struct client *client, const struct part_id *id, stru
 {
     const int found = find_wanted(client, id, channel, msg);
     if (found > 0)
-        queue_see(&client->queue, *msg);
+        match_found(client, *msg);
     else
         queue_see_all(&client->queue);
     return found;

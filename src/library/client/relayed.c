@@ -35,6 +35,11 @@ bool client_is_unsettled(const struct client *client)
     return client->settled != client->relayed;
 }
 
+bool client_has_order_to_keep(const struct client *client)
+{
+    return client_is_unsettled(client) || (client->debts.count | client->chain.version) != 0;
+}
+
 bool client_has_order_work(const struct client *client)
 {
     return client_is_unsettled(client) || client->has_relayed || client->debts.count > 0 ||

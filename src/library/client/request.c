@@ -37,6 +37,7 @@ enum {
 
 struct request {
     enum message_type type;
+    uint64_t hash; /* chain_question() */
     bool is_answered;
     int failure;           /* instead of an answer; 0 = none */
     struct slice answer;
@@ -233,6 +234,7 @@ int client_request(struct client *client, struct message *message)
     if (!request)
         return CLIENT_PvmNoMem;
     request->type = message->type;
+    request->hash = chain_question(message);
     /* Every such message begins with its wait number. */
     message->tm_done.wait = (uint32_t)wait;
     if (client->config.wants_reasons)
@@ -311,6 +313,10 @@ int request_answered(struct client *client, const struct slice *body)
         life_services(client, &message.tm_services);
     } else if (message.type == TM_FORGET) {
         status = forget_peers(client, &message.tm_forget);
+    } else if (message.type == TM_FENCES) {
+        client->chain.host_state = MAX_OF(client->chain.host_state, message.tm_fences.state);
+    } else if (message.type == TM_CAUSE) {
+        status = chain_take_last(client, &message.tm_cause);
     } else if (message.type == TM_TEAM_STATE) {
         status = membership_input(client, body);
     } else if (message.type == TM_SUSPENDED) {
@@ -347,6 +353,7 @@ int client_answer(struct client *client, int wait, struct arena *arena, struct m
     }
     if (message_decode(request->answer.data, request->answer.length, arena, answer) < 0)
         return CLIENT_PvmNoMem; /* it was validated on arrival */
+    chain_learn_answer(client, request->type, request->hash, answer, request->answer);
     reasons_take(client, strbuf_text(&request->reasons));
     client_forget(client, wait);
     return 1;

@@ -167,6 +167,15 @@ static struct msg_desc desc_of(const struct message_head *head, int other_tid, u
                              .sequence = sequence};
 }
 
+static struct message_head head_of_desc(const struct msg_desc *desc)
+{
+    return (struct message_head){.encoding = desc->encoding,
+                                 .tag = desc->tag,
+                                 .context = desc->context,
+                                 .wait_id = desc->wait_id,
+                                 .length = desc->length};
+}
+
 /* Requests shared-memory routes with the second message to |tid|, or with a large first one. */
 static NOINLINE void want_route(struct client *client, struct peer *peer, int tid, size_t length)
 {
@@ -281,11 +290,13 @@ static bool is_under_view(const struct client *client, int tag)
 static NOINLINE int fence_off(struct client *client, const uint32_t *tids, size_t count, int tag)
 {
     const int context = client->thread->context;
+    if (context == TID_CONTEXT_GROUPS && count == 1 && fences_send_handed(client, tids[0]) < 0)
+        return CLIENT_PvmNoMem;
     if (context == TID_CONTEXT_CONTROL || team_context_is_own(context) ||
         is_under_view(client, tag) || client->thread->skips_fences || client->config.skips_fences ||
         direct_is_asked(client) || client->identity.protocol < PROTOCOL_TASK_FENCES)
         return 0;
-    return fences_send(client, tids, count);
+    return fences_send(client, tids, count, tag);
 }
 
 /* Picks the route: the peer's own, else the daemon. */
@@ -323,11 +334,7 @@ int client_send_again(struct client *client, int tid, const struct msg_desc *des
         status = msg_append(msg, desc->bytes, desc->length);
     for (size_t i = 0; i < desc->piece_count && status == 0; i++)
         status = msg_append_slice(msg, desc->pieces[i]);
-    const struct message_head head = {.encoding = desc->encoding,
-                                      .tag = desc->tag,
-                                      .context = desc->context,
-                                      .wait_id = desc->wait_id,
-                                      .length = desc->length};
+    const struct message_head head = head_of_desc(desc);
     if (status == 0)
         status = frames_send(client, msg, desc->sequence, tid, &head);
     msg_destroy(msg);
@@ -462,30 +469,61 @@ static int mcast_batch(struct client *client, const struct msg *msg, const uint3
     return 0;
 }
 
-/* These all take the socket, where none overtakes another. Fences count in no statistics. */
-int send_fence(struct client *client, uint32_t tid, uint64_t sequence, uint32_t wait_id,
-               const struct wr *body)
+struct msg_desc desc_quiet(int tag, uint32_t encoding, uint32_t wait_id, const struct wr *body)
 {
-    const struct message_head head = {.encoding = ENCODING_XDR,
-                                      .tag = TAG_CONTROL_FENCE,
-                                      .context = TID_CONTEXT_CONTROL,
-                                      .wait_id = wait_id,
-                                      .length = body ? body->length : 0};
+    return (struct msg_desc){.tag = tag,
+                             .context = TID_CONTEXT_CONTROL,
+                             .encoding = encoding,
+                             .wait_id = wait_id,
+                             .is_quiet = true,
+                             .bytes = body ? body->bytes : NULL,
+                             .length = body ? body->length : 0};
+}
+
+/* These all take the socket, where none overtakes another. Takes over |list|. */
+static int send_fence(struct client *client, struct slice list, const struct msg_desc *desc)
+{
+    const struct message_head head = head_of_desc(desc);
     struct msg msg = {.fragments = &msg.first};
-    if (body)
-        msg_append(&msg, body->bytes, body->length); /* it is small, so this cannot fail */
-    uint8_t bytes[4 + MCAST_ENTRY_BYTES];
-    struct wr wr;
-    wr_init_fixed(&wr, bytes, sizeof(bytes));
-    wr_u32(&wr, 1);
-    wr_u32(&wr, tid);
-    wr_u64(&wr, sequence);
-    struct slice list = slice_copy(bytes, sizeof(bytes));
+    if (desc->bytes)
+        msg_append(&msg, desc->bytes, desc->length); /* it is small, so this cannot fail */
     if (!list.buf || mcast_frames(client, &msg, &list, &head) < 0) {
         slice_drop(&list);
         return CLIENT_PvmNoMem;
     }
     client->multicasts++;
+    return 0;
+}
+
+int send_closing(struct client *client, uint32_t tid, struct msg_desc desc)
+{
+    uint8_t bytes[4 + MCAST_ENTRY_BYTES];
+    struct wr wr;
+    wr_init_fixed(&wr, bytes, sizeof(bytes));
+    wr_u32(&wr, 1);
+    wr_u32(&wr, tid);
+    wr_u64(&wr, 0);
+    return send_fence(client, slice_copy(bytes, sizeof(bytes)), &desc);
+}
+
+int send_opening(struct client *client, const uint32_t *tids, size_t count, struct msg_desc desc)
+{
+    struct slice list;
+    if (mcast_prepare(client, tids, count, &list) < 0 || send_fence(client, list, &desc) < 0)
+        return CLIENT_PvmNoMem;
+    for (size_t i = 0; i < count; i++)
+        peer_get(client, (int)tids[i])->sent++;
+    return 0;
+}
+
+int send_ahead(struct client *client, struct peer *peer, struct msg_desc desc)
+{
+    desc.sequence = peer->sent + 1;
+    const bool took_pair = peer->is_near && peer->route->send(peer->route, &desc) == 1;
+    desc.is_quiet = false; /* the message may take another way than by the daemon's pair */
+    if (!took_pair && client_send_again(client, peer->tid, &desc) < 0)
+        return CLIENT_PvmNoMem;
+    peer->sent++;
     return 0;
 }
 

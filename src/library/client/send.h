@@ -10,8 +10,15 @@ int send_msg(struct client *client, struct msg *msg, int tid, int tag);
 int send_control(struct client *client, struct msg *msg, int tid, int tag);
 /* As send_msg(), through the daemon, whatever routes there are. */
 int send_by_daemon(struct client *client, const struct msg *msg, int tid, int tag);
-/* Sends a fence (client/fence.h) through the daemon; |body| may be NULL. Returns 0 or PvmNoMem. */
-int send_fence(struct client *client, uint32_t tid, uint64_t sequence, uint32_t wait_id,
-               const struct wr *body);
+
+/* ---- fences and notes (wire/fences.h), which count in no statistics ---- */
+
+/* |body| may be NULL. */
+struct msg_desc desc_quiet(int tag, uint32_t encoding, uint32_t wait_id, const struct wr *body);
+/* These return 0 or PvmNoMem. The first two take the flow of fences, and a small body. */
+int send_closing(struct client *client, uint32_t tid, struct msg_desc desc);
+int send_opening(struct client *client, const uint32_t *tids, size_t count, struct msg_desc desc);
+/* For a task of this host, to which a message follows at once. */
+int send_ahead(struct client *client, struct peer *peer, struct msg_desc desc);
 
 #endif

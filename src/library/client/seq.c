@@ -6,7 +6,9 @@
 
 #include "base/mem.h"
 #include "client/bufs.h"
+#include "client/debt.h"
 #include "client/fence.h"
+#include "client/hold.h"
 #include "client/match.h"
 #include "client/pack.h"
 #include "client/refuse.h"
@@ -27,10 +29,13 @@ NOINLINE struct peer *peer_lookup(struct client *client, int tid)
         peer = map_make(&client->peers, (uint32_t)tid, sizeof(*peer));
         if (!peer)
             return NULL;
+        peer->tid = tid;
         peer->next = 1;
         list_init(&peer->pending);
         list_init(&peer->notices);
         list_init(&peer->lacking);
+        list_init(&peer->holds);
+        list_init(&peer->held_link);
     }
     client->recent_tid = tid;
     client->recent = peer;
@@ -43,26 +48,34 @@ static void list_destroy(struct list *head)
         msg_destroy(msg);
 }
 
+static void peer_free(struct peer *peer)
+{
+    list_destroy(&peer->pending);
+    list_destroy(&peer->notices);
+    list_destroy(&peer->holds);
+    list_remove(&peer->held_link);
+    list_remove(&peer->lacking);
+    fences_forget(peer);
+    chain_forget(peer);
+    mem_free(peer);
+}
+
 void peers_clear(struct client *client)
 {
-    MAP_EACH(struct peer, peer, &client->peers) {
-        list_destroy(&peer->pending);
-        list_destroy(&peer->notices);
-        list_remove(&peer->lacking);
-        mem_free(peer);
-    }
+    MAP_EACH(struct peer, peer, &client->peers)
+        peer_free(peer);
     client->recent = NULL;
     map_fini(&client->pending);
     map_fini(&client->peers);
     map_fini(&client->lost_hosts);
     fences_clear(client);
+    debts_clear(client);
+    client->chain = (struct chain){0};
 }
 
 static void pending_remove(struct client *client, struct msg *msg)
 {
     list_remove(&msg->link);
-    if (fence_is(msg) && msg->is_complete)
-        list_remove(&msg->hold_link);
     if (client->pending.count == 0)
         return;
     map_remove2(&client->pending, (uint32_t)msg->source, msg->sequence);
@@ -75,16 +88,12 @@ void peer_ended(struct client *client, int tid)
     struct peer *peer = peer_find(client, tid);
     if (!peer)
         return;
-    peer->sent = peer->stamp_out = 0;
+    peer->sent = peer->told_version = peer->stamp_out = 0;
     peer->is_watched = false;
     peer->has_ended = true;
     peer->is_over = true;
-    LIST_EACH_ENTRY(struct msg, msg, &peer->pending, link) {
-        if (msg->sequence & FENCE_CLOSES) { /* it waits for a message that is lost */
-            pending_remove(client, msg);
-            msg_destroy(msg);
-        }
-    }
+    fences_forget(peer);
+    holds_release(client, peer);
     if (client->config.routes.ended)
         client->config.routes.ended(client->config.routes.context, tid);
 }
@@ -133,13 +142,14 @@ int client_end(struct client *client, int tid, bool again)
         return 0;
     peer->has_ended = false;
     peer->was_told = true;
+    chain_learn(client, peer->cause);
     return map_get(&client->lost_hosts, (uint32_t)tid & TID_HOST) ? CLIENT_PvmHostFail
                                                                   : CLIENT_PvmNoTask;
 }
 
 static enum wire_input input_of(const struct peer *peer)
 {
-    if (!list_is_empty(&peer->pending))
+    if (!list_is_empty(&peer->pending) || !list_is_empty(&peer->holds))
         return WIRE_INPUT_PARTIAL;
     return peer->has_direct_input ? WIRE_INPUT_OPEN : WIRE_INPUT_NONE;
 }
@@ -179,16 +189,9 @@ static struct msg *pending_find(const struct client *client, const struct peer *
                                      : map_get2(&client->pending, (uint32_t)msg->source, sequence);
 }
 
-static uint64_t earlier_of(uint64_t time, uint64_t other)
-{
-    return time && (!other || time < other) ? time : other;
-}
-
 /* Takes over |msg|, which replaces a pending one of its sequence. Returns 0 or PvmNoMem. */
 static int pending_add(struct client *client, struct peer *peer, struct msg *msg)
 {
-    if (msg->sequence == 0 && fence_is(msg))
-        msg->sequence = fence_key((uint32_t)msg->wait_id >> 1);
     struct msg *replaced = pending_find(client, peer, msg->sequence);
     if (!list_is_empty(&peer->pending) &&
         map_put2(&client->pending, (uint32_t)msg->source, msg->sequence, msg) < 0) {
@@ -196,10 +199,6 @@ static int pending_add(struct client *client, struct peer *peer, struct msg *msg
         return CLIENT_PvmNoMem;
     }
     list_push_back(&peer->pending, &msg->link);
-    if (replaced && fence_is(replaced) && replaced->is_complete) {
-        list_remove(&replaced->hold_link);
-        msg->time = earlier_of(msg->time, replaced->time);
-    }
     msg_destroy(replaced);
     return 0;
 }
@@ -219,6 +218,15 @@ static void peer_cut(struct client *client, struct peer *peer)
 {
     pending_drop(client, peer);
     peer->next = SEQUENCE_CUT;
+    holds_release(client, peer);
+}
+
+static void give_cause(struct msg *msg, const struct peer *peer)
+{
+    if (UNLIKELY(peer->cause != NULL)) {
+        msg->cause = peer->cause;
+        msg->cause->references++;
+    }
 }
 
 /* Sorting by time must keep the order of a sender, whose messages took routes with other delays. */
@@ -228,6 +236,11 @@ static void deliver_in_turn(struct client *client, struct peer *peer, struct msg
         fence_deliver(client, peer, msg);
         return;
     }
+    if (chain_is_note(msg)) {
+        chain_take_note(client, peer, msg);
+        return;
+    }
+    give_cause(msg, peer);
     queue_date(&client->queue, msg);
     peer->time = msg->time = MAX_OF(peer->time, msg->time);
     match_deliver(client, msg);
@@ -235,8 +248,10 @@ static void deliver_in_turn(struct client *client, struct peer *peer, struct msg
 
 /* Likewise a notice stays behind the messages of its subject, also if the record of that peer is
  * gone, and behind earlier notices. */
-static void deliver_notice(struct client *client, const struct peer *subject, struct msg *notice)
+static void deliver_notice(struct client *client, struct peer *subject, struct msg *notice)
 {
+    chain_take_end(client, subject);
+    give_cause(notice, subject);
     queue_date(&client->queue, notice);
     notice->time = MAX_OF(notice->time, MAX_OF(subject->time, client->notice_time));
     client->notice_time = notice->time;
@@ -264,10 +279,10 @@ static void deliver_messages(struct client *client, struct peer *peer)
         }
         if (!msg->is_complete)
             return;
-        const uint64_t closing = fence_key(peer->next++);
+        peer->next++;
         deliver_one(client, peer, msg);
-        if ((msg = pending_find(client, peer, closing)))
-            deliver_one(client, peer, msg);
+        if (holds_exist(client))
+            holds_release(client, peer);
     }
 }
 
@@ -301,8 +316,7 @@ static void peer_advance(struct client *client, struct peer *peer)
 /* Follows the last fragment of the pending |msg|. */
 static void pending_complete(struct client *client, struct peer *peer, struct msg *msg)
 {
-    const bool is_held = fence_is(msg) && fence_hold(client, peer, msg);
-    if (msg->sequence == 0 || (fence_is(msg) && (msg->sequence & FENCE_CLOSES) && !is_held))
+    if (msg->sequence == 0)
         deliver_one(client, peer, msg);
     peer_advance(client, peer);
 }
@@ -396,7 +410,7 @@ static void frame_appended(struct client *client, struct peer *peer, struct msg 
     if (!is_last)
         return;
     msg->is_complete = true;
-    msg->time = earlier_of(msg->time, frame->time);
+    msg->time = frame->time;
     pending_complete(client, peer, msg);
 }
 
@@ -444,6 +458,7 @@ static void peer_begin(struct client *client, struct peer *peer)
     pending_drop(client, peer);
     peer->next = 1;
     peer->stamp_in = 0;
+    chain_forget(peer);
     peer->is_over = peer->has_ended = peer->was_told = peer->may_lack = false;
 }
 
@@ -530,7 +545,7 @@ int client_input_desc(struct client *client, int source, const struct msg_desc *
     if (!msg)
         return CLIENT_PvmNoMem;
     if (desc->sequence == peer->next && list_is_empty(&peer->pending) &&
-        list_is_empty(&peer->notices)) {
+        list_is_empty(&peer->notices) && !holds_exist(client)) {
         peer->next++;
         deliver_in_turn(client, peer, msg);
         return 0;
@@ -548,10 +563,8 @@ void peer_discard(struct client *client, int tid)
     peer_cut(client, peer);
     peer_advance(client, peer);
     client->notice_time = MAX_OF(client->notice_time, peer->time);
-    list_destroy(&peer->notices);
-    list_remove(&peer->lacking);
     receipt_drop(&client->receipts, &peer->receipt);
-    mem_free(map_remove(&client->peers, (uint32_t)tid));
+    peer_free(map_remove(&client->peers, (uint32_t)tid));
     client->recent = NULL;
 }
 
@@ -633,7 +646,7 @@ int client_direct_opened(struct client *client, int tid)
         return CLIENT_PvmNoMem;
     peer->has_direct_input = true;
     if (!peer->opened_time)
-        peer->opened_time = fence_clock(client);
+        peer->opened_time = chain_now(client);
     return 0;
 }
 

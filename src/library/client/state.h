@@ -4,6 +4,7 @@
 #define CLIENT_STATE_H
 
 #include "base/map.h"
+#include "client/chain.h"
 #include "client/client.h"
 #include "client/handlers.h"
 #include "client/msg.h"
@@ -19,6 +20,7 @@ enum { MSG_COPIED_BYTES = 2048 }; /* up to here a copy is cheaper than a frame o
 #define SEQUENCE_CUT UINT64_MAX /* as peer.next: no further message is delivered */
 
 struct peer {
+    int tid;
     bool is_watched;   /* its exit notice was requested */
     bool has_ended;    /* the notice came; client_end() has not reported it yet */
     bool was_told;     /* client_end() has reported it, and the tid was not used since */
@@ -45,6 +47,12 @@ struct peer {
     struct receipt receipt;
     struct list pending; /* its messages from |next| on, as they came */
     struct list notices; /* its exit notices; each follows the message of its |sequence| */
+    struct receiver *receiver;  /* fence.c; or NULL */
+    struct list holds;          /* hold.c: by the |sequence| of the message that each awaits */
+    struct list held_link;      /* in client->held_peers while there are any */
+    uint64_t report_time;       /* of its last opening fence */
+    struct shared_cause *cause; /* chain.c: of its next message; or NULL */
+    uint64_t told_version;      /* of the last cause that it was told */
 };
 
 /* Where the pointer to the direct route of |peer| is stored. */
@@ -150,10 +158,16 @@ struct client {
     bool child_sinks_set[2];         /* by the program: enrolment does not replace them */
 
     /* fence.c */
-    struct map circles; /* by host */
-    struct map debts;   /* by sender and receiver */
-    struct map unfenced;  /* as flags: the tids that the next report must not overtake */
-    struct list fences;   /* those that hold, oldest first */
+    struct map circles;  /* by host */
+    struct map unfenced; /* as flags: the tids that the next report must not overtake */
+    struct list handed;  /* messages with names for the roots of reductions */
+
+    /* debt.c */
+    struct map debts;    /* by sender and receiver */
+    struct map unpaired; /* as flags: by tid, the debts that have taken the daemon */
+
+    struct list held_peers; /* hold.c */
+    struct chain chain;     /* chain.c */
 
     struct list route_watches; /* direct.c */
     struct list groups; /* group.c */

@@ -219,6 +219,16 @@ static int reduce_along_branch(const struct transfer *transfer, const struct bra
     return status;
 }
 
+/* Precedes a part for |parent|, which meets the same errors. In a deeper tree that task may not be
+ * a child of the root. */
+static void report_by(const struct participants *participants, int parent)
+{
+    if (participants->place->is_flat || participants->group.count <= TREE_FAN + 1)
+        pvmi_group_report_by(parent, participants->root);
+    else
+        pvmi_group_report();
+}
+
 static int reduce_in_tree(const struct transfer *transfer, const struct participants *participants,
                           operator_f function, void *data)
 {
@@ -227,7 +237,7 @@ static int reduce_in_tree(const struct transfer *transfer, const struct particip
     if (status < 0)
         return call_off_branch(transfer, participants, status);
     if (branch.parent && branch.parent != participants->root)
-        pvmi_group_report(); /* the part that follows meets the same error */
+        report_by(participants, branch.parent);
     status = reduce_along_branch(transfer, &branch, function, data);
     drop_branch(&branch);
     return status;

@@ -25,7 +25,7 @@ static inline int guard_enter(int context, bool talks)
 /* False if a send must call guard_message() or guard_multicast(). */
 static inline bool guard_is_open(void)
 {
-    return task_is_plain && !client_is_unsettled(routes.client) && !client_has_debts(routes.client);
+    return task_is_plain && !client_has_order_to_keep(routes.client);
 }
 
 /* Also keeps the order among senders (libpvm/order.h), and counts the message. If the send fails,

@@ -40,13 +40,13 @@ static int settle_with_daemon(void)
 NOINLINE int order_before_send(const int *tids, int count)
 {
     int status = 0;
-    for (int i = 0; i < count && status == 0 && client_has_debts(routes.client); i++)
+    for (int i = 0; i < count && status == 0; i++)
         if (((tids[i] ^ task_tid()) & (int)TID_HOST) == 0)
             status = client_pass_debts(routes.client);
     while (status == 0 && client_is_unsettled(routes.client) &&
            client_would_overtake(routes.client, tids, count))
         status = settle_with_daemon();
-    return status;
+    return status == 0 ? client_tell_cause(routes.client, tids, count) : status;
 }
 
 /* Programs send, meet and then poll once, so the daemon must also have written the messages. It may
@@ -65,7 +65,7 @@ NOINLINE int order_before_barrier(const char *group)
 /* ---- receiving ---- */
 
 /* Delivers what the routes have up to the latest message so far, and raises the horizon. Returns 1
- * if that has reached |time| or a fence, 0 if not, or an error. */
+ * if that has reached |time|, 0 if not, or an error. */
 static int sweep_routes(uint64_t time)
 {
     uint64_t horizon = MAX_OF(client_times(routes.client).latest, time);
@@ -79,10 +79,9 @@ static int sweep_routes(uint64_t time)
     /* An older message may be staged behind that of a handler. */
     while (client_has_older_staged(routes.client) && handler_run_next(routes.client) > 0)
         continue;
-    const uint64_t fenced_time = client_fenced_time(routes.client);
-    horizon = MAX_OF(MIN_OF(horizon, fenced_time), client_times(routes.client).horizon);
+    horizon = MAX_OF(horizon, client_times(routes.client).horizon);
     client_set_horizon(routes.client, horizon);
-    return horizon >= MIN_OF(time, fenced_time) ? 1 : 0;
+    return horizon >= time ? 1 : 0;
 }
 
 /* True once for each announcement that input has not met. The daemon may keep a fence until it has
@@ -133,16 +132,16 @@ NOINLINE int order_catch_up(void)
     return catch_up_to(client_times(routes.client).early);
 }
 
-int order_before_giving_up(void)
+int order_catch_up_with_seen(void)
 {
-    const uint64_t seen = client_times(routes.client).seen;
-    if (seen <= client_times(routes.client).horizon)
-        return 0;
-    int status = catch_up_to(seen);
-    while (status > 0 && seen > client_times(routes.client).horizon) {
-        status = task_wait(TASK_FOREVER);
-        if (status >= 0)
-            status = catch_up_to(seen);
-    }
-    return status;
+    const struct client_times times = client_times(routes.client);
+    return times.seen > times.horizon ? catch_up_to(times.seen) : 0;
+}
+
+int order_before_giving_up(int tid, int tag)
+{
+    const int status = order_catch_up_with_seen();
+    if (status != 0 || !client_lacks_older(task_client(), tid, tag))
+        return status;
+    return task_wait(TASK_FOREVER);
 }

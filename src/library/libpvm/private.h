@@ -110,6 +110,8 @@ int pvmi_group_join(const char *name);
 int pvmi_group_leave(const char *name);
 /* As task_before_report(). */
 int pvmi_group_report(void);
+/* The same before a part that |leader| passes on to |root|. It seldom waits. */
+int pvmi_group_report_by(int leader, int root);
 /* Waits until |count| members (-1 = all) have called. Returns 0, or for a freeze the size. */
 int pvmi_group_gate(const char *name, enum pvmi_group_call call, int count);
 /* Gets the members of |name|, valid until the thread's next call. Returns an error, or a

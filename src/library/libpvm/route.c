@@ -158,6 +158,11 @@ uint64_t routes_daemon_owes(void)
     return pairs_daemon_owes();
 }
 
+bool routes_daemon_may_owe(void)
+{
+    return !pairs_are_open() || !pairs.fds_sent || pairs_daemon_owes() != 0;
+}
+
 bool routes_daemon_has_taken_all(void)
 {
     return pairs_daemon_has_taken_all();

@@ -56,6 +56,8 @@ bool routes_look_until(uint64_t time);
 bool routes_daemon_has_taken_all(void);
 /* The last time that the daemon has announced, or 0 if that frame has come. */
 uint64_t routes_daemon_owes(void);
+/* True if it has, or has no way to announce one. */
+bool routes_daemon_may_owe(void);
 
 /* ---- spinning ---- */
 

@@ -394,9 +394,7 @@ static int answer_until(int wait, struct message *answer, int64_t deadline_ns)
 {
     const struct want want = {
         .tid = -1, .tag = -1, .request = client_request_type(routes.client, wait)};
-    int status = client_pass_debts(routes.client);
-    if (status == 0)
-        status = task_flush();
+    int status = task_flush();
     arena_reset(&task.answers);
     while (status >= 0) {
         status = client_has_handlers(routes.client) ? run_handlers() : 0;
@@ -450,7 +448,7 @@ int task_ping(uint32_t context, int64_t deadline_ns)
 
 int task_before_report(void)
 {
-    int status = client_has_debts(routes.client) ? client_pass_debts(routes.client) : 0;
+    int status = client_pass_debts(routes.client);
     if (status == 0)
         status = client_close_fences(routes.client);
     if (status <= 0)
@@ -587,6 +585,7 @@ static void task_at_exit(void)
     if (task_conn.xport && task_tid() != 0 && !lock_is_nested()) {
         routes_drain(true);
         task_before_report();
+        client_tell_last_cause(routes.client);
         task_flush();
     }
     lock_leave();
@@ -672,6 +671,7 @@ void task_leave(void)
     }
     routes_drain(true);
     task_before_report();
+    client_tell_last_cause(routes.client);
     client_own_bodies(routes.client);
     roll_leave_all(routes.client);
     const unsigned enrolment = task.enrolments;

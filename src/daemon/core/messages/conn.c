@@ -4,7 +4,6 @@
 
 #include "base/mem.h"
 #include "core/state/download.h"
-#include "core/messages/contact.h"
 #include "core/messages/full.h"
 #include "core/tasks/child.h"
 
@@ -171,8 +170,8 @@ static void send_waiting(struct node *node, struct conn *conn)
 static void send_frame(struct node *node, struct conn *conn, const struct frame *frame,
                        struct credit *credit, uint64_t fds_of)
 {
-    const bool has_fences = !backlog_is_empty(&conn->fences);
-    backlog_append(&conn->backlog, &conn->fences);
+    const bool has_quiet = !backlog_is_empty(&conn->quiet);
+    backlog_append(&conn->backlog, &conn->quiet);
     if (!backlog_is_empty(&conn->backlog) ||
         (!has_room(node, conn) && backlog_copies(frame) && !(credit && credit->peer))) {
         queued_push(node, &conn->backlog, &(struct backlog_item){*frame, credit, fds_of});
@@ -180,7 +179,7 @@ static void send_frame(struct node *node, struct conn *conn, const struct frame 
     } else {
         write_frame(node, conn, frame, credit, fds_of, false);
     }
-    if (has_fences)
+    if (has_quiet)
         send_waiting(node, conn);
 }
 
@@ -188,7 +187,7 @@ static struct frame with_time(const struct node *node, struct conn *conn, const 
 {
     struct frame timed = *frame;
     const uint64_t now = conn_reads_counter(conn) ? node->time.counter : node->time.monotonic_ns;
-    if (conn->is_timed && frame->kind != FRAME_CONTROL)
+    if (conn->is_timed)
         timed.time = conn->time = MAX_OF(conn->time + 1, now);
     return timed;
 }
@@ -196,23 +195,24 @@ static struct frame with_time(const struct node *node, struct conn *conn, const 
 void conn_send(struct node *node, struct conn *conn, const struct frame *frame,
                struct credit *credit)
 {
-    const struct frame timed = with_time(node, conn, frame);
+    const struct frame timed = frame->kind == FRAME_CONTROL ? *frame : with_time(node, conn, frame);
     send_frame(node, conn, &timed, credit, 0);
     update_slow(node, conn);
 }
 
-void conn_keep_fence(struct node *node, struct conn *conn, const struct frame *frame)
+void conn_send_quietly(struct node *node, struct conn *conn, const struct frame *frame)
 {
-    if (conn->protocol < PROTOCOL_TASK_FENCES)
+    if (conn->is_far) { /* it sees no announcement */
+        conn_send(node, conn, frame, NULL);
         return;
-    contact_note(node, conn->task, frame->source);
-    struct backlog *place = backlog_is_empty(&conn->backlog) ? &conn->fences : &conn->backlog;
+    }
+    struct backlog *place = backlog_is_empty(&conn->backlog) ? &conn->quiet : &conn->backlog;
     queued_push(node, place, &(struct backlog_item){.frame = with_time(node, conn, frame)});
     struct effect *effect = node_effect(node, EFFECT_SHARE_ANNOUNCE);
     effect->conn = conn->id;
     effect->count = conn->time;
-    if (conn->fences.bytes > FRAME_BODY_BYTES_MAX) { /* the task may never get another frame */
-        backlog_append(&conn->backlog, &conn->fences);
+    if (conn->quiet.bytes > FRAME_BODY_BYTES_MAX) { /* the task may never get another frame */
+        backlog_append(&conn->backlog, &conn->quiet);
         send_waiting(node, conn);
     }
 }
@@ -359,7 +359,7 @@ void conn_destroy(struct node *node, struct conn *conn)
     map_remove(&node->conns, conn->id);
     take_bytes(node, conn, UINT64_MAX);
     queued_drop_all(node, &conn->backlog);
-    queued_drop_all(node, &conn->fences);
+    queued_drop_all(node, &conn->quiet);
     downloads_fini(conn);
     map_free_values(&conn->routed);
     mem_free(conn->sent);

@@ -52,7 +52,8 @@ struct conn {
     uint64_t sent_ticket;    /* of sent[sent_first] */
     uint64_t untaken_bytes;  /* of these, in our memory */
     struct backlog backlog;  /* behind them */
-    struct backlog fences;   /* behind that: conn_keep_fence() */
+    struct backlog quiet;    /* behind that: conn_send_quietly() */
+    uint8_t fence_state;     /* as last told: core/messages/fences.h */
     bool is_timed;           /* its task reads this daemon's clock, so its messages get times */
     uint64_t time;           /* of the last frame; each gets a later one */
     uint64_t backlog_time;   /* of the last that went into the backlog */
@@ -101,8 +102,9 @@ struct conn *conn_find(const struct node *node, uint64_t id);
 /* Writes |frame| to the task; takes over the reference to |credit|. */
 void conn_send(struct node *node, struct conn *conn, const struct frame *frame,
                struct credit *credit);
-/* Announces a closing fence (client/fence.h), and keeps it until another frame goes to the task. */
-void conn_keep_fence(struct node *node, struct conn *conn, const struct frame *frame);
+/* Announces |frame|, and keeps it until another goes to the task. So it wakes no program that waits
+ * in select() for a message. */
+void conn_send_quietly(struct node *node, struct conn *conn, const struct frame *frame);
 /* Sends |message| to the enrolled task with descriptors: none for 0, those of the conn |fds_of|, or
  * those that an EFFECT_FDS_ value names. */
 void conn_send_fds(struct node *node, struct conn *conn, const struct message *message,

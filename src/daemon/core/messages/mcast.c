@@ -5,6 +5,7 @@
 #include "base/each.h"
 #include "base/mem.h"
 #include "core/messages/contact.h"
+#include "core/messages/fences.h"
 #include "core/messages/mcast_tree.h"
 #include "core/messages/route.h"
 #include "core/messages/unknown_host.h"
@@ -53,7 +54,7 @@ static struct mcast *read_list(struct node *node, const struct frame *frame, str
     rest->length -= offset;
     const struct message_head head = head_in(*rest);
     mcast->is_fence = head.tag == TAG_CONTROL_FENCE && head.context == TID_CONTEXT_CONTROL &&
-                      mcast->count == 1 && (frame->flags & FRAME_LAST);
+                      mcast->count > 0 && (frame->flags & FRAME_LAST);
     return mcast;
 }
 
@@ -97,12 +98,12 @@ static void deliver_here(struct node *node, const struct mcast *mcast, const str
         const struct mcast_entry *entry = &mcast->entries[i];
         copy.destination = entry->tid;
         copy.sequence = entry->sequence;
-        struct task *closed = is_closing(mcast) ? task_find(&node->tasks, entry->tid) : NULL;
+        const bool is_here = node_is_own_tid(node, entry->tid) && tid_is_task(entry->tid);
         if (entry->host_is_unknown)
             route_frame(node, &copy);
-        else if (closed && closed->state == TASK_CONNECTED && !closed->conn->is_far)
-            conn_keep_fence(node, closed->conn, &copy);
-        else if (node_is_own_tid(node, entry->tid) && tid_is_task(entry->tid))
+        else if (is_here && mcast->is_fence)
+            fences_deliver(node, &copy);
+        else if (is_here)
             route_deliver(node, &copy, credit_hold(credit));
     }
 }

@@ -197,6 +197,9 @@ struct node {
     uint32_t unknown_host_logged; /* the last tid whose frames were dropped */
     bool unknown_host_is_asked;
     bool has_waiting_conns;   /* some may wait for queued_bytes to shrink */
+    bool has_fences;          /* one has reached this host: core/messages/fences.h */
+    bool may_have_older_library;
+    uint64_t fence_time;      /* of the last one */
     bool share_is_used[SHARE_INDEX_MAX]; /* by index: core/tasks/share.h */
     uint32_t fds_came;        /* descriptors received with the current frame */
     struct sender *own;       /* messages of this daemon itself: output of tasks */

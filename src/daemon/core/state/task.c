@@ -95,6 +95,7 @@ static void task_free(struct task *task)
     map_fini(&task->contacts);
     map_fini(&task->told);
     slice_drop(&task->recipe);
+    slice_drop(&task->last_cause);
     mem_free(task->name);
     mem_free(task);
 }

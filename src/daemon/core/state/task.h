@@ -67,6 +67,7 @@ struct task {
     bool is_wrapped;       /* enrolled from another process than the one started (NTF-2) */
     uint32_t spawn_flags;  /* as its spawner gave them */
     struct slice recipe;   /* the DM_SPAWN that started it and its siblings, for spawn_again() */
+    struct slice last_cause; /* core/messages/fences.h */
     uint64_t origin;       /* the host that has sent that message */
     int32_t how;           /* how it has ended, as in CMD_TASKS_ENDED */
     uint64_t team_revision; /* of the last TM_TEAM_STATE; 0 = it has got none */

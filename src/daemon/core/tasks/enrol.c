@@ -2,6 +2,7 @@
 /* Enrols tasks, lets them leave, and changes their sinks. */
 #include "core/tasks/enrol.h"
 
+#include "core/messages/fences.h"
 #include "core/tasks/share.h"
 #include "core/tasks/child.h"
 #include "core/tasks/life.h"
@@ -153,6 +154,7 @@ void enrol_request(struct node *node, struct conn *conn, const struct message *m
     if (node->suspension.is_on)
         enrol_tell_suspension(node, task);
     conn_send_backlog(node, conn, &task->pending);
+    fences_task_enrolled(node, conn);
     share_task_enrolled(node, task);
     if (!task->was_forked)
         manager_task_enrolled(node, task);

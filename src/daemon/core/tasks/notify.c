@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "core/messages/contact.h"
+#include "core/messages/fences.h"
 #include "core/messages/route.h"
 #include "core/messages/unknown_host.h"
 #include "core/tasks/life.h"
@@ -350,8 +351,10 @@ void notify_drop_remote(struct task *task)
 void notify_task_ended(struct node *node, struct task *task)
 {
     WATCHES_EACH(watch, node, task->tid, ANY) {
-        if (watch->what == NOTIFY_TASK_EXIT)
-            watch_fire(node, watch, sender_last(task->sender, watch->watcher));
+        if (watch->what != NOTIFY_TASK_EXIT)
+            continue;
+        fences_before_notice(node, task, watch->watcher);
+        watch_fire(node, watch, sender_last(task->sender, watch->watcher));
     }
     for (size_t i = 0; i < task->watchers.count; i++) {
         const struct map_entry *watch = &task->watchers.entries[i];

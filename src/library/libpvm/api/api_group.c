@@ -115,6 +115,12 @@ int pvmi_group_report(void)
     return api_unlock(task_before_report());
 }
 
+int pvmi_group_report_by(int leader, int root)
+{
+    lock_enter();
+    return api_unlock(client_hand_names(task_client(), leader, root) ? 0 : task_before_report());
+}
+
 int pvmi_group_leave(const char *name)
 {
     lock_enter();
@@ -186,6 +192,7 @@ static bool pass_in_memory(const char *name, int *count, uint32_t *generation, i
     const bool must_look = routes_have_direct() && !routes_have_tokens(name);
     /* The next call reports a lost connection. */
     (void)(must_look ? task_pump() : task_pump_before_wait());
+    client_barrier_passed(routes.client, routes_daemon_may_owe());
     handler_run_all(task_client());
     client_see_all(routes.client);
     task_update_fd();

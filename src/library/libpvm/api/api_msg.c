@@ -213,7 +213,7 @@ static int search_and_wait(const struct receive *call)
             return found;
         const int64_t end_ns = is_pumped ? deadline_of(&timeout, client) : 0;
         if (is_pumped && end_ns == 0) {
-            status = want->is_slice ? 0 : order_before_giving_up();
+            status = want->is_slice ? 0 : order_before_giving_up(want->tid, want->tag);
             if (status == 0)
                 return 0;
             continue;
@@ -375,7 +375,10 @@ static int poll_by(int (*search)(struct client *, int, int), int tid, int tag)
     if (status == 0 && !has_match)
         status = task_pump();
     if (status >= 0 && (!has_match || tid == -1))
-        status = order_before_giving_up();
+        status = order_catch_up_with_seen();
+    while (status >= 0 && client_lacks_older(task_client(), tid, tag) &&
+           !client_can_poll(task_client(), tid, tag))
+        status = task_wait(TASK_FOREVER);
     if (status >= 0)
         status = search_once(search, tid, tag);
     while (status == CLIENT_EARLY && (status = order_catch_up()) > 0)

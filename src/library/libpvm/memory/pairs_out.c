@@ -155,9 +155,9 @@ HOT FLATTEN int pair_send(struct client_route *route, const struct msg_desc *des
     }
     if (is_burst)
         shm_pair_claim_ahead(pair->shm);
-    if (LIKELY(desc->sequence))
+    if (LIKELY(!desc->is_quiet))
         pair_ring(pair);
-    else /* a closing fence wakes nobody */
+    else
         pair_set_bit(pair);
     pair_unsettle(pair);
     pairs.recent = pair;

@@ -188,6 +188,9 @@ static int take_record(struct direct *route, enum direct_in_result result)
             acknowledge_messages(route, true);
         break;
     case DIRECT_IN_ACK:
+        if (route->in.is_current && !route->base.is_current && route->out.bytes)
+            send_clock(route); /* a peer that only sends must learn the same */
+        route->base.is_current = route->in.is_current;
         if (routes.posted)
             aim_at_posted_buffer(route);
         break;
@@ -331,7 +334,7 @@ void stream_send_ready(struct direct *route)
     pairs_open_segment();
     client_want_daemon_route(routes.client);
     direct_out_control(&route->out, RECORD_READY);
-    route->out.clock_flag = route->is_alike ? RECORD_CLOCK_ALIKE : 0;
+    route->out.clock_flag = RECORD_CLOCK_CURRENT | (route->is_alike ? RECORD_CLOCK_ALIKE : 0);
     send_clock(route);
     stream_push(route);
     socket_again(&route->reading);

@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Labels, lists of marks, and their form on the wire. */
+#include "client/marks.h"
+
+#include <string.h>
+
+#define LABEL_IS_EXACT (UINT32_C(1) << 31)
+enum { TAG_BITS = 21, TAG_MASK = (1 << TAG_BITS) - 1 };
+enum { CONTEXTS = 1021, TAGS = 2097143 }; /* the largest primes that fit */
+enum { NAME_HAS_SOURCE = 1, NAME_HAS_LABEL = 2, NAME_FLAG_BITS = 2 };
+
+uint32_t label_of(int context, int tag)
+{
+    return LABEL_IS_EXACT | ((uint32_t)context % CONTEXTS) << TAG_BITS | (uint32_t)tag % TAGS;
+}
+
+bool label_matches(uint32_t label, int context, int tag)
+{
+    const uint32_t difference = label ^ label_of(context, tag);
+    if (!(label & LABEL_IS_EXACT))
+        return true;
+    return (context == -1 || difference >> TAG_BITS == 0) &&
+           (tag == -1 || (difference & TAG_MASK) == 0);
+}
+
+void marks_add(struct marks *marks, const struct mark *mark)
+{
+    struct mark *items = marks->items;
+    size_t kept = 0;
+    for (size_t i = 0; i < marks->count; i++)
+        if (items[i].label != mark->label && items[i].last < mark->last)
+            items[kept++] = items[i];
+    if (kept == MARKS_MAX) {
+        items[1] = (struct mark){.last = items[1].last, .label = LABEL_ANY, .turn = items[1].turn};
+        memmove(items, items + 1, --kept * sizeof(*items));
+    }
+    items[kept] = *mark;
+    marks->count = kept + 1;
+}
+
+void name_write(struct wr *wr, struct name *before, const struct name *name)
+{
+    uint64_t head = (uint64_t)name->receiver << NAME_FLAG_BITS;
+    if (name->source != before->source)
+        head |= NAME_HAS_SOURCE;
+    if (name->label != before->label)
+        head |= NAME_HAS_LABEL;
+    wr_varint(wr, head);
+    wr_varint(wr, name->wait_id);
+    if (head & NAME_HAS_SOURCE)
+        wr_u32(wr, name->source);
+    if (head & NAME_HAS_LABEL)
+        wr_u32(wr, name->label);
+    *before = *name;
+}
+
+bool name_read(struct rd *rd, struct name *name)
+{
+    const uint64_t head = rd_varint(rd);
+    name->receiver = (uint32_t)(head >> NAME_FLAG_BITS) & TID_LOCAL;
+    name->wait_id = (uint32_t)rd_varint(rd);
+    if (head & NAME_HAS_SOURCE)
+        name->source = rd_u32(rd);
+    if (head & NAME_HAS_LABEL)
+        name->label = rd_u32(rd);
+    return rd_ok(rd);
+}
