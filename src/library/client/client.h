@@ -60,10 +60,12 @@ struct client_routes {
     struct buf *(*room)(void *context, size_t wanted);
     /* Replaces memcpy() for each piece when |total_bytes|, 64 KiB or more, are unpacked. */
     void (*copy_out)(uint8_t *to, const uint8_t *from, size_t length, size_t total_bytes);
-    /* Returns the time for a multicast in shared memory. The second call announces it on a route,
-     * or with 0 withdraws it (libpvm/order.h). They are set both or neither. */
+    /* Returns a time that is later than those of all messages sent or taken. */
     uint64_t (*next_time)(void);
-    void (*promise)(struct client_route *route, uint64_t time);
+    /* Hides the messages of |time| in shared memory from their receivers, until a call with 0. It
+     * needs |next_time| and |ring|, which wakes the peer for a quiet message. */
+    void (*deal)(uint64_t time);
+    void (*ring)(struct client_route *route);
     /* Requests a shared-memory route to |tid|, a local task or the daemon. Called once for each. */
     void (*wanted)(void *context, int tid);
     /* Requests a direct route to |tid|. Called again after such a route is lost. */

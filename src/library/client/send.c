@@ -571,48 +571,52 @@ static struct peer *near_peer(struct client *client, uint32_t tid)
     return peer && peer->is_near ? peer : NULL;
 }
 
-/* The first receiver may answer before the last has its slot. So all but the first get a promise.
- * Returns the time of the message, or 0 if it needs no promises. */
-static uint64_t promise_multicast(struct client *client, const uint32_t *set, size_t count)
+/* Gives the same body to those of |set| that have a pair, and moves the others to the front. Returns
+ * their number. With a |time| it wakes nobody. */
+static size_t deal_out(struct client *client, const struct msg *msg, uint32_t *set, size_t count,
+                       const struct message_head *head, uint64_t time)
 {
-    const struct client_routes *routes = &client->config.routes;
-    uint64_t time = 0;
-    bool is_first = true;
-    for (size_t i = 0; i < count && routes->promise; i++) {
-        const struct peer *peer = near_peer(client, set[i]);
-        if (peer && !is_first) {
-            time = time ? time : routes->next_time();
-            routes->promise(peer->route, time);
+    size_t left = 0;
+    for (size_t i = 0; i < count; i++) {
+        const uint32_t tid = set[i];
+        struct peer *peer = near_peer(client, tid);
+        struct msg_desc desc = desc_of(head, 0, peer ? peer->sent + 1 : 0);
+        desc.time = time;
+        desc.is_quiet = time != 0;
+        if (peer && desc_send(peer->route, &desc, msg) == 1) {
+            count_sent(client, peer, (int)tid, msg->length);
+            continue;
         }
-        is_first = is_first && !peer;
+        set[i] = set[left];
+        set[left++] = tid;
     }
-    return time;
+    return left;
 }
 
-/* Sends the same body through shared memory, moves the other receivers to the front of |set| and
- * returns their number. If a receiver is on another host or has no pair, all are left to the
- * daemon, since an answer from one with a pair could overtake the daemon's copy. */
+/* Sends through shared memory, and returns as deal_out(). The first receiver could answer before the
+ * last has its slot, so all get the message at one moment. If a receiver is on another host or has
+ * no pair for that, all are left to the daemon, since an answer could overtake the daemon's copy. */
 static size_t mcast_near(struct client *client, const struct msg *msg, uint32_t *set, size_t count,
                          const struct message_head *head)
 {
-    for (size_t i = 0; i < count; i++)
-        if (!is_on_this_host(client, (int)set[i]) ||
-            (is_local_task(client, (int)set[i]) && !near_peer(client, set[i])))
-            return count;
-    const uint64_t time = promise_multicast(client, set, count);
-    size_t left = 0;
+    const struct client_routes *routes = &client->config.routes;
+    size_t paired = 0;
     for (size_t i = 0; i < count; i++) {
-        struct peer *peer = near_peer(client, set[i]);
-        struct msg_desc desc = desc_of(head, 0, peer ? peer->sent + 1 : 0);
-        desc.time = time;
-        if (peer && desc_send(peer->route, &desc, msg) == 1) {
-            count_sent(client, peer, (int)set[i], msg->length);
-            continue;
-        }
-        if (peer && time)
-            client->config.routes.promise(peer->route, 0);
-        set[left++] = set[i];
+        const struct peer *peer = near_peer(client, set[i]);
+        if (!is_on_this_host(client, (int)set[i]) ||
+            (is_local_task(client, (int)set[i]) && !has_pair_for(peer, count)))
+            return count;
+        if (peer)
+            paired++;
     }
+    if (paired < 2 || !routes->deal)
+        return deal_out(client, msg, set, count, head, 0);
+    const uint64_t time = routes->next_time();
+    routes->deal(time);
+    const size_t left = deal_out(client, msg, set, count, head, time);
+    routes->deal(0);
+    for (size_t i = left; i < count; i++)
+        routes->ring(near_peer(client, set[i])->route);
     return left;
 }
 

@@ -114,6 +114,14 @@ static bool poll_ring(struct pair *pair, int tid, bool *is_unsignalled)
     return true;
 }
 
+static NOINLINE bool await_dealt(const struct pair *pair)
+{
+    for (int polls = 0; polls < POLLS_MAX; polls++)
+        if (!pair_is_dealing(pair))
+            return true;
+    return false;
+}
+
 /* True if pair->desc is the message to receive. A message from another task may be older. */
 static bool await_match(struct pair *pair, int tid, int tag, int context, bool *is_unsignalled)
 {
@@ -123,7 +131,8 @@ static bool await_match(struct pair *pair, int tid, int tag, int context, bool *
     if (result == SHM_BAD)
         pair_fail(pair);
     pair->has_desc = result == SHM_OK;
-    return pair->has_desc && !has_rival(pair, tid) &&
+    return pair->has_desc && (!pair_is_dealing(pair) || await_dealt(pair)) &&
+           !has_rival(pair, tid) &&
            client_bypass_matches(routes.client, pair->tid, tag, context, &pair->desc);
 }
 

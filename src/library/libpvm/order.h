@@ -9,18 +9,20 @@
  * 1. Before a message can have a consequence on its host, its receivers can find it or know that it
  *    is coming.
  *    - A message in a ring is there when its send returns.
- *    - A multicast is promised to all receivers before the first gets it, by its sender or by the
- *      daemon.
+ *    - A multicast appears in all its rings at one moment, so nobody waits for a sender that is
+ *      stopped half way. The daemon, and a library before 4.3.0, promise it to all receivers before
+ *      the first gets it.
  *    - The daemon announces in a task's inbox what it has for that task's socket.
  *    - A task that has sent through the daemon "settles" before it takes another way: it waits
  *      until the daemon has read those messages.
  *    - A task of another host sends fences before it turns to another receiver (client/fence.h).
  * 2. A receive from any task takes no message beyond the "horizon". To raise that, it sweeps all
- *    routes for older messages, and waits for those that are announced.
+ *    routes for older messages, and waits for those that are announced on this host. For a
+ *    message from another host it waits only as client/hold.h says.
  *
- * A receive from a named sender pays for neither. Older libraries and daemons promise, announce and
- * settle nothing, and nobody waits for them. Callers hold the library lock. The calls may wait and
- * run message handlers. */
+ * A receive from a named sender pays for neither. Libraries and daemons before 4.1.0 promise,
+ * announce and settle nothing, and nobody waits for them. Callers hold the library lock. The calls
+ * may wait and run message handlers. */
 #ifndef LIBPVM_ORDER_H
 #define LIBPVM_ORDER_H
 
@@ -32,7 +34,7 @@ int order_before_send(const int *tids, int count);
 int order_before_barrier(const char *group);
 /* Follows a search that has returned CLIENT_EARLY. Returns 1 if that should be repeated, or an
  * error. It returns 0 if an announced message has not come within a second, as from a stopped
- * process; input follows when that goes on. */
+ * daemon; input follows when that goes on. */
 int order_catch_up(void);
 /* The program may have taken a message by naming its sender or its tag, and then expects to find all
  * older ones. The first call fetches those of this host. The second precedes the end of a timeout,

@@ -50,8 +50,9 @@ struct shm_header {
     _Atomic uint32_t posted_tid; /* the owner sleeps in pvm_precv() for this task: parts wake it */
     uint32_t pulls; /* reserved, 0: else an older library would send slots of kind 8 */
     _Atomic uint32_t only_unpacks; /* so far: no part could have gone to a buffer of the program */
-    _Atomic uint32_t promises;     /* the owner keeps shm_back.promised_time */
-    uint8_t unused[SHM_LINE_BYTES - 40];
+    _Atomic uint32_t promises;     /* before 4.3.0: the owner keeps shm_back.promised_time */
+    _Atomic uint32_t is_current;   /* the owner heeds |dealt_time| */
+    uint8_t unused[SHM_LINE_BYTES - 44];
     /* Non-zero while senders must signal the doorbell: the owner sleeps, or the program may sleep
      * on pvm_getfds(). Each sleep has a new number, so a sender signals it only once. Peers read it
      * after every message, so it has its own cache line. */
@@ -59,6 +60,9 @@ struct shm_header {
     uint8_t unused2[SHM_LINE_BYTES - 4];
     /* No peer reads these cache lines. Older libraries leave them 0. */
     struct sent_counters sent;
+    /* The time of a multicast that the owner is still putting into rings, or 0. Nobody takes it
+     * yet, so one store publishes it to all. Peers read this for every message. */
+    _Alignas(SHM_LINE_BYTES) _Atomic uint64_t dealt_time;
 };
 _Static_assert(sizeof(struct shm_header) <= 4096, "every library reserves one page");
 
@@ -134,7 +138,7 @@ struct shm_back {
     _Atomic uint64_t consumed; /* slots taken since the pair began, MOVE included */
     uint64_t open_pull, pull_report; /* reserved, 0: older libraries use them among themselves */
     uint8_t unused[SHM_LINE_BYTES - 24];
-    /* The owner is about to publish a message of this time. Only multicasts write this line. */
+    /* The owner is about to publish a multicast of this time. Only older libraries write it. */
     _Atomic uint64_t promised_time;
     uint8_t unused2[SHM_LINE_BYTES - 8];
 };

@@ -210,11 +210,6 @@ enum shm_result shm_pair_send_part(struct shm_pair *pair, const struct msg_desc 
     return SHM_OK;
 }
 
-void shm_pair_promise(struct shm_pair *pair, uint64_t time)
-{
-    atomic_store_explicit(&pair->in_back->promised_time, time, memory_order_release);
-}
-
 uint64_t shm_pair_promised(const struct shm_pair *pair)
 {
     return atomic_load_explicit(&pair->out_back->promised_time, memory_order_acquire);

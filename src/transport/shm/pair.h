@@ -104,9 +104,6 @@ struct shm_part shm_pair_part(const struct shm_pair *pair);
 
 /* ---- promises (libpvm/order.h) ---- */
 
-/* Announces that a message of |time| will be published, or with 0 that it will not. The caller then
- * calls shm_doorbell_ring(), whose handshake covers a promise as it does a slot. */
-void shm_pair_promise(struct shm_pair *pair, uint64_t time);
 /* The last time that the peer has promised. Undefined unless its header has |promises|. */
 uint64_t shm_pair_promised(const struct shm_pair *pair);
 

@@ -43,7 +43,7 @@ struct pair {
     bool owes;       /* loans were received since the last idle time */
     bool is_unsettled; /* it is in pairs.unsettled */
     bool has_desc; /* |desc| was received, and the client has not taken it yet */
-    bool promises; /* the peer announces its multicasts */
+    bool promises; /* the peer has an older library, which announces its multicasts */
     struct msg_desc desc;
     uint64_t time; /* of the last message taken */
     uint32_t signalled; /* for shm_doorbell_must_signal() */
@@ -166,6 +166,13 @@ void pairs_forked(void);
 static inline bool pair_set_bit(const struct pair *pair)
 {
     return shm_doorbell_ring(pair->peer.inbox, pair->peer.header, pairs.index);
+}
+
+/* True if pair->desc is a multicast that its sender has not yet given to all. */
+static inline bool pair_is_dealing(const struct pair *pair)
+{
+    const uint64_t time = atomic_load_explicit(&pair->peer.header->dealt_time, memory_order_acquire);
+    return UNLIKELY(time == pair->desc.time) && time != 0;
 }
 
 /* Declares |index| for each member of the ready set. */

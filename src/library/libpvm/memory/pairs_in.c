@@ -69,7 +69,7 @@ static int take_until(struct pair *pair, int most, uint64_t until)
             }
             pair->has_desc = true;
         }
-        if (pair->desc.time > until)
+        if (pair->desc.time > until || pair_is_dealing(pair))
             break;
         const int status = deliver_message(pair);
         if (status < 0)
@@ -96,7 +96,7 @@ static bool has_open_promise(const struct pair *pair)
 
 static inline bool has_input(const struct pair *pair)
 {
-    return shm_pair_has_input(pair->shm) || pair->has_desc;
+    return UNLIKELY(pair->has_desc) ? !pair_is_dealing(pair) : shm_pair_has_input(pair->shm);
 }
 
 /* ---- the posted buffer ---- */
@@ -126,7 +126,7 @@ static void cool_pair(struct pair *pair)
 {
     pair->quiet = 0;
     shm_ready_remove(&pairs.ready, pair->index);
-    if (has_input(pair) || has_open_promise(pair))
+    if (pair->has_desc || has_input(pair) || has_open_promise(pair))
         shm_ready_add(&pairs.ready, pair->index);
 }
 

@@ -124,13 +124,14 @@ static uint64_t next_time(void)
     return pairs.clock;
 }
 
-static void promise_message(struct client_route *route, uint64_t time)
+static void set_dealt_time(uint64_t time)
 {
-    struct pair *pair = CONTAINER_OF(route, struct pair, route);
-    shm_pair_promise(pair->shm, time);
-    pair_set_bit(pair);
-    if (time == 0) /* the peer may be asleep, waiting for the message */
-        pair_signal(pair);
+    atomic_store_explicit(&pairs.own.header->dealt_time, time, memory_order_release);
+}
+
+static void ring_route(struct client_route *route)
+{
+    pair_ring(CONTAINER_OF(route, struct pair, route));
 }
 
 HOT FLATTEN int pair_send(struct client_route *route, const struct msg_desc *desc)
@@ -176,5 +177,6 @@ void pairs_callbacks(struct client_routes *callbacks)
     callbacks->copy_out = pipeline_unpack;
     callbacks->wanted = route_wanted;
     callbacks->next_time = next_time;
-    callbacks->promise = promise_message;
+    callbacks->deal = set_dealt_time;
+    callbacks->ring = ring_route;
 }

@@ -21,8 +21,8 @@ static struct {
     int wanted[HELD_MAX];
     int wanted_count;
     size_t rooms;
-    int promises, withdrawn;
-    int sent_before_promise;
+    uint64_t dealt_time;
+    int hidden, rings;
 } shell;
 
 static struct buf *room_get(void *context, size_t wanted)
@@ -57,7 +57,8 @@ static int route_send(struct client_route *route, const struct msg_desc *desc)
     return 1;
 }
 
-static struct client_route to_task = {.send = route_send}, to_daemon = {.send = route_send};
+static struct client_route to_task = {.send = route_send, .is_current = true};
+static struct client_route to_daemon = {.send = route_send};
 
 static void route_wanted(void *context, int tid)
 {
@@ -70,15 +71,16 @@ static uint64_t next_time(void)
     return 77;
 }
 
-static void promise(struct client_route *route, uint64_t time)
+static void deal(uint64_t time)
 {
-    (void)route;
-    if (time == 0) {
-        shell.withdrawn++;
-        return;
-    }
-    shell.promises++;
-    shell.sent_before_promise += shell.count;
+    shell.dealt_time = time;
+    shell.hidden += time ? -shell.count : shell.count;
+}
+
+static void ring(struct client_route *route)
+{
+    if (route && shell.dealt_time == 0)
+        shell.rings++;
 }
 
 static void shell_reset(void)
@@ -94,7 +96,8 @@ static struct client *routed_task(int tid)
     const struct client_config config = {
         .signature = client_signature_native(),
         .routes = {
-            .room = room_get, .wanted = route_wanted, .next_time = next_time, .promise = promise}};
+            .room = room_get, .wanted = route_wanted, .next_time = next_time, .deal = deal,
+        .ring = ring}};
     struct client *client = client_create(&config);
     enrol(client, tid, 0);
     return client;
@@ -344,13 +347,16 @@ static void multicast(void)
     client_set_route(a, room_tid(3), &to_task);
     EQUAL(client_mcast(a, tids, 3, 9), 0, "when all have routes");
     OK(shell.count == 3 && shell.held[1].desc.sequence == 3, "each takes its own");
-    OK(shell.promises == 2 && shell.sent_before_promise == 0, "after promises to the later ones");
+    OK(shell.hidden == 3 && shell.rings == 3, "they appear together, and then wake their tasks");
     OK(shell.held[0].desc.time == 77 && shell.held[2].desc.time == 77, "all with one time");
     const int mixed[] = {room_tid(1), room_tid(2) + (1 << TID_HOST_SHIFT)};
     EQUAL(client_mcast(a, mixed, 2, 9), 0, "with a receiver on another host");
     OK(shell.count == 4 && shell.held[3].desc.is_mcast, "all are left to the daemon");
+    to_task.is_current = false;
+    OK(client_mcast(a, tids, 3, 9) == 0 && shell.count == 5, "as they are with an older library");
+    to_task.is_current = true;
     shell.answer = 0;
-    OK(client_mcast(a, tids, 3, 9) == 0 && shell.withdrawn == 3, "a refusal withdraws a promise");
+    OK(client_mcast(a, tids, 3, 9) == 0 && shell.dealt_time == 0, "a refusal leaves none hidden");
     client_destroy(a);
 }
 
