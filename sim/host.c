@@ -62,6 +62,7 @@ static int create_mesh(struct sim_host *host)
         .crypto = host->crypto,
         .mode = SEAL_ENCRYPT,
         .receive_buffer_bytes = settings->receive_buffer_bytes,
+        .spare_bytes = settings->queue_bytes_max / NODE_SPARE_PARTS,
         .datagram_bytes_max = settings->datagram_bytes_max,
         .dead_after_ns = settings->dead_after_ns,
         .rekey_after_ns = settings->rekey_after_ns,

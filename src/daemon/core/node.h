@@ -25,6 +25,10 @@ struct mpp_config {
     const char *fabric;               /* PVM_FABRIC of tasks on nodes; NULL = none */
 };
 
+/* Up to this fraction of queue_bytes_max, messages from other hosts that wait for one task hold up
+ * none for others. */
+enum { NODE_SPARE_PARTS = 4 };
+
 struct node_config {
     bool is_founder;             /* creates a new virtual machine; otherwise it joins one */
     bool was_founder;            /* before it joined again */

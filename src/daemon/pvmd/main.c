@@ -283,6 +283,7 @@ static int make_mesh(struct parts *parts)
         .crypto = refusal ? NULL : crypto_openssl(),
         .mode = parts->config.seal,
         .receive_buffer_bytes = udp_receive_buffer_bytes(parts->udp),
+        .spare_bytes = machine_memory_bytes("") / 2 / NODE_SPARE_PARTS,
         .datagram_bytes_max = UDP_DATAGRAM_BYTES_MAX,
         .dead_after_ns = parts->config.dead_after_ns,
         .rekey_after_ns = REKEY_AFTER_NS,

@@ -172,6 +172,7 @@ struct outflow {
 struct inflow {
     struct inlane lane;
     struct list notice; /* in live.notices or live.lazy_notices: MAX_FLOW or FLOW_RESET is due */
+    uint64_t freed;     /* up to here its bytes have left the peer's window */
     bool is_reset;
 };
 

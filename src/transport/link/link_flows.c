@@ -220,13 +220,22 @@ static void link_peer_consumed(struct link *link, uint64_t bytes)
     }
 }
 
+/* Takes the bytes of |flow| up to |end| out of the peer's window. */
+static void inflow_free(struct link *link, struct inflow *flow, uint64_t end)
+{
+    if (end <= flow->freed)
+        return;
+    link_peer_consumed(link, end - flow->freed);
+    flow->freed = end;
+}
+
 /* Counts data of a reset flow as consumed on arrival. */
 static void inflow_swallow(struct link *link, struct inflow *flow, uint64_t end)
 {
     if (end <= flow->lane.highest)
         return;
     link->live->in_started += end - flow->lane.highest;
-    link_peer_consumed(link, end - flow->lane.highest);
+    inflow_free(link, flow, end);
     flow->lane.highest = end;
 }
 
@@ -300,7 +309,10 @@ int link_flow_data_take(struct link *link, const struct frame_data *data)
         inflow_swallow(link, flow, end);
         return 0;
     }
-    return lane_take(link, &flow->lane, data);
+    const int status = lane_take(link, &flow->lane, data);
+    if (link->mesh->counters.held_bytes < link->mesh->config.spare_bytes)
+        inflow_free(link, flow, flow->lane.delivered);
+    return status;
 }
 
 int link_flow_end(struct link *link, uint64_t lane, uint64_t end)
@@ -324,7 +336,7 @@ int link_flow_end(struct link *link, uint64_t lane, uint64_t end)
     if (flow->is_reset)
         inflow_swallow(link, flow, end);
     else
-        link_peer_consumed(link, flow->lane.delivered - flow->lane.consumed);
+        inflow_free(link, flow, flow->lane.delivered);
     link_hold(link, 0, flow->lane.delivered - flow->lane.consumed);
     inflow_destroy(link, flow);
     return 0;
@@ -371,7 +383,7 @@ void link_flows_consume(struct link *link, uint32_t source, uint32_t destination
     bytes = MIN_OF(bytes, flow->lane.delivered - flow->lane.consumed);
     flow->lane.consumed += bytes;
     link_hold(link, 0, bytes);
-    link_peer_consumed(link, bytes);
+    inflow_free(link, flow, flow->lane.consumed);
     inflow_notice(link, flow);
 }
 
@@ -396,7 +408,7 @@ void link_flows_reset(struct link *link, uint32_t source, uint32_t destination)
     flow->is_reset = true;
     link_hold(link, 0, flow->lane.held_bytes + (flow->lane.delivered - flow->lane.consumed));
     inlane_discard(&flow->lane);
-    link_peer_consumed(link, flow->lane.highest - flow->lane.consumed);
+    inflow_free(link, flow, flow->lane.highest);
     flow->lane.consumed = flow->lane.delivered = flow->lane.highest;
     list_move_back(&live->notices, &flow->notice);
     link_wake(link);

@@ -71,6 +71,9 @@ struct mesh_config {
     size_t datagram_bytes_max;
     /* MESH_DOWN when the peer owes a reply for this long; 0 = never */
     uint64_t dead_after_ns;
+    /* While it holds fewer bytes, unconsumed frames count only towards the window of their flow,
+     * and not towards the peer's. So readers that lag hold up no others. */
+    uint64_t spare_bytes;
     uint64_t rekey_after_ns;             /* the daemon uses 1 hour */
     const struct log_sink *log;
 };

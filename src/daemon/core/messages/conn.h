@@ -3,9 +3,9 @@
  * from it. The node owns a conn from EVENT_CONN_OPENED until core/tasks/life.h closes it.
  *
  * All output to a task goes through conn_send(). A frame from another host carries a credit. Its
- * bytes return to the sender's flow when the task has taken the frame or never will; for a
- * multicast, when the same is true of all local receivers. The shell gets about flow_window_bytes
- * of untaken frames; the others wait in a backlog. */
+ * bytes return to the sender's flow when the task has taken the frame or never will. Those of a
+ * multicast return at once, and wait for all local receivers only when memory is short. The shell
+ * gets about flow_window_bytes of untaken frames; the others wait in a backlog. */
 #ifndef CORE_MESSAGES_CONN_H
 #define CORE_MESSAGES_CONN_H
 

@@ -89,7 +89,8 @@ void fences_before_notice(struct node *node, const struct task *task, uint32_t w
 {
     const struct task *other = task->last_cause.length ? task_find(&node->tasks, watcher) : NULL;
     const struct message message = {
-        .type = TM_CAUSE, .tm_cause = {task->tid, {task->last_cause.data, task->last_cause.length}}};
+        .type = TM_CAUSE,
+        .tm_cause = {task->tid, {task->last_cause.data, task->last_cause.length}}};
     if (other && other->state == TASK_CONNECTED && follows_causes(other->conn))
         node_answer(node, other->conn, &message);
 }

@@ -108,13 +108,20 @@ static void deliver_here(struct node *node, const struct mcast *mcast, const str
     }
 }
 
+/* All multicasts of a task to this host share a flow. If the credit waited for each receiver, one
+ * that makes no call would hold up the others. So it does that only when memory is short. */
+static bool must_keep_credit(const struct node *node, const struct mcast *mcast)
+{
+    return !mcast->is_fence && node->queued_bytes > node->config.queue_bytes_max / NODE_SPARE_PARTS;
+}
+
 /* Delivers and forwards fragment |seen|. Takes over the reference to |credit|. */
 static void handle_fragment(struct node *node, struct mcast *mcast, const struct frame *frame,
                             struct slice rest, struct credit *credit)
 {
     /* Without memory for a credit the body counts once for each receiver. */
-    struct credit *shared = credit && !mcast->is_fence ? credit_hold(credit)
-                                                       : credit_create(0, 0, 0, 0);
+    struct credit *shared = credit && must_keep_credit(node, mcast) ? credit_hold(credit)
+                                                                    : credit_create(0, 0, 0, 0);
     deliver_here(node, mcast, frame, rest, shared);
     if (!is_closing(mcast) || level_has(node->level, RULE_FENCES))
         mcast_forward(node, mcast, frame, rest, shared);
