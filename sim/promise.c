@@ -304,6 +304,20 @@ void sim_promise_received(struct sim_world *world, uint32_t source, uint32_t des
     pair->count--;
 }
 
+void sim_promise_held(struct sim_world *world, uint32_t source, uint32_t destination)
+{
+    const struct map *pairs = &world->promises.pairs;
+    const bool is_near = ((source ^ destination) & TID_HOST) == 0;
+    for (size_t i = 0; is_near && i < pairs->count; i++) {
+        const struct map_entry *entry = &pairs->entries[i];
+        if (entry->key2 == destination && ((entry->key ^ destination) & TID_HOST) &&
+            ((const struct pair *)entry->value)->count > 0)
+            return;
+    }
+    sim_promise_broken(world, "%s is kept from a message of %s for which no order is promised",
+                       sim_tid_name(world, destination), sim_tid_name(world, source));
+}
+
 /* ---- notices ---- */
 
 static uint64_t watch_key(int what, uint32_t subject)

@@ -62,6 +62,8 @@ void sim_promise_sent(struct sim_world *world, uint32_t source, uint32_t destina
 /* |any_tag|: the receiver takes whatever is first; else the first of that tag. */
 void sim_promise_received(struct sim_world *world, uint32_t source, uint32_t destination, int tag,
                           uint64_t id, bool any_tag);
+/* A receive from any task has found nothing, although a message of |source| has arrived. */
+void sim_promise_held(struct sim_world *world, uint32_t source, uint32_t destination);
 
 /* Record a pvm_notify() and a notice. |what| is the kind in pvm3.h. |subject| is a task's or host's
  * tid, or 0 for PvmHostAdd, which uses |count|. */

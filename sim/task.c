@@ -3,6 +3,7 @@
 #include "sim/task.h"
 
 #include "base/mem.h"
+#include "client/state.h"
 #include "sim/attach.h"
 #include "sim/barrier_call.h"
 #include "sim/context.h"
@@ -338,11 +339,15 @@ static void take_wanted(struct sim_task *task)
 static void take_messages(struct sim_task *task)
 {
     int mid;
-    if (task->holds)
+    if (task->holds) {
         take_wanted(task);
-    else
-        while (!task->proc->ended && (mid = client_receive(task->client, ANY, ANY)) > 0)
-            take_message(task, mid);
+        return;
+    }
+    while (!task->proc->ended && (mid = client_receive(task->client, ANY, ANY)) > 0)
+        take_message(task, mid);
+    LIST_EACH_ENTRY(const struct msg, msg, &task->client->queue.messages, link)
+        if (!task->proc->ended && msg->context == 0 && tid_is_task(msg->source))
+            sim_promise_held(world_of(task), (uint32_t)msg->source, task->tid);
 }
 
 static void see_enrolment(struct sim_task *task)
@@ -488,6 +493,8 @@ int sim_task_send(struct sim_task *task, uint32_t tid, int tag, uint32_t size_by
         sim_promise_acts(world, task->proc->host, task->proc->name);
     int result = pack_body(task, id, tag, size_bytes);
     if (result >= 0)
+        result = client_tell_cause(task->client, &(int){(int)tid}, 1);
+    if (result >= 0)
         result = client_send(task->client, (int)tid, tag);
     if (result >= 0)
         sim_promise_sent(world, task->tid, tid, tag, id);
@@ -508,6 +515,8 @@ int sim_task_mcast(struct sim_task *task, const uint32_t *tids, int count, int t
     for (int i = 0; i < count; i++)
         list[i] = (int)tids[i];
     int result = pack_body(task, id, tag, size_bytes);
+    if (result >= 0)
+        result = client_tell_cause(task->client, list, count);
     if (result >= 0)
         result = client_mcast(task->client, list, count, tag);
     for (int i = 0; result >= 0 && i < count; i++)

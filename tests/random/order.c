@@ -7,16 +7,20 @@
  * are semaphores in a file beside it, so a task that waits for one makes no PVM call. */
 #include <fcntl.h>
 #include <semaphore.h>
+#include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/time.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <pvm3.h>
 
-enum { TASKS_MAX = 32, TAG_TIDS = 100, TAG_LOG, TAG_UNUSED, TAG_REPORT, PAUSE_US = 200 };
+enum { TASKS_MAX = 128, MCAST_TASKS = 31, PAUSE_US = 200 };
+enum { TAG_TIDS = 100, TAG_LOG, TAG_UNUSED, TAG_REPORT, TAG_NOISE };
 enum { WRONG_BODY = -1, NOT_FOUND = -2 };
 enum kind {
     SEND,
@@ -33,7 +37,10 @@ enum kind {
     SLEEP,
     POST,
     WAIT,
-    MEET
+    MEET,
+    LOOK,
+    LINK,
+    STAND
 };
 /* The tag of POST, WAIT and MEET. Their amount is the task that waits. */
 enum way {
@@ -45,7 +52,8 @@ enum way {
     BY_JOIN,
     BY_LEAVE,
     BY_BOX,
-    BY_EXIT
+    BY_EXIT,
+    CUE /* a flag that orders no messages */
 };
 enum { WORKERS = 2, EARLY_BARRIERS = 100 };
 enum manner {
@@ -123,12 +131,20 @@ static void map_flags(const char *script)
 
 /* ---- a task ---- */
 
+static int list_receivers(const struct step *step, int *receivers)
+{
+    int count = 0;
+    for (int i = 0; i < MCAST_TASKS; i++)
+        if (step->peer >> i & 1)
+            receivers[count++] = tids[i];
+    return count;
+}
+
 /* A body has the number of its step in the first and the last word. */
 static void send_message(int number)
 {
     const struct step *step = &steps[number];
     int receivers[TASKS_MAX];
-    int count = 0;
     body[0] = body[step->amount / (int)sizeof(int) - 1] = number;
     if (step->kind == PSEND) {
         check(pvm_psend(tids[step->peer], step->tag, body, step->amount, PVM_BYTE));
@@ -136,10 +152,7 @@ static void send_message(int number)
     }
     check(pvm_initsend(PvmDataRaw));
     check(pvm_pkbyte((char *)body, step->amount, 1));
-    for (int i = 0; step->kind == MCAST && i < task_count; i++)
-        if (step->peer >> i & 1)
-            receivers[count++] = tids[i];
-    check(step->kind == MCAST ? pvm_mcast(receivers, count, step->tag)
+    check(step->kind == MCAST ? pvm_mcast(receivers, list_receivers(step, receivers), step->tag)
                               : pvm_send(tids[step->peer], step->tag));
 }
 
@@ -219,7 +232,7 @@ static void post(const struct step *step)
 {
     char *name = name_of(step->tag);
     int item = 1;
-    if (step->tag == FLAG)
+    if (step->tag == FLAG || step->tag == CUE)
         check(sem_post(&flags[step->peer]));
     else if (step->tag == BY_BARRIER || step->tag == BY_LATE_BARRIER)
         check(pvm_barrier(name, members_of(step->tag)));
@@ -243,7 +256,7 @@ static bool have_all_posted(enum way way)
 
 static void await_post(const struct step *step)
 {
-    if (step->tag == FLAG) {
+    if (step->tag == FLAG || step->tag == CUE) {
         check(sem_wait(&flags[step->peer]));
     } else if (step->tag == BY_EXIT) {
         check(pvm_notify(PvmTaskExit, TAG_REPORT, 1, &tids[steps[step->peer].task]));
@@ -254,6 +267,57 @@ static void await_post(const struct step *step)
     } else {
         post(step);
     }
+}
+
+/* These calls take nothing, but must return. */
+static void look_for(int tag)
+{
+    check(pvm_probe(-1, tag));
+    check(-pvm_nrecv(-1, TAG_REPORT));
+    check(-pvm_trecv(-1, TAG_REPORT, &(struct timeval){.tv_usec = PAUSE_US}));
+}
+
+/* For a task on the switch of tests/lib/netbed.py. */
+static void set_link(int host, bool is_up)
+{
+    char cable[16];
+    int status;
+    snprintf(cable, sizeof(cable), "v-h%d", host);
+    if (check(fork()) == 0)
+        _exit(execlp("ip", "ip", "link", "set", cable, is_up ? "master" : "nomaster",
+                     is_up ? "br0" : NULL, NULL));
+    check(wait(&status));
+    check(-status);
+}
+
+static sem_t *volatile standing_flags;
+
+static void stand_still(int number)
+{
+    (void)number;
+    sem_post(&standing_flags[0]);
+    sem_wait(&standing_flags[1]);
+    standing_flags = NULL;
+}
+
+/* Multicasts until a timer stops the task, most likely within a call, as a debugger would. It then
+ * posts the flag of its step, and waits for the next. */
+static void stand_in_multicast(int number)
+{
+    enum { NOISE_MAX = 200 };
+    const struct step *step = &steps[number];
+    const struct sigaction action = {.sa_handler = stand_still, .sa_flags = SA_RESTART};
+    const int context = pvm_setcontext(check(pvm_newcontext()));
+    int receivers[TASKS_MAX];
+    const int count = list_receivers(step, receivers);
+    standing_flags = &flags[number];
+    check(pvm_initsend(PvmDataRaw));
+    check(sigaction(SIGALRM, &action, NULL));
+    check(setitimer(ITIMER_REAL, &(struct itimerval){.it_value.tv_usec = step->amount}, NULL));
+    for (int i = 0; standing_flags; i++)
+        if (i < NOISE_MAX)
+            check(pvm_mcast(receivers, count, TAG_NOISE));
+    pvm_setcontext(context);
 }
 
 static int ignore_message(int mid)
@@ -311,6 +375,12 @@ static void play_task(int task)
             post(step);
         else if (step->kind == WAIT)
             await_post(step);
+        else if (step->kind == LOOK)
+            look_for(step->tag);
+        else if (step->kind == LINK)
+            set_link(step->peer, step->amount);
+        else if (step->kind == STAND)
+            stand_in_multicast(i);
         else
             meet(step->tag);
     }

@@ -17,8 +17,9 @@ BYTES_MAX = pvmtest.size(2 << 20, 1 << 30)  # of a message
 
 # As in order.c.
 (SEND, PSEND, MCAST, RECV, TRECV, NRECV, PROBE, POLL_ONCE, PRECV, BARRIER, ASK, SLEEP, POST,
- WAIT, MEET) = range(15)
-FLAG, NOTHING, BY_BARRIER, BY_LATE_BARRIER, BY_REDUCE, BY_JOIN, BY_LEAVE, BY_BOX, BY_EXIT = range(9)
+ WAIT, MEET, LOOK, LINK, STAND) = range(18)
+(FLAG, NOTHING, BY_BARRIER, BY_LATE_BARRIER, BY_REDUCE, BY_JOIN, BY_LEAVE, BY_BOX, BY_EXIT,
+ CUE) = range(10)
 NO_MEMORY_SHARED, DONT_ROUTE, HANDLER, MATCHER, IN_GROUP, ENDS_EARLY = 1, 2, 4, 8, 16, 32
 WRONG_BODY, NOT_FOUND = -1, -2
 WORD_BYTES = 4
@@ -226,7 +227,7 @@ def clocks_of_sends(program, logs, relays):
     def advance(task):
         number = todo[task][0]
         step, cause = program.steps[number], None
-        if RECV <= step.kind <= PRECV or step.kind == WAIT:
+        if RECV <= step.kind <= PRECV or (step.kind == WAIT and step.tag != CUE):
             cause = step.peer if step.kind == WAIT else received[task][0]
         if step.kind == BARRIER or (cause is not None and cause not in clocks):
             return False

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Draws farms with collectors for three hosts with addresses of their own, and judges by vector
 clocks that all which one task sends to one host keeps its order. They run on ours and on PVM 3.4.6,
-on fast and on slow links. See README.md."""
+on fast and on slow links. In further farms a link or a neighbour stands still, and the others must
+not wait for it. See README.md."""
 import functools
 import random
 
@@ -9,6 +10,7 @@ import pytest
 
 import netbed
 import order
+import pvmtest
 import thresholds
 from planting import accepts
 
@@ -19,6 +21,8 @@ SLOW_MBIT = 100
 SCENES = 12
 FIRST_OWN_TAG = 10  # each scene that polls has a tag of its own
 SILENT_BYTES = 1 << 20  # on a slow link they take longer than pvm_exit() waits
+UNREAD_MESSAGES = 7  # of that size fill all windows
+HEARTBEAT, RESULT = order.OPEN_TAGS
 WAYS = {"a barrier": order.BY_BARRIER, "a barrier with the collector": order.BY_LATE_BARRIER,
         "a frozen reduction": order.BY_REDUCE, "joining": order.BY_JOIN, "leaving": order.BY_LEAVE,
         "a mailbox": order.BY_BOX, "an exit": order.BY_EXIT}
@@ -97,8 +101,8 @@ class SilentFarm(Farm):
     def __init__(self, way, seed, scale):
         manners = [order.ENDS_EARLY | (order.DONT_ROUTE if seed % 2 else 0)] * len(HOST_OF_TASK)
         order.Program.__init__(self, f"{seed} {way}", scale, HOST_OF_TASK, manners)
-        if seed % 4 == 2:
-            self.open_routes()
+        if seed % 2 == 0:
+            self.open_routes(share=0.6 if seed % 4 else 1)
         # Before its exit a task sends its log to host 0.
         site = 1 if way == order.BY_EXIT else self.rng.randrange(2)
         master, collector = self.sample_of(site)
@@ -125,6 +129,115 @@ class SilentFarm(Farm):
         return self.rng.sample([task for task in self.tasks if self.hosts[task] == host], 2)
 
 
+class HeldFarm(Farm):
+    """A collector on host 0 takes heartbeats and polls, while the link of host 1 or some neighbours
+    stand still. These go on only after its last round, so a needless wait never ends."""
+
+    def __init__(self, seed, scale):
+        rng = random.Random(f"held {seed}")
+        counts = [rng.choice([1, 3, 4, 5, 6, 8, 14, rng.randint(15, 40)]),
+                  *(rng.choice([1, 1, 1, 2, 2, 3, 4, rng.randint(5, 40)]) for _ in OTHER_HOSTS)]
+        hosts = [host for host, count in enumerate(counts) for _ in range(count)]
+        near = [0] * 4 + [order.NO_MEMORY_SHARED, order.HANDLER, order.MATCHER]
+        far = [0, 0, order.DONT_ROUTE]
+        manners = [order.ENDS_EARLY | rng.choice(far if host else near) for host in hosts]
+        order.Program.__init__(self, seed, scale, hosts, manners)
+        self.bytes_left = 1 << 30
+        self.near, self.slow, self.third = (
+            [task for task in self.tasks if hosts[task] == host] for host in range(3))
+        self.collector, *self.neighbours = self.near
+        if len(self.neighbours) >= 2:
+            rng.choice([self.let_neighbours_sleep, self.stop_neighbour])()
+        self.hold_link()
+
+    def cue(self, task, *others):
+        for other in others:
+            flag = len(self.steps)
+            self.steps += [order.Step(task, order.POST, flag, order.CUE),
+                           order.Step(other, order.WAIT, flag, order.CUE)]
+
+    def talk(self, task, peers, times):
+        for peer in peers * times:
+            self.tell(task, peer)
+            self.tell(peer, task)
+
+    def make_rounds(self, beaters, tag, looked_for):
+        """A heartbeat may answer the collector, or a task that turns among the beaters."""
+        rng, collector = self.rng, self.collector
+        self.cue(collector, *beaters)
+        for _ in range(rng.randint(2, 4)):
+            for beater in beaters:
+                asker = rng.choice([beater, collector, self.third[0]])
+                if asker != beater:
+                    self.tell(asker, beater)
+                self.send(beater, collector, tag)
+                self.receive_last(collector, rng.choice([order.RECV, *order.OTHER_RECEIVES]))
+            self.steps.append(order.Step(collector, order.LOOK, tag=looked_for))
+
+    def let_neighbours_sleep(self):
+        rng, sender = self.rng, self.third[0]
+        sleepers = self.neighbours[1:][:rng.choice([1, 2, 12])]
+        if rng.random() < 0.5:
+            receivers = [[*sleepers[:2], *[self.collector] * rng.randrange(2)]]
+        else:
+            receivers = sleepers
+        for peers in receivers * UNREAD_MESSAGES:
+            self.send(sender, peers, FIRST_OWN_TAG, is_sized=True)
+        self.send(sender, self.near[:2], FIRST_OWN_TAG)
+        self.tell(sender, self.neighbours[0])
+        self.make_rounds([self.neighbours[0], *self.third, *self.slow], HEARTBEAT, FIRST_OWN_TAG)
+        self.receive_all(self.collector)
+        self.cue(self.collector, *sleepers)
+        for task in self.neighbours:
+            self.receive_all(task)
+
+    def stop_neighbour(self):
+        *others, stopped = self.near[:6]
+        self.talk(stopped, others, 4)
+        self.collector = others.pop()  # it gets each multicast last
+        flag = len(self.steps)
+        self.steps += [order.Step(stopped, order.STAND, (1 << stopped) - 1,
+                                  amount=self.rng.randint(10, 100)),
+                       order.Step(self.collector, order.WAIT, flag, order.CUE)]
+        self.make_rounds([*others, *self.third], HEARTBEAT, HEARTBEAT)
+        self.steps.append(order.Step(self.collector, order.POST, flag + 1, order.CUE))
+        self.collector = self.near[0]
+
+    def hold_link(self):
+        """A worker's result is on that link. The master has its report, and says so at once."""
+        rng, collector, worker = self.rng, self.collector, self.slow[0]
+        master, *beaters = self.neighbours or [self.third[0]]
+        if rng.random() < 0.5:
+            self.talk(worker, self.near, thresholds.value("OFTEN_MESSAGES") + 4)
+        self.send(worker, collector, HEARTBEAT)
+        self.receive_all(collector)
+        for task in self.tasks:  # the link has carried all that is needed
+            if task != worker:
+                self.cue(task, worker)
+        self.send(worker, rng.choice([collector, [collector]]), RESULT, is_sized=True)
+        if self.neighbours and rng.random() < 0.5:
+            self.tell(worker, master)
+        else:
+            self.steps += [order.Step(worker, order.POST, tag=order.BY_EXIT),
+                           order.Step(master, order.WAIT, len(self.steps), order.BY_EXIT)]
+        self.cue(master, collector)
+        self.steps.append(order.Step(collector, order.LINK, 1, amount=0))
+        if self.neighbours and not self.manners[collector] & order.MATCHER and rng.random() < 0.3:
+            self.tell(master, collector)  # now only the result is worth a wait
+            self.make_rounds([master, *beaters, *self.third], HEARTBEAT, HEARTBEAT)
+            last = order.POLL_ONCE
+        else:
+            self.send(master, collector, RESULT)
+            tag = rng.choice([HEARTBEAT, RESULT, order.ANY])
+            if tag == order.ANY:
+                self.takes_any_tag.add(collector)
+                self.owed[collector] = [(order.ANY, order.ANY)] * 2
+            self.make_rounds([*beaters, *self.third], max(tag, HEARTBEAT), RESULT)
+            last = order.RECV
+        self.steps.append(order.Step(collector, order.LINK, 1, amount=1))
+        self.receive_all(collector, last)
+
+
 @pytest.fixture
 def network():
     if reason := netbed.reason_not():
@@ -134,9 +247,9 @@ def network():
         yield found
 
 
-def slow_down(network):
+def slow_down(network, hosts=OTHER_HOSTS):
     shape = ["root", "tbf", "rate", f"{SLOW_MBIT}mbit", "burst", "32kb", "latency", "50ms"]
-    for host in OTHER_HOSTS:
+    for host in hosts:
         for place, device in (host, "eth0"), (netbed.SWITCH, "v-" + host):
             netbed.command(*network.enter(place), "tc", "qdisc", "add", "dev", device, *shape)
 
@@ -164,6 +277,12 @@ def test_results_come_before_a_report_by(request, network, name, way):
     slow_down(network)
     play(request.getfixturevalue(name), network, functools.partial(SilentFarm, WAYS[way]),
          [(seed, order.Scale(bytes=SILENT_BYTES)) for seed in seeds])
+
+
+def test_others_go_on_while_a_link_or_a_neighbour_stands_still(side, network):
+    slow_down(network, OTHER_HOSTS[:1])
+    play(side, network, HeldFarm,
+         [(seed, order.Scale(bytes=SILENT_BYTES)) for seed in pvmtest.seeds(8, 100, 1000)])
 
 
 @pytest.mark.parametrize("hosts, is_ordered", [([1, 0, 0], True), ([1, 2, 0], False)])

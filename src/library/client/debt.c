@@ -106,8 +106,8 @@ static void take_name(struct client *client, int sender, const struct name *name
                       struct debt_times times)
 {
     const uint64_t key = (uint64_t)name->source << 32 | name->receiver;
-    struct debt *debt =
-        (int)name->source == sender ? map_make(&client->debts, key, sizeof(*debt)) : NULL;
+    struct debt *debt = (int)name->source == sender ? map_make(&client->debts, key, sizeof(*debt))
+                                                    : NULL;
     if (!debt) {
         pass_debt(client, name, times);
         return;

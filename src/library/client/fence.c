@@ -11,8 +11,8 @@
 #include "client/seq.h"
 
 enum {
-    CIRCLE_MAX = 256,  /* receivers on one host among which a task turns without the daemons */
-    OPENED_MAX = 4096, /* receivers of one opening fence, whose list must fit a frame */
+    CIRCLE_MAX = 256,      /* receivers on one host among which a task turns without the daemons */
+    OPENED_MAX = 4096,     /* receivers of one opening fence, whose list must fit a frame */
     NAMES_BYTES_MAX = 4096 /* a direct route copies no longer body */
 };
 
@@ -22,7 +22,7 @@ struct circle {
     size_t count;
     uint64_t turn;
     size_t turn_count; /* receivers of that turn */
-    bool has_dropped; /* receivers whose closing fences may still be on their way */
+    bool has_dropped;  /* receivers whose closing fences may still be on their way */
 };
 
 struct receiver {
@@ -30,7 +30,7 @@ struct receiver {
     struct circle *circle;
     struct peer *peer;
     uint64_t turn;   /* of its last message */
-    uint64_t marked; /* the sequence of its last mark, or of opening fences right behind that */
+    uint64_t marked; /* the sequence of its last mark */
     struct marks marks;
 };
 
@@ -120,7 +120,8 @@ struct names {
 static void add_name(const struct client *client, struct names *names,
                      const struct receiver *receiver, const struct mark *mark)
 {
-    const struct name name = {(uint32_t)client->identity.tid, (uint32_t)receiver->peer->tid & TID_LOCAL,
+    const struct name name = {(uint32_t)client->identity.tid,
+                              (uint32_t)receiver->peer->tid & TID_LOCAL,
                               wait_id_for(receiver->peer, mark->last), mark->label};
     name_write(&names->wr, &names->last, &name);
     names->wr.bad |= !receiver->peer->route;
@@ -131,7 +132,8 @@ static bool send_names(struct peer *peer, const struct wr *names)
 {
     struct msg_desc desc = desc_quiet(TAG_CONTROL_FENCE, ENCODING_NAMES, 0, names);
     desc.sequence = peer->sent + 1;
-    if (!peer->route || !peer->route->is_current || names->length > NAMES_BYTES_MAX || peer->route->send(peer->route, &desc) != 1)
+    if (!peer->route || !peer->route->is_current || names->length > NAMES_BYTES_MAX ||
+        peer->route->send(peer->route, &desc) != 1)
         return false;
     peer->sent++;
     return true;
@@ -184,20 +186,12 @@ static int begin_turn(struct client *client, struct circle *circle, const uint32
     return open_to(client, tids, count);
 }
 
-/* A message without a mark may stand before this one. Its receiver then cannot take a multicast
- * that its neighbours have, so that gets a mark which is not dealt. */
-static void mark_message(struct receiver *receiver, uint32_t label, bool is_dealt)
+static void add_mark(struct receiver *receiver, uint64_t last, uint32_t label, bool is_dealt)
 {
-    const uint64_t sent = receiver->peer->sent;
-    if (is_dealt && receiver->marked < sent)
-        marks_add(&receiver->marks, &(struct mark){.last = sent,
-                                                   .label = label_of(TID_CONTEXT_CONTROL, 0),
-                                                   .turn = receiver->turn});
-    receiver->marked = sent + 1;
-    marks_add(&receiver->marks, &(struct mark){.last = sent + 1,
-                                               .label = label,
-                                               .turn = receiver->turn,
-                                               .is_dealt = is_dealt});
+    const struct mark mark = {
+        .last = last, .label = label, .turn = receiver->circle->turn, .is_dealt = is_dealt};
+    marks_add(&receiver->marks, &mark);
+    receiver->marked = last;
 }
 
 /* Call when all marks of earlier turns are closed. */
@@ -209,31 +203,33 @@ static void drop_former_receivers(struct circle *circle)
     circle->has_dropped = true;
 }
 
-/* Makes |tids| the receivers of the present turn. Returns 0 or PvmNoMem. */
+/* Makes |tids| the receivers of the present turn. Returns 0 or PvmNoMem. A multicast may wait at
+ * one receiver behind a message without a mark, while the others have it. So that gets a mark. */
 static int turn_to(struct client *client, struct circle *circle, const uint32_t *tids, size_t count)
 {
     uint64_t oldest = circle->turn;
-    const struct receiver *last = NULL;
+    bool had_unmarked = false;
     for (size_t i = 0; i < count; i++) {
-        last = receiver_get(client, circle, tids[i]);
-        if (!last)
+        struct receiver *receiver = receiver_get(client, circle, tids[i]);
+        if (!receiver)
             return CLIENT_PvmNoMem;
-        oldest = MIN_OF(oldest, last->turn);
+        oldest = MIN_OF(oldest, receiver->turn);
+        if (count > 1 && receiver->marked < receiver->peer->sent) {
+            add_mark(receiver, receiver->peer->sent, label_of(TID_CONTEXT_CONTROL, 0), false);
+            had_unmarked = true;
+        }
     }
-    if (!last || (oldest == circle->turn && count == circle->turn_count))
+    if (oldest == circle->turn && count == circle->turn_count && !had_unmarked)
         return 0;
     const bool is_crowded = circle->count > CIRCLE_MAX;
-    const uint64_t sent = last->peer->sent;
-    if (circle->turn > 0 && begin_turn(client, circle, tids, count, is_crowded ? 0 : oldest) < 0)
+    if ((circle->turn > 0 || had_unmarked) &&
+        begin_turn(client, circle, tids, count, is_crowded ? 0 : oldest) < 0)
         return CLIENT_PvmNoMem;
-    const uint64_t openings = last->peer->sent - sent;
     circle->turn++;
     circle->turn_count = count;
     for (size_t i = 0; i < count; i++) {
         struct receiver *receiver = peer_find(client, (int)tids[i])->receiver;
         receiver->turn = circle->turn;
-        if (count > 1)
-            receiver->marked += openings;
         list_remove(&receiver->link);
         list_push_front(&circle->receivers, &receiver->link);
     }
@@ -254,8 +250,9 @@ static int send_to_host(struct client *client, const uint32_t *tids, size_t coun
     for (size_t i = 0; i < count && context != TID_CONTEXT_GROUPS; i++) {
         if (map_put_flags(&client->unfenced, tids[i], 1) < 0)
             return CLIENT_PvmNoMem;
-        mark_message(peer_get(client, (int)tids[i])->receiver, label_of(context, tag),
-                     count > 1 && count <= opened_max(client));
+        const struct peer *peer = peer_get(client, (int)tids[i]);
+        add_mark(peer->receiver, peer->sent + 1, label_of(context, tag),
+                 count > 1 && count <= opened_max(client));
     }
     return 0;
 }
@@ -317,10 +314,9 @@ bool client_hand_names(struct client *client, int leader, int root)
             mark->handed_for = (uint32_t)root;
         }
     }
-    const struct msg_desc desc =
-        desc_quiet(TAG_CONTROL_FENCE, ENCODING_HANDED, (uint32_t)root, &names.wr);
-    const bool is_done =
-        !names.wr.bad && (desc.length == 0 || send_ahead(client, peer, desc) == 0);
+    const struct msg_desc desc = desc_quiet(TAG_CONTROL_FENCE, ENCODING_HANDED, (uint32_t)root,
+                                            &names.wr);
+    const bool is_done = !names.wr.bad && (desc.length == 0 || send_ahead(client, peer, desc) == 0);
     wr_fini(&names.wr);
     return is_done;
 }
@@ -331,8 +327,7 @@ void fences_keep_handed(struct client *client, struct msg *handed)
 }
 
 /* Without a route for names, they become debts that take the flow of fences. */
-static int forward_names(struct client *client, uint32_t tid,
-                         const struct wr *names)
+static int forward_names(struct client *client, uint32_t tid, const struct wr *names)
 {
     if (names->length == 0 || send_names(peer_find(client, (int)tid), names))
         return 0;
@@ -352,8 +347,7 @@ int fences_send_handed(struct client *client, uint32_t tid)
         if (room)
             msg_read(handed, room, handed->length);
     }
-    const int status =
-        names.bad ? CLIENT_PvmNoMem : forward_names(client, tid, &names);
+    const int status = names.bad ? CLIENT_PvmNoMem : forward_names(client, tid, &names);
     wr_fini(&names);
     LIST_EACH_ENTRY(struct msg, handed, &client->handed, link)
         if (status == 0 && handed->wait_id == (int)tid)

@@ -35,11 +35,9 @@ static void end_hold(struct client *client, struct peer *peer, struct msg *hold)
     struct handlers *handlers = &client->handlers;
     const uint64_t time = hold->time - 1;
     if (peer->time > time) {
-        if (hold->sequence >= peer->next - 1)
-            peer->time = time;
-        queue_backdate(&client->queue, hold->source, hold->sequence, time);
-        queue_backdate_list(&handlers->staged, !handlers->is_unsorted, hold->source, hold->sequence,
-                            time);
+        peer->time = queue_backdate(&client->queue, peer->tid, hold->sequence, time);
+        peer->time = queue_backdate_list(&handlers->staged, !handlers->is_unsorted, peer->tid,
+                                         hold->sequence, peer->time);
         handlers->is_unsorted = true;
     }
     msg_destroy(hold);
@@ -117,7 +115,8 @@ static bool precedes(const struct client *client, const struct msg *hold, const 
     if (hold->time > event->time || (event->tid != -1 && event->tid != hold->source))
         return false;
     return chain_is_blind(client) ||
-           (event->cause && cause_covers(event->cause, (uint32_t)hold->source, hold->hold.reported));
+           (event->cause &&
+            cause_covers(event->cause, (uint32_t)hold->source, hold->hold.reported));
 }
 
 /* A multicast that has reached this host may have no fence, and wait behind a missing message. */
@@ -182,18 +181,19 @@ struct msg *holds_skip(const struct client *client, struct msg *msg, int tag, bo
     return NULL;
 }
 
-static bool are_all_unseen_held(const struct client *client)
+static bool are_all_unseen_held(const struct client *client, int tag)
 {
     const struct queue *queue = &client->queue;
     LIST_EACH_ENTRY(const struct msg, msg, &queue->messages, link)
-        if (!queue_is_seen(queue, msg) && !is_held(client, msg, TID_CONTEXT_CONTROL, -1, true))
+        if (!queue_is_seen(queue, msg) && !is_held(client, msg, client->thread->context, tag, true))
             return false;
     return true;
 }
 
 bool holds_polled(struct client *client, int tid, int tag)
 {
-    const bool sees_one = tid != -1 || client_has_staged(client) || !are_all_unseen_held(client);
+    const bool sees_one = tid != -1 || client_has_staged(client) ||
+                          !are_all_unseen_held(client, tag);
     LIST_EACH_ENTRY(struct peer, peer, &client->held_peers, held_link) {
         LIST_EACH_ENTRY(struct msg, hold, &peer->holds, link) {
             hold->hold.is_skipped = true;

@@ -60,6 +60,7 @@ struct msg {
     bool is_aborted;     /* its sender ended before it was complete */
     uint64_t sequence;   /* of (source, this task) */
     uint64_t time;       /* of its sending on this host, or its arrival there; 0 = none */
+    uint64_t own_time;   /* before it was put behind the earlier messages of its sender */
     uint64_t arrival;    /* its number while it is queued: client/queue.h */
     uint32_t queue_slot; /* for client/queue_index.c */
     uint32_t length_due; /* the length announced in the first frame */

@@ -21,10 +21,10 @@
 
 /* The bits of a stamp that matter here. */
 enum {
-    PART_VERDICT = 1,      /* such messages have their own channel */
+    PART_VERDICT = 1,           /* such messages have their own channel */
     PART_COMBINED_BIT = 1 << 6, /* it stands for further members of its host */
-    PART_REFUSAL = 1 << 8, /* the note of a refused call, which is dropped when it arrives */
-    PART_ROOT_SHIFT = 9    /* the rest names the root; 0 passes for any */
+    PART_REFUSAL = 1 << 8,      /* the note of a refused call, which is dropped when it arrives */
+    PART_ROOT_SHIFT = 9         /* the rest names the root; 0 passes for any */
 };
 
 struct part_id {

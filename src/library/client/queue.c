@@ -106,22 +106,30 @@ static void mark_unsorted(struct queue *queue, uint64_t time)
     queue->unsorted_time = MIN_OF(queue->unsorted_time, time);
 }
 
-void queue_backdate_list(struct list *messages, bool is_sorted, int source, uint64_t last,
-                         uint64_t time)
+uint64_t queue_backdate_list(struct list *messages, bool is_sorted, int source, uint64_t last,
+                             uint64_t time)
 {
-    for (struct list *node = messages->prev; node != messages; node = node->prev) {
+    struct list *node = messages->prev;
+    while (node != messages &&
+           (msg_of(node)->time > time || (!is_sorted && msg_of(node)->source != source)))
+        node = node->prev;
+    for (node = node->next; node != messages; node = node->next) {
         struct msg *msg = msg_of(node);
-        if (msg->time <= time && (is_sorted || msg->source == source))
-            return;
-        if (msg->source == source && msg->sequence <= last)
-            msg->time = time;
+        if (msg->source != source)
+            continue;
+        if (msg->sequence > last)
+            time = MAX_OF(time, MIN_OF(msg->time, msg->own_time));
+        msg->time = time;
     }
+    return time;
 }
 
-void queue_backdate(struct queue *queue, int source, uint64_t last, uint64_t time)
+uint64_t queue_backdate(struct queue *queue, int source, uint64_t last, uint64_t time)
 {
-    queue_backdate_list(&queue->messages, !queue->is_unsorted, source, last, time);
+    const uint64_t latest =
+        queue_backdate_list(&queue->messages, !queue->is_unsorted, source, last, time);
     mark_unsorted(queue, time - 1);
+    return latest;
 }
 
 /* Returns the node after which |msg| belongs, or NULL if that is far from the end. */

@@ -96,11 +96,12 @@ static inline void queue_push(struct queue *queue, struct msg *msg)
 void queue_sort(struct queue *queue);
 /* The same for any list of messages. Those of equal time keep their order. */
 void queue_sort_list(struct list *messages);
-/* Dates the messages of |source| up to the sequence |last| no later than |time|. The first call
+/* Dates the messages of |source| up to the sequence |last| no later than |time|. Those that have
+ * only waited for them move up too. Returns the time of its last message, or |time|. The first call
  * leaves the queue to queue_sort(), the second the list to queue_sort_list(). */
-void queue_backdate(struct queue *queue, int source, uint64_t last, uint64_t time);
-void queue_backdate_list(struct list *messages, bool is_sorted, int source, uint64_t last,
-                         uint64_t time);
+uint64_t queue_backdate(struct queue *queue, int source, uint64_t last, uint64_t time);
+uint64_t queue_backdate_list(struct list *messages, bool is_sorted, int source, uint64_t last,
+                             uint64_t time);
 /* Unlinks and returns the last message as if it had not arrived; NULL unless it is unseen. */
 struct msg *queue_take_back(struct queue *queue);
 

@@ -19,8 +19,8 @@ static inline bool is_local_task(const struct client *client, int tid)
            !tids_are_nodes(tid, client->identity.tid);
 }
 
-/* True if a message with |count| receivers can reach |peer|, which may be NULL, in shared memory. An
- * older library would take a multicast before the others have it. */
+/* True if a message with |count| receivers can reach |peer|, which may be NULL, in shared memory.
+ * An older library would take a multicast before the others have it. */
 static inline bool has_pair_for(const struct peer *peer, size_t count)
 {
     return peer && peer->is_near && (count == 1 || peer->route->is_current);

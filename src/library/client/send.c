@@ -571,8 +571,8 @@ static struct peer *near_peer(struct client *client, uint32_t tid)
     return peer && peer->is_near ? peer : NULL;
 }
 
-/* Gives the same body to those of |set| that have a pair, and moves the others to the front. Returns
- * their number. With a |time| it wakes nobody. */
+/* Gives the same body to those of |set| that have a pair, and moves the others to the front.
+ * Returns their number. With a |time| it wakes nobody. */
 static size_t deal_out(struct client *client, const struct msg *msg, uint32_t *set, size_t count,
                        const struct message_head *head, uint64_t time)
 {
@@ -593,9 +593,10 @@ static size_t deal_out(struct client *client, const struct msg *msg, uint32_t *s
     return left;
 }
 
-/* Sends through shared memory, and returns as deal_out(). The first receiver could answer before the
- * last has its slot, so all get the message at one moment. If a receiver is on another host or has
- * no pair for that, all are left to the daemon, since an answer could overtake the daemon's copy. */
+/* Sends through shared memory, and returns as deal_out(). The first receiver could answer before
+ * the last has its slot, so all get the message at one moment. If a receiver is on another host or
+ * has no pair for that, all are left to the daemon, since an answer could overtake the daemon's
+ * copy. */
 static size_t mcast_near(struct client *client, const struct msg *msg, uint32_t *set, size_t count,
                          const struct message_head *head)
 {

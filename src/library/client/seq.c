@@ -242,6 +242,7 @@ static void deliver_in_turn(struct client *client, struct peer *peer, struct msg
     }
     give_cause(msg, peer);
     queue_date(&client->queue, msg);
+    msg->own_time = msg->time;
     peer->time = msg->time = MAX_OF(peer->time, msg->time);
     match_deliver(client, msg);
 }

@@ -36,10 +36,10 @@ int order_before_barrier(const char *group);
  * error. It returns 0 if an announced message has not come within a second, as from a stopped
  * daemon; input follows when that goes on. */
 int order_catch_up(void);
-/* The program may have taken a message by naming its sender or its tag, and then expects to find all
- * older ones. The first call fetches those of this host. The second precedes the end of a timeout,
- * and also waits for a match from another host (client_lacks_older()). They return 1 if the
- * search should be repeated, 0 if not, or an error. */
+/* The program may have taken a message by naming its sender or its tag, and then expects to find
+ * all older ones. The first call fetches those of this host. The second precedes the end of a
+ * timeout, and also waits for a match from another host (client_lacks_older()). They return 1 if
+ * the search should be repeated, 0 if not, or an error. */
 int order_catch_up_with_seen(void);
 int order_before_giving_up(int tid, int tag);
 

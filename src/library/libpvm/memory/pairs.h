@@ -171,7 +171,8 @@ static inline bool pair_set_bit(const struct pair *pair)
 /* True if pair->desc is a multicast that its sender has not yet given to all. */
 static inline bool pair_is_dealing(const struct pair *pair)
 {
-    const uint64_t time = atomic_load_explicit(&pair->peer.header->dealt_time, memory_order_acquire);
+    const uint64_t time =
+        atomic_load_explicit(&pair->peer.header->dealt_time, memory_order_acquire);
     return UNLIKELY(time == pair->desc.time) && time != 0;
 }
 

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Fences: when a task sends them, and how they date the messages of their receiver. */
+/* Fences: when a task sends them, and what they hold back at their receiver. */
 #include "room.h"
 
 #include "base/str.h"
+#include "client/hold.h"
+#include "client/marks.h"
+#include "client/send.h"
 #include "client/seq.h"
 #include "wire/reserved.h"
 #include "wire/team.h"
@@ -56,6 +59,8 @@ static void test_sending(void)
     SAME_TEXT(fences(), "80002:0 80001:3 80002:3", "a multicast, on the hosts where it differs");
     client_mcast(task, (int[]){WRITER, MASTER}, 2, 1);
     SAME_TEXT(fences(), "", "and not when it is repeated");
+    client_send(task, MASTER, 1);
+    SAME_TEXT(fences(), "", "nor for one of its receivers");
     client_skip_fences(task, true);
     client_send(task, WRITER, 1);
     client_skip_fences(task, false);
@@ -75,23 +80,36 @@ static void test_sending(void)
 
 static void arrive(int source, uint64_t sequence, int tag, uint64_t time)
 {
-    const struct msg_desc desc = {.tag = tag,
-                                  .context = tag == TAG_CONTROL_FENCE ? TID_CONTEXT_CONTROL : 0,
-                                  .encoding = ENCODING_XDR,
-                                  .sequence = sequence,
-                                  .time = time};
+    const struct msg_desc desc = {
+        .tag = tag, .context = 0, .encoding = ENCODING_XDR, .sequence = sequence, .time = time};
     client_input_desc(task, source, &desc);
 }
 
 /* A closing fence behind the message |last|, of a sender with a direct route. */
-static void close_behind(int source, uint32_t last, uint64_t time)
+static void close_behind(int source, uint32_t last, int tag, uint64_t time)
 {
     const struct msg_desc desc = {.tag = TAG_CONTROL_FENCE,
                                   .context = TID_CONTEXT_CONTROL,
-                                  .encoding = ENCODING_XDR,
+                                  .encoding = label_of(0, tag),
                                   .wait_id = 2 * last + 1,
                                   .time = time};
     client_input_desc(task, source, &desc);
+}
+
+/* The further messages of NEAR follow from the report of WORKER that came at |time|. */
+static void follow_report(uint64_t sequence, uint64_t time)
+{
+    struct wr wr = {0};
+    cause_write(&wr, &(struct cause){1, {{WORKER, time}}});
+    struct msg_desc desc = desc_quiet(TAG_CONTROL_NOOP, ENCODING_NOTE, 0, &wr);
+    desc.sequence = sequence;
+    client_input_desc(task, NEAR, &desc);
+    wr_fini(&wr);
+}
+
+static void set_state(enum fence_state state)
+{
+    input_control(task, &(struct message){.type = TM_FENCES, .tm_fences = {(uint8_t)state}});
 }
 
 /* The tags in the order in which receives from any task get them, as digits. */
@@ -142,9 +160,9 @@ static void play_named(bool has_pair, bool is_tid_reused)
 {
     fresh();
     struct client *writer = task_with_clock(WRITER), *master = task_with_clock(MASTER);
-    struct wire to_writer = {{.send = carry}, writer, ROOM_TID, false};
-    struct wire to_master = {{.send = carry}, master, ROOM_TID, false};
-    struct wire pair = {{.send = carry}, writer, MASTER, false};
+    struct wire to_writer = {{.send = carry, .is_current = true}, writer, ROOM_TID, false};
+    struct wire to_master = {{.send = carry, .is_current = true}, master, ROOM_TID, false};
+    struct wire pair = {{.send = carry, .is_current = true}, writer, MASTER, false};
     client_set_direct(task, WRITER, &to_writer.route);
     client_set_direct(task, MASTER, &to_master.route);
     client_set_route(master, WRITER, has_pair ? &pair.route : NULL);
@@ -158,13 +176,13 @@ static void play_named(bool has_pair, bool is_tid_reused)
     client_send(task, WRITER, 2);
     client_send(task, MASTER, 2);
     SAME_TEXT(fences(), "", "later ones do not");
-    OK(client_has_debts(master), "the receiver owes a fence");
+    OK(master->debts.count == 1, "the receiver owes a fence");
     if (is_tid_reused)
         client_direct_opened(writer, ROOM_TID);
     client_pass_debts(master);
-    OK(!client_has_debts(master) && client_is_unsettled(master) == !has_pair,
+    OK(master->debts.count == 0 && client_is_unsettled(master) == !has_pair,
        "without a pair it passes that on through the daemon");
-    OK((client_fenced_time(writer) < UINT64_MAX) == (has_pair && !is_tid_reused),
+    OK(holds_exist(writer) == (has_pair && !is_tid_reused),
        "the fence holds the task for which it was meant");
     client_set_direct(task, WRITER, NULL);
     client_send(task, WRITER, 3);
@@ -181,6 +199,31 @@ static void test_named(void)
     play_named(true, true);
 }
 
+static size_t names_bytes;
+
+static int measure_names(struct client_route *route, const struct msg_desc *desc)
+{
+    if (desc->tag == TAG_CONTROL_FENCE)
+        names_bytes = desc->length;
+    return 1;
+}
+
+static void test_large_farm(void)
+{
+    struct client_route route = {.send = measure_names, .is_current = true};
+    fresh();
+    for (int i = 0; i < 3 * 256; i++) {
+        if (i == 256)
+            fences();
+        client_set_direct(task, WRITER + i % 256, &route);
+        client_send(task, WRITER + i % 256, 1);
+    }
+    OK(client_out_is_empty(task) && names_bytes < 1024, "256 workers need no daemon");
+    route.is_current = false;
+    client_send(task, WRITER, 1);
+    OK(!client_out_is_empty(task), "but one with an older library gets no names");
+}
+
 static int handled;
 
 static int count_call(int mid)
@@ -188,20 +231,39 @@ static int count_call(int mid)
     return handled++;
 }
 
+/* The result of WORKER has the tag 1 and is missing. NEAR has its report, and sends the tag 2. */
+static void finish_before_result(void)
+{
+    close_behind(WORKER, 1, 1, 20);
+    follow_report(1, 21);
+    arrive(NEAR, 2, 2, 30);
+}
+
 static void test_late_results(void)
 {
     for (uint64_t unit = 0; unit <= 10; unit += 10) { /* without times, and with them */
         fresh();
-        arrive(NEAR, 1, 1, 1 * unit);
-        arrive(WORKER, 3, TAG_CONTROL_FENCE, 2 * unit);
-        arrive(NEAR, 2, 4, 3 * unit);
-        arrive(WORKER, 1, 2, 4 * unit);
-        OK(client_fenced_time(task) < client_times(task).latest, "a fence holds later messages");
-        arrive(WORKER, 2, 3, 5 * unit);
-        arrive(WORKER, 4, 5, 6 * unit);
-        OK(client_fenced_time(task) == UINT64_MAX, "until those before it have come");
-        EQUAL(taken(), 12345, "they go before all that came after the fence");
+        close_behind(WORKER, 2, 5, 2 * unit);
+        arrive(NEAR, 1, 1, 3 * unit);
+        follow_report(2, 2 * unit + 1);
+        arrive(NEAR, 3, 6, 4 * unit);
+        arrive(WRITER, 1, 2, 5 * unit);
+        arrive(NEAR + 1, 1, 3, 6 * unit);
+        EQUAL(taken(), 123, "only a message that follows from the report is held");
+        arrive(WORKER, 1, 4, 7 * unit);
+        arrive(WORKER, 2, 5, 8 * unit);
+        arrive(WORKER, 3, 7, 9 * unit);
+        EQUAL(taken(), 4567, "the messages before the fence go ahead of it");
     }
+    fresh();
+    close_behind(WORKER, 1, 1, 20);
+    follow_report(1, 19);
+    arrive(NEAR, 2, 2, 30);
+    EQUAL(taken(), 2, "an earlier report holds nothing");
+    set_state(FENCES_BLIND);
+    arrive(NEAR + 1, 1, 3, 40);
+    arrive(WRITER, 1, 4, 50);
+    EQUAL(taken(), 4, "beside an older library all later messages of this host are held");
 }
 
 static void test_fence_read_late(void)
@@ -212,69 +274,108 @@ static void test_fence_read_late(void)
             client_add_handler(task, -1, 9, 0, count_call);
         arrive(NEAR, 1, 2, 30);
         arrive(WORKER, 1, 1, 40);
-        arrive(WORKER, 2, TAG_CONTROL_FENCE, 20);
-        EQUAL(taken(), 12, "a fence also dates what is delivered already");
+        arrive(WORKER, 2, 3, 50);
+        close_behind(WORKER, 1, 1, 20);
+        EQUAL(taken(), 123, "a fence also dates what is delivered already, but no later message");
     }
-}
-
-static void test_closing(void)
-{
     fresh();
-    close_behind(WORKER, 2, 20);
-    close_behind(WORKER, 2, 21);
+    arrive(WORKER, 2, 2, 25);
     arrive(NEAR, 1, 3, 30);
     arrive(WORKER, 1, 1, 40);
-    EQUAL(client_fenced_time(task), 19, "a closing fence holds, also if it is repeated");
-    arrive(WORKER, 2, 2, 50);
-    arrive(WORKER, 3, 4, 60);
-    EQUAL(taken(), 1234, "it dates the messages before it, and has no number");
+    close_behind(WORKER, 1, 1, 20);
+    EQUAL(taken(), 123, "except one that has only waited");
+}
+
+static void test_polls(void)
+{
+    fresh();
+    finish_before_result();
+    OK(!client_lacks_older(task, -1, 1), "no poll waits before the program has the later message");
+    OK(client_receive(task, -1, 2) > 0, "a receive of another tag takes that");
+    OK(client_lacks_older(task, -1, 1) && client_lacks_older(task, WORKER, -1),
+       "now a poll for the result waits");
+    OK(!client_lacks_older(task, -1, 2) && !client_lacks_older(task, WRITER, 1), "but no other");
 
     fresh();
-    arrive(NEAR, 1, 2, 30);
-    arrive(WORKER, 1, 1, 40);
-    arrive(WORKER, 2, 3, 50);
-    close_behind(WORKER, 1, 20);
-    EQUAL(taken(), 123, "if it is read late, it dates no later message");
+    finish_before_result();
+    EQUAL(client_nrecv(task, -1, 2), 0, "a poll skips the missing message");
+    OK(client_nrecv(task, -1, 2) > 0, "and the next one passes it");
 
-    close_behind(WORKER, 3, 60);
-    peer_ended(task, WORKER);
-    OK(client_fenced_time(task) == UINT64_MAX, "the end of its sender releases it");
-    close_behind(WORKER, 4, 70);
-    OK(client_fenced_time(task) == UINT64_MAX, "also if that is known first");
+    for (int polls = 0; polls < 8; polls++) {
+        int tag = 1 + polls % 2;
+        fresh();
+        finish_before_result();
+        for (int i = 0; client_nrecv(task, -1, tag) == 0 && i < 20; i++, tag = 3 - tag)
+            if (i == polls / 2)
+                arrive(WORKER, 1, 1, 40);
+        EQUAL(tag, 1, "polls for both tags in turn find the result first");
+    }
 }
 
 static void test_handler_waits(void)
 {
     fresh();
-    client_add_handler(task, -1, 9, 0, count_call);
-    arrive(WORKER, 2, TAG_CONTROL_FENCE, 20);
-    arrive(NEAR, 1, 9, 30);
-    OK(taken() == 0 && handled == 0, "the handler of a later message waits");
+    client_add_handler(task, -1, 2, 0, count_call);
+    finish_before_result();
+    arrive(WRITER, 1, 3, 35);
+    OK(taken() == 3 && handled == 0,
+       "the handler of a held message waits, and other messages pass");
+    arrive(WRITER, 2, 2, 36);
+    OK(taken() == 0 && handled == 1, "also those for that handler");
     arrive(WORKER, 1, 1, 40);
-    OK(taken() == 1 && handled == 1, "for the earlier one");
+    OK(taken() == 1 && handled == 2, "it runs after the result");
 }
 
 static void test_lost_sender(void)
 {
     fresh();
-    arrive(WORKER, 2, TAG_CONTROL_FENCE, 50);
-    arrive(WRITER, 2, TAG_CONTROL_FENCE, 20);
-    EQUAL(client_fenced_time(task), 19, "the oldest fence counts");
+    close_behind(WORKER, 1, 1, 20);
+    peer_ended(task, WORKER);
+    OK(!holds_exist(task), "the end of its sender ends a hold");
+    close_behind(WORKER, 2, 1, 30);
+    OK(!holds_exist(task), "also if that is known first");
+    close_behind(WRITER, 1, 1, 40);
     client_input(task, &(struct frame){.kind = FRAME_ABORT, .source = WRITER, .sequence = 1});
-    EQUAL(client_fenced_time(task), 49, "it holds no more when its message is lost");
-    client_input(task, &(struct frame){.kind = FRAME_ABORT, .source = WORKER & TID_HOST});
-    OK(client_fenced_time(task) == UINT64_MAX, "or its host");
+    OK(!holds_exist(task), "so does the loss of its message");
+    close_behind(MASTER, 1, 1, 50);
+    client_input(task, &(struct frame){.kind = FRAME_ABORT, .source = MASTER & TID_HOST});
+    OK(!holds_exist(task), "or of its host");
+}
+
+/* True if the task has learnt something from a mailbox that gave |status|. */
+static bool learns_from(int status)
+{
+    const uint64_t version = task->chain.version;
+    struct arena arena = {0};
+    struct message message = {.type = TM_RECVINFO, .tm_recvinfo = {.name = "stop"}};
+    const int wait = client_request(task, &message);
+    input_control(task, &(struct message){TM_INFO, .tm_info = {(uint32_t)wait, status, {0}}});
+    client_answer(task, wait, &arena, &message);
+    arena_fini(&arena);
+    return task->chain.version != version;
+}
+
+static void test_answers(void)
+{
+    client_destroy(task);
+    task = task_with_clock(ROOM_TID);
+    OK(!learns_from(PvmNotFound), "a host without fences has no reports");
+    set_state(FENCES_SEEN);
+    OK(!learns_from(PvmNotFound), "the same answer again is none");
+    OK(learns_from(0), "a new one may be");
 }
 
 int main(void)
 {
     TEST(test_sending);
     TEST(test_named);
+    TEST(test_large_farm);
     TEST(test_late_results);
     TEST(test_fence_read_late);
-    TEST(test_closing);
+    TEST(test_polls);
     TEST(test_handler_waits);
     TEST(test_lost_sender);
+    TEST(test_answers);
     client_destroy(task);
     return tap_done();
 }
