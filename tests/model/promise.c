@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A model of the promise of a multicast (libpvm/order.h), explored in every order on both memories.
+/* A model of the promise of a multicast (libpvm/order.h), as libraries before 4.3.0 give it.
  * The sender publishes a message to two receivers, and then promises a later one. The first
  * receiver answers to the last, which may meanwhile have dropped the sender from its ready set.
  *

@@ -11,6 +11,7 @@ import pytest
 import netbed
 import order
 import pvmtest
+import releases
 import thresholds
 from planting import accepts
 
@@ -127,6 +128,26 @@ class SilentFarm(Farm):
 
     def sample_of(self, host):
         return self.rng.sample([task for task in self.tasks if self.hosts[task] == host], 2)
+
+
+class RelayedFarm(Farm):
+    """The master passes the report on in another |way| than by a message."""
+
+    def __init__(self, way, seed, scale):
+        manners = [order.ENDS_EARLY | order.DONT_ROUTE] * 5
+        order.Program.__init__(self, seed, scale, [1, 1, 1, 1, 0], manners)
+        master, relay, collector, _, worker = self.tasks
+        members = self.tasks[:4] if way == order.BY_LATE_BARRIER else [master, relay]
+        if way == order.BY_LATE_BARRIER:
+            self.steps += [order.Step(task, order.MEET, tag=way) for task in members]
+        self.tell(relay, worker)
+        self.send(worker, collector, RESULT, is_sized=True)
+        self.tell(worker, master)
+        post = len(self.steps)
+        self.steps.append(order.Step(master, order.POST, tag=way))
+        self.steps += [order.Step(task, order.WAIT, post, way) for task in members[1:]]
+        self.send(relay, collector, RESULT)
+        self.receive_all(collector)
 
 
 class HeldFarm(Farm):
@@ -254,9 +275,10 @@ def slow_down(network, hosts=OTHER_HOSTS):
             netbed.command(*network.enter(place), "tc", "qdisc", "add", "dev", device, *shape)
 
 
-def play(side, network, kind, cases):
+def play(side, network, kind, cases, **variables):
     order.play(side, kind, cases, network.enter(netbed.SWITCH), host_name=MASTER_ADDRESS,
-               environment=network.environment(), hosts=[*map(netbed.address_of, OTHER_HOSTS)])
+               environment=network.environment() | variables,
+               hosts=[*map(netbed.address_of, OTHER_HOSTS)])
 
 
 @pytest.mark.parametrize("links", [pytest.param("fast", marks=pytest.mark.full), "slow"])
@@ -277,6 +299,30 @@ def test_results_come_before_a_report_by(request, network, name, way):
     slow_down(network)
     play(request.getfixturevalue(name), network, functools.partial(SilentFarm, WAYS[way]),
          [(seed, order.Scale(bytes=SILENT_BYTES)) for seed in seeds])
+
+
+@pytest.mark.parametrize("way", ["a barrier with the collector", "an exit"])
+def test_results_come_before_a_report_that_is_passed_on_by(ours, network, way):
+    slow_down(network)
+    play(ours, network, functools.partial(RelayedFarm, WAYS[way]),
+         [(0, order.Scale(bytes=SILENT_BYTES))])
+
+
+@pytest.mark.full
+def test_the_order_holds_beside_the_last_library_without_causes(ours, network, build):
+    def mixed(seed, scale):
+        farm = SilentFarm(order.BY_REDUCE, seed, scale) if seed % 3 == 2 else Farm(seed, scale)
+        for task in farm.rng.sample(farm.tasks, farm.rng.randint(1, 4)):
+            farm.manners[task] |= order.OLD_LIBRARY
+        return farm
+
+    release = releases.RELEASES["e3ef5487"]
+    if reason := releases.missing(build, release):
+        pytest.skip(reason)
+    slow_down(network)
+    play(ours, network, mixed,
+         [(seed, order.Scale(bytes=SILENT_BYTES // 4)) for seed in pvmtest.seeds(30, 30, 300)],
+         PVM_TEST_OLD_LIB=str(releases.make(build, release).lib), PVM_EXPORT="PVM_TEST_OLD_LIB")
 
 
 def test_others_go_on_while_a_link_or_a_neighbour_stands_still(side, network):

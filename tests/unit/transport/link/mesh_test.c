@@ -218,6 +218,21 @@ static void peer_window_holds(void)
     net_fini(&net);
 }
 
+static void spare_memory_lifts_peer_window(void)
+{
+    start_pair(9);
+    net.nodes[1].mesh->config.spare_bytes = 6 << 20;
+    net.consume = false;
+    for (uint32_t flow = 0; flow < 20; flow++) {
+        for (unsigned i = 0; i < 16; i++)
+            net_write(&net, 0, 1, 10 + flow, 65536, i);
+    }
+    net_run(&net, 20 * SECOND);
+    OK(net.nodes[1].frame_bytes > MESH_PEER_WINDOW_BYTES + (3 << 20), "more flows may lag");
+    OK(net.nodes[1].frame_bytes <= MESH_PEER_WINDOW_BYTES + (6 << 20), "within that memory");
+    net_fini(&net);
+}
+
 static void fair_flows_count(struct net *net_, struct net_node *node, struct mesh_event *event)
 {
     uint64_t *bytes = net_->context;
@@ -758,6 +773,7 @@ int main(void)
     TEST(flows_in_order);
     TEST(flow_window_holds);
     TEST(peer_window_holds);
+    TEST(spare_memory_lifts_peer_window);
     TEST(flows_are_fair);
     TEST(reset_flow);
     TEST(idle_flows_are_forgotten);
