@@ -115,6 +115,8 @@ class SilentFarm(Farm):
         # The leader of a host's reduction has the lowest tid, and its own part brings a fence.
         for _ in range(self.rng.randint(1, 2)):
             self.send(max(workers), collector, FIRST_OWN_TAG, is_sized=True)
+        if way == order.BY_REDUCE:
+            self.send(max(workers), master, FIRST_OWN_TAG, is_sized=True)
         first = len(self.steps)
         self.steps += [order.Step(task, order.POST, 0, way, master)
                        for task in (*workers, *bystanders)]
@@ -122,6 +124,7 @@ class SilentFarm(Farm):
                        order.Step(master, order.WAIT, first + 1,
                                   way if way == order.BY_EXIT else order.NOTHING)]
         self.send(master, collector, FIRST_OWN_TAG)
+        self.receive_all(master, order.POLL_ONCE)
         self.receive_all(collector)
         for task in workers if way != order.BY_EXIT else []:
             self.tell(master, task)

@@ -31,6 +31,7 @@ static void count_received(struct client *client, const struct msg_desc *desc)
     chain_learn(client, client->recent->cause);
     queue_see_all(&client->queue);
     client->queue.seen_time = MAX_OF(client->queue.seen_time, desc->time);
+    client->chain.heard_time = client->queue.seen_time;
 }
 
 void client_bypass_copy(struct client *client, const struct msg_desc *desc, void *memory,

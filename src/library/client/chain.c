@@ -31,6 +31,12 @@ uint64_t chain_now(const struct client *client)
     return MAX_OF(now, client->queue.latest_time);
 }
 
+static void learn_all(struct client *client)
+{
+    if (cause_add(&client->chain.learnt, CAUSE_ALL, chain_now(client)))
+        client->chain.version++;
+}
+
 /* ---- the causes of arriving messages ---- */
 
 /* Gives |peer| an empty cause. Without memory it returns NULL, and the task assumes the worst. */
@@ -43,7 +49,7 @@ static struct cause *renew_cause(struct client *client, struct peer *peer, bool 
     struct shared_cause *shared = peer->cause;
     if (!shared) {
         client->chain.host_state = FENCES_BLIND;
-        chain_learn_all(client);
+        learn_all(client);
         return NULL;
     }
     shared->references = 1;
@@ -113,16 +119,19 @@ NOINLINE void chain_learn_cause(struct client *client, struct shared_cause *shar
         cause_join(&chain->heard, &shared->cause);
 }
 
-void chain_learn_all(struct client *client)
+void chain_hear_all(struct client *client)
 {
-    if (cause_add(&client->chain.learnt, CAUSE_ALL, chain_now(client)))
-        client->chain.version++;
+    learn_all(client);
+    cause_add(&client->chain.heard, CAUSE_ALL, chain_now(client));
 }
 
 void client_barrier_passed(struct client *client, bool has_unread)
 {
-    if (has_unread || has_fences(client))
-        chain_learn_all(client);
+    if (!has_unread && !has_fences(client))
+        return;
+    chain_hear_all(client);
+    client->chain.heard_time = chain_now(client);
+    client->queue.seen_time = MAX_OF(client->queue.seen_time, client->chain.heard_time);
 }
 
 uint64_t chain_question(const struct message *request)
@@ -134,6 +143,12 @@ uint64_t chain_question(const struct message *request)
     case TM_RECVINFO:
         return hash_number(hash_word(hash, request->tm_recvinfo.name),
                            (uint64_t)request->tm_recvinfo.index);
+    case TM_PUTINFO:
+        return hash_number(hash_word(hash, request->tm_putinfo.name),
+                           (uint64_t)request->tm_putinfo.index);
+    case TM_DELINFO:
+        return hash_number(hash_word(hash, request->tm_delinfo.name),
+                           (uint64_t)request->tm_delinfo.index);
     case TM_LISTINFO:
         return hash_word(hash, request->tm_listinfo.pattern);
     case TM_TASKS:
@@ -160,13 +175,10 @@ static bool may_show_report(enum message_type request, const struct message *ans
     case TM_PSTAT:
     case TM_SIGNAL:
         return answer->type != TM_DONE || answer->tm_done.status < 0;
-    case TM_BARRIER:
     case TM_JOINGROUP:
     case TM_JOIN_VIEWING:
     case TM_TEAM:
-    case TM_PUTINFO:
     case TM_PUTPIECE:
-    case TM_DELINFO:
         return true;
     default:
         return false;
@@ -178,8 +190,10 @@ void chain_learn_answer(struct client *client, enum message_type request, uint64
 {
     const bool is_news = question ? is_new_answer(&client->chain, question, bytes)
                                   : may_show_report(request, answer);
-    if (is_news && has_fences(client))
-        chain_learn_all(client);
+    if (request == TM_BARRIER)
+        client_barrier_passed(client, false);
+    else if (is_news && has_fences(client))
+        learn_all(client);
 }
 
 /* ---- telling ---- */

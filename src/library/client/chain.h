@@ -25,7 +25,8 @@ struct chain {
     uint8_t host_state; /* enum fence_state */
     uint64_t version;   /* of |learnt|; 0 while that is empty */
     struct cause learnt;
-    struct cause heard;                /* the part of it that came by messages of this host */
+    struct cause heard;  /* the part of it that makes a poll wait: client_lacks_older() */
+    uint64_t heard_time; /* of the last barrier, part, notice or message of this host */
     uint64_t answers[CHAIN_QUESTIONS]; /* hashes of recent questions with their answers */
 };
 
@@ -63,8 +64,9 @@ static inline void chain_learn(struct client *client, struct shared_cause *share
         chain_learn_cause(client, shared);
 }
 
-void chain_learn_all(struct client *client);
-/* A hash of |request| if that only reads, else 0. The same answer to it is no news. */
+/* The same for a message that may follow from any report so far. */
+void chain_hear_all(struct client *client);
+/* A hash of |request| if the same answer to it is no news, else 0. */
 uint64_t chain_question(const struct message *request);
 /* Call when the program gets |answer|, which was decoded from |bytes|. */
 void chain_learn_answer(struct client *client, enum message_type request, uint64_t question,

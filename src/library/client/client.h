@@ -122,6 +122,18 @@ struct client_identity {
     uint32_t resumptions; /* number of suspensions that have ended */
 };
 
+enum { CLIENT_POLLS_KEPT = 8 };
+
+/* The last different polls and timeouts of a thread, latest first (client/hold.h). */
+struct client_polls {
+    struct client_poll {
+        int tid, tag, context;
+    } items[CLIENT_POLLS_KEPT];
+    int count;
+    int others;    /* during a call: so many were made since the same one */
+    bool is_first; /* during a call: it was not among them */
+};
+
 /* The state of one thread of the program (docs/decisions/0019), initially zero. A buffer is active
  * in at most one thread: activating it deactivates it in the others. */
 struct client_thread {
@@ -129,6 +141,7 @@ struct client_thread {
     int receive_mid;
     int context;
     uint64_t refused; /* client_skip_refused() */
+    struct client_polls polls;
     struct reasons reasons;
     bool skips_fences;
     bool is_listed;
@@ -337,6 +350,9 @@ struct client_times {
 struct client_times client_times(const struct client *client);
 /* All messages up to |time| are delivered. A new client has no horizon. */
 void client_set_horizon(struct client *client, uint64_t time);
+/* These bracket a poll, or a receive with a timeout. |is_content|: it has left a match waiting. */
+void client_begin_poll(struct client *client, int tid, int tag);
+void client_end_poll(struct client *client, bool is_content);
 /* True if a message for this receive is on its way, and comes before one that the program has got
  * (client/hold.h). */
 bool client_lacks_older(const struct client *client, int tid, int tag);

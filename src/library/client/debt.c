@@ -70,9 +70,11 @@ static int pass_debt(struct client *client, const struct name *name, struct debt
     const uint32_t tid = ((uint32_t)client->identity.tid & TID_HOST) | name->receiver;
     const struct peer *peer = peer_find(client, (int)tid);
     uint8_t bytes[DEBT_BYTES];
-    const struct msg_desc desc = encode_debt(bytes, name, times);
-    if ((int)tid == client->identity.tid)
+    struct msg_desc desc = encode_debt(bytes, name, times);
+    if ((int)tid == client->identity.tid) {
+        desc.time = times.reported;
         return client_input_desc(client, (int)tid, &desc);
+    }
     if (peer && peer->is_near && peer->route->send(peer->route, &desc) == 1)
         return 0;
     count_unpaired(client, tid);
@@ -163,7 +165,7 @@ bool debt_to_closing(const struct client *client, struct msg *debt)
     debt->source = (int)rd_u32(&rd);
     debt->wait_id = (int)rd_u32(&rd);
     const uint64_t learnt = rd_u64(&rd);
-    debt->hold.reported = rd_u64(&rd);
+    debt->reported = rd_u64(&rd);
     const struct peer *peer = peer_find(client, debt->source);
     return peer && peer->opened_time && peer->opened_time <= learnt;
 }

@@ -170,6 +170,16 @@ static client_handler_f handler_of(const struct handlers *handlers, const struct
     return NULL;
 }
 
+bool handlers_match(const struct handlers *handlers, int source, uint32_t label)
+{
+    ARRAY_EACH(row, handlers->rows, handlers->count) {
+        if (row->function && fields_overlap(row->source, source) &&
+            label_matches(label, row->context, row->tag))
+            return true;
+    }
+    return false;
+}
+
 /* ---- delivery ---- */
 
 void handlers_deliver(struct client *client, struct msg *msg)

@@ -15,6 +15,7 @@
 #include "base/list.h"
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct client;
 struct handler;
@@ -43,5 +44,8 @@ static inline bool handlers_are_idle(const struct handlers *handlers)
 
 /* Takes over the delivered |msg| and stages it. */
 void handlers_deliver(struct client *client, struct msg *msg);
+
+/* True if a message of |source| with this |label| (client/label.h) may go to a handler. */
+bool handlers_match(const struct handlers *handlers, int source, uint32_t label);
 
 #endif

@@ -2,10 +2,13 @@
 /* Receives fences, keeps the holds, and dates the messages for which they have waited. */
 #include "client/hold.h"
 
+#include "base/each.h"
 #include "client/debt.h"
 #include "client/fence.h"
 #include "client/relayed.h"
 #include "client/seq.h"
+
+enum { EXACT_MAX = 32 }; /* of one sender's missing messages; the others count by their labels */
 
 /* ---- beginning and ending ---- */
 
@@ -39,6 +42,8 @@ static void end_hold(struct client *client, struct peer *peer, struct msg *hold)
         peer->time = queue_backdate_list(&handlers->staged, !handlers->is_unsorted, peer->tid,
                                          hold->sequence, peer->time);
         handlers->is_unsorted = true;
+        if (client->queue.horizon != UINT64_MAX) /* a sweep runs its handler first */
+            client->queue.horizon = MIN_OF(client->queue.horizon, time);
     }
     msg_destroy(hold);
 }
@@ -48,24 +53,48 @@ NOINLINE void holds_release(struct client *client, struct peer *peer)
     LIST_EACH_ENTRY(struct msg, hold, &peer->holds, link) {
         if (is_missing(peer, hold))
             return;
+        client->held_time = client->queue.latest_time;
         end_hold(client, peer, hold);
     }
     list_remove(&peer->held_link);
+}
+
+static struct msg *msg_at(const struct list *node)
+{
+    return LIST_ENTRY(node, struct msg, link);
+}
+
+/* Returns false if no time of |hold| is above that of |later|. */
+static bool lower_times(struct msg *hold, const struct msg *later)
+{
+    const bool is_above = hold->time > later->time || hold->reported > later->reported;
+    hold->time = MIN_OF(hold->time, later->time);
+    hold->reported = MIN_OF(hold->reported, later->reported);
+    return is_above;
+}
+
+/* A report that overtakes a message overtakes the earlier ones too. So both times rise along the
+ * list. */
+static void insert_hold(struct list *holds, struct msg *hold)
+{
+    struct list *place = holds->prev;
+    for (; place != holds && msg_at(place)->sequence > hold->sequence; place = place->prev)
+        lower_times(hold, msg_at(place));
+    list_insert_between(&hold->link, place, place->next);
+    while (place != holds && lower_times(msg_at(place), hold))
+        place = place->prev;
 }
 
 static void take_closing(struct client *client, struct peer *peer, struct msg *hold)
 {
     date_fence(&client->queue, hold);
     hold->sequence = peer->next == SEQUENCE_CUT ? SEQUENCE_CUT - 1 : sequence_before(peer, hold);
-    hold->hold.is_skipped = hold->hold.is_polled = false;
     if (!is_missing(peer, hold)) {
         end_hold(client, peer, hold);
         return;
     }
-    struct list *place = peer->holds.prev;
-    while (place != &peer->holds && LIST_ENTRY(place, struct msg, link)->sequence > hold->sequence)
-        place = place->prev;
-    list_insert_between(&hold->link, place, place->next);
+    insert_hold(&peer->holds, hold);
+    labels_add(&peer->awaited, hold->encoding);
     list_move_back(&client->held_peers, &peer->held_link);
     if (hold->wait_id & FENCE_MAY_LOSE) /* its end limits the wait */
         client_watch(client, hold->source);
@@ -78,14 +107,16 @@ static void take_opening(struct client *client, struct peer *peer, struct msg *o
         opening->time = chain_now(client);
     peer->report_time = MAX_OF(peer->report_time, opening->time);
     chain_take_report(client, peer, peer->report_time);
-    if (opening->length > 0 && client->identity.protocol >= PROTOCOL_TASK_FENCES)
+    if (opening->length > 0 && client->identity.protocol >= PROTOCOL_TASK_FENCES) {
+        peer->time = MAX_OF(peer->time, opening->time); /* a name may be for this task */
         debts_take_names(client, opening);
+    }
     msg_destroy(opening);
 }
 
 void fence_deliver(struct client *client, struct peer *peer, struct msg *fence)
 {
-    fence->hold.reported = fence->time;
+    fence->reported = fence->time;
     if (fence->sequence != 0 && fence->encoding == ENCODING_HANDED)
         fences_keep_handed(client, fence);
     else if (fence->sequence != 0)
@@ -98,119 +129,170 @@ void fence_deliver(struct client *client, struct peer *peer, struct msg *fence)
         msg_destroy(fence);
 }
 
+/* ---- polls in turn ---- */
+
+static bool is_same_poll(const struct client_poll *poll, const struct client_poll *other)
+{
+    return poll->tag == other->tag && poll->tid == other->tid && poll->context == other->context;
+}
+
+void client_begin_poll(struct client *client, int tid, int tag)
+{
+    struct client_polls *polls = &client->thread->polls;
+    const struct client_poll poll = {tid, tag, client->thread->context};
+    int at = 0;
+    while (at < polls->count && !is_same_poll(&polls->items[at], &poll))
+        at++;
+    polls->is_first = at == polls->count;
+    polls->others = MIN_OF(at, CLIENT_POLLS_KEPT - 1);
+    polls->count = MAX_OF(polls->count, polls->others + 1);
+    for (int i = polls->others; i > 0; i--)
+        polls->items[i] = polls->items[i - 1];
+    polls->items[0] = poll;
+}
+
+void client_end_poll(struct client *client, bool is_content)
+{
+    struct client_polls *polls = &client->thread->polls;
+    polls->others = 0;
+    polls->is_first = false;
+    if (is_content && polls->count > 0)
+        memmove(polls->items, polls->items + 1, (size_t)--polls->count * sizeof(polls->items[0]));
+}
+
+/* True if a message for another poll of the loop has come late, and gone ahead of |msg|. */
+static bool yields_to_other_poll(const struct client *client, const struct msg *msg)
+{
+    const struct client_polls *polls = &client->thread->polls;
+    if (msg->time > client->held_time || msg->time <= client->queue.seen_time || polls->others == 0)
+        return false;
+    for (const struct list *node = msg->link.prev; node != &client->queue.messages;
+         node = node->prev) {
+        ARRAY_EACH(poll, polls->items + 1, polls->others) {
+            if (queue_matches(msg_at(node), poll->tid, poll->tag, poll->context))
+                return true;
+        }
+    }
+    return false;
+}
+
 /* ---- holding ---- */
 
-/* Something on this host, and the receive that asks whether a missing message comes before it. */
+/* A message of this host, or all that the program has heard. */
 struct event {
     const struct cause *cause; /* or NULL */
     uint64_t time;
-    int tid;
-    int context;
-    int tag;
-    bool is_unseen; /* by a poll */
 };
 
-static bool precedes(const struct client *client, const struct msg *hold, const struct event *event)
+/* A receive, which asks whether it lacks a message from before an event. */
+struct search {
+    struct client_poll own;
+    int others; /* polls that count too */
+    bool runs_handlers;
+};
+
+static struct event all_heard(const struct client *client)
 {
-    if (hold->time > event->time || (event->tid != -1 && event->tid != hold->source))
+    return (struct event){&client->chain.heard, client->chain.heard_time};
+}
+
+static bool precedes(const struct client *client, const struct msg *hold, struct event event)
+{
+    if (hold->time > event.time)
         return false;
     return chain_is_blind(client) ||
-           (event->cause &&
-            cause_covers(event->cause, (uint32_t)hold->source, hold->hold.reported));
+           (event.cause && cause_covers(event.cause, (uint32_t)hold->source, hold->reported));
+}
+
+static bool poll_matches(const struct client_poll *poll, int source, uint32_t label)
+{
+    return (poll->tid == -1 || poll->tid == source) &&
+           label_matches(label, poll->context, poll->tag);
+}
+
+/* Once the program has heard of |hold|, the other polls wait for its message themselves. */
+static bool could_take(const struct client *client, const struct search *search,
+                       const struct msg *hold, uint32_t label)
+{
+    ARRAY_EACH(poll, client->thread->polls.items + 1, search->others) {
+        if (poll_matches(poll, hold->source, label) && !precedes(client, hold, all_heard(client)))
+            return true;
+    }
+    return poll_matches(&search->own, hold->source, label) ||
+           (search->runs_handlers && handlers_match(&client->handlers, hold->source, label));
 }
 
 /* A multicast that has reached this host may have no fence, and wait behind a missing message. */
-static bool has_match_behind(const struct peer *peer, const struct event *event)
+static bool lacks_match(const struct client *client, const struct search *search,
+                        const struct peer *peer, struct event event)
 {
-    LIST_EACH_ENTRY(const struct msg, msg, &peer->pending, link)
-        if (msg->is_complete && msg->time <= event->time &&
-            queue_matches(msg, -1, event->tag, event->context))
+    const struct msg *last = NULL;
+    int steps = 0;
+    LIST_EACH_ENTRY(const struct msg, hold, &peer->holds, link) {
+        if (!precedes(client, hold, event) || ++steps > EXACT_MAX)
+            break;
+        if (could_take(client, search, hold, hold->encoding))
+            return true;
+        last = hold;
+    }
+    if (!last)
+        return false;
+    LIST_EACH_ENTRY(const struct msg, msg, &peer->pending, link) {
+        if (++steps > EXACT_MAX)
+            break;
+        if (msg->is_complete && msg->time <= event.time &&
+            could_take(client, search, last, label_of(msg->context, msg->tag)))
+            return true;
+    }
+    for (size_t i = 0; steps > EXACT_MAX && i < peer->awaited.count; i++)
+        if (could_take(client, search, last, peer->awaited.items[i]))
             return true;
     return false;
 }
 
-static bool lacks_match(const struct client *client, const struct peer *peer,
-                        const struct event *event)
-{
-    bool lacks_any = false;
-    LIST_EACH_ENTRY(const struct msg, hold, &peer->holds, link) {
-        if (!precedes(client, hold, event))
-            continue;
-        if (label_matches(hold->encoding, event->context, event->tag) ||
-            (event->is_unseen && (hold->hold.is_polled || !hold->hold.is_skipped)))
-            return true;
-        lacks_any = true;
-    }
-    return lacks_any && has_match_behind(peer, event);
-}
-
-static bool must_wait(const struct client *client, const struct event *event)
+static bool must_wait(const struct client *client, const struct search *search, struct event event)
 {
     LIST_EACH_ENTRY(const struct peer, peer, &client->held_peers, held_link)
-        if (lacks_match(client, peer, event))
+        if (lacks_match(client, search, peer, event))
             return true;
     return false;
 }
 
-static bool is_held(const struct client *client, const struct msg *msg, int context, int tag,
-                    bool is_unseen)
+static bool is_held(const struct client *client, const struct search *search, const struct msg *msg)
 {
-    const bool is_far = msg->cause ? msg->cause->is_far
-                                   : msg->source != (int)TID_DAEMON &&
-                                         !is_on_this_host(client, msg->source);
-    const struct event event = {
-        msg->cause ? &msg->cause->cause : NULL, msg->time, -1, context, tag, is_unseen};
-    return !is_far && must_wait(client, &event);
+    if (msg->cause)
+        return !msg->cause->is_far &&
+               must_wait(client, search, (struct event){&msg->cause->cause, msg->time});
+    return (msg->source == (int)TID_DAEMON || is_on_this_host(client, msg->source)) &&
+           must_wait(client, search, (struct event){NULL, msg->time});
 }
+
+static const struct search any_message = {.own = {-1, -1, -1}};
 
 bool hold_keeps(const struct client *client, const struct msg *msg)
 {
-    return holds_exist(client) && is_held(client, msg, -1, -1, false);
+    return holds_exist(client) && is_held(client, &any_message, msg);
 }
 
+/* The first poll of a loop cannot know the others. It meets the missing message as its new one. */
 struct msg *holds_skip(const struct client *client, struct msg *msg, int tag, bool is_poll)
 {
     const struct queue *queue = &client->queue;
-    const int context = client->thread->context;
+    const struct client_thread *thread = client->thread;
+    const struct search search = {{-1, tag, thread->context}, thread->polls.others, true};
     for (struct list *node = &msg->link; node != &queue->messages; node = node->next) {
-        struct msg *next = LIST_ENTRY(node, struct msg, link);
-        if (queue_matches(next, -1, tag, context) &&
-            !is_held(client, next, context, tag, is_poll && !queue_is_seen(queue, next)))
-            return next;
+        struct msg *next = msg_at(node);
+        if (!queue_matches(next, -1, tag, thread->context))
+            continue;
+        const bool is_new = is_poll && thread->polls.is_first && !queue_is_seen(queue, next);
+        if (!is_held(client, is_new ? &any_message : &search, next))
+            return is_poll && yields_to_other_poll(client, next) ? NULL : next;
     }
     return NULL;
 }
 
-static bool are_all_unseen_held(const struct client *client, int tag)
-{
-    const struct queue *queue = &client->queue;
-    LIST_EACH_ENTRY(const struct msg, msg, &queue->messages, link)
-        if (!queue_is_seen(queue, msg) && !is_held(client, msg, client->thread->context, tag, true))
-            return false;
-    return true;
-}
-
-bool holds_polled(struct client *client, int tid, int tag)
-{
-    const bool sees_one = tid != -1 || client_has_staged(client) ||
-                          !are_all_unseen_held(client, tag);
-    LIST_EACH_ENTRY(struct peer, peer, &client->held_peers, held_link) {
-        LIST_EACH_ENTRY(struct msg, hold, &peer->holds, link) {
-            hold->hold.is_skipped = true;
-            hold->hold.is_polled |= (tid == -1 || tid == hold->source) &&
-                                    label_matches(hold->encoding, client->thread->context, tag);
-        }
-    }
-    return sees_one;
-}
-
 bool client_lacks_older(const struct client *client, int tid, int tag)
 {
-    struct event heard = {&client->chain.heard, client->queue.seen_time, -1, -1, -1, false};
-    if (!client->matcher) {
-        heard.tid = tid;
-        heard.context = client->thread->context;
-        heard.tag = tag;
-    }
-    return must_wait(client, &heard);
+    const struct search search = {.own = {tid, tag, client->thread->context}};
+    return must_wait(client, client->matcher ? &any_message : &search, all_heard(client));
 }

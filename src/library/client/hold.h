@@ -4,9 +4,8 @@
  * only in a receive that could take the missing message too. When that comes, it gets the time of
  * the fence, and so goes ahead of them. A message from another host is never held.
  *
- * A loop that polls two tags in turn gets their messages in order (client/queue.h). So a poll meets
- * a missing message as it would an unseen one. The first poll for another tag only skips it, and
- * once a poll has asked for it, none passes it. */
+ * A receive could also take what goes to a handler. And a loop that polls several tags in turn
+ * counts as one receive for them all, since it gets their messages in order (client/queue.h). */
 #ifndef CLIENT_HOLD_H
 #define CLIENT_HOLD_H
 
@@ -24,10 +23,9 @@ void holds_release(struct client *client, struct peer *peer);
 
 /* True if |msg| is held for a receive of any message, as by a matcher or a handler. */
 bool hold_keeps(const struct client *client, const struct msg *msg);
-/* The first match from the queued |msg| on that is not held, or NULL. */
+/* The first match from the queued |msg| on that is not held, or NULL. That is |msg| unless holds
+ * exist, or it is no later than client->held_time. */
 struct msg *holds_skip(const struct client *client, struct msg *msg, int tag, bool is_poll);
-/* Follows a poll for |tag| that has found nothing. Returns false if it sees no new message. */
-bool holds_polled(struct client *client, int tid, int tag);
 
 static inline bool holds_exist(const struct client *client)
 {

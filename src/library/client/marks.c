@@ -1,27 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Labels, lists of marks, and their form on the wire. */
+/* Lists of marks, and their form on the wire. */
 #include "client/marks.h"
 
 #include <string.h>
 
-#define LABEL_IS_EXACT (UINT32_C(1) << 31)
-enum { TAG_BITS = 21, TAG_MASK = (1 << TAG_BITS) - 1 };
-enum { CONTEXTS = 1021, TAGS = 2097143 }; /* the largest primes that fit */
 enum { NAME_HAS_SOURCE = 1, NAME_HAS_LABEL = 2, NAME_FLAG_BITS = 2 };
-
-uint32_t label_of(int context, int tag)
-{
-    return LABEL_IS_EXACT | ((uint32_t)context % CONTEXTS) << TAG_BITS | (uint32_t)tag % TAGS;
-}
-
-bool label_matches(uint32_t label, int context, int tag)
-{
-    const uint32_t difference = label ^ label_of(context, tag);
-    if (!(label & LABEL_IS_EXACT))
-        return true;
-    return (context == -1 || difference >> TAG_BITS == 0) &&
-           (tag == -1 || (difference & TAG_MASK) == 0);
-}
 
 void marks_add(struct marks *marks, const struct mark *mark)
 {

@@ -1,20 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The *marks* of one sender and one receiver say which message was the last of each tag. A receiver
- * that has them knows whether a message with some tag is still to come (client/fence.h).
- *
- * A *label* is a tag and a context in one word. Labels may collide, and one stands for any tag.
- * Both only make a receiver wait where it need not. */
+ * that has them knows whether a message with some tag is still to come (client/fence.h). */
 #ifndef CLIENT_MARKS_H
 #define CLIENT_MARKS_H
 
-#include "wire/reserved.h"
+#include "client/label.h"
 #include "wire/rw.h"
-
-#define LABEL_ANY ((uint32_t)ENCODING_XDR) /* as in the fences of 4.2.0 */
-
-uint32_t label_of(int context, int tag);
-/* |context| and |tag| may be -1. */
-bool label_matches(uint32_t label, int context, int tag);
 
 enum { MARKS_MAX = 4 };
 

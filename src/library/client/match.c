@@ -216,7 +216,7 @@ static inline struct msg *match_find(struct client *client, int tid, int tag, in
 static struct msg *find_in_reach(struct client *client, int tid, int tag)
 {
     struct msg *msg = queue_find(&client->queue, tid, tag, client->thread->context);
-    if (msg && tid == -1 && holds_exist(client))
+    if (msg && tid == -1 && (holds_exist(client) || msg->time <= client->held_time))
         msg = holds_skip(client, msg, tag, true);
     return msg && queue_is_in_reach(&client->queue, msg) ? msg : NULL;
 }
@@ -234,7 +234,7 @@ static struct msg *match_poll(struct client *client, int tid, int tag, int *erro
         return NULL;
     if (msg)
         match_found(client, msg);
-    else if (!holds_exist(client) || holds_polled(client, tid, tag))
+    else
         queue_see_next(&client->queue);
     return msg;
 }

@@ -3,6 +3,7 @@
 #ifndef CLIENT_MATCH_H
 #define CLIENT_MATCH_H
 
+#include "client/relayed.h"
 #include "client/state.h"
 
 /* Takes over |msg|, which is complete and in order. */
@@ -21,6 +22,9 @@ static inline void match_found(struct client *client, const struct msg *msg)
 {
     queue_see(&client->queue, msg);
     chain_learn(client, msg->cause);
+    if (is_on_this_host(client, msg->source) || msg->source == (int)TID_DAEMON ||
+        msg->context == TID_CONTEXT_GROUPS)
+        client->chain.heard_time = client->queue.seen_time;
 }
 
 #endif

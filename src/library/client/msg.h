@@ -82,10 +82,7 @@ struct msg {
     struct msg_pool *pool; /* or NULL */
     struct msg *next_free;
     struct shared_cause *cause; /* or NULL: client/chain.h */
-    struct {
-        uint64_t reported; /* no report that may have overtaken its message is older */
-        bool is_skipped, is_polled;
-    } hold; /* only of a closing fence: client/hold.h */
+    uint64_t reported; /* of a hold: no report that may have overtaken its message is older */
     uint8_t small[MSG_SMALL_BYTES];
 };
 

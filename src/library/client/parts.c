@@ -147,7 +147,7 @@ bool parts_arrive(struct client *client, struct msg *msg)
         msg->wait_id = (int)peer_take_stamp(peer, (uint32_t)msg->wait_id);
     if ((msg->wait_id & PART_COMBINED_BIT) && msg->tag >= 0 &&
         !is_on_this_host(client, msg->source))
-        chain_learn_all(client);
+        chain_hear_all(client);
     return client->parts.channels.count == 0 || !is_unwanted(client, msg);
 }
 

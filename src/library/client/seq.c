@@ -304,6 +304,8 @@ static void mark_lacking(struct client *client, struct peer *peer)
 static void peer_advance(struct client *client, struct peer *peer)
 {
     deliver_messages(client, peer);
+    if (list_is_empty(&peer->pending) && list_is_empty(&peer->holds))
+        peer->awaited.count = 0;
     while (!list_is_empty(&peer->notices) && !peer->has_direct_input) {
         struct msg *notice = LIST_ENTRY(list_first(&peer->notices), struct msg, link);
         if (notice->sequence >= peer->next)
@@ -319,6 +321,8 @@ static void pending_complete(struct client *client, struct peer *peer, struct ms
 {
     if (msg->sequence == 0)
         deliver_one(client, peer, msg);
+    else if (msg->sequence != peer->next && msg->tag >= 0)
+        labels_add(&peer->awaited, label_of(msg->context, msg->tag));
     peer_advance(client, peer);
 }
 

@@ -7,6 +7,7 @@
 #include "client/chain.h"
 #include "client/client.h"
 #include "client/handlers.h"
+#include "client/label.h"
 #include "client/msg.h"
 #include "client/parts.h"
 #include "client/queue.h"
@@ -50,6 +51,7 @@ struct peer {
     struct receiver *receiver;  /* fence.c; or NULL */
     struct list holds;          /* hold.c: by the |sequence| of the message that each awaits */
     struct list held_link;      /* in client->held_peers while there are any */
+    struct labels awaited;      /* of these, and of the complete messages in |pending| */
     uint64_t report_time;       /* of its last opening fence */
     struct shared_cause *cause; /* chain.c: of its next message; or NULL */
     uint64_t told_version;      /* of the last cause that it was told */
@@ -166,8 +168,11 @@ struct client {
     struct map debts;    /* by sender and receiver */
     struct map unpaired; /* as flags: by tid, the debts that have taken the daemon */
 
-    struct list held_peers; /* hold.c */
-    struct chain chain;     /* chain.c */
+    /* hold.c */
+    struct list held_peers;
+    uint64_t held_time; /* no later message was there when a hold ended */
+
+    struct chain chain; /* chain.c */
 
     struct list route_watches; /* direct.c */
     struct list groups; /* group.c */

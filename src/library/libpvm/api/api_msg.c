@@ -235,7 +235,12 @@ static int search_and_wait(const struct receive *call)
 /* The general path of every receive that may wait. It follows the fast path. */
 static NOINLINE int receive_by(const struct receive *call)
 {
+    const bool is_timed = call->timeout_ns != TASK_FOREVER && !call->want.is_slice;
+    if (is_timed && task_client())
+        client_begin_poll(routes.client, call->want.tid, call->want.tag);
     const int status = search_and_wait(call);
+    if (is_timed && routes.client)
+        client_end_poll(routes.client, false);
     want_end();
     task_update_fd();
     return status;
@@ -369,8 +374,10 @@ static int search_once(int (*search)(struct client *, int, int), int tid, int ta
 static int poll_by(int (*search)(struct client *, int, int), int tid, int tag)
 {
     int status = guard_enter(0, false);
-    if (status == 0)
-        status = task_poll_next(tid);
+    if (status < 0)
+        return status;
+    client_begin_poll(task_client(), tid, tag);
+    status = task_poll_next(tid);
     const bool has_match = status == 0 && client_can_poll(task_client(), tid, tag);
     if (status == 0 && !has_match)
         status = task_pump();
@@ -383,6 +390,8 @@ static int poll_by(int (*search)(struct client *, int, int), int tid, int tag)
         status = search_once(search, tid, tag);
     while (status == CLIENT_EARLY && (status = order_catch_up()) > 0)
         status = search_once(search, tid, tag);
+    if (routes.client) /* a handler may have forked */
+        client_end_poll(routes.client, status > 0 && search == client_probe);
     task_update_fd();
     return status;
 }

@@ -66,7 +66,7 @@ static void test_dealt_out(void)
     fake_destroy(fake);
 }
 
-static void test_credit_waits_for_the_slowest(void)
+static void test_credit_waits_only_if_memory_is_short(void)
 {
     struct fake *fake = fake_create("");
     struct fake_task *a = fake_machine(fake, 2);
@@ -76,7 +76,12 @@ static void test_credit_waits_for_the_slowest(void)
     slow->takes_nothing = true;
     send(fake, a, 1, FRAME_FIRST | FRAME_LAST, to, 2, "x");
     fake_run(fake);
-    EQUAL(fake->nodes[1].consumed, 0, "one of two has it: no credit");
+    const uint64_t first = fake->nodes[1].received;
+    EQUAL(fake->nodes[1].consumed, first, "one of two has it, and there is room: all credit");
+    fake->nodes[1].node->config.queue_bytes_max = NODE_SPARE_PARTS;
+    send(fake, a, 2, FRAME_FIRST | FRAME_LAST, to, 2, "x");
+    fake_run(fake);
+    EQUAL(fake->nodes[1].consumed, first, "without room: no credit");
     fake_close(fake, slow);
     EQUAL(fake->nodes[1].consumed, fake->nodes[1].received, "when the last is done with it, all");
     fake_destroy(fake);
@@ -646,7 +651,7 @@ int main(void)
     TEST(test_slow_links_get_a_chain);
     TEST(test_waiting_in_line_is_no_stall);
     TEST(test_dealt_out);
-    TEST(test_credit_waits_for_the_slowest);
+    TEST(test_credit_waits_only_if_memory_is_short);
     TEST(test_body_counts_once);
     TEST(test_torn);
     TEST(test_notice_counts_it);

@@ -5,6 +5,7 @@
 #include "core/tasks/share.h"
 #include "core/tasks/child.h"
 #include "tap.h"
+#include "wire/fences.h"
 
 static struct fake *sharing(void)
 {
@@ -74,6 +75,7 @@ static void test_clocks(void)
     fake->task_protocol = PROTOCOL_TASK_MONOTONIC - 1;
     struct fake_task *old = fake_task(fake, 0, 0, 0), *other = fake_task(fake, 0, 0, 0);
     fake_attach(fake, recent, old->tid, 4096, 3);
+    EQUAL(next(fake, recent).tm_fences.state, FENCES_BLIND, "a task hears of older libraries");
     EQUAL(next(fake, recent).tm_peer.status, STATUS_NOT_IMPL, "no pair reads two clocks");
     fake_attach(fake, old, other->tid, 4096, 3);
     EQUAL(next(fake, other).tm_peer.tid, old->tid, "older libraries share with each other");

@@ -4,7 +4,6 @@
 
 #include "base/str.h"
 #include "client/hold.h"
-#include "client/marks.h"
 #include "client/send.h"
 #include "client/seq.h"
 #include "wire/reserved.h"
@@ -260,10 +259,13 @@ static void test_late_results(void)
     follow_report(1, 19);
     arrive(NEAR, 2, 2, 30);
     EQUAL(taken(), 2, "an earlier report holds nothing");
+    fresh();
+    close_behind(WORKER, 1, 1, 20);
     set_state(FENCES_BLIND);
     arrive(NEAR + 1, 1, 3, 40);
     arrive(WRITER, 1, 4, 50);
     EQUAL(taken(), 4, "beside an older library all later messages of this host are held");
+    OK(!client_lacks_older(task, -1, 1), "but one from a third host makes no poll wait");
 }
 
 static void test_fence_read_late(void)
@@ -286,6 +288,14 @@ static void test_fence_read_late(void)
     EQUAL(taken(), 123, "except one that has only waited");
 }
 
+static int poll_for(int tag)
+{
+    client_begin_poll(task, -1, tag);
+    const int mid = client_nrecv(task, -1, tag);
+    client_end_poll(task, false);
+    return mid;
+}
+
 static void test_polls(void)
 {
     fresh();
@@ -298,18 +308,43 @@ static void test_polls(void)
 
     fresh();
     finish_before_result();
-    EQUAL(client_nrecv(task, -1, 2), 0, "a poll skips the missing message");
-    OK(client_nrecv(task, -1, 2) > 0, "and the next one passes it");
+    EQUAL(poll_for(2), 0, "a poll skips the missing message");
+    OK(poll_for(2) > 0, "and the next one passes it");
 
     for (int polls = 0; polls < 8; polls++) {
         int tag = 1 + polls % 2;
         fresh();
         finish_before_result();
-        for (int i = 0; client_nrecv(task, -1, tag) == 0 && i < 20; i++, tag = 3 - tag)
+        for (int i = 0; poll_for(tag) == 0 && i < 20; i++, tag = 3 - tag)
             if (i == polls / 2)
                 arrive(WORKER, 1, 1, 40);
         EQUAL(tag, 1, "polls for both tags in turn find the result first");
     }
+}
+
+static void test_poll_before_fence(void)
+{
+    fresh();
+    poll_for(2);
+    poll_for(1);
+    finish_before_result();
+    client_see_all(task);
+    EQUAL(poll_for(2), 0, "the loop counts also if its other poll came before the fence");
+    set_state(FENCES_SEEN);
+    client_barrier_passed(task, false);
+    OK(client_lacks_older(task, -1, 1), "after a barrier a poll waits for the result");
+}
+
+static void test_result_for_handler(void)
+{
+    fresh();
+    client_set_horizon(task, 30);
+    client_add_handler(task, -1, 1, 0, count_call);
+    finish_before_result();
+    client_run_handlers(task, NULL);
+    EQUAL(client_receive(task, -1, 2), 0, "a receive waits for a result that goes to a handler");
+    arrive(WORKER, 1, 1, 40);
+    EQUAL(client_receive(task, -1, 2), CLIENT_EARLY, "and then for the sweep that runs it");
 }
 
 static void test_handler_waits(void)
@@ -373,6 +408,8 @@ int main(void)
     TEST(test_late_results);
     TEST(test_fence_read_late);
     TEST(test_polls);
+    TEST(test_poll_before_fence);
+    TEST(test_result_for_handler);
     TEST(test_handler_waits);
     TEST(test_lost_sender);
     TEST(test_answers);
