@@ -100,17 +100,17 @@ static void take_closing(struct client *client, struct peer *peer, struct msg *h
         client_watch(client, hold->source);
 }
 
-/* The time of a sender's reports must not fall, whatever their routes. */
+/* The time of a sender's reports must not fall, whatever their routes. A report that has
+ * waited for |opening| counts from then, and so is later than the holds before it. */
 static void take_opening(struct client *client, struct peer *peer, struct msg *opening)
 {
     if (opening->time == 0)
         opening->time = chain_now(client);
+    peer->time = MAX_OF(peer->time, opening->time);
     peer->report_time = MAX_OF(peer->report_time, opening->time);
     chain_take_report(client, peer, peer->report_time);
-    if (opening->length > 0 && client->identity.protocol >= PROTOCOL_TASK_FENCES) {
-        peer->time = MAX_OF(peer->time, opening->time); /* a name may be for this task */
+    if (opening->length > 0 && client->identity.protocol >= PROTOCOL_TASK_FENCES)
         debts_take_names(client, opening);
-    }
     msg_destroy(opening);
 }
 

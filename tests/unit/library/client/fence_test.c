@@ -335,6 +335,23 @@ static void test_poll_before_fence(void)
     OK(client_lacks_older(task, -1, 1), "after a barrier a poll waits for the result");
 }
 
+static void test_part_before_its_fences(void)
+{
+    fresh();
+    const struct msg_desc part = {
+        .context = TID_CONTEXT_GROUPS, .wait_id = PART_COMBINED_BIT, .sequence = 2, .time = 10};
+    struct msg_desc opening = desc_quiet(TAG_CONTROL_FENCE, ENCODING_NAMES, 0, NULL);
+    opening.sequence = 1;
+    opening.time = 21;
+    client_input_desc(task, WORKER + 1, &part);
+    close_behind(WORKER, 1, 1, 20);
+    client_input_desc(task, WORKER + 1, &opening);
+    client_setcontext(task, TID_CONTEXT_GROUPS);
+    client_receive(task, WORKER + 1, -1);
+    client_setcontext(task, 0);
+    OK(client_lacks_older(task, -1, 1), "after a reduction a poll waits for a member's result");
+}
+
 static void test_result_for_handler(void)
 {
     fresh();
@@ -409,6 +426,7 @@ int main(void)
     TEST(test_fence_read_late);
     TEST(test_polls);
     TEST(test_poll_before_fence);
+    TEST(test_part_before_its_fences);
     TEST(test_result_for_handler);
     TEST(test_handler_waits);
     TEST(test_lost_sender);
