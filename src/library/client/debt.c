@@ -15,12 +15,13 @@ enum {
 
 struct debt_times {
     uint64_t learnt;   /* when this task read the last name */
-    uint64_t reported; /* when the first reached this host */
+    uint64_t reported; /* when that reached this host */
 };
 
 /* All for one sender and one receiver. A mark's |last| is the wait id of its closing fence. */
 struct debt {
     struct debt_times times;
+    uint64_t first_reported;
     struct marks marks;
 };
 
@@ -89,10 +90,16 @@ int client_pass_debts(struct client *client)
         return 0;
     ARRAY_EACH(entry, client->debts.entries, client->debts.count) {
         const struct debt *debt = entry->value;
+        const uint32_t source = (uint32_t)(entry->key >> 32);
+        struct debt_times times = debt->times;
+        /* The marks also stand for those of earlier reports, which may be all that the program
+         * has. */
+        if (!cause_covers(&client->chain.learnt, source, times.reported))
+            times.reported = debt->first_reported;
         ARRAY_EACH(mark, debt->marks.items, debt->marks.count) {
-            const struct name name = {(uint32_t)(entry->key >> 32), (uint32_t)entry->key,
-                                      (uint32_t)mark->last, mark->label};
-            if (pass_debt(client, &name, debt->times) < 0)
+            const struct name name = {source, (uint32_t)entry->key, (uint32_t)mark->last,
+                                      mark->label};
+            if (pass_debt(client, &name, times) < 0)
                 return CLIENT_PvmNoMem;
         }
     }
@@ -114,9 +121,9 @@ static void take_name(struct client *client, int sender, const struct name *name
         pass_debt(client, name, times);
         return;
     }
-    if (debt->marks.count == 0 || times.reported < debt->times.reported)
-        debt->times.reported = times.reported;
-    debt->times.learnt = times.learnt;
+    if (debt->marks.count == 0 || times.reported < debt->first_reported)
+        debt->first_reported = times.reported;
+    debt->times = times;
     marks_add(&debt->marks, &(struct mark){.last = name->wait_id, .label = name->label});
 }
 
