@@ -105,9 +105,19 @@ static PyObject *core_is_aborted(PyObject *module, PyObject *unused)
 
 /* ---- in other threads ---- */
 
+/* Only the thread that takes a signal returns from its system call, so it must be the main one. */
+static void block_interrupts(void)
+{
+    sigset_t signals;
+    sigemptyset(&signals);
+    sigaddset(&signals, SIGINT);
+    pthread_sigmask(SIG_BLOCK, &signals, NULL);
+}
+
 /* Returns when one call has run for |interval_ms|. Uses no timer while the worker is idle. */
 static void await_long_call(int interval_ms)
 {
+    block_interrupts();
     for (;;) {
         const unsigned phase = work.phase;
         poll(NULL, 0, interval_ms);

@@ -102,6 +102,7 @@ def test_the_end_does_not_hang_in_silence(box, vm, caplog, monkeypatch):
         return not record.getMessage().startswith("the actor Clinging ends") or box.write("go", "")
 
     monkeypatch.setattr(_actor, "END_S", 0.005)
+    monkeypatch.setattr("pvm._pool._interrupts.ABORT_S", 0.005)
     monkeypatch.setattr(_actor.log, "filters", [let_go])
     with pvm.ActorOptions(timeout=3600).actor(Clinging, []) as clinging:
         slow = clinging.run(work.hold, "slow", "go")

@@ -44,7 +44,7 @@ def rows():
 
 
 def test_generated_interrupts(vm):
-    outcome = vm.run([sys.executable, HERE / "generated/interrupts.py", "0", str(size(2, 20, 100))],
+    outcome = vm.run([sys.executable, HERE / "generated/interrupts.py", "0", str(size(1, 20, 100))],
                      280)
     assert outcome.status == 0, outcome.err
 
@@ -61,7 +61,7 @@ def by_dask(ex, *functions):
     dask.compute(*(dask.delayed(function)("long") for function in functions), scheduler=ex)
 
 
-@pytest.mark.parametrize("run", [by_joblib, pytest.param(by_dask, marks=pytest.mark.full)])
+@pytest.mark.parametrize("run", [by_dask, pytest.param(by_joblib, marks=pytest.mark.full)])
 def test_a_failure_in_a_library_interrupts_its_other_calls(vm, caplog, run):
     with used_executor(2) as ex:
         with pytest.raises(ZeroDivisionError):

@@ -218,6 +218,7 @@ def test_dask_shuffles_and_stores_into_a_memmap_but_not_into_a_copy(vm):
                 array.store(source, copied, lock=False, scheduler=scheduler)
 
 
+@pytest.mark.full  # a further case of test_interrupts.py
 def test_ctrl_c_ends_the_tasks_of_dask(vm):
     def interrupt():
         pvmtest.wait_until(lambda: work.runs("endless"), "it runs")

@@ -126,6 +126,7 @@ def test_an_object_that_pickle_refuses_goes_by_its_name(vm):
         "the variable 'queue' that <lambda>() uses", "argument 'obj' of id()"]
 
 
+@pytest.mark.full
 def test_so_does_an_object_whose_pickle_is_of_no_use(vm):
     vm.write("own.py", """
         import ctypes

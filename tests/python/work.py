@@ -219,7 +219,8 @@ def add_row(text):
 
 def tidy(name):
     try:
-        hold(name)
+        hold(name, ".")
+        time.sleep(3600)
     finally:
         add_row("finally")
 
