@@ -363,6 +363,9 @@ int client_close_fences(struct client *client);
 void client_spare_fence(struct client *client, int tid);
 /* Spares that report before a part that goes by |leader| to |root|. False if it cannot. */
 bool client_hand_names(struct client *client, int leader, int root);
+/* Precedes a part for |root|, and sends it the names that this task was handed. Returns as
+ * client_close_fences(). */
+int client_forward_names(struct client *client, int root);
 /* False if a message to this host needs neither settling nor the next two calls. */
 bool client_has_order_to_keep(const struct client *client);
 /* These three return 0 or PvmNoMem. The first may unsettle the task (client/debt.h). The second

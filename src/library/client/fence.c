@@ -326,31 +326,35 @@ void fences_keep_handed(struct client *client, struct msg *handed)
     list_push_back(&client->handed, &handed->link);
 }
 
-/* Without a route for names, they become debts that take the flow of fences. */
+/* Without a route for names, they become debts that take the flow of fences. Returns 1 then. */
 static int forward_names(struct client *client, uint32_t tid, const struct wr *names)
 {
-    if (names->length == 0 || send_names(peer_find(client, (int)tid), names))
+    struct peer *peer = peer_find(client, (int)tid);
+    if (names->length == 0 || (peer && send_names(peer, names)))
         return 0;
     struct rd rd = rd_init(names->bytes, names->length);
     for (struct name name = {0}; name_read(&rd, &name);)
         if (debt_send_far(client, tid & TID_HOST, &name) < 0)
             return CLIENT_PvmNoMem;
-    return open_to(client, &tid, 1);
+    client_want_direct(client, (int)tid);
+    return 1;
 }
 
-int fences_send_handed(struct client *client, uint32_t tid)
+int client_forward_names(struct client *client, int root)
 {
+    if (list_is_empty(&client->handed))
+        return 0;
     struct wr names = {0};
     LIST_EACH_ENTRY(struct msg, handed, &client->handed, link) {
-        uint8_t *room = handed->wait_id == (int)tid ? wr_space(&names, handed->length) : NULL;
+        uint8_t *room = handed->wait_id == root ? wr_space(&names, handed->length) : NULL;
         msg_rewind(handed);
         if (room)
             msg_read(handed, room, handed->length);
     }
-    const int status = names.bad ? CLIENT_PvmNoMem : forward_names(client, tid, &names);
+    const int status = names.bad ? CLIENT_PvmNoMem : forward_names(client, (uint32_t)root, &names);
     wr_fini(&names);
     LIST_EACH_ENTRY(struct msg, handed, &client->handed, link)
-        if (status == 0 && handed->wait_id == (int)tid)
+        if (status >= 0 && handed->wait_id == root)
             msg_destroy(handed);
     return status;
 }

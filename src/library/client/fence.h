@@ -31,8 +31,6 @@
 int fences_send(struct client *client, const uint32_t *tids, size_t count, int tag);
 /* Takes over a message with handed names. */
 void fences_keep_handed(struct client *client, struct msg *handed);
-/* Precedes a part for |tid|. Returns 0 or PvmNoMem. */
-int fences_send_handed(struct client *client, uint32_t tid);
 /* Call when |peer| has ended, and before its record is freed. */
 void fences_forget(struct peer *peer);
 /* Call after that for all peers. */

@@ -290,8 +290,6 @@ static bool is_under_view(const struct client *client, int tag)
 static NOINLINE int fence_off(struct client *client, const uint32_t *tids, size_t count, int tag)
 {
     const int context = client->thread->context;
-    if (context == TID_CONTEXT_GROUPS && count == 1 && fences_send_handed(client, tids[0]) < 0)
-        return CLIENT_PvmNoMem;
     if (context == TID_CONTEXT_CONTROL || team_context_is_own(context) ||
         is_under_view(client, tag) || client->thread->skips_fences || client->config.skips_fences ||
         direct_is_asked(client) || client->identity.protocol < PROTOCOL_TASK_FENCES)

@@ -446,18 +446,22 @@ int task_ping(uint32_t context, int64_t deadline_ns)
     return status > 0 ? message.tm_done.status > 0 : status;
 }
 
-int task_before_report(void)
+int task_await_fences(void)
 {
-    int status = client_pass_debts(routes.client);
-    if (status == 0)
-        status = client_close_fences(routes.client);
-    if (status <= 0)
-        return status;
+    int status = 0;
     const int64_t deadline_ns = task_now_ns() + REPORT_PATIENCE_NS;
     while (status >= 0 && (status = task_ping(CONTEXT_ASKS_FENCES, deadline_ns)) > 0 &&
            task_now_ns() < deadline_ns)
         status = task_wait(task_now_ns() + REPORT_PAUSE_NS);
     return MIN_OF(status, 0);
+}
+
+int task_before_report(void)
+{
+    int status = client_pass_debts(routes.client);
+    if (status == 0)
+        status = client_close_fences(routes.client);
+    return status > 0 ? task_await_fences() : status;
 }
 
 /* ---- enrolment ---- */

@@ -45,6 +45,8 @@ int task_ping(uint32_t context, int64_t deadline_ns);
 /* Precedes a report (client/fence.h). It waits for daemons only, and at most five seconds. Returns
  * 0 or an error. */
 int task_before_report(void);
+/* Only that wait, for the fences that are sent already. */
+int task_await_fences(void);
 /* Leaves the virtual machine, with TM_EXIT if the daemon still answers. */
 void task_leave(void);
 /* As pvmi_group_abandon(). */

@@ -598,6 +598,8 @@ int pvmi_part_send(const struct pvmi_part *part)
     const struct part_id id = id_of(part);
     lock_enter();
     int status = task_tid() ? guard_send_part(part->tid) : PvmSysErr;
+    if (status == 0 && (status = client_forward_names(routes.client, part->tid)) > 0)
+        status = task_await_fences();
     if (status == 0)
         status = parts_send(task_client(), &id);
     return api_unlock(status < 0 ? status : flush_part());

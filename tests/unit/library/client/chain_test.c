@@ -183,6 +183,10 @@ static void reduce_to(int root)
     flush(MEMBER);
     if (waits)
         advance(&world.flows[MEMBER][FENCES], PACKETS_MAX);
+    if (client_forward_names(world.tasks[LEADER], tids[root]) > 0) {
+        flush(LEADER);
+        advance(&world.flows[LEADER][FENCES], PACKETS_MAX);
+    }
     send_message(LEADER, 1U << root, TID_CONTEXT_GROUPS);
     world.sent[world.step].clock[MEMBER] = world.step;
 }
