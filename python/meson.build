@@ -19,12 +19,13 @@ libdir = installed.found() ? installed.get_variable('libdir') : ''
 needs_installed = get_option('runtime') == 'installed'
 if (installed.found() and
     cc.find_library('pvmjobs', dirs: libdir, required: needs_installed).found() and
-    cc.has_header_symbol('pvmteam.h', 'pvm_recover', required: needs_installed,
-                         dependencies: installed.partial_dependency(compile_args: true)))
+    cc.has_member('struct pvmjobs_summary', 'resting', prefix: '#include <pvmjobs.h>',
+                  dependencies: installed.partial_dependency(compile_args: true)))
   python_core_needs = []
   headers = installed.partial_dependency(compile_args: true, includes: true)
   libraries = [libdir / 'libpvmjobs.a', '-Wl,-rpath,' + libdir]
 else
+  assert(not needs_installed, 'the installed PVM is older than this package; install this release')
   find_program('patchelf', required: host_machine.system() == 'linux')
   python_core_needs = custom_target('runtime', output: '_runtime', console: true,
     command: [bundle, 'runtime', meson.current_source_dir() / pvm_source, '@OUTPUT@',

@@ -5,12 +5,16 @@
 
 #include <pvmjobs.h>
 
+enum { RESTING_MAX = 100 };
+
 struct run {
     PyObject_HEAD struct pvmjobs_run *run;
     PyObject *queue;
     PyObject *owner;  /* borrowed, during serve() and withdraw() */
     PyObject *answer; /* of the owner's last method, which keeps its texts */
     bool is_withdrawn;
+    struct pvmjobs_note resting[RESTING_MAX];
+    size_t resting_count;
 };
 
 /* NULL for None, and for a text that has no UTF-8. */
@@ -45,12 +49,26 @@ static void describe(void *context, uint64_t worker, struct pvmjobs_note *note)
     note->count = count;
 }
 
+/* A converter of PyArg_ParseTuple(), for a list of hosts with their errors. */
+static int take_resting(PyObject *list, struct run *run)
+{
+    for (Py_ssize_t i = 0; i < PyList_Size(list) && i < RESTING_MAX; i++, run->resting_count++)
+        if (!PyArg_ParseTuple(PyList_GetItem(list, i), "ss", &run->resting[i].host,
+                              &run->resting[i].failure))
+            return 0;
+    return 1;
+}
+
 static void summarise(void *context, struct pvmjobs_summary *summary)
 {
     unsigned long long done = summary->done, total = summary->total;
     int flags[3] = {0};
-    consult(context, "summarise", done, 0, "KKpppsss", &done, &total, &flags[0], &flags[1],
-            &flags[2], &summary->remark, &summary->standby, &summary->results);
+    struct run *run = context;
+    run->resting_count = 0;
+    consult(run, "summarise", done, 0, "KKpppsssO&", &done, &total, &flags[0], &flags[1], &flags[2],
+            &summary->remark, &summary->standby, &summary->results, take_resting, run);
+    summary->resting = run->resting;
+    summary->resting_count = run->resting_count;
     summary->done = done;
     summary->total = total;
     summary->is_total_final = flags[0];

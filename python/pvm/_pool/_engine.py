@@ -52,6 +52,7 @@ from ._interrupts import Deadline, Interrupts
 from ._missing_packages import MissingPackages
 from ._pending_calls import PendingCalls, futures_of
 from ._loop import Broken, Loop, explain_new_workers, log
+from ._health import Health, Outcome
 from ._placement import Claim
 from ._pool import BACKLOG_US, End, Host, Pool, State
 from ._results import LargeResults, lost_values
@@ -96,6 +97,7 @@ class Engine(Loop):
         self.run_status = RunStatus(self, name, job_id, kind)
         self.modules = Modules(follows_saves=bool(setup.max_tasks))
         self.results = LargeResults(self, not (setup.max_tasks or setup.is_actor or origin.needs))
+        self.health = Health(self)
         self._missing = MissingPackages(self.pool, lambda *message: self.channel.send(*message),
                                         installer.advice)
         self._starts = Starts()
@@ -172,9 +174,9 @@ class Engine(Loop):
             if not self.pool.calls:
                 call.collect = self.collect
             call.rank = self.pool.last_number
-            self._enter(call)
+            self.enter(call)
 
-    def _enter(self, call: Call, least: Claim | None = None) -> None:
+    def enter(self, call: Call, least: Claim | None = None) -> None:
         call._condition.thread = self._thread
         if call.host or call.hosts:
             self._look_for_hosts(call)
@@ -192,7 +194,7 @@ class Engine(Loop):
         with self.lock:
             if self.pool.is_closed or self.failure:
                 return False
-            self._enter(call, Claim({}, 0, 0, 0))
+            self.enter(call, Claim({}, 0, 0, 0))
             return True
 
     def collect(self, call: Call) -> None:
@@ -231,7 +233,7 @@ class Engine(Loop):
     def release(self, call: Call) -> None:
         with self.lock:
             self.held.remove(call)
-            self._enter(call)
+            self.enter(call)
 
     def _look_for_hosts(self, call: Call) -> None:
         names = set(filter(None, (call.host, *call.hosts)))
@@ -522,7 +524,13 @@ class Engine(Loop):
                         call.large_on = host
             if not self._is_dispatch_due:
                 self.pool.dispatch()
-        for call, parts, succeeded, run_us, host in finished:
+            finished = self.health.judge(finished)
+        self.deliver(finished)
+        if defers:
+            self.post(self._dispatch)
+
+    def deliver(self, outcomes: list[Outcome]) -> None:
+        for call, parts, succeeded, run_us, host in outcomes:
             try:
                 if succeeded and (call.stay or call.options.keep):
                     self.results.prepare(call, parts, host)
@@ -531,8 +539,6 @@ class Engine(Loop):
                 continue
             call.deliver(parts, succeeded, run_us)
             self.run_status.delivered(call, parts, succeeded, run_us, host)
-        if defers:
-            self.post(self._dispatch)
 
     def _dispatch(self) -> None:
         with self.lock:
@@ -638,6 +644,7 @@ class Engine(Loop):
             self.withdraw(call, error)
 
     def advance(self) -> float:
+        review_s = self.health.advance()
         for tid, output in self._starts.over():
             self._worker_ended(tid, output)
         if self._missing.waiting or self.pool.undecided or self.pool.winding_down:
@@ -647,7 +654,7 @@ class Engine(Loop):
                 self.pool.dispatch()
         return min(self._watch_wait(), self.interrupts.advance(), self._starts.sleep_s(),
                    self._watch_placement(), self.results.advance(),
-                   *map(Cluster.advance, self.pool.clusters()))
+                   *map(Cluster.advance, self.pool.clusters()), review_s)
 
     def _watch_placement(self) -> float:
         if self.pool.deadline() == math.inf:

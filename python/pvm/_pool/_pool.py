@@ -66,7 +66,7 @@ class End(enum.Enum):
 class Host:
     def __init__(self, name: str, place: int) -> None:
         self.name, self.place = name, place
-        self.is_present = self.is_leaving = False
+        self.is_present = self.is_leaving = self.is_resting = False
         self.cluster: Cluster | None = None  # then `cpus` are the places that Slurm has granted
         self.problem = ""  # why no worker starts there
         self.is_too_small = False  # for the needs; `problem` says what it has
@@ -379,7 +379,8 @@ class Pool:
         if call.host is not None:
             bound = self.hosts[call.host].bound
             bound.discard(number)
-            if not bound and any(host.bound and not host.target for host in self.hosts.values()):
+            if not bound and any(host.is_resting or (host.bound and not host.target)
+                                 for host in self.hosts.values()):
                 self._balance_workers()
         elif call.hosts in self.undecided:
             self.undecided[call.hosts].pop(number, None)
@@ -587,6 +588,11 @@ class Pool:
             host.is_leaving = host.name in leaving
         self._balance_workers()
 
+    def set_resting(self, name: str, is_resting: bool) -> None:
+        """A resting host (_health.py) has workers only while calls are bound to it."""
+        self.hosts[name].is_resting = is_resting
+        self._balance_workers()
+
     def leave_out(self, host: Host, problem: str) -> None:
         if not host.problem:
             host.problem = problem
@@ -610,7 +616,8 @@ class Pool:
         usable = []
         for host in self.hosts.values():
             host.target = 0
-            if host.cpus and not (host.problem or host.is_leaving or self.is_closed):
+            if host.cpus and not (host.problem or host.is_leaving or self.is_closed or
+                                  (host.is_resting and not host.bound)):
                 host.target = 0 if self.max_workers else self._size_of(host)
                 usable.append(host)
         counts = [len(host.active()) + host.spawning for host in usable]

@@ -27,6 +27,8 @@ CANCEL, RETRY = 3, 4  # of enum pvmjobs_order
 ALL = 2**64 - 1
 NAME_BYTES_MAX = 64
 
+Summary = tuple[int, int, bool, bool, bool, str, str, str, list[tuple[str, str]]]
+
 
 class Home(NamedTuple):
     """Of a job, whose leader does not depend on its client."""
@@ -133,7 +135,7 @@ class RunStatus:
         call, host = pool.calls.get(number), _text(pool.workers[tid].host.name)
         return (host, _text(call.label), call.count) if call else (host, "", 1)
 
-    def summarise(self, done: int, _: int) -> tuple[int, int, bool, bool, bool, str, str, str]:
+    def summarise(self, done: int, _: int) -> Summary:
         engine, home = self._engine, self._engine.home()
         done += home.done if home else 0
         sources = list(self.sources)
@@ -147,7 +149,8 @@ class RunStatus:
             remark = "it waits for a worker"
         return (done, total, engine.is_closing and not sources, bool(engine.failure), bool(home),
                 _text(remark), _text(home.standby if home else ""),
-                _text(home.results if home else ""))
+                _text(home.results if home else ""),
+                [(_text(host), _text(error)) for host, error in engine.health.resting()])
 
     def drain(self, tid: int, is_drained: int) -> tuple[str | None]:
         """The workers there end in order, and others may take their place."""

@@ -43,3 +43,36 @@ def test_an_option_among_the_inputs_is_named(vm):
     vm.sh("pvm run --dry-run echo ::: 1 --jobs=2", err="--jobs=2 stands after :::")
     vm.sh("pvm run --dry-run echo ::: -0 -1.5 -Ofast - --other", err="")
     vm.sh("pvm run --dry-run -- echo ::: -H", err="")
+
+
+POOL = """
+    import socket, subprocess, time, pvm
+
+    def work(x):
+        if socket.gethostname() == "north" or x < 0:
+            raise AttributeError(f"too old for {x}")
+        time.sleep(0.02)
+        return x
+
+    with pvm.Executor(2, hosts=["north"], retries=%d) as ex:
+"""
+
+
+def test_a_pool_rests_the_host_that_only_fails_and_repeats_its_calls(vm, hosts):
+    hosts.make("north")
+    done = vm.python(POOL % 2 + """
+        assert list(ex.map(work, range(30))) == list(range(30))
+        subprocess.run(["pvm", "why"])
+        assert ex.options(host="north").submit(abs, -1).result() == 1
+        bad = {x: ex.submit(work, x) for x in range(-20, 0)}
+        assert all(str(future.exception()) == f"too old for {x}" for x, future in bad.items())
+    """)
+    assert "north gets no calls" in done.err and "north: AttributeError: too old" in done.out
+
+
+def test_a_pool_without_retries_rests_that_host_too(vm, hosts):
+    hosts.make("north")
+    vm.python(POOL % 0 + """
+        errors = [future.exception() for future in [ex.submit(work, x) for x in range(120)]]
+        assert 3 <= len(list(filter(None, errors))) < 80
+    """)

@@ -1,0 +1,197 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Tells a broken host from bad arguments, by the rule of src/batch/run/controller/health.h.
+
+After three failures in a row a host is suspected, and one of its failed calls gets a trial on a
+host whose calls succeed. If it succeeds there, the suspect rests, and its failed calls run again.
+If two trials fail, all failures count, and the next suspicion needs twice as many.
+
+A program waits for its exceptions, so one is set aside only on a suspect, or on a host that has had
+no success yet. Calls that name their hosts prove nothing. A call with retries=0 can have no trial,
+so a host that has only failed such calls rests without one. The engine's receiver owns all this.
+"""
+import math
+import time
+from collections import defaultdict
+from typing import TYPE_CHECKING
+
+from .. import _core
+from .._api import _protocol as p
+from .._api._pickling import Parts
+from .._deploy._installer import is_local
+from ._call import Call
+from ._placement import Claim
+
+if TYPE_CHECKING:
+    from ._engine import Engine
+
+SUSPICIOUS_STREAK = 3
+TRIALS_MAX = 2
+ASIDE_S = 5
+REST_S, REST_DOUBLINGS_MAX = 60, 6
+
+Outcome = tuple[Call, Parts, bool, int, str]  # call, parts, succeeded, run_us, host
+
+
+class Standing:
+    def __init__(self) -> None:
+        self.streak = self.failed_trials = self.rests = 0
+        self.tolerance = SUSPICIOUS_STREAK
+        self.has_succeeded = self.has_just_rested = self.is_resting = self.lacks_trial = False
+        self.aside: list[Outcome] = []
+        self.trial: Call | None = None
+        self.due = 0.0  # the end of its rest, or of the wait for more failures
+        self.error = ""
+
+    def is_suspect(self) -> bool:
+        return self.streak >= (1 if self.has_just_rested else self.tolerance)
+
+    def is_thriving(self) -> bool:
+        return self.has_succeeded and not (self.streak or self.has_just_rested)
+
+
+def _error_of(call: Call, parts: Parts, succeeded: bool) -> str:
+    """Empty for a success. A chunk has failed if its first item has."""
+    if not succeeded:
+        failure = _core.loads(parts, 1)
+    elif call.flags & p.CHUNK and len(parts) > 1:
+        values, failure = _core.loads(parts, 1)
+        failure = None if values else failure
+    else:
+        failure = None
+    return str(failure[1].partition("\n")[0]) if failure else ""
+
+
+class Health:
+    def __init__(self, engine: "Engine") -> None:
+        self._engine, self._pool = engine, engine.pool
+        self._hosts = defaultdict[str, Standing](Standing)
+        self._counted: list[Outcome] = []  # and not yet delivered
+        self._has_doubts = False
+
+    def resting(self) -> list[tuple[str, str]]:
+        """Each with its last error."""
+        return [(name, host.error) for name, host in self._hosts.items() if host.is_resting]
+
+    # ---- results; with the lock ----
+
+    def judge(self, outcomes: list[Outcome]) -> list[Outcome]:
+        """Returns the outcomes that count now, which may include earlier ones."""
+        if len(self._pool.hosts) == 1 or self._engine.setup.is_actor:
+            return outcomes
+        for outcome in outcomes:
+            if outcome[2] and not self._has_doubts and self._hosts[outcome[4]].is_thriving():
+                self._counted.append(outcome)
+            else:
+                self._take(outcome)
+        counted, self._counted = self._counted, []
+        return counted
+
+    def _take(self, outcome: Outcome) -> None:
+        call, parts, succeeded, run_us, name = outcome
+        host, error = self._hosts[name], _error_of(call, parts, succeeded)
+        if call.host or call.hosts:
+            for suspect in [other for other, each in self._hosts.items() if each.trial is call]:
+                self._end_trial(suspect, not error)
+        elif not error:
+            self._settle(host)
+            host.has_succeeded, host.has_just_rested, host.streak = True, host.is_resting, 0
+        elif not all(map(is_local, self._pool.hosts)):  # hosts of one computer do not differ
+            self._has_doubts, host.error = True, error
+            self._engine.wake()
+            if not host.is_resting:
+                host.streak += 1
+                host.due = time.monotonic() + max(2e-6 * run_us, ASIDE_S)
+            host.lacks_trial = not call.options.retries
+            if call.attempt <= call.options.retries and (
+                    host.is_resting or host.is_suspect() or not host.has_succeeded):
+                host.aside.append(outcome)
+                self._engine.held.add(call)
+                return
+        self._counted.append(outcome)
+
+    # ---- verdicts; with the lock ----
+
+    def _reclaim(self, call: Call) -> bool:
+        """False if it was withdrawn meanwhile."""
+        is_held = call in self._engine.held
+        self._engine.held.discard(call)
+        return is_held
+
+    def _settle(self, host: Standing) -> None:
+        self._counted += [outcome for outcome in host.aside if self._reclaim(outcome[0])]
+        host.aside, host.trial, host.failed_trials = [], None, 0
+
+    def _end_trial(self, name: str, has_succeeded: bool) -> None:
+        host = self._hosts[name]
+        host.trial = None
+        if has_succeeded:
+            return self._convict(name)
+        host.failed_trials += 1
+        if host.failed_trials == TRIALS_MAX:
+            self._settle(host)
+            host.streak = 0
+            host.tolerance *= 1 if host.has_just_rested else 2
+
+    def _convict(self, name: str) -> None:
+        host = self._hosts[name]
+        rest_s = REST_S << min(host.rests, REST_DOUBLINGS_MAX)
+        host.rests, host.due = host.rests + 1, time.monotonic() + rest_s
+        host.streak = host.failed_trials = 0
+        host.has_just_rested = True
+        self._set_resting(name, True)
+        self._engine.post(self._engine.warn, f"{name} gets no calls for {rest_s // 60} min: they "
+                          f"fail there ({host.error}); check its files and packages")
+
+    def _set_resting(self, name: str, is_resting: bool) -> None:
+        self._hosts[name].is_resting = is_resting
+        self._pool.set_resting(name, is_resting)
+
+    # ---- the review ----
+
+    def advance(self) -> float:
+        """Returns the seconds until it is due again."""
+        if not self._has_doubts:
+            return math.inf
+        with self._engine.lock:
+            now = time.monotonic()
+            sound = [name for name, host in self._pool.hosts.items() if host.target and
+                     not (self._hosts[name].is_resting or self._hosts[name].is_suspect())]
+            due = min(self._review(name, sound, now) for name in self._hosts)
+            self._has_doubts = any(host.streak or host.is_resting for host in self._hosts.values())
+            counted, self._counted = self._counted, []
+        self._engine.deliver(counted)
+        return max(due - now, 0)
+
+    def _review(self, name: str, sound: list[str], now: float) -> float:
+        host = self._hosts[name]
+        if not (host.streak or host.is_resting):
+            return math.inf
+        others = [other for other in sound if other != name]
+        if others and host.lacks_trial and host.is_suspect() and not host.has_succeeded:
+            self._convict(name)
+        if host.is_resting:
+            for call, *_ in host.aside:
+                if self._reclaim(call):
+                    self._engine.enter(call)
+            host.aside = []
+            if others and now < host.due:
+                return host.due
+            self._set_resting(name, False)
+        elif others and host.is_suspect():
+            self._seek_trial(host, others)
+        elif others and now < host.due and any(map(self._pool.call_of,
+                                                   self._pool.hosts[name].workers)):
+            return host.due
+        else:
+            self._settle(host)
+        return math.inf
+
+    def _seek_trial(self, host: Standing, others: list[str]) -> None:
+        """The second trial is of the newest call, whose arguments are least like the first's."""
+        witnesses = [name for name in others
+                     if self._hosts[name].is_thriving() or not self._pool.calls]
+        while witnesses and host.aside and (host.trial is None or host.trial.done()):
+            call = host.aside.pop(-1 if host.failed_trials else 0)[0]
+            if self._reclaim(call):
+                host.trial, call.hosts = call, tuple(witnesses)
+                self._engine.enter(call, Claim({}, 0, 0, 0))
