@@ -12,6 +12,10 @@
 /* The folder of a C library that was sent, and the name of the loader in it. */
 #define LOADER_LIBC_FOLDER "libc"
 #define LOADER_NAME "ld.so"
+/* Follows the name of a program that would otherwise have run among the user's files. */
+#define LOADER_MOVED_WARNING                                                                       \
+    " needs your libraries, so it runs from PVM's cache; if it looks for files beside its own "    \
+    "path, name them from the working folder instead"
 
 /* Of several complaints, the one that is later in this list counts. */
 enum loader_verdict {

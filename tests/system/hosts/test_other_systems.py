@@ -81,6 +81,7 @@ def test_a_missing_library_travels_alone_and_the_hosts_programs_do_not_get_it(vm
     assert "C library" not in vm.sh(f"{THERE} ./m ::: 1", "ENOENT 1\n", err="): libuv.so.1").err
     done = vm.sh(f"{THERE} ./m 1 ::: 'env; cat /proc/self/maps'")
     assert "libc.so" in done.out and "borrowed" not in done.out and SENT not in done.err
+    assert "if it looks for files beside its own path" in done.err
 
 
 def test_no_changed_binary_comes_back_and_a_job_may_build_its_own(vm, old):

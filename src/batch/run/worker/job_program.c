@@ -37,6 +37,14 @@ struct request {
     bool is_direct; /* the worker itself starts it */
 };
 
+static void warn_once(struct job_program *program, const char *text)
+{
+    if (!*text || words_have(&program->told, text))
+        return;
+    words_add(&program->told, text);
+    record_put_note(program->place->batch, "%s", text);
+}
+
 /* ---- the jobs' command and environment ---- */
 
 static void hold_copy(struct provision *provision, const char *copy)
@@ -165,8 +173,10 @@ static const char *put_program(struct request *request, const char *name, bool m
 {
     struct workplace *place = request->place;
     const char *path = request->answer.path;
-    char original[PATH_BYTES];
+    char original[PATH_BYTES], warning[PATH_BYTES];
     const bool is_fitted = fitted_is_program(path);
+    if (is_fitted)
+        warn_once(request->program, path_format(warning, "%s" LOADER_MOVED_WARNING, name));
     if (!is_fitted && (!place->copy.scratch || request->described.count == 1))
         return folder_copy_put_program(&place->copy, path, name, &place->problem) ? "" : path;
     request->starter = (struct starter){place, &request->described, name, path, is_fitted, ""};
@@ -179,14 +189,6 @@ static const char *put_program(struct request *request, const char *name, bool m
 }
 
 /* ---- the daemon ---- */
-
-static void warn_once(struct job_program *program, const char *text)
-{
-    if (!*text || words_have(&program->told, text))
-        return;
-    words_add(&program->told, text);
-    record_put_note(program->place->batch, "%s", text);
-}
 
 /* Writes the path of this host's own file, or "". */
 static void find_own(const struct workplace *place, const char *name, char own[PATH_BYTES])

@@ -274,7 +274,7 @@ static bool choose_libc(struct fitting *fitting, const char **obstacle)
 static bool borrow(struct fitting *fitting, const char **obstacle)
 {
     if (!program_question_may_copy(fitting->question, fitting->program))
-        *obstacle = "PVM_COPY=0 or its size forbids a copy";
+        *obstacle = "it is not copied (PVM_COPY=0, its size, or the job may build it)";
     else if (!fitting->question->query.has_asked_lenders)
         fitting->answer->status = PROGRAM_NEEDS_LENDER;
     else if (!take_offer(fitting))

@@ -360,6 +360,9 @@ static void heed_loader(const struct program_question *question, const struct pr
         return;
     struct strbuf note = answer->text;
     answer->text = (struct strbuf){0};
+    if (!program_is_copy(answer->found.path))
+        strbuf_addf(&note, "%s%s" LOADER_MOVED_WARNING, note.length > 0 ? "; " : "",
+                    answer->found.path);
     provide_entry(question, program, folder, result, answer);
     if (note.length > 0 && answer->status == 0)
         strbuf_addf(&answer->text, "%s%s", answer->text.length > 0 ? "; " : "", note.text);
