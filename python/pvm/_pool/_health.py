@@ -7,7 +7,7 @@ If two trials fail, all failures count, and the next suspicion needs twice as ma
 
 A program waits for its exceptions, so one is set aside only on a suspect, or on a host that has had
 no success yet. Calls that name their hosts prove nothing. A call with retries=0 can have no trial,
-so a host that has only failed such calls rests without one. The engine's receiver owns all this.
+so a host that only fails such calls rests without one. The engine's receiver owns all this.
 """
 import math
 import time
@@ -26,7 +26,8 @@ if TYPE_CHECKING:
 
 SUSPICIOUS_STREAK = 3
 TRIALS_MAX = 2
-ASIDE_S = 5
+UNTRIED_STREAK = 10  # that rests a host without a trial, though it has had a success
+ASIDE_S = 1
 REST_S, REST_DOUBLINGS_MAX = 60, 6
 
 Outcome = tuple[Call, Parts, bool, int, str]  # call, parts, succeeded, run_us, host
@@ -87,7 +88,7 @@ class Health:
         return counted
 
     def _take(self, outcome: Outcome) -> None:
-        call, parts, succeeded, run_us, name = outcome
+        call, parts, succeeded, _, name = outcome
         host, error = self._hosts[name], _error_of(call, parts, succeeded)
         if call.host or call.hosts:
             for suspect in [other for other, each in self._hosts.items() if each.trial is call]:
@@ -100,7 +101,7 @@ class Health:
             self._engine.wake()
             if not host.is_resting:
                 host.streak += 1
-                host.due = time.monotonic() + max(2e-6 * run_us, ASIDE_S)
+                host.due = time.monotonic() + ASIDE_S
             host.lacks_trial = not call.options.retries
             if call.attempt <= call.options.retries and (
                     host.is_resting or host.is_suspect() or not host.has_succeeded):
@@ -140,7 +141,8 @@ class Health:
         host.has_just_rested = True
         self._set_resting(name, True)
         self._engine.post(self._engine.warn, f"{name} gets no calls for {rest_s // 60} min: they "
-                          f"fail there ({host.error}); check its files and packages")
+                          f"fail there ({host.error}); if their arguments are right, check its "
+                          "files and packages")
 
     def _set_resting(self, name: str, is_resting: bool) -> None:
         self._hosts[name].is_resting = is_resting
@@ -167,7 +169,9 @@ class Health:
         if not (host.streak or host.is_resting):
             return math.inf
         others = [other for other in sound if other != name]
-        if others and host.lacks_trial and host.is_suspect() and not host.has_succeeded:
+        witnesses = [other for other in others if self._hosts[other].is_thriving()]
+        if others and host.lacks_trial and host.is_suspect() and (
+                not host.has_succeeded or (host.streak >= UNTRIED_STREAK and witnesses)):
             self._convict(name)
         if host.is_resting:
             for call, *_ in host.aside:
@@ -177,8 +181,8 @@ class Health:
             if others and now < host.due:
                 return host.due
             self._set_resting(name, False)
-        elif others and host.is_suspect():
-            self._seek_trial(host, others)
+        elif others and host.is_suspect() and (witnesses or self._pool.calls):
+            self._seek_trial(name, witnesses)
         elif others and now < host.due and any(map(self._pool.call_of,
                                                    self._pool.hosts[name].workers)):
             return host.due
@@ -186,12 +190,14 @@ class Health:
             self._settle(host)
         return math.inf
 
-    def _seek_trial(self, host: Standing, others: list[str]) -> None:
+    def _seek_trial(self, name: str, witnesses: list[str]) -> None:
         """The second trial is of the newest call, whose arguments are least like the first's."""
-        witnesses = [name for name in others
-                     if self._hosts[name].is_thriving() or not self._pool.calls]
+        host = self._hosts[name]
         while witnesses and host.aside and (host.trial is None or host.trial.done()):
             call = host.aside.pop(-1 if host.failed_trials else 0)[0]
             if self._reclaim(call):
                 host.trial, call.hosts = call, tuple(witnesses)
                 self._engine.enter(call, Claim({}, 0, 0, 0))
+                self._engine.post(self._engine.warn_once, ("trial", name), (
+                    f"{host.streak} calls in a row have failed on {name}, so {call.title} runs "
+                    "again on another host; retries=0 forbids that"))
