@@ -20,7 +20,8 @@ static void rewrite(const uint8_t *data, size_t size)
     mem_free(bytes);
     struct strbuf file = {0};
     strbuf_add(&file, (const char *)data, size);
-    if (elf_fit(&file, &(struct elf_fit){"/ld.so", "$ORIGIN", (const char *[]){"libm.so", NULL}}))
+    const struct elf_fit fit = {"/ld.so", "$ORIGIN", (const char *[]){"libm.so", NULL}, false};
+    if (elf_fit(&file, &fit))
         CHECK(file.length > size);
     strbuf_fini(&file);
 }

@@ -109,7 +109,7 @@ static void extend_dynamic(struct fitting *fitting, const struct elf_fit *fit)
         add_entry(fitting, ELF_NEEDED, strings->length);
         strbuf_addf(strings, "%s%c", *library, 0);
     }
-    add_entry(fitting, ELF_RPATH, strings->length);
+    add_entry(fitting, fit->yields ? ELF_RUNPATH : ELF_RPATH, strings->length);
     strbuf_addf(strings, "%s%s%s%c", fit->run_path, *own_path ? ":" : "", own_path, 0);
     fitting->loader_at = strings->length;
     strbuf_addf(strings, "%s%c", fit->loader ? fit->loader : "", 0);

@@ -17,6 +17,7 @@ struct elf_fit {
     /* They are loaded after the program's own, in this order; NULL-terminated. A library with a
      * DT_RUNPATH ignores |run_path|, but finds these by their names. */
     const char *const *libraries;
+    bool yields; /* LD_LIBRARY_PATH is searched first after all */
 };
 
 /* Changes |file|. Returns false, and may leave it spoilt, without memory or if it is no dynamic

@@ -15,7 +15,7 @@
 /* Follows the name of a program that would otherwise have run among the user's files. */
 #define LOADER_MOVED_WARNING                                                                       \
     " needs your libraries, so it runs from PVM's cache; if it looks for files beside its own "    \
-    "path, name them from the working folder instead"
+    "path, also plugins, name them from the working folder instead"
 
 /* Of several complaints, the one that is later in this list counts. */
 enum loader_verdict {

@@ -101,8 +101,9 @@ int fitted_write(const struct fitted_copy *copy)
         if (copy->libc && part->is_linked && file_exists_in(copy->libc, part->name))
             libraries[count++] = part->name;
     str_format(loader, sizeof(loader), "%s/" LOADER_NAME, copy->libc ? copy->libc : "");
-    return copy_file(copy->original, copy->path,
-                     &(struct elf_fit){copy->libc ? loader : NULL, copy->run_path, libraries});
+    return copy_file(
+        copy->original, copy->path,
+        &(struct elf_fit){copy->libc ? loader : NULL, copy->run_path, libraries, copy->yields});
 }
 
 int fitted_copy_file(const char *from, const char *to)

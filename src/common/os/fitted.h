@@ -19,6 +19,7 @@ struct fitted_copy {
     const char *libc;     /* the folder of a C library that was sent; NULL = the host's */
     const char *run_path; /* and |libraries|, which may be NULL: as in base/elf_fit.h */
     const char *const *libraries;
+    bool yields; /* likewise */
 };
 
 /* These make missing folders. They never replace an intact file, because a host that shares the

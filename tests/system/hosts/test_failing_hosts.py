@@ -42,6 +42,7 @@ def test_an_option_among_the_inputs_is_named(vm):
     vm.sh("pvm run --dry-run echo ::: 1 -H hosts.txt", err="-H stands after :::")
     vm.sh("pvm run --dry-run echo ::: 1 --jobs=2", err="--jobs=2 stands after :::")
     vm.sh("pvm run --dry-run echo ::: -0 -1.5 -Ofast - --other", err="")
+    vm.sh("pvm run --dry-run echo ::: 1 -Snorth", err="-Snorth stands after :::")
     vm.sh("pvm run --dry-run -- echo ::: -H", err="")
 
 

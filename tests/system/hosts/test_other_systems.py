@@ -175,3 +175,10 @@ def test_compute_nodes_that_are_older_than_their_login_host(vm, old, hosts):
     vm.env.update(PATH=f"{slurm}/bin:{vm.env['PATH']}", SLURM_CONF=str(slurm / "nodes"),
                   FAKE_SLURM=str(slurm))
     vm.sh("pvm run -S 'local slurm=1' --no-local ./m ::: 1", "ENOENT 1\n", err=SENT)
+
+
+def test_a_library_that_the_job_chooses_goes_before_the_one_that_was_sent(vm, old):
+    lack_libuv(old)
+    vm.write("own.c", 'const char *uv_err_name(int code) { return "chosen"; }')
+    vm.sh(f"cc -shared -fPIC own.c -o {old.home}/libuv.so.1")
+    vm.sh(f"{THERE} 'export LD_LIBRARY_PATH=$HOME; ./m {{}}' ::: 1", "chosen 1\n")

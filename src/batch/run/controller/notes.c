@@ -35,7 +35,8 @@ void notes_tell_refusal(struct notes *notes, struct display *display, const stru
         return;
     text_addf(&text, "a program of a job cannot run: %s", loader_explain(verdict));
     if (verdict == LOADER_LACKS_LIBRARY || verdict == LOADER_LACKS_LIBC)
-        text_addf(&text, "; libraries are sent only for your programs that the command starts");
+        text_addf(&text, "; libraries are sent only for a program whose name stands in the "
+                         "command, not in a script or an input");
     notes_tell(notes, display, job->host, text_reader(&text));
     strbuf_fini(&text);
 }

@@ -427,7 +427,7 @@ bool is_source_mark(const char *word)
            (!*word || str_equal(word, "+"));
 }
 
-/* A letter counts alone or with a number, as in -j4. So -0, -1.5 and -Ofast are plain inputs. */
+/* A letter counts alone, with a number or with hosts. So -0, -1.5 and -Ofast are plain inputs. */
 static bool is_option(const char *word)
 {
     char name[64];
@@ -439,7 +439,8 @@ static bool is_option(const char *word)
         return false;
     ARRAY_EACH(option, table, ARRAY_LEN(table))
         if (option->letter == *word)
-            return !word[1] || (*option->value && isdigit((unsigned char)word[1]));
+            return !word[1] || strchr("HS", *word) ||
+                   (*option->value && isdigit((unsigned char)word[1]));
     return false;
 }
 

@@ -84,9 +84,12 @@ int bundle_libc_copy(const char *folder, const char *own_path)
 int bundle_libc_install(const char *bundle, const char *libc)
 {
     char folder[PATH_MAX], name[PATH_MAX], original[PATH_MAX], path[PATH_MAX];
-    const struct fitted_copy copy = {original, path,
+    const struct fitted_copy copy = {original,
+                                     path,
                                      bundle_beside(bundle, LOADER_LIBC_FOLDER, folder),
-                                     "$ORIGIN/../" LOADER_LIBC_FOLDER ":$ORIGIN/../lib", NULL};
+                                     "$ORIGIN/../" LOADER_LIBC_FOLDER ":$ORIGIN/../lib",
+                                     NULL,
+                                     false};
     int failure = fitted_fill(folder, libc, fitted_copy_file);
     for (size_t i = BUNDLE_MEMBERS; !failure && i-- > 0;) {
         const char *member = bundle_members[i].unpacked;

@@ -33,6 +33,7 @@ struct fitting {
     const struct program *program;
     struct program_answer *answer;
     struct loader_report report; /* the last refusal */
+    bool yields; /* the job may name libraries of its own choice, as by `module load` */
     struct strbuf offer_text;
     struct program offer, listed;
     struct library_set libraries, libc;
@@ -140,9 +141,10 @@ static int write_program(const struct fitting *fitting, const char *libc)
         end--;
     for (size_t i = 1; i < end; i++)
         order[i - 1] = fitting->offer.files[i].name;
-    return fitted_write(&(struct fitted_copy){
-        program_cache_path(fitting->program, fitting->plain, from),
-        program_cache_path(fitting->program, fitting->folder, to), libc, RUN_PATH, order});
+    return fitted_write(
+        &(struct fitted_copy){program_cache_path(fitting->program, fitting->plain, from),
+                              program_cache_path(fitting->program, fitting->folder, to), libc,
+                              RUN_PATH, order, fitting->yields});
 }
 
 static int fill_entry(const struct fitting *fitting, enum libc choice)
@@ -167,6 +169,8 @@ static void name_entry(const struct fitting *fitting, enum libc choice)
 {
     const char *plain = fitting->plain;
     uint64_t id = hash_number(hash_text(HASH_BEGIN, plain), program_id(&fitting->libraries.list));
+    if (fitting->yields)
+        id = hash_text(id, "yields");
     if (choice == LIBC_OF_DAEMON)
         id = hash_text(id, fitting->question->own_libc);
     if (choice == LIBC_OF_LENDER)
@@ -303,6 +307,7 @@ bool program_fit(const struct program_question *question, const struct program *
     fitting->program = program;
     fitting->answer = answer;
     fitting->folder = folder;
+    fitting->yields = !question->is_direct && verdict < LOADER_LACKS_LIBC;
     fitting->report = answer->report;
     if (verdict > answer->report.verdict)
         fitting->report = (struct loader_report){verdict, .complaint = "on a compute node"};
