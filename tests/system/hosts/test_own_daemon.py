@@ -160,17 +160,14 @@ def test_a_damaged_library_is_replaced_and_a_home_without_room_for_the_parts_is_
         join(site, 3)
 
 
-@pytest.mark.parametrize("old, new, words", [
-    pytest.param(rb"GLIBC_2\.\d\d", b"GLIBC_2.99", "older and lacks GLIBC_2.99", id="older"),
-    pytest.param(b"/ld-linux", b"/ld-other", "another C library than this host", id="another",
-                 marks=pytest.mark.full)])
-def test_an_unfit_c_library_is_explained_and_nothing_stays(site, conda, request, old, new, words):
+def test_a_program_that_no_c_library_suits_is_explained_and_nothing_stays(site, conda, request):
     """The worker, which north does not run, stands for a program from another system."""
     worker = conda.with_name("pvm-run")
     content = worker.read_bytes()
     request.addfinalizer(lambda: worker.write_bytes(content))
-    worker.write_bytes(re.sub(old, new, content))
+    worker.write_bytes(re.sub(rb"GLIBC_2\.\d\d", b"GLIBC_2.99", content))
     with running(site, conda):
         said = str(site.pvm("add", SOUTH))
-        assert "does not run on south" in said and words in said and "build pvm there" in said
+        assert "does not run on south, not even with this host's C library" in said
+        assert "GLIBC_2.99" in said and "build pvm there" in said
         assert not files_below(site.south.home)
