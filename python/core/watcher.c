@@ -76,11 +76,14 @@ static PyObject *core_interruptible(PyObject *module, PyObject *args)
         if (leave_call())
             return result;
         Py_XDECREF(result);
-        PyErr_Clear();
+        PyObject *type = NULL, *error = NULL, *traceback = NULL;
+        PyErr_Fetch(&type, &error, &traceback);
         poll(NULL, 0, 1); /* the signal may have come too late for the function */
         PyErr_CheckSignals();
+        PyErr_Restore(type, error, traceback);
     }
-    PyErr_SetNone(PyExc_KeyboardInterrupt);
+    if (!PyErr_Occurred())
+        PyErr_SetNone(PyExc_KeyboardInterrupt);
     return NULL;
 }
 
@@ -149,6 +152,9 @@ static void withdraw(long number)
     work.withdrawn = number;
     if (work.running && !work.is_signalled && (work.is_aborted || work.running == number)) {
         work.is_signalled = true;
+        struct sigaction action;
+        if (sigaction(SIGINT, NULL, &action) == 0 && action.sa_handler == SIG_IGN)
+            PyErr_SetInterrupt(); /* or a call in system() would go on when its program has died */
         kill(-getpid(), SIGINT);
     }
     pthread_mutex_unlock(&work.lock);

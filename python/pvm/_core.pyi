@@ -81,7 +81,7 @@ def await_long_call(interval_ms: int, /) -> None: ...
 def interruptible(number: int, function: Callable[..., _R], args: tuple[Any, ...],
                   kwargs: dict[str, Any] = ..., /) -> _R:
     """Calls the function. Raises KeyboardInterrupt if the call `number` is withdrawn or the worker
-    aborted, even if the function catches that."""
+    aborted, unless the function raises something else."""
 def watch_until_abort(context: int, interrupt_tag: int, abort_tag: int, end_tag: int,
                       interval_ms: int, exit_after_s: int, /) -> None:
     """Obeys these messages during long calls, even those that hold the GIL. After one of the last

@@ -91,6 +91,12 @@ def _may_lack_relative_path(error: BaseException) -> bool:
     return not paths or not all(map(os.path.isabs, paths))
 
 
+def _has_left_import(error: BaseException) -> bool:
+    from traceback import walk_tb
+    return any(frame.f_code.co_name == "<module>" and frame.f_globals.get("__spec__")
+               for frame, _ in walk_tb(error.__traceback__))
+
+
 class HostRunner(Runner):
     """Leaves a call to other hosts if they have a module that this one lacks:
     _missing_packages.py."""
@@ -98,6 +104,8 @@ class HostRunner(Runner):
     missing_folder = ""
 
     def failure(self, error: BaseException) -> Failure:
+        if _core.was_interrupted() and _has_left_import(error):
+            self.channel.tell(p.HALF_IMPORTED)
         if self.missing_folder and _may_lack_relative_path(error):
             error.add_note(self.missing_folder)
         module = _missing_module(error)

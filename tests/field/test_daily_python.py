@@ -98,4 +98,5 @@ def test_an_interrupt_in_jupyter_loses_no_row_and_repeats_no_sample(build, vm):
     with VirtualMachine(build) as plain:
         wanted = output_of(plain, packages, NOTEBOOK.format(STANDARD + FIRST_CELL))
     assert wanted.startswith("KeyboardInterrupt") and len(set(wanted.split())) == 8
-    assert output_of(vm.start(), packages, NOTEBOOK.format(HERE + FIRST_CELL)) == wanted
+    told, got = output_of(vm.start(), packages, NOTEBOOK.format(HERE + FIRST_CELL)).split("\n", 1)
+    assert got == wanted and told.startswith("loguru.logger cannot be pickled")

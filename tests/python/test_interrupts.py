@@ -12,7 +12,7 @@ import pvm
 import work
 from helpers import HERE, need
 from pvm._pool import _interrupts
-from pvmtest import size, wait_until
+from pvmtest import await_end, size, wait_until
 
 pytestmark = pytest.mark.newer
 
@@ -62,13 +62,11 @@ def by_dask(ex, *functions):
 
 
 @pytest.mark.parametrize("run", [by_dask, pytest.param(by_joblib, marks=pytest.mark.full)])
-def test_a_failure_in_a_library_interrupts_its_other_calls(vm, caplog, run):
+def test_a_failure_in_a_library_aborts_its_other_calls(vm, run):
     with used_executor(2) as ex:
         with pytest.raises(ZeroDivisionError):
             run(ex, lambda name: 1 / work.held(0, name), work.tidy)
-        both = [ex.submit(work.hold, *names) for names in ("ab", "ba")]
-    assert [future.result() for future in both] == ["a", "b"]
-    assert work.runs("long")[0] in work.runs("a") + work.runs("b") and not caplog.text
+        await_end(*work.runs("long"))
     assert sorted(rows()) == ["finally", "first"]
 
 
@@ -77,11 +75,25 @@ def test_a_killed_call_ends_its_worker_in_order(vm, caplog):
         call = ex.submit(work.tidy, "long")
         wait_until(lambda: work.runs("long"), "it runs")
         ex.kill(call)
+        assert call.exception() and rows() == ["first", "finally"]
         assert ex.submit(work.add_row, "second").result() not in work.runs("long")
         assert isinstance(ex.options(timeout=0.01).submit(work.hold, "slow").exception(),
                           TimeoutError)
         ex.submit(work.add_row, "third")
     assert rows() == ["first", "finally", "second", "third"] and caplog.text.count(AGAIN) == 1
+
+
+def test_an_interrupt_ends_a_call_in_system_and_a_worker_in_an_import(vm):
+    vm.write("halting.py", "import work; work.tidy('import')")
+    with used_executor() as ex:
+        with ctrl_c_at("shell"):
+            list(ex.map(lambda line: work.add_row(os.system(line)),
+                        ["echo $PPID >shell; exec sleep 3600"]))
+        ex.submit(lambda: sys.path.append(os.getcwd())).result()
+        with ctrl_c_at("import"):
+            list(ex.map(__import__, ["halting"]))
+        assert work.runs("shell") == work.runs("import") != [ex.submit(os.getpid).result()]
+    assert rows() == ["first", "finally"]
 
 
 def test_each_cause_of_a_new_initializer_is_told_once(vm, caplog):

@@ -99,31 +99,31 @@ def test_an_object_that_pickle_refuses_goes_by_its_name(vm):
             def __init__(self): self.lock, self.level = threading.Lock(), 1
             def get(self): return self.level
         one, table, late = Guarded(), {"lock": threading.Lock()}, None
+        file = open("/dev/null", "w")
     """
     vm.write("site-packages/library.py", text)
     vm.write("own.py", text)
     vm.env["PYTHONPATH"] += f":{vm.tmp}/site-packages"
-    assert vm.python(HEAD + """
+    lines = vm.python(HEAD + """
     import library, multiprocessing, own
     from library import one
-    from own import table
+    from own import file, table
     late = own.late = own.Guarded()
     queue = own.queue = multiprocessing.SimpleQueue()
     inside, get = [own.one], one.get
     def same(it): return it is one is library.one and table is own.table and inside[0] is own.one
     with pvm.Executor(1) as ex:
         print(ex.submit(same, one).result(), ex.submit(lambda: get()).result())
-        one.level = 2
-        ex.submit(same, None).result()
-        for call in [lambda: late], [lambda: queue], [id, own.one]:
+        for call in [lambda: late], [lambda: queue], [lambda: file], [id, own.one]:
             try:
                 ex.submit(*call).result()
             except TypeError as error:
                 print(str(error).partition(" cannot")[0])
-    """).splitlines() == [
-        "True 1", "library.one cannot be pickled, so each worker uses its own, which differs from "
-        "the client's in level; set it up in the initializer", "own.late",
-        "the variable 'queue' that <lambda>() uses", "argument 'obj' of id()"]
+    """).splitlines()
+    assert sorted(line.partition(" cannot be pickled, so each")[0] for line in lines[:3]) == [
+        "library.one", "own.one", "own.table"]
+    assert lines[3:] == ["True 1", "own.late", "the variable 'queue' that <lambda>() uses",
+                         "the variable 'file' that <lambda>() uses", "argument 'obj' of id()"]
 
 
 @pytest.mark.full
@@ -136,7 +136,7 @@ def test_so_does_an_object_whose_pickle_is_of_no_use(vm):
             def __reduce__(self): return object.__new__, (Options,), vars(self)
         options, system = Options(), ctypes.CDLL(None)
     """)
-    warning, result = vm.python(HEAD + """
+    warning, _, result = vm.python(HEAD + """
     from own import options, system
     with pvm.Executor(1) as ex:
         print(ex.submit(lambda: system.labs(options.rate)).result())

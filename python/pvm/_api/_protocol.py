@@ -35,6 +35,7 @@ RETURNED = 10  # the numbers of the items that waited behind a long one
 WANT = 11  # (context and tag for the answer, a question to _modules.Modules, or "tracker")
 RECORD = 12  # the Content of _logs.py
 TEXT = 13  # (descriptor, bytes)
+HALF_IMPORTED = 34  # an interrupt has broken off an import, so the worker must be replaced
 CUT = 30  # a chunk has a long item: (number, the values so far, how many items it drops)
 # In place of a RESULT, if the item needs other texts of modules that the worker has imported:
 OUTDATED = 31  # (the item's number, its epoch, whether that is newer than the worker's, the names)

@@ -468,7 +468,8 @@ class Engine(Loop):
         self._requester = thread
 
     def connected(self) -> None:
-        self._remotes, self.interrupts, self._starts = {}, Interrupts(self), Starts()
+        self._remotes, self._starts = {}, Starts()
+        self.interrupts.forget_workers()
         self.pool.disconnected()
         self.request(self.run_status.announce)
 
@@ -605,10 +606,12 @@ class Engine(Loop):
 
     def withdraw(self, call: Call, error: BaseException, keeps_worker: bool = False) -> None:
         with self.lock:
-            host = self.pool.host_of(call.number)
+            host, tid = self.pool.host_of(call.number), self.pool.queue.worker_of(call.number)
             is_ours = call in self.held or (self.pool.calls.get(call.number) is call and
                                             self.pool.withdraw(call.number, keeps_worker))
             self.held.discard(call)
+            if is_ours and self.interrupts.defer(tid, partial(self._fail, call, error, host)):
+                return self._failing.add(call)
         if is_ours:
             self._fail(call, error, host)
 
@@ -621,20 +624,10 @@ class Engine(Loop):
                 self.withdraw(call, CancelledError())
 
     def interrupt_calls(self, calls: Iterable[Call] | None, cause: BaseException | None) -> None:
-        if isinstance(cause, KeyboardInterrupt):
-            with self.lock:
-                self.interrupts.note_ctrl_c(cause)
-        for call in self.open_calls() if calls is None else calls:
-            call.cancel()
-            self.withdraw(call, errors.WorkerLost(f"{call.title} was interrupted", "kill"), True)
+        self.interrupts.stop_calls(calls, cause)
 
     def kill_workers(self, is_all: bool) -> None:
-        for call in self.open_calls():
-            call.cancel()
-            self.kill(call)
-        with self.lock:
-            for tid in list(self.pool.workers) if is_all else self.interrupts.unanswered():
-                self.interrupts.kill(tid)
+        self.interrupts.kill_workers(is_all)
 
     def fail_all(self, error: BaseException) -> None:
         """Breaks the executor: the open calls, and all later ones, fail."""
@@ -778,6 +771,7 @@ _POOL_EVENTS: Handlers = {
     p.GRANTED: Pool.granted,
     p.DENIED: Pool.denied,
     p.LEAVING: Pool.retire,
+    p.HALF_IMPORTED: partial(Pool.retire, end=End.ABORTED),
 }
 _FROM_WORKER: Handlers = {
     p.FAILED: Engine._take_failed,

@@ -3,14 +3,15 @@
 
 1. An *interrupt* raises KeyboardInterrupt in the call, and the worker stays. Ctrl-C begins here.
 2. An *abort* does so too, but the worker then ends, with its exit handlers and with the programs
-   that it has started. A time limit and kill(future) begin here.
+   that it has started. A time limit, kill(future) and a failure in joblib or dask begin here.
 3. SIGKILL loses what the worker has not flushed. A second Ctrl-C and kill_workers() send it.
 
-core/watcher.c is the worker's side. All methods but advance() need the engine's lock.
+core/watcher.c is the worker's side.
 """
 import math
 import time
 from array import array
+from collections.abc import Callable, Iterable
 from contextlib import suppress
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -19,6 +20,7 @@ from .._api import _protocol as p
 from .._api._failure import class_names
 from .._base import _session
 from .._base._process import ABORT_S, patience
+from ._call import Call
 from ._pool import State, Worker
 
 if TYPE_CHECKING:
@@ -33,14 +35,17 @@ class Deadline(NamedTuple):
 
 
 class Interrupts:
-    """Belongs to one connection of an engine. Its tables are by the workers' tids."""
+    """Of one engine. Its tables are by the workers' tids."""
 
     def __init__(self, engine: "Engine") -> None:
         self._engine, self._pool = engine, engine.pool
         self.time_limits: dict[int, Deadline] = {}  # the receiver owns these
         self._interrupted: dict[int, Deadline] = {}
         self._aborted: dict[int, float] = {}
+        self._deferred: dict[int, list[Callable[[], None]]] = {}
         self._ctrl_c: KeyboardInterrupt | None = None  # while workers have not answered it
+
+    # ---- with the engine's lock ----
 
     def interrupt(self, tid: int, number: int) -> None:
         self._interrupted[tid] = Deadline(time.monotonic() + ANSWER_S * patience(), number)
@@ -59,20 +64,58 @@ class Interrupts:
 
     def kill(self, tid: int) -> None:
         self._pool.release(self._pool.workers[tid])
-        self._aborted.pop(tid, None)
+        self._note_end(tid)
         with suppress(errors.NoDaemon):
             self._engine.channel.kill(tid)
 
-    def unanswered(self) -> list[int]:
+    def defer(self, tid: int, fail: Callable[[], None]) -> bool:
+        """False unless the worker is aborted. Its call fails only when it has ended, or the call's
+        cleanup could spoil the files of a second attempt."""
+        if tid in self._aborted:
+            self._deferred.setdefault(tid, []).append(fail)
+        return tid in self._aborted
+
+    def _note_end(self, tid: int) -> None:
+        self._aborted.pop(tid, None)
+        for fail in self._deferred.pop(tid, ()):
+            self._engine.post(fail)
+
+    def forget_workers(self) -> None:
+        """For a new connection."""
+        self.time_limits, self._interrupted = {}, {}
+        for tid in list(self._aborted):
+            self._note_end(tid)
+
+    def _unanswered(self) -> list[int]:
         self._forget_answered()
         return [*self._interrupted, *self._aborted]
 
-    def note_ctrl_c(self, error: KeyboardInterrupt) -> None:
+    def _note_ctrl_c(self, error: KeyboardInterrupt) -> None:
         """One exception may pass several maps and blocks. Another one is a second Ctrl-C."""
         if self._ctrl_c not in (None, error):
-            for tid in self.unanswered():
+            for tid in self._unanswered():
                 self.kill(tid)
         self._ctrl_c = error
+
+    # ---- for the receiver, without the lock ----
+
+    def stop_calls(self, calls: Iterable[Call] | None, cause: BaseException | None) -> None:
+        """See Loop.interrupt_calls()."""
+        engine, stays = self._engine, calls is None or isinstance(cause, KeyboardInterrupt)
+        if isinstance(cause, KeyboardInterrupt):
+            with engine.lock:
+                self._note_ctrl_c(cause)
+        for call in engine.open_calls() if calls is None else calls:
+            call.cancel()
+            engine.withdraw(call, errors.WorkerLost(f"{call.title} was interrupted", "kill"), stays)
+
+    def kill_workers(self, is_all: bool) -> None:
+        for call in self._engine.open_calls():
+            call.cancel()
+            self._engine.kill(call)
+        with self._engine.lock:
+            for tid in list(self._pool.workers) if is_all else self._unanswered():
+                self.kill(tid)
 
     def advance(self) -> float:
         """Takes the steps that are due. Returns how long the thread may sleep."""
@@ -107,7 +150,7 @@ class Interrupts:
             if self._pool.queue.running_on(tid) != number or workers[tid].state is State.ENDING:
                 del self._interrupted[tid]
         for tid in [tid for tid in self._aborted if tid not in workers]:
-            del self._aborted[tid]
+            self._note_end(tid)
         if not (self._interrupted or self._aborted):
             self._ctrl_c = None
 

@@ -146,7 +146,8 @@ class Loop(ABC):
     def cancel_all(self) -> None: ...
 
     def interrupt_calls(self, calls: Iterable[Call] | None, cause: BaseException | None) -> None:
-        """Ends them, and keeps their workers. None stands for all. A job's calls go on."""
+        """None stands for all, at the end. Any other `cause` than Ctrl-C aborts their workers,
+        since the program would go on unaware of half-made globals. A job's calls go on."""
 
     def kill_workers(self, is_all: bool) -> None:
         """After close(). Unless `is_all`, the idle ones end in order. A job's workers go on."""

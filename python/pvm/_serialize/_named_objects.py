@@ -1,62 +1,29 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Sends an object of a module by its name if pickle refuses it, such as loguru's logger.
 
-The worker uses its own module's object, so the client's changes cannot be repeated there. An
-*outline* of the object travels with the name, and a difference in the worker gives a warning.
+The worker uses its own module's object, so the client's changes cannot be repeated there. Nothing
+tells whether there are any, so there is always one warning. An open file of the user's own module
+stays refused, since each worker's import would open it again, and might empty it.
 
 Stored jobs call own_object(), so its name and arguments must stay.
 """
 import io
-import logging
 import pickle
-import zlib
+import sys
 from collections.abc import Callable
-from types import FunctionType, ModuleType, SimpleNamespace
+from types import SimpleNamespace
 from typing import Any
 
 from .. import errors
-from .._api._pickling import ATOMS, Reduced
+from .._api._pickling import Reduced
 from .._base import _logs
-from .._base._arrays import is_array
 from ._module_merge import find
 from ._module_objects import index
-from ._modules import name_some
-from ._remote_main import remote_main
 
-OUTLINE_DEPTH = 3
 # multiprocessing refuses its queues and locks by RuntimeError. A worker's own would be another.
 REFUSALS = pickle.PicklingError, TypeError, AttributeError, ValueError
-_OPAQUE = type, ModuleType, FunctionType, io.IOBase, logging.Logger
-
-Outline = dict[str, object]  # by the way to a part, as ".handlers[0]"
 
 named: dict[int, tuple[object, str]] = {}  # by its id, an object and its key
-_compared: dict[str, Outline] = {}  # in a worker: by its key, the client's last outline
-
-
-def _add_parts(obj: Any, way: str, depth: int, outline: Outline) -> None:
-    """Private numbers and texts are left out, since they may be addresses or pids. So are
-    callables, which a library of ctypes adds as they are used."""
-    if type(obj) in ATOMS:
-        outline[way] = obj if obj == obj else "nan"
-    elif is_array(obj):
-        outline[way] = zlib.crc32(obj.tobytes())
-    elif isinstance(obj, (dict, list, tuple, set)):
-        outline[way] = len(obj)
-        pairs = obj.items() if isinstance(obj, dict) else enumerate(obj)
-        for key, part in list(pairs) if depth and not isinstance(obj, set) else ():
-            if type(key) in ATOMS:
-                _add_parts(part, f"{way}[{key!r}]", depth - 1, outline)
-    elif depth and not isinstance(obj, _OPAQUE):
-        for name, part in list(getattr(obj, "__dict__", {}).items()):
-            if not (callable(part) or (name.startswith("_") and type(part) in ATOMS)):
-                _add_parts(part, f"{way}.{name}", depth - 1, outline)
-
-
-def _outline_of(obj: object) -> Outline:
-    outline: Outline = {}
-    _add_parts(obj, "", OUTLINE_DEPTH, outline)
-    return outline
 
 
 # ---- in the client ----
@@ -66,7 +33,7 @@ def stand_in(obj: object) -> Any:
     if id(obj) not in named:
         return obj
     _, key = named[id(obj)]
-    return Reduced(own_object, key, type(obj).__name__, _outline_of(obj))
+    return Reduced(own_object, key, type(obj).__name__)
 
 
 def name_refused(root: object, pickler_class: Callable[..., Any]) -> bool:
@@ -80,6 +47,9 @@ def name_refused(root: object, pickler_class: Callable[..., Any]) -> bool:
             self.top = top
 
         def persistent_id(self, obj: object) -> int | None:
+            if (issubclass(type(obj), io.IOBase) and obj not in (sys.stdout, sys.stderr) and
+                    not index.is_installed(self.top) and index.key_of(self.top)):
+                raise errors.BadType("it holds a file")
             if obj is self.top or not index.key_of(obj):
                 return None
             if id(obj) not in seen:
@@ -103,17 +73,12 @@ def name_refused(root: object, pickler_class: Callable[..., Any]) -> bool:
 
 # ---- in a worker ----
 
-def own_object(key: str, kind: str, clients: Outline) -> object:
+def own_object(key: str, kind: str) -> object:
     own, name = find(key), key.replace(":", ".")
     if type(own).__name__ != kind:
         __import__(key.partition(":")[0])  # its error is the better one
         raise errors.BadType(f"{name} cannot be pickled, and the import of its module makes no "
                              f"such {kind} in a worker; create it in the initializer", "submit")
-    # Calls may change the worker's object, so later only the client's changes count.
-    before = _compared.get(key) or (clients if remote_main.is_initializing else _outline_of(own))
-    _compared[key] = clients
-    if ways := sorted({way for way, _ in before.items() ^ clients.items()}):
-        parts = name_some([way.lstrip(".") or "size" for way in ways])
-        _logs.warn_once(f"{name} cannot be pickled, so each worker uses its own, which differs "
-                        f"from the client's in {parts}; set it up in the initializer", key)
+    _logs.warn_once(f"{name} cannot be pickled, so each worker uses its own; if the script sets it "
+                    "up or changes it, do that in the initializer", key)
     return own

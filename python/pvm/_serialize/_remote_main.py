@@ -86,7 +86,6 @@ def _of_module(key: str, unpickler: _Unpickler) -> tuple[object, list[object]]:
 class RemoteMain:
     def __init__(self) -> None:
         self.changes = 0
-        self.is_initializing = False  # while the initializer and its globals are loaded
         self.initialized: set[str] = set()  # the client's later values do not replace these
         self._loaded: dict[str, _Loaded] = {}
         self._last = b"", 0

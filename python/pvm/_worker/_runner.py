@@ -92,10 +92,8 @@ def _fingerprints(names: Namespace) -> dict[str, bytes]:
 
 def _initialize(code: Code) -> None:
     """Notes which globals the initializer sets or changes."""
-    remote_main.is_initializing = True
     remote_main.install(code.variables)
     initializer, names = pickle.loads(code.data), script_globals()
-    remote_main.is_initializing = False
     before = {variable.name: names[variable.name] for variable in code.variables
               if variable.name in names}
     prints, others = _fingerprints(before) if before else {}, names.keys() - before.keys()
