@@ -59,6 +59,20 @@ def test_an_older_text_is_named_once(vm, before, options):
     assert len(told) == 2 and OLD in told[0] and told[1] == "[1, 1, 1]"
 
 
+def test_a_call_imports_anew_what_it_has_written(vm):
+    assert vm.python(HEAD + """
+    from random import random  # its generator is each worker's own, and needs no warning
+    def run(value):
+        save(value + int(random()))
+        sys.modules.pop("params", None)
+        importlib.invalidate_caches()
+        return rate()
+    save(1)
+    with pvm.Executor(1) as ex:
+        print(*ex.map(run, [1, 2, 3]))
+    """) == "1 2 3\n"
+
+
 def test_hooks_load_the_clients_text_on_a_host_with_an_old_one(box):
     box.need_own_folders()
     box.fake_nodes()

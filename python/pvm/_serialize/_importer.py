@@ -49,6 +49,7 @@ _GOES_UP = (r"(\.parent\b){%(n)d}\.parent\b|parents\[[%(n)d-9]|(dirname\([\w.]*)
             r"(['\"/]\.\.(?=['\"/])\W{0,5}){%(n)d}")
 
 _sent: set[str] = set()  # the private files that have the client's bytes
+_imported: set[str] = set()  # a call that imports one of these again wants its present file
 
 
 class _Loader(SourceFileLoader):
@@ -84,6 +85,7 @@ class _Loader(SourceFileLoader):
             hook.exec_module(module)
         else:
             super().exec_module(module)
+        _imported.add(self.name)
         note_import(module)
         for warning in self.source.warnings:
             _logs.warn_once(warning)
@@ -230,7 +232,8 @@ class Importer:
                 is_in_foreign and place and file and place.startswith(os.path.dirname(file))):
             return None
         folder = self._added_folder(place) if place and not package else ""
-        source = self.ask_client("source_to_import", name, self.epoch, folder, target is not None)
+        is_reload = target is not None or name in _imported
+        source = self.ask_client("source_to_import", name, self.epoch, folder, is_reload)
         if not isinstance(source, Source):
             if local and place:
                 self._check_hosts_own(name, place, bool(local.origin), source)

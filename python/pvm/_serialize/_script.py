@@ -156,7 +156,7 @@ class _GlobalPickler(_OfGlobal):
             return self.uses.setdefault(owner[0], len(self.uses)), owner[1]
         self.seen.add(id(obj))
         self.objects.append(obj)
-        if ":" not in self.name and is_source(obj):
+        if ":" not in self.name and is_source(obj) and not index.key_of_source(obj):
             self._snapshot.warn_of_generator(self.name)
         return None
 
