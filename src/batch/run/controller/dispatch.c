@@ -14,8 +14,6 @@
 #include "base/shell_status.h"
 #include "os/clock.h"
 #include "run/controller/last_output.h"
-#include "system/machine.h"
-#include "wire/tid.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -424,41 +422,6 @@ static void remote_misfit(struct dispatch *dispatch, struct remote *remote, stru
     strbuf_fini(&problem);
 }
 
-/* Equal for the workers of one host, or of one of its compute nodes. */
-static uint64_t place_of(const struct remote *remote)
-{
-    return (uint64_t)tid_host_number((uint32_t)remote->id) << 32 | remote->site.hello.node;
-}
-
-/* A scheduler that grants fewer nodes than were asked for makes workers share them. */
-static bool is_second_on_node(const struct dispatch *dispatch, const struct remote *remote)
-{
-    MAP_EACH(struct remote, other, &dispatch->workers) {
-        if (remote->site.hello.node && other != remote && other->state != UNFIT &&
-            place_of(other) == place_of(remote))
-            return true;
-    }
-    return false;
-}
-
-/* False with |problem| if a worker of an older release cannot serve the run. */
-static bool is_able(struct dispatch *dispatch, const struct site *site, struct strbuf *problem)
-{
-    const uint64_t abilities = site->abilities;
-    const struct allowance *caller = &dispatch->plan->allowance;
-    if (!(abilities & ABLE_GPU_KIND) && gpu_kind_is_given(&dispatch->options->needs.gpu_kind))
-        text_fail(problem, "its release of PVM knows no --gpu-model and --gpu-memory; update it");
-    else if (!(abilities & ABLE_NICE) && dispatch->options->nice)
-        text_fail(problem, "its release of PVM knows no --nice; update it");
-    else if (!(abilities & ABLE_ALLOWANCE) && site->hello.computer == dispatch->plan->computer &&
-             !site->hello.node &&
-             allowance_processors(caller, caller) <
-                 MIN_OF(site->hello.processors, machine_cpus_online()))
-        display_say(dispatch->display, "%s: its older release of PVM does not keep jobs to "
-                    "your processors; `pvm halt` first", site->name);
-    return problem->length == 0;
-}
-
 static void take_hello(struct dispatch *dispatch, struct remote *remote)
 {
     const struct options *options = dispatch->options;
@@ -473,10 +436,10 @@ static void take_hello(struct dispatch *dispatch, struct remote *remote)
     remote->awaits_setup = true;
     if (remote->is_old)
         return;
-    if ((!options->copies && is_second_on_node(dispatch, remote)) ||
+    if ((!options->copies && remotes_have_node_of(&dispatch->workers, remote)) ||
         (options->is_nonall && !site->entry))
         dispatch_retire(dispatch, remote);
-    else if (!is_able(dispatch, site, &problem))
+    else if (!remote_is_able(remote, dispatch->plan, dispatch->display, &problem))
         remote_unfit(dispatch, remote, problem);
 }
 
@@ -619,14 +582,7 @@ void dispatch_take(struct dispatch *dispatch, struct record *record)
 
 size_t dispatch_host_count(const struct dispatch *dispatch)
 {
-    struct map hosts = {0};
-    MAP_EACH(struct remote, remote, &dispatch->workers) {
-        if (remote->state == READY)
-            map_put(&hosts, place_of(remote), remote);
-    }
-    const size_t count = hosts.count;
-    map_fini(&hosts);
-    return count;
+    return remotes_count_hosts(&dispatch->workers);
 }
 
 void dispatch_renew_files(struct dispatch *dispatch, uint64_t edition)

@@ -6,6 +6,7 @@
 #include "durable/replication.h"
 #include "run/controller/offers.h"
 #include "run/files/plan.h"
+#include "run/protocol/display.h"
 
 struct remote {
     uint64_t id;
@@ -23,5 +24,14 @@ struct remote {
     uint32_t life_s; /* of its allocation; 0 = it has none */
     bool is_dismissed;
 };
+
+/* False with |problem| if a worker of an older release cannot serve the run. */
+bool remote_is_able(const struct remote *remote, const struct plan *plan, struct display *display,
+                    struct strbuf *problem);
+/* True if another worker is on the compute node of |remote|. A scheduler that grants fewer nodes
+ * than were asked for makes workers share them. */
+bool remotes_have_node_of(const struct map *remotes, const struct remote *remote);
+/* Hosts and compute nodes that take jobs. */
+size_t remotes_count_hosts(const struct map *remotes);
 
 #endif

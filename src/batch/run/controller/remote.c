@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Asks where workers are, and what their releases can do. */
+#include "run/controller/remote.h"
+
+#include "system/machine.h"
+#include "wire/tid.h"
+
+/* Equal for the workers of one host, or of one of its compute nodes. */
+static uint64_t place_of(const struct remote *remote)
+{
+    return (uint64_t)tid_host_number((uint32_t)remote->id) << 32 | remote->site.hello.node;
+}
+
+bool remotes_have_node_of(const struct map *remotes, const struct remote *remote)
+{
+    MAP_EACH(struct remote, other, remotes) {
+        if (remote->site.hello.node && other != remote && other->state != UNFIT &&
+            place_of(other) == place_of(remote))
+            return true;
+    }
+    return false;
+}
+
+size_t remotes_count_hosts(const struct map *remotes)
+{
+    struct map hosts = {0};
+    MAP_EACH(struct remote, remote, remotes) {
+        if (remote->state == READY)
+            map_put(&hosts, place_of(remote), remote);
+    }
+    const size_t count = hosts.count;
+    map_fini(&hosts);
+    return count;
+}
+
+bool remote_is_able(const struct remote *remote, const struct plan *plan, struct display *display,
+                    struct strbuf *problem)
+{
+    const struct site *site = &remote->site;
+    const uint64_t abilities = site->abilities;
+    const struct allowance *caller = &plan->allowance;
+    if (!(abilities & ABLE_GPU_KIND) && gpu_kind_is_given(&plan->options->needs.gpu_kind))
+        text_fail(problem, "its release of PVM knows no --gpu-model and --gpu-memory; update it");
+    else if (!(abilities & ABLE_NICE) && plan->options->nice)
+        text_fail(problem, "its release of PVM knows no --nice; update it");
+    else if (!(abilities & ABLE_ALLOWANCE) && site->hello.computer == plan->computer &&
+             !site->hello.node &&
+             allowance_processors(caller, caller) <
+                 MIN_OF(site->hello.processors, machine_cpus_online()))
+        display_say(display,
+                    "%s: its older release of PVM does not keep jobs to "
+                    "your processors; `pvm halt` first",
+                    site->name);
+    return problem->length == 0;
+}
