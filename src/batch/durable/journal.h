@@ -29,7 +29,7 @@ enum journal_type {
     JOURNAL_STOP,    /* -; why no job runs any more */
     JOURNAL_CANCEL,  /* job */
     JOURNAL_RETRY,   /* job, or 0 for all that have failed; also ends a stop */
-    JOURNAL_NOTE,    /* -; a message for the user */
+    JOURNAL_NOTE,    /* 1 if a good run may have it too; a message for the user */
     JOURNAL_FETCHED, /* how many results the user has */
     JOURNAL_LOCATOR, /* the run's id; durable/locator.h. It stands alone in its file. */
     JOURNAL_STAMP,   /* of a file or folder, 0 while it is sent; is for all jobs (1), its path */

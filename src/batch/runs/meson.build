@@ -3,7 +3,7 @@ if have_os
   runs_sources = files(
     'journal/drop.c', 'journal/index.c', 'journal/known_runs.c', 'journal/outcome.c',
     'journal/registry.c', 'journal/request.c', 'journal/spec.c', 'journal/stage.c',
-    'journal/store.c',
+    'journal/remarks.c', 'journal/store.c',
     'clean/ended_runs.c', 'clean/leftovers.c', 'clean/sweep.c',
     'replica/awaiting.c', 'replica/journal_store.c', 'replica/primary.c', 'replica/replica.c',
     'query/child_channel.c', 'query/query_server.c', 'query/remote_query.c', 'query/replay.c',

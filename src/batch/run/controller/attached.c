@@ -313,16 +313,14 @@ static void print_summary(const struct attached *run)
     const struct output *output = run->output;
     const struct options *options = output->options;
     const uint64_t done = run->progress.done;
-    struct strbuf removed = {0};
-    display_progress(output->display, &run->progress, true);
+    struct strbuf place = {0}, removed = {0};
+    replaced_describe_place(&place);
     replaced_describe_removed(0, &removed);
-    if (removed.length > 0)
-        display_say(output->display, "%s", removed.text);
-    text_cut(&removed, 0);
-    replaced_describe_place(&removed);
-    if (removed.length > 0)
-        display_say(output->display, "%s", removed.text);
+    display_remark(output->display, strbuf_text(&place));
+    display_remark(output->display, strbuf_text(&removed));
+    strbuf_fini(&place);
     strbuf_fini(&removed);
+    display_progress(output->display, &run->progress, true);
     resume_summarise(&output->resume, run->input_state == INPUT_END);
     if (done != run->progress.total && done > 0 && !options->copies && !options->holds)
         display_say(
@@ -352,8 +350,8 @@ int attached_run(const struct plan *plan, struct feed *feed, struct output *outp
                                        .set_limits = set_limits,
                                        .summarise = summarise_run};
     const int status = controller_run(plan, &store, output->display, output->error);
-    if (output->printer.is_pipe_closed)
-        return -SIGPIPE;
-    print_summary(&run);
-    return status;
+    if (!output->printer.is_pipe_closed)
+        print_summary(&run);
+    display_flush(output->display);
+    return output->printer.is_pipe_closed ? -SIGPIPE : status;
 }

@@ -546,7 +546,7 @@ static void take_record(struct dispatch *dispatch, struct remote *remote,
     case RECORD_MISFIT: remote_misfit(dispatch, remote, record->body); break;
     case RECORD_OFFER: remote->offer.count += (uint32_t)record->number; break;
     case RECORD_SLOTS: offer_take_slots(&remote->offer, record); break;
-    case RECORD_NOTE: notes_tell(&dispatch->notes, display, remote->site.name, record->body); break;
+    case RECORD_NOTE: notes_tell(&dispatch->notes, display, remote->site.name, record); break;
     case RECORD_FOLDER: host_folders_take(&dispatch->folders, &remote->site, record); break;
     case RECORD_OUTPUT: take_output(dispatch, remote, job, record->body); break;
     case RECORD_WANT:

@@ -184,8 +184,17 @@ void host_folders_note(struct host_folders *folders, struct site *site)
     if (remark->hosts.length == 0)
         text_addf(&remark->text, "%s", site->remark.text);
     text_addf(&remark->hosts, "%s%s", remark->hosts.length > 0 ? ", " : "", site->name);
+    folders->is_warning |= !site->has_copy || folders->snapshot.plan->options->holds;
     if (!folders->due_us)
         folders->due_us = now_us() + US_PER_S;
+}
+
+static void tell_line(const struct host_folders *folders, const char *line)
+{
+    if (folders->is_warning)
+        display_say(folders->display, "%s", line);
+    else
+        display_remark(folders->display, line);
 }
 
 void host_folders_tell(struct host_folders *folders, bool may_wait)
@@ -195,7 +204,7 @@ void host_folders_tell(struct host_folders *folders, bool may_wait)
         return;
     MAP_EACH(struct remark, remark, &folders->remarks) {
         if (line.length > PATH_BYTES) { /* display_say() would cut the line */
-            display_say(folders->display, "%s", line.text);
+            tell_line(folders, line.text);
             text_cut(&line, 0);
         }
         text_addf(&line, "%s%s: %s", line.length > 0 ? ". " : "", remark->hosts.text,
@@ -203,9 +212,10 @@ void host_folders_tell(struct host_folders *folders, bool may_wait)
         strbuf_fini(&remark->hosts);
         strbuf_fini(&remark->text);
     }
-    display_say(folders->display, "%s", line.text);
+    tell_line(folders, line.text);
     map_free_values(&folders->remarks);
     folders->due_us = 0;
+    folders->is_warning = false;
     strbuf_fini(&line);
 }
 

@@ -30,6 +30,7 @@ struct host_folders {
     bool has_jobs_here, has_jobs_in_copy; /* so far */
     struct strbuf told;                   /* word list of hosts */
     struct map remarks; /* path_key() of a text -> the text and its hosts, for the next line */
+    bool is_warning;    /* that line is more than a remark (run/protocol/display.h) */
     uint64_t due_us;    /* of that line; 0 = none */
 };
 

@@ -10,12 +10,16 @@
 
 enum { NOTES_TOLD_MAX = 20 };
 
-void notes_tell(struct notes *notes, struct display *display, const char *host, struct rd text)
+void notes_tell(struct notes *notes, struct display *display, const char *host,
+                const struct record *note)
 {
     const size_t count = words_count(&notes->told);
     struct strbuf line = {0};
-    text_addf(&line, "%s: %.*s", host, (int)rd_left(&text), (const char *)text.at);
-    if (count < NOTES_TOLD_MAX && !words_have(&notes->told, line.text)) {
+    text_addf(&line, "%s: %.*s", host, (int)rd_left(&note->body), (const char *)note->body.at);
+    if (note->number) {
+        display_remark(display, notes->has_remark ? "" : line.text);
+        notes->has_remark = true;
+    } else if (count < NOTES_TOLD_MAX && !words_have(&notes->told, line.text)) {
         words_add(&notes->told, line.text);
         display_say(display, "%s", line.text);
         if (count + 1 == NOTES_TOLD_MAX)

@@ -9,9 +9,11 @@
 /* Begins as zeros. */
 struct notes {
     struct strbuf told; /* word list */
+    bool has_remark;    /* the first stands for those of all hosts */
 };
 
-void notes_tell(struct notes *notes, struct display *display, const char *host, struct rd text);
+void notes_tell(struct notes *notes, struct display *display, const char *host,
+                const struct record *note);
 /* If a loader or the processor has refused a program of the failed |job|, tells the remedy. */
 void notes_tell_refusal(struct notes *notes, struct display *display, const struct job *job);
 /* This is told each time. |job| is the one that runs again, or NULL for a rest. */

@@ -456,20 +456,21 @@ static bool warn_of_left(const struct collection *collection, struct strbuf *bat
     return is_found;
 }
 
-static void warn_of_staying(const struct collection *collection, struct told_of_files *told,
-                            struct strbuf *batch)
+/* Nobody misses Python's caches. */
+static bool remark_on_venv(const struct collection *collection, struct strbuf *batch)
 {
+    char text[PATH_BYTES];
     WORDS_EACH(name, &tree_of(collection)->staying) {
-        const bool is_cache = str_equal(program_last_name(name), IGNORE_PYTHON_CACHE);
-        bool *is_told = is_cache ? &told->of_cache : &told->of_venv;
-        if (!*is_told && collection->setup->returns_new_files)
-            record_put_note(batch,
-                            "job %" PRIu64 " has made %.200s, which stays on that host until "
-                            "the run ends, like all %s",
-                            collection->job->number, name_of(collection, name),
-                            is_cache ? "Python's caches" : "venvs; --return would fetch it");
-        *is_told = true;
+        if (str_equal(program_last_name(name), IGNORE_PYTHON_CACHE))
+            continue;
+        path_format(text,
+                    "job %" PRIu64 " has made %.200s, which stays on that host until the run "
+                    "ends, like all venvs; --return would fetch it",
+                    collection->job->number, name_of(collection, name));
+        record_put(batch, RECORD_NOTE, 1, text, strlen(text));
+        return true;
     }
+    return false;
 }
 
 void collection_warn(struct collection *collection, bool has_succeeded, struct told_of_files *told,
@@ -490,7 +491,8 @@ void collection_warn(struct collection *collection, bool has_succeeded, struct t
                         "are removed; name the files that you want to keep with --return",
                         collection->job->number, collection->dropped.text);
     }
-    warn_of_staying(collection, told, batch);
+    if (!told->of_venv && collection->setup->returns_new_files)
+        told->of_venv = remark_on_venv(collection, batch);
     if (!told->of_removed)
         told->of_removed = warn_of_removed(collection, batch);
     if (!told->of_left)

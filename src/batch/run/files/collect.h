@@ -32,7 +32,7 @@ struct collection {
 
 /* Begins as zeros. */
 struct told_of_files {
-    bool of_untouched, of_dropped, of_removed, of_left, of_venv, of_cache;
+    bool of_untouched, of_dropped, of_removed, of_left, of_venv;
 };
 
 /* Before the job starts, with the first six members and |sender| set. Makes the folders that

@@ -100,6 +100,17 @@ static void warn_of_file(const struct unpacking *unpacking, uint64_t *count, con
                     "further files are treated in this way without a warning");
 }
 
+/* The same for news that a good run has too, and only for the first file. */
+static void remark_on_file(const struct unpacking *unpacking, bool *is_told, const char *news)
+{
+    char text[PATH_BYTES];
+    if (!*is_told)
+        display_remark(unpacking->to->display,
+                       path_format(text, "job %" PRIu64 " wrote %s on %s %s", unpacking->number,
+                                   unpacking->receiver.note.name.text, unpacking->job->host, news));
+    *is_told = true;
+}
+
 /* ---- beside its place ---- */
 
 static int offer_as(struct unpacking *unpacking, const char *path)
@@ -149,7 +160,9 @@ static bool is_users_work(const struct unpacking *unpacking)
 /* Gives the name to the draft, or stores that beside a file that is open. */
 static int replace_ours(struct unpacking *unpacking, enum replaced_kind kind)
 {
-    static uint64_t beside_count, unseen_count;
+    static uint64_t beside_count;
+    static bool is_told;
+    char news[PATH_BYTES];
     const struct file_receiver *receiver = &unpacking->receiver;
     struct replacement replacement = {
         .kind = kind, receiver->path.text, &unpacking->ours, receiver->draft.text};
@@ -164,12 +177,15 @@ static int replace_ours(struct unpacking *unpacking, enum replaced_kind kind)
                          ? "what you, an earlier attempt or another job had written under that name"
                          : "the old file",
                      replacement.kept);
-    else if (kind == REPLACED_UNSEEN && unseen_count == 0)
-        warn_of_file(unpacking, &unseen_count,
-                     " without being sent yours, which is now %s; further such files go to that "
-                     "folder too. If jobs need the old content, send it in the copy of this folder "
-                     "or with --basefile",
-                     replacement.kept);
+    else if (kind == REPLACED_UNSEEN)
+        remark_on_file(
+            unpacking, &is_told,
+            path_format(
+                news,
+                "without being sent yours, which is now %s; further such files go to that "
+                "folder too. If jobs need the old content, send it in the copy of this folder "
+                "or with --basefile",
+                replacement.kept));
     return 0;
 }
 
@@ -301,7 +317,7 @@ static bool brings_nothing(const struct unpacking *unpacking)
  * would have on one computer. Jobs that append equal lines look the same, so this is told once. */
 static bool takes_equal(struct unpacking *unpacking)
 {
-    static uint64_t count;
+    static bool is_told;
     const struct file_receiver *receiver = &unpacking->receiver;
     const struct stat *ours = &unpacking->ours;
     const bool was_sent = receiver->note.sent_mtime_ns == file_mtime_ns(ours);
@@ -313,10 +329,10 @@ static bool takes_equal(struct unpacking *unpacking)
         return true;
     if (was_sent || !is_of_this_run(unpacking))
         file_receiver_touch(receiver);
-    else if (count == 0 && ours->st_size > 0 && receiver->note.role != FILE_MATCHED)
-        warn_of_file(unpacking, &count,
-                     " as it is here already; equal files are stored once, so if jobs append to "
-                     "that file, give each job a name of its own");
+    else if (ours->st_size > 0 && receiver->note.role != FILE_MATCHED)
+        remark_on_file(unpacking, &is_told,
+                       "as it is here already; equal files are stored once, so if jobs append to "
+                       "that file, give each job a name of its own");
     keyset_add(&stored, inode_key(ours));
     return true;
 }

@@ -43,19 +43,40 @@ void display_yield(struct display *display, int stream, char last)
         display->is_mid_line = last != '\n';
 }
 
+static void print_line(struct display *display, const char *text)
+{
+    const bool is_mid_line = display->is_mid_line;
+    display_yield(display, STREAM_ERR, '\n');
+    fprintf(stderr, "%spvm run: %s\n", is_mid_line ? "\n" : "", text);
+}
+
+void display_remark(struct display *display, const char *text)
+{
+    if (*text && display->say)
+        display->say(display->context, text, true);
+    else if (*text)
+        text_addf(&display->remarks, "%s%s", display->remarks.length > 0 ? ". " : "", text);
+}
+
+void display_flush(struct display *display)
+{
+    if (display->remarks.length > 0)
+        print_line(display, display->remarks.text);
+    strbuf_fini(&display->remarks);
+}
+
 void display_say(struct display *display, const char *format, ...)
 {
     char text[2 * PATH_BYTES];
-    const bool is_mid_line = display->is_mid_line;
     va_list args;
     va_start(args, format);
     str_format_args(text, sizeof(text), format, args);
     va_end(args);
-    display_yield(display, STREAM_ERR, '\n');
+    display_flush(display);
     if (display->say)
-        display->say(display->context, text);
+        display->say(display->context, text, false);
     else
-        fprintf(stderr, "%spvm run: %s\n", is_mid_line ? "\n" : "", text);
+        print_line(display, text);
 }
 
 /* ---- events ---- */
@@ -182,8 +203,10 @@ void display_progress(struct display *display, const struct progress *progress, 
         send_progress_event(display, progress, seconds, is_final);
     else if (!is_final && display->is_terminal[STREAM_ERR])
         draw_line(display, text.text);
-    else if (!is_final || display->was_shown || display->failures_told > 1)
+    else if (!is_final || display->failures_told > 1)
         display_say(display, "%s", text.text);
+    else if (display->was_shown)
+        display_remark(display, text.text);
     display->was_shown = true;
     display->due_us = now_us() + interval_us(display);
     strbuf_fini(&text);

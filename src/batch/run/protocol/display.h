@@ -24,12 +24,19 @@ struct display {
     uint64_t started_us;
     uint64_t due_us; /* of the next display_progress() */
     uint64_t failures_told;
-    void (*say)(void *context, const char *text); /* takes the messages; NULL = they are printed */
+    struct strbuf remarks; /* that are not printed yet */
+    /* Takes the messages; NULL = they are printed. */
+    void (*say)(void *context, const char *text, bool is_remark);
     void *context;
 };
 
 void display_init(struct display *display, const struct options *options);
 void display_say(struct display *display, const char *format, ...) PRINTF_LIKE(2, 3);
+/* A remark is a sentence that a good run may have too. All of them share one line, which comes
+ * before the next message or with the final progress. An empty |text| is passed over. */
+void display_remark(struct display *display, const char *text);
+/* Prints that line now. */
+void display_flush(struct display *display);
 /* Makes way for output to |stream| that ends with |last|. */
 void display_yield(struct display *display, int stream, char last);
 void display_progress(struct display *display, const struct progress *progress, bool is_final);

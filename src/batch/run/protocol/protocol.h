@@ -97,7 +97,7 @@ enum record_type {
     RECORD_ANNOUNCE,   /* the id of the run; its name, for the mailbox of jobs/run_report.h */
     RECORD_QUESTION,   /* viewer; its question */
     RECORD_REPORT,     /* viewer; its context (4) and tag (4), the report */
-    RECORD_NOTE,       /* -; text for the user, also from a worker */
+    RECORD_NOTE,       /* 1 for a remark (run/protocol/display.h); text for the user */
     RECORD_FATAL,      /* -; why the run cannot go on */
     /* Controller to worker. */
     RECORD_ATTEMPT, /* of the next RECORD_JOB, unless that is its first */

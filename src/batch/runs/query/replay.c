@@ -3,6 +3,7 @@
 #include "runs/query/replay.h"
 
 #include "runs/journal/registry.h"
+#include "runs/journal/remarks.h"
 
 #include <stdio.h>
 
@@ -91,6 +92,8 @@ int replay_catch_up(struct replay *replay, struct strbuf *error)
             continue;
         if (replay_notes_wait(replay))
             has_waited = true;
+        else if (record.number)
+            remarks_add(strbuf_text(&replay->catalog.note));
         else
             fprintf(stderr, "pvm run: %s\n", strbuf_text(&replay->catalog.note));
     }

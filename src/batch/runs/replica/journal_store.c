@@ -339,9 +339,9 @@ static void stop_store(void *self, const char *failure)
         primary_put(run->primary, JOURNAL_STOP, 0, failure ? failure : HALT_REASON);
 }
 
-static void put_note(void *primary, const char *text)
+static void put_note(void *primary, const char *text, bool is_remark)
 {
-    primary_put(primary, JOURNAL_NOTE, 0, text);
+    primary_put(primary, JOURNAL_NOTE, is_remark ? 1 : 0, text);
 }
 
 void journal_store_run(struct primary *primary, const struct plan *plan)

@@ -6,6 +6,7 @@
 #include "run/protocol/machine.h"
 #include "run/util/tree.h"
 #include "runs/journal/registry.h"
+#include "runs/journal/remarks.h"
 #include "runs/results/manifest.h"
 #include "runs/results/verify.h"
 #include "settings/settings.h"
@@ -122,17 +123,35 @@ static bool cursor_lock(const struct cursor *cursor)
 
 /* ---- warnings ---- */
 
-static void keep_warning(void *path, const char *text)
+struct message_files {
+    char warnings[PATH_BYTES], remarks[PATH_BYTES];
+};
+
+static void find_message_files(const struct locator *locator, const char *folder,
+                               struct message_files *files)
 {
+    path_for(locator, "warnings.", folder, files->warnings);
+    path_for(locator, "remarks.", folder, files->remarks);
+}
+
+static void keep_warning(void *context, const char *text, bool is_remark)
+{
+    const struct message_files *files = context;
+    const char *path = is_remark ? files->remarks : files->warnings;
     if (manifest_append_words(path, text, strlen(text) + 1) < 0)
         fprintf(stderr, "pvm run: %s\n", text);
 }
 
 void fetch_warnings(const struct locator *locator, const char *folder, struct strbuf *warnings)
 {
-    char path[PATH_BYTES];
+    struct message_files files;
     struct strbuf kept = {0};
-    manifest_read_words(path_for(locator, "warnings.", folder, path), &kept);
+    find_message_files(locator, folder, &files);
+    manifest_read_words(files.remarks, &kept);
+    WORDS_EACH(remark, &kept)
+        remarks_add(remark);
+    strbuf_fini(&kept);
+    manifest_read_words(files.warnings, &kept);
     WORDS_EACH(warning, &kept)
         if (!words_have(warnings, warning))
             words_add(warnings, warning);
@@ -299,7 +318,8 @@ static int store_files(struct run_client *client, const struct spec *spec,
 {
     const struct locator *locator = &client->found.locator;
     char path[PATH_BYTES];
-    path_for(locator, "warnings.", cursor->folder, path);
+    struct message_files messages;
+    find_message_files(locator, cursor->folder, &messages);
     cursor_read(cursor);
     if (mode == FETCH_ALL || !cursor->end ||
         !replay_has(client, cursor->term_id, cursor->end, error)) {
@@ -321,7 +341,7 @@ static int store_files(struct run_client *client, const struct spec *spec,
                                 .is_own_computer = fetch_is_at_origin(locator),
                                 .is_own_folder = is_own_folder(locator, spec, cursor->folder),
                                 .say = keep_warning,
-                                .context = path};
+                                .context = &messages};
     if (render_records(&replay, &renderer, cursor) == 0 && mode == FETCH_CONTINUALLY) {
         output_cut_rest(&renderer.output);
         deliver_continually(&replay, &renderer, cursor);

@@ -29,7 +29,8 @@ int fetch_prepare(const struct locator *locator, const char *folder);
 bool fetch_knows(const struct locator *locator, const char *folder);
 /* True on the computer where fetch_prepare() was called. */
 bool fetch_is_at_origin(const struct locator *locator);
-/* Appends the warnings about the files in |folder| to the word list. */
+/* Appends the warnings about the files in |folder| to the word list, and gives the remarks to
+ * runs/journal/remarks.h. */
 void fetch_warnings(const struct locator *locator, const char *folder, struct strbuf *warnings);
 /* Adds the path_key() of each returned file that was stored in |folder| to the set |names|. */
 void fetch_list_returned(const struct locator *locator, const char *folder, struct map *names);

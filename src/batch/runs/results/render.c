@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "run/output/results.h"
 #include "runs/journal/outcome.h"
+#include "runs/journal/remarks.h"
 #include "runs/results/answer.h"
 #include "runs/results/manifest.h"
 
@@ -209,6 +210,8 @@ void render_take(struct renderer *renderer, const struct journal_record *record,
         take_output(renderer, record, offset);
     else if (record->type == JOURNAL_RESULT && is_wanted)
         take_result(renderer, record);
+    else if (record->type == JOURNAL_NOTE && renderer->kind == RENDER_LIVE && record->number)
+        remarks_add(strbuf_text(&renderer->catalog->note));
     else if (record->type == JOURNAL_NOTE && renderer->kind == RENDER_LIVE)
         display_say(&renderer->display, "%s", strbuf_text(&renderer->catalog->note));
 }

@@ -24,8 +24,8 @@ struct renderer {
     struct strbuf *error;
     uint64_t only_job;     /* 0 = all */
     uint64_t stored_count; /* the files of so many results are there, so these are only listed */
-    bool is_own_computer, is_own_folder;          /* as in struct destination */
-    void (*say)(void *context, const char *text); /* as in struct display */
+    bool is_own_computer, is_own_folder;                          /* as in struct destination */
+    void (*say)(void *context, const char *text, bool is_remark); /* as in struct display */
     void *context;
     uint64_t dropped_count; /* so many first results may lack their output */
 

@@ -18,6 +18,7 @@
 #include "run/protocol/leader_lock.h"
 #include "run/protocol/machine.h"
 #include "runs/journal/registry.h"
+#include "runs/journal/remarks.h"
 #include "runs/query/query_server.h"
 #include "runs/query/remote_query.h"
 #include "runs/results/answer.h"
@@ -201,8 +202,9 @@ static bool relies_on_origin(const struct found *found)
            locator_burden(locator, locator->holders[1]) > 0;
 }
 
-/* |options| are those of a new run, or NULL. */
-static void tell_start(const struct locator *locator, const struct options *options)
+/* |options| are those of a new run, or NULL. A person gets the verbs too, at the end of |advice|. */
+static void tell_start(const struct locator *locator, const struct options *options,
+                       struct strbuf *advice)
 {
     const char *controller = locator->holders[0], *standby = locator->holders[1];
     struct strbuf event = {0};
@@ -219,16 +221,17 @@ static void tell_start(const struct locator *locator, const struct options *opti
         answer_say("%s: %" PRIu64 " job%s; the controller is on %s, %s%s\n", locator->name,
                    locator->total, locator->total == 1 ? "" : "s", controller,
                    *standby ? "its standby on " : "without a standby", standby);
-        answer_say("pvm runs %s [follow | wait | fetch | add | retry | pause | resume | cancel | "
-                   "remove]\n",
-                   locator->name);
+        text_addf(advice,
+                  "%sNext: pvm runs %s [follow | wait | fetch | add | retry | pause | "
+                  "resume | cancel | remove]",
+                  advice->length > 0 ? ". " : "", locator->name);
     }
 }
 
 static void warn_of_place(const struct run_client *client)
 {
     const struct locator *locator = &client->found.locator;
-    const char *controller = locator->holders[0], *standby = locator->holders[1];
+    const char *controller = locator->holders[0];
     if (strstr(strbuf_text(&client->found.path), "/.state/" REGISTRY_RUNS "/"))
         fprintf(stderr,
                 "pvm run: the home on %s is full or cannot be written, so the journal is %s, which "
@@ -236,34 +239,41 @@ static void warn_of_place(const struct run_client *client)
                 controller, client->found.path.text);
     if (*client->logout_warning && relies_on_origin(&client->found))
         fprintf(stderr, "pvm run: %s\n", client->logout_warning);
+}
+
+/* Appends a sentence on the computers without which the run cannot go on, if there are any. */
+static void describe_reliance(const struct run_client *client, struct strbuf *text)
+{
+    const struct locator *locator = &client->found.locator;
+    const char *controller = locator->holders[0], *standby = locator->holders[1];
     if (locator_burden(locator, controller) > 0 && !client->outlives_logout)
-        fprintf(stderr,
-                "pvm run: the run stops with the daemon on %s; `pvm runs %s resume` then resumes "
-                "it\n",
-                controller, locator->name);
+        text_addf(text,
+                  "the run stops with the daemon on %s; `pvm runs %s resume` then resumes "
+                  "it",
+                  controller, locator->name);
     else if (locator_burden(locator, controller) > 0)
-        fprintf(stderr,
-                "pvm run: the run continues without this terminal, but not this computer; after "
-                "a reboot `pvm runs %s resume` resumes it\n",
-                locator->name);
+        text_addf(text,
+                  "the run continues without this terminal, but not this computer; after "
+                  "a reboot `pvm runs %s resume` resumes it",
+                  locator->name);
     else if (client->found.needs_origin)
-        fprintf(stderr,
-                "pvm run: only %s can run the jobs, so the run pauses while that computer is "
-                "closed; give the servers what they lack, as with --copy and --transfer, and start "
-                "it again after `pvm runs %s remove --force`\n",
-                locator->origin, locator->name);
+        text_addf(
+            text,
+            "only %s can run the jobs, so the run pauses while that computer is "
+            "closed; give the servers what they lack, as with --copy and --transfer, and start "
+            "it again after `pvm runs %s remove --force`",
+            locator->origin, locator->name);
     else if (client->found.is_bridged)
-        fprintf(stderr,
-                "pvm run: %s reaches other hosts only through %s, so the run may pause while that "
-                "computer is closed; let UDP pass between the servers, as `pvm check` explains\n",
-                controller, locator->origin);
+        text_addf(text,
+                  "%s reaches other hosts only through %s, so the run may pause while that "
+                  "computer is closed; let UDP pass between the servers, as `pvm check` explains",
+                  controller, locator->origin);
     else if (!*standby || locator_burden(locator, standby) > 0)
-        fprintf(stderr,
-                "pvm run: two hosts have no majority after a loss: the run pauses if %s is lost. "
-                "The run also pauses while this computer is closed, unless its daemon has "
-                "PVM_MOBILE=1; a daemon that --detach starts has that. With a third host, the run "
-                "survives the loss of any one host\n",
-                controller);
+        text_addf(text,
+                  "two hosts have no majority after a loss: the run pauses if %s is lost, or if "
+                  "this computer is closed and its daemon lacks the PVM_MOBILE=1 that --detach "
+                  "sets; a third host prevents that",
+                  controller);
 }
 
 /* The controller of a run that is over and has no results ends by itself, unless it is resumed. The
@@ -298,7 +308,10 @@ void launch_settle(struct run_client *client, const struct options *options, str
                 catalog->term_number < earlier_terms || replay_notes_wait(&replay) ||
                 words_have(&told, note))
                 continue;
-            fprintf(stderr, "pvm run: %s\n", note);
+            if (record.number)
+                remarks_add(note);
+            else
+                fprintf(stderr, "pvm run: %s\n", note);
             words_add(&told, note);
         }
         poll(NULL, 0, is_last ? 0 : PAUSE_MS);
@@ -316,10 +329,14 @@ void launch_settle(struct run_client *client, const struct options *options, str
         text_fail(error, "%s; then `pvm runs %s resume`, or `pvm runs %s remove`",
                   strbuf_text(&catalog->reason), client->name, client->name);
     }
+    struct strbuf advice = {0};
     if (error->length == 0) {
-        tell_start(&client->found.locator, options);
+        describe_reliance(client, &advice);
+        tell_start(&client->found.locator, options, &advice);
         warn_of_place(client);
     }
+    remarks_print(&client->found.locator, strbuf_text(&advice));
+    strbuf_fini(&advice);
     replay_fini(&replay, error->length > 0);
 }
 

@@ -7,6 +7,7 @@
 #include "run/util/tree.h"
 #include "runs/journal/outcome.h"
 #include "runs/journal/registry.h"
+#include "runs/journal/remarks.h"
 #include "runs/results/answer.h"
 #include "runs/results/fetch.h"
 #include "runs/verbs/after.h"
@@ -59,6 +60,17 @@ static const char *own_folder(const struct session *session)
     return fetch_knows(&session->client.found.locator, folder) ? folder : NULL;
 }
 
+static void remark_on_backups(uint64_t run_us)
+{
+    struct strbuf place = {0}, removed = {0};
+    replaced_describe_place(&place);
+    replaced_describe_removed(run_us, &removed);
+    remarks_add(strbuf_text(&place));
+    remarks_add(strbuf_text(&removed));
+    strbuf_fini(&place);
+    strbuf_fini(&removed);
+}
+
 /* |gone| is as for fetch_tell_missing(). */
 static int store_in(struct session *session, const char *wanted, bool wants_all,
                     char folder[PATH_BYTES], struct strbuf *gone)
@@ -75,7 +87,7 @@ static int store_in(struct session *session, const char *wanted, bool wants_all,
         status = fetch_tell_missing(&session->client, &session->spec, known, folder, gone,
                                     session->error);
     fetch_warnings(locator, folder, &warnings);
-    replaced_describe_removed(known->id, &warnings);
+    remark_on_backups(known->id);
     WORDS_EACH(warning, &warnings)
         if (!str_equal(warning, strbuf_text(session->error)))
             fprintf(stderr, "pvm run: %s\n", warning);
@@ -89,7 +101,7 @@ static void fetch_results(struct session *session, struct strbuf *gone)
     const struct catalog *catalog = &session->replay.catalog;
     const struct options *options = &session->spec.options;
     struct run_client *client = &session->client;
-    char folder[PATH_BYTES] = "";
+    char folder[PATH_BYTES] = "", last[PATH_BYTES];
     session->replay.tells_notes = true;
     if (session_read(session) < 0)
         return;
@@ -102,9 +114,10 @@ static void fetch_results(struct session *session, struct strbuf *gone)
     if ((!options->results && fetch_output(client, catalog, session->error) < 0) ||
         (*folder && fetch_tell_left(client, &session->spec, catalog, folder, session->error) < 0))
         return;
-    fprintf(stderr, "pvm run: %s: %" PRIu64 " of %zu jobs have ended, %" PRIu64 " failed%s%s\n",
-            client->name, catalog->count - catalog->open_count, catalog->count,
-            catalog->failed_count, *folder ? "; their results are in " : "", folder);
+    path_format(last, "%s: %" PRIu64 " of %zu jobs have ended, %" PRIu64 " failed%s%s",
+                client->name, catalog->count - catalog->open_count, catalog->count,
+                catalog->failed_count, *folder ? "; their results are in " : "", folder);
+    remarks_print(&client->found.locator, last);
     json_addf(answer_members(), "folder:%s", *folder ? folder : NULL);
     fetch_confirm(client, catalog->result_count, session->error);
 }
@@ -124,7 +137,7 @@ static void finish_run(struct session *session, bool has_printed)
 {
     const struct catalog *catalog = &session->replay.catalog;
     const struct options *options = &session->spec.options;
-    char folder[PATH_BYTES];
+    char folder[PATH_BYTES], last[PATH_BYTES] = "";
     struct strbuf gone = {0};
     bool has_all = has_printed || options->results || catalog->printed_bytes == 0;
     warn_if_outdated(&session->client);
@@ -137,8 +150,9 @@ static void finish_run(struct session *session, bool has_printed)
     if (has_all)
         fetch_confirm(&session->client, catalog->result_count, session->error);
     else if (session->error->length == 0 && catalog->fetched_count < catalog->result_count)
-        fprintf(stderr, "pvm run: the results are kept on %s; `pvm runs %s fetch` brings them\n",
-                run_client_host(&session->client), session->client.name);
+        path_format(last, "the results are kept on %s; `pvm runs %s fetch` brings them",
+                    run_client_host(&session->client), session->client.name);
+    remarks_print(&session->client.found.locator, last);
     set_exit_status(session, catalog);
 }
 
@@ -363,6 +377,7 @@ static int run_verb(const struct verb *verb, const char *name, char **words, str
             VERBS_NO_RUN; /* the console words this, since it knows attached runs too */
     else
         text_fail(error, "%s", strbuf_text(&failure));
+    remarks_print(&session.client.found.locator, "");
     write_answer(&session, verb, error);
     session_close(&session);
     strbuf_fini(&failure);

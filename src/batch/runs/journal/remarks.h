@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The remarks (run/protocol/display.h) that a command has about a detached run. They share one
+ * line. The run's file "told" lists those that this computer has printed, and so prints no more. */
+#ifndef RUNS_JOURNAL_REMARKS_H
+#define RUNS_JOURNAL_REMARKS_H
+
+#include "durable/locator.h"
+
+/* An empty |text| is passed over. */
+void remarks_add(const char *text);
+/* Prints the line, unless it is empty. It ends with the sentence |last|, which may be "". */
+void remarks_print(const struct locator *locator, const char *last);
+
+#endif
