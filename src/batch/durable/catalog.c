@@ -97,6 +97,14 @@ static enum catalog_effect apply_stamp(struct catalog *catalog, struct journal_r
     return CATALOG_APPLIED;
 }
 
+static enum catalog_effect apply_opened(struct catalog *catalog, struct rd name)
+{
+    const uint64_t key = hash_bytes(HASH_BEGIN, name.at, rd_left(&name));
+    if (map_get_flags(&catalog->opened, key))
+        return CATALOG_IGNORED;
+    return map_put_flags(&catalog->opened, key, 1) < 0 ? CATALOG_NO_MEMORY : CATALOG_APPLIED;
+}
+
 /* Appends |word| with a NUL. */
 static enum catalog_effect add_word(struct strbuf *list, struct rd word)
 {
@@ -293,6 +301,8 @@ enum catalog_effect catalog_apply(struct catalog *catalog, const struct journal_
         return CATALOG_APPLIED;
     case JOURNAL_STAMP:
         return apply_stamp(catalog, *record);
+    case JOURNAL_OPENED:
+        return apply_opened(catalog, record->body);
     case JOURNAL_SENT:
         catalog->sent_offset = catalog->is_sending ? offset : catalog->sent_offset;
         return set_flag(&catalog->is_sending, false);
@@ -344,6 +354,7 @@ void catalog_fini(struct catalog *catalog)
     wr_fini(&catalog->results);
     map_fini(&catalog->tokens);
     map_fini(&catalog->stamps);
+    map_fini(&catalog->opened);
     mem_free(catalog->terms);
     mem_free(catalog->jobs);
     *catalog = (struct catalog){0};

@@ -62,6 +62,7 @@ struct catalog {
     uint64_t drop_count;    /* of the JOURNAL_DROP records */
 
     struct map stamps;     /* of the files that were sent, by the hash of the path */
+    struct map opened;     /* a set: the hash of each JOURNAL_OPENED */
     bool is_sending;       /* files have come since the last JOURNAL_SENT */
     uint64_t sent_offset;  /* of the last JOURNAL_SENT */
     uint64_t edition;      /* grows when files for all jobs are sent again */

@@ -40,7 +40,8 @@ enum journal_type {
     JOURNAL_FILLER,    /* -; zeros, in the place of that output */
     JOURNAL_INDEX,     /* the journal's size; runs/journal/index.h. It stands alone in its file. */
     JOURNAL_LIMITS = 24, /* -; the options of `pvm runs NAME set`, with blanks between them */
-    JOURNAL_AFTER        /* the id of a run that it waits for; durable/predecessor.h */
+    JOURNAL_AFTER,       /* the id of a run that it waits for; durable/predecessor.h */
+    JOURNAL_OPENED       /* -; a file of the folder that a job in a copy has opened */
 };
 
 struct journal_record {

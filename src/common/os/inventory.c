@@ -80,6 +80,18 @@ static const char *name_of(const struct listing *listing, const char *path)
     return *path ? path + 1 : path;
 }
 
+static bool lies_in_ignored(const struct listing *listing, const char *name)
+{
+    char path[PATH_BYTES];
+    for (const char *slash = strchr(name, '/'); slash; slash = strchr(slash + 1, '/')) {
+        str_format(path, sizeof(path), "%s/%.*s", listing->source->folder, (int)(slash - name),
+                   name);
+        if (ignore_matches(&listing->patterns, path, name_of(listing, path), true))
+            return true;
+    }
+    return false;
+}
+
 /* A link is as any other if it means the same in a copy, dangles, or leads to a folder above
  * itself. */
 static bool leads_outside(const struct listing *listing, const char *path, char real[PATH_BYTES])
@@ -256,6 +268,9 @@ static void explain_size(const struct listing *listing, struct strbuf *text)
     if (listing->remedy.length > 0 && !is_too_large(listing->rest))
         strbuf_addf(text, "; to send all of it, write `pvm run --copy-folder%s ...`",
                     listing->remedy.text);
+    else if (listing->source->part_option)
+        strbuf_addf(text, "; to send all of it, write `pvm run --copy-folder %s '*' ...`",
+                    listing->source->part_option);
 }
 
 void inventory_make(struct strbuf *inventory, const struct inventory_source *source)
@@ -294,14 +309,9 @@ bool inventory_make_part(struct strbuf *inventory, const struct inventory_source
 {
     char path[PATH_BYTES];
     struct listing listing;
-    bool is_left_out = false;
     begin_listing(&listing, source);
-    for (const char *slash = name; !is_left_out && (slash = strchr(slash + 1, '/'));) {
-        str_format(path, sizeof(path), "%s/%.*s", source->folder, (int)(slash - name), name);
-        is_left_out = ignore_matches(&listing.patterns, path, name_of(&listing, path), true);
-    }
-    str_format(path, sizeof(path), "%s/%s", source->folder, name);
-    if (!is_left_out)
+    str_format(path, sizeof(path), "%s%s%s", source->folder, *name ? "/" : "", name);
+    if (!lies_in_ignored(&listing, name))
         walk_tree(&listing.walk, path);
     strbuf_add(inventory, listing.entries.text, listing.entries.length);
     inventory->failed |= listing.patterns.failed | listing.entries.failed;

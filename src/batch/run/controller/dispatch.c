@@ -531,7 +531,11 @@ static void take_record(struct dispatch *dispatch, struct remote *remote,
         if (hello_read(record->body, &remote->site.hello))
             take_hello(dispatch, remote);
         break;
-    case RECORD_ROOM: pacing_take_room(&dispatch->pacing, remote, record->number); break;
+    case RECORD_ROOM:
+        pacing_take_room(&dispatch->pacing, remote, record->number);
+        remote->awaits_setup |= rd_left(&record->body) > 0;
+        break;
+    case RECORD_OPENED: host_folders_take_opened(&dispatch->folders, record->body); break;
     case RECORD_READY: take_room(dispatch, remote, record->number); break;
     case RECORD_RESULT:
         if (job && result_read(record->body, &job->result)) {
@@ -718,8 +722,7 @@ void dispatch_init(struct dispatch *dispatch, const struct plan *plan,
     need_memory(dispatch->queue != NULL);
     dispatch->health = (struct health){.queue = dispatch->queue, .tell = tell_health,
                                        .context = dispatch};
-    dispatch->folders = (struct host_folders){{plan, clock_wall_us(), .jobs_us = NEVER},
-                                              .display = display};
+    host_folders_init(&dispatch->folders, plan, display);
     host_states_init(&dispatch->host_states, &options->host_list);
     WORDS_EACH(warning, &plan->warnings)
         display_say(display, "%s", warning);

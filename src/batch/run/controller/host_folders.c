@@ -2,12 +2,28 @@
 /* Decides the case of each host, sends the files of a copy, and words the line. */
 #include "run/controller/host_folders.h"
 
+#include "os/clock.h"
+#include "run/files/first_names.h"
 #include "run/files/folder_copy.h"
+#include "run/files/folder_state.h"
+#include "run/files/stale.h"
 #include "system/file.h"
+
+#include <string.h>
+
+enum { RECHECKS_MAX = 2 }; /* a file that still changes then is a log, or the like */
 
 struct remark {
     struct strbuf hosts, text;
 };
+
+void host_folders_init(struct host_folders *folders, const struct plan *plan,
+                       struct display *display)
+{
+    *folders = (struct host_folders){{plan, clock_wall_us(), .jobs_us = NEVER}, .display = display};
+    if (!plan->root)
+        first_names_list(&folders->snapshot.first_names);
+}
 
 /* ---- the case ---- */
 
@@ -90,9 +106,11 @@ bool host_folders_decide(struct host_folders *folders, struct site *site)
     site->inventory = obstacle ? NULL : &folders->copies.inventory;
     const char *reason = obstacle ? obstacle : folders->copies.inventory.text;
     site->has_copy = wants_copy && !*reason;
+    site->is_refused = wants_copy && *reason &&
+                       (plan->options->copies_folder || (plan->was_copied && !obstacle));
     if (site->has_copy) {
         describe_copy(site->inventory, has_own, &site->remark);
-    } else if (plan->options->copies_folder) {
+    } else if (site->is_refused) {
         text_addf(&site->remark, "this folder cannot be sent, because %s", reason);
     } else if (plan_uses_scratch(plan, site)) {
         site->inventory = NULL;
@@ -112,11 +130,28 @@ bool host_folders_decide(struct host_folders *folders, struct site *site)
 int host_folders_renew(struct host_folders *folders, struct site *site, const struct binding *job,
                        struct strbuf *problem)
 {
-    folders->has_jobs_here |= plan_sees_folder(folders->snapshot.plan, site);
-    if (!site->has_copy || folders->snapshot.plan->root)
+    const struct plan *plan = folders->snapshot.plan;
+    char path[PATH_BYTES];
+    folders->has_jobs_here |= plan_sees_folder(plan, site);
+    folders->has_jobs_away |= plan_uses_scratch(plan, site) || !plan_sees_folder(plan, site);
+    if (site->has_copy && !(site->abilities & ABLE_OPENED))
+        host_folders_take_opened(folders, rd_init("", 1));
+    if (!site->has_copy || plan->root)
         return 0;
+    if (!folders->has_jobs_in_copy)
+        folder_state_make(".", FOLDER_STATE_COPIED, path);
     folders->has_jobs_in_copy = true;
-    return renewal_send(&folders->copies, folders->snapshot.plan, site, job, problem);
+    return renewal_send(&folders->copies, plan, site, job, problem);
+}
+
+void host_folders_take_opened(struct host_folders *folders, struct rd body)
+{
+    struct strbuf names = {0};
+    text_add_rest(&names, body);
+    WORDS_EACH(name, &names)
+        if (set_add(&folders->opened, path_key(name)))
+            words_add(&folders->newly_opened, name);
+    strbuf_fini(&names);
 }
 
 /* ---- the worker's answer ---- */
@@ -167,7 +202,8 @@ void host_folders_take(struct host_folders *folders, struct site *site, const st
             send_wanted(folders, &site->sender, &body);
         else
             describe_own(folders, &body, &site->remark);
-        record_put(sender_tail(&site->sender), RECORD_CHECK, 0, NULL, 0);
+        const bool may_ask = !folders->snapshot.plan->root && site->recheck_count++ < RECHECKS_MAX;
+        record_put(sender_tail(&site->sender), RECORD_CHECK, may_ask ? 1 : 0, NULL, 0);
     }
     strbuf_fini(&body);
 }
@@ -219,30 +255,48 @@ void host_folders_tell(struct host_folders *folders, bool may_wait)
     strbuf_fini(&line);
 }
 
-/* Jobs in the folder itself change their own files, which is no news. But a program that feeds the
- * run may have written files that the jobs read without naming them, and so may one task for the
- * others. */
+/* A program in the copy is compared as a file of that. */
+static void add_program(const struct host_folders *folders, const char *path, struct strbuf *paths)
+{
+    const char *folder = folders->snapshot.plan->folders.text;
+    if (*path && !words_have(paths, path) &&
+        !(folders->has_jobs_in_copy && path_lies_in(path, folder) && !strstr(path, "/../")))
+        words_add(paths, path);
+}
+
+/* For a detached run the verbs do this: runs/verbs/resend.h. */
 static void warn_of_stale(const struct host_folders *folders)
 {
-    const struct options *options = folders->snapshot.plan->options;
-    if (!folders->has_jobs_in_copy ||
-        (folders->has_jobs_here && !renewal_has_live_input(options) && !options->holds))
-        return;
-    struct strbuf names = {0};
-    const size_t count = renewal_name_stale(&folders->copies, &names);
-    if (count > 0)
-        display_say(folders->display,
-                    "%s %s changed here during the run, but jobs in a copy had the old version; "
-                    "if they read a file, %swrite it before the run",
-                    names.text, count == 1 ? "has" : "have",
-                    options->holds ? "" : "name it in their arguments, or ");
-    strbuf_fini(&names);
+    const struct plan *plan = folders->snapshot.plan;
+    struct stale_search search = {plan,
+                                  folders->has_jobs_in_copy ? &folders->copies : NULL,
+                                  &folders->opened,
+                                  .has_jobs_here = folders->has_jobs_here,
+                                  .run_us = folders->snapshot.run_us,
+                                  .until_us = NEVER};
+    struct strbuf warning = {0}, remark = {0};
+    struct named_code code;
+    text_append(&search.sent, &plan->basefiles);
+    add_program(folders, plan->program_path, &search.sent);
+    for (size_t i = 0; named_code_at(&plan->named_code, i, &code); i++)
+        add_program(folders, code.path, &search.sent);
+    stale_describe(&search, &warning, &remark);
+    display_remark(folders->display, strbuf_text(&remark));
+    if (warning.length > 0)
+        display_say(folders->display, "%s", warning.text);
+    strbuf_fini(&search.sent);
+    strbuf_fini(&warning);
+    strbuf_fini(&remark);
 }
 
 void host_folders_fini(struct host_folders *folders)
 {
     host_folders_tell(folders, false);
-    warn_of_stale(folders);
+    if (folders->has_jobs_away && !folders->snapshot.plan->root)
+        warn_of_stale(folders);
+    map_fini(&folders->opened);
+    strbuf_fini(&folders->newly_opened);
+    strbuf_fini(&folders->snapshot.first_names);
     renewal_fini(&folders->copies);
     strbuf_fini(&folders->told);
 }

@@ -19,7 +19,6 @@
 #include "run/files/snapshot.h"
 #include "run/protocol/display.h"
 
-/* Begins as zeros, but for the first two members. */
 struct host_folders {
     struct snapshot snapshot; /* the caller keeps its times current */
     struct display *display;
@@ -27,13 +26,17 @@ struct host_folders {
     size_t unanswered_count; /* of the hosts that may yet want its files; the caller sets it */
     bool is_outdated;        /* set by a detached run: the inventory is to be read anew */
     bool is_late;            /* set by a detached run: the inventory cannot come just now */
-    bool has_jobs_here, has_jobs_in_copy; /* so far */
-    struct strbuf told;                   /* word list of hosts */
+    bool has_jobs_here, has_jobs_away, has_jobs_in_copy; /* so far */
+    struct map opened;                                   /* for run/files/stale.h */
+    struct strbuf newly_opened; /* word list of the same names; a detached run takes them away */
+    struct strbuf told;         /* word list of hosts */
     struct map remarks; /* path_key() of a text -> the text and its hosts, for the next line */
     bool is_warning;    /* that line is more than a remark (run/protocol/display.h) */
     uint64_t due_us;    /* of that line; 0 = none */
 };
 
+void host_folders_init(struct host_folders *folders, const struct plan *plan,
+                       struct display *display);
 /* Sets the case of |site|, and its remark. Returns false if it must wait for the inventory. */
 bool host_folders_decide(struct host_folders *folders, struct site *site);
 /* Sends the files that |job| names, if |site| has them otherwise. 0, or -1 with |problem|. */
@@ -42,6 +45,8 @@ int host_folders_renew(struct host_folders *folders, struct site *site, const st
 /* The worker's RECORD_FOLDER. */
 void host_folders_take(struct host_folders *folders, struct site *site,
                        const struct record *record);
+/* The body of a RECORD_OPENED. */
+void host_folders_take_opened(struct host_folders *folders, struct rd body);
 /* Puts the remark of |site| into the next line, unless its host was in a line before. */
 void host_folders_note(struct host_folders *folders, struct site *site);
 /* Prints the line, unless it |may_wait| for further hosts and is not due yet. */

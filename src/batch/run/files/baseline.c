@@ -12,6 +12,8 @@
 #include <errno.h>
 #include <string.h>
 
+enum { NOTES_A_READ = 1024 }; /* the events of making more files could fill the system's queue */
+
 static uint64_t state_of(const struct stat *status)
 {
     return hash_number(file_stamp(status), file_ctime_ns(status));
@@ -43,7 +45,8 @@ static void watch_folder(struct baseline *baseline, const char *name)
 {
     char path[PATH_BYTES];
     if (baseline->changes)
-        changes_watch(baseline->changes, path_of(baseline, name, path), &baseline->suspects);
+        changes_watch(baseline->changes, path_of(baseline, name, path), &baseline->suspects,
+                      &baseline->opened);
 }
 
 /* ---- before the job ---- */
@@ -77,6 +80,8 @@ struct known *baseline_note(struct baseline *baseline, const char *name, const s
         list_push_back(&folder->children, &known->link);
     if (known->is_folder)
         watch_folder(baseline, name);
+    if (baseline->changes && baseline->known.count % NOTES_A_READ == 0)
+        changes_read(baseline->changes);
     return known;
 }
 
@@ -127,6 +132,7 @@ void baseline_settle(struct baseline *baseline)
     forget_changes(baseline);
     changes_read(baseline->changes);
     strbuf_fini(&baseline->suspects);
+    strbuf_fini(&baseline->opened);
 }
 
 /* ---- after the job ---- */
@@ -231,5 +237,6 @@ void baseline_fini(struct baseline *baseline)
     forget_changes(baseline);
     strbuf_fini(&baseline->top);
     strbuf_fini(&baseline->suspects);
+    strbuf_fini(&baseline->opened);
     map_free_values(&baseline->known);
 }

@@ -30,6 +30,7 @@ struct baseline {
     bool has_stamps;         /* filesystem_stamps_mapped_writes() */
     struct map known;        /* path_key() of a name -> struct known */
     struct strbuf suspects;  /* word list of the paths that |changes| has reported */
+    struct strbuf opened;    /* the same for the files that were opened */
     uint64_t comparison_count;
     bool needs_search; /* the suspects of this comparison are not enough */
     /* Word lists that baseline_compare() sets. In each a folder comes just before its content. */

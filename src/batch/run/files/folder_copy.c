@@ -115,14 +115,18 @@ void folder_copy_take(struct folder_copy *copy, struct scratch *scratch, struct 
     }
 }
 
-void folder_copy_check(struct folder_copy *copy, struct strbuf *lacking)
+bool folder_copy_check(struct folder_copy *copy)
 {
+    char path[PATH_BYTES];
     INVENTORY_EACH(entry, &copy->inventory) {
-        if (map_remove(&copy->missing, entry.end) && !is_cached(copy, &entry)) {
+        if (!map_get_flags(&copy->missing, entry.end))
+            continue;
+        if (is_cached(copy, &entry))
+            map_remove(&copy->missing, entry.end);
+        else if (!file_mode(cached_path(copy, &entry, path)))
             map_remove(&copy->entries, path_key(entry.name));
-            text_fail(lacking, "%s", entry.name);
-        }
     }
+    return copy->missing.count == 0;
 }
 
 uint64_t folder_copy_count_room(struct folder_copy *copy)
@@ -210,6 +214,17 @@ static int place_file(struct folder_copy *copy, const struct inventory_entry *en
     return file_copy(source, path, (mode_t)entry->permissions, entry->mtime_ns);
 }
 
+static void note_entry(const struct folder_copy *copy, struct baseline *baseline,
+                       const struct inventory_entry *entry, const char *path,
+                       const struct stat *status)
+{
+    const bool is_as_listed = entry->kind == INVENTORY_FILE &&
+                              !map_get_flags(&copy->missing, entry->end);
+    const uint64_t digest = is_as_listed ? entry->digest : inventory_digest(path, status);
+    baseline_note(baseline, path + baseline->top.length, status, digest)->mtime_ns =
+        entry->mtime_ns;
+}
+
 /* The cache had each listed file when it was checked. */
 static void place_entry(struct folder_copy *copy, struct baseline *baseline,
                         const struct inventory_entry *entry)
@@ -230,7 +245,7 @@ static void place_entry(struct folder_copy *copy, struct baseline *baseline,
     else
         outcome = place_file(copy, entry, name, path);
     if (outcome == 0 && lstat(path, &status) == 0)
-        baseline_note(baseline, name, &status, entry->digest)->mtime_ns = entry->mtime_ns;
+        note_entry(copy, baseline, entry, path, &status);
     else if (errno == ENOENT)
         copy->scratch->is_damaged = true;
     else
@@ -330,4 +345,24 @@ struct slot_tree *folder_copy_furnish(struct folder_copy *copy, uint32_t slot, u
               NULL);
     baseline_settle(baseline);
     return tree;
+}
+
+void folder_copy_tell_opened(struct folder_copy *copy, const struct slot_tree *tree,
+                             struct strbuf *batch)
+{
+    const struct baseline *baseline = &tree->baseline;
+    char folder[PATH_BYTES];
+    struct strbuf names = {0};
+    if ((!changes_read(&copy->changes) || baseline->opened.failed) &&
+        set_add(&copy->opened, path_key("")))
+        words_add(&names, "");
+    path_format(folder, "%s%s/", baseline->top.text, copy->scratch->folder);
+    WORDS_EACH(path, &baseline->opened) {
+        const char *name = str_has_prefix(path, folder) ? path + strlen(folder) : "";
+        if (map_get(&copy->entries, path_key(name)) && set_add(&copy->opened, path_key(name)))
+            words_add(&names, name);
+    }
+    if (names.length > 0)
+        record_put(batch, RECORD_OPENED, 0, names.text, names.length);
+    strbuf_fini(&names);
 }

@@ -39,7 +39,8 @@ struct folder_copy {
     struct strbuf inventory;
     struct map entries;   /* inventory_index() of it, without the files that have not come */
     struct strbuf wanted; /* word list: the keys that the cache lacked */
-    struct map missing;   /* the ends of their entries */
+    struct map missing;   /* the ends of their entries, until these have come unchanged */
+    struct map opened;    /* path_key() of the names in each RECORD_OPENED so far */
     uint64_t edition;
     int used_fd;      /* holds the cache */
     struct map trees; /* slot -> struct slot_tree */
@@ -51,9 +52,9 @@ struct folder_copy {
 const char *folder_copy_key(const struct inventory_entry *entry, char key[FOLDER_KEY_BYTES]);
 /* Takes over |inventory|, and sets |wanted|. */
 void folder_copy_take(struct folder_copy *copy, struct scratch *scratch, struct strbuf inventory);
-/* When the wanted files have come: leaves out those that have changed or gone on the user's
- * computer meanwhile, and sets |lacking| to the name of one. */
-void folder_copy_check(struct folder_copy *copy, struct strbuf *lacking);
+/* When the wanted files have come. Returns false if some have changed or gone on the user's
+ * computer meanwhile. The copy then has these as they have come. */
+bool folder_copy_check(struct folder_copy *copy);
 /* How many trees fit into half the room that the scratch folder had at first; at least 1. */
 uint64_t folder_copy_count_room(struct folder_copy *copy);
 /* True if the copy has an |entry| of that |name|. */
@@ -70,5 +71,8 @@ bool folder_copy_put_program(const struct folder_copy *copy, const char *path, c
                              struct strbuf *problem);
 /* Makes the tree of |slot| ready for |job|. */
 struct slot_tree *folder_copy_furnish(struct folder_copy *copy, uint32_t slot, uint64_t job);
+/* After the job of |tree|: puts a RECORD_OPENED into |batch|, if there is news. */
+void folder_copy_tell_opened(struct folder_copy *copy, const struct slot_tree *tree,
+                             struct strbuf *batch);
 
 #endif

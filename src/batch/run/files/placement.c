@@ -506,6 +506,7 @@ int placement_store(struct unpacking *unpacking)
     const char *path = unpacking->other.length > 0 ? unpacking->other.text : receiver->path.text;
     const char *name = receiver->note.name.text;
     keyset_add(&stored, path_key(name));
+    keyset_add(&stored, path_key(path));
     if (unpacking->other.length == 0)
         keyset_add(&stored, job_key(unpacking, name));
     if (lstat(path, &status) < 0)

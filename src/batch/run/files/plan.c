@@ -15,6 +15,7 @@
 #include "base/program.h"
 #include "os/inventory.h"
 #include "os/spawn.h"
+#include "run/files/folder_state.h"
 #include "run/util/folder.h"
 #include "run/util/termseq.h"
 #include "run/util/tree.h"
@@ -212,6 +213,7 @@ int plan_init(struct plan *plan, const struct options *options, struct strbuf *e
         *plan->allowance.cgroup = '\0'; /* it may end with the caller */
     if (folder_list(&plan->folders) < 0)
         return text_fail(error, "no working directory: %s; cd to a folder", strerror(errno));
+    plan->was_copied = folder_state_find(".", FOLDER_STATE_COPIED, (char[PATH_BYTES]){0});
     if (options->tmpdir)
         take_tmpdir(options->tmpdir, error);
     if (options->host_list.warning.length > 0)
@@ -440,6 +442,22 @@ void plan_make_inventory(const struct plan *plan, walk_test_f lacks, void *conte
     strbuf_fini(&words);
 }
 
+bool plan_list_part(const struct plan *plan, const char *name, struct strbuf *inventory)
+{
+    const struct inventory_source source = {plan->folders.text, .apart = &plan->apart};
+    const bool is_whole = inventory_make_part(inventory, &source, name);
+    need_memory(!inventory->failed);
+    return is_whole;
+}
+
+bool plan_is_log(const struct plan *plan, const char *name)
+{
+    const char *log = plan->options->log ? program_last_name(plan->options->log) : NULL;
+    const char *last = program_last_name(name);
+    return log && str_has_prefix(last, log) &&
+           (!last[strlen(log)] || text_is_listed(last + strlen(log), ".pending .removed"));
+}
+
 /* Where the inputs of a job go, or those of all jobs. */
 struct delivery {
     const struct plan *plan;
@@ -626,7 +644,7 @@ int plan_send(const struct plan *plan, struct site *site, struct strbuf *problem
 {
     const struct options *options = plan->options;
     const bool lacks_copy = plan_concerns_folder(plan, site) && !site->has_copy;
-    if (lacks_copy && options->copies_folder)
+    if (site->is_refused)
         return text_fail(problem, "%s", strbuf_text(&site->remark));
     if (lacks_copy && !site->hello.folder && !options->copies_program && !is_any_brought(site))
         return text_fail(problem, "there is no folder %s, and %s", plan->folders.text,

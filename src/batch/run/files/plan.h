@@ -37,6 +37,7 @@ struct plan {
     struct strbuf warnings; /* word list, for the user */
     bool is_nested;         /* a job has started the run */
     bool is_of_older_release; /* which has started this detached run, and packs no folder */
+    bool was_copied;          /* the folder, by an earlier run: run/files/folder_state.h */
     uint32_t umask;
     struct allowance allowance;
     const char *root; /* below which the files of absolute paths are; NULL = the real one */
@@ -58,6 +59,8 @@ struct site {
     const struct strbuf *inventory; /* that it is to get; NULL = none */
     unsigned unanswered_count;      /* of the inventories that it got */
     bool has_copy;                  /* its jobs run in a copy of the folder */
+    bool is_refused;                /* they must, and it can get none */
+    unsigned recheck_count;         /* of the inventories that it has asked for */
     uint64_t room;                  /* for so many copies; 0 = unknown */
     struct strbuf remark;           /* for the user */
 };
@@ -82,6 +85,10 @@ bool plan_wants_copy(const struct plan *plan, bool has_own);
 /* Lists the run's folder, for run/files/snapshot.h. |lacks| is as in os/inventory.h. */
 void plan_make_inventory(const struct plan *plan, walk_test_f lacks, void *context,
                          struct strbuf *inventory);
+/* As inventory_make_part(); the |name| "" is the whole folder. */
+bool plan_list_part(const struct plan *plan, const char *name, struct strbuf *inventory);
+/* True if the run itself writes a file of this name, for --log. */
+bool plan_is_log(const struct plan *plan, const char *name);
 /* False if |site| sees the run's very folder, or if the options say which files its jobs get. */
 bool plan_concerns_folder(const struct plan *plan, const struct site *site);
 /* True if its jobs may write into the run's very folder. */

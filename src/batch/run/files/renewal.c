@@ -44,13 +44,13 @@ static void note_disputed(const struct renewal *one, const struct renewal *other
 
 void renewal_take(struct renewal *renewal, struct strbuf inventory)
 {
-    struct renewal next = {inventory, .disputed = renewal->disputed};
+    struct renewal next = {inventory, .disputed = renewal->disputed, .renewed = renewal->renewed};
     need_memory(inventory_index(&inventory, &next.index) == 0);
     if (renewal->inventory.length > 0) {
         note_disputed(renewal, &next, &next.disputed);
         note_disputed(&next, renewal, &next.disputed);
     }
-    renewal->disputed = (struct map){0};
+    renewal->disputed = renewal->renewed = (struct map){0};
     renewal_fini(renewal);
     *renewal = next;
 }
@@ -67,6 +67,7 @@ void renewal_fini(struct renewal *renewal)
 
 static void add_gone(struct search *search, const char *name)
 {
+    set_add(&search->renewal->renewed, path_key(name));
     sender_add_file(search->sender, "", &(struct stat){.st_mode = S_IFDIR}, search->job->number,
                     name, (struct file_note){.role = FILE_REMOVED});
 }
@@ -83,13 +84,13 @@ static void add_entry(struct search *search, const struct inventory_entry *entry
         (search->is_common &&
          (placement_has_name(name) || (S_ISREG(status.st_mode) && open_file_is_written(name)))))
         return;
-    if (was_sent)
-        set_add(&search->renewal->renewed, path_key(name));
+    set_add(&search->renewal->renewed, path_key(name));
     sender_add_file(search->sender, name, &status, search->job->number, name,
                     (struct file_note){.role = FILE_INPUT, .may_vanish = true});
 }
 
-bool renewal_has_live_input(const struct options *options)
+/* True if the inputs are read during the run, from a pipe or a file. */
+static bool has_live_input(const struct options *options)
 {
     return !options->sources[0] || !str_equal(options->sources[0], ":::");
 }
@@ -112,13 +113,11 @@ static void compare_name(struct search *search, const char *name)
         return;
     }
     if (stat(name, &status) == 0 && S_ISDIR(status.st_mode) &&
-        (search->is_common || !renewal_has_live_input(plan->options)))
+        (search->is_common || !has_live_input(plan->options)))
         return;
-    if (!inventory_make_part(
-            &part, &(struct inventory_source){plan->folders.text, .apart = &plan->apart}, name))
+    if (!plan_list_part(plan, name, &part))
         text_fail(search->problem, "%s has too many files for a copy; list parts in .pvmignore",
                   name);
-    need_memory(!part.failed);
     INVENTORY_EACH(entry, &part)
         if (!has_entry(renewal, &entry) || map_get(&renewal->disputed, path_key(entry.name)))
             add_entry(search, &entry, !str_equal(entry.name, name));
@@ -227,20 +226,4 @@ int renewal_send(struct renewal *renewal, const struct plan *plan, struct site *
     sender_fini(&sender);
     map_fini(&search.seen);
     return text_status(problem);
-}
-
-size_t renewal_name_stale(const struct renewal *renewal, struct strbuf *names)
-{
-    enum { NAMED_MAX = 10 };
-    struct stat status;
-    size_t count = 0;
-    INVENTORY_EACH(entry, &renewal->inventory)
-        if (entry.kind == INVENTORY_FILE && stat(entry.name, &status) == 0 &&
-            !inventory_is_current(&entry, entry.name, &status) && !placement_has_name(entry.name) &&
-            !map_get(&renewal->renewed, path_key(entry.name)) &&
-            !open_file_is_written(entry.name) && count++ < NAMED_MAX)
-            text_addf(names, "%s%s", count > 1 ? ", " : "", entry.name);
-    if (count > NAMED_MAX)
-        text_addf(names, " and %zu more", count - NAMED_MAX);
-    return count;
 }

@@ -18,7 +18,7 @@ struct renewal {
     struct strbuf inventory; /* the latest */
     struct map index;        /* inventory_index() of it */
     struct map disputed;     /* path_key() of the names that an earlier inventory has otherwise */
-    struct map renewed;      /* the same for its files that were sent with a job */
+    struct map renewed;      /* the same for the files that were sent with a job */
 };
 
 /* Takes over |inventory|, which hosts get from now on. */
@@ -26,11 +26,6 @@ void renewal_take(struct renewal *renewal, struct strbuf inventory);
 /* Gives the files of |job| to the sender of |site|. 0, or -1 with |problem| and nothing sent. */
 int renewal_send(struct renewal *renewal, const struct plan *plan, struct site *site,
                  const struct binding *job, struct strbuf *problem);
-/* True if the inputs are read during the run, from a pipe or a file. */
-bool renewal_has_live_input(const struct options *options);
-/* Counts the files that have changed here, and that no job has got anew or returned. Writes the
- * first of them into |names|, for the user. */
-size_t renewal_name_stale(const struct renewal *renewal, struct strbuf *names);
 void renewal_fini(struct renewal *renewal);
 
 #endif

@@ -195,6 +195,12 @@ int replaced_keep_copy(const char *path)
     return file_sync(copy.kept);
 }
 
+bool replaced_has_removed(uint64_t run_us, const char *name)
+{
+    char folder[FOLDER_BYTES], path[PATH_BYTES];
+    return file_mode(path_format(path, "%s/removed/%s", run_folder(run_us, folder), name)) != 0;
+}
+
 static void count_file(void *count, const char *path, const char *name, const struct stat *status)
 {
     if (!S_ISDIR(status->st_mode))

@@ -48,6 +48,8 @@ int replaced_move(struct replacement *replacement);
 int replaced_choose_name(struct replacement *replacement);
 /* Copies the file |path| to a name of REPLACED_CHANGED, before it is rewritten in its place. */
 int replaced_keep_copy(const char *path);
+/* True if the run has removed a file of this relative |name|. */
+bool replaced_has_removed(uint64_t run_us, const char *name);
 /* Appends a sentence on the files that the run has removed, if there are any. */
 void replaced_describe_removed(uint64_t run_us, struct strbuf *text);
 /* Appends a sentence if backups lie in the folder itself, but only once for each folder. */

@@ -4,6 +4,7 @@
 
 #include "os/clock.h"
 #include "os/inventory.h"
+#include "run/files/first_names.h"
 #include "run/util/tree.h"
 #include "system/open_file.h"
 
@@ -15,18 +16,19 @@ enum {
 
 struct choice {
     const struct snapshot *snapshot;
-    bool has_returned;
+    struct map first_names;
+    bool has_returned, takes_recent;
     uint64_t new_bytes_limit; /* only smaller new files are taken */
-    bool has_met_new;
+    bool has_met_new, has_met_edit, has_met_unfinished;
     struct stat log; /* of --log: reading that file would release the run's lock on it */
 };
 
-static bool is_being_written(const struct snapshot *snapshot, const char *path,
+static bool is_being_written(const struct choice *choice, const char *path,
                              const struct stat *status)
 {
     const uint64_t written_us = file_written_us(status);
-    return S_ISREG(status->st_mode) && written_us + TICK_US >= snapshot->jobs_us &&
-           ((!snapshot->takes_recent && written_us + RECENT_US > clock_wall_us()) ||
+    return S_ISREG(status->st_mode) && written_us + TICK_US >= choice->snapshot->jobs_us &&
+           ((!choice->takes_recent && written_us + RECENT_US > clock_wall_us()) ||
             open_file_is_written(path));
 }
 
@@ -37,14 +39,23 @@ static bool is_left_out(void *context, const char *path, const char *name,
     const struct snapshot *snapshot = choice->snapshot;
     if (status->st_ino == choice->log.st_ino && status->st_dev == choice->log.st_dev)
         return true;
-    if (!choice->has_returned && snapshot->returned && map_get(snapshot->returned, path_key(name)))
+    if (!choice->has_returned && snapshot->returned &&
+        map_get(snapshot->returned, path_key(name)) &&
+        !first_names_have(&choice->first_names, name))
         return true;
     if (file_ctime_ns(status) / NS_PER_US < snapshot->run_us)
         return false;
     choice->has_met_new = true;
-    return is_being_written(snapshot, path, status) ||
-           (!S_ISDIR(status->st_mode) && !map_get(snapshot->sent, path_key(name)) &&
-            (uint64_t)status->st_size >= choice->new_bytes_limit);
+    if (S_ISDIR(status->st_mode))
+        return false;
+    if (map_get(snapshot->sent, path_key(name)) || !first_names_lack(&choice->first_names, name)) {
+        choice->has_met_edit |= S_ISLNK(status->st_mode) || !open_file_is_written(path);
+        return false;
+    }
+    if (!is_being_written(choice, path, status))
+        return (uint64_t)status->st_size >= choice->new_bytes_limit;
+    choice->has_met_unfinished = true;
+    return true;
 }
 
 static bool is_whole(struct choice *choice, struct strbuf *inventory)
@@ -57,13 +68,29 @@ static bool is_whole(struct choice *choice, struct strbuf *inventory)
     return !*inventory->text;
 }
 
+static void shrink_to_fit(struct choice *choice, struct strbuf *inventory)
+{
+    choice->has_returned = false;
+    choice->new_bytes_limit = 0;
+    if (!is_whole(choice, inventory))
+        return;
+    choice->new_bytes_limit = (uint64_t)INVENTORY_MIB_MAX << 20;
+    while (!is_whole(choice, inventory) && choice->new_bytes_limit > 0)
+        choice->new_bytes_limit /= SIZE_STEP;
+}
+
+/* An edited file may name a new one, so after an edit only open files count as unfinished. */
 void snapshot_make(const struct snapshot *snapshot, struct strbuf *inventory)
 {
-    struct choice choice = {snapshot, .has_returned = true, .new_bytes_limit = UINT64_MAX};
-    if (is_whole(&choice, inventory) || !choice.has_met_new ||
-        !is_whole(&(struct choice){.snapshot = snapshot}, inventory))
-        return;
-    choice = (struct choice){snapshot, .new_bytes_limit = (uint64_t)INVENTORY_MIB_MAX << 20};
-    while (!is_whole(&choice, inventory) && choice.new_bytes_limit > 0)
-        choice.new_bytes_limit /= SIZE_STEP;
+    struct choice choice = {snapshot, .has_returned = true, .takes_recent = snapshot->takes_recent,
+                            .new_bytes_limit = UINT64_MAX};
+    first_names_index(&snapshot->first_names, &choice.first_names);
+    bool fits = is_whole(&choice, inventory);
+    if (choice.has_met_edit && choice.has_met_unfinished && !choice.takes_recent) {
+        choice.takes_recent = true;
+        fits = is_whole(&choice, inventory);
+    }
+    if (!fits && choice.has_met_new)
+        shrink_to_fit(&choice, inventory);
+    map_fini(&choice.first_names);
 }

@@ -3,9 +3,9 @@
  * Chooses the files for a copy of the run's folder while the run itself may be changing that
  * folder. Only the user's computer can.
  *
- * A file that a job on this computer may still be writing is left out. And a folder that has grown
- * above the limit since the run began loses its new files until it fits: first the returned ones,
- * then the largest.
+ * A file that was there when the run began is never left out. A new file is left out while a job on
+ * this computer may still be writing it. And a folder that has grown above the limit since the run
+ * began loses its new files until it fits: first the returned ones, then the largest.
  */
 #ifndef RUN_FILES_SNAPSHOT_H
 #define RUN_FILES_SNAPSHOT_H
@@ -20,9 +20,10 @@ struct snapshot {
     bool takes_recent;      /* the user has just edited, so only an open file is being written */
     const struct map *sent; /* path_key() of the names that an earlier copy has */
     const struct map *returned; /* the same for returned files; may be NULL */
+    struct strbuf first_names;  /* run/files/first_names.h */
 };
 
-/* Lists the folder into the empty |inventory| (os/inventory.h). */
+/* Lists the folder anew into |inventory| (os/inventory.h). */
 void snapshot_make(const struct snapshot *snapshot, struct strbuf *inventory);
 
 #endif

@@ -29,7 +29,8 @@ enum ability {
     ABLE_FOLDER = 16,
     ABLE_RENEWAL = 32,     /* run/files/renewal.h */
     ABLE_COPY_FOLDER = 64, /* the option; an INVENTORY_OUTSIDE */
-    ABLE_NICE = 128
+    ABLE_NICE = 128,
+    ABLE_OPENED = 256 /* that record */
 };
 /* Controller and worker read no more output or files while this much is unacknowledged. */
 enum { WINDOW_BYTES = 1 << 20 };
@@ -62,7 +63,7 @@ enum record_type {
     RECORD_FILE_BEGIN, /* job, or 0 for all; struct file_note */
     RECORD_FILE_DATA,  /* -; the next bytes of a file, or the target of a link */
     RECORD_FILE_END,
-    RECORD_CHECK,   /* all files of the setup are sent: answer READY or UNFIT */
+    RECORD_CHECK,   /* 1 if ROOM may ask for a new inventory. All is sent: answer READY or UNFIT */
     RECORD_JOB,     /* job; its values */
     RECORD_RECALL,  /* job, or 0 for all that have not started */
     RECORD_TIMEOUT, /* microseconds that a job may run from now on */
@@ -118,11 +119,14 @@ enum record_type {
      * list of the keys that it wants, or 0; its differences: run/controller/host_folders.h. */
     RECORD_FOLDER = RECORD_SLOTS + 3,
     /* Worker to controller, before RECORD_READY. */
-    RECORD_ROOM, /* for so many copies of the folder */
+    RECORD_ROOM, /* for so many copies of the folder; a byte if it waits for a new inventory */
     /* To the controller: a recruiter; its host (4), whether workers fail to start there (1), the
      * host's name and its last answer as a word list. To the gateway: that recruiter; the words of
      * the next demand behind its key (wire/demand.h), or none to end it. */
-    RECORD_CLUSTER
+    RECORD_CLUSTER,
+    /* Worker to controller, before a result: -; a word list of the files of the copy that a job has
+     * opened for the first time. An empty word says that it cannot tell. */
+    RECORD_OPENED
 };
 
 struct record {

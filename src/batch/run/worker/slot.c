@@ -400,6 +400,9 @@ static void take_file_error(struct slot *slot, struct strbuf *error)
 static void gather_files(struct slot *slot)
 {
     struct strbuf error = {0};
+    if (slot->collection.slot_tree)
+        folder_copy_tell_opened(&slot->place->copy, slot->collection.slot_tree,
+                                &slot->outbox->batch);
     collection_gather(&slot->collection, &error);
     way_out_check_host(slot->place, &error);
     take_file_error(slot, &error);

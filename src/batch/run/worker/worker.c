@@ -199,7 +199,8 @@ static void say_hello(struct worker *worker, enum record_type type, uint64_t num
 {
     record_put(&worker->outbox.batch, RECORD_ABILITIES,
                ABLE_ALLOWANCE | ABLE_GPU_KIND | ABLE_LIMITS | ABLE_FOLDER | ABLE_RENEWAL |
-                   ABLE_COPY_FOLDER | ABLE_NICE | (pvmi_has_programs() ? ABLE_PROGRAM : 0),
+                   ABLE_COPY_FOLDER | ABLE_NICE | ABLE_OPENED |
+                   (pvmi_has_programs() ? ABLE_PROGRAM : 0),
                worker->place.mark, strlen(worker->place.mark));
     hello_put(&worker->outbox.batch, type, number, &worker->hello);
 }
@@ -234,7 +235,7 @@ static void take_record(struct worker *worker, const struct record *record)
         workplace_take_inventory(place, record);
         break;
     case RECORD_CHECK:
-        workplace_check(place);
+        workplace_check(place, record->number != 0);
         way_out_check_command(place);
         worker->is_ready = place->problem.length == 0;
         if (worker->is_ready)

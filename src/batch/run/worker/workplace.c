@@ -250,25 +250,20 @@ static void find_program(struct workplace *place, const char *name)
     }
 }
 
-static void check_copy(struct workplace *place)
+static void check_copy(struct workplace *place, bool may_ask)
 {
-    struct strbuf lacking = {0};
-    folder_copy_check(&place->copy, &lacking);
-    if (lacking.length > 0 && place->problem.length == 0)
-        record_put_note(place->batch,
-                        "the copy lacks files that changed on their way, such as %.200s",
-                        lacking.text);
-    record_put(place->batch, RECORD_ROOM, folder_copy_count_room(&place->copy), NULL, 0);
-    strbuf_fini(&lacking);
+    place->awaits_check = !folder_copy_check(&place->copy) && may_ask;
+    record_put(place->batch, RECORD_ROOM, folder_copy_count_room(&place->copy), "",
+               place->awaits_check ? 1 : 0);
 }
 
-void workplace_check(struct workplace *place)
+void workplace_check(struct workplace *place, bool may_ask)
 {
     const char *name = strbuf_text(&place->setup.program);
     const bool is_in_workdir = place->setup.workdir.length > 0 && program_is_relative_path(name);
     place->awaits_check = false;
     if (place->copy.scratch)
-        check_copy(place);
+        check_copy(place, may_ask);
     if (*name && !place->has_program && !find_sent_program(place, name) && !is_in_workdir)
         find_program(place, name);
     if (workplace_find(place, "", "bash", place->shell) < 0)

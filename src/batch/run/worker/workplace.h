@@ -53,8 +53,9 @@ struct hello workplace_probe(struct workplace *place, const struct record *probe
 void workplace_prepare(struct workplace *place);
 /* Answers a RECORD_FOLDER. */
 void workplace_take_inventory(struct workplace *place, const struct record *record);
-/* Looks at the copy, for the program, and at the time left. */
-void workplace_check(struct workplace *place);
+/* Looks at the copy, for the program, and at the time left. If files have changed on their way and
+ * it |may_ask| for them again, no job starts until the next check. */
+void workplace_check(struct workplace *place, bool may_ask);
 /* Makes the folder of |job| and sets it and its tree in |collection|, and completes |environment|
  * for the job. 0, or -1 with errno if the folder of --workdir is at fault. */
 int workplace_admit(struct workplace *place, const struct binding *job,

@@ -60,6 +60,7 @@ void spec_put(struct wr *body, char *const *argv, const struct plan *plan)
     wr_u8(body, plan->is_nested);
     journal_put_string(body, plan->folder_mark);
     wr_u8(body, true); /* this release packs the folder */
+    wr_u8(body, plan->was_copied);
     strbuf_fini(&words);
 }
 
@@ -105,7 +106,8 @@ int spec_read(const struct strbuf *body, struct spec *spec, struct strbuf *error
     plan->is_nested = rd_left(&in) > 0 && rd_u8(&in);
     if (rd_left(&in) > 0)
         journal_read_string(&in, plan->folder_mark, sizeof(plan->folder_mark));
-    plan->is_of_older_release = rd_left(&in) == 0;
+    plan->is_of_older_release = rd_left(&in) == 0 || !rd_u8(&in);
+    plan->was_copied = rd_left(&in) > 0 && rd_u8(&in);
     if (rd_ok(&in) && error->length == 0)
         plan_find_apart(plan);
     if (!rd_ok(&in) || *strbuf_text(&plan->folders) != '/')

@@ -3,7 +3,9 @@
 #include "runs/journal/stage.h"
 
 #include "base/hash.h"
+#include "run/files/first_names.h"
 #include "run/files/folder_copy.h"
+#include "run/files/folder_state.h"
 #include "runs/journal/registry.h"
 #include "system/descriptors.h"
 
@@ -13,7 +15,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { PACK_BYTES = 4 * CHUNK_BYTES, PERMISSIONS = 0777 };
+enum { PACK_BYTES = 4 * CHUNK_BYTES, PERMISSIONS = 0777, LISTINGS_MAX = 3 };
 /* The kinds in a stored mode, which are those of most systems. */
 enum { KIND_MASK = 0170000, KIND_FOLDER = 0040000, KIND_FILE = 0100000, KIND_LINK = 0120000 };
 
@@ -157,35 +159,75 @@ bool stage_has_folder(const struct catalog *catalog)
     return catalog_stamp(catalog, PLAN_STAGED_INVENTORY) != 0 && !catalog->is_sending;
 }
 
-/* A file that has gone meanwhile is left out, as by run/files/sender.h. */
-static void pack_listed_file(struct packing *packing, const struct inventory_entry *entry)
+void stage_note_names(const struct locator *locator)
 {
-    char key[FOLDER_KEY_BYTES], name[PATH_BYTES], path[PATH_BYTES];
-    path_format(name, PLAN_STAGED_FOLDER "/%s", folder_copy_key(entry, key));
-    if (entry->kind != INVENTORY_FILE || catalog_stamp(packing->catalog, name))
-        return;
-    if (pack_content(packing, name_of(packing, entry->name, path), name, &(struct stat){0}) == 0)
-        put_stamp(packing, name, 1, false);
-    else if (errno != ENOENT)
-        text_fail(packing->error, "cannot send %s: %s; check the path", path, strerror(errno));
+    char path[PATH_BYTES];
+    struct strbuf names = {0};
+    first_names_list(&names);
+    file_replace(registry_path(locator, "names", "", path), strbuf_text(&names), names.length, 0);
+    strbuf_fini(&names);
 }
 
-/* The file |kept| has the last whole inventory. */
-static void list_folder(const struct packing *packing, struct snapshot snapshot, const char *kept,
-                        struct strbuf *inventory)
+void stage_read_inventory(const struct locator *locator, struct strbuf *inventory)
 {
+    char path[PATH_BYTES];
+    file_read(registry_path(locator, "inventory", "", path), SIZE_MAX, inventory);
+    need_memory(!inventory->failed);
+}
+
+/* Returns false if the file has changed or gone since it was listed. It then gets no stamp. */
+static bool pack_listed_file(struct packing *packing, const struct inventory_entry *entry)
+{
+    char key[FOLDER_KEY_BYTES], name[PATH_BYTES], path[PATH_BYTES];
+    struct stat status;
+    path_format(name, PLAN_STAGED_FOLDER "/%s", folder_copy_key(entry, key));
+    if (entry->kind != INVENTORY_FILE || catalog_stamp(packing->catalog, name) ||
+        map_get_flags(&packing->seen, path_key(name)))
+        return true;
+    if (pack_content(packing, name_of(packing, entry->name, path), name, &(struct stat){0}) != 0 &&
+        errno != ENOENT)
+        text_fail(packing->error, "cannot send %s: %s; check the path", path, strerror(errno));
+    if (!inventory_is_current(entry, path, &status))
+        return false;
+    put_stamp(packing, name, 1, false);
+    set_add(&packing->seen, path_key(name));
+    return true;
+}
+
+/* Lists the folder anew while files change under the packing. */
+static void pack_files(struct packing *packing, const struct snapshot *snapshot,
+                       struct strbuf *inventory)
+{
+    bool is_settled = false;
+    for (int turn = 0; turn < LISTINGS_MAX && !is_settled; turn++) {
+        snapshot_make(snapshot, inventory);
+        is_settled = true;
+        if (!*inventory->text)
+            INVENTORY_EACH(entry, inventory)
+                is_settled &= pack_listed_file(packing, &entry);
+    }
+}
+
+static void pack_snapshot(struct packing *packing, const struct locator *locator,
+                          struct snapshot snapshot, struct strbuf *inventory)
+{
+    char path[PATH_BYTES];
     struct strbuf old = {0};
     struct map sent = {0};
-    file_read(kept, SIZE_MAX, &old);
+    stage_read_inventory(locator, &old);
+    read_file(registry_path(locator, "names", "", path), &snapshot.first_names);
     need_memory(inventory_index(&old, &sent) == 0);
     snapshot.sent = &sent;
     if (access(packing->folder, R_OK) < 0)
         text_addf(inventory, "it cannot be read: %s%c", strerror(errno), 0);
     else
-        snapshot_make(&snapshot, inventory);
+        pack_files(packing, &snapshot, inventory);
     const char *left_out = inventory_left_out(inventory);
     if (!*inventory->text)
-        file_replace(kept, inventory->text, inventory->length, 0);
+        file_replace(registry_path(locator, "inventory", "", path), inventory->text,
+                     inventory->length, 0);
+    if (!*inventory->text && plan_wants_copy(snapshot.plan, false))
+        folder_state_make(packing->folder, FOLDER_STATE_COPIED, path);
     if (old.length > 0 && *inventory->text)
         text_fail(packing->error, "the jobs need a copy of %s, but %s", packing->folder,
                   inventory->text);
@@ -194,6 +236,7 @@ static void list_folder(const struct packing *packing, struct snapshot snapshot,
                 left_out);
     map_fini(&sent);
     strbuf_fini(&old);
+    strbuf_fini(&snapshot.first_names);
 }
 
 void stage_pack_folder(struct packing *packing, const struct locator *locator,
@@ -201,14 +244,10 @@ void stage_pack_folder(struct packing *packing, const struct locator *locator,
 {
     const uint32_t old_stamp = catalog_stamp(packing->catalog, PLAN_STAGED_INVENTORY);
     struct strbuf inventory = {0};
-    char kept[PATH_BYTES];
     snapshot.run_us = locator->id;
-    list_folder(packing, snapshot, registry_path(locator, "inventory", "", kept), &inventory);
+    pack_snapshot(packing, locator, snapshot, &inventory);
     const uint32_t stamp = (uint32_t)hash_bytes(HASH_BEGIN, inventory.text, inventory.length) | 1;
     if (packing->error->length == 0 && (stamp != old_stamp || packing->catalog->is_sending)) {
-        if (!*inventory.text)
-            INVENTORY_EACH(entry, &inventory)
-                pack_listed_file(packing, &entry);
         for (size_t at = 0; at < inventory.length; at += CHUNK_BYTES)
             put_piece(packing, PLAN_STAGED_INVENTORY, &(struct stat){0}, at,
                       rd_init(inventory.text + at, MIN_OF(inventory.length - at, CHUNK_BYTES)));

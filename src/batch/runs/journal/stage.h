@@ -33,10 +33,14 @@ void stage_pack(struct packing *packing, const char *path, bool is_common);
 /* If a file was packed, adds the lists by which a controller knows the libraries of each program
  * (PROGRAM_LISTS in os/program_files.h). No loader can follow a run path below another root. */
 void stage_pack_lists(struct packing *packing, const struct plan *plan);
+/* At the start of a run: notes the names in the working directory, for stage_pack_folder(). */
+void stage_note_names(const struct locator *locator);
+/* Appends the last whole inventory that this computer has packed, if there is one. */
+void stage_read_inventory(const struct locator *locator, struct strbuf *inventory);
 /* True if the run's folder was packed. */
 bool stage_has_folder(const struct catalog *catalog);
 /* Packs the inventory of the run's folder if it has changed, and the files that the journal lacks
- * (PLAN_STAGED_FOLDER). It sets the |run_us| and |sent| of |snapshot|. It fails if the run has had
+ * (PLAN_STAGED_FOLDER). It sets the |run_us|, |sent| and |first_names| of |snapshot|. It fails if the run has had
  * a copy and would now have none. */
 void stage_pack_folder(struct packing *packing, const struct locator *locator,
                        struct snapshot snapshot);

@@ -108,6 +108,10 @@ static void take_output(void *self, struct job *job, uint32_t stream, struct rd 
 static void commit_job(void *self, struct job *job, enum pvmjobs_state state)
 {
     struct journal_store *run = self;
+    struct strbuf *opened = &run->dispatch->folders.newly_opened;
+    WORDS_EACH(name, opened)
+        primary_put(run->primary, JOURNAL_OPENED, 0, name);
+    strbuf_fini(opened);
     if (run->catalog->open_count == 1) /* readers stop at the last result, and would miss a note */
         host_folders_tell(&run->dispatch->folders, false);
     primary_put_result(run->primary, job);

@@ -399,6 +399,7 @@ static void write_journal(char *const *argv, const struct plan *plan, struct fee
     struct strbuf common = {0};
     if (registry_make_folder(locator, error) < 0)
         return;
+    stage_note_names(locator);
     registry_path(locator, REGISTRY_FIRST_SOURCE, JOURNAL_ENDING, path);
     if (fetch_prepare(locator, plan->folders.text) < 0) {
         fail_to_write(error, registry_path(locator, "", "", path));

@@ -2,7 +2,9 @@
 /* Looks at the files in the run's own folder. */
 #include "runs/verbs/resend.h"
 
+#include "run/files/stale.h"
 #include "runs/journal/outcome.h"
+#include "runs/journal/remarks.h"
 #include "runs/results/fetch.h"
 #include "runs/verbs/launch.h"
 
@@ -67,6 +69,57 @@ static void list_inputs(const struct resend *resend, struct strbuf *files)
     }
 }
 
+/* Notes the end and the changed inputs of a job that has run on another host. */
+static void review_job(const struct resend *resend, uint64_t number, struct stale_search *search)
+{
+    const struct packing packing = {resend->plan->folders.text, .catalog = resend->catalog};
+    char host[LOCATOR_HOST_BYTES];
+    struct journal_result result;
+    struct strbuf inputs = {0};
+    if (!catalog_result(resend->catalog, number, &result))
+        return;
+    string_of_rest(host, sizeof(host), result.host);
+    if (str_equal(host, resend->client->found.locator.origin))
+        return;
+    search->until_us = MAX_OF(search->until_us, result.start_us + result.run_us);
+    struct binding job = outcome_binding(resend->catalog, number, 0);
+    plan_list_files(resend->plan, &job, &inputs);
+    WORDS_EACH(path, &inputs)
+        if (stage_differs(&packing, path))
+            words_add(&search->sent, path);
+    strbuf_fini(&job.values);
+    strbuf_fini(&inputs);
+}
+
+static void warn_of_stale(const struct resend *resend)
+{
+    const struct locator *locator = &resend->client->found.locator;
+    struct strbuf inventory = {0}, warning = {0}, remark = {0};
+    struct renewal copies = {0};
+    struct map returned = {0};
+    stage_read_inventory(locator, &inventory);
+    renewal_take(&copies, inventory);
+    fetch_list_returned(locator, resend->plan->folders.text, &returned);
+    struct stale_search search = {resend->plan,
+                                  inventory.length > 0 ? &copies : NULL,
+                                  &resend->catalog->opened,
+                                  &returned,
+                                  .has_jobs_here = !resend->plan->options->no_local,
+                                  .run_us = locator->id};
+    for (uint64_t number = 1; number <= resend->catalog->count; number++)
+        review_job(resend, number, &search);
+    if (search.until_us)
+        stale_describe(&search, &warning, &remark);
+    if (warning.length > 0)
+        fprintf(stderr, "pvm run: %s\n", warning.text);
+    remarks_add(strbuf_text(&remark));
+    strbuf_fini(&search.sent);
+    strbuf_fini(&warning);
+    strbuf_fini(&remark);
+    renewal_fini(&copies);
+    map_fini(&returned);
+}
+
 static void pack_folder(const struct resend *resend, struct packing *packing)
 {
     const struct locator *locator = &resend->client->found.locator;
@@ -96,6 +149,7 @@ int resend_changed(const struct resend *resend)
     spec_list_common_files(resend->plan, &common);
     list_inputs(resend, &inputs);
     if (former >= 0) {
+        warn_of_stale(resend);
         WORDS_EACH(path, &common)
             stage_pack(&packing, path, true);
         stage_pack_lists(&packing, resend->plan);
@@ -133,6 +187,7 @@ void resend_warn(const struct resend *resend)
                     "pvm run: %s has changed since it was sent; jobs may find the old one "
                     "until add, retry or resume sends it\n",
                     path);
+    warn_of_stale(resend);
     leave_folder(resend, former);
     strbuf_fini(&common);
 }

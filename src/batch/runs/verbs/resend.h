@@ -21,7 +21,7 @@ struct resend {
 /* Sends the changed files of the jobs that will run, and says so. It starts a controller if that is
  * needed. 0, or -1 with |error|. */
 int resend_changed(const struct resend *resend);
-/* Prints a warning for each changed file that all jobs share. */
+/* Names the files that have changed without reaching the jobs. Store the results first. */
 void resend_warn(const struct resend *resend);
 
 #endif

@@ -76,7 +76,6 @@ static int store_in(struct session *session, const char *wanted, bool wants_all,
                     char folder[PATH_BYTES], struct strbuf *gone)
 {
     const struct locator *locator = &session->client.found.locator;
-    const struct resend resend = session_resend(session);
     struct strbuf warnings = {0};
     if (tree_make(wanted) < 0 || chdir(wanted) < 0 || !getcwd(folder, PATH_BYTES))
         return fail_to_write(session->error, wanted);
@@ -92,8 +91,14 @@ static int store_in(struct session *session, const char *wanted, bool wants_all,
         if (!str_equal(warning, strbuf_text(session->error)))
             fprintf(stderr, "pvm run: %s\n", warning);
     strbuf_fini(&warnings);
-    resend_warn(&resend);
     return status;
+}
+
+static void tell_end(struct session *session, const char *last_sentence)
+{
+    const struct resend resend = session_resend(session);
+    resend_warn(&resend);
+    remarks_print(&session->client.found.locator, last_sentence);
 }
 
 static void fetch_results(struct session *session, struct strbuf *gone)
@@ -117,7 +122,7 @@ static void fetch_results(struct session *session, struct strbuf *gone)
     path_format(last, "%s: %" PRIu64 " of %zu jobs have ended, %" PRIu64 " failed%s%s",
                 client->name, catalog->count - catalog->open_count, catalog->count,
                 catalog->failed_count, *folder ? "; their results are in " : "", folder);
-    remarks_print(&client->found.locator, last);
+    tell_end(session, last);
     json_addf(answer_members(), "folder:%s", *folder ? folder : NULL);
     fetch_confirm(client, catalog->result_count, session->error);
 }
@@ -152,7 +157,7 @@ static void finish_run(struct session *session, bool has_printed)
     else if (session->error->length == 0 && catalog->fetched_count < catalog->result_count)
         path_format(last, "the results are kept on %s; `pvm runs %s fetch` brings them",
                     run_client_host(&session->client), session->client.name);
-    remarks_print(&session->client.found.locator, last);
+    tell_end(session, last);
     set_exit_status(session, catalog);
 }
 

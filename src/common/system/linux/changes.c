@@ -9,12 +9,13 @@
 #include <unistd.h>
 
 enum {
-    EVENTS = IN_CREATE | IN_DELETE | IN_MOVE | IN_MODIFY | IN_ATTRIB | IN_CLOSE_WRITE,
-    LIST_BYTES_MAX = 1 << 16
+    EVENTS = IN_CREATE | IN_DELETE | IN_MOVE | IN_MODIFY | IN_ATTRIB | IN_CLOSE_WRITE | IN_OPEN,
+    LIST_BYTES_MAX = 1 << 16,
+    OPENED_BYTES_MAX = 4 << 20
 };
 
 struct watched {
-    struct strbuf *paths;
+    struct strbuf *paths, *opened;
     char folder[];
 };
 
@@ -25,7 +26,8 @@ static void give_up(struct changes *changes)
     changes->fd = -1;
 }
 
-void changes_watch(struct changes *changes, const char *folder, struct strbuf *paths)
+void changes_watch(struct changes *changes, const char *folder, struct strbuf *paths,
+                   struct strbuf *opened)
 {
     if (changes->fd == 0)
         changes->fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
@@ -40,7 +42,17 @@ void changes_watch(struct changes *changes, const char *folder, struct strbuf *p
         return;
     }
     watched->paths = paths;
+    watched->opened = opened;
     memcpy(watched->folder, folder, length + 1);
+}
+
+static void add_path(struct strbuf *list, size_t bytes_max, const char *folder,
+                     const struct inotify_event *event)
+{
+    if (list->length > bytes_max)
+        list->failed = 1;
+    else if (event->len > 0)
+        strbuf_addf(list, "%s/%s%c", folder, event->name, 0);
 }
 
 static void take_event(struct changes *changes, const struct inotify_event *event)
@@ -48,13 +60,13 @@ static void take_event(struct changes *changes, const struct inotify_event *even
     const struct watched *watched = map_get(&changes->folders, (uint64_t)event->wd);
     if (event->mask & IN_Q_OVERFLOW)
         MAP_EACH(struct watched, folder, &changes->folders)
-            folder->paths->failed = 1;
+            folder->paths->failed = folder->opened->failed = 1;
     else if (event->mask & IN_IGNORED)
         mem_free(map_remove(&changes->folders, (uint64_t)event->wd));
-    else if (watched && watched->paths->length > LIST_BYTES_MAX)
-        watched->paths->failed = 1;
-    else if (watched && event->len > 0)
-        strbuf_addf(watched->paths, "%s/%s%c", watched->folder, event->name, 0);
+    else if (watched && !(event->mask & IN_OPEN))
+        add_path(watched->paths, LIST_BYTES_MAX, watched->folder, event);
+    else if (watched && !(event->mask & IN_ISDIR))
+        add_path(watched->opened, OPENED_BYTES_MAX, watched->folder, event);
 }
 
 bool changes_read(struct changes *changes)

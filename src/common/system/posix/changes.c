@@ -2,7 +2,8 @@
 /* POSIX reports no changes of files. */
 #include "system/changes.h"
 
-void changes_watch(struct changes *changes, const char *folder, struct strbuf *paths)
+void changes_watch(struct changes *changes, const char *folder, struct strbuf *paths,
+                   struct strbuf *opened)
 {
 }
 

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The facts about a folder that outlast a run, in a place for state (settings/places.h):
+ * STATE/folders/KEY/NAME, where KEY is a hash of the folder's real path and inode. */
+#ifndef RUN_FILES_FOLDER_STATE_H
+#define RUN_FILES_FOLDER_STATE_H
+
+#include "run/util/file.h"
+
+#define FOLDER_STATE_COPIED "copied" /* is there once a host has had a copy of the folder */
+#define FOLDER_STATE_FAILED "failed" /* run/files/failed_files.h */
+
+/* Both write the |path| of the folder |name|, and return true if it is there. */
+bool folder_state_find(const char *folder, const char *name, char path[PATH_BYTES]);
+bool folder_state_make(const char *folder, const char *name, char path[PATH_BYTES]);
+
+#endif

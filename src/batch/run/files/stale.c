@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Compares the folder with the inventory of the copies. */
+#include "run/files/stale.h"
+
+#include "os/inventory.h"
+#include "run/files/placement.h"
+#include "run/files/replaced.h"
+#include "run/util/tree.h"
+#include "system/open_file.h"
+
+enum { NAMED_MAX = 10 };
+
+struct names {
+    struct strbuf *text;
+    size_t count;
+};
+
+struct findings {
+    const struct stale_search *search;
+    struct names opened, unopened;
+};
+
+static void add_name(struct names *names, const char *name)
+{
+    if (names->count++ < NAMED_MAX)
+        text_addf(names->text, "%s%.200s", names->count > 1 ? ", " : "", name);
+}
+
+static void end_sentence(const struct names *names, const char *rest)
+{
+    if (names->count > NAMED_MAX)
+        text_addf(names->text, " and %zu more", names->count - NAMED_MAX);
+    if (names->count > 0)
+        text_addf(names->text, " %s changed here during the run, %s",
+                  names->count == 1 ? "has" : "have", rest);
+}
+
+/* False if the change is the run's own, has gone with a job, or has come after the last job. */
+static bool is_news(const struct stale_search *search, const char *name)
+{
+    struct stat status;
+    if (search->returned ? map_get(search->returned, path_key(name)) != NULL
+                         : placement_has_name(name))
+        return false;
+    if (plan_is_log(search->plan, name) ||
+        (search->copies && map_get(&search->copies->renewed, path_key(name))))
+        return false;
+    if (lstat(name, &status) < 0)
+        return !replaced_has_removed(search->plan->options->detaches ? search->run_us : 0, name);
+    return file_ctime_ns(&status) / NS_PER_US <= search->until_us;
+}
+
+/* As the file to which the user's shell leads the run's output. */
+static bool is_being_written(const char *name)
+{
+    return S_ISREG(file_mode(name)) && open_file_is_written(name);
+}
+
+static bool has_own_writers(const struct stale_search *search)
+{
+    return search->has_jobs_here || search->plan->options->results;
+}
+
+/* The tasks of --copy-folder may write files for each other, so there each change is a warning. */
+static void compare_entry(struct findings *findings, const struct inventory_entry *entry)
+{
+    const struct stale_search *search = findings->search;
+    const uint64_t key = path_key(entry->name);
+    struct stat status;
+    if ((entry->kind != INVENTORY_FILE && entry->kind != INVENTORY_LINK) ||
+        (inventory_is_current(entry, entry->name, &status) &&
+         !map_get(&search->copies->disputed, key)) ||
+        !is_news(search, entry->name))
+        return;
+    const bool was_opened = map_get(search->opened, key);
+    const bool is_unknown = entry->kind == INVENTORY_LINK || map_get(search->opened, path_key(""));
+    if (!was_opened && is_being_written(entry->name))
+        return;
+    if (was_opened || (search->plan->options->holds && file_mode(entry->name)))
+        add_name(&findings->opened, entry->name);
+    else if (is_unknown || !has_own_writers(search))
+        add_name(&findings->unopened, entry->name);
+}
+
+static void find_new(struct findings *findings)
+{
+    const struct stale_search *search = findings->search;
+    const struct renewal *copies = search->copies;
+    struct strbuf now = {0};
+    plan_list_part(search->plan, "", &now);
+    INVENTORY_EACH(entry, &now)
+        if (entry.kind == INVENTORY_FILE && entry.mtime_ns / NS_PER_US >= search->run_us &&
+            !map_get(&copies->index, path_key(entry.name)) &&
+            !inventory_is_outside(&copies->inventory, &copies->index, entry.name) &&
+            is_news(search, entry.name) && !is_being_written(entry.name))
+            add_name(&findings->unopened, entry.name);
+    strbuf_fini(&now);
+}
+
+static void compare_sent(void *context, const char *path, const char *below,
+                         const struct stat *status)
+{
+    struct findings *findings = context;
+    const struct stale_search *search = findings->search;
+    if (S_ISREG(status->st_mode) && file_written_us(status) >= search->run_us &&
+        !placement_has_file(status) && is_news(search, path) && !is_being_written(path))
+        add_name(&findings->opened, path);
+}
+
+static const char *remedy_for(const struct options *options)
+{
+    if (options->detaches)
+        return "only add, retry and resume send such changes";
+    return options->holds ? "if they read a file, write it before the run"
+                          : "repeat the jobs that needed the new one";
+}
+
+void stale_describe(const struct stale_search *search, struct strbuf *warning,
+                    struct strbuf *remark)
+{
+    const struct options *options = search->plan->options;
+    struct findings findings = {search, {.text = warning}, {.text = remark}};
+    char rest[PATH_BYTES];
+    if (search->copies)
+        INVENTORY_EACH(entry, &search->copies->inventory)
+            compare_entry(&findings, &entry);
+    if (search->copies && !has_own_writers(search) && !options->holds)
+        find_new(&findings);
+    WORDS_EACH(path, &search->sent)
+        tree_follow(path, compare_sent, &findings, NULL);
+    end_sentence(&findings.opened, path_format(rest, "but jobs in a copy had the old version; %s",
+                                               remedy_for(options)));
+    end_sentence(&findings.unopened, "which jobs in a copy have not seen");
+}

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Names the files of the working directory that have changed during a run, without reaching the
+ * jobs on other hosts.
+ *
+ * Jobs in the folder itself change files too, which is no news. So the workers tell which files
+ * their jobs have opened, and a change of such a file gets a warning. A job may also depend on a
+ * file that it does not open, or that its copy lacks. Such changes get a remark, unless they may be
+ * the run's own.
+ */
+#ifndef RUN_FILES_STALE_H
+#define RUN_FILES_STALE_H
+
+#include "run/files/renewal.h"
+
+struct stale_search {
+    const struct plan *plan;
+    const struct renewal *copies; /* NULL if no job has run in a copy */
+    const struct map *opened;     /* path_key() of the names of each RECORD_OPENED */
+    const struct map *returned; /* the same for returned files; NULL = ask run/files/placement.h */
+    struct strbuf sent;         /* word list: further files and folders that hosts have got */
+    bool has_jobs_here;
+    uint64_t run_us, until_us; /* since 1970: its start, and the end of its last job elsewhere */
+};
+
+/* Appends a sentence to each text, or nothing. */
+void stale_describe(const struct stale_search *search, struct strbuf *warning,
+                    struct strbuf *remark);
+
+#endif
