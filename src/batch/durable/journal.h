@@ -66,6 +66,7 @@ struct journal_result {
     uint32_t signal, slot;
     struct rd host, reason;
     struct rd last_lines; /* of a failure */
+    uint8_t fate;         /* unless 0, the result only brings files, and a JOURNAL_RETRY follows */
 };
 
 enum journal_reading { JOURNAL_WHOLE, JOURNAL_SHORT, JOURNAL_DAMAGED };

@@ -98,6 +98,17 @@ bool ignore_is_version_control(const char *last_name)
            str_equal(last_name, ".svn");
 }
 
+bool ignore_lies_in_version_control(const char *name)
+{
+    char part[PATH_BYTES];
+    for (; *name; name = next_part(name)) {
+        str_format(part, sizeof(part), "%.*s", (int)strcspn(name, "/"), name);
+        if (ignore_is_version_control(part))
+            return true;
+    }
+    return false;
+}
+
 /* The last pattern that matches decides. A pattern such as !* is not meant for .git. */
 bool ignore_matches(const struct strbuf *patterns, const char *path, const char *name,
                     bool is_folder)

@@ -26,5 +26,7 @@ bool ignore_matches(const struct strbuf *patterns, const char *path, const char 
 bool ignore_is_environment(const char *path);
 /* True for .git and its like. */
 bool ignore_is_version_control(const char *last_name);
+/* True if any part of the path |name| is that. */
+bool ignore_lies_in_version_control(const char *name);
 
 #endif

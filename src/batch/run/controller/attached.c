@@ -120,11 +120,11 @@ static void commit_job(void *self, struct job *job, enum pvmjobs_state state)
     output_commit(run->output, job);
 }
 
-static void keep_files(void *self, struct job *job, bool runs_again)
+static void keep_files(void *self, struct job *job, enum attempt_fate fate)
 {
     struct attached *run = self;
     struct strbuf error = {0}; /* the run may be ending because of another */
-    output_store_files(run->output, job, runs_again, &error);
+    output_store_files(run->output, job, fate, &error);
     text_fail(run->output->error, "%s", strbuf_text(&error));
     strbuf_fini(&error);
 }
@@ -197,6 +197,7 @@ static void take_retried(void *self, uint64_t id)
 {
     struct attached *run = self;
     struct job *job = pvmjobs_find(run->dispatch->queue, id)->job.data;
+    job->is_continued = true;
     display_retry(run->output->display, job);
     count_aside(run, job, false);
 }
@@ -335,6 +336,7 @@ int attached_run(const struct plan *plan, struct feed *feed, struct output *outp
     const struct result_store store = {.self = &run,
                                        .keeps_order = output->options->keep_order &&
                                                       output_has_order(output),
+                                       .spools = &output->spools,
                                        .open = open_store,
                                        .turn = read_jobs,
                                        .supply = supply_of,

@@ -149,6 +149,7 @@ static void tell_aside(const struct dispatch *dispatch, struct job *job, bool is
 
 static void act_on_verdict(struct dispatch *dispatch, struct job *job, enum verdict verdict)
 {
+    job->is_continued = verdict == VERDICT_RETRY;
     if (verdict == VERDICT_FINAL)
         halt_if_due(dispatch, &job->result);
     else if (verdict == VERDICT_RETRY)
@@ -191,22 +192,33 @@ static void tell_health(void *context, const struct health_event *event)
 
 static void discard_attempt(const struct dispatch *dispatch, struct job *job)
 {
-    if (dispatch->store->discard)
-        dispatch->store->discard(dispatch->store->self, job);
+    dispatch->store->discard(dispatch->store->self, job);
     strbuf_fini(&job->result.reason);
     job->result = (struct result){0};
     job->position = 0;
     job->sent_bytes = job->block ? block_sent_bytes(job->block) : 0;
 }
 
+/* The job's next attempt is to run on |site|. */
+static void pass_files_on(struct dispatch *dispatch, const struct site *site, struct job *job)
+{
+    const struct plan *plan = dispatch->plan;
+    const bool goes_on = job->is_continued && (!plan->root || plan_uses_scratch(plan, site));
+    dispatch->store->keep_files(dispatch->store->self, job,
+                                goes_on ? FATE_CONTINUED : FATE_SUPERSEDED);
+    if (goes_on)
+        carry_over_take(&dispatch->carry, job);
+}
+
 static void job_begin(struct dispatch *dispatch, const struct remote *remote, struct job *job)
 {
     tell_aside(dispatch, job, false);
     if (job->result.slot)
-        dispatch->store->keep_files(dispatch->store->self, job, true);
+        pass_files_on(dispatch, &remote->site, job);
     discard_attempt(dispatch, job);
     strbuf_fini(&job->last_output);
     job->has_errors = false;
+    job->is_in_place = plan_sees_folder(dispatch->plan, &remote->site);
     job->host = remote->site.name;
     job->worker = (uint32_t)remote->id;
     job->binding.slot = 0;
@@ -219,6 +231,7 @@ static void job_assign(struct dispatch *dispatch, struct remote *remote, struct 
 {
     job_begin(dispatch, remote, job);
     display_command(dispatch->display, job, false);
+    carry_over_send(&dispatch->carry, &remote->site, job->binding.number);
     int64_t sent_bytes = host_folders_renew(&dispatch->folders, &remote->site, &job->binding,
                                             &job->result.reason);
     if (sent_bytes == 0)
@@ -257,8 +270,9 @@ static void job_done(struct dispatch *dispatch, const struct pvmjobs_status *sta
         if (status->state == PVMJOBS_CANCELLED)
             dispatch->unrun_count++;
     } else if (job->result.slot) {
-        dispatch->store->keep_files(dispatch->store->self, job, false);
+        dispatch->store->keep_files(dispatch->store->self, job, FATE_INTERRUPTED);
     }
+    carry_over_end(&dispatch->carry, job);
     discard_attempt(dispatch, job);
     strbuf_fini(&job->last_output);
     strbuf_fini(&job->binding.values);
@@ -723,6 +737,7 @@ void dispatch_init(struct dispatch *dispatch, const struct plan *plan,
     dispatch->health = (struct health){.queue = dispatch->queue, .tell = tell_health,
                                        .context = dispatch};
     host_folders_init(&dispatch->folders, plan, display);
+    dispatch->carry = (struct carry_over){plan, store->spools, .copies = &dispatch->folders.copies};
     host_states_init(&dispatch->host_states, &options->host_list);
     WORDS_EACH(warning, &plan->warnings)
         display_say(display, "%s", warning);
@@ -736,6 +751,7 @@ void dispatch_fini(struct dispatch *dispatch)
     dispatch_stop(dispatch);
     dispatch_drop_workers(dispatch);
     dispatch_act(dispatch, NULL);
+    carry_over_fini(&dispatch->carry);
     host_folders_fini(&dispatch->folders);
     health_fini(&dispatch->health);
     pvmjobs_destroy(dispatch->queue, NULL);

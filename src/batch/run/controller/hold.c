@@ -58,8 +58,7 @@ void hold_take_failure(struct hold *hold, struct dispatch *dispatch, const struc
         text_fail(dispatch->error, "nothing is started, because %s has no copy of this folder",
                   job->host);
     else if (job->result.slot)
-        display_say(dispatch->display,
-                    "not all files of %s come back, and the others end in .failed: %s", job->host,
+        display_say(dispatch->display, "not all files of %s come back: %s", job->host,
                     strbuf_text(&job->result.reason));
     else
         display_say(

@@ -29,8 +29,9 @@ enum job_supply {
 };
 
 struct result_store {
-    void *self;       /* the first argument of each function */
-    bool keeps_order; /* commit() gets the jobs in the order of their numbers */
+    void *self;                      /* the first argument of each function */
+    bool keeps_order;                /* commit() gets the jobs in the order of their numbers */
+    const struct spool_file *spools; /* has the STREAM_FILES of a job that may be repeated */
 
     /* ---- the loop ---- */
 
@@ -51,12 +52,12 @@ struct result_store {
     /* ---- results ---- */
 
     void (*take_output)(void *self, struct job *job, uint32_t stream, struct rd bytes);
-    /* Forgets the output of the job's latest attempt. May be NULL. */
+    /* Forgets the output of the job's latest attempt. */
     void (*discard)(void *self, struct job *job);
     /* The latest attempt is the job's result. */
     void (*commit)(void *self, struct job *job, enum pvmjobs_state state);
     /* The latest attempt has ended and does not count, but its files are not to be lost. */
-    void (*keep_files)(void *self, struct job *job, bool runs_again);
+    void (*keep_files)(void *self, struct job *job, enum attempt_fate fate);
     /* Tells a worker how much of its output is stored; without that it stops reading its jobs. */
     void (*acknowledge)(void *self, struct remote *remote);
     /* Takes a RECORD_CLAIM. NULL if no worker outlives its controller. */

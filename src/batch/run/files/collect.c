@@ -385,9 +385,7 @@ static void add_removed(struct collection *collection)
     qsort((void *)names, words_count(&tree->removed), sizeof(*names), compare_backwards);
     for (char **name = names; *name && collection->slot_tree; name++) {
         const struct known *known = baseline_find(tree, *name);
-        sender_add_file(&collection->sender, "", &(struct stat){.st_mode = S_IFDIR}, 0,
-                        name_of(collection, *name),
-                        (struct file_note){.role = FILE_REMOVED, .sent_mtime_ns = known->mtime_ns});
+        sender_add_removed(&collection->sender, 0, name_of(collection, *name), known->mtime_ns);
     }
     mem_free((void *)names);
 }

@@ -163,3 +163,31 @@ void file_receiver_fini(struct file_receiver *receiver)
     strbuf_fini(&receiver->target);
     *receiver = (struct file_receiver){0};
 }
+
+struct reading {
+    int (*take)(void *context, const struct record *record);
+    void *context;
+    struct strbuf rest; /* the beginning of a record */
+};
+
+static int take_piece(void *context, const char *bytes, size_t length)
+{
+    struct reading *reading = context;
+    struct record record;
+    text_add(&reading->rest, bytes, length);
+    struct rd records = text_reader(&reading->rest);
+    while (record_next(&records, &record))
+        if (reading->take(reading->context, &record) < 0)
+            return -1;
+    text_drop(&reading->rest, reading->rest.length - rd_left(&records));
+    return 0;
+}
+
+int file_records_read(const struct spool_file *file, const struct spool *spool,
+                      int (*take)(void *context, const struct record *record), void *context)
+{
+    struct reading reading = {take, .context = context};
+    const int status = spool_read(file, spool, take_piece, &reading);
+    strbuf_fini(&reading.rest);
+    return status;
+}

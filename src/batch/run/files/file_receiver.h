@@ -5,6 +5,7 @@
 #define RUN_FILES_FILE_RECEIVER_H
 
 #include "run/protocol/protocol.h"
+#include "run/util/spool.h"
 
 struct file_receiver {
     struct file_note note; /* the caller sets it before file_receiver_begin() */
@@ -36,5 +37,9 @@ void file_receiver_touch(const struct file_receiver *receiver);
 bool file_receiver_is_draft(const char *path);
 /* Removes the draft, and leaves |receiver| ready for the next. */
 void file_receiver_fini(struct file_receiver *receiver);
+
+/* Gives each record in the |spool| of a STREAM_FILES to |take|, until that fails. */
+int file_records_read(const struct spool_file *file, const struct spool *spool,
+                      int (*take)(void *context, const struct record *record), void *context);
 
 #endif

@@ -35,15 +35,15 @@ enum sideline {
 };
 
 static const struct {
-    const char *suffix, *cause, *remedy;
+    const char *cause, *remedy;
 } sidelines[SIDELINE_COUNT] = {
-    {"job", "the file of that name here has changed meanwhile or is not a plain file", ""},
-    {"job", "a process on this computer has the file of that name open", ""},
-    {"job", "that name was written before in this run", "; give each job a name of its own"},
-    {"job", "jobs on this computer may overwrite that name", "; give each job a name of its own"},
-    {"failed", "it has failed", ""},
-    {"failed", "it was ended", ""},
-    {"job", "another job has changed its database", "; give each job a database of its own"}};
+    {"the file of that name here has changed meanwhile or is not a plain file", ""},
+    {"a process on this computer has the file of that name open", ""},
+    {"that name was written before in this run", "; give each job a name of its own"},
+    {"jobs on this computer may overwrite that name", "; give each job a name of its own"},
+    {"it has failed", ""},
+    {"it was ended", ""},
+    {"another job has changed its database", "; give each job a database of its own"}};
 
 /* The source_key() of each file that was stored from outside the trees of jobs. */
 static struct keyset sources;
@@ -54,6 +54,28 @@ static struct keyset stored;
 static uint64_t job_key(const struct unpacking *unpacking, const char *name)
 {
     return hash_number(path_key(name), unpacking->number);
+}
+
+/* Further facts about a file in its present state, which |stored| has too. A number of a job says
+ * that a failed attempt of that job has left it. */
+#define MARK_FAILED UINT64_MAX          /* any job's */
+#define MARK_CONFIRMED (UINT64_MAX - 1) /* but a job that has succeeded has written the same */
+
+static void put_mark(uint64_t stamp, uint64_t mark)
+{
+    keyset_add(&stored, hash_number(stamp, mark));
+}
+
+static bool has_mark(const struct stat *status, uint64_t mark)
+{
+    return keyset_has(&stored, hash_number(file_stamp(status), mark));
+}
+
+void placement_begin(const struct unpacking *unpacking)
+{
+    for (struct failed_file file = {0}; failed_files_next(&unpacking->failed.list, &file);)
+        if (file.command == unpacking->failed.command)
+            put_mark(file.stamp, unpacking->number);
 }
 
 /* As replaced_move(), when the job's files are on the disk. */
@@ -121,24 +143,42 @@ static int offer_as(struct unpacking *unpacking, const char *path)
     return file_receiver_offer(&unpacking->receiver, path);
 }
 
-static int store_beside(struct unpacking *unpacking, enum sideline sideline)
+static bool is_failed_work(const struct unpacking *unpacking)
 {
-    static uint64_t counts[SIDELINE_COUNT];
+    return !unpacking->has_succeeded && unpacking->receiver.note.role == FILE_NEW;
+}
+
+/* Sets |other|. */
+static int offer_beside(struct unpacking *unpacking)
+{
+    const char *ending = is_failed_work(unpacking) ? FAILED_ENDING : ".job";
     struct strbuf *other = &unpacking->other;
     int status = -1;
     for (unsigned turn = 1; turn == 1 || (status < 0 && errno == EEXIST); turn++) {
         text_cut(other, 0);
-        text_addf(other, "%s.%s%" PRIu64, unpacking->receiver.path.text, sidelines[sideline].suffix,
-                  unpacking->number);
+        text_addf(other, "%s%s%" PRIu64, unpacking->receiver.path.text, ending, unpacking->number);
         if (turn > 1)
             text_addf(other, "-%u", turn);
         status = offer_as(unpacking, other->text);
     }
     if (status >= 0) {
         words_add(&unpacking->to->syncs->paths, other->text);
-        warn_of_file(unpacking, &counts[sideline], ", but %s, so it is stored as %s%s",
-                     sidelines[sideline].cause, other->text, sidelines[sideline].remedy);
+        keyset_add(&stored, path_key(other->text));
     }
+    return status;
+}
+
+static int store_beside(struct unpacking *unpacking, enum sideline sideline)
+{
+    static uint64_t counts[SIDELINE_COUNT];
+    const int status = offer_beside(unpacking);
+    if (status < 0)
+        return -1;
+    if (is_failed_work(unpacking))
+        failed_files_add(&unpacking->failed, unpacking->receiver.path.text, false,
+                         unpacking->other.text);
+    warn_of_file(unpacking, &counts[sideline], ", but %s, so it is stored as %s%s",
+                 sidelines[sideline].cause, unpacking->other.text, sidelines[sideline].remedy);
     return status;
 }
 
@@ -148,6 +188,35 @@ static enum sideline sideline_of_failure(const struct unpacking *unpacking)
     return str_equal(strbuf_text(&unpacking->job->result.reason), CANCELLED_REASON)
                ? SIDELINE_ENDED
                : SIDELINE_FAILED;
+}
+
+/* The draft of a failed job has got its name, and has |status|. A hard link would not do as its
+ * copy, because the next attempt may write into the file. Without room there is no copy. */
+static void note_failed(struct unpacking *unpacking, const struct stat *status)
+{
+    static uint64_t count;
+    const char *path = unpacking->receiver.path.text, *draft = unpacking->receiver.draft.text;
+    put_mark(file_stamp(status), unpacking->number);
+    put_mark(file_stamp(status), MARK_FAILED);
+    unlink(draft);
+    const bool has_copy = is_failed_work(unpacking) && unpacking->to->fate != FATE_CONTINUED &&
+                          !ignore_lies_in_version_control(path) &&
+                          file_copy_entry(path, status, draft) == 0 && offer_beside(unpacking) >= 0;
+    failed_files_add(&unpacking->failed, path, true, has_copy ? unpacking->other.text : "");
+    if (has_copy && count == 0)
+        warn_of_file(
+            unpacking, &count,
+            ", but %s, so it is stored as %s too; such copies stay until their job succeeds",
+            sidelines[sideline_of_failure(unpacking)].cause, unpacking->other.text);
+    text_cut(&unpacking->other, 0);
+}
+
+/* True if a failed attempt has left |ours|, and this job may take its place. */
+static bool gives_way(const struct unpacking *unpacking, const struct stat *ours)
+{
+    return (has_mark(ours, unpacking->number) ||
+            (unpacking->has_succeeded && has_mark(ours, MARK_FAILED))) &&
+           !has_mark(ours, MARK_CONFIRMED);
 }
 
 /* True if no job of the run can have written ours, so that it is the user's work. */
@@ -325,8 +394,10 @@ static bool takes_equal(struct unpacking *unpacking)
         (was_sent && ours->st_mode != unpacking->theirs.st_mode) ||
         !file_receiver_is_there(receiver, false))
         return false;
-    if (!unpacking->has_succeeded || is_newer(unpacking))
+    if (is_newer(unpacking))
         return true;
+    if (unpacking->has_succeeded)
+        put_mark(file_stamp(ours), MARK_CONFIRMED);
     if (was_sent || !is_of_this_run(unpacking))
         file_receiver_touch(receiver);
     else if (ours->st_size > 0 && receiver->note.role != FILE_MATCHED)
@@ -342,6 +413,10 @@ static bool takes_equal(struct unpacking *unpacking)
 /* A job that could not see our file may have begun anew what it would have continued here. */
 static enum replaced_kind kind_of_ours(const struct unpacking *unpacking)
 {
+    if (has_mark(&unpacking->ours, unpacking->number))
+        return REPLACED_ATTEMPT;
+    if (has_mark(&unpacking->ours, MARK_FAILED))
+        return REPLACED_CHANGED;
     return unpacking->receiver.note.sent_mtime_ns ? REPLACED_CHANGED : REPLACED_UNSEEN;
 }
 
@@ -357,7 +432,8 @@ static int store_named(struct unpacking *unpacking, bool is_taken)
 {
     static uint64_t count;
     const bool is_later_state = is_taken && has_same_source(unpacking);
-    if (is_taken && !is_later_state && !is_successor(unpacking) &&
+    if (is_taken && !is_later_state && !gives_way(unpacking, &unpacking->ours) &&
+        !is_successor(unpacking) &&
         (is_of_this_run(unpacking) || is_newer(unpacking) || S_ISDIR(unpacking->ours.st_mode)))
         return store_conflicting(unpacking, SIDELINE_SHARED);
     if (unpacking->receiver.note.source)
@@ -368,7 +444,7 @@ static int store_named(struct unpacking *unpacking, bool is_taken)
         return replace_ours(unpacking, file_receiver_extends(&unpacking->receiver)
                                            ? REPLACED_GROWN
                                            : REPLACED_CHANGED);
-    if (!unpacking->has_succeeded && ++count <= TOLD_MAX)
+    if (!unpacking->has_succeeded && !gives_way(unpacking, &unpacking->ours) && ++count <= TOLD_MAX)
         display_say(unpacking->to->display,
                     "job %" PRIu64 " has failed, and its %s replaces the one from before the run",
                     unpacking->number, unpacking->receiver.path.text);
@@ -421,13 +497,11 @@ static bool fits_database(const struct unpacking *unpacking)
 
 static int store_new(struct unpacking *unpacking, bool is_taken)
 {
-    if (!unpacking->has_succeeded)
-        return store_beside(unpacking, sideline_of_failure(unpacking));
     if (!fits_database(unpacking))
         return store_beside(unpacking, SIDELINE_JOURNAL);
     if (!is_taken)
         return store_under_free_name(unpacking);
-    if (is_as_at_start(unpacking))
+    if (is_as_at_start(unpacking) || gives_way(unpacking, &unpacking->ours))
         return replace_ours(unpacking, kind_of_ours(unpacking));
     if (is_users_work(unpacking))
         return store_beside(unpacking, SIDELINE_TAKEN);
@@ -506,7 +580,6 @@ int placement_store(struct unpacking *unpacking)
     const char *path = unpacking->other.length > 0 ? unpacking->other.text : receiver->path.text;
     const char *name = receiver->note.name.text;
     keyset_add(&stored, path_key(name));
-    keyset_add(&stored, path_key(path));
     if (unpacking->other.length == 0)
         keyset_add(&stored, job_key(unpacking, name));
     if (lstat(path, &status) < 0)
@@ -517,6 +590,9 @@ int placement_store(struct unpacking *unpacking)
                  &(struct returned_file){
                      unpacking->number, job_key(unpacking, name),
                      (uint64_t)MIN_OF(status.st_size, unpacking->theirs.st_size), path});
+    if (!unpacking->has_succeeded && unpacking->other.length == 0 &&
+        status.st_ino == unpacking->theirs.st_ino)
+        note_failed(unpacking, &status);
     return 0;
 }
 
@@ -543,9 +619,10 @@ void placement_remove(struct unpacking *unpacking)
     struct stat ours;
     struct replacement removal = {.kind = REPLACED_REMOVED, note->name.text, &ours};
     const char *cause = NULL;
-    if (!unpacking->has_succeeded || *removal.path == '/' || lstat(removal.path, &ours) < 0)
+    if (*removal.path == '/' || lstat(removal.path, &ours) < 0)
         return;
-    const bool has_changed = file_mtime_ns(&ours) != note->sent_mtime_ns;
+    const bool has_changed = file_mtime_ns(&ours) != note->sent_mtime_ns &&
+                             !has_mark(&ours, unpacking->number);
     if (is_behind_link(removal.path) || (S_ISLNK(ours.st_mode) && has_changed))
         cause = "a link leads to it here";
     else if (!S_ISDIR(ours.st_mode) && has_changed)
@@ -613,9 +690,9 @@ bool placement_find(struct unpacking *unpacking, char path[PATH_BYTES])
     const struct strbuf *diverted = &unpacking->diverted;
     const struct file_note *note = &unpacking->receiver.note;
     const char *name = note->name.text;
-    unpacking->is_diverted = unpacking->to->is_superseded ||
+    unpacking->is_diverted = unpacking->to->fate == FATE_SUPERSEDED ||
                              (diverted->length > 0 && str_has_prefix(name, diverted->text));
-    if (unpacking->to->is_superseded) {
+    if (unpacking->to->fate == FATE_SUPERSEDED) {
         struct replacement attempt = {REPLACED_ATTEMPT, name, .run_us = unpacking->to->detached_us};
         const bool is_kept = !S_ISDIR(note->mode) &&
                              (note->role == FILE_NEW || note->role == FILE_NAMED) &&

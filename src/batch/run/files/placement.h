@@ -4,6 +4,7 @@
 #ifndef RUN_FILES_PLACEMENT_H
 #define RUN_FILES_PLACEMENT_H
 
+#include "run/files/failed_files.h"
 #include "run/files/file_receiver.h"
 #include "run/protocol/display.h"
 
@@ -22,8 +23,8 @@ struct destination {
     struct sync_batch *syncs; /* gets the files */
     struct display *display;
     struct strbuf *error;
-    bool is_resumed;    /* earlier runs have done jobs */
-    bool is_superseded; /* the job runs again, so its files only go to run/files/replaced.h */
+    bool is_resumed;        /* earlier runs have done jobs */
+    enum attempt_fate fate; /* the files of FATE_SUPERSEDED only go to run/files/replaced.h */
     /* Of a detached run. */
     uint64_t detached_us;                /* its start since 1970 */
     bool is_own_computer, is_own_folder; /* where jobs have written in place */
@@ -38,7 +39,7 @@ struct unpacking {
     const struct options *options;
     uint64_t number; /* of the job */
     bool has_succeeded;
-    struct strbuf rest; /* the beginning of a record */
+    struct failed_files failed;
     struct file_receiver receiver;
     struct file_receiver *waiting; /* for the end of the stream */
     size_t waiting_count, waiting_capacity;
@@ -52,6 +53,8 @@ struct unpacking {
     uint64_t skew_us;         /* from our clock to the disk's */
 };
 
+/* Before the job's first file, when |failed| is open. */
+void placement_begin(const struct unpacking *unpacking);
 /* Writes the path for which the file is received, or returns false if it goes nowhere. */
 bool placement_find(struct unpacking *unpacking, char path[PATH_BYTES]);
 int placement_make_folder(struct unpacking *unpacking, const char *path);

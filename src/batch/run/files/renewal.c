@@ -68,8 +68,7 @@ void renewal_fini(struct renewal *renewal)
 static void add_gone(struct search *search, const char *name)
 {
     set_add(&search->renewal->renewed, path_key(name));
-    sender_add_file(search->sender, "", &(struct stat){.st_mode = S_IFDIR}, search->job->number,
-                    name, (struct file_note){.role = FILE_REMOVED});
+    sender_add_removed(search->sender, search->job->number, name, 0);
 }
 
 /* |is_below| if the job names only a folder above the entry. */

@@ -44,7 +44,7 @@ static int begin_file(struct unpacking *unpacking)
 {
     struct file_receiver *receiver = &unpacking->receiver;
     char path[PATH_BYTES];
-    if (receiver->note.role == FILE_REMOVED && !unpacking->to->is_superseded) {
+    if (receiver->note.role == FILE_REMOVED && unpacking->to->fate != FATE_SUPERSEDED) {
         defer_file(unpacking);
         return 0;
     }
@@ -92,32 +92,38 @@ static int take_record(struct unpacking *unpacking, const struct record *record)
     return file_receiver_add(receiver, record->body.at, rd_left(&record->body));
 }
 
-static int take_piece(void *context, const char *bytes, size_t length)
+static int take_or_fail(void *context, const struct record *record)
 {
     struct unpacking *unpacking = context;
-    struct record record;
-    text_add(&unpacking->rest, bytes, length);
-    struct rd records = text_reader(&unpacking->rest);
-    while (record_next(&records, &record))
-        if (take_record(unpacking, &record) < 0)
-            return fail_to_write(unpacking->to->error, unpacking->receiver.path.text);
-    text_drop(&unpacking->rest, unpacking->rest.length - rd_left(&records));
+    if (take_record(unpacking, record) < 0)
+        return fail_to_write(unpacking->to->error, unpacking->receiver.path.text);
     return 0;
 }
 
+/* The copies of failed attempts go first, since the job may have removed their folders. Those of
+ * another command can only be judged afterwards. */
 void returned_store(const struct destination *to, const struct job *job)
 {
     struct unpacking unpacking = {job, to, to->display->options, job->binding.number,
-                                  .has_succeeded = result_is_success(&job->result)};
-    if (to->error->length == 0 &&
-        spool_read(to->spools, &job->streams[STREAM_FILES].spool, take_piece, &unpacking) < 0)
+                                  .has_succeeded = result_is_success(&job->result) &&
+                                                   to->fate != FATE_SUPERSEDED};
+    if (to->error->length > 0)
+        return;
+    failed_files_open(&unpacking.failed, unpacking.options, job, to->detached_us);
+    placement_begin(&unpacking);
+    if (unpacking.has_succeeded)
+        failed_files_retire(&unpacking.failed);
+    if (file_records_read(to->spools, &job->streams[STREAM_FILES].spool, take_or_fail, &unpacking) <
+        0)
         spool_fail_to_read(to->error);
     store_waiting(&unpacking);
+    if (unpacking.has_succeeded)
+        failed_files_retire(&unpacking.failed);
+    failed_files_close(&unpacking.failed);
     file_receiver_fini(&unpacking.receiver);
     mem_free(unpacking.waiting);
     strbuf_fini(&unpacking.diverted);
     strbuf_fini(&unpacking.diversion);
-    strbuf_fini(&unpacking.rest);
     strbuf_fini(&unpacking.other);
     strbuf_fini(&unpacking.unsynced);
 }

@@ -4,13 +4,16 @@
  *
  * A file replaces one from before the run, and the one that its job was sent. A file of --return
  * also replaces an earlier state of itself. A file that a job has removed from a copy of the folder
- * is removed here, if the job has succeeded and ours is still the file that the job was sent.
+ * is removed here, if ours is still the file that the job was sent.
  * A torn copy of the same file, as a power cut leaves it, is replaced when the run goes on.
  * In all these cases the old file is kept (run/files/replaced.h), and an open file stays as it is.
  *
  * No other file is replaced. Unless the newcomer equals it, the newcomer is stored beside it, and
- * that is told. So are a failed job's files that --return does not name, whose names stay free for
- * a later attempt. A job's .git is not stored where the user has one.
+ * that is told. A job's .git is not stored where the user has one.
+ *
+ * The same holds for a job that has failed. But its files give way to those of its next attempt, and
+ * to those of any job that succeeds. Unless --return names them, they also get a copy NAME.failedN
+ * (run/files/failed_files.h).
  *
  * If a job succeeds after an earlier attempt, its file gets the name, and a file that was written
  * earlier in the run moves aside. A detached run does that for every job that succeeds: it outlives

@@ -63,6 +63,13 @@ void sender_add_file(struct sender *sender, const char *path, const struct stat 
     list_push_back(&sender->files, &upload->link);
 }
 
+void sender_add_removed(struct sender *sender, uint64_t job, const char *name,
+                        uint64_t sent_mtime_ns)
+{
+    sender_add_file(sender, "", &(struct stat){.st_mode = S_IFDIR}, job, name,
+                    (struct file_note){.role = FILE_REMOVED, .sent_mtime_ns = sent_mtime_ns});
+}
+
 void sender_take_over(struct sender *sender, struct sender *other)
 {
     list_splice_back(&sender->files, &other->files);

@@ -28,6 +28,9 @@ void sender_add_file(struct sender *sender, const char *path, const struct stat 
 /* The same for |path| and all below it, following links. */
 void sender_add_tree(struct sender *sender, const char *path, uint64_t job, const char *name,
                      enum file_role role, struct strbuf *error);
+/* Tells that |name| has gone, as a FILE_REMOVED. */
+void sender_add_removed(struct sender *sender, uint64_t job, const char *name,
+                        uint64_t sent_mtime_ns);
 /* Moves the files of |other| behind those of |sender|. */
 void sender_take_over(struct sender *sender, struct sender *other);
 /* Fills |batch| as far as the window allows. A file that cannot be read sets |error| and gets no

@@ -3,7 +3,9 @@
  * Chooses the files for a copy of the run's folder while the run itself may be changing that
  * folder. Only the user's computer can.
  *
- * A file that was there when the run began is never left out. A new file is left out while a job on
+ * The copies NAME.failedN are left out unless the command names them, since one computer has none.
+ *
+ * No other file that was there when the run began is left out. A new file is left out while a job on
  * this computer may still be writing it. And a folder that has grown above the limit since the run
  * began loses its new files until it fits: first the returned ones, then the largest.
  */

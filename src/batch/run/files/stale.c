@@ -3,10 +3,13 @@
 #include "run/files/stale.h"
 
 #include "os/inventory.h"
+#include "run/files/failed_files.h"
 #include "run/files/placement.h"
 #include "run/files/replaced.h"
 #include "run/util/tree.h"
 #include "system/open_file.h"
+
+#include <string.h>
 
 enum { NAMED_MAX = 10 };
 
@@ -90,7 +93,7 @@ static void find_new(struct findings *findings)
     plan_list_part(search->plan, "", &now);
     INVENTORY_EACH(entry, &now)
         if (entry.kind == INVENTORY_FILE && entry.mtime_ns / NS_PER_US >= search->run_us &&
-            !map_get(&copies->index, path_key(entry.name)) &&
+            !strstr(entry.name, FAILED_ENDING) && !map_get(&copies->index, path_key(entry.name)) &&
             !inventory_is_outside(&copies->inventory, &copies->index, entry.name) &&
             is_news(search, entry.name) && !is_being_written(entry.name))
             add_name(&findings->unopened, entry.name);

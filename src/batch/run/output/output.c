@@ -40,13 +40,13 @@ void output_take(struct output *output, struct job *job, uint32_t stream, const 
                   job->binding.number, temporary_folder(), strerror(errno));
 }
 
-void output_store_files(struct output *output, const struct job *job, bool is_superseded,
+void output_store_files(struct output *output, const struct job *job, enum attempt_fate fate,
                         struct strbuf *error)
 {
     returned_store(
         &(struct destination){&output->spools, &output->committer.syncs, output->display, error,
                               .is_resumed = resume_goes_on(&output->resume) || job->is_retried,
-                              .is_superseded = is_superseded},
+                              .fate = fate},
         job);
 }
 
@@ -60,7 +60,8 @@ void output_commit(struct output *output, struct job *job)
     if (has_failed || options->is_json)
         template_show(&options->template, &job->binding, &shown);
     display_command(output->display, job, true);
-    output_store_files(output, job, false, output->error);
+    if (!options->detaches) /* else runs/results/render.h has stored them */
+        output_store_files(output, job, FATE_COUNTS, output->error);
     if (output->resume.has_folder)
         results_store(options, &output->spools, job, &output->committer.syncs, output->error);
     if (output->table.printer)

@@ -5,11 +5,20 @@
 
 #include "run/protocol/block.h"
 
+/* The fate of an attempt that has ended. The first three numbers stand in journals. */
+enum attempt_fate {
+    FATE_COUNTS,      /* it is the job's result */
+    FATE_INTERRUPTED, /* it was ended with the run */
+    FATE_CONTINUED,   /* it has failed, and the next attempt gets its files */
+    FATE_SUPERSEDED   /* the next attempt begins anew, as when the host may be to blame */
+};
+
 struct job_stream {
     struct spool spool;
     struct spool unprinted; /* with --line-buffer, the beginning of a line */
     uint64_t total_bytes;
     bool is_mid_line; /* as far as it is printed */
+    bool has_gap;     /* |spool| lacks a part */
 };
 
 /* All but |binding| and |block| is of the latest attempt. */
@@ -24,8 +33,10 @@ struct job {
     uint64_t result_at_us;     /* when that came, by clock_now_ns(); else 0 */
     struct strbuf last_output; /* the end of its errors, or else of its output */
     bool has_errors;
+    bool is_in_place;  /* it runs in the run's very folder */
     bool is_given_up;  /* cancelled, or its host is missing: it fails even without an attempt */
     bool is_retried;   /* by an order, after its failure was stored */
+    bool is_continued; /* --retries or an order asks for the next attempt */
     bool is_noted;     /* the report counts its failure, which is set aside */
     bool is_announced; /* -v has printed its command */
     struct job_stream streams[STREAM_COUNT];

@@ -20,8 +20,9 @@ struct journal_store {
     struct run_status *run_status;
     struct dispatch *dispatch;
     struct awaiting awaiting;
-    size_t limits_length; /* of the catalog's limits, as far as they are applied */
-    uint64_t retry_count; /* of the catalog, when its failures were listed */
+    struct spool_file spools; /* for run/files/carry_over.h */
+    size_t limits_length;     /* of the catalog's limits, as far as they are applied */
+    uint64_t retry_count;     /* of the catalog, when its failures were listed */
     bool has_told_lateness;
     char place[LOCATOR_HOST_BYTES + PATH_BYTES]; /* of the journal, for reports */
 };
@@ -102,7 +103,17 @@ static void queue_job(struct journal_store *run, uint64_t number)
 static void take_output(void *self, struct job *job, uint32_t stream, struct rd bytes)
 {
     struct journal_store *run = self;
+    struct job_stream *files = &job->streams[STREAM_FILES];
     primary_put_output(run->primary, job, stream, bytes);
+    if (stream == STREAM_FILES && run->dispatch->options->tries > 1 && !files->has_gap)
+        files->has_gap = spool_add(&run->spools, &files->spool, bytes.at, rd_left(&bytes)) < 0;
+}
+
+static void discard_output(void *self, struct job *job)
+{
+    struct journal_store *run = self;
+    spool_clear(&run->spools, &job->streams[STREAM_FILES].spool);
+    job->streams[STREAM_FILES].has_gap = false;
 }
 
 static void commit_job(void *self, struct job *job, enum pvmjobs_state state)
@@ -114,22 +125,23 @@ static void commit_job(void *self, struct job *job, enum pvmjobs_state state)
     strbuf_fini(opened);
     if (run->catalog->open_count == 1) /* readers stop at the last result, and would miss a note */
         host_folders_tell(&run->dispatch->folders, false);
-    primary_put_result(run->primary, job);
+    primary_put_result(run->primary, job, FATE_COUNTS);
     if (run->run_status->publisher)
         run_status_note_end(run->run_status, job, state);
 }
 
 /* Only a result takes files to the user. The job is open again at once. The files of an attempt
- * that is repeated are found when the next attempt begins (runs/results/render.h). */
-static void keep_files(void *self, struct job *job, bool runs_again)
+ * that is superseded are found when the next attempt begins (runs/results/render.h). */
+static void keep_files(void *self, struct job *job, enum attempt_fate fate)
 {
     struct journal_store *run = self;
     const uint64_t *printed = catalog_job(run->catalog, job->binding.number)->printed_bytes;
-    if (runs_again || result_is_success(&job->result) ||
+    if (fate == FATE_SUPERSEDED || result_is_success(&job->result) ||
         job->position <= printed[STREAM_OUT] + printed[STREAM_ERR])
         return;
-    primary_put_result(run->primary, job);
-    primary_put(run->primary, JOURNAL_RETRY, job->binding.number, "interrupted");
+    primary_put_result(run->primary, job, fate);
+    if (fate == FATE_CONTINUED)
+        catalog_take(&run->primary->store.catalog, job->binding.number);
 }
 
 static void acknowledge_records(void *self, struct remote *remote)
@@ -152,6 +164,7 @@ static void adopt_job(void *self, struct remote *remote, struct record claim)
         job = dispatch_adopt(run->dispatch, remote, number);
     if (job) {
         job->position = position;
+        job->streams[STREAM_FILES].has_gap = position > 0;
     } else if (!entry || entry->state == CATALOG_OPEN) {
         dispatch_retire(run->dispatch, remote);
         pvm_kill((int)remote->id);
@@ -352,12 +365,14 @@ void journal_store_run(struct primary *primary, const struct plan *plan)
 {
     struct journal_store run = {.primary = primary, .catalog = &primary->store.catalog};
     const struct result_store store = {.self = &run,
+                                       .spools = &run.spools,
                                        .open = open_store,
                                        .turn = follow_catalog,
                                        .supply = supply_of,
                                        .wait_for = prepare_wait,
                                        .stop = stop_store,
                                        .take_output = take_output,
+                                       .discard = discard_output,
                                        .commit = commit_job,
                                        .keep_files = keep_files,
                                        .acknowledge = acknowledge_records,
@@ -372,6 +387,7 @@ void journal_store_run(struct primary *primary, const struct plan *plan)
     display.context = primary;
     catalog_untake_all(&primary->store.catalog);
     controller_run(plan, &store, &display, &error);
+    spool_file_close(&run.spools);
     if (error.length > 0)
         primary_put(primary, JOURNAL_STOP, 0, error.text);
     strbuf_fini(&error);

@@ -102,7 +102,7 @@ static struct rd last_lines_of(const struct job *job)
                    result_is_success(&job->result) ? 0 : job->last_output.length);
 }
 
-void primary_put_result(struct primary *primary, const struct job *job)
+void primary_put_result(struct primary *primary, const struct job *job, enum attempt_fate fate)
 {
     const struct catalog_job *entry = catalog_job(catalog_of(primary), job->binding.number);
     const struct result *got = &job->result;
@@ -116,11 +116,15 @@ void primary_put_result(struct primary *primary, const struct job *job)
                                     .slot = got->slot,
                                     .host = rd_init(host, strlen(host)),
                                     .reason = text_reader(&got->reason),
-                                    .last_lines = last_lines_of(job)};
+                                    .last_lines = last_lines_of(job),
+                                    .fate = (uint8_t)fate};
     struct wr record = {0};
     if (job->position > 0)
         memcpy(result.printed_bytes, entry->printed_bytes, sizeof(result.printed_bytes));
     journal_put_result(&record, job->binding.number, &result);
+    if (fate != FATE_COUNTS)
+        journal_put(&record, JOURNAL_RETRY, job->binding.number, "interrupted",
+                    strlen("interrupted"));
     primary_add(primary, &record);
 }
 

@@ -74,7 +74,7 @@ struct binding primary_take_job(struct primary *primary, uint64_t number);
 uint64_t primary_next_job(struct primary *primary);
 /* Appends output of the job, and advances |job->position|. */
 void primary_put_output(struct primary *primary, struct job *job, uint32_t stream, struct rd bytes);
-void primary_put_result(struct primary *primary, const struct job *job);
+void primary_put_result(struct primary *primary, const struct job *job, enum attempt_fate fate);
 /* Reads a job's latest result back from the journal; it may point into |piece|. */
 bool primary_read_result(const struct primary *primary, uint64_t number, struct strbuf *piece,
                          struct journal_result *result);

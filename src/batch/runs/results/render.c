@@ -49,7 +49,7 @@ static bool wants_stream(const struct renderer *renderer, uint8_t stream)
     return stream == STREAM_FILES || (stream < STREAM_FILES && renderer->spec.options.results);
 }
 
-static void store_files(struct renderer *renderer, const struct job *job, bool is_superseded);
+static void store_files(struct renderer *renderer, const struct job *job, enum attempt_fate fate);
 
 static void take_output(struct renderer *renderer, const struct journal_record *record,
                         uint64_t offset)
@@ -59,7 +59,7 @@ static void take_output(struct renderer *renderer, const struct journal_record *
     journal_read_output(record->body, &output);
     if (earlier && output.position == 0 &&
         renderer->catalog->result_count >= renderer->stored_count)
-        store_files(renderer, earlier->job, true);
+        store_files(renderer, earlier->job, FATE_SUPERSEDED);
     const struct assembly *assembly = output.position == 0
                                           ? assembly_begin(renderer, record->number, offset)
                                           : map_get(&renderer->attempts, record->number);
@@ -130,7 +130,7 @@ static void note_file(void *context, const struct returned_file *file)
     manifest_add(&renderer->manifest, renderer->catalog->result_count, file);
 }
 
-static void store_files(struct renderer *renderer, const struct job *job, bool is_superseded)
+static void store_files(struct renderer *renderer, const struct job *job, enum attempt_fate fate)
 {
     struct output *output = &renderer->output;
     const struct destination to = {.spools = &output->spools,
@@ -138,14 +138,15 @@ static void store_files(struct renderer *renderer, const struct job *job, bool i
                                    .display = output->display,
                                    .error = renderer->error,
                                    .is_resumed = renderer->stored_count > 0,
-                                   .is_superseded = is_superseded,
+                                   .fate = fate,
                                    .detached_us = renderer->catalog->id,
                                    .is_own_computer = renderer->is_own_computer,
                                    .is_own_folder = renderer->is_own_folder,
                                    .has_several_jobs = renderer->catalog->count > 1,
                                    .note = note_file,
                                    .context = renderer};
-    returned_store(&to, job);
+    if (renderer->kind == RENDER_FILES)
+        returned_store(&to, job);
 }
 
 static bool has_newer_folder(struct renderer *renderer, const struct job *job)
@@ -192,8 +193,16 @@ static void take_result(struct renderer *renderer, const struct journal_record *
                   "a part of the output of job %" PRIu64 " is missing; fetch "
                   "again with --all",
                   record->number);
-    if (!is_stored && (!is_replaced || catalog_job(known, record->number)->state == CATALOG_OPEN))
-        store_files(renderer, job, false);
+    /* A later attempt has built on these files. But the own folder has had them before a retry. */
+    const bool is_outdated = is_replaced && renderer->is_own_folder &&
+                             result.fate != FATE_CONTINUED &&
+                             catalog_job(known, record->number)->state != CATALOG_OPEN;
+    if (!is_stored && !is_outdated)
+        store_files(renderer, job, (enum attempt_fate)result.fate);
+    if (result.fate != FATE_COUNTS) {
+        assembly_free(renderer, assembly);
+        return;
+    }
     spool_clear(&output->spools, &job->streams[STREAM_FILES].spool);
     output->resume.has_folder = has_folder && !is_stored && !has_newer_folder(renderer, job);
     if (renderer->spec.options.keep_order)

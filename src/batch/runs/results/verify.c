@@ -40,6 +40,8 @@ void verify_results(struct run_client *client, const struct options *options, ui
             continue;
         const bool is_due = replay.catalog.result_count <= count;
         journal_read_result(record.body, &result);
+        if (result.fate != FATE_COUNTS)
+            continue;
         if (!is_table)
             check_folder(options, &replay.catalog, record.number, &result, is_due, &folders);
         else if (is_due)

@@ -47,8 +47,9 @@ void history_note(struct history *history, const struct replay *replay,
     struct journal_result result;
     if (record->type == JOURNAL_TERM)
         note_term(history, replay, record->body);
-    if (record->type == JOURNAL_RESULT && journal_read_result(record->body, &result)) {
-        const size_t index = (size_t)((catalog->result_count - 1) % STORED_JOBS_MAX);
+    if (record->type == JOURNAL_RESULT && journal_read_result(record->body, &result) &&
+        !result.fate) {
+        const size_t index = (size_t)(history->result_count++ % STORED_JOBS_MAX);
         history->results[index].job = record->number;
         history->results[index].kept_offset = catalog_job(catalog, record->number)->kept_offset;
         history->end_us = MAX_OF(history->end_us,
@@ -159,12 +160,12 @@ void history_put(const struct history *history, const struct replay *replay,
                                              : history->end_us,
         .has_logged_in = replay->client->count > 1,
         .controller_count = history->controller_count,
-        .job_count = MIN_OF(catalog->result_count, (uint64_t)STORED_JOBS_MAX)};
+        .job_count = MIN_OF(history->result_count, (uint64_t)STORED_JOBS_MAX)};
     tell_delivery(replay, spec, &head, &delivery);
     head.delivery = strbuf_text(&delivery);
     stored_history_write(out, head);
     text_append(out, &history->controllers);
-    for (uint64_t n = catalog->result_count - head.job_count; n < catalog->result_count; n++)
+    for (uint64_t n = history->result_count - head.job_count; n < history->result_count; n++)
         put_job(history, (size_t)(n % STORED_JOBS_MAX), catalog, &spec->options, out);
     need_memory(!out->failed && !history->controllers.failed);
     strbuf_fini(&delivery);

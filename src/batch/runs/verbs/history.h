@@ -14,6 +14,7 @@ struct history {
         uint64_t job;
         size_t kept_offset;
     } results[STORED_JOBS_MAX]; /* a ring, by their number */
+    uint64_t result_count;      /* without those that only bring files */
     uint64_t end_us;            /* of the last job, from the start of the run */
     bool began_at_origin;       /* its first controller was on the user's host */
     bool is_over;               /* the run was, at the last record */

@@ -23,7 +23,7 @@ static int enter_folder(const struct resend *resend)
     if (!fetch_is_at_origin(&resend->client->found.locator))
         return -1;
     const int former = open(".", O_RDONLY | O_CLOEXEC);
-    if (former >= 0 && chdir(resend->plan->folders.text) < 0) {
+    if (former >= 0 && chdir(resend->spec->plan.folders.text) < 0) {
         close(former);
         return -1;
     }
@@ -64,7 +64,7 @@ static void list_inputs(const struct resend *resend, struct strbuf *files)
         if (!will_run(resend, number))
             continue;
         struct binding job = outcome_binding(resend->catalog, number, 0);
-        plan_list_files(resend->plan, &job, files);
+        plan_list_files(&resend->spec->plan, &job, files);
         strbuf_fini(&job.values);
     }
 }
@@ -72,7 +72,7 @@ static void list_inputs(const struct resend *resend, struct strbuf *files)
 /* Notes the end and the changed inputs of a job that has run on another host. */
 static void review_job(const struct resend *resend, uint64_t number, struct stale_search *search)
 {
-    const struct packing packing = {resend->plan->folders.text, .catalog = resend->catalog};
+    const struct packing packing = {resend->spec->plan.folders.text, .catalog = resend->catalog};
     char host[LOCATOR_HOST_BYTES];
     struct journal_result result;
     struct strbuf inputs = {0};
@@ -83,7 +83,7 @@ static void review_job(const struct resend *resend, uint64_t number, struct stal
         return;
     search->until_us = MAX_OF(search->until_us, result.start_us + result.run_us);
     struct binding job = outcome_binding(resend->catalog, number, 0);
-    plan_list_files(resend->plan, &job, &inputs);
+    plan_list_files(&resend->spec->plan, &job, &inputs);
     WORDS_EACH(path, &inputs)
         if (stage_differs(&packing, path))
             words_add(&search->sent, path);
@@ -99,12 +99,12 @@ static void warn_of_stale(const struct resend *resend)
     struct map returned = {0};
     stage_read_inventory(locator, &inventory);
     renewal_take(&copies, inventory);
-    fetch_list_returned(locator, resend->plan->folders.text, &returned);
-    struct stale_search search = {resend->plan,
+    fetch_list_returned(locator, resend->spec->plan.folders.text, &returned);
+    struct stale_search search = {&resend->spec->plan,
                                   inventory.length > 0 ? &copies : NULL,
                                   &resend->catalog->opened,
                                   &returned,
-                                  .has_jobs_here = !resend->plan->options->no_local,
+                                  .has_jobs_here = !resend->spec->plan.options->no_local,
                                   .run_us = locator->id};
     for (uint64_t number = 1; number <= resend->catalog->count; number++)
         review_job(resend, number, &search);
@@ -120,15 +120,26 @@ static void warn_of_stale(const struct resend *resend)
     map_fini(&returned);
 }
 
+/* The next attempt of a job is to find the files of the last. After a failure it begins anew, and
+ * the next fetch names the cause. */
+static void store_results(const struct resend *resend)
+{
+    struct strbuf ignored = {0};
+    if (resend->catalog->file_bytes > 0)
+        fetch_files(resend->client, resend->spec, resend->catalog, resend->spec->plan.folders.text,
+                    FETCH_NEW, &ignored);
+    strbuf_fini(&ignored);
+}
+
 static void pack_folder(const struct resend *resend, struct packing *packing)
 {
     const struct locator *locator = &resend->client->found.locator;
-    const bool has_jobs_here = !resend->plan->options->no_local &&
+    const bool has_jobs_here = !resend->spec->plan.options->no_local &&
                                !catalog_is_over(resend->catalog);
     struct map returned = {0};
     fetch_list_returned(locator, packing->folder, &returned);
     stage_pack_folder(packing, locator,
-                      (struct snapshot){resend->plan,
+                      (struct snapshot){&resend->spec->plan,
                                         .jobs_us = has_jobs_here ? locator->id : NEVER,
                                         .takes_recent = true, .returned = &returned});
     map_fini(&returned);
@@ -138,7 +149,7 @@ int resend_changed(const struct resend *resend)
 {
     struct run_client *client = resend->client;
     struct sending sending = {.resend = resend};
-    struct packing packing = {.folder = resend->plan->folders.text,
+    struct packing packing = {.folder = resend->spec->plan.folders.text,
                               .take = append_files,
                               .context = &sending,
                               .error = resend->error,
@@ -146,13 +157,14 @@ int resend_changed(const struct resend *resend)
                               .tells = true};
     struct strbuf common = {0}, inputs = {0};
     const int former = enter_folder(resend);
-    spec_list_common_files(resend->plan, &common);
+    spec_list_common_files(&resend->spec->plan, &common);
     list_inputs(resend, &inputs);
     if (former >= 0) {
+        store_results(resend);
         warn_of_stale(resend);
         WORDS_EACH(path, &common)
             stage_pack(&packing, path, true);
-        stage_pack_lists(&packing, resend->plan);
+        stage_pack_lists(&packing, &resend->spec->plan);
         WORDS_EACH(path, &inputs)
             stage_pack(&packing, path, false);
         if (catalog_stamp(resend->catalog, PLAN_STAGED_INVENTORY))
@@ -174,13 +186,13 @@ int resend_changed(const struct resend *resend)
 
 void resend_warn(const struct resend *resend)
 {
-    const struct packing packing = {.folder = resend->plan->folders.text,
+    const struct packing packing = {.folder = resend->spec->plan.folders.text,
                                     .catalog = resend->catalog};
     struct strbuf common = {0};
     const int former = enter_folder(resend);
     if (former < 0)
         return;
-    spec_list_common_files(resend->plan, &common);
+    spec_list_common_files(&resend->spec->plan, &common);
     WORDS_EACH(path, &common)
         if (stage_differs(&packing, path))
             fprintf(stderr,

@@ -5,13 +5,13 @@
 #ifndef RUNS_VERBS_RESEND_H
 #define RUNS_VERBS_RESEND_H
 
-#include "run/files/plan.h"
+#include "runs/journal/spec.h"
 #include "runs/query/run_client.h"
 
 struct resend {
     struct run_client *client;
     const struct catalog *catalog;
-    const struct plan *plan;
+    const struct spec *spec;
     struct strbuf *error;
     bool is_forced;      /* as for launch_again() */
     bool retries;        /* failed jobs will run too */

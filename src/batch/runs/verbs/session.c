@@ -58,6 +58,6 @@ int session_append(void *context, struct rd records)
 
 struct resend session_resend(struct session *session)
 {
-    return (struct resend){&session->client, &session->replay.catalog, &session->spec.plan,
+    return (struct resend){&session->client, &session->replay.catalog, &session->spec,
                            .error = session->error};
 }

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Gives the next attempt of a job the files that its failed attempts have left, so that a program
+ * finds its checkpoint on any host. They travel with the job, like those of run/files/renewal.h.
+ *
+ * An attached run has stored these files in the folder. The controller of a detached run may be far
+ * from there, and unpacks them below its root. So it cannot serve an attempt in the folder itself,
+ * nor learn what such an attempt has written.
+ */
+#ifndef RUN_FILES_CARRY_OVER_H
+#define RUN_FILES_CARRY_OVER_H
+
+#include "run/files/renewal.h"
+#include "run/protocol/job.h"
+
+/* Begins as zeros, but for the first three members. */
+struct carry_over {
+    const struct plan *plan;
+    const struct spool_file *spools; /* of the jobs' STREAM_FILES */
+    const struct renewal *copies;
+    struct map jobs;
+};
+
+/* Notes the files of the job's latest attempt. */
+void carry_over_take(struct carry_over *carry, const struct job *job);
+/* Gives those of all its attempts to the sender of |site|, if its jobs need that. */
+void carry_over_send(struct carry_over *carry, struct site *site, uint64_t job);
+/* The job has left the queue. The first failures of an attached run are kept, for `retry`. */
+void carry_over_end(struct carry_over *carry, const struct job *job);
+void carry_over_fini(struct carry_over *carry);
+
+#endif
