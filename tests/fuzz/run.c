@@ -140,6 +140,7 @@ static void try_body(struct rd body)
     delivery_read(body, &(struct delivery){0});
     file_note_read(body, &note);
     strbuf_fini(&note.name);
+    strbuf_fini(&note.linked);
     result_read(body, &result);
     if (setup_read(body, &setup))
         try_template(&setup.template, "a,b");

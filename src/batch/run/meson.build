@@ -28,7 +28,7 @@ if have_os
     'files/placement.c', 'files/renewal.c', 'files/replaced.c', 'files/snapshot.c',
     'files/backup_place.c', 'files/baseline.c', 'files/folder_copy.c',
     'files/first_names.c', 'files/folder_state.c', 'files/stale.c',
-    'files/carry_over.c', 'files/failed_files.c',
+    'files/carry_over.c', 'files/failed_files.c', 'files/folder_modes.c',
     'files/named_code.c', 'files/rollback.c', 'files/scratch.c', 'files/sender.c',
     'worker/grants.c', 'worker/guard.c', 'worker/job_processes.c', 'worker/job_program.c',
     'worker/named_paths.c', 'worker/reattach.c', 'worker/share.c',

@@ -37,6 +37,7 @@ struct listing {
     struct strbuf large_parts, left_out;
     struct strbuf remedy;        /* the options that send the large parts */
     bool keeps_links, has_links; /* to the outside */
+    struct map first_names;      /* inode_key() of a file with hard links -> a string */
     uint64_t left_out_count;
     struct size size, before_part; /* a part is an entry of the top folder */
     struct size rest;              /* without the large parts */
@@ -92,12 +93,70 @@ static bool lies_in_ignored(const struct listing *listing, const char *name)
     return false;
 }
 
+/* Returns the rest of the absolute |path| behind any name of the folder, or NULL. */
+static const char *rest_in_folder(const struct listing *listing, const char *path)
+{
+    char head[PATH_BYTES], real[PATH_BYTES];
+    for (size_t end = 0; path[end];) {
+        end += 1 + strcspn(path + end + 1, "/");
+        str_format(head, sizeof(head), "%.*s", (int)end, path);
+        if (realpath(head, real) && str_equal(real, listing->source->folder))
+            return path + end + strspn(path + end, "/");
+    }
+    return NULL;
+}
+
+/* True if |path| is an absolute link to a |name| that a copy of the folder can have. */
+static bool is_absolute_inside(const struct listing *listing, const char *path,
+                               char name[PATH_BYTES])
+{
+    char target[PATH_BYTES] = "", real[PATH_BYTES];
+    struct stat status;
+    if (readlink(path, target, sizeof(target) - 1) <= 0 || *target != '/')
+        return false;
+    const char *rest = strstr(target, "/..") ? NULL : rest_in_folder(listing, target);
+    if (!rest && realpath(path, real))
+        rest = rest_in_folder(listing, real);
+    if (!rest)
+        return false;
+    str_copy(name, PATH_BYTES, rest);
+    return stat(path, &status) < 0 || !*name ||
+           (!lies_in_ignored(listing, name) &&
+            !ignore_matches(&listing->patterns, target, name, S_ISDIR(status.st_mode)));
+}
+
+/* Writes the |target| of the link |path| for a copy, and returns its further permissions. */
+static unsigned read_target(const struct listing *listing, const char *path,
+                            char target[PATH_BYTES])
+{
+    char name[PATH_BYTES];
+    size_t length = 0;
+    if (!is_absolute_inside(listing, path, name)) {
+        (void)!readlink(path, target, PATH_BYTES - 1);
+        return 0;
+    }
+    for (const char *at = name_of(listing, path); (at = strchr(at, '/')); at++)
+        length += str_format(target + length, PATH_BYTES - length, "../");
+    str_copy(target + length, PATH_BYTES - length, *name ? name : ".");
+    return INVENTORY_ABSOLUTE;
+}
+
+static const char *first_name_of(struct listing *listing, const char *name,
+                                 const struct stat *status)
+{
+    char *first = map_make(&listing->first_names, inode_key(status), strlen(name) + 1);
+    if (first && !*first)
+        memcpy(first, name, strlen(name) + 1);
+    return first ? first : "";
+}
+
 /* A link is as any other if it means the same in a copy, dangles, or leads to a folder above
  * itself. */
 static bool leads_outside(const struct listing *listing, const char *path, char real[PATH_BYTES])
 {
     char first = '\0';
-    return readlink(path, &first, 1) > 0 && realpath(path, real) && !path_lies_in(path, real) &&
+    return readlink(path, &first, 1) > 0 && !is_absolute_inside(listing, path, real) &&
+           realpath(path, real) && !path_lies_in(path, real) &&
            (first == '/' || !path_lies_in(real, listing->source->folder));
 }
 
@@ -181,14 +240,19 @@ static void add_entry(void *context, const char *path, const char *below, const 
         if (listing->keeps_links)
             return;
     }
-    if (S_ISLNK(status->st_mode) && readlink(path, target, sizeof(target) - 1) > 0)
+    unsigned permissions = status->st_mode & (kind == INVENTORY_FOLDER ? 07777 : 0777);
+    if (S_ISLNK(status->st_mode)) {
         kind = INVENTORY_LINK;
+        permissions |= read_target(listing, path, target);
+    } else if (kind == INVENTORY_FILE && status->st_nlink > 1) {
+        str_copy(target, sizeof(target), first_name_of(listing, name, status));
+    }
     if (kind == INVENTORY_FILE)
         listing->size.bytes += (uint64_t)status->st_size;
     listing->walk.is_over = ++listing->size.count >= WALKED_MAX;
     strbuf_addf(&listing->entries, "%c %x %" PRIx64 " %" PRIx64 " %0*d %s%c%s%c", (int)kind,
-                (unsigned)status->st_mode & 0777, (uint64_t)status->st_size,
-                (uint64_t)timespec_ns(status->st_mtim), DIGEST_DIGITS, 0, name, 0, target, 0);
+                permissions, (uint64_t)status->st_size, (uint64_t)timespec_ns(status->st_mtim),
+                DIGEST_DIGITS, 0, name, 0, target, 0);
     if (kind != INVENTORY_FOLDER)
         note_if_large(listing, path, below, status);
 }
@@ -208,6 +272,7 @@ static void end_listing(struct listing *listing)
     strbuf_fini(&listing->large_parts);
     strbuf_fini(&listing->remedy);
     strbuf_fini(&listing->left_out);
+    map_free_values(&listing->first_names);
 }
 
 static void list_only_named(struct listing *listing)

@@ -3,8 +3,8 @@
  * The inventory of a folder: its files, folders and links, each folder before its content. By it
  * another host makes a copy of the folder, or compares its own (pvm-run(1), "Hosts and files").
  *
- * It leaves out the entries of os/ignore.h, and those that cannot be read. A link that is absolute
- * or leads out of the folder counts as its target. With |marks_links| an INVENTORY_OUTSIDE of the
+ * It leaves out the entries of os/ignore.h, and those that cannot be read. An absolute link into the folder is listed as a relative one, with INVENTORY_ABSOLUTE. A link that
+ * leads out of the folder counts as its target. With |marks_links| an INVENTORY_OUTSIDE of the
  * same name comes first, by which a host that sees that target keeps the link. In a folder that
  * would be too large, only this entry is listed.
  *
@@ -19,6 +19,7 @@
 #include "system/walk.h"
 
 enum { INVENTORY_MIB_MAX = 200, INVENTORY_ENTRIES_MAX = 20000 };
+enum { INVENTORY_ABSOLUTE = 01000 }; /* among the permissions of a link */
 
 enum inventory_kind {
     INVENTORY_FILE = 'f',
@@ -30,8 +31,9 @@ enum inventory_kind {
 struct inventory_entry {
     enum inventory_kind kind;
     const char *name; /* below the folder */
-    const char
-        *target;     /* of a link; for one to the outside the folder_mark(), then the real path */
+    /* Of a link; for one to the outside the folder_mark(), then the real path. For a file with hard
+     * links it is the first of its names in the inventory. */
+    const char *target;
     uint64_t digest; /* 0 = only the size is known */
     uint64_t permissions, size_bytes, mtime_ns;
     size_t end; /* its end in the inventory */

@@ -72,6 +72,7 @@ struct known *baseline_note(struct baseline *baseline, const char *name, const s
                             looks_of(status),
                             digest,
                             file_mtime_ns(status),
+                            .mode = status->st_mode,
                             .is_folder = S_ISDIR(status->st_mode)};
     memcpy(known->name, name, strlen(name) + 1);
     list_init(&known->link);
@@ -108,6 +109,7 @@ static void forget_name(struct baseline *baseline, const char *name)
         return;
     LIST_EACH_ENTRY(struct known, child, &known->children, link)
         forget_name(baseline, child->name);
+    baseline->has_lost_link |= known->is_linked;
     list_remove(&known->link);
     mem_free(known);
 }
@@ -124,6 +126,7 @@ static void forget_changes(struct baseline *baseline)
     strbuf_fini(&baseline->written);
     strbuf_fini(&baseline->removed);
     strbuf_fini(&baseline->staying);
+    map_fini(&baseline->linked);
     baseline->has_new_kind = false;
 }
 
@@ -140,7 +143,7 @@ void baseline_settle(struct baseline *baseline)
 bool baseline_is_unchanged(const struct known *known, const char *path, const struct stat *status)
 {
     if (!known || known->is_folder)
-        return known && S_ISDIR(status->st_mode);
+        return known && known->mode == status->st_mode;
     return known->state == state_of(status) ||
            (known->looks == looks_of(status) &&
             known->digest == (known->digest ? inventory_digest(path, status) : 0));
@@ -170,15 +173,19 @@ static void compare_entry(void *context, const char *path, const char *below,
         baseline->has_new_kind = true;
     else if (known)
         known->seen_in = baseline->comparison_count;
-    baseline->needs_search |= S_ISREG(status->st_mode) && status->st_nlink > 1;
+    const bool has_links = S_ISREG(status->st_mode) && status->st_nlink > 1;
+    baseline->needs_search |= has_links;
     if (!baseline_is_unchanged(known, path, status))
         words_add(&baseline->written, name);
     else if (known->is_folder)
         watch_folder(baseline, name);
+    else if (has_links)
+        need_memory(map_put(&baseline->linked, inode_key(status), known) == 0);
 }
 
 static void add_unseen(struct baseline *baseline, const struct known *known)
 {
+    baseline->needs_search |= known->is_linked;
     if (known->seen_in != baseline->comparison_count)
         words_add(&baseline->removed, known->name);
     LIST_EACH_ENTRY(const struct known, child, &known->children, link)

@@ -19,7 +19,9 @@ struct known {
     uint64_t digest;
     uint64_t mtime_ns; /* of the user's file */
     uint64_t seen_in;  /* the last comparison that found it */
+    mode_t mode;
     bool is_folder;
+    bool is_linked; /* the tree has it under another name too; the caller sets it */
     char name[];
 };
 
@@ -32,7 +34,9 @@ struct baseline {
     struct strbuf suspects;  /* word list of the paths that |changes| has reported */
     struct strbuf opened;    /* the same for the files that were opened */
     uint64_t comparison_count;
-    bool needs_search; /* the suspects of this comparison are not enough */
+    bool needs_search;  /* the suspects of this comparison are not enough */
+    bool has_lost_link; /* baseline_remove() has taken a name that |is_linked| */
+    struct map linked;  /* inode_key() -> struct known: the unchanged files that have hard links */
     /* Word lists that baseline_compare() sets. In each a folder comes just before its content. */
     struct strbuf written, removed;
     struct strbuf staying; /* new venvs and caches */

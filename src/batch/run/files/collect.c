@@ -76,6 +76,59 @@ static void make_folders_for(const struct collection *collection, const char *pa
     strbuf_fini(&path);
 }
 
+/* ---- a file of the job's tree ---- */
+
+/* The job's name for what lies |below| the top of its tree, or else the absolute one. */
+static const char *name_of(const struct collection *collection, const char *below)
+{
+    const char *folder = collection->scratch->folder;
+    const size_t length = strlen(folder);
+    if (str_equal(below, folder))
+        return ".";
+    return str_has_prefix(below, folder) && below[length] == '/' ? below + length + 1 : below;
+}
+
+/* A link to an absolute path in the job's tree must lead to the user's file, whose path the tree
+ * repeats. Returns how many bytes of the link's target precede that path, or 0 for any other file.
+ * The job may know the folders above the scratch folder by other names. */
+static uint32_t measure_link_prefix(const struct collection *collection, const char *path)
+{
+    const char *scratch = collection->scratch->path;
+    const char *top = tree_of(collection)->top.text + (program_last_name(scratch) - scratch);
+    char target[PATH_BYTES] = "";
+    const char *found = readlink(path, target, sizeof(target) - 1) > 0 ? strstr(target, top) : NULL;
+    return found && found[strlen(top)] == '/' ? (uint32_t)(found + strlen(top) - target) : 0;
+}
+
+/* Appends the name by which the user has or gets this file too, if there is one. */
+static void find_other_name(struct collection *collection, const struct stat *status,
+                            const char *name, struct strbuf *other)
+{
+    const struct known *known = map_get(&tree_of(collection)->linked, inode_key(status));
+    char *first = entry_make(&collection->first_names, inode_key(status), strlen(name) + 1);
+    if (known || *first)
+        text_addf(other, "%s", known ? name_of(collection, known->name) : first);
+    else
+        memcpy(first, name, strlen(name) + 1);
+}
+
+static void send_from_tree(struct collection *collection, const char *path,
+                           const struct stat *status, const char *name, struct file_note note)
+{
+    if (S_ISLNK(status->st_mode))
+        note.cut_bytes = measure_link_prefix(collection, path);
+    if (S_ISREG(status->st_mode) && status->st_nlink > 1)
+        find_other_name(collection, status, name, &note.linked);
+    sender_add_file(&collection->sender, path, status, 0, name, note);
+}
+
+/* |known| may be NULL. */
+static void note_sent(const struct known *known, struct file_note *note)
+{
+    note->sent_mtime_ns = known ? known->mtime_ns : 0;
+    note->sent_mode = known && known->is_folder ? known->mode : 0;
+}
+
 /* ---- --return ---- */
 
 static struct file_note note_for(const struct origin *origin, const char *path, const char *below,
@@ -92,7 +145,7 @@ static struct file_note note_for(const struct origin *origin, const char *path, 
     }
     const struct known *known = map_get(&tree_of(collection)->known,
                                         hash_text(path_key(origin->place), below));
-    note.sent_mtime_ns = known ? known->mtime_ns : 0;
+    note_sent(known, &note);
     note.role = baseline_is_unchanged(known, path, status) ? FILE_UNCHANGED : FILE_NAMED;
     return note;
 }
@@ -126,7 +179,10 @@ static void add_returned(void *context, const char *path, const char *below,
         (*below && file_receiver_is_draft(below)))
         return;
     text_addf(&name, "%s%s", origin->name, below);
-    if (set_add(&collection->returned, plain_key(name.text)))
+    const bool is_first = set_add(&collection->returned, plain_key(name.text));
+    if (is_first && origin->place)
+        send_from_tree(collection, path, status, name.text, note);
+    else if (is_first)
         sender_add_file(&collection->sender, path, status, 0, name.text, note);
     need_memory(map_put_flags(&collection->returned, stamp,
                               is_for_all && note.is_in_place ? RETURNED_FOR_ALL : RETURNED) == 0);
@@ -333,29 +389,9 @@ static void gather_word(struct collection *collection, const char *word, struct 
 
 /* ---- new files ---- */
 
-/* The job's name for what lies |below| the top of its tree, or else the absolute one. */
-static const char *name_of(const struct collection *collection, const char *below)
-{
-    const char *folder = collection->scratch->folder;
-    const size_t length = strlen(folder);
-    return str_has_prefix(below, folder) && below[length] == '/' ? below + length + 1 : below;
-}
-
-/* A link to an absolute path in the job's tree must lead to the user's file, whose path the tree
- * repeats. Returns how many bytes of the link's target precede that path, or 0 for any other file.
- * The job may know the folders above the scratch folder by other names. */
-static uint32_t measure_link_prefix(const struct collection *collection, const char *path)
-{
-    const char *scratch = collection->scratch->path;
-    const char *top = tree_of(collection)->top.text + (program_last_name(scratch) - scratch);
-    char target[PATH_BYTES] = "";
-    const char *found = readlink(path, target, sizeof(target) - 1) > 0 ? strstr(target, top) : NULL;
-    return found && found[strlen(top)] == '/' ? (uint32_t)(found + strlen(top) - target) : 0;
-}
-
 static void add_written(struct collection *collection, const char *below)
 {
-    const struct known *known = baseline_find(tree_of(collection), below);
+    struct file_note note = {.role = FILE_NEW};
     char path[PATH_BYTES];
     struct stat status;
     path_format(path, "%s%s", tree_of(collection)->top.text, below);
@@ -363,13 +399,29 @@ static void add_written(struct collection *collection, const char *below)
         return;
     if (S_ISREG(status.st_mode) && !(status.st_mode & S_IRUSR))
         chmod(path, status.st_mode | S_IRUSR);
+    note_sent(baseline_find(tree_of(collection), below), &note);
     if (collection->setup->returns_new_files)
-        sender_add_file(&collection->sender, path, &status, 0, name_of(collection, below),
-                        (struct file_note){.role = FILE_NEW,
-                                           .sent_mtime_ns = known ? known->mtime_ns : 0,
-                                           .cut_bytes = measure_link_prefix(collection, path)});
+        send_from_tree(collection, path, &status, name_of(collection, below), note);
     else if (S_ISREG(status.st_mode))
         text_fail(&collection->dropped, "%s", name_of(collection, below));
+}
+
+/* A job that has changed |names| in a closed folder has opened it for that, and so may the run. */
+static void add_closed_folders(struct collection *collection, const struct strbuf *names)
+{
+    char name[PATH_BYTES];
+    struct map seen = {0};
+    WORDS_EACH(below, names) {
+        path_format(name, "%.*s", (int)(program_last_name(below) - below - 1), below);
+        const struct known *folder = baseline_find(tree_of(collection), name);
+        struct file_note note = {.role = FILE_NEW};
+        if (!folder || !mode_is_closed(folder->mode) || !set_add(&seen, path_key(name)))
+            continue;
+        note_sent(folder, &note);
+        sender_add_file(&collection->sender, "", &(struct stat){.st_mode = folder->mode}, 0,
+                        name_of(collection, name), note);
+    }
+    map_fini(&seen);
 }
 
 static int compare_backwards(const void *one, const void *other)
@@ -404,6 +456,8 @@ void collection_gather(struct collection *collection, struct strbuf *error)
         collection->slot_tree ? &collection->slot_tree->baseline : &collection->job_tree, &failure);
     if (collection->slot_tree && failure.length > 0)
         collection->slot_tree->edition = 0;
+    add_closed_folders(collection, &tree->written);
+    add_closed_folders(collection, &tree->removed);
     if (tree->has_new_kind)
         add_removed(collection);
     WORDS_EACH(name, &tree->written)
@@ -515,6 +569,7 @@ void collection_fini(struct collection *collection)
     strbuf_fini(&collection->dropped);
     strbuf_fini(&collection->untouched);
     map_fini(&collection->old);
+    map_free_values(&collection->first_names);
     map_fini(&collection->returned);
     sender_fini(&collection->sender);
     *collection = (struct collection){0};

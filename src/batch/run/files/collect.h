@@ -24,6 +24,7 @@ struct collection {
     struct baseline job_tree;    /* without a top unless the job has a tree of its own */
     uint64_t start_us;           /* since 1970 */
     struct map returned;         /* stamps and hashed names of the files that --return names */
+    struct map first_names;      /* inode_key() of a returned file with hard links -> a string */
     struct sender sender;
     struct strbuf dropped;   /* a new file that does not go back */
     struct map old;          /* without a tree: versions of the files of --return before the job */

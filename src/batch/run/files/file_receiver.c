@@ -29,10 +29,10 @@ int file_receiver_begin(struct file_receiver *receiver, const char *path)
 {
     receiver->fd = -1;
     text_addf(&receiver->path, "%s", path);
-    if (S_ISDIR(receiver->note.mode))
-        return tree_make(path);
     if (make_parents(path) < 0)
         return -1;
+    if (S_ISDIR(receiver->note.mode))
+        return mkdir(path, (receiver->note.mode & 0777) | S_IRWXU) == 0 ? 0 : tree_make(path);
     text_addf(&receiver->draft, "%.*s" DRAFT_PREFIX "%lx.%" PRIx64,
               (int)(program_last_name(path) - path), path, (long)getpid(), now_us());
     if (S_ISLNK(receiver->note.mode))
@@ -87,6 +87,11 @@ static enum likeness compare_bytes(const char *path, const char *whole)
     close(fd);
     close(whole_fd);
     return fits ? likeness : DIFFERS;
+}
+
+bool files_are_equal(const char *path, const char *other)
+{
+    return compare_bytes(path, other) == IS_EQUAL;
 }
 
 static bool is_same_as(const struct file_receiver *receiver, const char *path, bool may_be_longer)
@@ -158,6 +163,7 @@ void file_receiver_fini(struct file_receiver *receiver)
         unlink(receiver->draft.text);
     }
     strbuf_fini(&receiver->note.name);
+    strbuf_fini(&receiver->note.linked);
     strbuf_fini(&receiver->path);
     strbuf_fini(&receiver->draft);
     strbuf_fini(&receiver->target);

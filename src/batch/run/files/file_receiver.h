@@ -38,6 +38,7 @@ bool file_receiver_is_draft(const char *path);
 /* Removes the draft, and leaves |receiver| ready for the next. */
 void file_receiver_fini(struct file_receiver *receiver);
 
+bool files_are_equal(const char *path, const char *other);
 /* Gives each record in the |spool| of a STREAM_FILES to |take|, until that fails. */
 int file_records_read(const struct spool_file *file, const struct spool *spool,
                       int (*take)(void *context, const struct record *record), void *context);

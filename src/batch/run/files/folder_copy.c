@@ -12,6 +12,7 @@
 #include "system/file.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -95,6 +96,7 @@ void folder_copy_take(struct folder_copy *copy, struct scratch *scratch, struct 
     char key[FOLDER_KEY_BYTES];
     strbuf_fini(&copy->inventory);
     strbuf_fini(&copy->wanted);
+    strbuf_fini(&copy->closed);
     map_fini(&copy->missing);
     map_fini(&copy->entries);
     copy->inventory = inventory;
@@ -105,6 +107,8 @@ void folder_copy_take(struct folder_copy *copy, struct scratch *scratch, struct 
     else
         hold_cache(copy);
     INVENTORY_EACH(entry, &inventory) {
+        if (entry.kind == INVENTORY_FOLDER && mode_is_closed(S_IFDIR | (mode_t)entry.permissions))
+            words_add(&copy->closed, entry.name);
         if (entry.kind != INVENTORY_FILE)
             continue;
         scratch_age_decoy(scratch, entry.mtime_ns);
@@ -214,6 +218,65 @@ static int place_file(struct folder_copy *copy, const struct inventory_entry *en
     return file_copy(source, path, (mode_t)entry->permissions, entry->mtime_ns);
 }
 
+/* Writes the |path| of the entry |name| in the tree, and returns its name there. */
+static const char *locate_entry(const struct folder_copy *copy, const struct baseline *baseline,
+                                const char *name, char path[PATH_BYTES])
+{
+    return path_format(path, "%s%s/%s", baseline->top.text, copy->scratch->folder, name) +
+           baseline->top.length;
+}
+
+/* False unless |path| has become a further name of an earlier entry. */
+static bool place_hard_link(const struct folder_copy *copy, const struct baseline *baseline,
+                            const struct inventory_entry *entry, const char *path)
+{
+    char source[PATH_BYTES];
+    struct known *first = *entry->target
+                              ? baseline_find(baseline,
+                                              locate_entry(copy, baseline, entry->target, source))
+                              : NULL;
+    if (!first || linkat(AT_FDCWD, source, AT_FDCWD, path, 0) < 0)
+        return false;
+    first->is_linked = true;
+    return true;
+}
+
+static int place_link(const struct folder_copy *copy, const struct baseline *baseline,
+                      const struct inventory_entry *entry, const char *path)
+{
+    char target[PATH_BYTES];
+    const char *name = entry->target;
+    if (!(entry->permissions & INVENTORY_ABSOLUTE))
+        return symlink(name, path);
+    while (str_has_prefix(name, "../"))
+        name += strlen("../");
+    locate_entry(copy, baseline, name, target);
+    return symlink(target, path);
+}
+
+/* FAT and some file servers refuse the mode. */
+static int place_folder(const struct inventory_entry *entry, const char *path)
+{
+    if (mkdir(path, S_IRWXU) < 0)
+        return -1;
+    chmod(path, (mode_t)entry->permissions | S_IRWXU);
+    return 0;
+}
+
+/* Gives the closed folders their modes and |more|. They are open only between two jobs. */
+static void set_closed_modes(const struct folder_copy *copy, const struct baseline *baseline,
+                             mode_t more)
+{
+    char path[PATH_BYTES];
+    struct inventory_entry entry;
+    WORDS_EACH(name, &copy->closed) {
+        struct known *known = baseline_find(baseline, locate_entry(copy, baseline, name, path));
+        if (known && folder_copy_find(copy, name, &entry) && S_ISDIR(file_mode(path)) &&
+            chmod(path, (mode_t)entry.permissions | more) == 0)
+            known->mode = file_mode(path);
+    }
+}
+
 static void note_entry(const struct folder_copy *copy, struct baseline *baseline,
                        const struct inventory_entry *entry, const char *path,
                        const struct stat *status)
@@ -221,8 +284,9 @@ static void note_entry(const struct folder_copy *copy, struct baseline *baseline
     const bool is_as_listed = entry->kind == INVENTORY_FILE &&
                               !map_get_flags(&copy->missing, entry->end);
     const uint64_t digest = is_as_listed ? entry->digest : inventory_digest(path, status);
-    baseline_note(baseline, path + baseline->top.length, status, digest)->mtime_ns =
-        entry->mtime_ns;
+    struct known *known = baseline_note(baseline, path + baseline->top.length, status, digest);
+    known->mtime_ns = entry->mtime_ns;
+    known->is_linked = S_ISREG(status->st_mode) && status->st_nlink > 1;
 }
 
 /* The cache had each listed file when it was checked. */
@@ -230,19 +294,18 @@ static void place_entry(struct folder_copy *copy, struct baseline *baseline,
                         const struct inventory_entry *entry)
 {
     char path[PATH_BYTES];
-    const char *name = path + baseline->top.length;
+    const char *name = locate_entry(copy, baseline, entry->name, path);
     struct stat status;
-    int outcome;
+    int outcome = 0;
     if (!map_get(&copy->entries, path_key(entry->name)))
         return;
-    path_format(path, "%s%s/%s", baseline->top.text, copy->scratch->folder, entry->name);
     if (entry->kind == INVENTORY_FOLDER)
-        outcome = mkdir(path, (mode_t)entry->permissions | S_IRWXU);
+        outcome = place_folder(entry, path);
     else if (entry->kind == INVENTORY_LINK)
-        outcome = symlink(entry->target, path);
+        outcome = place_link(copy, baseline, entry, path);
     else if (entry->kind == INVENTORY_OUTSIDE)
         outcome = symlink(entry->target + strcspn(entry->target, "/"), path);
-    else
+    else if (!place_hard_link(copy, baseline, entry, path))
         outcome = place_file(copy, entry, name, path);
     if (outcome == 0 && lstat(path, &status) == 0)
         note_entry(copy, baseline, entry, path, &status);
@@ -289,12 +352,35 @@ static void restore_parts(struct folder_copy *copy, struct baseline *baseline,
     }
 }
 
+/* In the order of the inventory, each further name finds its first one new. */
+static void restore_linked(struct folder_copy *copy, struct baseline *baseline)
+{
+    char path[PATH_BYTES];
+    INVENTORY_EACH(entry, &copy->inventory)
+        if (entry.kind == INVENTORY_FILE && *entry.target)
+            restore_part(copy, baseline, locate_entry(copy, baseline, entry.name, path));
+}
+
 /* ---- the files that were sent with a job ---- */
 
 struct renewal {
     struct folder_copy *copy;
     struct slot_tree *tree;
 };
+
+/* As file_copy_entry(), but an absolute link into the folder leads into the tree. */
+static int copy_renewed(const struct renewal *renewal, const char *source,
+                        const struct stat *status, const char *path)
+{
+    char target[PATH_BYTES] = "", inside[PATH_BYTES];
+    if (S_ISLNK(status->st_mode) && readlink(source, target, sizeof(target) - 1) > 0)
+        WORDS_EACH(folder, renewal->copy->folders)
+            if (*folder == '/' && path_lies_in(target, folder))
+                return symlink(path_format(inside, "%s%s%s", renewal->tree->baseline.top.text,
+                                           renewal->copy->scratch->folder, target + strlen(folder)),
+                               path);
+    return file_copy_entry(source, status, path);
+}
 
 /* A folder that the tree has only leads to other entries, and the run keeps its programs. Behind a
  * link to the outside are the user's own files. */
@@ -316,7 +402,7 @@ static void renew_entry(void *context, const char *source, const char *name,
     baseline_remove(baseline, name);
     words_add(&renewal->tree->renewed, name);
     path_format(path, "%s%s", baseline->top.text, name);
-    if (!S_ISFIFO(status->st_mode) && file_copy_entry(source, status, path) < 0)
+    if (!S_ISFIFO(status->st_mode) && copy_renewed(renewal, source, status, path) < 0)
         fail_to_write(scratch->problem, path);
     baseline_note_all(baseline, name);
 }
@@ -332,17 +418,22 @@ struct slot_tree *folder_copy_furnish(struct folder_copy *copy, uint32_t slot, u
         baseline_begin(baseline, path, &copy->changes);
         restore_part(copy, baseline, "");
     } else {
+        set_closed_modes(copy, baseline, S_IRWXU);
         restore_parts(copy, baseline, &baseline->written);
         restore_parts(copy, baseline, &baseline->removed);
         restore_parts(copy, baseline, &tree->renewed);
         if (!tree->has_succeeded)
             restore_parts(copy, baseline, &baseline->staying);
+        if (baseline->has_lost_link)
+            restore_linked(copy, baseline);
     }
+    baseline->has_lost_link = false;
     tree->edition = copy->edition;
     tree->has_succeeded = false;
     strbuf_fini(&tree->renewed);
     tree_walk(scratch_tree(copy->scratch, job, path), renew_entry, &(struct renewal){copy, tree},
               NULL);
+    set_closed_modes(copy, baseline, 0);
     baseline_settle(baseline);
     return tree;
 }

@@ -35,8 +35,10 @@ struct slot_tree {
 
 /* Begins as zeros. */
 struct folder_copy {
-    struct scratch *scratch; /* NULL = jobs run in no copy */
+    struct scratch *scratch;      /* NULL = jobs run in no copy */
+    const struct strbuf *folders; /* run/util/folder.h; the caller sets it */
     struct strbuf inventory;
+    struct strbuf closed; /* word list of its folders with mode_is_closed() */
     struct map entries;   /* inventory_index() of it, without the files that have not come */
     struct strbuf wanted; /* word list: the keys that the cache lacked */
     struct map missing;   /* the ends of their entries, until these have come unchanged */

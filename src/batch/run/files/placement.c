@@ -13,6 +13,7 @@
 #include "run/files/replaced.h"
 #include "run/util/keyset.h"
 #include "run/util/tree.h"
+#include "system/open_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -60,6 +61,7 @@ static uint64_t job_key(const struct unpacking *unpacking, const char *name)
  * that a failed attempt of that job has left it. */
 #define MARK_FAILED UINT64_MAX          /* any job's */
 #define MARK_CONFIRMED (UINT64_MAX - 1) /* but a job that has succeeded has written the same */
+#define MARK_RELINKED (UINT64_MAX - 2)  /* the run has given or taken one of its names */
 
 static void put_mark(uint64_t stamp, uint64_t mark)
 {
@@ -69,6 +71,13 @@ static void put_mark(uint64_t stamp, uint64_t mark)
 static bool has_mark(const struct stat *status, uint64_t mark)
 {
     return keyset_has(&stored, hash_number(file_stamp(status), mark));
+}
+
+/* When others have last changed the file, since 1970. A new or lost name sets its ctime too. */
+static uint64_t changed_us(const struct stat *status)
+{
+    return has_mark(status, MARK_RELINKED) ? file_written_us(status)
+                                           : file_ctime_ns(status) / NS_PER_US;
 }
 
 void placement_begin(const struct unpacking *unpacking)
@@ -86,6 +95,8 @@ static int move_ours(struct unpacking *unpacking, struct replacement *replacemen
             return -1;
     strbuf_fini(&unpacking->unsynced);
     replacement->run_us = unpacking->to->detached_us;
+    if (replacement->seen->st_nlink > 1)
+        put_mark(file_stamp(replacement->seen), MARK_RELINKED);
     return replaced_move(replacement);
 }
 
@@ -317,7 +328,7 @@ int placement_end_draft(struct unpacking *unpacking)
 
 static bool is_of_this_run(const struct unpacking *unpacking)
 {
-    return file_ctime_ns(&unpacking->ours) / NS_PER_US >= unpacking->began_us ||
+    return changed_us(&unpacking->ours) >= unpacking->began_us ||
            (unpacking->to->is_resumed && unpacking->receiver.note.is_common) ||
            keyset_has(&stored, inode_key(&unpacking->ours));
 }
@@ -391,7 +402,7 @@ static bool takes_equal(struct unpacking *unpacking)
     const struct stat *ours = &unpacking->ours;
     const bool was_sent = receiver->note.sent_mtime_ns == file_mtime_ns(ours);
     if (!S_ISREG(ours->st_mode) || ours->st_size != unpacking->theirs.st_size ||
-        (was_sent && ours->st_mode != unpacking->theirs.st_mode) ||
+        (was_sent && (ours->st_mode != unpacking->theirs.st_mode || ours->st_nlink > 1)) ||
         !file_receiver_is_there(receiver, false))
         return false;
     if (is_newer(unpacking))
@@ -466,8 +477,7 @@ static bool is_as_at_start(const struct unpacking *unpacking)
         return false;
     if (!to->detached_us)
         return !is_of_this_run(unpacking);
-    return to->is_own_folder &&
-           file_ctime_ns(ours) / NS_PER_US < to->detached_us + unpacking->skew_us;
+    return to->is_own_folder && changed_us(ours) < to->detached_us + unpacking->skew_us;
 }
 
 bool placement_is_journal(const struct file_receiver *receiver, char database[PATH_BYTES])
@@ -594,6 +604,22 @@ int placement_store(struct unpacking *unpacking)
         status.st_ino == unpacking->theirs.st_ino)
         note_failed(unpacking, &status);
     return 0;
+}
+
+/* Where the disk has no hard links, the files stay separate. */
+void placement_link(const struct unpacking *unpacking, const char *path, const char *other)
+{
+    char draft[PATH_BYTES];
+    struct stat status, first;
+    if (!keyset_has(&stored, job_key(unpacking, path)) || lstat(path, &status) < 0 ||
+        lstat(other, &first) < 0 || status.st_ino == first.st_ino ||
+        status.st_mode != first.st_mode || !files_are_equal(path, other) ||
+        open_file_is_written(path) || file_sync(other) < 0 ||
+        linkat(AT_FDCWD, other, AT_FDCWD, spool_draft_of(path, draft), 0) < 0)
+        return;
+    put_mark(file_stamp(&first), MARK_RELINKED);
+    if (rename(draft, path) < 0)
+        unlink(draft);
 }
 
 /* ---- files that the job has removed ---- */

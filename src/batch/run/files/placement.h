@@ -40,6 +40,8 @@ struct unpacking {
     uint64_t number; /* of the job */
     bool has_succeeded;
     struct failed_files failed;
+    struct map folder_modes; /* run/files/folder_modes.h */
+    struct strbuf links;     /* word list: each file with a hard link, and its other name */
     struct file_receiver receiver;
     struct file_receiver *waiting; /* for the end of the stream */
     size_t waiting_count, waiting_capacity;
@@ -61,6 +63,8 @@ int placement_make_folder(struct unpacking *unpacking, const char *path);
 int placement_end_draft(struct unpacking *unpacking);
 /* Gives the whole draft its name or another. */
 int placement_store(struct unpacking *unpacking);
+/* After the job's last file: makes |path| a name of the file |other|, if the two are equal. */
+void placement_link(const struct unpacking *unpacking, const char *path, const char *other);
 /* For a FILE_REMOVED. */
 void placement_remove(struct unpacking *unpacking);
 /* True if the file is a journal of SQLite, which holds committed rows. Writes its database's

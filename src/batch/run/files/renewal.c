@@ -149,7 +149,7 @@ static void compare_word(struct search *search, const char *word)
 {
     const struct plan *plan = search->plan;
     const size_t length = strlen(plan->folders.text);
-    char name[PATH_BYTES], real[PATH_BYTES], first;
+    char name[PATH_BYTES], real[PATH_BYTES];
     if (!make_plain(word, name) || str_equal(word, strbuf_text(&plan->program)))
         return;
     if (realpath(name, real) && path_lies_in(real, plan->folders.text) && real[length] &&
@@ -157,7 +157,7 @@ static void compare_word(struct search *search, const char *word)
         compare_name(search, real + length + 1);
         for (char *slash = strchr(name, '/'); slash; slash = strchr(slash + 1, '/')) {
             *slash = '\0';
-            if (readlink(name, &first, 1) > 0 && first != '/')
+            if (S_ISLNK(file_mode(name)))
                 break;
             *slash = '/';
         }

@@ -5,6 +5,7 @@
 #include "run/files/returned.h"
 
 #include "base/mem.h"
+#include "run/files/folder_modes.h"
 #include "run/util/tree.h"
 
 #include <errno.h>
@@ -56,7 +57,11 @@ static int begin_file(struct unpacking *unpacking)
     text_addf(&receiver->path, "%s", path);
     if (lstat(path, &unpacking->ours) == 0 && !S_ISDIR(unpacking->ours.st_mode))
         store_waiting(unpacking); /* the job may have removed that file */
-    return placement_make_folder(unpacking, path);
+    const bool is_new = !file_mode(path);
+    if (placement_make_folder(unpacking, path) < 0)
+        return -1;
+    folder_modes_take(&unpacking->folder_modes, path, &receiver->note, is_new);
+    return 0;
 }
 
 static int end_file(struct unpacking *unpacking)
@@ -67,6 +72,10 @@ static int end_file(struct unpacking *unpacking)
         return -1;
     if (unpacking->is_diverted)
         return file_receiver_offer(receiver, receiver->path.text) < 0 && errno != EEXIST ? -1 : 0;
+    if (receiver->note.linked.length > 0) {
+        words_add(&unpacking->links, receiver->path.text);
+        words_add(&unpacking->links, receiver->note.linked.text);
+    }
     if (file_mode(receiver->path.text) || placement_is_journal(receiver, database)) {
         words_add(&unpacking->unsynced, receiver->draft.text);
         defer_file(unpacking);
@@ -90,6 +99,15 @@ static int take_record(struct unpacking *unpacking, const struct record *record)
     if (record->type == RECORD_FILE_END)
         return end_file(unpacking);
     return file_receiver_add(receiver, record->body.at, rd_left(&record->body));
+}
+
+static void make_links(const struct unpacking *unpacking)
+{
+    const struct strbuf *links = &unpacking->links;
+    for (const char *path, *other = NULL; (path = words_next(links, other));) {
+        other = words_next(links, path);
+        placement_link(unpacking, path, other);
+    }
 }
 
 static int take_or_fail(void *context, const struct record *record)
@@ -117,10 +135,13 @@ void returned_store(const struct destination *to, const struct job *job)
         0)
         spool_fail_to_read(to->error);
     store_waiting(&unpacking);
+    make_links(&unpacking);
     if (unpacking.has_succeeded)
         failed_files_retire(&unpacking.failed);
     failed_files_close(&unpacking.failed);
     file_receiver_fini(&unpacking.receiver);
+    folder_modes_apply(&unpacking.folder_modes);
+    strbuf_fini(&unpacking.links);
     mem_free(unpacking.waiting);
     strbuf_fini(&unpacking.diverted);
     strbuf_fini(&unpacking.diversion);

@@ -29,6 +29,7 @@ static void free_upload(struct upload *upload)
     list_remove(&upload->link);
     strbuf_fini(&upload->path);
     strbuf_fini(&upload->note.name);
+    strbuf_fini(&upload->note.linked);
     strbuf_fini(&upload->following);
     mem_free(upload);
 }

@@ -245,6 +245,10 @@ void file_note_put(struct strbuf *batch, uint64_t job, const struct file_note *n
     wr_u8(&wr, note->is_common);
     write_text(&wr, &note->name);
     wr_u8(&wr, note->is_in_place);
+    if (note->sent_mode || note->linked.length > 0) {
+        wr_u32(&wr, note->sent_mode);
+        write_text(&wr, &note->linked);
+    }
     record_put_written(batch, RECORD_FILE_BEGIN, job, &wr);
 }
 
@@ -259,5 +263,8 @@ bool file_note_read(struct rd body, struct file_note *note)
     note->is_common = rd_u8(&body);
     read_text(&body, &note->name);
     note->is_in_place = rd_left(&body) > 0 && rd_u8(&body);
+    note->sent_mode = rd_left(&body) > 0 ? rd_u32(&body) : 0;
+    if (rd_left(&body) > 0)
+        read_text(&body, &note->linked);
     return rd_ok(&body) && note->role <= FILE_OF_FOLDER && note->name.length > 0;
 }

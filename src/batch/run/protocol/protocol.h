@@ -206,6 +206,8 @@ struct file_note {
     uint32_t cut_bytes;     /* the sender leaves these out at the start of a link's target */
     bool is_common;         /* --return gives all jobs this name */
     bool is_in_place;       /* the job has written it where it belongs */
+    uint32_t sent_mode;     /* of the folder that the job found under this name; 0 = none */
+    struct strbuf linked;   /* another name of this very file; empty = none */
 };
 
 struct result {

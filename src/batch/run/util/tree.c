@@ -99,7 +99,7 @@ int file_copy_entry(const char *source, const struct stat *status, const char *p
 {
     char target[PATH_BYTES] = "";
     if (S_ISDIR(status->st_mode))
-        return mkdir(path, 0777);
+        return mkdir(path, (status->st_mode & 0777) | S_IRWXU);
     if (S_ISLNK(status->st_mode))
         return readlink(source, target, sizeof(target) - 1) < 0 ? -1 : symlink(target, path);
     return file_copy(source, path, status->st_mode, file_mtime_ns(status));
@@ -121,6 +121,11 @@ mode_t file_mode(const char *path)
 {
     struct stat status;
     return lstat(path, &status) == 0 ? status.st_mode : 0;
+}
+
+bool mode_is_closed(mode_t mode)
+{
+    return S_ISDIR(mode) && (mode & S_IRWXU) != S_IRWXU;
 }
 
 uint64_t file_mtime_ns(const struct stat *status)

@@ -29,6 +29,8 @@ int file_sync(const char *path);
 
 /* The mode by lstat(2), or 0 with errno. */
 mode_t file_mode(const char *path);
+/* True for the mode of a folder in which its owner cannot work. */
+bool mode_is_closed(mode_t mode);
 
 struct timespec timespec_of_ns(uint64_t time_ns);
 uint64_t file_mtime_ns(const struct stat *status);

@@ -150,6 +150,7 @@ void workplace_take_inventory(struct workplace *place, const struct record *reco
     if (is_copied) {
         inventory_choose_links(&inventory, &place->problem);
         need_memory(!inventory.failed);
+        place->copy.folders = &place->folders;
         folder_copy_take(&place->copy, &place->scratch, inventory);
         text_append(&answer, &place->copy.wanted);
     } else {
