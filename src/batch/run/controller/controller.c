@@ -185,7 +185,9 @@ static void gateway_close(struct controller *run)
         machine_abandon();
         return;
     }
-    while (run->stage == CONNECTED && (run->run_status.was_watched || run->options->holds) &&
+    while (run->stage == CONNECTED &&
+           (run->run_status.was_watched || run->options->holds ||
+            run->dispatch.folders.has_jobs_away) &&
            channel_flush(&run->channel).events & POLLOUT &&
            poll(&(struct pollfd){run->channel.fd, POLLOUT, 0}, 1, LAST_REPORT_MS) > 0)
         continue;
@@ -352,6 +354,9 @@ int controller_run(const struct plan *plan, const struct result_store *store,
     const int ending_signal = signal_count(SIGINT) ? SIGINT : signal_to_end();
     run_status_close(&run.run_status);
     dispatch_stop(&run.dispatch);
+    if (remotes_keep_results(&run.dispatch.workers)) /* of jobs that waited for another attempt */
+        dispatch_act(&run.dispatch, &run.channel.out);
+    remotes_tell_kept(&run.dispatch.workers, display);
     if (run.gateway)
         gateway_close(&run);
     dispatch_fini(&run.dispatch);

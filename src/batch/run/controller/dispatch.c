@@ -192,6 +192,7 @@ static void tell_health(void *context, const struct health_event *event)
 
 static void discard_attempt(const struct dispatch *dispatch, struct job *job)
 {
+    remotes_release_kept(&dispatch->workers, job);
     dispatch->store->discard(dispatch->store->self, job);
     strbuf_fini(&job->result.reason);
     job->result = (struct result){0};
@@ -371,6 +372,7 @@ static void remote_remove(struct dispatch *dispatch, struct remote *remote, bool
     pvmjobs_worker_remove(dispatch->queue, remote->id, is_loss);
     sender_fini(&remote->site.sender);
     strbuf_fini(&remote->site.remark);
+    strbuf_fini(&remote->kept_folder);
     mem_free(map_remove(&dispatch->workers, remote->id));
 }
 
@@ -549,6 +551,7 @@ static void take_record(struct dispatch *dispatch, struct remote *remote,
         pacing_take_room(&dispatch->pacing, remote, record->number);
         remote->awaits_setup |= rd_left(&record->body) > 0;
         break;
+    case RECORD_KEPT: remote_take_kept(remote, job, record->body); break;
     case RECORD_OPENED: host_folders_take_opened(&dispatch->folders, record->body); break;
     case RECORD_READY: take_room(dispatch, remote, record->number); break;
     case RECORD_RESULT:
@@ -680,7 +683,8 @@ uint64_t dispatch_oldest_us(const struct dispatch *dispatch)
 
 bool dispatch_has_work_away(const struct dispatch *dispatch)
 {
-    return first_start_us(dispatch, plan_uses_scratch) != NEVER;
+    const bool holds_results = remotes_keep_results(&dispatch->workers);
+    return first_start_us(dispatch, holds_results ? NULL : plan_uses_scratch) != NEVER;
 }
 
 void dispatch_interrupt(struct dispatch *dispatch)

@@ -105,7 +105,8 @@ bool dispatch_cancel(struct dispatch *dispatch, uint64_t id, const char *reason)
 void dispatch_retry(struct dispatch *dispatch, struct binding binding);
 /* Cancels the jobs that have not started. */
 void dispatch_stop(struct dispatch *dispatch);
-/* True if a job runs in a temporary folder, whose files would go with its worker. */
+/* True if a job runs in a temporary folder, whose files would go with its worker; or if
+ * results that hosts keep may wait for a running job. */
 bool dispatch_has_work_away(const struct dispatch *dispatch);
 /* Stops, and ends the jobs that run. They get no result, but the store keeps their files. */
 void dispatch_interrupt(struct dispatch *dispatch);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Asks where workers are, and what their releases can do. */
+/* Asks where workers are, what their releases can do, and which results they keep. */
 #include "run/controller/remote.h"
 
 #include "system/machine.h"
@@ -52,4 +52,44 @@ bool remote_is_able(const struct remote *remote, const struct plan *plan, struct
                     "your processors; `pvm halt` first",
                     site->name);
     return problem->length == 0;
+}
+
+/* ---- the results that workers keep ---- */
+
+void remote_take_kept(struct remote *remote, struct job *job, struct rd folder)
+{
+    if (job)
+        job->has_kept_files = true;
+    remote->kept_count++;
+    text_cut(&remote->kept_folder, 0);
+    text_add_rest(&remote->kept_folder, folder);
+}
+
+void remotes_release_kept(const struct map *remotes, struct job *job)
+{
+    struct remote *remote = job->has_kept_files ? map_get(remotes, job->worker) : NULL;
+    if (remote && job->has_stored_files) {
+        record_put(&remote->site.sender.batch, RECORD_KEPT, job->binding.number, NULL, 0);
+        remote->kept_count--;
+    }
+    job->has_kept_files = job->has_stored_files = false;
+}
+
+bool remotes_keep_results(const struct map *remotes)
+{
+    MAP_EACH(const struct remote, remote, remotes)
+        if (remote->kept_count > 0)
+            return true;
+    return false;
+}
+
+void remotes_tell_kept(const struct map *remotes, struct display *display)
+{
+    MAP_EACH(const struct remote, remote, remotes)
+        if (remote->kept_count > 0)
+            display_say(display,
+                        "the files of %zu job%s are not stored here; they stay in %s:%s, by "
+                        "the job's number, until `pvm clean`",
+                        remote->kept_count, remote->kept_count == 1 ? "" : "s", remote->site.name,
+                        remote->kept_folder.text);
 }

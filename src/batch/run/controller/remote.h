@@ -7,6 +7,7 @@
 #include "run/controller/offers.h"
 #include "run/files/plan.h"
 #include "run/protocol/display.h"
+#include "run/protocol/job.h"
 
 struct remote {
     uint64_t id;
@@ -17,8 +18,10 @@ struct remote {
     uint64_t timeout_us;  /* as last sent */
     uint64_t edition;     /* of its files; 0 if an earlier controller has sent them */
     struct receipt receipt;
-    bool awaits_setup; /* or, once it is ready, the inventory and the remark */
-    bool is_old;       /* its RECORD_ADOPTED is awaited */
+    struct strbuf kept_folder; /* of RECORD_KEPT */
+    size_t kept_count;         /* of the jobs whose files are there */
+    bool awaits_setup;         /* or, once it is ready, the inventory and the remark */
+    bool is_old;               /* its RECORD_ADOPTED is awaited */
     /* For run/controller/clusters.h: its first sight, its first jobs, and its last ones. */
     uint64_t seen_us, started_us, busy_us;
     uint32_t life_s; /* of its allocation; 0 = it has none */
@@ -33,5 +36,14 @@ bool remote_is_able(const struct remote *remote, const struct plan *plan, struct
 bool remotes_have_node_of(const struct map *remotes, const struct remote *remote);
 /* Hosts and compute nodes that take jobs. */
 size_t remotes_count_hosts(const struct map *remotes);
+
+/* ---- the results that workers keep ---- */
+
+void remote_take_kept(struct remote *remote, struct job *job, struct rd folder);
+/* The job's latest attempt is done with. If its files are stored, its worker may drop them. */
+void remotes_release_kept(const struct map *remotes, struct job *job);
+bool remotes_keep_results(const struct map *remotes);
+/* At the end of the run: names the folders that stay. */
+void remotes_tell_kept(const struct map *remotes, struct display *display);
 
 #endif

@@ -119,6 +119,8 @@ static void send_from_tree(struct collection *collection, const char *path,
         note.cut_bytes = measure_link_prefix(collection, path);
     if (S_ISREG(status->st_mode) && status->st_nlink > 1)
         find_other_name(collection, status, name, &note.linked);
+    if (collection->setup->keeps_results && S_ISREG(status->st_mode) && note.role != FILE_UNCHANGED)
+        text_addf(&collection->results, "%s%c%s%c", path, 0, name, 0);
     sender_add_file(&collection->sender, path, status, 0, name, note);
 }
 
@@ -469,6 +471,23 @@ void collection_gather(struct collection *collection, struct strbuf *error)
     strbuf_fini(&failure);
 }
 
+void collection_keep(const struct collection *collection, struct strbuf *batch)
+{
+    const struct strbuf *results = &collection->results;
+    const uint64_t job = collection->job->number;
+    char folder[PATH_BYTES];
+    struct stat status;
+    if (results->length == 0 || scratch_is_damaged(collection->scratch))
+        return;
+    for (const char *path, *name = NULL; (path = words_next(results, name));) {
+        name = words_next(results, path);
+        if (lstat(path, &status) == 0)
+            scratch_keep_result(collection->scratch, job, path, &status, name);
+    }
+    scratch_results(collection->scratch, folder);
+    record_put(batch, RECORD_KEPT, job, folder, strlen(folder));
+}
+
 /* ---- files that do not go back ---- */
 
 static bool warn_of_removed(const struct collection *collection, struct strbuf *batch)
@@ -567,6 +586,7 @@ void collection_fini(struct collection *collection)
     strbuf_fini(&collection->folder);
     baseline_fini(&collection->job_tree);
     strbuf_fini(&collection->dropped);
+    strbuf_fini(&collection->results);
     strbuf_fini(&collection->untouched);
     map_fini(&collection->old);
     map_free_values(&collection->first_names);

@@ -25,6 +25,7 @@ struct collection {
     uint64_t start_us;           /* since 1970 */
     struct map returned;         /* stamps and hashed names of the files that --return names */
     struct map first_names;      /* inode_key() of a returned file with hard links -> a string */
+    struct strbuf results;       /* word list: the path and the name of each file to keep */
     struct sender sender;
     struct strbuf dropped;   /* a new file that does not go back */
     struct map old;          /* without a tree: versions of the files of --return before the job */
@@ -41,6 +42,8 @@ struct told_of_files {
 void collection_begin(struct collection *collection);
 /* After the job: gives its files to |sender|. |error| tells of the first that is missing. */
 void collection_gather(struct collection *collection, struct strbuf *error);
+/* Then keeps the job's results on this host, and puts a RECORD_KEPT into |batch| if it has any. */
+void collection_keep(const struct collection *collection, struct strbuf *batch);
 /* Then puts notes into |batch| of what does not go back, and of what a job that |has_succeeded| has
  * not written; each kind once for |told|. */
 void collection_warn(struct collection *collection, bool has_succeeded, struct told_of_files *told,

@@ -585,6 +585,7 @@ static void send_setup(const struct plan *plan, struct site *site)
         .uses_scratch = plan_uses_scratch(plan, site),
         .returns_in_place = options->locator != NULL,
         .keeps_copy = keeps_copy,
+        .keeps_results = !options->locator && !options->holds,
         .returns_new_files = !options->workdir &&
                              (options->copies_folder || !options->returns.length)};
     add_named_variables(plan, site, &setup.named_variables);

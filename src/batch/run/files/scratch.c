@@ -22,6 +22,8 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#define RESULTS "results"
+
 enum { LOOKS_MAX = 2000, CLOCK_TICK_US = 10 * US_PER_MS };
 
 struct lent {
@@ -349,10 +351,47 @@ void scratch_take_back(const char *path)
     }
 }
 
+/* ---- results ---- */
+
+const char *scratch_results(struct scratch *scratch, char path[PATH_BYTES])
+{
+    return path_format(path, "%s/" RESULTS, scratch_top(scratch));
+}
+
+/* A tree gets new files for its next job, so a hard link keeps the content. */
+void scratch_keep_result(struct scratch *scratch, uint64_t job, const char *path,
+                         const struct stat *status, const char *name)
+{
+    char results[PATH_BYTES], kept[PATH_BYTES];
+    path_format(kept, "%s/%" PRIu64 "/%s", scratch_results(scratch, results), job, name);
+    for (char *dots = kept + strlen(results); (dots = strstr(dots, "/../"));)
+        memset(dots + 1, '_', 2);
+    if (make_parents(kept) == 0 && linkat(AT_FDCWD, path, AT_FDCWD, kept, 0) < 0)
+        file_copy_entry(path, status, kept);
+}
+
+void scratch_drop_results(struct scratch *scratch, uint64_t job)
+{
+    char results[PATH_BYTES], path[PATH_BYTES];
+    file_remove_tree(path_format(path, "%s/%" PRIu64, scratch_results(scratch, results), job));
+}
+
+/* `pvm clean` knows the folder by its lock and its mark, which are files. */
+static void remove_unless_results(void *context, const char *path, const char *name,
+                                  const struct stat *status)
+{
+    if (S_ISDIR(status->st_mode) && !str_equal(name, RESULTS))
+        file_remove_tree(path);
+}
+
 void scratch_remove(const char *path)
 {
+    char results[PATH_BYTES];
     scratch_take_back(path);
-    file_remove_tree(path);
+    if (rmdir(path_format(results, "%s/" RESULTS, path)) == 0 || errno == ENOENT)
+        file_remove_tree(path);
+    else
+        file_each(path, remove_unless_results, NULL);
 }
 
 /* ---- changes beside lent files ---- */

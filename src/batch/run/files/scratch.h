@@ -13,6 +13,9 @@
  * the folder is locked as systemd-tmpfiles(8) expects. Any other cleaner finds a decoy first, which
  * is as old as the oldest file. Once that has gone, no tree can be trusted.
  *
+ * The files that go back to an attached run get a second name, results/JOB/NAME, until the run has
+ * stored them. Those that are left outlive the worker.
+ *
  * A call that fails sets |problem|.
  */
 #ifndef RUN_FILES_SCRATCH_H
@@ -77,9 +80,15 @@ bool scratch_find_left(struct scratch *scratch, uint64_t job, uint64_t start_us,
                        struct strbuf *left);
 /* Removes the files of |job|. */
 void scratch_release(struct scratch *scratch, uint64_t job);
+/* Writes the folder of all results, and returns it. */
+const char *scratch_results(struct scratch *scratch, char path[PATH_BYTES]);
+/* Keeps |path|, which lies in a tree and has |status|, as the result |name|. */
+void scratch_keep_result(struct scratch *scratch, uint64_t job, const char *path,
+                         const struct stat *status, const char *name);
+void scratch_drop_results(struct scratch *scratch, uint64_t job);
 /* Call before the worker removes the folder: NFS cannot remove a folder with an open file. */
 void scratch_close(struct scratch *scratch);
-/* Any process can take back what the scratch folder |path| has lent, and remove that too. */
+/* Any process can take back what the scratch folder |path| has lent, and remove all but its results. */
 void scratch_take_back(const char *path);
 void scratch_remove(const char *path);
 

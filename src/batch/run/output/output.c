@@ -30,24 +30,30 @@ void output_take(struct output *output, struct job *job, uint32_t stream, const 
     if (lines_bytes > 0)
         printer_stream(&output->printer, job, (int)stream, &kept->unprinted, bytes, lines_bytes);
     kept->total_bytes += length;
-    if ((is_live && spool_add(&output->spools, &kept->unprinted, bytes + lines_bytes,
-                              length - lines_bytes) < 0) ||
-        ((!is_live || output->options->results) &&
-         spool_add(&output->spools, &kept->spool, bytes, length) < 0))
+    if (kept->has_gap)
+        return;
+    kept->has_gap = (is_live && spool_add(&output->spools, &kept->unprinted, bytes + lines_bytes,
+                                          length - lines_bytes) < 0) ||
+                    ((!is_live || output->options->results) &&
+                     spool_add(&output->spools, &kept->spool, bytes, length) < 0);
+    if (kept->has_gap)
         text_fail(output->error,
-                  "cannot keep the output of job %" PRIu64 " in %s: %s; make room "
-                  "there, or set TMPDIR",
+                  "cannot keep the output of job %" PRIu64 " in %s or in this folder: %s; make "
+                  "room there, or set TMPDIR",
                   job->binding.number, temporary_folder(), strerror(errno));
 }
 
-void output_store_files(struct output *output, const struct job *job, enum attempt_fate fate,
+void output_store_files(struct output *output, struct job *job, enum attempt_fate fate,
                         struct strbuf *error)
 {
+    if (job->streams[STREAM_FILES].has_gap)
+        return;
     returned_store(
         &(struct destination){&output->spools, &output->committer.syncs, output->display, error,
                               .is_resumed = resume_goes_on(&output->resume) || job->is_retried,
                               .fate = fate},
         job);
+    job->has_stored_files = error->length == 0;
 }
 
 void output_commit(struct output *output, struct job *job)

@@ -37,7 +37,7 @@ void output_take(struct output *output, struct job *job, uint32_t stream, const 
                  size_t length);
 void output_commit(struct output *output, struct job *job);
 /* The part of that which stores the returned files (run/files/returned.h). */
-void output_store_files(struct output *output, const struct job *job, enum attempt_fate fate,
+void output_store_files(struct output *output, struct job *job, enum attempt_fate fate,
                         struct strbuf *error);
 /* Forgets the output of the job's latest attempt. */
 void output_discard(struct output *output, struct job *job);

@@ -34,6 +34,7 @@ struct job {
     struct strbuf last_output; /* the end of its errors, or else of its output */
     bool has_errors;
     bool is_in_place;  /* it runs in the run's very folder */
+    bool has_kept_files, has_stored_files; /* on its host, by RECORD_KEPT; here */
     bool is_given_up;  /* cancelled, or its host is missing: it fails even without an attempt */
     bool is_retried;   /* by an order, after its failure was stored */
     bool is_continued; /* --retries or an order asks for the next attempt */

@@ -126,7 +126,10 @@ enum record_type {
     RECORD_CLUSTER,
     /* Worker to controller, before a result: -; a word list of the files of the copy that a job has
      * opened for the first time. An empty word says that it cannot tell. */
-    RECORD_OPENED
+    RECORD_OPENED,
+    /* To the controller: a job; the folder in which the worker keeps the files of all jobs until
+     * they are stored (run/files/scratch.h). To the worker: a job whose files are stored. */
+    RECORD_KEPT
 };
 
 struct record {
@@ -166,12 +169,13 @@ struct setup {
     bool has_private_tmp;
     bool returns_in_place; /* also files that are where they belong, for a journal */
     bool keeps_copy;       /* the copy of a job outlives the worker, unless RECORD_SAFE comes */
+    bool keeps_results;    /* RECORD_KEPT */
 };
 
 /* Released workers read the setup, so the fields that protocol.c lists never change. A new one gets
  * the last row here, as X(type on the wire, member). It is 0 in the setup of an older controller.
  * An older worker passes it over; if its jobs would then be wrong, add to enum ability too. */
-#define SETUP_ADDITIONS(X) X(u8, returns_in_place) X(u8, keeps_copy)
+#define SETUP_ADDITIONS(X) X(u8, returns_in_place) X(u8, keeps_copy) X(u8, keeps_results)
 
 struct worker_limits {
     uint32_t slots;

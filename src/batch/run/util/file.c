@@ -63,9 +63,14 @@ static const char *remedy_for_write(int failure)
 
 int temporary_file(void)
 {
+    return temporary_file_in(temporary_folder());
+}
+
+int temporary_file_in(const char *folder)
+{
     char path[PATH_BYTES];
 
-    path_format(path, "%s/pvm-run.XXXXXX", temporary_folder());
+    path_format(path, "%s/.pvm-run.XXXXXX", folder);
     const int fd = mkstemp(path);
     if (fd >= 0) {
         unlink(path);

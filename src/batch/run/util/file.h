@@ -18,6 +18,8 @@ const char *parallel_file(const char *name, char path[PATH_BYTES]);
 const char *temporary_folder(void);
 /* Opens a new file without a name there. */
 int temporary_file(void);
+/* The same in any folder. */
+int temporary_file_in(const char *folder);
 /* Writes the folder of this user's machines (os/dir.h). False unless it is the user's alone. */
 bool machines_folder(char path[PATH_BYTES]);
 /* Sets |error| from errno, with a remedy. Returns -1. */

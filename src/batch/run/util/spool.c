@@ -10,7 +10,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
+
+enum { CHUNKS_A_LOOK = 16 }; /* at the room in TMPDIR */
 
 static void chunk_push(struct chunk_list *list, uint32_t chunk)
 {
@@ -18,16 +21,68 @@ static void chunk_push(struct chunk_list *list, uint32_t chunk)
     list->items[list->count++] = chunk;
 }
 
+static uint64_t free_chunks(const char *folder)
+{
+    struct statvfs disk;
+    return statvfs(folder, &disk) == 0 ? (uint64_t)disk.f_bavail * disk.f_frsize / CHUNK_BYTES : 0;
+}
+
+static bool is_crowded(const struct spool_file *file)
+{
+    const uint64_t room = free_chunks(temporary_folder());
+    return room < file->chunk_count + 2 * CHUNKS_A_LOOK && free_chunks(".") > room;
+}
+
+/* Sends all new chunks to the working directory, or returns false and keeps errno. */
+static bool begin_overflow(struct spool_file *file)
+{
+    const int cause = errno, fd = file->overflow_fd ? -1 : temporary_file_in(".");
+    errno = cause;
+    if (fd < 0)
+        return false;
+    file->overflow_fd = fd;
+    file->overflow_chunk = file->chunk_count;
+    return true;
+}
+
+/* Returns the descriptor. */
+static int chunk_locate(const struct spool_file *file, uint32_t chunk, off_t *offset)
+{
+    const bool overflows = file->overflow_fd && chunk >= file->overflow_chunk;
+    *offset = (off_t)(overflows ? chunk - file->overflow_chunk : chunk) * CHUNK_BYTES;
+    return overflows ? file->overflow_fd : file->fd;
+}
+
+static int chunk_put(const struct spool_file *file, uint32_t chunk, const char *bytes)
+{
+    off_t offset;
+    const int fd = chunk_locate(file, chunk, &offset);
+    return fd < 0 || lseek(fd, offset, SEEK_SET) < 0 ? -1 : write_all(fd, bytes, CHUNK_BYTES);
+}
+
+/* A quota shows only when writing. */
+static int chunk_append(struct spool_file *file, const char *bytes)
+{
+    if (!file->overflow_fd && file->chunk_count % CHUNKS_A_LOOK == 0 && is_crowded(file))
+        begin_overflow(file);
+    if (!file->overflow_fd && file->fd <= 0)
+        file->fd = temporary_file();
+    if (chunk_put(file, file->chunk_count, bytes) == 0)
+        return 0;
+    return begin_overflow(file) ? chunk_put(file, file->chunk_count, bytes) : -1;
+}
+
 static int chunk_write(struct spool_file *file, struct spool *spool, const char *bytes)
 {
-    if (file->chunk_count == 0 && (file->fd = temporary_file()) < 0)
+    if (file->unused.count > 0) {
+        const uint32_t chunk = file->unused.items[--file->unused.count];
+        chunk_push(&spool->chunks, chunk);
+        return chunk_put(file, chunk, bytes);
+    }
+    if (chunk_append(file, bytes) < 0)
         return -1;
-    const uint32_t chunk = file->unused.count ? file->unused.items[--file->unused.count]
-                                              : file->chunk_count++;
-    chunk_push(&spool->chunks, chunk);
-    if (lseek(file->fd, (off_t)chunk * CHUNK_BYTES, SEEK_SET) < 0)
-        return -1;
-    return write_all(file->fd, bytes, CHUNK_BYTES);
+    chunk_push(&spool->chunks, file->chunk_count++);
+    return 0;
 }
 
 static void tail_add(struct spool_file *file, struct spool *spool, const char *bytes, size_t length)
@@ -58,8 +113,10 @@ int spool_add(struct spool_file *file, struct spool *spool, const void *bytes, s
 
 void spool_file_close(struct spool_file *file)
 {
-    if (file->chunk_count > 0)
+    if (file->fd > 0)
         close(file->fd);
+    if (file->overflow_fd)
+        close(file->overflow_fd);
     mem_free(file->unused.items);
     *file = (struct spool_file){0};
 }
@@ -69,8 +126,9 @@ int spool_read(const struct spool_file *file, const struct spool *spool, spool_r
 {
     static char bytes[CHUNK_BYTES];
     for (size_t i = 0; i < spool->chunks.count; i++) {
-        const off_t offset = (off_t)spool->chunks.items[i] * CHUNK_BYTES;
-        if (pread(file->fd, bytes, CHUNK_BYTES, offset) != CHUNK_BYTES ||
+        off_t offset;
+        const int fd = chunk_locate(file, spool->chunks.items[i], &offset);
+        if (pread(fd, bytes, CHUNK_BYTES, offset) != CHUNK_BYTES ||
             reader(context, bytes, CHUNK_BYTES) < 0)
             return -1;
     }

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Holds output or a block until its job is done. A spool keeps less than one chunk in memory; whole
- * chunks go to one nameless temporary file, whose space is reused. Both structs begin as zeros.
- * Calls return 0, or -1 with errno.
+ * chunks go to one nameless temporary file, whose space is reused. That takes at most half of the
+ * room in TMPDIR if the working directory has more; further chunks then go to a second file there.
+ * Both structs begin as zeros. Calls return 0, or -1 with errno.
  */
 #ifndef RUN_UTIL_SPOOL_H
 #define RUN_UTIL_SPOOL_H
@@ -18,7 +19,8 @@ struct chunk_list {
 };
 
 struct spool_file {
-    int fd; /* open only while |chunk_count| is not 0 */
+    int fd, overflow_fd; /* in TMPDIR and in the working directory; 0 = none yet */
+    uint32_t overflow_chunk; /* the first one in that */
     uint32_t chunk_count;
     struct chunk_list unused;
     size_t memory_bytes; /* of all spools */

@@ -404,6 +404,7 @@ static void gather_files(struct slot *slot)
         folder_copy_tell_opened(&slot->place->copy, slot->collection.slot_tree,
                                 &slot->outbox->batch);
     collection_gather(&slot->collection, &error);
+    collection_keep(&slot->collection, &slot->outbox->batch);
     way_out_check_host(slot->place, &error);
     take_file_error(slot, &error);
     collection_warn(&slot->collection, result_is_success(&slot->result),

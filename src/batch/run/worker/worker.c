@@ -268,6 +268,7 @@ static void take_record(struct worker *worker, const struct record *record)
         place->setup.timeout_us = record->number;
         break;
     case RECORD_ACK: worker->outbox.unacknowledged_bytes -= record->number; break;
+    case RECORD_KEPT: scratch_drop_results(&place->scratch, record->number); break;
     case RECORD_SAFE:
         place->guard->keeps_scratch &= worker->outbox.has_given_up;
         worker->outbox.unacknowledged_bytes -= reattach_release(&worker->reattach, record->number);
