@@ -14,13 +14,11 @@ LINK = ", a hard link to "
 
 class Accepted(NamedTuple):
     """A difference that a page of docs states in this sentence. The paths that match a pattern of
-    |files| are not compared, those of |unlinked| may be separate files in place of hard links, and
-    lines of standard error that match |said| are PVM's."""
+    |files| are not compared, and sentences on standard error that match |said| are PVM's."""
     page: str
     sentence: str
     files: str = ""
     said: str = ""
-    unlinked: str = ""
 
 
 class Result(NamedTuple):
@@ -63,20 +61,21 @@ def changed_lines(stream, wanted, got):
     return [f"{stream}: {line!r}" for line in list(lines)[2:] if not line.startswith("@@")]
 
 
+def one_remark_a_line(err):
+    return re.sub(r"(?m)^pvm run: .*", lambda line: line[0].replace(". ", "\npvm run: "), err)
+
+
 def differences(wanted, got, accepted=()):
     """A line for each way in which the Result |got| is wrong."""
     found = [] if got.status == wanted.status else [f"status {got.status}, not {wanted.status}"]
-    of_work = [line for line in got.err.splitlines(True)
+    of_work = [line for line in one_remark_a_line(got.err).splitlines(True)
                if not any(rule.said and re.fullmatch(rule.said, line.rstrip("\n"))
                           for rule in accepted)]
     found += changed_lines("stderr", wanted.err, "".join(of_work))
     found += changed_lines("stdout", wanted.out, got.out)
     spared = " ".join(rule.files for rule in accepted)
-    unlinked = " ".join(rule.unlinked for rule in accepted)
-    spared_links = {name for name, entry in wanted.tree.items()
-                    if matches(name, unlinked) and got.tree.get(name) == entry.rsplit(LINK, 1)[0]}
     return found + [f"{name}: {got.tree.get(name, 'absent')}, not {wanted.tree.get(name, 'absent')}"
-                    for name in sorted((wanted.tree.keys() | got.tree.keys()) - spared_links)
+                    for name in sorted(wanted.tree.keys() | got.tree.keys())
                     if wanted.tree.get(name) != got.tree.get(name) and not matches(name, spared)]
 
 
@@ -85,6 +84,7 @@ def unkept(before, after):
     old, new = ({name: entry.split(" ", 1)[1].rsplit(LINK, 1)[0] for name, entry in tree.items()
                  if entry.startswith("-")} for tree in (before, after))
     kept = {(name.split("/", 3)[-1], new[name]) for name in new.keys() - old.keys()
-            if matches(name, ".pvm-replaced/*/changed/* .pvm-replaced/*/removed/*")}
+            if matches(name, ".pvm-replaced/*/changed/* .pvm-replaced/*/removed/* "
+                       ".pvm-replaced/*/failed/*")}
     return [f"{name}: {content} is not kept in .pvm-replaced" for name, content in old.items()
             if new.get(name) != content and (name, content) not in kept]

@@ -121,8 +121,9 @@ def test_no_old_file_moves_if_the_new_ones_do_not_fit(vm):
 
 
 def test_a_folder_whose_name_is_taken_is_stored_beside(vm):
-    vm.sh(f"echo old >g; {RUN} 'rm g; mkdir -m 750 g; echo {{}} >g/f; false' ::: new", status=1)
-    assert vm.sh("cat g g.failed1/*; stat -c %a g.failed1").out == "old\nnew\n750\n"
+    vm.sh(f"echo g | tee g >.pvmignore; {RUN} 'mkdir -m 750 g; echo {{}} >g/f; false' ::: new",
+          status=1)
+    assert vm.sh("cat g g.failed1/*; stat -c %a g.failed1").out == "g\nnew\n750\n"
 
 
 def test_an_equal_file_is_no_conflict(vm):
@@ -144,7 +145,7 @@ def test_venvs_and_caches_stay_and_a_repository_comes_only_where_none_is(vm):
     assert done.out == "making\nmaking\n", "a venv serves the next job, unless its own has failed"
     assert vm.sh("cat .venv/* .git/* clone2/.git/HEAD; ls").out == (
         "hers\nhers\njob\nclone1\nclone2\nclone3\njob\n")
-    for name in "made .venv, which stays", "made __pycache__, which stays", ".git on north, which":
+    for name in "made .venv, which stays", ".git on north, which":
         assert done.err.count(name) == 1
 
 
@@ -212,7 +213,7 @@ def test_files_of_an_ended_job_come_back(vm, north, end, status):
     vm.write("job", CHECKPOINTS)
     vm.sh(f"{RUN} --name a ./job ::: 1 & until [ -e {north.home}/started ]; do sleep .02; done;"
           f"{end}; wait $!", status=status)
-    assert vm.read("checkpoint.1.failed1") == "work\n"
+    assert vm.read("checkpoint.1") == vm.read("checkpoint.1.failed1") == "work\n"
 
 
 def test_a_cancelled_detached_run_keeps_the_files_and_resumes_the_job(vm, north):
@@ -220,7 +221,7 @@ def test_a_cancelled_detached_run_keeps_the_files_and_resumes_the_job(vm, north)
     vm.sh(f"{RUN} --detach --name a ./job ::: 1")
     pvmtest.wait_until((north.home / "started").exists, "the job has its checkpoint")
     vm.sh("pvm runs a cancel; pvm runs a wait", status=255, err="1 job left: it was cancelled")
-    assert vm.read("checkpoint.1.failed1") == "work\n"
+    assert vm.read("checkpoint.1") == vm.read("checkpoint.1.failed1") == "work\n"
     north.write("again", "")
     vm.sh("pvm runs a resume && pvm runs a wait && pvm runs a remove")
 
@@ -232,7 +233,7 @@ def test_a_halt_keeps_the_files_and_the_status(vm, way):
           " 'until [ -e ~/started ]; do sleep .02; done; exit 7'" +
           "; pvm runs a wait; status=$?; pvm runs a remove --force; exit $status" * bool(way),
           status=7)
-    assert vm.read("checkpoint.1.failed1") == "work\n"
+    assert vm.read("checkpoint.1") == vm.read("checkpoint.1.failed1") == "work\n"
 
 
 def test_a_fetch_neither_revives_nor_outdates(vm):

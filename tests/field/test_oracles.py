@@ -31,16 +31,6 @@ def test_field(vm, change, is_right):
     assert (not judge.differences(wanted, got, tool_cases.ALWAYS)) == is_right
 
 
-@planted(lost_file={"sh": "rm hard"}, mode={"sh": "chmod +x hard"}, stale={"sh": "echo 0 >hard"})
-def test_hard_link_as_a_separate_file(vm, change, is_right):
-    vm.sh("echo 1 >a; ln a hard")
-    wanted = judge.Result(0, "", "", judge.tree_of(vm.folder))
-    vm.sh("rm hard; cp a hard; " + change.get("sh", ":"))
-    got = wanted._replace(tree=judge.tree_of(vm.folder))
-    rule = tool_cases.HARD_LINK._replace(unlinked="hard")
-    assert (not judge.differences(wanted, got, [rule])) == is_right
-
-
 @planted(lost_changed={"sh": "rm $kept/changed/a"}, lost_removed={"sh": "rm $kept/removed/b"},
          new_for_old={"sh": "cp a $kept/changed"})
 def test_old_files(vm, change, is_right):

@@ -26,7 +26,10 @@ PYCACHE = Accepted(MAN, LEFT, files="*__pycache__*")
 VENV = Accepted(MAN, LEFT, said="pvm run: north: job . has made .venv, which stays on that host.*")
 EQUAL = Accepted(MAN, "A returned file that equals yours is stored once.",
                  said=r"pvm run: job . wrote \S+ on north as it is here already; .*")
-HARD_LINK = Accepted(MAN, "Hard links become separate files.", unlinked="*/.hg/undo.dirstate")
+FAILED = [Accepted(RUN, "A job that fails is reported and logged.",
+                   said=r"job \d failed on north .*|    .*|.* jobs failed; .*"),
+          Accepted(MAN, "The files of a failed job get their names", files="*.failed2 *.failed2-2",
+                   said=r"pvm run: job 2 wrote \S+ on north, but it has failed, so .* too; .*")]
 # For a host with a cleaner, and for jobs that wait at the test's gate.
 CLEANED = Accepted(MAN, "If another cleaner removes old files from it, the jobs of that host are "
                    "repeated in new copies", said="pvm run: north: (a cleaner has removed files .*|"
@@ -212,6 +215,20 @@ END""", "Rscript fit.R {}", "1 2", "echo 'n <- 9' >settings.R"),
                ' depfile = $out.d' ' deps = gcc' 'build out: cat in' >p$n/build.ninja; done""",
          "ninja -C {}", "p?", "echo b >p1/h", "p?/.ninja_log p?/.ninja_deps",
          "for p in p?; do ninja -C $p -n; done"),
+    # The second job's test fails, and after the edit with another number.
+    Case("cargo", "cargo", r"""for n in 1 2; do cargo new -q --vcs none p$n
+             echo "const N: u8 = $n;" 'fn main() { println!("{}", N); }
+                   #[test] fn odd() { assert!(N % 2 == 1); }' >p$n/src/main.rs
+             printf '[profile.dev]\nincremental = false\n' >>p$n/Cargo.toml; done""",
+         "cd {} && cargo run -q --offline && cargo test -q --offline >test.log 2>&1", "p?",
+         "sed -i 's/u8 = /u8 = 1/' p?/src/main.rs", "p?/target/* p?/test.log",
+         "for p in p?; do $p/target/debug/$p; grep -o '. passed; . failed' $p/test.log; done",
+         FAILED, failures=1),
+    Case("pytest", "pytest-3:python3-pytest",
+         """for n in 1 2; do mkdir t$n; echo "def test(): assert $n % 2" >t$n/test_it.py; done""",
+         "cd {} && pytest-3 -q --junitxml report.xml >test.log", "t?",
+         "sed -i 's/assert /assert 1/' t?/test_it.py", "t?/report.xml t?/test.log",
+         "grep -o 'failures=...\\|message=[^>]*' t?/report.xml", [*FAILED, PYCACHE], failures=1),
     # ---- hidden folders and caches ----
     Case("git", "git", "for n in 1 2; do mkdir -p new/r$n; seq $n >new/r$n/f; done",
          "cd {} && git init -qb main && git add f && GIT_COMMITTER_DATE=2020-02-02T12:00Z "
@@ -221,7 +238,7 @@ END""", "Rscript fit.R {}", "1 2", "echo 'n <- 9' >settings.R"),
     Case("mercurial", "hg:mercurial", "for n in 1 2; do mkdir -p new/r$n; seq $n >new/r$n/f; done",
          "hg init {} && hg -R {} commit -qAm One -u A -d '0 0'", "new/*",
          "mv new old; for n in 3 4; do mkdir -p new/r$n; seq $n >new/r$n/f; done",
-         "*/.hg/*dirstate*", "for r in */r?; do hg -R $r status -A; done", [HARD_LINK]),
+         "*/.hg/*dirstate*", "for r in */r?; do hg -R $r status -A; done"),
     Case("snakemake", "snakemake", """for n in 1 2; do mkdir w$n; seq $n >w$n/in; done
              printf '%s\\n' 'rule count:' ' input: "in"' ' output: "out"' \
                ' shell: "wc -l <{input} >{output}"' >Snakefile""",

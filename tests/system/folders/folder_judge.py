@@ -14,7 +14,7 @@ import re
 from folder_case import COMMON, FOLDER, LOG, REPLACED, TABLE, TMPFS_HOST, differences, key_of
 
 BESIDE = r"\.(?:job|failed|earlier)\d+(?:-\d+)?"
-KEPT = re.escape(REPLACED) + r"/(?:[^/]+/(?:changed|removed)/)?"
+KEPT = re.escape(REPLACED) + r"/(?:[^/]+/(?:changed|removed|failed)/)?"
 OWN_MARK = re.escape(REPLACED) + r"/(\.gitignore|[^/]+/(\.pvm-made|used))"
 NO_ROOM = r"cannot write .*: No space left on device"
 LEADS_OUT = r"its jobs would run in a copy of this folder, and .* leads out of the copy"
@@ -33,7 +33,7 @@ def is_announced(said, host=None, files=None):
         return re.search(r"(?<![\w-])%s(?![\w-])" % re.escape(name), line)
 
     other_news = "controller|standby|no majority|journal|results are kept on|: lost|failed on"
-    lines = [line for line in said.splitlines() if not re.search(other_news, line)]
+    lines = [line for line in re.split(r"\n|\. ", said) if not re.search(other_news, line)]
     return any((host is None or has(line, host)) and
                (files is None or any(has(line, name) for name in files)) for line in lines)
 
@@ -358,7 +358,7 @@ def judge_refusal(trial):
 
 
 def judge_cancel(trial):
-    """The names of a job that was ended in a copy stay as they were, free for a later attempt."""
+    """A job that was ended in a copy has done all its deeds, and its names show that."""
     if trial.got.status != 255:
         raise Wrong("a cancelled run has another status")
     message = {"attached": "cancelled by `pvm runs`",
@@ -366,10 +366,9 @@ def judge_cancel(trial):
     trial.expect(message, "a failure with another message")
     check_part_of_output(trial)
     ended = {key for _, key, host in trial.events("hold") if trial.case.gets_copy(host)}
-    if names := [name for name in differences(trial.before, trial.got.tree)
-                 if key_of(name) in ended and trial.got.tree.get(name) != FOLDER and
-                 not re.search(r"\.failed\d+(-\d+)?$", name)]:
-        raise Wrong("a cancelled job's files are taken for results", *names[:6])
+    if names := [name for name in differences(trial.wanted.tree, trial.got.tree)
+                 if key_of(name) in ended and origin_of(name) == name and not is_in_venv(name)]:
+        raise Wrong("a cancelled job's files lack their names", *names[:6])
     return {"failed: cancelled" + ", with jobs in a copy" * bool(ended)}
 
 

@@ -72,7 +72,9 @@ CLEANED = PLAIN.but(setting=dict(hazard="cleaner"),
                     events=[Event("cleaned", "-", "north")] + PLAIN.events,
                     said=PLAIN.said + "north: a cleaner has removed files\n")
 CANCELLED = PLAIN.but(
-    {"state/k1.failed1": "new", "out/k1.failed1": "1", "all.log.failed1": "head\nk1\n"},
+    {"state/k1.failed1": "new", "out/k1.failed1": "1", "all.log.failed1": "head\nk1\n",
+     "state/k1": "new", "out/k1": "1", "todo/k1": None, KEPT + "changed/state/k1": "old",
+     KEPT + "removed/todo/k1": "work", ".pvm-replaced/.gitignore": "*\n"},
     dict(hazard="cancel"), BEFORE, status=255, out=[], said=COPY + "cancelled by `pvm runs`\n",
     events=ran("k1", "north") + [Event("hold", "k1", "north")])
 OPEN = PLAIN.but(
@@ -133,8 +135,8 @@ PLANTED = {
     "a result that no fetch brings": (FETCHED.but({"out/k1": None}), "a job's file is lost"),
     "little room in silence": (TIGHT.but(said=PLAIN.said), "not announced"),
     "a cleaner in silence": (CLEANED.but(said=PLAIN.said), "not announced"),
-    "a lost checkpoint": (CANCELLED.but({"out/k1.failed1": None}), "a job's file is lost"),
-    "a checkpoint as a result": (CANCELLED.but({"out/k1": "1"}), "taken for results"),
+    "a lost checkpoint": (CANCELLED.but({"out/k1.failed1": None, "out/k1": None}), "job's file is"),
+    "a checkpoint without its name": (CANCELLED.but({"out/k1": None}), "lack their names"),
     "an open file is replaced": (
         OPEN.but(events=OPEN.events + [Event("gone", "state/k1", HERE)]), "taken from its name"),
     "an open file stays in silence": (OPEN.but(said=COPY + SPLIT), "not announced"),

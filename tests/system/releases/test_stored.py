@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The files that the release 4.1.0 has left in SAMPLE serve this one; see docs/formats.md.
+"""The files that the releases 4.1.0 and 4.2.0 have left serve this one; see docs/formats.md.
 
-With PVM_TEST_RELEASE=PREFIX that installation writes them anew. A stored run knows its folder by
-the path. So Ada works on a host, in whose /tmp each test can have the same paths."""
+With PVM_TEST_RELEASE=PREFIX and `-k COMMIT` that installation writes them anew. A stored run knows
+its folder by the path. So Ada works on a host, in whose /tmp each test has the same paths."""
 import json
 import os
 import pathlib
@@ -17,7 +17,7 @@ import fakessh
 from computers import write
 from test_stored_outputs import differences
 
-SAMPLE = pathlib.Path(__file__).with_name("stored") / "a97ca6ee.tar.gz"
+STORED = pathlib.Path(__file__).with_name("stored")
 RELEASE = os.environ.get("PVM_TEST_RELEASE")
 VARIABLES = ("HOME=/tmp/ada PVM_TMP=$PVM_TMP PVM_RSH=/tmp/ssh PVMHOSTFILE=/tmp/addresses "
              "PATH=/tmp/pvm/bin:/usr/bin:/bin")
@@ -38,6 +38,7 @@ run() { pvm run -j1 --log l --resume '[ {} = 1 ] || [ -e then ] || { until [ $(w
         do sleep 0.1; done; mkdir then; cp l l.pending then; }; echo {}' ::: 1 2 >>out; }
 rm -rf l out then; run; cp then/* .; printf '1\\n\\0%s\\n' NOTE >out; run
 """
+AWAY = "pvm run -S south --no-local"
 ORDERS = ["wait", "jobs", "retry", "wait", "add c", "wait", "follow", "fetch", "drop", "t wait",
           "add hold", "pause", "set -j 2", "resume", "cancel", "remove --force"]
 
@@ -70,19 +71,21 @@ class Ada:
         return found
 
 
-@pytest.fixture
-def ada(vm, hosts):
-    ada = Ada(vm, hosts)
+@pytest.fixture(params=["a97ca6ee", pytest.param("e3ef5487", marks=pytest.mark.full)])
+def ada(vm, hosts, request):
+    ada, sample = Ada(vm, hosts), STORED / f"{request.param}.tar.gz"
     if RELEASE:
-        record(vm, ada)
+        record(vm, ada, sample)
         pytest.exit("the sample is written", 0)
-    subprocess.run(["tar", "xf", SAMPLE, "-C", ada.tmp], check=True)
+    subprocess.run(["tar", "xf", sample, "-C", ada.tmp], check=True)
     return ada
 
 
-def record(vm, ada):
+def record(vm, ada, sample):
     write(ada.tmp / "answers.json", json.dumps(ada.answers(), indent=1))
     ada.sh("cut", CUT.replace("NOTE", "old"))
+    ada.sh("kept", f"echo old | tee a >b; {AWAY} 'echo {{}} >a; rm b' ::: new; "
+                   f"{AWAY} 'echo half >{{}}; false' ::: c || :")
     boot = write(ada.tmp / "boot", "00000000-0000-4000-8000-000000000001\n")
     ada.host.as_root(f"mount --bind /tmp/{boot.name} /proc/sys/kernel/random/boot_id")
     write(ada.tmp / "ada/work/job", JOB)
@@ -92,7 +95,7 @@ def record(vm, ada):
         until pvm runs s | grep 2/3; do sleep 0.1; done; pvm runs s fetch
         """ + ON_LAPTOP + "pvm runs -S alias")
     vm.end_all()
-    subprocess.run(["tar", "czf", SAMPLE, "-C", ada.tmp, "--format=posix", "--numeric-owner",
+    subprocess.run(["tar", "czf", sample, "-C", ada.tmp, "--format=posix", "--numeric-owner",
                     "--owner=0", "--group=0", "--exclude=.cache", "--exclude=*.files",
                     "ada", "south", "laptop", "answers.json"], check=True)
 
@@ -106,6 +109,15 @@ def test_an_interrupted_run_goes_on_after_a_reboot(ada):
     assert ada.sh("work", "pvm runs s fetch").out == "a sent\nb sent\nc sent\n"
     assert (ada.tmp / "starts").read_text() == "c\n"
     assert ada.sh("work", "cat c.out .pvm-replaced/a.out.*").out == "c sent\nmine\n"
+
+
+@pytest.mark.parametrize("ada", ["e3ef5487"], indirect=True)
+def test_backups_open_beside_new_ones_until_they_expire(ada):
+    line = ("touch -d %s .pvm-replaced/*/used; " + AWAY + " 'echo {} >a' ::: %s; "
+            "cat .pvm-replaced/*/*/? c.failed1")
+    assert sorted(ada.sh("kept", line % ("now", "newer")).out.split()) == [
+        "half", "new", "old", "old"]
+    assert ada.sh("kept", line % ("2001-01-01", "newest")).out == "newer\nhalf\n"
 
 
 def test_returned_files_are_known(ada):

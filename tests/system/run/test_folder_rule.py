@@ -29,7 +29,7 @@ LINES = [
     ("""mkdir -p d/e; echo a >d/e/f; echo b >g
         RUN 'cat g d/e/f; ls -R | wc -l; eval {}; false' ::: 'echo >>g' 'rm -r d' 'mv d x' \\
           'rm -r d; mkdir -p d/e' 'echo >>d/e/f' 'mkdir n; ln g n; echo >>n/g' 'rm g; mkdir g' : |
-          paste -s | sed 's/b.a.9.//g; s/b.a.9/same/'; cat g d/e/f""", "same\nb\na\n", 0, COPY),
+          paste -s | sed 's/b.a.9.//g; s/b.a.9/same/'; cat g x/e/f""", "same\nb\n\na\n", 0, COPY),
     ("""mkdir -p todo/x old; echo 1 >todo/x/1; echo 2 >two; echo 3 >k; echo 4 >old/4
         RUN 'eval {}' ::: 'mv todo done' 'gzip two' 'chmod 751 k' 'rm -r old; echo 5 >old'
         find ./* -type f | sort; stat -c %a k; ls""",

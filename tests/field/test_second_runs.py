@@ -1,0 +1,146 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Edits, failures and full disks, in the cases that system/folders/test_histories.py does not draw."""
+import re
+import sys
+
+import pytest
+
+import fakessh
+import pvmtest
+
+pytestmark = pytest.mark.seconds(20)
+
+RUN = "pvm run -j1 --no-local -S north"
+GATE = ": >~/came; until [ -e ~/go ]; do sleep .02; done"
+STEPS = """
+    #!/bin/sh
+    echo step >>$1.state
+    [ $(wc -l <$1.state) -ge 3 ]
+"""
+full = pytest.mark.full
+
+
+@pytest.fixture(autouse=True)
+def north(hosts):
+    return hosts.make("north")
+
+
+def with_edit(vm, north, command, edit):
+    """The edit comes while the first job on north waits at the GATE."""
+    end = " && pvm runs a wait && pvm runs a remove --force" * ("--detach" in command)
+    return vm.sh(f"""{command} & until [ -e {north.home}/came ]; do sleep .02; done
+        {edit}; touch ~/go {north.home}/go; wait $!{end}""")
+
+
+@pytest.mark.parametrize("options, edit", [
+    ("-S :", "echo new >settings"), ("-S : --detach", "echo new >s; mv s settings"),
+    ("--no-local --basefile settings", "echo new >settings"),
+    pytest.param("-S :", "rm settings", marks=full),
+    pytest.param("--no-local --detach --transferfile settings", "echo new >settings", marks=full)])
+def test_an_edit_is_named_but_no_result(vm, north, options, edit):
+    vm.write("job", f"#!/bin/sh\n{GATE}; cat settings >$1.out; :")
+    vm.sh("echo old | tee settings {1..20}.out")
+    done = with_edit(vm, north, f"pvm run -j1 --name a -S north {options} ./job ::: {{1..20}}", edit)
+    assert re.findall(r"(.*) ha\w+ changed here", done.err) == ["pvm run: settings"]
+
+
+def test_a_new_file_is_named(vm, north):
+    vm.write("job", f"#!/bin/sh\n{GATE}; [ -e stop ] || : >$1.out")
+    done = with_edit(vm, north, f"{RUN} --log log ./job ::: 1 2 >output", ": >stop")
+    assert ". stop has changed here during the run" in done.err
+
+
+def test_a_late_host_gets_the_new_file_that_an_edit_names(vm):
+    vm.write("job", f"#!/bin/sh\n. ./settings; [ $1 = 2 ] || {{ {GATE}; }}; echo $v >$1.out")
+    vm.sh("""echo v=1 >settings; pvm run -j1 ./job ::: 1 2 &
+        until [ -e ~/came ]; do sleep .02; done
+        echo v=2 >more; sed -i '$a. ./more' settings; pvm add north >&2
+        until [ -e 2.out ]; do sleep .02; done; : >~/go; wait $!; cat ?.out""", "1\n2\n")
+
+
+@pytest.mark.parametrize("way", pvmtest.size([""], ["", "--detach --name a"]))
+def test_a_file_that_keeps_changing_is_in_the_copy(vm, way):
+    end = " && pvm runs a wait && pvm runs a remove" * bool(way)
+    vm.write("job", "#!/bin/sh\nhead -1 series >$1")
+    vm.sh(f"""echo first >series; while sleep .001; do echo more; done >>series &
+        trap 'kill $!' EXIT; {RUN} {way} ./job ::: out{end}""")
+    assert vm.read("out") == "first\n"
+
+
+@pytest.mark.parametrize("way", pvmtest.size([""], ["", "--detach --name a"]))
+def test_a_grown_folder_is_refused_with_the_command_that_works(vm, way):
+    vm.write("job", "#!/bin/sh\ncat settings >$1; :")
+    vm.sh(f"echo 7 >settings; {RUN} ./job ::: a; truncate -s 201M movie")
+    options, = re.findall(r"write `pvm run (.*) \.\.\.`", vm.sh(f"{RUN} {way} ./job ::: a",
+                                                                status=255).err)
+    assert vm.read("a") == "7\n"
+    if way:
+        vm.sh(f"{RUN} {options} ./job ::: b; cat b", "7\n")
+
+
+def test_a_copy_goes_when_its_job_succeeds_under_another_number_and_command(vm):
+    vm.write("job", STEPS)
+    vm.sh(f"{RUN} ./job ::: a b c", status=3)
+    vm.sh("pvm run true ::: a; echo mine >>c.state.failed3; pvm run './job {} || :' ::: b c")
+    vm.sh("ls *.failed*; cat .pvm-replaced/*/failed/b.state.failed2",
+          "a.state.failed1\nc.state.failed3\nstep\n")
+
+
+def test_jobs_see_the_copies_only_if_the_command_names_them(vm):
+    vm.sh(f"{RUN} 'echo 1 >{{}}; false' ::: a; {RUN} --once ls; {RUN} --once 'cat *.failed*'",
+          "a\n1\n")
+
+
+def test_a_success_takes_a_common_name_from_a_failure(vm):
+    vm.sh(f"{RUN} 'echo {{}} >report; [ {{}} = 2 ]' ::: 1 2 3; grep . report*",
+          "report:2\nreport.failed1:1\nreport.failed3:3\n")
+
+
+@pytest.mark.parametrize("options", ["", pytest.param("--no-local --basefile job", marks=full),
+                                     pytest.param("--no-local --return {}.state", marks=full)])
+def test_retries_find_their_checkpoint(vm, options):
+    vm.write("job", STEPS)
+    vm.sh(f"pvm run -j1 -S north {options} --retries 3 ./job ::: a b && ls && cat *.state",
+          "a.state\nb.state\njob\n" + "step\n" * 6)
+
+
+def test_a_retried_job_of_an_attached_run_finds_its_checkpoint(vm, north):
+    vm.write("job", f"#!/bin/sh\n[ $1 = 1 ] || {{ {GATE}; exit; }}; [ -e state ] || ! : >state")
+    with_edit(vm, north, f"{RUN} --name a ./job ::: 1 2",
+              "until [ -e state.failed1 ]; do sleep .02; done; pvm runs a retry")
+    vm.sh("ls", "job\nstate\n")
+
+
+def on_small_disks(vm, mounts, line, **wanted):
+    """The daemons stay outside, so only the run itself sees these mounts."""
+    vm.sh("mkdir ~/spool; pvm add north")
+    vm.write("../line", f"cd {vm.folder}; export TMPDIR=~/spool; {line}")
+    setup = "; ".join(f"mount -t tmpfs -o size=1m none {vm.home / name}" for name in mounts)
+    return vm.end(vm.popen([*fakessh.in_namespaces("m", setup), "bash", vm.home / "line"]), **wanted)
+
+
+def test_a_small_tmp_loses_nothing(vm, north):
+    on_small_disks(vm, ["spool"], f"{RUN} 'seq 500000 | tee {{}}' ::: a | cmp - <(seq 500000)")
+    vm.sh("seq 500000 | cmp - a && ls -A", "a\n")
+    pvmtest.wait_until(lambda: not list(north.tmp.glob("pvm-run.*")), "the host keeps nothing")
+
+
+@pytest.mark.parametrize("mounts", [["project"], ["project", "spool"]])
+def test_a_host_keeps_what_cannot_be_stored(vm, north, mounts):
+    done = on_small_disks(vm, mounts, f"{RUN} 'seq {{}} >n{{}}' ::: 5 500000 6", status=255)
+    place, = re.findall(r"they stay in north:(\S+),", done.err)
+    north.sh(f"seq 500000 | cmp - {place}/2/n500000 && test ! -e {place}/1")
+    vm.sh("pvm clean -S north")
+    north.sh(f"test ! -e {place}")
+
+
+@pytest.mark.parametrize("way, lines", [("", 1), ("--detach --name a", 2)])
+def test_a_good_run_has_few_lines(vm, way, lines):
+    vm.write("model.py", "")
+    vm.write("job", f"""#!/bin/sh\n{sys.executable} -SEc 'import model'; gzip $1; echo 1 >index
+                        mkdir -p env; : >env/pyvenv.cfg""")
+    done = vm.sh(f"touch a b; {RUN} {way} ./job ::: a b 2>&1")
+    assert len(done.out.splitlines()) == lines and "pycache" not in done.out
+    if way:
+        assert len(vm.sh("pvm runs a wait 2>&1").out.splitlines()) == 1
+        vm.sh("pvm runs a wait 2>&1; pvm runs a remove >&2", "")
