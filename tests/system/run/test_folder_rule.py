@@ -27,7 +27,7 @@ LINES = [
      "jobs run in a copy of this folder"),
     # Each job finds the folder as it was, whatever the last job of its slot has done.
     ("""mkdir -p d/e; echo a >d/e/f; echo b >g
-        RUN 'cat g d/e/f; ls -R | wc -l; eval {}; false' ::: 'echo >>g' 'rm -r d' 'mv d x' \\
+        RUN 'cat [g] [d]/e/f; ls -R | wc -l; eval {}; false' ::: 'echo >>g' 'rm -r d' 'mv d x' \\
           'rm -r d; mkdir -p d/e' 'echo >>d/e/f' 'mkdir n; ln g n; echo >>n/g' 'rm g; mkdir g' : |
           paste -s | sed 's/b.a.9.//g; s/b.a.9/same/'; cat g x/e/f""", "same\nb\n\na\n", 0, COPY),
     ("""mkdir -p todo/x old; echo 1 >todo/x/1; echo 2 >two; echo 3 >k; echo 4 >old/4
@@ -50,7 +50,7 @@ LINES = [
         RUN 'find * | sort | xargs; : {}' ::: 1""", "# a a/b a/keep.log a/top c raw\n", 0, COPY),
     # A file that the job was not sent is kept, unless it is equal.
     ("""mkdir out; echo out/ >.pvmignore; echo old | tee out/1 out/2 >../up; echo 3 >out/3
-        RUN 'mkdir -p out; echo {} >>out/{}' ::: 1 2 3 2>&1 | grep -o 'copy lacks.*\\|being sent'
+        RUN 'mkdir -p out; echo {} >>out/{}' ::: 1 2 3 2>&1 | grep -o 'copy lacks[^.]*\\|being sent'
         script s 'ls -A; mkdir out; echo 4 | tee out/1 >>../up'; RUN ./s ::: 4; cat out/* ../up
         cd .pvm-replaced; grep . out/*; cat .$(dirname $OLDPWD)/up.earlier1""",
      "copy lacks out\nbeing sent\n.pvmignore\ns\n4\n2\n3\n4\nout/1.earlier1:old\nout/1.earlier2:1\n"

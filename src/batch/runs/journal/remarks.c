@@ -8,10 +8,16 @@
 #include <stdio.h>
 
 static struct strbuf remarks;
+static bool is_muted;
+
+void remarks_mute(void)
+{
+    is_muted = true;
+}
 
 void remarks_add(const char *text)
 {
-    if (*text)
+    if (*text && !is_muted)
         words_add(&remarks, text);
 }
 

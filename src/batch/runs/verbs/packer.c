@@ -5,6 +5,7 @@
 #include "os/clock.h"
 #include "run/protocol/leader_lock.h"
 #include "run/protocol/live_run.h"
+#include "runs/journal/remarks.h"
 #include "runs/journal/stage.h"
 #include "runs/verbs/after.h"
 
@@ -23,6 +24,7 @@ int packer_main(const char *name, uint64_t id, void (*wait)(const char *name))
     str_format(lock, sizeof(lock), "pvm.run.%016" PRIx64 ".packer", id);
     while (leader_lock_claim(lock, pvm_initsend(PvmDataDefault)) == 0)
         poll(NULL, 0, LOCK_PAUSE_MS);
+    remarks_mute();
     session_open(&session, name, id, RESTART_JOBS, &error);
     session.client.is_local = true;
     if (session_read(&session) == 0 && !stage_has_folder(&session.replay.catalog)) {

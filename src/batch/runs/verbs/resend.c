@@ -79,8 +79,10 @@ static void review_job(const struct resend *resend, uint64_t number, struct stal
     if (!catalog_result(resend->catalog, number, &result))
         return;
     string_of_rest(host, sizeof(host), result.host);
-    if (str_equal(host, resend->client->found.locator.origin))
+    if (str_equal(host, resend->client->found.locator.origin)) {
+        search->has_jobs_here = true;
         return;
+    }
     search->until_us = MAX_OF(search->until_us, result.start_us + result.run_us);
     struct binding job = outcome_binding(resend->catalog, number, 0);
     plan_list_files(&resend->spec->plan, &job, &inputs);
@@ -93,6 +95,7 @@ static void review_job(const struct resend *resend, uint64_t number, struct stal
 
 static void warn_of_stale(const struct resend *resend)
 {
+    const struct options *options = &resend->spec->options;
     const struct locator *locator = &resend->client->found.locator;
     struct strbuf inventory = {0}, warning = {0}, remark = {0};
     struct renewal copies = {0};
@@ -104,7 +107,7 @@ static void warn_of_stale(const struct resend *resend)
                                   inventory.length > 0 ? &copies : NULL,
                                   &resend->catalog->opened,
                                   &returned,
-                                  .has_jobs_here = !resend->spec->plan.options->no_local,
+                                  .has_jobs_here = !options->no_local && !options->only_hosts,
                                   .run_us = locator->id};
     for (uint64_t number = 1; number <= resend->catalog->count; number++)
         review_job(resend, number, &search);
