@@ -159,8 +159,8 @@ def test_a_program_of_the_folder_runs_in_the_copy_also_by_its_absolute_path(vm):
 
 
 def test_a_copy_stays_until_its_files_are_stored(vm, north):
-    vm.sh("mkdir -m 555 closed")
-    said = vm.sh(f"{TASKS} -np 2 sh -c 'chmod u+w closed; echo 1 >closed/a'", status=1).err
+    vm.sh("mkdir -m 555 closed; echo closed >.pvmignore")
+    said = vm.sh(f"{TASKS} -np 2 sh -c 'mkdir closed; echo 1 >closed/a'", status=1).err
     place, = re.findall(r"the copies stay .*north:(\S+)", said)
     assert north.sh(f"cat {place}/closed/a").out == "1\n"
 

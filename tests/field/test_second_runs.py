@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Edits, failures and full disks, in the cases that system/folders/test_histories.py does not draw."""
+"""Edits, failures and full disks, in the cases that test_histories.py does not draw."""
 import re
 import sys
 
@@ -40,7 +40,8 @@ def with_edit(vm, north, command, edit):
 def test_an_edit_is_named_but_no_result(vm, north, options, edit):
     vm.write("job", f"#!/bin/sh\n{GATE}; cat settings >$1.out; :")
     vm.sh("echo old | tee settings {1..20}.out")
-    done = with_edit(vm, north, f"pvm run -j1 --name a -S north {options} ./job ::: {{1..20}}", edit)
+    command = f"pvm run -j1 --name a -S north {options} ./job ::: {{1..20}}"
+    done = with_edit(vm, north, command, edit)
     assert re.findall(r"(.*) ha\w+ changed here", done.err) == ["pvm run: settings"]
 
 
@@ -116,7 +117,8 @@ def on_small_disks(vm, mounts, line, **wanted):
     vm.sh("mkdir ~/spool; pvm add north")
     vm.write("../line", f"cd {vm.folder}; export TMPDIR=~/spool; {line}")
     setup = "; ".join(f"mount -t tmpfs -o size=1m none {vm.home / name}" for name in mounts)
-    return vm.end(vm.popen([*fakessh.in_namespaces("m", setup), "bash", vm.home / "line"]), **wanted)
+    return vm.end(vm.popen([*fakessh.in_namespaces("m", setup), "bash", "line"], cwd=vm.home),
+                  **wanted)
 
 
 def test_a_small_tmp_loses_nothing(vm, north):

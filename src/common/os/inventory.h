@@ -3,10 +3,11 @@
  * The inventory of a folder: its files, folders and links, each folder before its content. By it
  * another host makes a copy of the folder, or compares its own (pvm-run(1), "Hosts and files").
  *
- * It leaves out the entries of os/ignore.h, and those that cannot be read. An absolute link into the folder is listed as a relative one, with INVENTORY_ABSOLUTE. A link that
- * leads out of the folder counts as its target. With |marks_links| an INVENTORY_OUTSIDE of the
- * same name comes first, by which a host that sees that target keeps the link. In a folder that
- * would be too large, only this entry is listed.
+ * It leaves out the entries of os/ignore.h, and those that cannot be read. An absolute link into
+ * the folder is listed as a relative one, with INVENTORY_ABSOLUTE. A link that leads out of the
+ * folder counts as its target. With |marks_links| an INVENTORY_OUTSIDE of the same name comes
+ * first, by which a host that sees that target keeps the link. In a folder that would be too large,
+ * only this entry is listed.
  *
  * An inventory is a list of strings, each with its NUL; pvm-journal(5) has the format. The first
  * says why the inventory is not whole, or is empty. The second names what is left out.

@@ -37,7 +37,8 @@ bool failed_files_next(const struct strbuf *list, struct failed_file *file);
 void failed_files_add(struct failed_files *files, const char *path, bool has_name,
                       const char *copy);
 /* The job has succeeded: moves the copies to the backups, unless the user has changed them. If
- * another command has made a copy, that goes only once this job has written one of that command's files. */
+ * another command has made a copy, that goes only once this job has written one of that command's
+ * files. */
 void failed_files_retire(struct failed_files *files);
 /* Stores the list. After a failure the copies only stay. */
 void failed_files_close(struct failed_files *files);

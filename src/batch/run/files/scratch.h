@@ -88,7 +88,8 @@ void scratch_keep_result(struct scratch *scratch, uint64_t job, const char *path
 void scratch_drop_results(struct scratch *scratch, uint64_t job);
 /* Call before the worker removes the folder: NFS cannot remove a folder with an open file. */
 void scratch_close(struct scratch *scratch);
-/* Any process can take back what the scratch folder |path| has lent, and remove all but its results. */
+/* Any process can take back what the scratch folder |path| has lent, and remove all but its
+ * results. */
 void scratch_take_back(const char *path);
 void scratch_remove(const char *path);
 

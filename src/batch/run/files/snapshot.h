@@ -5,9 +5,9 @@
  *
  * The copies NAME.failedN are left out unless the command names them, since one computer has none.
  *
- * No other file that was there when the run began is left out. A new file is left out while a job on
- * this computer may still be writing it. And a folder that has grown above the limit since the run
- * began loses its new files until it fits: first the returned ones, then the largest.
+ * No other file that was there when the run began is left out. A new file is left out while a job
+ * on this computer may still be writing it. And a folder that has grown above the limit since the
+ * run began loses its new files until it fits: first the returned ones, then the largest.
  */
 #ifndef RUN_FILES_SNAPSHOT_H
 #define RUN_FILES_SNAPSHOT_H

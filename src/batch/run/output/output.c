@@ -117,7 +117,7 @@ int output_open(struct output *output)
                                        .committer = &output->committer,
                                        .spools = &output->spools,
                                        .error = output->error};
-    output->is_open = true;
+    output->is_open = output->spools.may_overflow = true;
     output->committer = (struct committer){.log = &output->log, .pending_fd = -1};
     output->table = (struct results_table){.fd = -1, .rewrites = output->rewrites};
     results_table_open(&output->table, &output->printer);

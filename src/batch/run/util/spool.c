@@ -36,7 +36,9 @@ static bool is_crowded(const struct spool_file *file)
 /* Sends all new chunks to the working directory, or returns false and keeps errno. */
 static bool begin_overflow(struct spool_file *file)
 {
-    const int cause = errno, fd = file->overflow_fd ? -1 : temporary_file_in(".");
+    if (!file->may_overflow || file->overflow_fd)
+        return false;
+    const int cause = errno, fd = temporary_file_in(".");
     errno = cause;
     if (fd < 0)
         return false;

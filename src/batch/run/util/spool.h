@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Holds output or a block until its job is done. A spool keeps less than one chunk in memory; whole
- * chunks go to one nameless temporary file, whose space is reused. That takes at most half of the
- * room in TMPDIR if the working directory has more; further chunks then go to a second file there.
- * Both structs begin as zeros. Calls return 0, or -1 with errno.
+ * chunks go to one nameless temporary file, whose space is reused. With |may_overflow| that takes
+ * at most half of the room in TMPDIR if the working directory has more; further chunks then go to a
+ * second file there. Both structs begin as zeros. Calls return 0, or -1 with errno.
  */
 #ifndef RUN_UTIL_SPOOL_H
 #define RUN_UTIL_SPOOL_H
@@ -19,6 +19,7 @@ struct chunk_list {
 };
 
 struct spool_file {
+    bool may_overflow;   /* set by an owner that reads only by spool_read() */
     int fd, overflow_fd; /* in TMPDIR and in the working directory; 0 = none yet */
     uint32_t overflow_chunk; /* the first one in that */
     uint32_t chunk_count;

@@ -8,16 +8,16 @@
 #include <stdio.h>
 
 static struct strbuf remarks;
-static bool is_muted;
+static bool is_deferred;
 
-void remarks_mute(void)
+void remarks_defer(void)
 {
-    is_muted = true;
+    is_deferred = true;
 }
 
 void remarks_add(const char *text)
 {
-    if (*text && !is_muted)
+    if (*text && !is_deferred)
         words_add(&remarks, text);
 }
 

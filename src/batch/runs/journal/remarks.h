@@ -11,6 +11,6 @@ void remarks_add(const char *text);
 /* Prints the line, unless it is empty. It ends with the sentence |last|, which may be "". */
 void remarks_print(const struct locator *locator, const char *last);
 /* For a task, whose output the user does not see: leaves all remarks to a later command. */
-void remarks_mute(void);
+void remarks_defer(void);
 
 #endif

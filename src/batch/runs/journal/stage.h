@@ -40,8 +40,8 @@ void stage_read_inventory(const struct locator *locator, struct strbuf *inventor
 /* True if the run's folder was packed. */
 bool stage_has_folder(const struct catalog *catalog);
 /* Packs the inventory of the run's folder if it has changed, and the files that the journal lacks
- * (PLAN_STAGED_FOLDER). It sets the |run_us|, |sent| and |first_names| of |snapshot|. It fails if the run has had
- * a copy and would now have none. */
+ * (PLAN_STAGED_FOLDER). It sets the |run_us|, |sent| and |first_names| of |snapshot|. It fails if
+ * the run has had a copy and would now have none. */
 void stage_pack_folder(struct packing *packing, const struct locator *locator,
                        struct snapshot snapshot);
 /* Lets the files take effect, and hands them over with |jobs|, which it frees. */

@@ -39,7 +39,7 @@ static void note_wait(struct awaiting *awaiting, struct primary *primary)
     struct strbuf text = {0};
     predecessors_describe(&primary->store.catalog.predecessors, primary->locator.name, &text);
     if (!str_equal(strbuf_text(&text), strbuf_text(&awaiting->text)))
-        primary_put(primary, JOURNAL_NOTE, 0,
+        primary_put(primary, JOURNAL_NOTE, text.length > 0 ? 0 : 1,
                     text.length > 0 ? text.text : "its wait for other runs is over");
     strbuf_fini(&awaiting->text);
     awaiting->text = text;

@@ -202,7 +202,8 @@ static bool relies_on_origin(const struct found *found)
            locator_burden(locator, locator->holders[1]) > 0;
 }
 
-/* |options| are those of a new run, or NULL. A person gets the verbs too, at the end of |advice|. */
+/* |options| are those of a new run, or NULL. A person gets the verbs too, at the end of
+ * |advice|. */
 static void tell_start(const struct locator *locator, const struct options *options,
                        struct strbuf *advice)
 {

@@ -24,7 +24,7 @@ int packer_main(const char *name, uint64_t id, void (*wait)(const char *name))
     str_format(lock, sizeof(lock), "pvm.run.%016" PRIx64 ".packer", id);
     while (leader_lock_claim(lock, pvm_initsend(PvmDataDefault)) == 0)
         poll(NULL, 0, LOCK_PAUSE_MS);
-    remarks_mute();
+    remarks_defer();
     session_open(&session, name, id, RESTART_JOBS, &error);
     session.client.is_local = true;
     if (session_read(&session) == 0 && !stage_has_folder(&session.replay.catalog)) {
