@@ -141,10 +141,9 @@ static unsigned read_target(const struct listing *listing, const char *path,
     return INVENTORY_ABSOLUTE;
 }
 
-static const char *first_name_of(struct listing *listing, const char *name,
-                                 const struct stat *status)
+const char *inode_first_name(struct map *names, const struct stat *status, const char *name)
 {
-    char *first = map_make(&listing->first_names, inode_key(status), strlen(name) + 1);
+    char *first = map_make(names, inode_key(status), strlen(name) + 1);
     if (first && !*first)
         memcpy(first, name, strlen(name) + 1);
     return first ? first : "";
@@ -245,7 +244,7 @@ static void add_entry(void *context, const char *path, const char *below, const 
         kind = INVENTORY_LINK;
         permissions |= read_target(listing, path, target);
     } else if (kind == INVENTORY_FILE && status->st_nlink > 1) {
-        str_copy(target, sizeof(target), first_name_of(listing, name, status));
+        str_copy(target, sizeof(target), inode_first_name(&listing->first_names, status, name));
     }
     if (kind == INVENTORY_FILE)
         listing->size.bytes += (uint64_t)status->st_size;

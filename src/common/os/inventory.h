@@ -54,6 +54,9 @@ struct inventory_source {
 
 /* Equal for all names of one file. */
 uint64_t inode_key(const struct stat *status);
+/* Returns the first |name| with which this file has come to |names|, or "" without memory. That map
+ * begins as zeros, and is freed by map_free_values(). */
+const char *inode_first_name(struct map *names, const struct stat *status, const char *name);
 
 /* Lists the folder into the empty |inventory|. If the folder is too large, or is or holds the home,
  * only those of the words are listed that name a file in the folder. */

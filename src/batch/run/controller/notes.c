@@ -41,7 +41,7 @@ void notes_tell_refusal(struct notes *notes, struct display *display, const stru
     if (verdict == LOADER_LACKS_LIBRARY || verdict == LOADER_LACKS_LIBC)
         text_addf(&text, "; libraries are sent only for a program whose name stands in the "
                          "command, not in a script or an input");
-    notes_tell(notes, display, job->host, text_reader(&text));
+    notes_tell(notes, display, job->host, &(struct record){.body = text_reader(&text)});
     strbuf_fini(&text);
 }
 

@@ -6,6 +6,7 @@
 #include "base/program.h"
 #include "os/ignore.h"
 #include "os/inventory.h"
+#include "run/files/folder_modes.h"
 #include "run/files/placement.h"
 #include "run/util/tree.h"
 
@@ -25,6 +26,7 @@ struct taking {
     struct attempts *attempts;
     uint64_t job;
     struct file_receiver receiver;
+    struct map folder_modes;
 };
 
 /* The path repeats that of the folder, so that a name with ".." stays below the job's top. */
@@ -52,10 +54,14 @@ static int begin_file(struct taking *taking)
     if (!plan->root)
         return 0;
     path_of(plan, taking->job, name, path);
-    if (note->role != FILE_REMOVED)
-        return file_receiver_begin(&taking->receiver, path);
-    file_remove_tree(path);
-    return make_parents(path);
+    if (note->role == FILE_REMOVED) {
+        file_remove_tree(path);
+        return make_parents(path);
+    }
+    if (file_receiver_begin(&taking->receiver, path) < 0)
+        return -1;
+    folder_modes_take(&taking->folder_modes, path, note, true);
+    return 0;
 }
 
 static int take_record(void *context, const struct record *record)
@@ -66,11 +72,14 @@ static int take_record(void *context, const struct record *record)
         file_receiver_fini(receiver);
         return file_note_read(record->body, &receiver->note) ? begin_file(taking) : 0;
     }
-    if (record->type == RECORD_FILE_END && receiver->draft.length > 0)
-        return file_receiver_end(receiver) < 0 ? -1 : file_receiver_replace(receiver);
-    return receiver->draft.length > 0
-               ? file_receiver_add(receiver, record->body.at, rd_left(&record->body))
-               : 0;
+    if (receiver->draft.length == 0)
+        return 0;
+    if (record->type != RECORD_FILE_END)
+        return file_receiver_add(receiver, record->body.at, rd_left(&record->body));
+    if (file_receiver_end(receiver) < 0)
+        return -1;
+    file_receiver_link(receiver);
+    return file_receiver_replace(receiver);
 }
 
 static void forget_job(struct carry_over *carry, uint64_t job)
@@ -99,6 +108,7 @@ void carry_over_take(struct carry_over *carry, const struct job *job)
     if (files->has_gap || file_records_read(carry->spools, &files->spool, take_record, &taking) < 0)
         forget_job(carry, taking.job);
     file_receiver_fini(&taking.receiver);
+    folder_modes_apply(&taking.folder_modes);
 }
 
 void carry_over_end(struct carry_over *carry, const struct job *job)
@@ -140,7 +150,8 @@ static void list_changes_here(const struct carry_over *carry, struct attempts *a
 }
 
 /* Of a folder that has gone, only the top is sent. */
-static void send_name(const struct plan *plan, struct site *site, uint64_t job, const char *name)
+static void send_name(const struct plan *plan, struct site *site, uint64_t job, const char *name,
+                      struct map *first_names)
 {
     char path[PATH_BYTES], folder[PATH_BYTES];
     struct stat status;
@@ -150,21 +161,24 @@ static void send_name(const struct plan *plan, struct site *site, uint64_t job, 
         if (site->has_copy && file_mode(folder))
             sender_add_removed(&site->sender, job, name, 0);
     } else if (S_ISLNK(status.st_mode) || access(path, R_OK) == 0) {
-        sender_add_file(&site->sender, path, &status, job, name,
-                        (struct file_note){.role = FILE_INPUT, .may_vanish = true});
+        struct file_note note = {.role = FILE_INPUT, .may_vanish = true};
+        if (S_ISREG(status.st_mode) && status.st_nlink > 1)
+            text_addf(&note.linked, "%s", inode_first_name(first_names, &status, name));
+        sender_add_file(&site->sender, path, &status, job, name, note);
     }
 }
 
 void carry_over_send(struct carry_over *carry, struct site *site, uint64_t job)
 {
     struct attempts *attempts = map_get(&carry->jobs, job);
-    struct map sent = {0};
+    struct map sent = {0}, first_names = {0};
     if (!attempts || !plan_uses_scratch(carry->plan, site) || !(site->abilities & ABLE_RENEWAL))
         return;
     if (attempts->from_us && site->has_copy)
         list_changes_here(carry, attempts);
     WORDS_EACH(name, &attempts->names)
         if (set_add(&sent, path_key(name)))
-            send_name(carry->plan, site, job, name);
+            send_name(carry->plan, site, job, name, &first_names);
+    map_free_values(&first_names);
     map_fini(&sent);
 }

@@ -100,16 +100,14 @@ static uint32_t measure_link_prefix(const struct collection *collection, const c
     return found && found[strlen(top)] == '/' ? (uint32_t)(found + strlen(top) - target) : 0;
 }
 
-/* Appends the name by which the user has or gets this file too, if there is one. */
-static void find_other_name(struct collection *collection, const struct stat *status,
+/* Appends the first name by which the user has or gets this file. */
+static void find_first_name(struct collection *collection, const struct stat *status,
                             const char *name, struct strbuf *other)
 {
     const struct known *known = map_get(&tree_of(collection)->linked, inode_key(status));
-    char *first = entry_make(&collection->first_names, inode_key(status), strlen(name) + 1);
-    if (known || *first)
-        text_addf(other, "%s", known ? name_of(collection, known->name) : first);
-    else
-        memcpy(first, name, strlen(name) + 1);
+    text_addf(other, "%s",
+              known ? name_of(collection, known->name)
+                    : inode_first_name(&collection->first_names, status, name));
 }
 
 static void send_from_tree(struct collection *collection, const char *path,
@@ -118,7 +116,7 @@ static void send_from_tree(struct collection *collection, const char *path,
     if (S_ISLNK(status->st_mode))
         note.cut_bytes = measure_link_prefix(collection, path);
     if (S_ISREG(status->st_mode) && status->st_nlink > 1)
-        find_other_name(collection, status, name, &note.linked);
+        find_first_name(collection, status, name, &note.linked);
     if (collection->setup->keeps_results && S_ISREG(status->st_mode) && note.role != FILE_UNCHANGED)
         text_addf(&collection->results, "%s%c%s%c", path, 0, name, 0);
     sender_add_file(&collection->sender, path, status, 0, name, note);

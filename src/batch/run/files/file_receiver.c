@@ -89,9 +89,26 @@ static enum likeness compare_bytes(const char *path, const char *whole)
     return fits ? likeness : DIFFERS;
 }
 
-bool files_are_equal(const char *path, const char *other)
+bool files_join(const char *path, const char *other)
 {
-    return compare_bytes(path, other) == IS_EQUAL;
+    char draft[PATH_BYTES];
+    if (compare_bytes(path, other) != IS_EQUAL ||
+        linkat(AT_FDCWD, other, AT_FDCWD, spool_draft_of(path, draft), 0) < 0)
+        return false;
+    const bool is_joined = rename(draft, path) == 0;
+    unlink(draft);
+    return is_joined;
+}
+
+void file_receiver_link(const struct file_receiver *receiver)
+{
+    const struct file_note *note = &receiver->note;
+    char other[PATH_BYTES];
+    if (note->linked.length == 0 || !S_ISREG(note->mode))
+        return;
+    path_format(other, "%.*s%s", (int)(receiver->path.length - note->name.length),
+                receiver->path.text, note->linked.text);
+    files_join(receiver->draft.text, other);
 }
 
 static bool is_same_as(const struct file_receiver *receiver, const char *path, bool may_be_longer)

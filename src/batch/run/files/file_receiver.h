@@ -18,6 +18,8 @@ struct file_receiver {
 int file_receiver_begin(struct file_receiver *receiver, const char *path);
 int file_receiver_add(struct file_receiver *receiver, const void *bytes, size_t length);
 int file_receiver_end(struct file_receiver *receiver);
+/* After the end: makes the draft a hard link, if the file that its note names has come before. */
+void file_receiver_link(const struct file_receiver *receiver);
 /* After the end: puts it in its place, instead of any file that is there. */
 int file_receiver_replace(struct file_receiver *receiver);
 /* After the end: puts it at |path| unless a file is there. Returns 1 if that file has the same
@@ -38,7 +40,8 @@ bool file_receiver_is_draft(const char *path);
 /* Removes the draft, and leaves |receiver| ready for the next. */
 void file_receiver_fini(struct file_receiver *receiver);
 
-bool files_are_equal(const char *path, const char *other);
+/* Makes |path| a name of the file |other|. False if they differ, or the disk has no hard links. */
+bool files_join(const char *path, const char *other);
 /* Gives each record in the |spool| of a STREAM_FILES to |take|, until that fails. */
 int file_records_read(const struct spool_file *file, const struct spool *spool,
                       int (*take)(void *context, const struct record *record), void *context);

@@ -366,9 +366,11 @@ static void restore_linked(struct folder_copy *copy, struct baseline *baseline)
 struct renewal {
     struct folder_copy *copy;
     struct slot_tree *tree;
+    uint64_t job;
 };
 
-/* As file_copy_entry(), but an absolute link into the folder leads into the tree. */
+/* As file_copy_entry(), but hard links stay, and an absolute link into the folder leads into the
+ * tree. */
 static int copy_renewed(const struct renewal *renewal, const char *source,
                         const struct stat *status, const char *path)
 {
@@ -379,6 +381,8 @@ static int copy_renewed(const struct renewal *renewal, const char *source,
                 return symlink(path_format(inside, "%s%s%s", renewal->tree->baseline.top.text,
                                            renewal->copy->scratch->folder, target + strlen(folder)),
                                path);
+    if (S_ISREG(status->st_mode) && status->st_nlink > 1)
+        return linkat(AT_FDCWD, source, AT_FDCWD, path, 0);
     return file_copy_entry(source, status, path);
 }
 
@@ -407,6 +411,21 @@ static void renew_entry(void *context, const char *source, const char *name,
     baseline_note_all(baseline, name);
 }
 
+static void renew_mode(void *context, const char *source, const char *name,
+                       const struct stat *status)
+{
+    const struct renewal *renewal = context;
+    const struct baseline *baseline = &renewal->tree->baseline;
+    const mode_t mode = scratch_folder_mode(renewal->copy->scratch, renewal->job, source);
+    struct known *known = baseline_find(baseline, name);
+    char path[PATH_BYTES];
+    if (!mode || !known || !known->is_folder || known->mode == mode)
+        return;
+    chmod(path_format(path, "%s%s", baseline->top.text, name), mode & 07777);
+    known->mode = file_mode(path);
+    words_add(&renewal->tree->folders, name);
+}
+
 struct slot_tree *folder_copy_furnish(struct folder_copy *copy, uint32_t slot, uint64_t job)
 {
     struct slot_tree *tree = entry_make(&copy->trees, slot, sizeof(*tree));
@@ -419,6 +438,7 @@ struct slot_tree *folder_copy_furnish(struct folder_copy *copy, uint32_t slot, u
         restore_part(copy, baseline, "");
     } else {
         set_closed_modes(copy, baseline, S_IRWXU);
+        restore_parts(copy, baseline, &tree->folders);
         restore_parts(copy, baseline, &baseline->written);
         restore_parts(copy, baseline, &baseline->removed);
         restore_parts(copy, baseline, &tree->renewed);
@@ -431,9 +451,11 @@ struct slot_tree *folder_copy_furnish(struct folder_copy *copy, uint32_t slot, u
     tree->edition = copy->edition;
     tree->has_succeeded = false;
     strbuf_fini(&tree->renewed);
-    tree_walk(scratch_tree(copy->scratch, job, path), renew_entry, &(struct renewal){copy, tree},
-              NULL);
+    strbuf_fini(&tree->folders);
+    struct renewal renewal = {copy, tree, job};
+    tree_walk(scratch_tree(copy->scratch, job, path), renew_entry, &renewal, NULL);
     set_closed_modes(copy, baseline, 0);
+    tree_walk(path, renew_mode, &renewal, NULL);
     baseline_settle(baseline);
     return tree;
 }

@@ -29,6 +29,7 @@ enum { FOLDER_KEY_BYTES = 17 };
 struct slot_tree {
     struct baseline baseline;
     struct strbuf renewed; /* word list: the names that were sent with the last job */
+    struct strbuf folders; /* the same for the folders that have got another mode */
     uint64_t edition;      /* of the inventory; 0 = the tree must be made anew */
     bool has_succeeded;    /* the last job; the caller sets it */
 };

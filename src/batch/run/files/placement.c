@@ -606,20 +606,15 @@ int placement_store(struct unpacking *unpacking)
     return 0;
 }
 
-/* Where the disk has no hard links, the files stay separate. */
 void placement_link(const struct unpacking *unpacking, const char *path, const char *other)
 {
-    char draft[PATH_BYTES];
     struct stat status, first;
     if (!keyset_has(&stored, job_key(unpacking, path)) || lstat(path, &status) < 0 ||
         lstat(other, &first) < 0 || status.st_ino == first.st_ino ||
-        status.st_mode != first.st_mode || !files_are_equal(path, other) ||
-        open_file_is_written(path) || file_sync(other) < 0 ||
-        linkat(AT_FDCWD, other, AT_FDCWD, spool_draft_of(path, draft), 0) < 0)
+        status.st_mode != first.st_mode)
         return;
-    put_mark(file_stamp(&first), MARK_RELINKED);
-    if (rename(draft, path) < 0)
-        unlink(draft);
+    if (!open_file_is_written(path) && file_sync(other) == 0 && files_join(path, other))
+        put_mark(file_stamp(&first), MARK_RELINKED);
 }
 
 /* ---- files that the job has removed ---- */

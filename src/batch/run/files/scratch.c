@@ -31,10 +31,11 @@ struct lent {
     uint64_t stamp, digest, mtime_ns;
 };
 
-/* Word lists. */
+/* The texts are word lists. */
 struct loan {
     struct strbuf paths;   /* that the job has borrowed */
     struct strbuf folders; /* of its files on the host's own disk; each "" or with a last slash */
+    struct map modes;      /* path_key() -> the mode of a folder that has come for the job's tree */
 };
 
 /* The file gets its name only when it is locked. Otherwise `pvm clean` could find it unlocked, and
@@ -329,6 +330,7 @@ void scratch_release(struct scratch *scratch, uint64_t job)
     }
     strbuf_fini(&loan->paths);
     strbuf_fini(&loan->folders);
+    map_fini(&loan->modes);
     mem_free(loan);
 }
 
@@ -467,6 +469,18 @@ static bool is_lent(const struct scratch *scratch)
            (!scratch->folder || *strbuf_text(&note->name) == '/');
 }
 
+static void note_mode(struct scratch *scratch, const char *path)
+{
+    struct loan *loan = entry_make(&scratch->jobs, scratch->receiving_job, sizeof(*loan));
+    need_memory(map_put_flags(&loan->modes, path_key(path), scratch->receiver.note.mode) == 0);
+}
+
+mode_t scratch_folder_mode(const struct scratch *scratch, uint64_t job, const char *path)
+{
+    const struct loan *loan = map_get(&scratch->jobs, job);
+    return loan ? (mode_t)map_get_flags(&loan->modes, path_key(path)) : 0;
+}
+
 static int begin_file(struct scratch *scratch)
 {
     const struct file_note *note = &scratch->receiver.note;
@@ -487,6 +501,8 @@ static int begin_file(struct scratch *scratch)
         return make_parents(path) < 0 || (mkfifo(path, S_IRUSR) < 0 && errno != EEXIST) ? -1 : 0;
     if (note->role != FILE_OF_FOLDER && S_ISREG(note->mode))
         scratch_age_decoy(scratch, note->mtime_ns);
+    if (S_ISDIR(note->mode))
+        note_mode(scratch, path);
     return file_receiver_begin(&scratch->receiver, path);
 }
 
@@ -494,6 +510,7 @@ static int end_file(struct scratch *scratch)
 {
     if (file_receiver_end(&scratch->receiver) < 0)
         return -1;
+    file_receiver_link(&scratch->receiver);
     return is_lent(scratch) ? lend_file(scratch) : file_receiver_replace(&scratch->receiver);
 }
 

@@ -70,6 +70,8 @@ void scratch_furnish(struct scratch *scratch, uint64_t job, char folder[PATH_BYT
 const char *scratch_make_private(struct scratch *scratch, uint64_t job, char path[PATH_BYTES]);
 /* A RECORD_FILE_BEGIN, RECORD_FILE_DATA or RECORD_FILE_END. */
 void scratch_take(struct scratch *scratch, const struct record *record);
+/* The mode with which the folder |path| in the tree of |job| has come; 0 if it only leads on. */
+mode_t scratch_folder_mode(const struct scratch *scratch, uint64_t job, const char *path);
 /* The time of the file that was lent as |path|, or 0. */
 uint64_t scratch_lent_mtime_ns(const struct scratch *scratch, const char *path);
 /* Sets |removed| to a file that |job| has borrowed and that is gone. */
