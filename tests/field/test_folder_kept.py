@@ -67,6 +67,11 @@ def test_a_backup_whose_link_has_moved_stays_and_clean_names_it(vm):
     assert vm.read("../saved/changed/a") == "0\n"
 
 
+def test_a_run_in_a_copied_project_leaves_the_backups_of_the_first(vm):
+    vm.sh(f"""echo 0 | tee a >b; {RUN} rm ::: a; touch -d 2001-01-01 .pvm-replaced/*/used
+        cp -a . ../second; (cd ../second; {RUN} rm ::: b); cat .pvm-replaced/*/removed/a""", "0\n")
+
+
 @pytest.mark.parametrize("mode, found", [("755", 0), ("777", 2)])
 def test_backups_without_a_place_for_state(vm, mode, found):
     """They go to the folder above, unless others may write there."""

@@ -45,6 +45,19 @@ def test_an_edit_is_named_but_no_result(vm, north, options, edit):
     assert re.findall(r"(.*) ha\w+ changed here", done.err) == ["pvm run: settings"]
 
 
+@pytest.mark.parametrize("read, is_named", [("$1 b", True), ("$1", False)])
+def test_an_edited_input_is_named_if_other_jobs_read_it(vm, north, read, is_named):
+    vm.write("job", f"#!/bin/sh\n{GATE}; cat {read}")
+    done = with_edit(vm, north, f"touch a b; {RUN} --delay 0.001 ./job ::: a b", "echo new >b")
+    assert ("b has changed here" in done.err) == is_named
+
+
+@full
+def test_a_late_edit_may_hide_an_earlier_one(vm):
+    vm.sh(f"echo 1 >a; {RUN} --detach --name a cat ::: a; pvm runs a wait; echo 22 >a")
+    vm.sh("pvm runs a fetch; pvm runs a remove", err="a has changed here during or after the run")
+
+
 def test_a_new_file_is_named(vm, north):
     vm.write("job", f"#!/bin/sh\n{GATE}; [ -e stop ] || : >$1.out")
     done = with_edit(vm, north, f"{RUN} --log log ./job ::: 1 2 >output", ": >stop")
@@ -94,7 +107,8 @@ def test_jobs_see_the_copies_only_if_the_command_names_them(vm):
 
 def test_a_success_takes_a_common_name_from_a_failure(vm):
     vm.sh(f"{RUN} 'echo {{}} >report; [ {{}} = 2 ]' ::: 1 2 3; grep . report*",
-          "report:2\nreport.failed1:1\nreport.failed3:3\n")
+          "report:2\nreport.earlier1:1\nreport.failed1:1\nreport.failed3:3\n",
+          err="is now report.earlier1")
 
 
 @pytest.mark.parametrize("options", ["", pytest.param("--no-local --basefile job", marks=full),
@@ -103,6 +117,11 @@ def test_retries_find_their_checkpoint(vm, options):
     vm.write("job", STEPS)
     vm.sh(f"pvm run -j1 -S north {options} --retries 3 ./job ::: a b && ls && cat *.state",
           "a.state\nb.state\njob\n" + "step\n" * 6)
+
+
+def test_no_attempt_gets_the_checkpoint_of_another_job(vm):
+    vm.write("job", "#!/bin/sh\n[ -e state ] || echo $1 >state; cat state; [ $PVM_ATTEMPT = 2 ]")
+    vm.sh(f"{RUN} -kj2 --retries 2 ./job ::: a b", "a\nb\n")
 
 
 def test_a_retried_job_of_an_attached_run_finds_its_checkpoint(vm, north):

@@ -112,6 +112,7 @@ struct aged {
 struct others {
     const char *own_name;
     bool has_links;
+    char own_folder[ENTRY_PATH_BYTES];
     int64_t now_s;
     struct aged *entries;
     size_t count, capacity;
@@ -146,11 +147,19 @@ static bool find_folder(const char *path, char folder[ENTRY_PATH_BYTES])
     return *folder == '/' && str_equal(strrchr(folder, '/'), strrchr(path, '/'));
 }
 
+static bool lie_together(const char *one, const char *other)
+{
+    return strlen(one) == strlen(other) &&
+           strncmp(one, other, (size_t)(strrchr(one, '/') - one)) == 0;
+}
+
 static void note_other(void *context, const char *path, const char *name, const struct stat *status)
 {
     struct others *others = context;
     char entry[ENTRY_PATH_BYTES];
-    if (!(S_ISDIR(status->st_mode) || others->has_links) || !find_folder(path, entry) ||
+    if (!find_folder(path, entry) ||
+        !(S_ISDIR(status->st_mode) ||
+          (others->has_links && lie_together(entry, others->own_folder))) ||
         name[strspn(name, "0123456789abcdef-_.")] || strlen(name) != strlen(others->own_name) ||
         !cache_is_marked(entry) || str_equal(name, others->own_name) ||
         MEM_GROW(&others->entries, &others->capacity, others->count + 1) < 0)
@@ -167,6 +176,7 @@ static void trim_others(const char *entry, bool has_links, uint64_t need_bytes, 
     char cache[ENTRY_PATH_BYTES], path[ENTRY_PATH_BYTES], folder[ENTRY_PATH_BYTES];
     struct others others = {strrchr(entry, '/') + 1, has_links, .now_s = used_s_of(entry)};
     str_format(cache, sizeof(cache), "%.*s", (int)(others.own_name - entry - 1), entry);
+    find_folder(entry, others.own_folder);
     cache_remove_old_drafts(cache, others.now_s);
     file_each(cache, note_other, &others);
     if (others.count > 0)

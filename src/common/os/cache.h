@@ -41,7 +41,8 @@ bool cache_remove_unless_held(const char *entry);
  * not used for CACHE_DAYS, and the least recently used above CACHE_GIB or |count_max| in all.
  * The name of an entry is a hash or a time, so one that the user has renamed stays. */
 void cache_trim(const char *entry, uint64_t need_bytes, size_t count_max);
-/* The same where an entry may be a link to a folder of its own name. Both are removed. */
+/* The same where an entry may be a link to a folder of its own name, beside the target of |entry|.
+ * Both are removed. Any other link may be a copy of another cache's, and stays. */
 void cache_trim_linked(const char *entry, size_t count_max);
 /* Removes the drafts in |folder| that are more than a day older than |now_s|. Take that time from
  * a fresh file there, since a file server has its own clock. */

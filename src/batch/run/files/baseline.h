@@ -22,6 +22,7 @@ struct known {
     mode_t mode;
     bool is_folder;
     bool is_linked; /* the tree has it under another name too; the caller sets it */
+    bool is_listed; /* it is as the inventory has it; the caller sets it */
     char name[];
 };
 

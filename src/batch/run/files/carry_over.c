@@ -16,7 +16,8 @@
 enum { KEPT_JOBS_MAX = 10000, TICK_US = 10 * US_PER_MS };
 
 struct attempts {
-    struct strbuf names; /* word list */
+    struct strbuf names;  /* word list */
+    struct strbuf stored; /* the same for the files among them that an attached run has stored */
     /* Since 1970: the span of those in the folder itself whose files are not listed yet; or 0. */
     uint64_t from_us, until_us;
 };
@@ -51,6 +52,8 @@ static int begin_file(struct taking *taking)
         ignore_lies_in_version_control(name))
         return 0;
     words_add(&taking->attempts->names, name);
+    if (!plan->root && !S_ISDIR(note->mode))
+        words_add(&taking->attempts->stored, name);
     if (!plan->root)
         return 0;
     path_of(plan, taking->job, name, path);
@@ -91,6 +94,7 @@ static void forget_job(struct carry_over *carry, uint64_t job)
     if (carry->plan->root)
         file_remove_tree(path_format(path, "%s/.pvm-attempts/%" PRIu64, carry->plan->root, job));
     strbuf_fini(&attempts->names);
+    strbuf_fini(&attempts->stored);
     mem_free(attempts);
 }
 
@@ -174,6 +178,12 @@ void carry_over_send(struct carry_over *carry, struct site *site, uint64_t job)
     struct map sent = {0}, first_names = {0};
     if (!attempts || !plan_uses_scratch(carry->plan, site) || !(site->abilities & ABLE_RENEWAL))
         return;
+    WORDS_EACH(name, &attempts->stored) {
+        if (placement_has_clash(job, name)) { /* it would get another job's file */
+            forget_job(carry, job);
+            return;
+        }
+    }
     if (attempts->from_us && site->has_copy)
         list_changes_here(carry, attempts);
     WORDS_EACH(name, &attempts->names)

@@ -286,6 +286,7 @@ static void note_entry(const struct folder_copy *copy, struct baseline *baseline
     const uint64_t digest = is_as_listed ? entry->digest : inventory_digest(path, status);
     struct known *known = baseline_note(baseline, path + baseline->top.length, status, digest);
     known->mtime_ns = entry->mtime_ns;
+    known->is_listed = true;
     known->is_linked = S_ISREG(status->st_mode) && status->st_nlink > 1;
 }
 
@@ -472,7 +473,9 @@ void folder_copy_tell_opened(struct folder_copy *copy, const struct slot_tree *t
     path_format(folder, "%s%s/", baseline->top.text, copy->scratch->folder);
     WORDS_EACH(path, &baseline->opened) {
         const char *name = str_has_prefix(path, folder) ? path + strlen(folder) : "";
-        if (map_get(&copy->entries, path_key(name)) && set_add(&copy->opened, path_key(name)))
+        const struct known *known = *name ? baseline_find(baseline, path + baseline->top.length)
+                                          : NULL;
+        if (known && known->is_listed && set_add(&copy->opened, path_key(name)))
             words_add(&names, name);
     }
     if (names.length > 0)

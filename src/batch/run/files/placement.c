@@ -52,13 +52,14 @@ static struct keyset sources;
  * came back, and the job_key() of each that its job has got. */
 static struct keyset stored;
 
-static uint64_t job_key(const struct unpacking *unpacking, const char *name)
+static uint64_t job_key(uint64_t job, const char *name)
 {
-    return hash_number(path_key(name), unpacking->number);
+    return hash_number(path_key(name), job);
 }
 
 /* Further facts about a file in its present state, which |stored| has too. A number of a job says
- * that a failed attempt of that job has left it. */
+ * that a failed attempt of that job has left it, and the job_key() of "" that it is that job's
+ * version. */
 #define MARK_FAILED UINT64_MAX          /* any job's */
 #define MARK_CONFIRMED (UINT64_MAX - 1) /* but a job that has succeeded has written the same */
 #define MARK_RELINKED (UINT64_MAX - 2)  /* the run has given or taken one of its names */
@@ -427,7 +428,7 @@ static enum replaced_kind kind_of_ours(const struct unpacking *unpacking)
     if (has_mark(&unpacking->ours, unpacking->number))
         return REPLACED_ATTEMPT;
     if (has_mark(&unpacking->ours, MARK_FAILED))
-        return REPLACED_CHANGED;
+        return REPLACED_BESIDE;
     return unpacking->receiver.note.sent_mtime_ns ? REPLACED_CHANGED : REPLACED_UNSEEN;
 }
 
@@ -495,7 +496,7 @@ static bool fits_database(const struct unpacking *unpacking)
     char database[PATH_BYTES];
     struct stat status;
     if (!placement_is_journal(&unpacking->receiver, database) || unpacking->theirs.st_size == 0 ||
-        stat(database, &status) < 0 || keyset_has(&stored, job_key(unpacking, database)))
+        stat(database, &status) < 0 || keyset_has(&stored, job_key(unpacking->number, database)))
         return true;
     if (file_written_us(&status) >=
         (to->detached_us ? to->detached_us + unpacking->skew_us : unpacking->began_us))
@@ -591,14 +592,16 @@ int placement_store(struct unpacking *unpacking)
     const char *name = receiver->note.name.text;
     keyset_add(&stored, path_key(name));
     if (unpacking->other.length == 0)
-        keyset_add(&stored, job_key(unpacking, name));
+        keyset_add(&stored, job_key(unpacking->number, name));
     if (lstat(path, &status) < 0)
         return 0;
     keyset_add(&stored, file_stamp(&status));
+    if (unpacking->other.length == 0)
+        put_mark(file_stamp(&status), job_key(unpacking->number, ""));
     if (to->note)
         to->note(to->context,
                  &(struct returned_file){
-                     unpacking->number, job_key(unpacking, name),
+                     unpacking->number, job_key(unpacking->number, name),
                      (uint64_t)MIN_OF(status.st_size, unpacking->theirs.st_size), path});
     if (!unpacking->has_succeeded && unpacking->other.length == 0 &&
         status.st_ino == unpacking->theirs.st_ino)
@@ -609,7 +612,7 @@ int placement_store(struct unpacking *unpacking)
 void placement_link(const struct unpacking *unpacking, const char *path, const char *other)
 {
     struct stat status, first;
-    if (!keyset_has(&stored, job_key(unpacking, path)) || lstat(path, &status) < 0 ||
+    if (!keyset_has(&stored, job_key(unpacking->number, path)) || lstat(path, &status) < 0 ||
         lstat(other, &first) < 0 || status.st_ino == first.st_ino ||
         status.st_mode != first.st_mode)
         return;
@@ -740,4 +743,12 @@ bool placement_has_name(const char *name)
 bool placement_has_file(const struct stat *status)
 {
     return keyset_has(&stored, file_stamp(status));
+}
+
+bool placement_has_clash(uint64_t job, const char *name)
+{
+    struct stat status;
+    return !keyset_has(&stored, job_key(job, name)) ||
+           (lstat(name, &status) == 0 && placement_has_file(&status) &&
+            !has_mark(&status, job_key(job, "")));
 }

@@ -75,5 +75,7 @@ bool placement_is_journal(const struct file_receiver *receiver, char database[PA
 bool placement_has_name(const char *name);
 /* True if it has stored this very file, in this state. */
 bool placement_has_file(const struct stat *status);
+/* True if the file that |job| wrote as |name| has not got that name, or lost it to another job. */
+bool placement_has_clash(uint64_t job, const char *name);
 
 #endif

@@ -44,13 +44,14 @@ static void note_disputed(const struct renewal *one, const struct renewal *other
 
 void renewal_take(struct renewal *renewal, struct strbuf inventory)
 {
-    struct renewal next = {inventory, .disputed = renewal->disputed, .renewed = renewal->renewed};
+    struct renewal next = {inventory, .disputed = renewal->disputed, .renewed = renewal->renewed,
+                           .delivered = renewal->delivered};
     need_memory(inventory_index(&inventory, &next.index) == 0);
     if (renewal->inventory.length > 0) {
         note_disputed(renewal, &next, &next.disputed);
         note_disputed(&next, renewal, &next.disputed);
     }
-    renewal->disputed = renewal->renewed = (struct map){0};
+    renewal->disputed = renewal->renewed = renewal->delivered = (struct map){0};
     renewal_fini(renewal);
     *renewal = next;
 }
@@ -61,13 +62,28 @@ void renewal_fini(struct renewal *renewal)
     map_fini(&renewal->index);
     map_fini(&renewal->disputed);
     map_fini(&renewal->renewed);
+    map_fini(&renewal->delivered);
 }
 
 /* ---- one name ---- */
 
-static void add_gone(struct search *search, const char *name)
+/* True if the inputs are read during the run, from a pipe or a file. */
+static bool has_live_input(const struct options *options)
+{
+    return !options->sources[0] || !str_equal(options->sources[0], ":::");
+}
+
+/* A program that feeds the run may write one name again for each job. */
+static void note_renewed(const struct search *search, const char *name)
 {
     set_add(&search->renewal->renewed, path_key(name));
+    if (search->is_common || has_live_input(search->plan->options))
+        set_add(&search->renewal->delivered, path_key(name));
+}
+
+static void add_gone(struct search *search, const char *name)
+{
+    note_renewed(search, name);
     sender_add_removed(search->sender, search->job->number, name, 0);
 }
 
@@ -83,15 +99,9 @@ static void add_entry(struct search *search, const struct inventory_entry *entry
         (search->is_common &&
          (placement_has_name(name) || (S_ISREG(status.st_mode) && open_file_is_written(name)))))
         return;
-    set_add(&search->renewal->renewed, path_key(name));
+    note_renewed(search, name);
     sender_add_file(search->sender, name, &status, search->job->number, name,
                     (struct file_note){.role = FILE_INPUT, .may_vanish = true});
-}
-
-/* True if the inputs are read during the run, from a pipe or a file. */
-static bool has_live_input(const struct options *options)
-{
-    return !options->sources[0] || !str_equal(options->sources[0], ":::");
 }
 
 static void compare_name(struct search *search, const char *name)

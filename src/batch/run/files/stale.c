@@ -29,28 +29,38 @@ static void add_name(struct names *names, const char *name)
         text_addf(names->text, "%s%.200s", names->count > 1 ? ", " : "", name);
 }
 
-static void end_sentence(const struct names *names, const char *rest)
+static void end_sentence(const struct names *names, const char *when, const char *rest)
 {
     if (names->count > NAMED_MAX)
         text_addf(names->text, " and %zu more", names->count - NAMED_MAX);
     if (names->count > 0)
-        text_addf(names->text, " %s changed here during the run, %s",
-                  names->count == 1 ? "has" : "have", rest);
+        text_addf(names->text, " %s changed here %s the run, %s",
+                  names->count == 1 ? "has" : "have", when, rest);
 }
 
-/* False if the change is the run's own, has gone with a job, or has come after the last job. */
+/* False if the change is the run's own, or has gone with the jobs that need it. */
 static bool is_news(const struct stale_search *search, const char *name)
 {
-    struct stat status;
     if (search->returned ? map_get(search->returned, path_key(name)) != NULL
                          : placement_has_name(name))
         return false;
+    const struct renewal *copies = search->copies;
+    const bool was_opened = map_get(search->opened, path_key(name));
     if (plan_is_log(search->plan, name) ||
-        (search->copies && map_get(&search->copies->renewed, path_key(name))))
+        (copies && map_get(was_opened ? &copies->delivered : &copies->renewed, path_key(name))))
         return false;
-    if (lstat(name, &status) < 0)
-        return !replaced_has_removed(search->plan->options->detaches ? search->run_us : 0, name);
-    return file_ctime_ns(&status) / NS_PER_US <= search->until_us;
+    return file_mode(name) ||
+           !replaced_has_removed(search->plan->options->detaches ? search->run_us : 0, name);
+}
+
+static void add_finding(struct findings *findings, const char *name, bool was_opened)
+{
+    const struct stale_search *search = findings->search;
+    struct stat status;
+    if (lstat(name, &status) < 0 || file_ctime_ns(&status) / NS_PER_US <= search->until_us)
+        add_name(was_opened ? &findings->opened : &findings->unopened, name);
+    else if (was_opened && search->doubts_late)
+        add_name(&findings->unopened, name);
 }
 
 /* As the file to which the user's shell leads the run's output. */
@@ -80,9 +90,9 @@ static void compare_entry(struct findings *findings, const struct inventory_entr
     if (!was_opened && is_being_written(entry->name))
         return;
     if (was_opened || (search->plan->options->holds && file_mode(entry->name)))
-        add_name(&findings->opened, entry->name);
+        add_finding(findings, entry->name, true);
     else if (is_unknown || !has_own_writers(search))
-        add_name(&findings->unopened, entry->name);
+        add_finding(findings, entry->name, false);
 }
 
 static void find_new(struct findings *findings)
@@ -96,7 +106,7 @@ static void find_new(struct findings *findings)
             !strstr(entry.name, FAILED_ENDING) && !map_get(&copies->index, path_key(entry.name)) &&
             !inventory_is_outside(&copies->inventory, &copies->index, entry.name) &&
             is_news(search, entry.name) && !is_being_written(entry.name))
-            add_name(&findings->unopened, entry.name);
+            add_finding(findings, entry.name, false);
     strbuf_fini(&now);
 }
 
@@ -107,7 +117,7 @@ static void compare_sent(void *context, const char *path, const char *below,
     const struct stale_search *search = findings->search;
     if (S_ISREG(status->st_mode) && file_written_us(status) >= search->run_us &&
         !placement_has_file(status) && is_news(search, path) && !is_being_written(path))
-        add_name(&findings->opened, path);
+        add_finding(findings, path, true);
 }
 
 static const char *remedy_for(const struct options *options)
@@ -124,6 +134,7 @@ void stale_describe(const struct stale_search *search, struct strbuf *warning,
     const struct options *options = search->plan->options;
     struct findings findings = {search, {.text = warning}, {.text = remark}};
     char rest[PATH_BYTES];
+    const char *when = options->detaches ? "during or after" : "during";
     if (search->copies)
         INVENTORY_EACH(entry, &search->copies->inventory)
             compare_entry(&findings, &entry);
@@ -131,7 +142,8 @@ void stale_describe(const struct stale_search *search, struct strbuf *warning,
         find_new(&findings);
     WORDS_EACH(path, &search->sent)
         tree_follow(path, compare_sent, &findings, NULL);
-    end_sentence(&findings.opened, path_format(rest, "but jobs in a copy had the old version; %s",
-                                               remedy_for(options)));
-    end_sentence(&findings.unopened, "which jobs in a copy have not seen");
+    end_sentence(
+        &findings.opened, when,
+        path_format(rest, "but jobs in a copy had the old version; %s", remedy_for(options)));
+    end_sentence(&findings.unopened, when, "which jobs in a copy have not seen");
 }

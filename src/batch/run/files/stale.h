@@ -20,6 +20,7 @@ struct stale_search {
     const struct map *returned; /* the same for returned files; NULL = ask run/files/placement.h */
     struct strbuf sent;         /* word list: further files and folders that hosts have got */
     bool has_jobs_here;
+    bool doubts_late; /* a change after |until_us| gets a remark: it may hide an earlier one */
     uint64_t run_us, until_us; /* since 1970: its start, and the end of its last job elsewhere */
 };
 

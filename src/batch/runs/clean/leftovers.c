@@ -193,9 +193,9 @@ static void visit_backup(struct sweep *sweep, const char *path, const char *name
     path_format(link, "%s/" BACKUP_ORIGIN "/" IGNORE_REPLACED "/%s", parent_of(path, place),
                 cache_is_marked(path) ? name : "");
     if (access(link, F_OK) < 0)
-        sweep_take(
-            sweep, "backup", path,
-            "its link in " IGNORE_REPLACED " has moved or gone; remove it unless you need it", -1);
+        sweep_take(sweep, "backup", path,
+                   "its link in " IGNORE_REPLACED " has moved or gone; this may be the only copy",
+                   -1);
 }
 
 static void visit_backups(struct sweep *sweep, const char *path, const char *name)

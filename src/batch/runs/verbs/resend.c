@@ -93,7 +93,7 @@ static void review_job(const struct resend *resend, uint64_t number, struct stal
     strbuf_fini(&inputs);
 }
 
-static void warn_of_stale(const struct resend *resend)
+static void warn_of_stale(const struct resend *resend, bool doubts_late)
 {
     const struct options *options = &resend->spec->options;
     const struct locator *locator = &resend->client->found.locator;
@@ -108,6 +108,7 @@ static void warn_of_stale(const struct resend *resend)
                                   &resend->catalog->opened,
                                   &returned,
                                   .has_jobs_here = !options->no_local && !options->only_hosts,
+                                  .doubts_late = doubts_late,
                                   .run_us = locator->id};
     for (uint64_t number = 1; number <= resend->catalog->count; number++)
         review_job(resend, number, &search);
@@ -164,7 +165,7 @@ int resend_changed(const struct resend *resend)
     list_inputs(resend, &inputs);
     if (former >= 0) {
         store_results(resend);
-        warn_of_stale(resend);
+        warn_of_stale(resend, false);
         WORDS_EACH(path, &common)
             stage_pack(&packing, path, true);
         stage_pack_lists(&packing, &resend->spec->plan);
@@ -202,7 +203,7 @@ void resend_warn(const struct resend *resend)
                     "pvm run: %s has changed since it was sent; jobs may find the old one "
                     "until add, retry or resume sends it\n",
                     path);
-    warn_of_stale(resend);
+    warn_of_stale(resend, true);
     leave_folder(resend, former);
     strbuf_fini(&common);
 }
