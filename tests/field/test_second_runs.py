@@ -159,7 +159,7 @@ def test_a_host_keeps_what_cannot_be_stored(vm, north, mounts):
 def test_a_good_run_has_few_lines(vm, way, lines):
     vm.write("model.py", "")
     vm.write("job", f"""#!/bin/sh\n{sys.executable} -SEc 'import model'; gzip $1; echo 1 >index
-                        mkdir -p env; : >env/pyvenv.cfg""")
+                        mkdir -p env $1; : >env/pyvenv.cfg""")
     done = vm.sh(f"touch a b; {RUN} {way} ./job ::: a b 2>&1")
     assert len(done.out.splitlines()) == lines and "pycache" not in done.out
     if way:

@@ -134,13 +134,13 @@ static void warn_of_file(const struct unpacking *unpacking, uint64_t *count, con
                     "further files are treated in this way without a warning");
 }
 
-/* The same for news that a good run has too, and only for the first file. */
+/* The same for news that needs no action, and only for the first file. */
 static void remark_on_file(const struct unpacking *unpacking, bool *is_told, const char *news)
 {
     char text[PATH_BYTES];
     if (!*is_told)
         display_remark(unpacking->to->display,
-                       path_format(text, "job %" PRIu64 " wrote %s on %s %s", unpacking->number,
+                       path_format(text, "job %" PRIu64 " wrote %s on %s%s", unpacking->number,
                                    unpacking->receiver.note.name.text, unpacking->job->host, news));
     *is_told = true;
 }
@@ -206,7 +206,8 @@ static enum sideline sideline_of_failure(const struct unpacking *unpacking)
  * copy, because the next attempt may write into the file. Without room there is no copy. */
 static void note_failed(struct unpacking *unpacking, const struct stat *status)
 {
-    static uint64_t count;
+    static bool is_told;
+    char news[PATH_BYTES];
     const char *path = unpacking->receiver.path.text, *draft = unpacking->receiver.draft.text;
     put_mark(file_stamp(status), unpacking->number);
     put_mark(file_stamp(status), MARK_FAILED);
@@ -215,11 +216,13 @@ static void note_failed(struct unpacking *unpacking, const struct stat *status)
                           !ignore_lies_in_version_control(path) &&
                           file_copy_entry(path, status, draft) == 0 && offer_beside(unpacking) >= 0;
     failed_files_add(&unpacking->failed, path, true, has_copy ? unpacking->other.text : "");
-    if (has_copy && count == 0)
-        warn_of_file(
-            unpacking, &count,
-            ", but %s, so it is stored as %s too; such copies stay until their job succeeds",
-            sidelines[sideline_of_failure(unpacking)].cause, unpacking->other.text);
+    if (has_copy)
+        remark_on_file(
+            unpacking, &is_told,
+            path_format(
+                news,
+                ", but %s, so it is stored as %s too; such copies stay until their job succeeds",
+                sidelines[sideline_of_failure(unpacking)].cause, unpacking->other.text));
     text_cut(&unpacking->other, 0);
 }
 
@@ -263,7 +266,7 @@ static int replace_ours(struct unpacking *unpacking, enum replaced_kind kind)
             unpacking, &is_told,
             path_format(
                 news,
-                "without being sent yours, which is now %s; further such files go to that "
+                " without being sent yours, which is now %s; further such files go to that "
                 "folder too. If jobs need the old content, send it in the copy of this folder "
                 "or with --basefile",
                 replacement.kept));
@@ -414,7 +417,7 @@ static bool takes_equal(struct unpacking *unpacking)
         file_receiver_touch(receiver);
     else if (ours->st_size > 0 && receiver->note.role != FILE_MATCHED)
         remark_on_file(unpacking, &is_told,
-                       "as it is here already; equal files are stored once, so if jobs append to "
+                       " as it is here already; equal files are stored once, so if jobs append to "
                        "that file, give each job a name of its own");
     keyset_add(&stored, inode_key(ours));
     return true;

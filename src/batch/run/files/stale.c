@@ -49,8 +49,7 @@ static bool is_news(const struct stale_search *search, const char *name)
     if (plan_is_log(search->plan, name) ||
         (copies && map_get(was_opened ? &copies->delivered : &copies->renewed, path_key(name))))
         return false;
-    return file_mode(name) ||
-           !replaced_has_removed(search->plan->options->detaches ? search->run_us : 0, name);
+    return !replaced_has_removed(search->plan->options->detaches ? search->run_us : 0, name);
 }
 
 static void add_finding(struct findings *findings, const char *name, bool was_opened)
