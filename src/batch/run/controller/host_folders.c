@@ -3,9 +3,9 @@
 #include "run/controller/host_folders.h"
 
 #include "os/clock.h"
-#include "run/files/first_names.h"
+#include "run/util/first_names.h"
 #include "run/files/folder_copy.h"
-#include "run/files/folder_state.h"
+#include "run/util/folder_state.h"
 #include "run/files/stale.h"
 #include "system/file.h"
 

@@ -3,7 +3,7 @@
 #include "run/files/failed_files.h"
 
 #include "base/hash.h"
-#include "run/files/folder_state.h"
+#include "run/util/folder_state.h"
 #include "run/files/replaced.h"
 #include "run/util/tree.h"
 

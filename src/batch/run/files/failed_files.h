@@ -4,7 +4,7 @@
  * happen in another run and under another number, so a job is known by its inputs.
  *
  * A list has two words for each file: the three numbers in hexadecimal and the path, with blanks;
- * and the path of the copy. It is kept in run/files/folder_state.h, under a hash of the inputs.
+ * and the path of the copy. It is kept in run/util/folder_state.h, under a hash of the inputs.
  */
 #ifndef RUN_FILES_FAILED_FILES_H
 #define RUN_FILES_FAILED_FILES_H

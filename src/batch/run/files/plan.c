@@ -15,7 +15,7 @@
 #include "base/program.h"
 #include "os/inventory.h"
 #include "os/spawn.h"
-#include "run/files/folder_state.h"
+#include "run/util/folder_state.h"
 #include "run/util/folder.h"
 #include "run/util/termseq.h"
 #include "run/util/tree.h"

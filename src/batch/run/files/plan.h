@@ -37,7 +37,7 @@ struct plan {
     struct strbuf warnings; /* word list, for the user */
     bool is_nested;         /* a job has started the run */
     bool is_of_older_release; /* which has started this detached run, and packs no folder */
-    bool was_copied;          /* the folder, by an earlier run: run/files/folder_state.h */
+    bool was_copied;          /* the folder, by an earlier run: run/util/folder_state.h */
     uint32_t umask;
     struct allowance allowance;
     const char *root; /* below which the files of absolute paths are; NULL = the real one */

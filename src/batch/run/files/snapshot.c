@@ -6,7 +6,7 @@
 #include "os/clock.h"
 #include "os/inventory.h"
 #include "run/files/failed_files.h"
-#include "run/files/first_names.h"
+#include "run/util/first_names.h"
 #include "run/util/tree.h"
 #include "system/open_file.h"
 

@@ -22,7 +22,7 @@ struct snapshot {
     bool takes_recent;      /* the user has just edited, so only an open file is being written */
     const struct map *sent; /* path_key() of the names that an earlier copy has */
     const struct map *returned; /* the same for returned files; may be NULL */
-    struct strbuf first_names;  /* run/files/first_names.h */
+    struct strbuf first_names;  /* run/util/first_names.h */
 };
 
 /* Lists the folder anew into |inventory| (os/inventory.h). */

@@ -3,9 +3,9 @@
 #include "runs/journal/stage.h"
 
 #include "base/hash.h"
-#include "run/files/first_names.h"
+#include "run/util/first_names.h"
 #include "run/files/folder_copy.h"
-#include "run/files/folder_state.h"
+#include "run/util/folder_state.h"
 #include "runs/journal/registry.h"
 #include "system/descriptors.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The key has no device, because that may change with a reboot. */
-#include "run/files/folder_state.h"
+#include "run/util/folder_state.h"
 
 #include "base/hash.h"
 #include "run/util/tree.h"

@@ -7,8 +7,8 @@
  * folders, and no file is looked at. It is a word list of names such as "./a/b". A folder whose
  * names are all there also stands as "./a/".
  */
-#ifndef RUN_FILES_FIRST_NAMES_H
-#define RUN_FILES_FIRST_NAMES_H
+#ifndef RUN_UTIL_FIRST_NAMES_H
+#define RUN_UTIL_FIRST_NAMES_H
 
 #include "run/util/text.h"
 

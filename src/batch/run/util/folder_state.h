@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The facts about a folder that outlast a run, in a place for state (settings/places.h):
  * STATE/folders/KEY/NAME, where KEY is a hash of the folder's real path and inode. */
-#ifndef RUN_FILES_FOLDER_STATE_H
-#define RUN_FILES_FOLDER_STATE_H
+#ifndef RUN_UTIL_FOLDER_STATE_H
+#define RUN_UTIL_FOLDER_STATE_H
 
 #include "run/util/file.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Reads folders breadth first. */
-#include "run/files/first_names.h"
+#include "run/util/first_names.h"
 
 #include "base/hash.h"
 #include "run/util/tree.h"
