@@ -219,7 +219,8 @@ END""", "Rscript fit.R {}", "1 2", "echo 'n <- 9' >settings.R"),
     Case("cargo", "cargo", r"""for n in 1 2; do cargo -q new --vcs none p$n
              echo "const N: u8 = $n;" 'fn main() { println!("{}", N); }
                    #[test] fn odd() { assert!(N % 2 == 1); }' >p$n/src/main.rs
-             printf '[profile.dev]\nincremental = false\n' >>p$n/Cargo.toml; done""",
+             printf '[profile.dev]\nincremental = false\nstrip = true\n' >>p$n/Cargo.toml
+             done""",
          "cd {} && cargo -q run --offline && cargo -q test --offline >test.log 2>&1", "p?",
          "sed -i 's/u8 = /u8 = 1/' p?/src/main.rs", "p?/target/* p?/test.log",
          "for p in p?; do $p/target/debug/$p; grep -o '. passed; . failed' $p/test.log; done",

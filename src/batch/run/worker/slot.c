@@ -400,7 +400,7 @@ static void take_file_error(struct slot *slot, struct strbuf *error)
 static void gather_files(struct slot *slot)
 {
     struct strbuf error = {0};
-    if (slot->collection.slot_tree)
+    if (slot->collection.slot_tree && !scratch_is_damaged(&slot->place->scratch))
         folder_copy_tell_opened(&slot->place->copy, slot->collection.slot_tree,
                                 &slot->outbox->batch);
     collection_gather(&slot->collection, &error);
