@@ -49,12 +49,13 @@ static bool is_left_out(void *context, const char *path, const char *name,
         map_get(snapshot->returned, path_key(name)) &&
         !first_names_have(&choice->first_names, name))
         return true;
-    if (file_ctime_ns(status) / NS_PER_US < snapshot->run_us)
+    const bool is_new = first_names_lack(&choice->first_names, name);
+    if (file_ctime_ns(status) / NS_PER_US < snapshot->run_us && !is_new)
         return false;
     choice->has_met_new = true;
     if (S_ISDIR(status->st_mode))
         return false;
-    if (map_get(snapshot->sent, path_key(name)) || !first_names_lack(&choice->first_names, name)) {
+    if (map_get(snapshot->sent, path_key(name)) || !is_new) {
         choice->has_met_edit |= S_ISLNK(status->st_mode) || !open_file_is_written(path);
         return false;
     }
