@@ -51,7 +51,7 @@ LINES = [
     ("RUN --wd 'd/{}' sh -c 'echo ${PWD##*/} >f' ::: a 'b c'; cat d/*/f", "a\nb c\n", 0, ""),
     (">d; RUN --wd {} echo ::: d e", "e\n", 1, "cannot make or enter d"),
     ("mkdir d; cp /bin/echo d/e; RUN --wd {} ./e x{} ::: d n d", "xd\nxd\n", 1, "cannot start"),
-    ("RUN --wd . pwd ::: -P | grep -cx $PWD", "1\n", 0, ""),
+    ("RUN --wd . -- pwd ::: -P | grep -cx $PWD", "1\n", 0, ""),
     (">f; RUN --wd ... ::: 'ls; >g' ls; ls", "f\n", 0, "wrote g in its temporary folder"),
     ("mkdir -p d/e; echo a >d/e/f; ln -s e d/l; echo b >1.x; echo c >2.x;"
      "RUN --wd ... --bf d --bf '*.x' cat ::: d/l/f 2.x", "a\nc\n", 0, ""),
