@@ -110,6 +110,7 @@ def test_tasks_spawn_themselves_on_hosts_without_any_c_library(vm, old, hosts):
     vm.sh("./task old old older h0", "ENOENT\n", err=SENT)
 
 
+@pytest.mark.full
 def test_a_detached_run_borrows_from_the_users_computer(vm, old):
     lack_libuv(old)
     vm.sh(f"pvm add old && {THERE} --detach --name far ./m ::: 1 2")
@@ -155,6 +156,7 @@ def test_python_works_with_the_hosts_c_library(vm, old):
     """).out == "True\n"
 
 
+@pytest.mark.full
 def test_a_library_that_lacks_a_function_is_replaced(vm, old):
     vm.sh("cc -shared -x c /dev/null -o empty.so -Wl,-soname,libuv.so.1")
     systems.replace_file(old, systems.libraries_of(vm.folder / "m")["libuv.so.1"],

@@ -80,7 +80,8 @@ OWN = [
     ("RUN --log k --results w echo ::: a; >w/1/a/stdout;"
      "RUN --log k --results w --resume echo ::: a; cat w/1/a/stdout", "a\n", 0, ""),
     ("RUN echo ::: 1 >/dev/full", "", 255, "No space left on device; make room"),
-    ("TMPDIR=/dev/null RUN seq ::: 99999", "", 255, "or set TMPDIR"),
+    ("TMPDIR=/dev/null RUN seq ::: 99999 | wc -l", "99999\n", 0, ""),
+    ("cd /proc; TMPDIR=/dev/null RUN seq ::: 99999", "", 255, "or set TMPDIR"),
     ("RUN --return {}.png true ::: a", "", 1, "cannot return a.png"),
     (": >a.old; RUN --return {}.old true ::: a", "", 0, "job 1 has not written a.old"),
     (": >a.old; RUN --return '{}.o*' true ::: a", "", 0, "job 1 has not written a.old"),
@@ -129,6 +130,7 @@ def test_values_reach_the_program_as_they_are_also_inside_the_quotes_of_a_shell(
               "a\nb", "{}", ";", "~"]
     for command in (["printf", "%s."], *(["--shell", "printf %s. " + form] for form in (
             "{}", '"{}"', "'{}'", '"$(printf %s {})"', "{} # {}"))):
+        command.insert(command.count("--shell"), "--")  # some values look like options
         desk.end(desk.popen(["pvm", "run", "-k", *command, ":::", *values]),
                  "".join(value + "." for value in values), err="")
     desk.expect_nothing_left()

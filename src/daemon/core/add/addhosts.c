@@ -123,13 +123,14 @@ static bool is_asked_for(const struct node *node, const char *line)
     return is_open;
 }
 
-/* A run may try a computer that is off for hours, so only a request for nothing else must wait. */
+/* A run may try a computer that is off for hours, so only a request for the same host must wait.
+ * PvmDupHost would tell its caller that the host is there. */
 static bool is_repeated(const struct node *node, const struct wire_texts *names)
 {
-    size_t i = 0;
-    while (i < names->count && is_asked_for(node, names->items[i]))
-        i++;
-    return i == names->count;
+    for (size_t i = 0; i < names->count; i++)
+        if (is_asked_for(node, names->items[i]))
+            return true;
+    return false;
 }
 
 static void answer_status(struct node *node, const struct command_id *id, int32_t status)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* pvm_addhosts(). The request travels through the log (core/replicated/command.h), and the master
  * runs it as a job (core/add/add.h). The answer has a host tid or an error for each name, or
- * PvmAlready while other such requests are adding all its hosts. It waits up to ADD_ANSWER_NS until
+ * PvmAlready while another such request adds one of its hosts. It waits up to ADD_ANSWER_NS until
  * all hosts know the new ones. */
 #ifndef CORE_ADD_ADDHOSTS_H
 #define CORE_ADD_ADDHOSTS_H
