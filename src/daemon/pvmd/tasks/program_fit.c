@@ -162,7 +162,9 @@ static int fill_entry(const struct fitting *fitting, enum libc choice)
         failure = link_set(&fitting->libc, libc);
     if (!failure)
         failure = link_program(fitting);
-    return failure ? failure : write_program(fitting, choice == LIBC_OF_HOST ? NULL : libc);
+    if (!failure)
+        failure = write_program(fitting, choice == LIBC_OF_HOST ? NULL : libc);
+    return failure;
 }
 
 static void name_entry(const struct fitting *fitting, enum libc choice)
