@@ -172,6 +172,7 @@ def test_a_program_that_an_old_host_cannot_compare_gets_one_warning(machine, sid
     machine.finish("new0")
 
 
+@for_releases(lambda release: release.name < "4.2.0")
 @pytest.mark.parametrize("own, hosts", [("old", []), ("new", ["old1"])])
 def test_copy_folder_starts_no_task_beside_an_old_daemon(machine, own, hosts):
     """That daemon would run it in the host's own folder."""

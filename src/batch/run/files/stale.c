@@ -139,8 +139,11 @@ void stale_describe(const struct stale_search *search, struct strbuf *warning,
             compare_entry(&findings, &entry);
     if (search->copies && !has_own_writers(search) && !options->holds)
         find_new(&findings);
+    struct map compared = {0};
     WORDS_EACH(path, &search->sent)
-        tree_follow(path, compare_sent, &findings, NULL);
+        if (set_add(&compared, path_key(path)))
+            tree_follow(path, compare_sent, &findings, NULL);
+    map_fini(&compared);
     end_sentence(
         &findings.opened, when,
         path_format(rest, "but jobs in a copy had the old version; %s", remedy_for(options)));
