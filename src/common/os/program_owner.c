@@ -3,11 +3,19 @@
 #include "os/program_files.h"
 
 #include "base/str.h"
+#include "system/private_mount.h"
 
 #include <string.h>
 #include <unistd.h>
 
 enum { PATH_BYTES = 4096, LINKS_MAX = 40 };
+
+/* A replica of system/private_mount.h is ours, but stands for a folder of root. */
+static bool is_replica(const struct stat *status)
+{
+    return status->st_uid == geteuid() && S_ISDIR(status->st_mode) &&
+           (status->st_mode & 07777) == PRIVATE_MOUNT_REPLICA_MODE;
+}
 
 /* In a user namespace root and all other accounts have one number. It counts as root's from / down
  * to the first folder in which others can have made a file. */
@@ -23,12 +31,14 @@ bool program_files_are_trusted_with(const char *path, uid_t installer)
         str_format(part, sizeof(part), "%.*s", (int)length, way);
         if (lstat(part, &status) < 0)
             return false;
+        if (length == 1 && is_replica(&status) && lstat("/etc", &status) < 0)
+            return false;
         if (length == 1)
             root = top = status.st_uid;
         if (status.st_uid != 0 && status.st_uid != root && status.st_uid != geteuid() &&
             (status.st_uid != installer || installer == top))
             return false;
-        if (status.st_uid != root || (status.st_mode & S_IWOTH))
+        if ((status.st_uid != root && !is_replica(&status)) || (status.st_mode & S_IWOTH))
             root = 0;
         if (!S_ISLNK(status.st_mode))
             continue;

@@ -150,7 +150,10 @@ static int child_exec(const struct start *start)
         *plan->noted_pid = getpid();
     if (child_set_files(start) < 0)
         return errno;
-    child_enter_directory(plan);
+    if (plan->enter)
+        plan->enter(plan->context);
+    else
+        child_enter_directory(plan);
     limits_restore_files();
     scheduling_usual_slices();
     if (plan->cpu_count > 0) /* before exec, so that its first pages are in the right place */
@@ -223,6 +226,8 @@ int spawn_process(const struct spawn_plan *plan, pid_t *pid)
     int failure = -ENOSYS; /* as from a refused clone */
     if (plan->search)
         failure = start_unawaited(&start, pid);
+    else if (plan->enter)
+        failure = start_by_fork(&start, pid);
     else if (!clone_is_refused)
         failure = start_quickly(&start, pid);
     if (failure < 0) {

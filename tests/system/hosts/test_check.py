@@ -18,9 +18,9 @@ from sshbed import HOME
 
 pytestmark = [pytest.mark.root, pytest.mark.seconds(40)]
 
-STEPS = ["name", "login", "daemon", "udp", "ssh", "direct", "clock", "folder"]
-GOOD = "ok ok ok ok - ok ok ok"
-DOCS = pvmtest.Build().source / "docs"  # the last step is `ok` only in a shared folder
+STEPS = ["name", "login", "daemon", "udp", "ssh", "direct", "clock", "folder", "mount"]
+GOOD = "ok ok ok ok - ok ok ok ok"
+DOCS = pvmtest.Build().source / "docs"  # the step `folder` is `ok` only in a shared folder
 
 
 def command(site, *words, folder=DOCS):
@@ -97,7 +97,7 @@ def test_a_good_host_passes_all_steps_and_nothing_stays_when_the_command_ends(bu
 
 
 def test_where_only_ssh_passes_it_carries_the_traffic(lab, survey):
-    survey.expect("south", "ok ok ok note ok note ok note", ssh="carries",
+    survey.expect("south", "ok ok ok note ok note ok note ok", ssh="carries",
                   udp=r"port \d+ of %s.*PVM_PORTS" % lab.bed.address("south"),
                   direct="no TCP connection.*PVM_PORTS", folder=HOME + " is there, with")
 
@@ -107,8 +107,9 @@ def test_a_host_behind_a_gateway_needs_no_address_here(survey):
 
 
 def test_a_wrong_clock_and_a_worker_that_cannot_probe_are_notes(survey):
-    survey.expect("late", "ok ok ok ok - ok note note", clock="1 h 0 min behind")
-    survey.expect("old", "ok ok ok ok - note note note", direct="not tried.*ended too early")
+    survey.expect("late", "ok ok ok ok - ok note note ok", clock="1 h 0 min behind")
+    survey.expect("old", "ok ok ok ok - note note note note",
+                  direct="not tried.*ended too early")
 
 
 def test_bad_names_logins_and_daemons_each_fail_at_their_step(survey):
@@ -126,8 +127,8 @@ def test_a_hostfile_json_and_a_folder_that_is_not_there(lab):
     check = Check(lab, hostfile, "--json", folder="/tmp/only-here")
     check.rows = [tuple(row.values()) for row in json.loads(check.out)["steps"]]
     check.expect("home", "-", name="this computer")
-    check.expect("north", "ok ok ok ok - ok ok note", folder="is not there")
-    check.expect("home-1", "- - ok ok - ok ok ok")
+    check.expect("north", "ok ok ok ok - ok ok note ok", folder="is not there")
+    check.expect("home-1", "- - ok ok - ok ok ok ok")
     assert check.status == 0 and len(check.rows) == 17
     expect_clean(lab)
 
@@ -176,7 +177,7 @@ def test_a_running_machine_is_left_as_it_is_and_for_another_one_its_host_is_a_no
     site.bed.sh("home", f"mkdir {site.machine.tmp}/other")
     site.machine.env["PVM_TMP"] += "/other"
     check = Check(site, "north")
-    check.expect("north", "ok ok note ok - ok ok ok", daemon="another virtual machine")
+    check.expect("north", "ok ok note ok - ok ok ok ok", daemon="another virtual machine")
     assert check.status == 0
     outcome = site.pvm("add", "nowhere.invalid")
     assert "0 successful" in outcome.out and "`pvm check nowhere.invalid`" in outcome.err

@@ -78,7 +78,7 @@ static void describe_copy(const struct strbuf *inventory, bool has_own, struct s
         text_addf(text, "; the copy lacks %s", left_out);
     if (has_own)
         text_addf(text, "; absolute paths still lead to the host's own folder "
-                        "(`pip install -e` writes such paths)");
+                        "(`pip install -e` writes such paths), unless you give --same-path");
 }
 
 /* Returns why |site| gets no inventory, or NULL. */
@@ -86,6 +86,8 @@ static const char *find_obstacle(const struct plan *plan, const struct site *sit
 {
     if (!(site->abilities & (plan->options->copies_folder ? ABLE_COPY_FOLDER : ABLE_FOLDER)))
         return "that host has an older release of PVM";
+    if (plan->options->has_same_path && !(site->abilities & ABLE_SAME_PATH))
+        return "--same-path needs PVM 4.3.0 on that host; update it, or give --copy-folder instead";
     return plan->is_of_older_release ? "an older release of PVM has started the run" : NULL;
 }
 
@@ -109,7 +111,7 @@ bool host_folders_decide(struct host_folders *folders, struct site *site)
     site->is_refused = wants_copy && *reason &&
                        (plan->options->copies_folder || (plan->was_copied && !obstacle));
     if (site->has_copy) {
-        describe_copy(site->inventory, has_own, &site->remark);
+        describe_copy(site->inventory, has_own && !plan->options->has_same_path, &site->remark);
     } else if (site->is_refused) {
         text_addf(&site->remark, "this folder cannot be sent, because %s", reason);
     } else if (plan_uses_scratch(plan, site)) {
@@ -304,7 +306,7 @@ void host_folders_fini(struct host_folders *folders)
 void host_folders_show(const struct plan *plan, struct display *display)
 {
     struct host_folders folders = {{plan, .run_us = NEVER}, .display = display};
-    struct site site = {.abilities = ABLE_FOLDER | ABLE_COPY_FOLDER};
+    struct site site = {.abilities = ABLE_FOLDER | ABLE_COPY_FOLDER | ABLE_SAME_PATH};
     host_folders_decide(&folders, &site);
     if (site.remark.length > 0)
         display_say(display, "on a host that lacks this folder: %s", site.remark.text);

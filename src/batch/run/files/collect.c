@@ -7,6 +7,7 @@
 #include "base/program.h"
 #include "os/clock.h"
 #include "os/ignore.h"
+#include "run/util/same_path.h"
 #include "run/util/tree.h"
 
 #include <errno.h>
@@ -69,6 +70,7 @@ static void make_folders_for(const struct collection *collection, const char *pa
     while (!pattern[plain.length] && plain.length > 0 && plain.text[plain.length - 1] == '/')
         text_cut(&plain, plain.length - 1);
     template_expand_for(&collection->setup->template, plain.text, collection->job, value, &name);
+    same_path_shorten(collection->scratch->same_names, &name);
     locate_name(collection, name.text, &path);
     make_parents(path.text);
     strbuf_fini(&plain);
@@ -277,6 +279,8 @@ static size_t find_word(struct origin *origin, const char *word, const char *val
     template_expand_for(&collection->setup->template, word, collection->job, value, name);
     if (strpbrk(word, wildcards))
         expand_pattern(collection, word, value, &pattern);
+    same_path_shorten(collection->scratch->same_names, name);
+    same_path_shorten(collection->scratch->same_names, &pattern);
     const char *rest = path_after_dot(name->text);
     if (rest)
         origin->role = find_names(collection, rest, path_after_dot(strbuf_text(&pattern)), names);

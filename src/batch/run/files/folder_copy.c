@@ -250,8 +250,8 @@ static int place_link(const struct folder_copy *copy, const struct baseline *bas
         return symlink(name, path);
     while (str_has_prefix(name, "../"))
         name += strlen("../");
-    locate_entry(copy, baseline, name, target);
-    return symlink(target, path);
+    const char *users = locate_entry(copy, baseline, name, target);
+    return symlink(copy->scratch->same_names ? users : target, path);
 }
 
 /* FAT and some file servers refuse the mode. */
@@ -376,7 +376,8 @@ static int copy_renewed(const struct renewal *renewal, const char *source,
                         const struct stat *status, const char *path)
 {
     char target[PATH_BYTES] = "", inside[PATH_BYTES];
-    if (S_ISLNK(status->st_mode) && readlink(source, target, sizeof(target) - 1) > 0)
+    if (S_ISLNK(status->st_mode) && !renewal->copy->scratch->same_names &&
+        readlink(source, target, sizeof(target) - 1) > 0)
         WORDS_EACH(folder, renewal->copy->folders)
             if (*folder == '/' && path_lies_in(target, folder))
                 return symlink(path_format(inside, "%s%s%s", renewal->tree->baseline.top.text,

@@ -181,8 +181,10 @@ static void check_options(const struct plan *plan, struct strbuf *error)
         text_fail(error, "this is a job with processors or GPUs of its own, and would wait for "
                          "itself; leave out --cpus and --gpus here or in the outer run");
     if (options->copies_folder && options->workdir)
-        text_fail(error, "with --copy-folder, jobs run in this folder or its copy; leave out "
-                         "--workdir, and write `cd DIR && ...` in the command");
+        text_fail(error,
+                  "with %s, jobs run in this folder or its copy; leave out --workdir, and write "
+                  "`cd DIR && ...` in the command",
+                  options->has_same_path ? "--same-path" : "--copy-folder");
     if (has_inputs(plan) && template_use_of(&options->template, named_workdir(options)).slot)
         text_fail(error, "files are sent before a job has its slot; write {#} for {%%} in "
                          "--workdir");
@@ -585,6 +587,7 @@ static void send_setup(const struct plan *plan, struct site *site)
         .uses_scratch = plan_uses_scratch(plan, site),
         .returns_in_place = options->locator != NULL,
         .keeps_copy = keeps_copy,
+        .has_same_path = options->has_same_path,
         .keeps_results = !options->locator && !options->holds,
         .returns_new_files = !options->workdir &&
                              (options->copies_folder || !options->returns.length)};

@@ -8,6 +8,7 @@
 #include "os/clock.h"
 #include "os/inventory.h"
 #include "run/files/baseline.h"
+#include "run/util/same_path.h"
 #include "settings/places.h"
 #include "system/descriptors.h"
 #include "system/file.h"
@@ -481,8 +482,21 @@ mode_t scratch_folder_mode(const struct scratch *scratch, uint64_t job, const ch
     return loan ? (mode_t)map_get_flags(&loan->modes, path_key(path)) : 0;
 }
 
+/* With the same path, a job sees no more of its tree than the folder. */
+static void fit_to_same_path(struct scratch *scratch, struct strbuf *name)
+{
+    same_path_shorten(scratch->same_names, name);
+    if (*strbuf_text(name) != '/' && !path_stays_below_root("/", strbuf_text(name)))
+        text_fail(scratch->problem,
+                  "with --same-path, jobs would not find %s, which lies outside this folder; "
+                  "write its absolute path, or start in the folder above",
+                  name->text);
+}
+
 static int begin_file(struct scratch *scratch)
 {
+    if (scratch->same_names)
+        fit_to_same_path(scratch, &scratch->receiver.note.name);
     const struct file_note *note = &scratch->receiver.note;
     const char *name = strbuf_text(&note->name);
     char top[PATH_BYTES], path[2 * PATH_BYTES];

@@ -33,6 +33,7 @@ struct scratch {
     char *path;              /* of PATH_BYTES; "" until the folder is needed */
     const char *folder;      /* of the run; NULL if jobs run outside, and all files are lent */
     char parent[PATH_BYTES]; /* of that folder */
+    const struct strbuf *same_names; /* under which jobs see it (run/util/same_path.h), or NULL */
     struct strbuf *problem;
     int lock_fd;                               /* -1 = none */
     char trees[PATH_BYTES], decoy[PATH_BYTES]; /* "" = none yet */

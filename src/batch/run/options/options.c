@@ -557,6 +557,7 @@ static void add_implied(struct options *options)
     if (options->holds)
         add_holding_job(options);
     needs_complete(&options->needs);
+    options->copies_folder |= options->has_same_path;
     if (options->retries_failed)
         strbuf_fini(&options->template.words);
     options->template.is_shell |= options->template.words.length == 0;

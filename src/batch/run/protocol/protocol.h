@@ -30,7 +30,8 @@ enum ability {
     ABLE_RENEWAL = 32,     /* run/files/renewal.h */
     ABLE_COPY_FOLDER = 64, /* the option; an INVENTORY_OUTSIDE */
     ABLE_NICE = 128,
-    ABLE_OPENED = 256 /* that record */
+    ABLE_OPENED = 256, /* that record */
+    ABLE_SAME_PATH = 512
 };
 /* Controller and worker read no more output or files while this much is unacknowledged. */
 enum { WINDOW_BYTES = 1 << 20 };
@@ -170,12 +171,14 @@ struct setup {
     bool returns_in_place; /* also files that are where they belong, for a journal */
     bool keeps_copy;       /* the copy of a job outlives the worker, unless RECORD_SAFE comes */
     bool keeps_results;    /* RECORD_KEPT */
+    bool has_same_path;     /* run/util/same_path.h */
 };
 
 /* Released workers read the setup, so the fields that protocol.c lists never change. A new one gets
  * the last row here, as X(type on the wire, member). It is 0 in the setup of an older controller.
  * An older worker passes it over; if its jobs would then be wrong, add to enum ability too. */
-#define SETUP_ADDITIONS(X) X(u8, returns_in_place) X(u8, keeps_copy) X(u8, keeps_results)
+#define SETUP_ADDITIONS(X)                                                                         \
+    X(u8, returns_in_place) X(u8, keeps_copy) X(u8, keeps_results) X(u8, has_same_path)
 
 struct worker_limits {
     uint32_t slots;

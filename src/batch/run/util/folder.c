@@ -7,9 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* True if a shell would take |path| for its $PWD in |folder|: it is absolute, has no "." or "..",
- * and leads there. */
-static bool is_name_of(const char *path, const char *folder)
+bool folder_has_name(const char *folder, const char *path)
 {
     char closed[PATH_BYTES + 1];
     struct stat named, real;
@@ -34,7 +32,7 @@ int folder_list(struct strbuf *names)
     if (!getcwd(real, sizeof(real)))
         return -1;
     add_name(names, real);
-    if (logical && !str_equal(logical, real) && is_name_of(logical, "."))
+    if (logical && !str_equal(logical, real) && folder_has_name(".", logical))
         add_name(names, logical);
     return 0;
 }
@@ -45,8 +43,7 @@ const char *folder_in_home(const struct strbuf *names)
     return name && *name == '.' ? name : NULL;
 }
 
-/* Returns |path|, which is empty if the home folder is needed and unknown. */
-static const char *path_of(const char *name, char path[PATH_BYTES])
+const char *folder_path_of(const char *name, char path[PATH_BYTES])
 {
     const char *home = getenv("HOME");
     if (*name != '.')
@@ -60,7 +57,7 @@ bool folder_enter(const struct strbuf *names, void (*prepare)(const char *path))
 {
     char path[PATH_BYTES];
     WORDS_EACH(name, names) {
-        prepare(path_of(name, path));
+        prepare(folder_path_of(name, path));
         if (chdir(path) == 0)
             return true;
     }
@@ -71,7 +68,7 @@ bool folder_find(const struct strbuf *names, char path[PATH_BYTES])
 {
     struct stat status;
     WORDS_EACH(name, names)
-        if (stat(path_of(name, path), &status) == 0 && S_ISDIR(status.st_mode) &&
+        if (stat(folder_path_of(name, path), &status) == 0 && S_ISDIR(status.st_mode) &&
             access(path, X_OK) == 0)
             return true;
     return false;
@@ -83,7 +80,7 @@ void folder_name_here(const struct strbuf *names, char path[PATH_BYTES])
     if (!getcwd(path, PATH_BYTES))
         str_copy(path, PATH_BYTES, ".");
     WORDS_EACH(name, names)
-        if (is_name_of(path_of(name, other), "."))
+        if (folder_has_name(".", folder_path_of(name, other)))
             str_copy(path, PATH_BYTES, other);
 }
 
@@ -93,5 +90,5 @@ int folder_name(const char *here, const char *folder, char path[PATH_BYTES])
         str_copy(path, PATH_BYTES, folder);
     else
         str_format(path, PATH_BYTES, "%s/%s", here, folder);
-    return is_name_of(path, folder) || realpath(folder, path) ? 0 : -1;
+    return folder_has_name(folder, path) || realpath(folder, path) ? 0 : -1;
 }

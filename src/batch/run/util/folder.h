@@ -13,6 +13,11 @@
 int folder_list(struct strbuf *names);
 /* The real path relative to the home folder, or NULL. */
 const char *folder_in_home(const struct strbuf *names);
+/* Writes and returns the |path| of one name on this host; "" if that needs an unknown home. */
+const char *folder_path_of(const char *name, char path[PATH_BYTES]);
+/* True if a shell would take |path| for its $PWD in |folder|: it is absolute, has no "." or "..",
+ * and leads there. */
+bool folder_has_name(const char *folder, const char *path);
 /* Enters the first of |names| that this host has, or returns false.
  * It calls |prepare| before each try. */
 bool folder_enter(const struct strbuf *names, void (*prepare)(const char *path));

@@ -4,6 +4,7 @@
 
 #include "os/signals.h"
 #include "run/files/scratch.h"
+#include "run/util/same_path.h"
 #include "settings/settings.h"
 #include "system/descriptors.h"
 #include "system/proctable.h"
@@ -70,6 +71,8 @@ void guard_clean(struct guard *guard)
     if (*guard->scratch && !guard->keeps_scratch)
         scratch_remove(guard->scratch);
     *guard->scratch = '\0';
+    same_path_release(
+        &(struct strbuf){.text = guard->same_names, .length = guard->same_names_length});
 }
 
 static void guard_main(struct guard *guard, int worker_fd)

@@ -8,6 +8,7 @@
 #include "os/revalidate.h"
 #include "run/protocol/ask.h"
 #include "run/util/folder.h"
+#include "run/util/same_path.h"
 #include "run/util/slurm_job.h"
 #include "settings/settings.h"
 
@@ -41,6 +42,13 @@ static void report_folder(char **names, struct strbuf *report)
     strbuf_fini(&list);
 }
 
+static void report_mounts(struct strbuf *report)
+{
+    struct strbuf refusal = {0};
+    report_number(report, "mounts", same_path_try(&(struct strbuf){0}, "/", &refusal) == 0);
+    report_and_free(report, "no_mount", &refusal);
+}
+
 static void report_slurm(struct strbuf *report)
 {
     struct strbuf answer = {0};
@@ -69,6 +77,7 @@ int probe_main(char **arguments)
     pvm_setopt(PvmRoute, PvmRouteDirect);
     report_number(&facts, "taken", is_taken(arguments[0], arguments[1], arguments[2]));
     report_slurm(&facts);
+    report_mounts(&facts);
     report_folder(arguments + PROBE_ARGUMENTS_MIN, &facts);
     while (pvm_bufinfo(pvm_recv(-1, -1), NULL, &tag, NULL) == 0 && tag == PROBE_TAG) {
         if (send_answer(parent, &facts) < 0)

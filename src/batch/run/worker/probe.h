@@ -12,6 +12,8 @@
  *     now       the time of day, in seconds
  *     direct    1 once a direct route to the parent is open; the probe invites
  *     taken     1 if a daemon of USUAL serves HOST here
+ *     mounts    1 if the host allows --same-path, and else
+ *     no_mount  the cause
  *     folder    the path of the folder, if it exists here,
  *     identity  and its probe_identity() */
 #ifndef RUN_WORKER_PROBE_H

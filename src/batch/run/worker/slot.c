@@ -7,6 +7,7 @@
 #include "os/clock.h"
 #include "os/spawn.h"
 #include "os/spill.h"
+#include "run/util/same_path.h"
 #include "run/worker/way_out.h"
 #include "system/descriptors.h"
 #include "system/machine.h"
@@ -16,6 +17,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -92,6 +94,19 @@ static void spill_pipes(struct slot *slot)
     }
 }
 
+/* In the job's process. */
+static void enter_same_path(const void *context)
+{
+    const struct slot *slot = context;
+    const struct strbuf *folder = &slot->collection.folder;
+    struct strbuf error = {0};
+    if (same_path_enter(&slot->place->folders, folder->length ? folder->text : slot->place->here,
+                        SAME_PATH_ALONE, &error) == 0)
+        return;
+    dprintf(STDERR_FILENO, "pvm run: %s\n", error.text);
+    _exit(EXIT_CANNOT_RUN);
+}
+
 /* The arguments begin at words[1]; words[0] is for the shell that runs a script without #!. */
 static int execute_program(struct slot *slot, char *path, char **words)
 {
@@ -108,6 +123,8 @@ static int execute_program(struct slot *slot, char *path, char **words)
         .argv = words + 1,
         .environment = grants_enter(grants, setup, slot->job.slot, environment),
         .directory = slot->collection.folder.text,
+        .enter = slot->place->mounts_folder ? enter_same_path : NULL,
+        .context = slot,
         .stdin_fd = block_fd,
         .stdout_fd = slot->pipes[STREAM_OUT][1],
         .stderr_fd = slot->pipes[STREAM_ERR][1],
@@ -153,6 +170,8 @@ static int launch_job(struct slot *slot)
     const char *name = *place->program ? place->program : words[1];
     if (*place->program == '/')
         failure = execute_program(slot, place->program, words);
+    else if (place->mounts_folder && strchr(name, '/'))
+        failure = execute_program(slot, path_format(path, "%s", name), words);
     else if (workplace_find(place, strbuf_text(&slot->collection.folder), name, path) == 0)
         failure = execute_program(slot, path, words);
     mem_free(words);

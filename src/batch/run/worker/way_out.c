@@ -9,6 +9,7 @@
 #include "os/ignore.h"
 #include "os/spawn.h"
 #include "run/util/folder.h"
+#include "run/util/same_path.h"
 #include "system/paths.h"
 
 #include <string.h>
@@ -72,7 +73,8 @@ static const char *find_parent(const struct workplace *place, const char *text)
             continue;
         path_format(path, "%.*s", (int)strcspn(at, BORDERS), at);
         char *name = path + strspn(path, "./");
-        if (path_stays_below_root("/", path) || (*name && access(path, F_OK) == 0))
+        const bool is_brought = *name && !place->setup.has_same_path && access(path, F_OK) == 0;
+        if (path_stays_below_root("/", path) || is_brought)
             continue;
         name[strcspn(name, "/")] = '\0';
         if (!cd || cd > at || (*name && !folder_copy_find(&place->copy, name, &entry)))
@@ -112,7 +114,8 @@ static void warn_of_outside(struct workplace *place, const char *text)
     for (const char *at = text;
          place->outside_count < OUTSIDE_NAMED_MAX && *(at += strcspn(at, "/~$")); at++) {
         path_format(path, "%.*s", (int)strcspn(at, BORDERS), at);
-        if (!may_begin_path(text, at) || is_kept(place, at) || !is_place(path))
+        if (!may_begin_path(text, at) || is_kept(place, at) || match_folder(place, at) ||
+            !is_place(path))
             continue;
         place->outside_count++;
         record_put_note(place->batch,
@@ -126,13 +129,13 @@ static void check_word(struct workplace *place, const char *word)
 {
     if (!place->copy.scratch)
         return;
-    const char *absolute = find_folder(place, word);
+    const char *absolute = place->setup.has_same_path ? NULL : find_folder(place, word);
     const char *found = absolute ? absolute : find_parent(place, word);
     if (found)
         text_fail(&place->problem,
                   "its jobs would run in a copy of this folder, and %.*s leads out of the copy; %s",
                   (int)MAX_OF(strcspn(found, BORDERS), match_folder(place, found)), found,
-                  absolute ? "write that path relative to the folder"
+                  absolute ? "write that path relative to the folder, or give --same-path"
                            : "start in the folder above, or name a link in this folder that leads "
                              "there");
     else if (place->problem.length == 0)
@@ -148,10 +151,12 @@ void way_out_check_values(struct workplace *place, const struct strbuf *values)
 void way_out_check_host(const struct workplace *place, struct strbuf *error)
 {
     char path[PATH_BYTES];
-    if (place->copy.scratch && !place->has_folder && folder_find(&place->folders, path))
+    if (place->copy.scratch && !place->has_folder && !place->setup.has_same_path &&
+        folder_find(&place->folders, path))
         text_fail(error,
                   "a job has made %s on that host, outside the copy, so files stay there; use "
-                  "relative paths in scripts and settings, and remove that folder there",
+                  "relative paths in scripts and settings or give --same-path, and remove that "
+                  "folder there",
                   path);
 }
 
@@ -166,12 +171,13 @@ static void check_environment(struct workplace *place, const char *prefix, const
         return;
     words_add(&place->kept_paths, path);
     path_format(programs, "%s/bin", path);
-    if (ignore_is_environment(path) || access(programs, F_OK) == 0)
+    const bool is_hidden = same_path_below(place->scratch.same_names, path) != NULL;
+    if (!is_hidden && (ignore_is_environment(path) || access(programs, F_OK) == 0))
         return;
     text_addf(&text,
-              "it lacks your %s %s, so python is another there; make the %s there, or "
+              "it lacks your %s %s, so python is another there; make the %s there%s, or "
               "deactivate it",
-              kind, path, kind);
+              kind, path, kind, is_hidden ? " and here outside the folder of --same-path" : "");
     if (place->copy.scratch && program_interpreter_folder(strbuf_text(&place->setup.program)))
         text_fail(&place->problem, "%s", text.text);
     else
@@ -194,6 +200,8 @@ void way_out_check_command(struct workplace *place)
 char **way_out_move_variables(const struct workplace *place, const char *folder,
                               struct strbuf *moved)
 {
+    if (place->setup.has_same_path)
+        return place->environment;
     for (char **variable = place->environment; place->copy.scratch && *variable; variable++) {
         const char *rest = *variable, *found = find_folder(place, rest);
         if (!found ||

@@ -9,6 +9,7 @@
 #include "os/spawn.h"
 #include "run/options/variables.h"
 #include "run/util/folder.h"
+#include "run/util/same_path.h"
 #include "run/util/tree.h"
 #include "settings/settings.h"
 
@@ -111,6 +112,19 @@ static void enter_folder(struct workplace *place, const char *folder)
         fail_to_write(&place->problem, folder);
 }
 
+static void prepare_same_path(struct workplace *place)
+{
+    const struct strbuf *names = &place->folders;
+    place->mounts_folder = true;
+    if (place->setup.uses_scratch)
+        place->scratch.same_names = names;
+    if (names->length < sizeof(place->guard->same_names)) {
+        memcpy(place->guard->same_names, names->text, names->length);
+        place->guard->same_names_length = names->length;
+    }
+    same_path_try(names, place->here, &place->problem);
+}
+
 void workplace_prepare(struct workplace *place)
 {
     const struct setup *setup = &place->setup;
@@ -137,6 +151,8 @@ void workplace_prepare(struct workplace *place)
         enter_folder(place, in_home ? in_home : folder);
     }
     folder_name_here(&place->folders, place->here);
+    if (setup->has_same_path && same_path_is_needed(&place->folders, place->here))
+        prepare_same_path(place);
     named_paths_begin(&place->named_paths, place->here, &setup->template.words);
     if (setup->program.length > 0)
         revalidate_program(setup->program.text, place->search);
@@ -192,7 +208,10 @@ int workplace_admit(struct workplace *place, const struct binding *job,
             (tree_make(folder->text) < 0 || folder_name(place->here, folder->text, path) < 0))
             return -1;
     }
-    set_own_variables(place, job, folder->length > 0 ? path : place->here);
+    if (place->mounts_folder)
+        set_own_variables(place, job, same_path_pwd(&place->folders));
+    else
+        set_own_variables(place, job, folder->length > 0 ? path : place->here);
     return 0;
 }
 
@@ -228,7 +247,8 @@ static bool find_spawnable(const char *name, char path[PATH_BYTES])
 static void find_program(struct workplace *place, const char *name)
 {
     char path[PATH_BYTES];
-    if (place->copy.scratch && program_is_relative_path(name)) {
+    if ((place->copy.scratch && program_is_relative_path(name)) ||
+        (place->mounts_folder && same_path_below(&place->folders, name))) {
         str_copy(place->program, PATH_BYTES, name);
     } else if (workplace_find(place, "", name, place->program) == 0) {
         if (place->setup.uses_scratch && program_is_relative_path(name))

@@ -28,6 +28,7 @@ struct workplace {
     struct strbuf problem;
     struct strbuf folders; /* of the RECORD_PROBE */
     bool has_folder;
+    bool mounts_folder; /* each job does, for --same-path */
     bool has_program; /* run/worker/job_program.h has seen to it */
     struct scratch scratch;
     struct grants grants;

@@ -204,13 +204,23 @@ static void judge_folder(const struct check_text *text)
             folder);
 }
 
+static void judge_mounts(const struct check_text *text)
+{
+    if (number_of(text, "mounts") > 0)
+        print_step(text, "mount", RESULT_OK, "it allows --same-path");
+    else
+        print_step(text, "mount", RESULT_NOTE, "%s",
+                   facts_text(text->facts, "no_mount", "--same-path needs PVM 4.3.0 there"));
+}
+
 static void judge_probe(const struct check_text *text)
 {
-    static const char *const steps[] = {"direct", "clock", "folder"};
+    static const char *const steps[] = {"direct", "clock", "folder", "mount"};
     if (has_value(text, "unprobed", "")) {
         judge_direct_route(text);
         judge_clock(text);
         judge_folder(text);
+        judge_mounts(text);
         return;
     }
     print_step(text, steps[0], RESULT_NOTE,

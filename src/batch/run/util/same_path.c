@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Turns the names of a folder into mounts. */
+#include "run/util/same_path.h"
+
+#include "base/mem.h"
+#include "run/util/folder.h"
+#include "system/descriptors.h"
+#include "system/file.h"
+#include "system/private_mount.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define REFUSAL "--same-path cannot work on that host: %s, or give --copy-folder instead"
+
+bool same_path_is_needed(const struct strbuf *names, const char *copy)
+{
+    WORDS_EACH(name, names)
+        if (*name == '/' && !folder_has_name(copy, name))
+            return true;
+    return false;
+}
+
+static int mount_copy(const struct strbuf *names, const char *copy, enum same_path_use use,
+                      struct strbuf *error)
+{
+    char path[PATH_BYTES];
+    struct strbuf paths = {0}, cause = {0};
+    WORDS_EACH(name, names)
+        if (*folder_path_of(name, path) == '/')
+            words_add(&paths, path);
+    const char **list = (const char **)words_array(&paths);
+    const struct private_mount wish = {copy, list, .joins = use == SAME_PATH_SHARED};
+    const int status = private_mount_make(&wish, &cause);
+    if (status < 0)
+        text_fail(error, REFUSAL, strbuf_text(&cause));
+    mem_free((void *)list);
+    strbuf_fini(&paths);
+    strbuf_fini(&cause);
+    return status;
+}
+
+int same_path_enter(const struct strbuf *names, const char *copy, enum same_path_use use,
+                    struct strbuf *error)
+{
+    if (same_path_is_needed(names, copy) && mount_copy(names, copy, use, error) < 0)
+        return -1;
+    if (chdir(names->text) < 0)
+        return text_fail(error, "cannot enter %s: %s; check its mode", names->text,
+                         strerror(errno));
+    return 0;
+}
+
+/* The child answers with one word, which is empty after a success. */
+int same_path_try(const struct strbuf *names, const char *copy, struct strbuf *error)
+{
+    char answer[2 * PATH_BYTES] = "";
+    int ends[2] = {-1, -1};
+    ssize_t got;
+    if (names->length > 0 && !same_path_is_needed(names, copy))
+        return 0;
+    const pid_t child = descriptors_pipe(ends) < 0 ? -1 : fork();
+    if (child == 0) {
+        struct strbuf refusal = {0};
+        mount_copy(names, copy, SAME_PATH_ALONE, &refusal);
+        _exit(write(ends[1], strbuf_text(&refusal), refusal.length + 1) < 0);
+    }
+    fd_close(&ends[1]);
+    do
+        got = read(ends[0], answer, sizeof(answer) - 1);
+    while (got < 0 && errno == EINTR);
+    fd_close(&ends[0]);
+    while (child > 0 && waitpid(child, NULL, 0) < 0 && errno == EINTR)
+        continue;
+    same_path_release(names);
+    if (got <= 0)
+        return text_fail(error, REFUSAL,
+                         "a trial was killed or could not start; try `unshare -rm true` there");
+    return *answer ? text_fail(error, "%s", answer) : 0;
+}
+
+void same_path_release(const struct strbuf *names)
+{
+    char path[PATH_BYTES];
+    WORDS_EACH(name, names)
+        if (*folder_path_of(name, path) == '/')
+            private_mount_release(path);
+}
+
+const char *same_path_pwd(const struct strbuf *names)
+{
+    const char *last = names->text;
+    WORDS_EACH(name, names)
+        if (*name == '/')
+            last = name;
+    return last;
+}
+
+const char *same_path_below(const struct strbuf *names, const char *path)
+{
+    char folder[PATH_BYTES];
+    if (!names)
+        return NULL;
+    WORDS_EACH(name, names)
+        if (*folder_path_of(name, folder) == '/' && path_lies_in(path, folder))
+            return path + strlen(folder);
+    return NULL;
+}
+
+void same_path_shorten(const struct strbuf *names, struct strbuf *path)
+{
+    const char *rest = same_path_below(names, strbuf_text(path));
+    if (!rest)
+        return;
+    text_drop(path, (size_t)(rest - path->text) + strspn(rest, "/"));
+    if (path->length == 0)
+        text_addf(path, ".");
+}

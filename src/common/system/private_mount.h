@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Shows a folder at further paths, only to this process and its descendants. Linux does it by a
+ * mount namespace, for which an ordinary user needs a user namespace too. posix/ refuses.
+ *
+ * A mount needs a folder to cover. Where a path is missing, its first missing part is made
+ *  - as a *stub*, if we can write there on a local disk. That is an empty folder which cannot be
+ *    entered, so nobody takes it for the real one. Those who cover it inherit a lock on it.
+ *  - otherwise in a *replica* of the folder above: a private, read-only folder in which all entries
+ *    of the real one are mounted. A replica alone would not do, since programs make files in /tmp
+ *    and in the home. On a file server no lock would tell when a stub can go.
+ *
+ * All paths are absolute, and lists end with NULL.
+ */
+#ifndef SYSTEM_PRIVATE_MOUNT_H
+#define SYSTEM_PRIVATE_MOUNT_H
+
+#include "base/str.h"
+
+#include <stdbool.h>
+
+/* Marks the replica of a folder that has the owner of /, and in which no other can write. */
+enum { PRIVATE_MOUNT_REPLICA_MODE = 01555 };
+
+struct private_mount {
+    const char *folder;
+    const char *const *paths; /* may be empty, to learn whether the system allows the namespace */
+    /* Take the user namespace of a process that has the same mount. Only then can the two open each
+     * other's descriptors and memory. */
+    bool joins;
+};
+
+/* The process must have one thread. Returns 0, or -1 with cause and remedy in |error|; it should
+ * then exit. Its working directory is undefined afterwards. */
+int private_mount_make(const struct private_mount *wish, struct strbuf *error);
+/* Removes the stub on the way to |path|, if there is one and nobody covers it. */
+void private_mount_release(const char *path);
+
+#endif
