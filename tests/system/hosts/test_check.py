@@ -129,7 +129,7 @@ def test_a_hostfile_json_and_a_folder_that_is_not_there(lab):
     check.expect("home", "-", name="this computer")
     check.expect("north", "ok ok ok ok - ok ok note ok", folder="is not there")
     check.expect("home-1", "- - ok ok - ok ok ok ok")
-    assert check.status == 0 and len(check.rows) == 17
+    assert check.status == 0 and len(check.rows) == 19
     expect_clean(lab)
 
 
