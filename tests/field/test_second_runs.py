@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Edits, failures and full disks, in the cases that test_histories.py does not draw."""
 import re
+import shlex
 import sys
 
 import pytest
@@ -129,6 +130,40 @@ def test_a_retried_job_of_an_attached_run_finds_its_checkpoint(vm, north):
     with_edit(vm, north, f"{RUN} --name a ./job ::: 1 2",
               "until [ -e state.failed1 ]; do sleep .02; done; pvm runs a retry")
     vm.sh("ls", "job\nstate\n")
+
+
+def same_as_loop(vm, setup, options, *jobs):
+    """Runs the |jobs| in one slot, and compares the folder and the one above with a loop's."""
+    words = " ".join(map(shlex.quote, jobs))
+    end = " >&2; pvm runs a wait; pvm runs a fetch; pvm runs a remove >&2" * ("--detach" in options)
+    show = r"""cd ..; find -name .pvm-replaced -prune -o -type d -print -o -printf '%p %y %n %l\n' |
+        sed "s,$PWD,," | sort; grep -r --exclude-dir .pvm-replaced . | sort"""
+    loop, run = (vm.sh(f"set -e; mkdir -p {top}/work; cd {top}/work; {setup}; {line}; {show}")
+                 for top, line in [("loop", f'for job in {words}; do sh -ec "$job"; done'),
+                                   ("run", f"{RUN} {options} sh -ec ::: {words}{end}")])
+    assert run.out == loop.out and "changed here" not in run.err
+
+
+@pytest.mark.parametrize("options", pvmtest.size([""], ["", "--copy-folder", "--detach --name a"]))
+def test_links_that_lead_out_of_the_folder(vm, options):
+    same_as_loop(
+        vm, """mkdir ../a ../b ../c ../d; echo 1 | tee ../{a,b,c,d}/{f,g} ../{x,y} >/dev/null
+        ln -s ../{a,b,c,x,y} "${PWD%/*}/d" .; ln -s ../b twin; ln -s f ../b/near""", options,
+        "mkdir new; echo 2 >>a/f; ln -sfn new a; echo 3 >a/h", "echo 2 >>x; sed -i s/1/3/ y",
+        "echo 2 >>b/near; cat twin/f; rm b/g; echo 4 >b/h", "rm -r c; mkdir c", "mv d e; cat e/f")
+
+
+def test_the_next_job_finds_links_and_their_targets_as_they_were(vm):
+    vm.sh(f"""mkdir ../d; echo 1 | tee ../d/f ../d/g >a; ln -s ../d .; ln a b
+        {RUN} --copy-folder --basefile a --basefile b sh -ec ::: \\
+        'echo 2 >>d/f; rm d/g; : >d/h; rm d b' 'test -h d; test a -ef b; cat d/*; ls d/'""",
+          "1\n1\nf\ng\n")
+
+
+@pytest.mark.parametrize("options", [
+    "--basefile d --basefile c", "--transferfile d --transferfile c --detach --name a"])
+def test_hard_links_of_sent_files(vm, options):
+    same_as_loop(vm, "mkdir d; echo 1 >c; ln c d/a; ln c d/b", options, "echo 2 >>d/a; cat c d/b")
 
 
 def on_small_disks(vm, mounts, line, **wanted):

@@ -27,7 +27,7 @@ if have_os
     'files/file_receiver.c', 'files/collect.c', 'files/plan.c', 'files/returned.c',
     'files/placement.c', 'files/renewal.c', 'files/replaced.c', 'files/snapshot.c',
     'files/backup_place.c', 'files/baseline.c', 'files/folder_copy.c',
-    'files/stale.c',
+    'files/outward_links.c', 'files/stale.c',
     'files/carry_over.c', 'files/failed_files.c', 'files/folder_modes.c',
     'files/named_code.c', 'files/rollback.c', 'files/scratch.c', 'files/sender.c',
     'worker/grants.c', 'worker/guard.c', 'worker/job_processes.c', 'worker/job_program.c',

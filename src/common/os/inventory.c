@@ -160,10 +160,9 @@ static bool leads_outside(const struct listing *listing, const char *path, char 
 }
 
 /* An absolute link into the folder must not lead a job out of its copy. */
-static bool is_marked(const struct listing *listing, const char *path, char real[PATH_BYTES])
+static bool is_outward(const struct listing *listing, const char *path, char real[PATH_BYTES])
 {
-    return listing->source->marks_links && leads_outside(listing, path, real) &&
-           !path_lies_in(real, listing->source->folder);
+    return leads_outside(listing, path, real) && !path_lies_in(real, listing->source->folder);
 }
 
 static bool is_followed(void *context, const char *path, const char *below,
@@ -172,7 +171,7 @@ static bool is_followed(void *context, const char *path, const char *below,
     const struct listing *listing = context;
     char real[PATH_BYTES];
     return leads_outside(listing, path, real) &&
-           !(listing->keeps_links && is_marked(listing, path, real));
+           !(listing->keeps_links && is_outward(listing, path, real));
 }
 
 uint64_t inode_key(const struct stat *status)
@@ -231,10 +230,13 @@ static void add_entry(void *context, const char *path, const char *below, const 
     enum inventory_kind kind = S_ISDIR(status->st_mode) ? INVENTORY_FOLDER : INVENTORY_FILE;
     if (!*name)
         return;
-    if (is_marked(listing, path, real)) {
+    struct stat link;
+    const bool leads_out = is_outward(listing, path, real) && lstat(path, &link) == 0;
+    const uint64_t link_ns = leads_out ? (uint64_t)timespec_ns(link.st_mtim) : 0;
+    if (leads_out && listing->source->marks_links) {
         folder_mark(real, mark);
-        strbuf_addf(&listing->entries, "%c 0 0 0 0 %s%c%s%s%c", INVENTORY_OUTSIDE, name, 0, mark,
-                    real, 0);
+        strbuf_addf(&listing->entries, "%c 0 0 %" PRIx64 " 0 %s%c%s%s%c", INVENTORY_OUTSIDE,
+                    link_ns, name, 0, mark, real, 0);
         listing->has_links = true;
         if (listing->keeps_links)
             return;
@@ -243,6 +245,8 @@ static void add_entry(void *context, const char *path, const char *below, const 
     if (S_ISLNK(status->st_mode)) {
         kind = INVENTORY_LINK;
         permissions |= read_target(listing, path, target);
+    } else if (leads_out) {
+        str_format(target, sizeof(target), "/%" PRIx64 "%s", link_ns, real);
     } else if (kind == INVENTORY_FILE && status->st_nlink > 1) {
         str_copy(target, sizeof(target), inode_first_name(&listing->first_names, status, name));
     }
@@ -429,6 +433,15 @@ bool inventory_find(const struct strbuf *inventory, const struct map *index, con
     const unsigned flags = map_get_flags(index, hash_text(HASH_BEGIN, name));
     *entry = (struct inventory_entry){.end = flags - 1};
     return flags && inventory_next(inventory, entry);
+}
+
+const char *inventory_followed(const struct inventory_entry *entry, uint64_t *link_mtime_ns)
+{
+    if ((entry->kind != INVENTORY_FILE && entry->kind != INVENTORY_FOLDER) || *entry->target != '/')
+        return NULL;
+    if (link_mtime_ns)
+        *link_mtime_ns = strtoull(entry->target + 1, NULL, 16);
+    return strchr(entry->target + 1, '/');
 }
 
 bool inventory_is_outside(const struct strbuf *inventory, const struct map *index, const char *name)

@@ -5,9 +5,9 @@
  *
  * It leaves out the entries of os/ignore.h, and those that cannot be read. An absolute link into
  * the folder is listed as a relative one, with INVENTORY_ABSOLUTE. A link that leads out of the
- * folder counts as its target. With |marks_links| an INVENTORY_OUTSIDE of the same name comes
- * first, by which a host that sees that target keeps the link. In a folder that would be too large,
- * only this entry is listed.
+ * folder is listed as its target: see inventory_followed(). With |marks_links| an INVENTORY_OUTSIDE
+ * of the same name comes first, by which a host that sees that target keeps the link. In a folder
+ * that would be too large, only this entry is listed.
  *
  * An inventory is a list of strings, each with its NUL; pvm-journal(5) has the format. The first
  * says why the inventory is not whole, or is empty. The second names what is left out.
@@ -33,7 +33,7 @@ struct inventory_entry {
     enum inventory_kind kind;
     const char *name; /* below the folder */
     /* Of a link; for one to the outside the folder_mark(), then the real path. For a file with hard
-     * links it is the first of its names in the inventory. */
+     * links it is the first of its names in the inventory. See also inventory_followed(). */
     const char *target;
     uint64_t digest; /* 0 = only the size is known */
     uint64_t permissions, size_bytes, mtime_ns;
@@ -78,6 +78,9 @@ int inventory_index(const struct strbuf *inventory, struct map *index);
 /* Sets |entry| to the one of that |name|, or returns false. */
 bool inventory_find(const struct strbuf *inventory, const struct map *index, const char *name,
                     struct inventory_entry *entry);
+/* If |entry| is the file or folder to which a link leads out of the folder, returns its real path
+ * and sets the time of the link, unless that is NULL. Returns NULL for any other entry. */
+const char *inventory_followed(const struct inventory_entry *entry, uint64_t *link_mtime_ns);
 /* True if |name| is, or lies behind, a link to the outside whose content is not listed. */
 bool inventory_is_outside(const struct strbuf *inventory, const struct map *index,
                           const char *name);

@@ -39,7 +39,7 @@ LINES = [
     ("echo 0 >f; RUN 'ln -sf {} f' ::: g; readlink f", "g\n", 0, COPY),
     ("echo 0 >f; RUN 'eval {}' ::: 'echo 1 >f' 'rm f'; cat f", "1\n", 0, "it has changed here"),
     ("mkdir ../data; echo 1 >../data/f; ln -s ../data .; RUN 'cat data/f; rm -r data; :' ::: 1"
-     "; cat data/f", "1\n1\n", 0, "a link leads to it"),
+     "; cat ../data/f; test ! -h data", "1\n1\n", 0, "have removed 1 file"),
     ("""mkdir -p .git __pycache__ env out sub/big; touch .git/a env/pyvenv.cfg out/a b.h5 sub/c.h5
         printf '# none\\n*.h5\\nout/*\\nbig/\\n' >.pvmignore; echo sub >.gitignore
         RUN 'find . | sort | xargs; mkdir __pycache__; : >__pycache__/{}; echo new >out/a' ::: 1

@@ -73,7 +73,8 @@ struct known *baseline_note(struct baseline *baseline, const char *name, const s
                             digest,
                             file_mtime_ns(status),
                             .mode = status->st_mode,
-                            .is_folder = S_ISDIR(status->st_mode)};
+                            .is_folder = S_ISDIR(status->st_mode),
+                            .is_linked = S_ISREG(status->st_mode) && status->st_nlink > 1};
     memcpy(known->name, name, strlen(name) + 1);
     list_init(&known->link);
     list_init(&known->children);
@@ -119,6 +120,17 @@ void baseline_remove(struct baseline *baseline, const char *name)
     char path[PATH_BYTES];
     file_remove_tree(path_of(baseline, name, path));
     forget_name(baseline, name);
+}
+
+void baseline_remove_linked(struct baseline *baseline)
+{
+    struct strbuf names = {0};
+    MAP_EACH(const struct known, known, &baseline->known)
+        if (known->is_linked)
+            words_add(&names, known->name);
+    WORDS_EACH(name, &names)
+        baseline_remove(baseline, name);
+    strbuf_fini(&names);
 }
 
 static void forget_changes(struct baseline *baseline)

@@ -21,7 +21,7 @@ struct known {
     uint64_t seen_in;  /* the last comparison that found it */
     mode_t mode;
     bool is_folder;
-    bool is_linked; /* the tree has it under another name too; the caller sets it */
+    bool is_linked; /* the tree has it under another name too */
     bool is_listed; /* it is as the inventory has it; the caller sets it */
     char name[];
 };
@@ -55,6 +55,8 @@ struct known *baseline_note(struct baseline *baseline, const char *name, const s
 void baseline_note_all(struct baseline *baseline, const char *name);
 /* Removes |name| and all below it from tree and baseline. */
 void baseline_remove(struct baseline *baseline, const char *name);
+/* The same for all files that have hard links. */
+void baseline_remove_linked(struct baseline *baseline);
 /* Call it when the tree is ready for a job. */
 void baseline_settle(struct baseline *baseline);
 /* True if |path|, which has |status|, is as |known| has it. |known| may be NULL. */

@@ -80,14 +80,37 @@ static void make_folders_for(const struct collection *collection, const char *pa
 
 /* ---- a file of the job's tree ---- */
 
-/* The job's name for what lies |below| the top of its tree, or else the absolute one. */
-static const char *name_of(const struct collection *collection, const char *below)
+/* As outward_links_find(). */
+static const char *find_link(const struct collection *collection, const char *place,
+                             const char **rest)
+{
+    return collection->slot_tree ? outward_links_find(&collection->slot_tree->links, place, rest)
+                                 : NULL;
+}
+
+/* True if |link| still leads to the first |length| bytes of |place|. */
+static bool leads_to(const struct collection *collection, const char *link, const char *place,
+                     size_t length)
+{
+    const char *top = tree_of(collection)->top.text;
+    char path[PATH_BYTES];
+    struct stat found, target;
+    return stat(path_format(path, "%s%s/%s", top, collection->scratch->folder, link), &found) ==
+               0 &&
+           lstat(path_format(path, "%s%.*s", top, (int)length, place), &target) == 0 &&
+           inode_key(&found) == inode_key(&target);
+}
+
+/* The job's name for what lies |below| the top of its tree, within |name|; or else the absolute
+ * one. */
+static const char *name_of(const struct collection *collection, const char *below,
+                           char name[PATH_BYTES])
 {
     const char *folder = collection->scratch->folder;
-    const size_t length = strlen(folder);
-    if (str_equal(below, folder))
-        return ".";
-    return str_has_prefix(below, folder) && below[length] == '/' ? below + length + 1 : below;
+    const char *rest, *link = find_link(collection, below, &rest);
+    if (link && *rest && leads_to(collection, link, below, (size_t)(rest - below)))
+        return path_format(name, "%s%s", link, rest);
+    return link || path_lies_in(below, folder) ? path_from(folder, below, name) : below;
 }
 
 /* A link to an absolute path in the job's tree must lead to the user's file, whose path the tree
@@ -106,9 +129,10 @@ static uint32_t measure_link_prefix(const struct collection *collection, const c
 static void find_first_name(struct collection *collection, const struct stat *status,
                             const char *name, struct strbuf *other)
 {
+    char first[PATH_BYTES];
     const struct known *known = map_get(&tree_of(collection)->linked, inode_key(status));
     text_addf(other, "%s",
-              known ? name_of(collection, known->name)
+              known ? name_of(collection, known->name, first)
                     : inode_first_name(&collection->first_names, status, name));
 }
 
@@ -213,7 +237,7 @@ static enum file_role find_names(const struct collection *collection, const char
     return is_there ? FILE_NAMED : FILE_MATCHED;
 }
 
-/* The part of |path| below the job's tree as a walk spells it, within |real|; or NULL. */
+/* The part of |path| below the job's tree as a walk spells it, or NULL. It may lie in |real|. */
 static const char *place_in_tree(const struct collection *collection, const char *path,
                                  char real[PATH_BYTES])
 {
@@ -227,7 +251,9 @@ static const char *place_in_tree(const struct collection *collection, const char
         return NULL;
     if (is_link)
         str_copy(real + strlen(real), PATH_BYTES - strlen(real), slash);
-    return real + strlen(tree);
+    const char *place = real + strlen(tree);
+    return collection->slot_tree ? outward_links_follow(&collection->slot_tree->links, place)
+                                 : place;
 }
 
 /* The controller stores each of the |names| below |prefix|. */
@@ -396,7 +422,7 @@ static void gather_word(struct collection *collection, const char *word, struct 
 static void add_written(struct collection *collection, const char *below)
 {
     struct file_note note = {.role = FILE_NEW};
-    char path[PATH_BYTES];
+    char path[PATH_BYTES], name[PATH_BYTES];
     struct stat status;
     path_format(path, "%s%s", tree_of(collection)->top.text, below);
     if (lstat(path, &status) < 0 || map_get_flags(&collection->returned, file_stamp(&status)))
@@ -405,15 +431,15 @@ static void add_written(struct collection *collection, const char *below)
         chmod(path, status.st_mode | S_IRUSR);
     note_sent(baseline_find(tree_of(collection), below), &note);
     if (collection->setup->returns_new_files)
-        send_from_tree(collection, path, &status, name_of(collection, below), note);
+        send_from_tree(collection, path, &status, name_of(collection, below, name), note);
     else if (S_ISREG(status.st_mode))
-        text_fail(&collection->dropped, "%s", name_of(collection, below));
+        text_fail(&collection->dropped, "%s", name_of(collection, below, name));
 }
 
 /* A job that has changed |names| in a closed folder has opened it for that, and so may the run. */
 static void add_closed_folders(struct collection *collection, const struct strbuf *names)
 {
-    char name[PATH_BYTES];
+    char name[PATH_BYTES], own[PATH_BYTES];
     struct map seen = {0};
     WORDS_EACH(below, names) {
         path_format(name, "%.*s", (int)(program_last_name(below) - below - 1), below);
@@ -423,7 +449,7 @@ static void add_closed_folders(struct collection *collection, const struct strbu
             continue;
         note_sent(folder, &note);
         sender_add_file(&collection->sender, "", &(struct stat){.st_mode = folder->mode}, 0,
-                        name_of(collection, name), note);
+                        name_of(collection, name, own), note);
     }
     map_fini(&seen);
 }
@@ -437,11 +463,17 @@ static int compare_backwards(const void *one, const void *other)
 static void add_removed(struct collection *collection)
 {
     const struct baseline *tree = tree_of(collection);
+    const char *rest;
+    char own[PATH_BYTES];
     char **names = words_array(&tree->removed);
     qsort((void *)names, words_count(&tree->removed), sizeof(*names), compare_backwards);
     for (char **name = names; *name && collection->slot_tree; name++) {
         const struct known *known = baseline_find(tree, *name);
-        sender_add_removed(&collection->sender, 0, name_of(collection, *name), known->mtime_ns);
+        struct file_note note = {.role = FILE_REMOVED, .sent_mtime_ns = known->mtime_ns};
+        if (find_link(collection, *name, &rest))
+            text_addf(&note.linked, "%s", *name);
+        sender_add_file(&collection->sender, "", &(struct stat){.st_mode = S_IFDIR}, 0,
+                        name_of(collection, *name, own), note);
     }
     mem_free((void *)names);
 }
@@ -495,8 +527,9 @@ void collection_keep(const struct collection *collection, struct strbuf *batch)
 static bool warn_of_removed(const struct collection *collection, struct strbuf *batch)
 {
     struct strbuf name = {0};
+    char own[PATH_BYTES];
     if (!collection->slot_tree && tree_of(collection)->removed.length > 0)
-        text_addf(&name, "%s", name_of(collection, tree_of(collection)->removed.text));
+        text_addf(&name, "%s", name_of(collection, tree_of(collection)->removed.text, own));
     scratch_find_removed(collection->scratch, collection->job->number, &name);
     const bool is_found = name.length > 0;
     if (is_found)
@@ -532,14 +565,14 @@ static bool warn_of_left(const struct collection *collection, struct strbuf *bat
 /* Nobody misses Python's caches. */
 static bool remark_on_venv(const struct collection *collection, struct strbuf *batch)
 {
-    char text[PATH_BYTES];
+    char text[PATH_BYTES], own[PATH_BYTES];
     WORDS_EACH(name, &tree_of(collection)->staying) {
         if (str_equal(program_last_name(name), IGNORE_PYTHON_CACHE))
             continue;
         path_format(text,
                     "job %" PRIu64 " has made %.200s, which stays on that host until the run "
                     "ends, like all venvs; --return would fetch it",
-                    collection->job->number, name_of(collection, name));
+                    collection->job->number, name_of(collection, name, own));
         record_put(batch, RECORD_NOTE, 1, text, strlen(text));
         return true;
     }

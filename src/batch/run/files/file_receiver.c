@@ -55,7 +55,8 @@ int file_receiver_end(struct file_receiver *receiver)
                                       timespec_of_ns(receiver->note.mtime_ns)};
     const int fd = receiver->fd;
     if (S_ISLNK(receiver->note.mode))
-        return symlink(strbuf_text(&receiver->target), strbuf_text(&receiver->draft));
+        return file_make_link(strbuf_text(&receiver->target), strbuf_text(&receiver->draft),
+                              receiver->note.mtime_ns);
     if (fd < 0)
         return 0;
     receiver->fd = -1;
@@ -104,7 +105,8 @@ void file_receiver_link(const struct file_receiver *receiver)
 {
     const struct file_note *note = &receiver->note;
     char other[PATH_BYTES];
-    if (note->linked.length == 0 || !S_ISREG(note->mode))
+    if (note->linked.length == 0 || !S_ISREG(note->mode) ||
+        str_equal(note->linked.text, note->name.text))
         return;
     path_format(other, "%.*s%s", (int)(receiver->path.length - note->name.length),
                 receiver->path.text, note->linked.text);

@@ -209,32 +209,44 @@ bool folder_copy_put_program(const struct folder_copy *copy, const char *path, c
 
 /* A program that the daemon has brought is in tree 0, and takes the place of the cached file. */
 static int place_file(struct folder_copy *copy, const struct inventory_entry *entry,
-                      const char *name, const char *path)
+                      const char *path)
 {
     char common[PATH_BYTES], source[PATH_BYTES];
-    path_format(source, "%s%s", scratch_tree(copy->scratch, 0, common), name);
+    path_format(source, "%s%s/%s", scratch_tree(copy->scratch, 0, common), copy->scratch->folder,
+                entry->name);
     if (access(source, F_OK) < 0)
         cached_path(copy, entry, source);
     return file_copy(source, path, (mode_t)entry->permissions, entry->mtime_ns);
 }
 
+static const char *place_of(const struct folder_copy *copy, const struct slot_tree *tree,
+                            const char *name, char place[PATH_BYTES])
+{
+    char path[PATH_BYTES];
+    return outward_links_locate(&tree->links,
+                                path_format(path, "%s/%s", copy->scratch->folder, name), place);
+}
+
 /* Writes the |path| of the entry |name| in the tree, and returns its name there. */
-static const char *locate_entry(const struct folder_copy *copy, const struct baseline *baseline,
+static const char *locate_entry(const struct folder_copy *copy, const struct slot_tree *tree,
                                 const char *name, char path[PATH_BYTES])
 {
-    return path_format(path, "%s%s/%s", baseline->top.text, copy->scratch->folder, name) +
-           baseline->top.length;
+    const struct strbuf *top = &tree->baseline.top;
+    char place[PATH_BYTES];
+    place_of(copy, tree, name, place);
+    return path_format(path, "%s%s", top->text, outward_links_follow(&tree->links, place)) +
+           top->length;
 }
 
 /* False unless |path| has become a further name of an earlier entry. */
-static bool place_hard_link(const struct folder_copy *copy, const struct baseline *baseline,
+static bool place_hard_link(const struct folder_copy *copy, const struct slot_tree *tree,
                             const struct inventory_entry *entry, const char *path)
 {
     char source[PATH_BYTES];
-    struct known *first = *entry->target
-                              ? baseline_find(baseline,
-                                              locate_entry(copy, baseline, entry->target, source))
-                              : NULL;
+    if (!*entry->target || inventory_followed(entry, NULL))
+        return false;
+    struct known *first = baseline_find(&tree->baseline,
+                                        locate_entry(copy, tree, entry->target, source));
     if (!first || linkat(AT_FDCWD, source, AT_FDCWD, path, 0) < 0)
         return false;
     first->is_linked = true;
@@ -250,8 +262,8 @@ static int place_link(const struct folder_copy *copy, const struct baseline *bas
         return symlink(name, path);
     while (str_has_prefix(name, "../"))
         name += strlen("../");
-    const char *users = locate_entry(copy, baseline, name, target);
-    return symlink(copy->scratch->same_names ? users : target, path);
+    path_format(target, "%s%s/%s", baseline->top.text, copy->scratch->folder, name);
+    return symlink(target + (copy->scratch->same_names ? baseline->top.length : 0), path);
 }
 
 /* FAT and some file servers refuse the mode. */
@@ -264,13 +276,13 @@ static int place_folder(const struct inventory_entry *entry, const char *path)
 }
 
 /* Gives the closed folders their modes and |more|. They are open only between two jobs. */
-static void set_closed_modes(const struct folder_copy *copy, const struct baseline *baseline,
+static void set_closed_modes(const struct folder_copy *copy, const struct slot_tree *tree,
                              mode_t more)
 {
     char path[PATH_BYTES];
     struct inventory_entry entry;
     WORDS_EACH(name, &copy->closed) {
-        struct known *known = baseline_find(baseline, locate_entry(copy, baseline, name, path));
+        struct known *known = baseline_find(&tree->baseline, locate_entry(copy, tree, name, path));
         if (known && folder_copy_find(copy, name, &entry) && S_ISDIR(file_mode(path)) &&
             chmod(path, (mode_t)entry.permissions | more) == 0)
             known->mode = file_mode(path);
@@ -287,18 +299,45 @@ static void note_entry(const struct folder_copy *copy, struct baseline *baseline
     struct known *known = baseline_note(baseline, path + baseline->top.length, status, digest);
     known->mtime_ns = entry->mtime_ns;
     known->is_listed = true;
-    known->is_linked = S_ISREG(status->st_mode) && status->st_nlink > 1;
 }
 
-/* The cache had each listed file when it was checked. */
-static void place_entry(struct folder_copy *copy, struct baseline *baseline,
+/* If |entry| is the target of a link, makes that link and the folders above the target. */
+static void place_outward_link(const struct folder_copy *copy, struct slot_tree *tree,
+                               const struct inventory_entry *entry)
+{
+    struct baseline *baseline = &tree->baseline;
+    char place[PATH_BYTES], path[PATH_BYTES], target[PATH_BYTES];
+    uint64_t mtime_ns;
+    const char *real = inventory_followed(entry, &mtime_ns);
+    if (!real)
+        return;
+    for (const char *slash = real; (slash = strchr(slash + 1, '/'));) {
+        path_format(path, "%s%.*s", baseline->top.text, (int)(slash - real), real);
+        if (mkdir(path, 0777) == 0)
+            baseline_note_all(baseline, path + baseline->top.length);
+    }
+    outward_links_add(&tree->links, entry->name, place_of(copy, tree, entry->name, place), real);
+    if (baseline_find(baseline, place))
+        return;
+    scratch_age_decoy(copy->scratch, mtime_ns);
+    path_format(path, "%s%s", baseline->top.text, place);
+    if (file_make_link(path_format(target, "%s%s", baseline->top.text, real), path, mtime_ns) < 0)
+        fail_to_write(copy->scratch->problem, path);
+    baseline_note_all(baseline, place);
+}
+
+/* Makes |entry| unless the tree has it. The cache had each listed file when it was checked. */
+static void place_entry(struct folder_copy *copy, struct slot_tree *tree,
                         const struct inventory_entry *entry)
 {
+    struct baseline *baseline = &tree->baseline;
     char path[PATH_BYTES];
-    const char *name = locate_entry(copy, baseline, entry->name, path);
     struct stat status;
     int outcome = 0;
     if (!map_get(&copy->entries, path_key(entry->name)))
+        return;
+    place_outward_link(copy, tree, entry);
+    if (baseline_find(baseline, locate_entry(copy, tree, entry->name, path)))
         return;
     if (entry->kind == INVENTORY_FOLDER)
         outcome = place_folder(entry, path);
@@ -306,8 +345,8 @@ static void place_entry(struct folder_copy *copy, struct baseline *baseline,
         outcome = place_link(copy, baseline, entry, path);
     else if (entry->kind == INVENTORY_OUTSIDE)
         outcome = symlink(entry->target + strcspn(entry->target, "/"), path);
-    else if (!place_hard_link(copy, baseline, entry, path))
-        outcome = place_file(copy, entry, name, path);
+    else if (!place_hard_link(copy, tree, entry, path))
+        outcome = place_file(copy, entry, path);
     if (outcome == 0 && lstat(path, &status) == 0)
         note_entry(copy, baseline, entry, path, &status);
     else if (errno == ENOENT)
@@ -317,8 +356,9 @@ static void place_entry(struct folder_copy *copy, struct baseline *baseline,
 }
 
 /* Makes the entry |name| of the tree anew, with all below it. */
-static void restore_part(struct folder_copy *copy, struct baseline *baseline, const char *name)
+static void restore_part(struct folder_copy *copy, struct slot_tree *tree, const char *name)
 {
+    struct baseline *baseline = &tree->baseline;
     const char *folder = copy->scratch->folder;
     char path[PATH_BYTES];
     struct inventory_entry entry = {0};
@@ -328,12 +368,12 @@ static void restore_part(struct folder_copy *copy, struct baseline *baseline, co
         tree_make(path);
         baseline_note_all(baseline, name);
         while (inventory_next(&copy->inventory, &entry))
-            place_entry(copy, baseline, &entry);
+            place_entry(copy, tree, &entry);
     } else if (path_lies_in(name, folder) &&
                folder_copy_find(copy, name + strlen(folder) + 1, &entry)) {
         const char *first = entry.name;
         do
-            place_entry(copy, baseline, &entry);
+            place_entry(copy, tree, &entry);
         while (inventory_next(&copy->inventory, &entry) && path_lies_in(entry.name, first));
     }
     scratch_add_common(copy->scratch, baseline->top.text, name);
@@ -341,25 +381,61 @@ static void restore_part(struct folder_copy *copy, struct baseline *baseline, co
 }
 
 /* In the word list |names| a folder comes just before its content. */
-static void restore_parts(struct folder_copy *copy, struct baseline *baseline,
+static void restore_parts(struct folder_copy *copy, struct slot_tree *tree,
                           const struct strbuf *names)
 {
     const char *last = NULL;
     WORDS_EACH(name, names) {
         if (last && path_lies_in(name, last))
             continue;
-        restore_part(copy, baseline, name);
+        restore_part(copy, tree, name);
         last = name;
     }
 }
 
-/* In the order of the inventory, each further name finds its first one new. */
-static void restore_linked(struct folder_copy *copy, struct baseline *baseline)
+/* Removes those of the |names| that lie outside the folder. True if the tree has had one before. */
+static bool clear_outside(const char *folder, struct baseline *baseline, const struct strbuf *names)
 {
-    char path[PATH_BYTES];
+    const size_t known_count = baseline->known.count;
+    const char *last = NULL;
+    WORDS_EACH(name, names)
+        if (!path_lies_in(name, folder) && !path_lies_in(folder, name) &&
+            !(last && path_lies_in(name, last)))
+            baseline_remove(baseline, last = name);
+    return baseline->known.count < known_count;
+}
+
+static void note_common(void *context, const char *path, const char *name,
+                        const struct stat *status)
+{
+    struct slot_tree *tree = context;
+    char place[PATH_BYTES];
+    if (!baseline_find(&tree->baseline, outward_links_locate(&tree->links, name, place)))
+        baseline_note_all(&tree->baseline, place);
+}
+
+/* Undoes the last job. No name tells the entries behind a link, or the other names of a file. So if
+ * the job has changed such a file, all entries are looked for. */
+static void restore_tree(struct folder_copy *copy, struct slot_tree *tree)
+{
+    struct baseline *baseline = &tree->baseline;
+    const struct strbuf *changes[] = {&tree->folders, &baseline->written, &baseline->removed,
+                                      &tree->renewed, &baseline->staying};
+    const size_t count = ARRAY_LEN(changes) - (tree->has_succeeded ? 1 : 0);
+    bool has_gaps = false;
+    set_closed_modes(copy, tree, S_IRWXU);
+    for (size_t i = 0; i < count; i++)
+        has_gaps |= clear_outside(copy->scratch->folder, baseline, changes[i]);
+    for (size_t i = 0; i < count; i++)
+        restore_parts(copy, tree, changes[i]);
+    if (!has_gaps && !baseline->has_lost_link)
+        return;
+    if (baseline->has_lost_link)
+        baseline_remove_linked(baseline);
     INVENTORY_EACH(entry, &copy->inventory)
-        if (entry.kind == INVENTORY_FILE && *entry.target)
-            restore_part(copy, baseline, locate_entry(copy, baseline, entry.name, path));
+        place_entry(copy, tree, &entry);
+    scratch_add_common(copy->scratch, baseline->top.text, "");
+    tree_walk(scratch_tree(copy->scratch, 0, (char[PATH_BYTES]){0}), note_common, tree, NULL);
 }
 
 /* ---- the files that were sent with a job ---- */
@@ -370,47 +446,70 @@ struct renewal {
     uint64_t job;
 };
 
-/* As file_copy_entry(), but hard links stay, and an absolute link into the folder leads into the
- * tree. */
+/* Writes the |place| of the user's absolute |path|. False if the job is to use the host's own. */
+static bool find_in_tree(const struct renewal *renewal, const char *path, char place[PATH_BYTES])
+{
+    struct scratch *scratch = renewal->copy->scratch;
+    char top[PATH_BYTES], sent[PATH_BYTES];
+    WORDS_EACH(folder, renewal->copy->folders) {
+        if (*folder == '/' && path_lies_in(path, folder)) {
+            path_format(place, "%s%s", scratch->folder, path + strlen(folder));
+            return true;
+        }
+    }
+    str_copy(place, PATH_BYTES, path);
+    path_format(sent, "%s%s", scratch_tree(scratch, renewal->job, top), path);
+    return !path_lies_in(scratch->folder, path) &&
+           (baseline_find(&renewal->tree->baseline, path) || file_mode(sent));
+}
+
+/* As file_copy_entry(), but hard links stay, and an absolute link leads into the tree. */
 static int copy_renewed(const struct renewal *renewal, const char *source,
                         const struct stat *status, const char *path)
 {
-    char target[PATH_BYTES] = "", inside[PATH_BYTES];
-    if (S_ISLNK(status->st_mode) && !renewal->copy->scratch->same_names &&
-        readlink(source, target, sizeof(target) - 1) > 0)
-        WORDS_EACH(folder, renewal->copy->folders)
-            if (*folder == '/' && path_lies_in(target, folder))
-                return symlink(path_format(inside, "%s%s%s", renewal->tree->baseline.top.text,
-                                           renewal->copy->scratch->folder, target + strlen(folder)),
-                               path);
+    char target[PATH_BYTES] = "", place[PATH_BYTES];
+    if (S_ISLNK(status->st_mode) && readlink(source, target, sizeof(target) - 1) > 0 &&
+        *target == '/' && !renewal->copy->scratch->same_names &&
+        find_in_tree(renewal, target, place))
+        return file_make_link(path_format(target, "%s%s", renewal->tree->baseline.top.text, place),
+                              path, file_mtime_ns(status));
     if (S_ISREG(status->st_mode) && status->st_nlink > 1)
         return linkat(AT_FDCWD, source, AT_FDCWD, path, 0);
     return file_copy_entry(source, status, path);
 }
 
-/* A folder that the tree has only leads to other entries, and the run keeps its programs. Behind a
- * link to the outside are the user's own files. */
+/* True if the folder |source| only leads to other entries, as the tree's |place| does already. */
+static bool is_way(const struct renewal *renewal, const char *source, const char *place)
+{
+    if (!scratch_folder_mode(renewal->copy->scratch, renewal->job, source))
+        place = outward_links_follow(&renewal->tree->links, place);
+    const struct known *known = baseline_find(&renewal->tree->baseline, place);
+    return known && known->is_folder;
+}
+
+/* The run keeps its programs. Behind an INVENTORY_OUTSIDE are the user's own files. */
 static void renew_entry(void *context, const char *source, const char *name,
                         const struct stat *status)
 {
     const struct renewal *renewal = context;
     struct scratch *scratch = renewal->copy->scratch;
     struct baseline *baseline = &renewal->tree->baseline;
-    const struct known *known = baseline_find(baseline, name);
-    char path[PATH_BYTES], common[PATH_BYTES];
+    char path[PATH_BYTES], common[PATH_BYTES], place[PATH_BYTES];
+    outward_links_locate(&renewal->tree->links, name, place);
     path_format(path, "%s%s", scratch_tree(scratch, 0, common), name);
-    if (S_ISDIR(status->st_mode) ? known && known->is_folder : file_is_executable(path))
+    if (S_ISDIR(status->st_mode) ? is_way(renewal, source, place) : file_is_executable(path))
         return;
     if (path_lies_in(name, scratch->folder) &&
         inventory_is_outside(&renewal->copy->inventory, &renewal->copy->entries,
                              name + strlen(scratch->folder) + 1))
         return;
-    baseline_remove(baseline, name);
-    words_add(&renewal->tree->renewed, name);
-    path_format(path, "%s%s", baseline->top.text, name);
+    outward_links_remove(&renewal->tree->links, place);
+    baseline_remove(baseline, place);
+    words_add(&renewal->tree->renewed, place);
+    path_format(path, "%s%s", baseline->top.text, place);
     if (!S_ISFIFO(status->st_mode) && copy_renewed(renewal, source, status, path) < 0)
         fail_to_write(scratch->problem, path);
-    baseline_note_all(baseline, name);
+    baseline_note_all(baseline, place);
 }
 
 static void renew_mode(void *context, const char *source, const char *name,
@@ -419,13 +518,14 @@ static void renew_mode(void *context, const char *source, const char *name,
     const struct renewal *renewal = context;
     const struct baseline *baseline = &renewal->tree->baseline;
     const mode_t mode = scratch_folder_mode(renewal->copy->scratch, renewal->job, source);
-    struct known *known = baseline_find(baseline, name);
-    char path[PATH_BYTES];
+    char path[PATH_BYTES], place[PATH_BYTES];
+    struct known *known = baseline_find(baseline,
+                                        outward_links_locate(&renewal->tree->links, name, place));
     if (!mode || !known || !known->is_folder || known->mode == mode)
         return;
-    chmod(path_format(path, "%s%s", baseline->top.text, name), mode & 07777);
+    chmod(path_format(path, "%s%s", baseline->top.text, place), mode & 07777);
     known->mode = file_mode(path);
-    words_add(&renewal->tree->folders, name);
+    words_add(&renewal->tree->folders, place);
 }
 
 struct slot_tree *folder_copy_furnish(struct folder_copy *copy, uint32_t slot, uint64_t job)
@@ -437,17 +537,10 @@ struct slot_tree *folder_copy_furnish(struct folder_copy *copy, uint32_t slot, u
         path_format(path, "%s/" SLOT_TREE "%u", scratch_trees(copy->scratch), slot);
         baseline_fini(baseline);
         baseline_begin(baseline, path, &copy->changes);
-        restore_part(copy, baseline, "");
+        outward_links_fini(&tree->links);
+        restore_part(copy, tree, "");
     } else {
-        set_closed_modes(copy, baseline, S_IRWXU);
-        restore_parts(copy, baseline, &tree->folders);
-        restore_parts(copy, baseline, &baseline->written);
-        restore_parts(copy, baseline, &baseline->removed);
-        restore_parts(copy, baseline, &tree->renewed);
-        if (!tree->has_succeeded)
-            restore_parts(copy, baseline, &baseline->staying);
-        if (baseline->has_lost_link)
-            restore_linked(copy, baseline);
+        restore_tree(copy, tree);
     }
     baseline->has_lost_link = false;
     tree->edition = copy->edition;
@@ -456,27 +549,36 @@ struct slot_tree *folder_copy_furnish(struct folder_copy *copy, uint32_t slot, u
     strbuf_fini(&tree->folders);
     struct renewal renewal = {copy, tree, job};
     tree_walk(scratch_tree(copy->scratch, job, path), renew_entry, &renewal, NULL);
-    set_closed_modes(copy, baseline, 0);
+    set_closed_modes(copy, tree, 0);
     tree_walk(path, renew_mode, &renewal, NULL);
     baseline_settle(baseline);
     return tree;
+}
+
+/* Writes and returns the |name| in the inventory of a |place| that is listed. */
+static const char *listed_name(const struct folder_copy *copy, const struct slot_tree *tree,
+                               const char *place, char name[PATH_BYTES])
+{
+    const char *rest, *link = outward_links_find(&tree->links, place, &rest);
+    return link ? path_format(name, "%s%s", link, rest)
+                : path_from(copy->scratch->folder, place, name);
 }
 
 void folder_copy_tell_opened(struct folder_copy *copy, const struct slot_tree *tree,
                              struct strbuf *batch)
 {
     const struct baseline *baseline = &tree->baseline;
-    char folder[PATH_BYTES];
+    char name[PATH_BYTES];
     struct strbuf names = {0};
     if ((!changes_read(&copy->changes) || baseline->opened.failed) &&
         set_add(&copy->opened, path_key("")))
         words_add(&names, "");
-    path_format(folder, "%s%s/", baseline->top.text, copy->scratch->folder);
     WORDS_EACH(path, &baseline->opened) {
-        const char *name = str_has_prefix(path, folder) ? path + strlen(folder) : "";
-        const struct known *known = *name ? baseline_find(baseline, path + baseline->top.length)
-                                          : NULL;
-        if (known && known->is_listed && set_add(&copy->opened, path_key(name)))
+        const struct known *known = path_lies_in(path, baseline->top.text)
+                                        ? baseline_find(baseline, path + baseline->top.length)
+                                        : NULL;
+        if (known && known->is_listed &&
+            set_add(&copy->opened, path_key(listed_name(copy, tree, known->name, name))))
             words_add(&names, name);
     }
     if (names.length > 0)

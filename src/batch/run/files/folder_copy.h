@@ -20,6 +20,7 @@
 
 #include "os/inventory.h"
 #include "run/files/baseline.h"
+#include "run/files/outward_links.h"
 #include "run/files/scratch.h"
 
 #define SLOT_TREE "slot" /* and its number: its name among the trees */
@@ -28,6 +29,7 @@ enum { FOLDER_KEY_BYTES = 17 };
 
 struct slot_tree {
     struct baseline baseline;
+    struct outward_links links;
     struct strbuf renewed; /* word list: the names that were sent with the last job */
     struct strbuf folders; /* the same for the folders that have got another mode */
     uint64_t edition;      /* of the inventory; 0 = the tree must be made anew */

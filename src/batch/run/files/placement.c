@@ -625,7 +625,7 @@ void placement_link(const struct unpacking *unpacking, const char *path, const c
 
 /* ---- files that the job has removed ---- */
 
-/* A link of the user's may lead to another folder, whose files were copied in its place. */
+/* A link of the user's may lead to another folder, whose files an older worker has in its place. */
 static bool is_behind_link(const char *name)
 {
     char path[PATH_BYTES];
@@ -650,7 +650,8 @@ void placement_remove(struct unpacking *unpacking)
         return;
     const bool has_changed = file_mtime_ns(&ours) != note->sent_mtime_ns &&
                              !has_mark(&ours, unpacking->number);
-    if (is_behind_link(removal.path) || (S_ISLNK(ours.st_mode) && has_changed))
+    if ((note->linked.length == 0 && is_behind_link(removal.path)) ||
+        (S_ISLNK(ours.st_mode) && has_changed))
         cause = "a link leads to it here";
     else if (!S_ISDIR(ours.st_mode) && has_changed)
         cause = "it has changed here meanwhile";

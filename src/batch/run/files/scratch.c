@@ -150,11 +150,16 @@ const char *scratch_tree(struct scratch *scratch, uint64_t job, char path[PATH_B
 struct furnishing {
     struct scratch *scratch;
     const char *top, *name;
+    struct map first_copies; /* for inode_first_name() */
 };
 
 /* A job that writes through a link would change the file of all other jobs. */
-static int share_file(const char *path, const struct stat *status, const char *copy)
+static int share_file(struct furnishing *furnishing, const char *path, const struct stat *status,
+                      const char *copy)
 {
+    if (S_ISREG(status->st_mode) && status->st_nlink > 1 &&
+        link(inode_first_name(&furnishing->first_copies, status, copy), copy) == 0)
+        return 0;
     if (S_ISREG(status->st_mode) && status->st_size <= COPIED_BYTES_MAX)
         return file_copy(path, copy, status->st_mode, file_mtime_ns(status));
     if (S_ISREG(status->st_mode))
@@ -167,10 +172,11 @@ static int share_file(const char *path, const struct stat *status, const char *c
 static void add_common_entry(void *context, const char *path, const char *below,
                              const struct stat *status)
 {
-    const struct furnishing *furnishing = context;
+    struct furnishing *furnishing = context;
     char copy[PATH_BYTES];
     path_format(copy, "%s%s%s", furnishing->top, furnishing->name, below);
-    if ((S_ISDIR(status->st_mode) ? mkdir(copy, 0777) : share_file(path, status, copy)) < 0 &&
+    if ((S_ISDIR(status->st_mode) ? mkdir(copy, 0777)
+                                  : share_file(furnishing, path, status, copy)) < 0 &&
         errno != EEXIST)
         fail_to_write(furnishing->scratch->problem, copy);
 }
@@ -178,9 +184,10 @@ static void add_common_entry(void *context, const char *path, const char *below,
 void scratch_add_common(struct scratch *scratch, const char *top, const char *name)
 {
     char common[PATH_BYTES], path[PATH_BYTES];
-    struct furnishing furnishing = {scratch, top, name};
+    struct furnishing furnishing = {scratch, top, .name = name};
     path_format(path, "%s%s", scratch_tree(scratch, 0, common), name);
     tree_walk(path, add_common_entry, &furnishing, *name ? NULL : scratch->problem);
+    map_free_values(&furnishing.first_copies);
 }
 
 void scratch_furnish(struct scratch *scratch, uint64_t job, char folder[PATH_BYTES])
@@ -513,7 +520,7 @@ static int begin_file(struct scratch *scratch)
                    scratch_tree(scratch, scratch->receiving_job, top), scratch->folder, name);
     if (note->role == FILE_REMOVED) /* run/files/renewal.h */
         return make_parents(path) < 0 || (mkfifo(path, S_IRUSR) < 0 && errno != EEXIST) ? -1 : 0;
-    if (note->role != FILE_OF_FOLDER && S_ISREG(note->mode))
+    if (note->role != FILE_OF_FOLDER && !S_ISDIR(note->mode))
         scratch_age_decoy(scratch, note->mtime_ns);
     if (S_ISDIR(note->mode))
         note_mode(scratch, path);
@@ -524,8 +531,10 @@ static int end_file(struct scratch *scratch)
 {
     if (file_receiver_end(&scratch->receiver) < 0)
         return -1;
+    if (is_lent(scratch))
+        return lend_file(scratch);
     file_receiver_link(&scratch->receiver);
-    return is_lent(scratch) ? lend_file(scratch) : file_receiver_replace(&scratch->receiver);
+    return file_receiver_replace(&scratch->receiver);
 }
 
 static void explain_file_failure(struct scratch *scratch)

@@ -3,6 +3,7 @@
 #include "run/files/sender.h"
 
 #include "base/mem.h"
+#include "os/inventory.h"
 #include "run/util/tree.h"
 
 #include <errno.h>
@@ -39,10 +40,12 @@ void sender_fini(struct sender *sender)
     LIST_EACH_ENTRY(struct upload, upload, &sender->files, link)
         free_upload(upload);
     strbuf_fini(&sender->batch);
+    map_free_values(&sender->first_names);
 }
 
 struct strbuf *sender_tail(struct sender *sender)
 {
+    map_free_values(&sender->first_names);
     if (list_is_empty(&sender->files))
         return &sender->batch;
     return &LIST_ENTRY(sender->files.prev, struct upload, link)->following;
@@ -90,8 +93,12 @@ static void add_entry(void *context, const char *path, const char *below, const 
     const struct source *source = context;
     struct strbuf name = {0};
     text_addf(&name, "%s%s", source->name, below);
-    sender_add_file(source->sender, path, status, source->job, name.text,
-                    (struct file_note){.role = source->role});
+    struct file_note note = {.role = source->role};
+    if (note.role == FILE_INPUT && *name.text != '/' && status->st_nlink > 1 &&
+        S_ISREG(file_mode(path)))
+        text_addf(&note.linked, "%s",
+                  inode_first_name(&source->sender->first_names, status, name.text));
+    sender_add_file(source->sender, path, status, source->job, name.text, note);
     strbuf_fini(&name);
 }
 

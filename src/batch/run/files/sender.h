@@ -15,6 +15,7 @@ struct sender {
     struct strbuf batch; /* ready to be sent; a record put here overtakes the files */
     struct list files;
     uint64_t unacknowledged_bytes;
+    struct map first_names; /* for inode_first_name(), since the last sender_tail() */
 };
 
 void sender_init(struct sender *sender);
@@ -25,7 +26,8 @@ struct strbuf *sender_tail(struct sender *sender);
  * tell. A folder goes without its content, and what is no file, folder or link does not go. */
 void sender_add_file(struct sender *sender, const char *path, const struct stat *status,
                      uint64_t job, const char *name, struct file_note note);
-/* The same for |path| and all below it, following links. */
+/* The same for |path| and all below it, following links. Files with relative names keep their
+ * hard links to each other, also over several calls, until a record follows them. */
 void sender_add_tree(struct sender *sender, const char *path, uint64_t job, const char *name,
                      enum file_role role, struct strbuf *error);
 /* Tells that |name| has gone, as a FILE_REMOVED. */

@@ -9,6 +9,7 @@
 #include "run/util/tree.h"
 #include "system/open_file.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 enum { NAMED_MAX = 10 };
@@ -38,18 +39,49 @@ static void end_sentence(const struct names *names, const char *when, const char
                   names->count == 1 ? "has" : "have", when, rest);
 }
 
+static bool is_stored(const struct stale_search *search, const char *name)
+{
+    return search->returned ? map_get(search->returned, path_key(name)) != NULL
+                            : placement_has_name(name);
+}
+
+static bool is_returned(const struct stale_search *search, const char *name)
+{
+    return is_stored(search, name) ||
+           replaced_has_removed(search->plan->options->detaches ? search->run_us : 0, name);
+}
+
+/* True if a job has changed a link by which |name| leads out of the folder, or the file itself
+ * under its real name. */
+static bool is_returned_by_link(const struct stale_search *search, const char *name)
+{
+    const struct renewal *copies = search->copies;
+    char part[PATH_BYTES], real[PATH_BYTES];
+    struct inventory_entry entry;
+    if (realpath(name, real) &&
+        is_returned(search, path_from(search->plan->folders.text, real, part)))
+        return true;
+    for (const char *slash = name; (slash = strchr(slash + 1, '/'));) {
+        path_format(part, "%.*s", (int)(slash - name), name);
+        const bool was_link = copies &&
+                              inventory_find(&copies->inventory, &copies->index, part, &entry) &&
+                              inventory_followed(&entry, NULL);
+        const bool is_link = S_ISLNK(file_mode(part));
+        if (is_link ? is_stored(search, part) : was_link && is_returned(search, part))
+            return true;
+    }
+    return false;
+}
+
 /* False if the change is the run's own, or has gone with the jobs that need it. */
 static bool is_news(const struct stale_search *search, const char *name)
 {
-    if (search->returned ? map_get(search->returned, path_key(name)) != NULL
-                         : placement_has_name(name))
-        return false;
     const struct renewal *copies = search->copies;
     const bool was_opened = map_get(search->opened, path_key(name));
     if (plan_is_log(search->plan, name) ||
         (copies && map_get(was_opened ? &copies->delivered : &copies->renewed, path_key(name))))
         return false;
-    return !replaced_has_removed(search->plan->options->detaches ? search->run_us : 0, name);
+    return !is_returned(search, name) && !is_returned_by_link(search, name);
 }
 
 static void add_finding(struct findings *findings, const char *name, bool was_opened)

@@ -95,13 +95,24 @@ int file_copy(const char *source, const char *path, mode_t mode, uint64_t mtime_
     return to >= 0 && close(to) == 0 && got == 0 ? 0 : -1;
 }
 
+int file_make_link(const char *target, const char *path, uint64_t mtime_ns)
+{
+    const struct timespec time = timespec_of_ns(mtime_ns);
+    if (symlink(target, path) < 0)
+        return -1;
+    utimensat(AT_FDCWD, path, (struct timespec[]){time, time}, AT_SYMLINK_NOFOLLOW);
+    return 0;
+}
+
 int file_copy_entry(const char *source, const struct stat *status, const char *path)
 {
     char target[PATH_BYTES] = "";
     if (S_ISDIR(status->st_mode))
         return mkdir(path, (status->st_mode & 0777) | S_IRWXU);
     if (S_ISLNK(status->st_mode))
-        return readlink(source, target, sizeof(target) - 1) < 0 ? -1 : symlink(target, path);
+        return readlink(source, target, sizeof(target) - 1) < 0
+                   ? -1
+                   : file_make_link(target, path, file_mtime_ns(status));
     return file_copy(source, path, status->st_mode, file_mtime_ns(status));
 }
 
@@ -162,6 +173,20 @@ const char *path_after_dot(const char *path)
     for (const char *at = path; (at = strstr(at, "/./")); at += 2)
         rest = at + 2 + strspn(at + 2, "/");
     return rest && *rest ? rest : NULL;
+}
+
+const char *path_from(const char *folder, const char *path, char name[PATH_BYTES])
+{
+    char above[PATH_BYTES];
+    size_t length = 0;
+    str_copy(above, sizeof(above), folder);
+    while (*above && !path_lies_in(path, above)) {
+        above[program_last_name(above) - above - 1] = '\0';
+        length += str_format(name + length, PATH_BYTES - length, "../");
+    }
+    const char *rest = path + strlen(above);
+    str_copy(name + length, PATH_BYTES - length, *rest ? rest + 1 : ".");
+    return name;
 }
 
 /* The depth after |path|, or -1 once it was above the root. */

@@ -22,7 +22,9 @@ int tree_make(const char *path);
 int file_set_looks(int fd, mode_t mode, uint64_t mtime_ns);
 /* Makes the new file |path| with the content of |source|. 0, or -1 with errno. */
 int file_copy(const char *source, const char *path, mode_t mode, uint64_t mtime_ns);
-/* The same for a file, a link or an empty folder like |source|, which has |status|. */
+/* Makes the new link |path|. 0, or -1 with errno. */
+int file_make_link(const char *target, const char *path, uint64_t mtime_ns);
+/* As file_copy() for a file, a link or an empty folder like |source|, which has |status|. */
 int file_copy_entry(const char *source, const struct stat *status, const char *path);
 /* Waits until the content of |path| is on the disk, unless that is a link. 0, or -1 with errno. */
 int file_sync(const char *path);
@@ -44,6 +46,8 @@ uint64_t file_stamp(const struct stat *status);
 uint64_t path_key(const char *path);
 /* The part after the last /./ of |path|, which says as for rsync where a file belongs; or NULL. */
 const char *path_after_dot(const char *path);
+/* Writes and returns the |name| of |path| as seen from |folder|. Both are real paths. */
+const char *path_from(const char *folder, const char *path, char name[PATH_BYTES]);
 /* False if the ".." of the relative |path| lead above the root, starting in |folder|. */
 bool path_stays_below_root(const char *folder, const char *path);
 

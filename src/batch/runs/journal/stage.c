@@ -52,6 +52,9 @@ static void put_piece(struct packing *packing, const char *path, const struct st
     wr_u64(&body, file_mtime_ns(status));
     journal_put_string(&body, name_of(packing, path, name));
     journal_put_text(&body, bytes.at, rd_left(&bytes));
+    if (status->st_nlink > 1 && offset + rd_left(&bytes) == (uint64_t)status->st_size &&
+        S_ISREG(file_mode(path)))
+        journal_put_string(&body, inode_first_name(&packing->first_names, status, name));
     journal_put_written(&packing->records, JOURNAL_FILE, offset, &body);
     if (packing->records.length >= PACK_BYTES)
         hand_over(packing);
@@ -265,6 +268,7 @@ void stage_finish(struct packing *packing, struct wr *jobs)
     hand_over(packing);
     wr_fini(jobs);
     map_fini(&packing->seen);
+    map_free_values(&packing->first_names);
 }
 
 /* ---- unpacking ---- */
@@ -280,6 +284,16 @@ static int write_piece(const char *path, uint32_t mode, uint64_t mtime_ns, uint6
     const bool is_written = store_write_at(fd, offset, bytes.at, rd_left(&bytes)) == 0 &&
                             file_set_looks(fd, (mode_t)mode | S_IRUSR, mtime_ns) == 0;
     return close(fd) == 0 && is_written ? 0 : -1;
+}
+
+/* The |rest| of a file's last piece has its first name. */
+static void join_first_name(const char *path, struct rd rest, const char *root)
+{
+    char name[PATH_BYTES], first[PATH_BYTES];
+    journal_read_string(&rest, name, sizeof(name));
+    if (rd_ok(&rest) && *name == '/' && path_stays_below_root("/", name + 1) &&
+        !str_equal(path, path_format(first, "%s%s", root, name)))
+        files_join(path, first);
 }
 
 static void unpack_piece(struct journal_record record, const char *root, struct strbuf *error)
@@ -305,6 +319,8 @@ static void unpack_piece(struct journal_record record, const char *root, struct 
         status = write_piece(path, mode, mtime_ns, offset, bytes);
     if (status < 0)
         fail_to_write(error, path);
+    else if (rd_left(&record.body) > 0)
+        join_first_name(path, record.body, root);
 }
 
 int stage_unpack(const struct store *store, uint64_t offset, const char *root, struct strbuf *error)

@@ -22,6 +22,7 @@ struct packing {
     bool tells; /* name each file that goes, not only those that were sent before */
     struct wr records;
     struct map seen;
+    struct map first_names; /* for inode_first_name() */
     size_t count; /* of the paths that were packed */
 };
 

@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Looks up each beginning of a path. */
+#include "run/files/outward_links.h"
+
+#include "base/hash.h"
+#include "base/mem.h"
+#include "run/util/tree.h"
+
+#include <string.h>
+
+static void put_text(struct map *texts, const char *place, const char *text)
+{
+    if (!map_get(texts, path_key(place)))
+        memcpy(entry_make(texts, path_key(place), strlen(text) + 1), text, strlen(text) + 1);
+}
+
+void outward_links_add(struct outward_links *links, const char *name, const char *place,
+                       const char *target)
+{
+    put_text(&links->targets, place, target);
+    put_text(&links->names, target, name);
+}
+
+void outward_links_remove(struct outward_links *links, const char *place)
+{
+    mem_free(map_remove(&links->targets, path_key(place)));
+}
+
+const char *outward_links_follow(const struct outward_links *links, const char *place)
+{
+    const char *target = links->targets.count > 0 ? map_get(&links->targets, path_key(place))
+                                                  : NULL;
+    return target ? target : place;
+}
+
+const char *outward_links_locate(const struct outward_links *links, const char *path,
+                                 char place[PATH_BYTES])
+{
+    char next[PATH_BYTES];
+    if (links->targets.count == 0)
+        return path_format(place, "%s", path);
+    *place = '\0';
+    for (size_t length; *path; path += length) {
+        length = 1 + strcspn(path + 1, "/");
+        path_format(next, "%s%.*s", outward_links_follow(links, place), (int)length, path);
+        str_copy(place, PATH_BYTES, next);
+    }
+    return place;
+}
+
+const char *outward_links_find(const struct outward_links *links, const char *place,
+                               const char **rest)
+{
+    const char *name = NULL;
+    for (*rest = place; **rest && !name;) {
+        *rest += 1 + strcspn(*rest + 1, "/");
+        name = map_get(&links->names, hash_bytes(HASH_BEGIN, place, (size_t)(*rest - place)));
+    }
+    return name;
+}
+
+void outward_links_fini(struct outward_links *links)
+{
+    map_free_values(&links->targets);
+    map_free_values(&links->names);
+}
