@@ -59,7 +59,7 @@ def test_no_host_gets_what_a_local_job_is_writing(vm):
         #!/bin/sh
         test $1 = 1 || { ls; : >seen; exit; }
         echo half >index; pvm add north >&2
-        until [ -e seen ]; do sleep .02; done
+        until [ -e seen ]; do echo more >>index; sleep .02; done
     """)
     done = vm.sh("pvm run -j1 ./job ::: 1 2")
     assert done.out == "job\n" and "the copy lacks index" in done.err

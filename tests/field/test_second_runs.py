@@ -59,10 +59,26 @@ def test_a_late_edit_may_hide_an_earlier_one(vm):
     vm.sh("pvm runs a fetch; pvm runs a remove", err="a has changed here during or after the run")
 
 
-def test_a_new_file_is_named(vm, north):
-    vm.write("job", f"#!/bin/sh\n{GATE}; [ -e stop ] || : >$1.out")
-    done = with_edit(vm, north, f"{RUN} --log log ./job ::: 1 2 >output", ": >stop")
-    assert ". stop has changed here during the run" in done.err
+@pytest.mark.parametrize("options", ["--no-local --log log", "--results out", *(
+    pytest.param(options, marks=full)
+    for options in ["--results r{}", "--results r.csv", "--detach --results out"])])
+def test_a_new_file_is_named_but_no_result(vm, north, options):
+    vm.write("job", f"#!/bin/sh\n{GATE}; : >$1-$PVM_JOB.out")
+    done = with_edit(vm, north, f"pvm run -j1 --name a -S north {options} ./job ::: ann bob >said",
+                     "cp -p job stop.out")
+    assert re.search(r"[.:] stop.out has changed here during", done.err)
+
+
+@pytest.mark.parametrize("way", pvmtest.size([""], ["", "--detach --name a"]))
+def test_a_late_host_gets_a_new_file(vm, way):
+    """The jobs here wait, and an attached run cannot know that the first has not written it."""
+    vm.write("job", f"""#!/bin/sh\n[ $HOME = {vm.home} ] || exec cp more seen
+        : >~/came; until [ -e seen ] || grep -q "waits.* more" ~/said$1; do sleep .02; done""")
+    end = "; pvm runs a wait; pvm runs a remove --force" * bool(way)
+    vm.sh(f"""set -e; touch ~/said{{2,3}}; pvm run -j1 {way} ./job ::: 1 2 3 2>~/said1 &
+        until [ -e ~/came ]; do sleep .02; done; {"wait $!;" * bool(way)}
+        echo 2 >more; pvm add north; wait $!{end}""")
+    assert vm.read("seen") == "2\n"
 
 
 def test_a_late_host_gets_the_new_file_that_an_edit_names(vm):

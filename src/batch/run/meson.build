@@ -18,7 +18,8 @@ if have_os
               leader_lock_dep]
   run_sources = files(
     'util/first_names.c', 'util/folder_state.c', 'util/keyset.c', 'util/median.c', 'util/rewrite.c',
-    'util/same_path.c', 'util/spool.c', 'util/system.c', 'util/termseq.c', 'util/tree.c',
+    'util/name_shape.c', 'util/same_path.c',
+    'util/spool.c', 'util/system.c', 'util/termseq.c', 'util/tree.c',
     'options/cells.c', 'options/field.c', 'options/unsupported.c', 'options/host_options.c',
     'options/options.c', 'options/script.c', 'options/separator.c',
     'options/shell.c', 'options/placeholders.c', 'options/template.c', 'options/variables.c',

@@ -301,9 +301,9 @@ void dispatch_act(struct dispatch *dispatch, struct strbuf *out)
     if (dispatch->workers.count > 0)
         description_ask(&dispatch->program, dispatch->plan, out);
     send_due_files(dispatch);
-    host_folders_tell(&dispatch->folders, dispatch->health.expects_workers);
-    if (dispatch->folders.due_us)
-        dispatch->due_us = MIN_OF(dispatch->due_us, dispatch->folders.due_us);
+    const uint64_t folders_us = host_folders_review(
+        &dispatch->folders, dispatch->health.expects_workers, dispatch->folderless_count > 0);
+    dispatch->due_us = MIN_OF(dispatch->due_us, folders_us);
     pvmjobs_pause(dispatch->queue, dispatch->is_paused || dispatch->adopting_count > 0 ||
                                        dispatch->program.open_count > 0 ||
                                        now < dispatch->start_us);
@@ -350,6 +350,7 @@ static void remote_add(struct dispatch *dispatch, struct record *record)
     remote->site.index = rd_u32(&record->body);
     remote->site.is_own = rd_u8(&record->body);
     remote->site.name = keep_name(dispatch, record->body.at, rd_left(&record->body));
+    remote->site.is_late = dispatch->folders.has_first_hosts;
     dispatch->preparing_count++;
     sender_init(&remote->site.sender);
     remote->is_old = record->type == RECORD_WORKER_OLD;

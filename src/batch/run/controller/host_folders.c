@@ -7,11 +7,13 @@
 #include "run/files/folder_copy.h"
 #include "run/util/folder_state.h"
 #include "run/files/stale.h"
+#include "run/util/name_shape.h"
 #include "system/file.h"
 
 #include <string.h>
 
 enum { RECHECKS_MAX = 2 }; /* a file that still changes then is a log, or the like */
+enum { LOOK_US = 200 * US_PER_MS, SILENT_WAIT_US = US_PER_S };
 
 struct remark {
     struct strbuf hosts, text;
@@ -27,17 +29,51 @@ void host_folders_init(struct host_folders *folders, const struct plan *plan,
 
 /* ---- the case ---- */
 
-static bool has_changed(const struct strbuf *inventory)
+static struct stale_search search_of(const struct host_folders *folders, bool has_copies)
 {
+    return (struct stale_search){folders->snapshot.plan,
+                                 has_copies ? &folders->copies : NULL,
+                                 &folders->opened,
+                                 .inputs = &folders->inputs,
+                                 .has_jobs_here = folders->has_jobs_here,
+                                 .run_us = folders->snapshot.run_us,
+                                 .until_us = NEVER};
+}
+
+/* A compute node does not wait, because its time is paid for. */
+static bool awaits_files(struct host_folders *folders, const struct site *site)
+{
+    if (!site->is_late || site->hello.node || folders->snapshot.plan->root)
+        return false;
+    if (folders->awaited.length == 0) {
+        folders->snapshot.sent = &folders->copies.index;
+        folders->awaited_us = clock_wall_us();
+        snapshot_list_unfinished(&folders->snapshot, &folders->awaited);
+    }
+    const char *name = snapshot_find_awaited(&folders->snapshot, &folders->awaited,
+                                             folders->awaited_us);
+    if (name && !folders->has_told_wait && clock_wall_us() > folders->awaited_us + SILENT_WAIT_US) {
+        folders->has_told_wait = true;
+        display_say(folders->display,
+                    "%s waits up to a minute for the new file %s, because a job on this computer "
+                    "may still be writing it",
+                    site->name, name);
+    }
+    return name != NULL;
+}
+
+static bool has_changed(const struct host_folders *folders, const struct site *site)
+{
+    const struct stale_search search = search_of(folders, true);
     struct stat status;
-    INVENTORY_EACH(entry, inventory)
+    INVENTORY_EACH(entry, &folders->copies.inventory)
         if (!inventory_is_current(&entry, entry.name, &status))
             return true;
-    return false;
+    return site->is_late && stale_finds_new(&search);
 }
 
 /* A run that has a whole inventory keeps it rather than go on without a copy. */
-static bool has_inventory(struct host_folders *folders)
+static bool has_inventory(struct host_folders *folders, const struct site *site)
 {
     const struct plan *plan = folders->snapshot.plan;
     const struct strbuf *old = &folders->copies.inventory;
@@ -48,7 +84,7 @@ static bool has_inventory(struct host_folders *folders)
         file_read(path_format(path, "%s" PLAN_STAGED_INVENTORY, plan->root), SIZE_MAX, &inventory);
         need_memory(!inventory.failed);
     } else if (!plan->root && (old->length == 0 || (!*old->text && folders->unanswered_count == 0 &&
-                                                    has_changed(old)))) {
+                                                    has_changed(folders, site)))) {
         snapshot_make(&folders->snapshot, &inventory);
     }
     folders->is_outdated = false;
@@ -100,11 +136,14 @@ bool host_folders_decide(struct host_folders *folders, struct site *site)
     strbuf_fini(&site->remark);
     if (!plan_concerns_folder(plan, site))
         return true;
-    if (!obstacle && !has_inventory(folders)) {
+    if (!obstacle && wants_copy && awaits_files(folders, site))
+        return false;
+    if (!obstacle && !has_inventory(folders, site)) {
         if (wants_copy || !folders->is_late)
             return false;
         obstacle = "the run cannot read it now";
     }
+    site->is_late = false;
     site->inventory = obstacle ? NULL : &folders->copies.inventory;
     const char *reason = obstacle ? obstacle : folders->copies.inventory.text;
     site->has_copy = wants_copy && !*reason;
@@ -134,6 +173,7 @@ int host_folders_renew(struct host_folders *folders, struct site *site, const st
 {
     const struct plan *plan = folders->snapshot.plan;
     char path[PATH_BYTES];
+    name_shape_add_inputs(&folders->inputs, &job->values);
     folders->has_jobs_here |= plan_sees_folder(plan, site);
     folders->has_jobs_away |= plan_uses_scratch(plan, site) || !plan_sees_folder(plan, site);
     if (site->has_copy && !(site->abilities & ABLE_OPENED))
@@ -210,6 +250,17 @@ void host_folders_take(struct host_folders *folders, struct site *site, const st
     strbuf_fini(&body);
 }
 
+uint64_t host_folders_review(struct host_folders *folders, bool expects_workers, bool is_awaited)
+{
+    folders->has_first_hosts |= !expects_workers;
+    if (!is_awaited)
+        strbuf_fini(&folders->awaited);
+    host_folders_tell(folders, expects_workers);
+    if (folders->awaited.length > 0)
+        return now_us() + LOOK_US;
+    return folders->due_us ? folders->due_us : NEVER;
+}
+
 /* ---- the line ---- */
 
 void host_folders_note(struct host_folders *folders, struct site *site)
@@ -270,12 +321,7 @@ static void add_program(const struct host_folders *folders, const char *path, st
 static void warn_of_stale(const struct host_folders *folders)
 {
     const struct plan *plan = folders->snapshot.plan;
-    struct stale_search search = {plan,
-                                  folders->has_jobs_in_copy ? &folders->copies : NULL,
-                                  &folders->opened,
-                                  .has_jobs_here = folders->has_jobs_here,
-                                  .run_us = folders->snapshot.run_us,
-                                  .until_us = NEVER};
+    struct stale_search search = search_of(folders, folders->has_jobs_in_copy);
     struct strbuf warning = {0}, remark = {0};
     struct named_code code;
     text_append(&search.sent, &plan->basefiles);
@@ -297,6 +343,8 @@ void host_folders_fini(struct host_folders *folders)
     if (folders->has_jobs_away && !folders->snapshot.plan->root)
         warn_of_stale(folders);
     map_fini(&folders->opened);
+    map_fini(&folders->inputs);
+    strbuf_fini(&folders->awaited);
     strbuf_fini(&folders->newly_opened);
     strbuf_fini(&folders->snapshot.first_names);
     renewal_fini(&folders->copies);

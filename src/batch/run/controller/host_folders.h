@@ -11,6 +11,9 @@
  * anew for a later host if one of its files has changed, since their old content is gone. The
  * controller of a detached run finds it among the unpacked files, once the user's computer has put
  * the folder into the journal (runs/verbs/packer.h).
+ *
+ * A host that joins an attached run also gets the user's new files, and waits for those that a job
+ * on this computer may still be writing.
  */
 #ifndef RUN_CONTROLLER_HOST_FOLDERS_H
 #define RUN_CONTROLLER_HOST_FOLDERS_H
@@ -28,6 +31,11 @@ struct host_folders {
     bool is_late;            /* set by a detached run: the inventory cannot come just now */
     bool has_jobs_here, has_jobs_away, has_jobs_in_copy; /* so far */
     struct map opened;                                   /* for run/files/stale.h */
+    struct map inputs;                                   /* the same */
+    struct strbuf awaited; /* snapshot_list_unfinished(), while late hosts wait */
+    uint64_t awaited_us;   /* since 1970, of that list */
+    bool has_told_wait;
+    bool has_first_hosts;       /* those with which the run has started are at work */
     struct strbuf newly_opened; /* word list of the same names; a detached run takes them away */
     struct strbuf told;         /* word list of hosts */
     struct map remarks; /* path_key() of a text -> the text and its hosts, for the next line */
@@ -47,6 +55,9 @@ void host_folders_take(struct host_folders *folders, struct site *site,
                        const struct record *record);
 /* The body of a RECORD_OPENED. */
 void host_folders_take_opened(struct host_folders *folders, struct rd body);
+/* In each turn, after the hosts are decided; the inventory |is_awaited| if one must wait. Calls
+ * host_folders_tell(), and returns when the next turn is due. */
+uint64_t host_folders_review(struct host_folders *folders, bool expects_workers, bool is_awaited);
 /* Puts the remark of |site| into the next line, unless its host was in a line before. */
 void host_folders_note(struct host_folders *folders, struct site *site);
 /* Prints the line, unless it |may_wait| for further hosts and is not due yet. */

@@ -60,6 +60,7 @@ struct site {
     unsigned unanswered_count;      /* of the inventories that it got */
     bool has_copy;                  /* its jobs run in a copy of the folder */
     bool is_refused;                /* they must, and it can get none */
+    bool is_late; /* it has come after the first hosts, and has got no inventory yet */
     unsigned recheck_count;         /* of the inventories that it has asked for */
     uint64_t room;                  /* for so many copies; 0 = unknown */
     struct strbuf remark;           /* for the user */

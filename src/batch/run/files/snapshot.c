@@ -6,6 +6,7 @@
 #include "os/clock.h"
 #include "os/inventory.h"
 #include "run/files/failed_files.h"
+#include "run/files/placement.h"
 #include "run/util/first_names.h"
 #include "run/util/tree.h"
 #include "system/open_file.h"
@@ -23,7 +24,8 @@ struct choice {
     struct map first_names, failed_copies;
     bool has_returned, takes_recent;
     uint64_t new_bytes_limit; /* only smaller new files are taken */
-    bool has_met_new, has_met_edit, has_met_unfinished;
+    bool has_met_new, has_met_edit;
+    struct strbuf unfinished; /* word list: the closed files that were left out as such */
     struct stat log; /* of --log: reading that file would release the run's lock on it */
 };
 
@@ -61,7 +63,8 @@ static bool is_left_out(void *context, const char *path, const char *name,
     }
     if (!is_being_written(choice, path, status))
         return (uint64_t)status->st_size >= choice->new_bytes_limit;
-    choice->has_met_unfinished = true;
+    if (!open_file_is_written(path))
+        words_add(&choice->unfinished, name);
     return true;
 }
 
@@ -71,6 +74,7 @@ static bool is_whole(struct choice *choice, struct strbuf *inventory)
     if (plan->options->log && !plan->options->detaches)
         stat(plan->options->log, &choice->log);
     strbuf_fini(inventory);
+    strbuf_fini(&choice->unfinished);
     plan_make_inventory(plan, is_left_out, choice, inventory);
     return !*inventory->text;
 }
@@ -98,7 +102,8 @@ static void shrink_to_fit(struct choice *choice, struct strbuf *inventory)
 }
 
 /* An edited file may name a new one, so after an edit only open files count as unfinished. */
-void snapshot_make(const struct snapshot *snapshot, struct strbuf *inventory)
+static void choose_files(const struct snapshot *snapshot, struct strbuf *inventory,
+                         struct strbuf *unfinished)
 {
     struct choice choice = {snapshot, .has_returned = true, .takes_recent = snapshot->takes_recent,
                             .new_bytes_limit = UINT64_MAX};
@@ -106,12 +111,40 @@ void snapshot_make(const struct snapshot *snapshot, struct strbuf *inventory)
     if (!names_failed_copies(snapshot->plan->options))
         failed_files_list_copies(snapshot->plan->folders.text, &choice.failed_copies);
     bool fits = is_whole(&choice, inventory);
-    if (choice.has_met_edit && choice.has_met_unfinished && !choice.takes_recent) {
+    if (choice.has_met_edit && choice.unfinished.length > 0 && !choice.takes_recent) {
         choice.takes_recent = true;
         fits = is_whole(&choice, inventory);
     }
     if (!fits && choice.has_met_new)
         shrink_to_fit(&choice, inventory);
+    if (unfinished)
+        text_append(unfinished, &choice.unfinished);
+    strbuf_fini(&choice.unfinished);
     map_fini(&choice.first_names);
     map_fini(&choice.failed_copies);
+}
+
+void snapshot_make(const struct snapshot *snapshot, struct strbuf *inventory)
+{
+    choose_files(snapshot, inventory, NULL);
+}
+
+void snapshot_list_unfinished(const struct snapshot *snapshot, struct strbuf *names)
+{
+    struct strbuf inventory = {0};
+    if (snapshot->jobs_us != NEVER)
+        choose_files(snapshot, &inventory, names);
+    strbuf_fini(&inventory);
+}
+
+const char *snapshot_find_awaited(const struct snapshot *snapshot, const struct strbuf *names,
+                                  uint64_t listed_us)
+{
+    struct stat status;
+    WORDS_EACH(name, names)
+        if (stat(name, &status) == 0 && file_written_us(&status) <= listed_us &&
+            !placement_has_file(&status) && !open_file_is_written(name) &&
+            is_being_written(&(struct choice){.snapshot = snapshot}, name, &status))
+            return name;
+    return NULL;
 }

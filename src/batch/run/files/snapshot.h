@@ -27,5 +27,12 @@ struct snapshot {
 
 /* Lists the folder anew into |inventory| (os/inventory.h). */
 void snapshot_make(const struct snapshot *snapshot, struct strbuf *inventory);
+/* Appends the files that this would leave out although nobody has them open, to the word list
+ * |names|. They may just as well be the user's, so a late host waits for them. */
+void snapshot_list_unfinished(const struct snapshot *snapshot, struct strbuf *names);
+/* Returns one of these that still counts as unfinished, or NULL. A file that was written again
+ * after |listed_us| is taken to be a job's, so the wait ends within a minute. */
+const char *snapshot_find_awaited(const struct snapshot *snapshot, const struct strbuf *names,
+                                  uint64_t listed_us);
 
 #endif

@@ -2,10 +2,12 @@
 /* Compares the folder with the inventory of the copies. */
 #include "run/files/stale.h"
 
+#include "base/program.h"
 #include "os/inventory.h"
 #include "run/files/failed_files.h"
 #include "run/files/placement.h"
 #include "run/files/replaced.h"
+#include "run/util/name_shape.h"
 #include "run/util/tree.h"
 #include "system/open_file.h"
 
@@ -22,6 +24,8 @@ struct names {
 struct findings {
     const struct stale_search *search;
     struct names opened, unopened;
+    struct strbuf now; /* an inventory */
+    struct map shapes; /* of the names that jobs in a copy have written or removed */
 };
 
 static void add_name(struct names *names, const char *name)
@@ -100,9 +104,46 @@ static bool is_being_written(const char *name)
     return S_ISREG(file_mode(name)) && open_file_is_written(name);
 }
 
-static bool has_own_writers(const struct stale_search *search)
+/* The files of a job in run/output/results.h lie beside that of its standard error. */
+static bool is_of_results(const char *results, const char *name)
 {
-    return search->has_jobs_here || search->plan->options->results;
+    char path[PATH_BYTES];
+    const char *last = program_last_name(name), *dot = strrchr(last, '.');
+    const bool has_ending = dot && text_is_listed(dot, ".err .seq .failed");
+    return str_equal(last, program_last_name(results)) ||
+           file_mode(path_format(path, "%.*sstderr", (int)(last - name), name)) ||
+           file_mode(path_format(path, "%.*s.err",
+                                 has_ending ? (int)(dot - name) : (int)strlen(name), name));
+}
+
+static bool is_of_the_run(const struct findings *findings, const char *name)
+{
+    const struct stale_search *search = findings->search;
+    const char *results = search->plan->options->results;
+    return map_get_flags(&findings->shapes, name_shape(search->inputs, name)) ||
+           (results && is_of_results(results, name));
+}
+
+static void survey_folder(struct findings *findings)
+{
+    const struct stale_search *search = findings->search;
+    if (!search->copies)
+        return;
+    plan_list_part(search->plan, "", &findings->now);
+    if (!search->has_jobs_here)
+        return;
+    INVENTORY_EACH(entry, &findings->now)
+        if (is_stored(search, entry.name))
+            set_add(&findings->shapes, name_shape(search->inputs, entry.name));
+    INVENTORY_EACH(entry, &search->copies->inventory)
+        if (!file_mode(entry.name) && is_returned(search, entry.name))
+            set_add(&findings->shapes, name_shape(search->inputs, entry.name));
+}
+
+static void findings_fini(struct findings *findings)
+{
+    strbuf_fini(&findings->now);
+    map_fini(&findings->shapes);
 }
 
 /* The tasks of --copy-folder may write files for each other, so there each change is a warning. */
@@ -117,28 +158,44 @@ static void compare_entry(struct findings *findings, const struct inventory_entr
         !is_news(search, entry->name))
         return;
     const bool was_opened = map_get(search->opened, key);
-    const bool is_unknown = entry->kind == INVENTORY_LINK || map_get(search->opened, path_key(""));
+    const bool is_unknown = map_get(search->opened, path_key(""));
     if (!was_opened && is_being_written(entry->name))
         return;
     if (was_opened || (search->plan->options->holds && file_mode(entry->name)))
         add_finding(findings, entry->name, true);
-    else if (is_unknown || !has_own_writers(search))
+    else if (is_unknown || !is_of_the_run(findings, entry->name))
         add_finding(findings, entry->name, false);
+}
+
+/* `mv` and `cp -p` bring a file with its old time of modification. */
+static bool has_come_since(const char *name, uint64_t time_us)
+{
+    struct stat status;
+    return lstat(name, &status) == 0 && file_ctime_ns(&status) / NS_PER_US >= time_us;
 }
 
 static void find_new(struct findings *findings)
 {
     const struct stale_search *search = findings->search;
     const struct renewal *copies = search->copies;
-    struct strbuf now = {0};
-    plan_list_part(search->plan, "", &now);
-    INVENTORY_EACH(entry, &now)
-        if (entry.kind == INVENTORY_FILE && entry.mtime_ns / NS_PER_US >= search->run_us &&
-            !strstr(entry.name, FAILED_ENDING) && !map_get(&copies->index, path_key(entry.name)) &&
+    INVENTORY_EACH(entry, &findings->now)
+        if (entry.kind != INVENTORY_FOLDER && !strstr(entry.name, FAILED_ENDING) &&
+            !map_get(&copies->index, path_key(entry.name)) &&
             !inventory_is_outside(&copies->inventory, &copies->index, entry.name) &&
+            has_come_since(entry.name, search->run_us) && !is_of_the_run(findings, entry.name) &&
             is_news(search, entry.name) && !is_being_written(entry.name))
             add_finding(findings, entry.name, false);
-    strbuf_fini(&now);
+}
+
+bool stale_finds_new(const struct stale_search *search)
+{
+    struct strbuf names = {0};
+    struct findings findings = {search, .unopened = {.text = &names}};
+    survey_folder(&findings);
+    find_new(&findings);
+    findings_fini(&findings);
+    strbuf_fini(&names);
+    return findings.unopened.count > 0;
 }
 
 static void compare_sent(void *context, const char *path, const char *below,
@@ -163,13 +220,14 @@ void stale_describe(const struct stale_search *search, struct strbuf *warning,
                     struct strbuf *remark)
 {
     const struct options *options = search->plan->options;
-    struct findings findings = {search, {.text = warning}, {.text = remark}};
+    struct findings findings = {search, .opened = {.text = warning}, .unopened = {.text = remark}};
     char rest[PATH_BYTES];
     const char *when = options->detaches ? "during or after" : "during";
+    survey_folder(&findings);
     if (search->copies)
         INVENTORY_EACH(entry, &search->copies->inventory)
             compare_entry(&findings, &entry);
-    if (search->copies && !has_own_writers(search) && !options->holds)
+    if (search->copies && !options->holds)
         find_new(&findings);
     struct map compared = {0};
     WORDS_EACH(path, &search->sent)
@@ -180,4 +238,5 @@ void stale_describe(const struct stale_search *search, struct strbuf *warning,
         &findings.opened, when,
         path_format(rest, "but jobs in a copy had the old version; %s", remedy_for(options)));
     end_sentence(&findings.unopened, when, "which jobs in a copy have not seen");
+    findings_fini(&findings);
 }

@@ -5,8 +5,9 @@
  *
  * Jobs in the folder itself change files too, which is no news. So the workers tell which files
  * their jobs have opened, and a change of such a file gets a warning. A job may also depend on a
- * file that it does not open, or that its copy lacks. Such changes get a remark, unless they may be
- * the run's own.
+ * file that it does not open, or that its copy lacks. Such changes get a remark. No system tells who
+ * has made them. But the jobs here are like those in the copies, so a file is passed over if its
+ * name has the shape of one that has come back (run/util/name_shape.h).
  */
 #ifndef RUN_FILES_STALE_H
 #define RUN_FILES_STALE_H
@@ -18,6 +19,7 @@ struct stale_search {
     const struct renewal *copies; /* NULL if no job has run in a copy */
     const struct map *opened;     /* path_key() of the names of each RECORD_OPENED */
     const struct map *returned; /* the same for returned files; NULL = ask run/files/placement.h */
+    const struct map *inputs;   /* for run/util/name_shape.h */
     struct strbuf sent;         /* word list: further files and folders that hosts have got */
     bool has_jobs_here;
     bool doubts_late; /* a change after |until_us| gets a remark: it may hide an earlier one */
@@ -27,5 +29,7 @@ struct stale_search {
 /* Appends a sentence to each text, or nothing. */
 void stale_describe(const struct stale_search *search, struct strbuf *warning,
                     struct strbuf *remark);
+/* True if that would name a file that the copies lack. */
+bool stale_finds_new(const struct stale_search *search);
 
 #endif

@@ -171,6 +171,12 @@ void stage_note_names(const struct locator *locator)
     strbuf_fini(&names);
 }
 
+void stage_note_launched(const struct locator *locator)
+{
+    char path[PATH_BYTES];
+    mkdir(registry_path(locator, "launched", "", path), S_IRWXU);
+}
+
 void stage_read_inventory(const struct locator *locator, struct strbuf *inventory)
 {
     char path[PATH_BYTES];
@@ -221,6 +227,8 @@ static void pack_snapshot(struct packing *packing, const struct locator *locator
     read_file(registry_path(locator, "names", "", path), &snapshot.first_names);
     need_memory(inventory_index(&old, &sent) == 0);
     snapshot.sent = &sent;
+    snapshot.takes_recent |= packing->catalog->predecessors.count == 0 &&
+                             file_mode(registry_path(locator, "launched", "", path));
     if (access(packing->folder, R_OK) < 0)
         text_addf(inventory, "it cannot be read: %s%c", strerror(errno), 0);
     else

@@ -36,6 +36,8 @@ void stage_pack(struct packing *packing, const char *path, bool is_common);
 void stage_pack_lists(struct packing *packing, const struct plan *plan);
 /* At the start of a run: notes the names in the working directory, for stage_pack_folder(). */
 void stage_note_names(const struct locator *locator);
+/* The first hosts are at work. From now on the user may write files, as for |takes_recent|. */
+void stage_note_launched(const struct locator *locator);
 /* Appends the last whole inventory that this computer has packed, if there is one. */
 void stage_read_inventory(const struct locator *locator, struct strbuf *inventory);
 /* True if the run's folder was packed. */

@@ -332,6 +332,7 @@ void launch_settle(struct run_client *client, const struct options *options, str
     }
     struct strbuf advice = {0};
     if (error->length == 0) {
+        stage_note_launched(&client->found.locator);
         describe_reliance(client, &advice);
         tell_start(&client->found.locator, options, &advice);
         warn_of_place(client);

@@ -3,6 +3,7 @@
 #include "runs/verbs/resend.h"
 
 #include "run/files/stale.h"
+#include "run/util/name_shape.h"
 #include "runs/journal/outcome.h"
 #include "runs/journal/remarks.h"
 #include "runs/results/fetch.h"
@@ -93,13 +94,31 @@ static void review_job(const struct resend *resend, uint64_t number, struct stal
     strbuf_fini(&inputs);
 }
 
+static bool may_run_here(const struct options *options)
+{
+    for (size_t i = 0; i < options->host_list.count; i++)
+        if (options->host_list.hosts[i].kind != LISTED_NAMED)
+            return !options->no_local;
+    return !options->no_local && !options->only_hosts;
+}
+
+static void list_input_words(const struct catalog *catalog, struct map *inputs)
+{
+    for (uint64_t number = 1; number <= catalog->count; number++) {
+        struct binding job = outcome_binding(catalog, number, 0);
+        name_shape_add_inputs(inputs, &job.values);
+        strbuf_fini(&job.values);
+    }
+}
+
 static void warn_of_stale(const struct resend *resend, bool doubts_late)
 {
     const struct options *options = &resend->spec->options;
     const struct locator *locator = &resend->client->found.locator;
     struct strbuf inventory = {0}, warning = {0}, remark = {0};
     struct renewal copies = {0};
-    struct map returned = {0};
+    struct map returned = {0}, inputs = {0};
+    list_input_words(resend->catalog, &inputs);
     stage_read_inventory(locator, &inventory);
     renewal_take(&copies, inventory);
     fetch_list_returned(locator, resend->spec->plan.folders.text, &returned);
@@ -107,7 +126,8 @@ static void warn_of_stale(const struct resend *resend, bool doubts_late)
                                   inventory.length > 0 ? &copies : NULL,
                                   &resend->catalog->opened,
                                   &returned,
-                                  .has_jobs_here = !options->no_local && !options->only_hosts,
+                                  &inputs,
+                                  .has_jobs_here = may_run_here(options),
                                   .doubts_late = doubts_late,
                                   .run_us = locator->id};
     for (uint64_t number = 1; number <= resend->catalog->count; number++)
@@ -121,6 +141,7 @@ static void warn_of_stale(const struct resend *resend, bool doubts_late)
     strbuf_fini(&warning);
     strbuf_fini(&remark);
     renewal_fini(&copies);
+    map_fini(&inputs);
     map_fini(&returned);
 }
 
