@@ -136,6 +136,19 @@ def test_retries_find_their_checkpoint(vm, options):
           "a.state\nb.state\njob\n" + "step\n" * 6)
 
 
+def test_the_retries_of_a_detached_run_go_back_and_forth(vm):
+    vm.write("job", """
+        #!/bin/sh -e
+        echo $HOME >>hosts; mv $PVM_ATTEMPT.dump $((PVM_ATTEMPT + 1)).dump
+        until [ -e ~/go -o $PVM_ATTEMPT != 1 ]; do sleep .02; done
+        ls *.dump >>seen; [ $PVM_ATTEMPT = 4 ]
+    """)
+    vm.sh("""set -e; : >1.dump; pvm run -j1 -S north --detach --name a --retries 4 ./job ::: a >&2
+        touch ~/go ~/north/home/go; pvm runs a wait; pvm runs a remove >&2
+        echo * $(cat seen) $(uniq hosts | wc -l)""",
+          "5.dump hosts job seen 2.dump 3.dump 4.dump 5.dump 4\n")
+
+
 def test_no_attempt_gets_the_checkpoint_of_another_job(vm):
     vm.write("job", "#!/bin/sh\n[ -e state ] || echo $1 >state; cat state; [ $PVM_ATTEMPT = 2 ]")
     vm.sh(f"{RUN} -kj2 --retries 2 ./job ::: a b", "a\nb\n")

@@ -73,8 +73,7 @@ def draw_run(draw, edit):
     failing = draw.sample(KEYS, draw.randint(0, 1 if hosts == BOTH else 2))
     steps += [Edit(FAIL.format(key, draw.randint(2, 4))) for key in failing]
     held = tuple(draw.sample(KEYS, draw.choice([0, 0, 0, 1, 2])))
-    # pvm-run(1): a detached run passes no files between an attempt here and one in a copy.
-    tries = 1 if hosts == BOTH and is_detached else draw.choice([1, 1, 2])
+    tries = draw.choice([1, 1, 2])
     steps.append(Run(hosts, is_detached, tries, held))
     for _ in range(draw.randint(0, 2) if failing or held else 0):
         steps += [Edit(edit())] * draw.randint(0, 1) + [Resume()]

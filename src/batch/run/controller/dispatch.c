@@ -200,26 +200,16 @@ static void discard_attempt(const struct dispatch *dispatch, struct job *job)
     job->sent_bytes = job->block ? block_sent_bytes(job->block) : 0;
 }
 
-/* The job's next attempt is to run on |site|. */
-static void pass_files_on(struct dispatch *dispatch, const struct site *site, struct job *job)
-{
-    const struct plan *plan = dispatch->plan;
-    const bool goes_on = job->is_continued && (!plan->root || plan_uses_scratch(plan, site));
-    dispatch->store->keep_files(dispatch->store->self, job,
-                                goes_on ? FATE_CONTINUED : FATE_SUPERSEDED);
-    if (goes_on)
-        carry_over_take(&dispatch->carry, job);
-}
-
 static void job_begin(struct dispatch *dispatch, const struct remote *remote, struct job *job)
 {
     tell_aside(dispatch, job, false);
     if (job->result.slot)
-        pass_files_on(dispatch, &remote->site, job);
+        handover_pass(&dispatch->handover, &remote->site, job);
     discard_attempt(dispatch, job);
     strbuf_fini(&job->last_output);
     job->has_errors = false;
-    job->is_in_place = plan_sees_folder(dispatch->plan, &remote->site);
+    job->is_in_place = plan_sees_folder(dispatch->plan, &remote->site) &&
+                       !plan_uses_scratch(dispatch->plan, &remote->site);
     job->host = remote->site.name;
     job->worker = (uint32_t)remote->id;
     job->binding.slot = 0;
@@ -228,11 +218,10 @@ static void job_begin(struct dispatch *dispatch, const struct remote *remote, st
     dispatch->has_assigned = true;
 }
 
-static void job_assign(struct dispatch *dispatch, struct remote *remote, struct job *job)
+static void job_send(struct dispatch *dispatch, struct remote *remote, struct job *job)
 {
-    job_begin(dispatch, remote, job);
     display_command(dispatch->display, job, false);
-    carry_over_send(&dispatch->carry, &remote->site, job->binding.number);
+    carry_over_send(&dispatch->handover.carry, &remote->site, job->binding.number);
     int64_t sent_bytes = host_folders_renew(&dispatch->folders, &remote->site, &job->binding,
                                             &job->result.reason);
     if (sent_bytes == 0)
@@ -250,6 +239,24 @@ static void job_assign(struct dispatch *dispatch, struct remote *remote, struct 
         dispatch->start_us = now_us() + dispatch->options->delay_us;
         pvmjobs_pause(dispatch->queue, true);
     }
+}
+
+static void job_assign(struct dispatch *dispatch, struct remote *remote, struct job *job)
+{
+    job_begin(dispatch, remote, job);
+    if (handover_holds(&dispatch->handover, job))
+        dispatch->due_us = 0;
+    else
+        job_send(dispatch, remote, job);
+}
+
+static void hand_over_files(struct dispatch *dispatch)
+{
+    const bool recalls = dispatch->is_stopping || dispatch->is_paused;
+    handover_ask(&dispatch->handover, &dispatch->workers, dispatch->health.expects_workers);
+    for (struct job *job;
+         (job = handover_release(&dispatch->handover, recalls, &dispatch->due_us));)
+        job_send(dispatch, map_get(&dispatch->workers, job->worker), job);
 }
 
 static void job_done(struct dispatch *dispatch, const struct pvmjobs_status *status)
@@ -273,7 +280,7 @@ static void job_done(struct dispatch *dispatch, const struct pvmjobs_status *sta
     } else if (job->result.slot) {
         dispatch->store->keep_files(dispatch->store->self, job, FATE_INTERRUPTED);
     }
-    carry_over_end(&dispatch->carry, job);
+    carry_over_end(&dispatch->handover.carry, job);
     discard_attempt(dispatch, job);
     strbuf_fini(&job->last_output);
     strbuf_fini(&job->binding.values);
@@ -307,6 +314,7 @@ void dispatch_act(struct dispatch *dispatch, struct strbuf *out)
     pvmjobs_pause(dispatch->queue, dispatch->is_paused || dispatch->adopting_count > 0 ||
                                        dispatch->program.open_count > 0 ||
                                        now < dispatch->start_us);
+    hand_over_files(dispatch);
     pacing_open(&dispatch->pacing);
     while (may_act && pvmjobs_next(dispatch->queue, &action, &status)) {
         struct remote *remote = map_get(&dispatch->workers, status.worker);
@@ -514,6 +522,8 @@ static void take_output(struct dispatch *dispatch, struct remote *remote, struct
     if (job && stream < STREAM_COUNT) {
         dispatch->store->take_output(dispatch->store->self, job, stream, body);
         last_output_keep(job, stream, body);
+    } else if (job && stream == STREAM_CHANGES) {
+        carry_over_add_changes(&dispatch->handover.carry, job->binding.number, body);
     }
     remote->taken_bytes += rd_left(&body);
 }
@@ -742,7 +752,11 @@ void dispatch_init(struct dispatch *dispatch, const struct plan *plan,
     dispatch->health = (struct health){.queue = dispatch->queue, .tell = tell_health,
                                        .context = dispatch};
     host_folders_init(&dispatch->folders, plan, display);
-    dispatch->carry = (struct carry_over){plan, store->spools, .copies = &dispatch->folders.copies};
+    dispatch->handover = (struct handover){
+        {plan, store->spools, .copies = &dispatch->folders.copies},
+        store,
+        dispatch->queue,
+        .display = display};
     host_states_init(&dispatch->host_states, &options->host_list);
     WORDS_EACH(warning, &plan->warnings)
         display_say(display, "%s", warning);
@@ -756,7 +770,7 @@ void dispatch_fini(struct dispatch *dispatch)
     dispatch_stop(dispatch);
     dispatch_drop_workers(dispatch);
     dispatch_act(dispatch, NULL);
-    carry_over_fini(&dispatch->carry);
+    handover_fini(&dispatch->handover);
     host_folders_fini(&dispatch->folders);
     health_fini(&dispatch->health);
     pvmjobs_destroy(dispatch->queue, NULL);

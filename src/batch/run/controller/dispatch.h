@@ -8,13 +8,13 @@
 
 #include "base/arena.h"
 #include "run/controller/description.h"
+#include "run/controller/handover.h"
 #include "run/controller/health.h"
 #include "run/controller/host_folders.h"
 #include "run/controller/host_states.h"
 #include "run/controller/notes.h"
 #include "run/controller/pacing.h"
 #include "run/controller/result_store.h"
-#include "run/files/carry_over.h"
 #include "run/util/median.h"
 
 /* For run/controller/clusters.h. */
@@ -52,7 +52,7 @@ struct dispatch {
     uint64_t edition;                  /* of dispatch_renew_files() */
     struct notes notes;
     struct host_folders folders;
-    struct carry_over carry;
+    struct handover handover;
     size_t folderless_count; /* of those preparing, the workers that wait for the inventory */
     struct description program;
     struct misfits misfits;

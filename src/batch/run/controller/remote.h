@@ -16,6 +16,7 @@ struct remote {
     struct offer offer;
     uint64_t taken_bytes; /* of output, to be acknowledged */
     uint64_t timeout_us;  /* as last sent */
+    uint64_t last_attempt; /* the same, by RECORD_CHANGES */
     uint64_t edition;     /* of its files; 0 if an earlier controller has sent them */
     struct receipt receipt;
     struct strbuf kept_folder; /* of RECORD_KEPT */

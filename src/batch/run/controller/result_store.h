@@ -28,6 +28,8 @@ enum job_supply {
     SUPPLY_OVER       /* the run ends at once */
 };
 
+enum kept_files { KEPT_IN_FOLDER, KEPT_ON_THEIR_WAY, KEPT_OUT_OF_REACH };
+
 struct result_store {
     void *self;                      /* the first argument of each function */
     bool keeps_order;                /* commit() gets the jobs in the order of their numbers */
@@ -58,6 +60,8 @@ struct result_store {
     void (*commit)(void *self, struct job *job, enum pvmjobs_state state);
     /* The latest attempt has ended and does not count, but its files are not to be lost. */
     void (*keep_files)(void *self, struct job *job, enum attempt_fate fate);
+    /* Where the files of FATE_CONTINUED are. NULL if keep_files() itself puts them in the folder. */
+    enum kept_files (*find_files)(void *self, const struct job *job);
     /* Tells a worker how much of its output is stored; without that it stops reading its jobs. */
     void (*acknowledge)(void *self, struct remote *remote);
     /* Takes a RECORD_CLAIM. NULL if no worker outlives its controller. */

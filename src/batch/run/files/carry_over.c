@@ -2,24 +2,28 @@
 /* Keeps the names that each job has written or removed, and sends their present state. */
 #include "run/files/carry_over.h"
 
+#include "base/hash.h"
 #include "base/mem.h"
 #include "base/program.h"
 #include "os/ignore.h"
 #include "os/inventory.h"
 #include "run/files/folder_modes.h"
+#include "run/files/in_place.h"
 #include "run/files/placement.h"
 #include "run/util/tree.h"
 
 #include <inttypes.h>
-#include <unistd.h>
+#include <string.h>
 
-enum { KEPT_JOBS_MAX = 10000, TICK_US = 10 * US_PER_MS };
+enum { KEPT_JOBS_MAX = 10000 };
 
 struct attempts {
     struct strbuf names;  /* word list */
     struct strbuf stored; /* the same for the files among them that an attached run has stored */
     /* Since 1970: the span of those in the folder itself whose files are not listed yet; or 0. */
     uint64_t from_us, until_us;
+    struct job_stream changes; /* of the latest attempt */
+    bool has_gap;
 };
 
 struct taking {
@@ -28,6 +32,7 @@ struct taking {
     uint64_t job;
     struct file_receiver receiver;
     struct map folder_modes;
+    bool has_inventory;
 };
 
 /* The path repeats that of the folder, so that a name with ".." stays below the job's top. */
@@ -40,6 +45,17 @@ static const char *path_of(const struct plan *plan, uint64_t job, const char *na
                        plan->folders.text, name);
 }
 
+/* True if a folder of |name|, with which |path| ends, is a link. Below the root such a link may lead
+ * to this host's own files. */
+static bool is_behind_link(const char *path, const char *name)
+{
+    char folder[PATH_BYTES];
+    for (const char *slash = path + strlen(path) - strlen(name); (slash = strchr(slash + 1, '/'));)
+        if (S_ISLNK(file_mode(path_format(folder, "%.*s", (int)(slash - path), path))))
+            return true;
+    return false;
+}
+
 /* ---- after an attempt ---- */
 
 static int begin_file(struct taking *taking)
@@ -49,28 +65,68 @@ static int begin_file(struct taking *taking)
     const char *name = note->name.text;
     char path[PATH_BYTES];
     if (*name == '/' || note->source || note->role == FILE_UNCHANGED ||
-        ignore_lies_in_version_control(name))
+        ignore_lies_in_version_control(name) || plan_is_log(plan, name))
         return 0;
     words_add(&taking->attempts->names, name);
     if (!plan->root && !S_ISDIR(note->mode))
         words_add(&taking->attempts->stored, name);
     if (!plan->root)
         return 0;
-    path_of(plan, taking->job, name, path);
+    if (is_behind_link(path_of(plan, taking->job, name, path), name))
+        return -1;
     if (note->role == FILE_REMOVED) {
         file_remove_tree(path);
         return make_parents(path);
     }
+    if (S_ISDIR(file_mode(path)) != S_ISDIR(note->mode))
+        file_remove_tree(path);
     if (file_receiver_begin(&taking->receiver, path) < 0)
         return -1;
     folder_modes_take(&taking->folder_modes, path, note, true);
     return 0;
 }
 
+/* Only the top of a folder that has gone counts. */
+static void remove_if_gone(const struct taking *taking, const struct map *present, const char *name,
+                           struct strbuf *gone)
+{
+    char path[PATH_BYTES];
+    const char *slash = strrchr(name, '/');
+    if (map_get(present, path_key(name)) ||
+        (slash &&
+         !map_get(present, path_key(path_format(path, "%.*s", (int)(slash - name), name)))))
+        return;
+    if (is_behind_link(path_of(taking->carry->plan, taking->job, name, path), name))
+        return;
+    words_add(gone, name);
+    file_remove_tree(path);
+    make_parents(path);
+}
+
+static void take_inventory(struct taking *taking, const struct record *record)
+{
+    struct strbuf inventory = record_text(record), gone = {0};
+    struct map present = {0};
+    need_memory(inventory_index(&inventory, &present) == 0);
+    WORDS_EACH(name, &taking->attempts->names)
+        remove_if_gone(taking, &present, name, &gone);
+    INVENTORY_EACH(entry, &taking->carry->copies->inventory)
+        remove_if_gone(taking, &present, entry.name, &gone);
+    text_append(&taking->attempts->names, &gone);
+    taking->has_inventory = true;
+    strbuf_fini(&inventory);
+    strbuf_fini(&gone);
+    map_fini(&present);
+}
+
 static int take_record(void *context, const struct record *record)
 {
     struct taking *taking = context;
     struct file_receiver *receiver = &taking->receiver;
+    if (record->type == RECORD_FOLDER) {
+        take_inventory(taking, record);
+        return 0;
+    }
     if (record->type == RECORD_FILE_BEGIN) {
         file_receiver_fini(receiver);
         return file_note_read(record->body, &receiver->note) ? begin_file(taking) : 0;
@@ -93,26 +149,59 @@ static void forget_job(struct carry_over *carry, uint64_t job)
         return;
     if (carry->plan->root)
         file_remove_tree(path_format(path, "%s/.pvm-attempts/%" PRIu64, carry->plan->root, job));
+    spool_clear(&carry->changes, &attempts->changes.spool);
     strbuf_fini(&attempts->names);
     strbuf_fini(&attempts->stored);
     mem_free(attempts);
 }
 
+static struct attempts *attempts_of(struct carry_over *carry, uint64_t job)
+{
+    return entry_make(&carry->jobs, job, sizeof(struct attempts));
+}
+
+void carry_over_add_changes(struct carry_over *carry, uint64_t job, struct rd bytes)
+{
+    struct job_stream *changes = &attempts_of(carry, job)->changes;
+    if (!changes->has_gap)
+        changes->has_gap = spool_add(&carry->changes, &changes->spool, bytes.at, rd_left(&bytes)) <
+                           0;
+}
+
+bool carry_over_has_gap(const struct carry_over *carry, uint64_t job)
+{
+    const struct attempts *attempts = map_get(&carry->jobs, job);
+    return attempts && attempts->has_gap;
+}
+
+static bool take_stream(struct taking *taking, const struct spool_file *file,
+                        const struct job_stream *stream)
+{
+    return !stream->has_gap && file_records_read(file, &stream->spool, take_record, taking) == 0;
+}
+
 /* A part of the files would be a state that the job never had, so then it begins anew. */
 void carry_over_take(struct carry_over *carry, const struct job *job)
 {
-    const struct job_stream *files = &job->streams[STREAM_FILES];
-    struct attempts *attempts = entry_make(&carry->jobs, job->binding.number, sizeof(*attempts));
+    struct attempts *attempts = attempts_of(carry, job->binding.number);
     struct taking taking = {carry, attempts, .job = job->binding.number};
+    bool is_whole;
     if (job->is_in_place && !carry->plan->root) {
         if (!attempts->from_us)
-            attempts->from_us = job->result.start_us - TICK_US;
-        attempts->until_us = job->result.start_us + job->result.run_us + TICK_US;
+            attempts->from_us = job->result.start_us;
+        attempts->until_us = job->result.start_us + job->result.run_us;
     }
-    if (files->has_gap || file_records_read(carry->spools, &files->spool, take_record, &taking) < 0)
-        forget_job(carry, taking.job);
+    if (job->is_in_place && carry->plan->root)
+        is_whole = !attempts->has_gap &&
+                   take_stream(&taking, &carry->changes, &attempts->changes) &&
+                   taking.has_inventory;
+    else
+        is_whole = take_stream(&taking, carry->spools, &job->streams[STREAM_FILES]);
     file_receiver_fini(&taking.receiver);
     folder_modes_apply(&taking.folder_modes);
+    if (!is_whole)
+        forget_job(carry, taking.job);
+    attempts_of(carry, taking.job)->has_gap = !is_whole;
 }
 
 void carry_over_end(struct carry_over *carry, const struct job *job)
@@ -128,54 +217,57 @@ void carry_over_fini(struct carry_over *carry)
     while (carry->jobs.count > 0)
         forget_job(carry, carry->jobs.entries[carry->jobs.count - 1].key);
     map_fini(&carry->jobs);
+    spool_file_close(&carry->changes);
 }
 
 /* ---- before the next ---- */
 
-/* Nobody tells what a job has done in the folder itself, so all changes of its time are taken. */
 static void list_changes_here(const struct carry_over *carry, struct attempts *attempts)
 {
-    struct strbuf now = {0};
+    struct strbuf now = {0}, changed = {0};
     struct stat status;
     plan_list_part(carry->plan, "", &now);
-    INVENTORY_EACH(entry, &now) {
-        const uint64_t changed_us = lstat(entry.name, &status) == 0
-                                        ? file_ctime_ns(&status) / NS_PER_US
-                                        : 0;
-        if (changed_us >= attempts->from_us && changed_us <= attempts->until_us &&
-            !placement_has_file(&status) && !plan_is_log(carry->plan, entry.name))
-            words_add(&attempts->names, entry.name);
-    }
+    in_place_list(&now, attempts->from_us, attempts->until_us, &changed);
+    WORDS_EACH(name, &changed)
+        if (lstat(name, &status) == 0 && !placement_has_file(&status) &&
+            !plan_is_log(carry->plan, name))
+            words_add(&attempts->names, name);
     INVENTORY_EACH(entry, &carry->copies->inventory)
         if (!file_mode(entry.name))
             words_add(&attempts->names, entry.name);
     attempts->from_us = 0;
+    strbuf_fini(&changed);
     strbuf_fini(&now);
 }
 
 /* Of a folder that has gone, only the top is sent. */
-static void send_name(const struct plan *plan, struct site *site, uint64_t job, const char *name,
-                      struct map *first_names)
+static void send_name(const struct plan *plan, struct site *site, uint64_t job, const char *name)
 {
     char path[PATH_BYTES], folder[PATH_BYTES];
-    struct stat status;
     path_of(plan, job, name, path);
     path_format(folder, "%.*s.", (int)(program_last_name(path) - path), path);
-    if (lstat(path, &status) < 0) {
-        if (site->has_copy && file_mode(folder))
-            sender_add_removed(&site->sender, job, name, 0);
-    } else if (S_ISLNK(status.st_mode) || access(path, R_OK) == 0) {
-        struct file_note note = {.role = FILE_INPUT, .may_vanish = true};
-        if (S_ISREG(status.st_mode) && status.st_nlink > 1)
-            text_addf(&note.linked, "%s", inode_first_name(first_names, &status, name));
-        sender_add_file(&site->sender, path, &status, job, name, note);
-    }
+    if (file_mode(path))
+        sender_add_entry(&site->sender, path, job, name);
+    else if (site->has_copy && file_mode(folder))
+        sender_add_removed(&site->sender, job, name, 0);
+}
+
+/* The host would write such a name through the link, and so perhaps outside the job's tree. */
+static bool lies_behind_any(const struct map *links, const char *name)
+{
+    for (const char *slash = name; (slash = strchr(slash + 1, '/'));)
+        if (map_get_flags(links, hash_bytes(HASH_BEGIN, name, (size_t)(slash - name))))
+            return true;
+    return false;
 }
 
 void carry_over_send(struct carry_over *carry, struct site *site, uint64_t job)
 {
     struct attempts *attempts = map_get(&carry->jobs, job);
-    struct map sent = {0}, first_names = {0};
+    struct map sent = {0}, links = {0};
+    char path[PATH_BYTES];
+    if (attempts)
+        spool_clear(&carry->changes, &attempts->changes.spool);
     if (!attempts || !plan_uses_scratch(carry->plan, site) || !(site->abilities & ABLE_RENEWAL))
         return;
     WORDS_EACH(name, &attempts->stored) {
@@ -187,8 +279,11 @@ void carry_over_send(struct carry_over *carry, struct site *site, uint64_t job)
     if (attempts->from_us && site->has_copy)
         list_changes_here(carry, attempts);
     WORDS_EACH(name, &attempts->names)
-        if (set_add(&sent, path_key(name)))
-            send_name(carry->plan, site, job, name, &first_names);
-    map_free_values(&first_names);
+        if (S_ISLNK(file_mode(path_of(carry->plan, job, name, path))))
+            set_add(&links, path_key(name));
+    WORDS_EACH(name, &attempts->names)
+        if (set_add(&sent, path_key(name)) && !lies_behind_any(&links, name))
+            send_name(carry->plan, site, job, name);
+    map_fini(&links);
     map_fini(&sent);
 }

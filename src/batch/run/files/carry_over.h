@@ -4,8 +4,8 @@
  * finds its checkpoint on any host. They travel with the job, like those of run/files/renewal.h.
  *
  * An attached run has stored these files in the folder. The controller of a detached run may be far
- * from there, and unpacks them below its root. So it cannot serve an attempt in the folder itself,
- * nor learn what such an attempt has written.
+ * from there, and unpacks them below its root. Those of an attempt in the folder itself come from
+ * its worker (run/files/in_place.h).
  */
 #ifndef RUN_FILES_CARRY_OVER_H
 #define RUN_FILES_CARRY_OVER_H
@@ -19,8 +19,13 @@ struct carry_over {
     const struct spool_file *spools; /* of the jobs' STREAM_FILES */
     const struct renewal *copies;
     struct map jobs;
+    struct spool_file changes;
 };
 
+/* Takes the next |bytes| of the job's STREAM_CHANGES. */
+void carry_over_add_changes(struct carry_over *carry, uint64_t job, struct rd bytes);
+/* True if the files of one of the job's attempts have not come. */
+bool carry_over_has_gap(const struct carry_over *carry, uint64_t job);
 /* Notes the files of the job's latest attempt. */
 void carry_over_take(struct carry_over *carry, const struct job *job);
 /* Gives those of all its attempts to the sender of |site|, if its jobs need that. */

@@ -67,6 +67,17 @@ void sender_add_file(struct sender *sender, const char *path, const struct stat 
     list_push_back(&sender->files, &upload->link);
 }
 
+void sender_add_entry(struct sender *sender, const char *path, uint64_t job, const char *name)
+{
+    struct file_note note = {.role = FILE_INPUT, .may_vanish = true};
+    struct stat status;
+    if (lstat(path, &status) < 0 || (!S_ISLNK(status.st_mode) && access(path, R_OK) < 0))
+        return;
+    if (S_ISREG(status.st_mode) && status.st_nlink > 1)
+        text_addf(&note.linked, "%s", inode_first_name(&sender->first_names, &status, name));
+    sender_add_file(sender, path, &status, job, name, note);
+}
+
 void sender_add_removed(struct sender *sender, uint64_t job, const char *name,
                         uint64_t sent_mtime_ns)
 {

@@ -30,6 +30,8 @@ void sender_add_file(struct sender *sender, const char *path, const struct stat 
  * hard links to each other, also over several calls, until a record follows them. */
 void sender_add_tree(struct sender *sender, const char *path, uint64_t job, const char *name,
                      enum file_role role, struct strbuf *error);
+/* The same for |path| alone as a FILE_INPUT, if it can be read. A link stays one. */
+void sender_add_entry(struct sender *sender, const char *path, uint64_t job, const char *name);
 /* Tells that |name| has gone, as a FILE_REMOVED. */
 void sender_add_removed(struct sender *sender, uint64_t job, const char *name,
                         uint64_t sent_mtime_ns);

@@ -21,13 +21,14 @@ struct job_stream {
     bool has_gap;     /* |spool| lacks a part */
 };
 
-/* All but |binding| and |block| is of the latest attempt. */
+/* All but |binding|, |block| and |kept_result| is of the latest attempt. */
 struct job {
     struct binding binding;
     struct block *block; /* its standard input; NULL = none */
     const char *host;
     uint32_t worker;
     uint64_t position; /* in a journal: the bytes of all its streams */
+    uint64_t kept_result; /* in a journal: the last result with files for the next attempt; or 0 */
     uint64_t sent_bytes;
     struct result result;
     uint64_t result_at_us;     /* when that came, by clock_now_ns(); else 0 */

@@ -31,12 +31,14 @@ enum ability {
     ABLE_COPY_FOLDER = 64, /* the option; an INVENTORY_OUTSIDE */
     ABLE_NICE = 128,
     ABLE_OPENED = 256, /* that record */
-    ABLE_SAME_PATH = 512
+    ABLE_SAME_PATH = 512,
+    ABLE_CHANGES = 1024 /* that record */
 };
 /* Controller and worker read no more output or files while this much is unacknowledged. */
 enum { WINDOW_BYTES = 1 << 20 };
 /* Streams of a job. The last holds the files that go back, as the records of run/files/sender.h. */
 enum { STREAM_OUT, STREAM_ERR, STREAM_FILES, STREAM_COUNT };
+enum { STREAM_CHANGES = STREAM_COUNT }; /* is not stored: run/files/in_place.h */
 
 enum run_tag {
     TAG_BATCH = 1, /* records */
@@ -130,7 +132,9 @@ enum record_type {
     RECORD_OPENED,
     /* To the controller: a job; the folder in which the worker keeps the files of all jobs until
      * they are stored (run/files/scratch.h). To the worker: a job whose files are stored. */
-    RECORD_KEPT
+    RECORD_KEPT,
+    /* To a worker in the run's very folder: failed attempts below this one send STREAM_CHANGES. */
+    RECORD_CHANGES
 };
 
 struct record {

@@ -7,6 +7,7 @@
 #include "os/clock.h"
 #include "os/spawn.h"
 #include "os/spill.h"
+#include "run/files/in_place.h"
 #include "run/util/same_path.h"
 #include "run/worker/way_out.h"
 #include "system/descriptors.h"
@@ -240,6 +241,7 @@ void slot_init(struct slot *slot, struct workplace *place, struct outbox *outbox
                           .outbox = outbox,
                           .pipes = {{-1, -1}, {-1, -1}},
                           .stdin_pipe = STDIN_PIPE_CLOSED};
+    sender_init(&slot->changes);
 }
 
 bool slot_start(struct slot *slot, const struct binding *job, bool may_wait)
@@ -428,6 +430,8 @@ static void gather_files(struct slot *slot)
     take_file_error(slot, &error);
     collection_warn(&slot->collection, result_is_success(&slot->result),
                     &slot->outbox->told_of_files, &slot->outbox->batch);
+    if (!result_is_success(&slot->result) && slot->job.attempt < slot->outbox->last_attempt)
+        in_place_send(&slot->changes, slot->result.start_us);
 }
 
 /* The kernel counts a victim before it sends the signal. Status and signal stay as they are. */
@@ -533,6 +537,23 @@ static void send_files(struct slot *slot)
     take_file_error(slot, &error);
 }
 
+/* After a failure the stream lacks its end, and so does not count. */
+static void send_changes(struct slot *slot)
+{
+    struct sender *sender = &slot->changes;
+    struct strbuf body = {0}, error = {0};
+    sender->unacknowledged_bytes = slot->outbox->unacknowledged_bytes;
+    sender_fill(sender, &error);
+    text_add(&body, &(uint32_t){0}, sizeof(uint32_t));
+    text_append(&body, &sender->batch);
+    send_output(slot, STREAM_CHANGES, (uint8_t *)body.text, sender->batch.length);
+    strbuf_fini(&sender->batch);
+    if (error.length > 0)
+        sender_fini(sender);
+    strbuf_fini(&error);
+    strbuf_fini(&body);
+}
+
 static void send_result(struct slot *slot)
 {
     result_put(&slot->outbox->batch, slot->job.number, &slot->result);
@@ -544,6 +565,7 @@ static void send_result(struct slot *slot)
     collection_fini(&slot->collection);
     strbuf_fini(&slot->result.reason);
     strbuf_fini(&slot->job.values);
+    sender_fini(&slot->changes);
     slot->job.number = 0;
 }
 
@@ -565,9 +587,11 @@ bool slot_advance(struct slot *slot, bool has_backlog)
     if (slot->session || (slot->look_us && slot->look_us > now_us()) ||
         scratch_is_damaged(&slot->place->scratch))
         return false;
-    if (list_is_empty(&slot->collection.sender.files))
-        send_result(slot);
-    else
+    if (!list_is_empty(&slot->collection.sender.files))
         send_files(slot);
+    else if (!list_is_empty(&slot->changes.files) || slot->changes.batch.length > 0)
+        send_changes(slot);
+    else
+        send_result(slot);
     return slot->job.number == 0;
 }

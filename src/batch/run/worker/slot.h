@@ -23,6 +23,7 @@ struct outbox {
     struct strbuf batch;
     uint64_t unacknowledged_bytes;
     bool has_given_up;      /* on a process that a job left */
+    uint64_t last_attempt;  /* of RECORD_CHANGES */
     struct told_of_files told_of_files;
 };
 
@@ -46,6 +47,7 @@ struct slot {
     uint64_t oom_kills; /* the kernel's count before the job */
     struct result result;
     struct collection collection;
+    struct sender changes; /* STREAM_CHANGES */
 };
 
 /* Makes |slot| a free slot. */

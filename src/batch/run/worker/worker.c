@@ -199,7 +199,7 @@ static void say_hello(struct worker *worker, enum record_type type, uint64_t num
 {
     record_put(&worker->outbox.batch, RECORD_ABILITIES,
                ABLE_ALLOWANCE | ABLE_GPU_KIND | ABLE_LIMITS | ABLE_FOLDER | ABLE_RENEWAL |
-                   ABLE_COPY_FOLDER | ABLE_NICE | ABLE_OPENED | ABLE_SAME_PATH |
+                   ABLE_COPY_FOLDER | ABLE_NICE | ABLE_OPENED | ABLE_SAME_PATH | ABLE_CHANGES |
                    (pvmi_has_programs() ? ABLE_PROGRAM : 0),
                worker->place.mark, strlen(worker->place.mark));
     hello_put(&worker->outbox.batch, type, number, &worker->hello);
@@ -245,6 +245,9 @@ static void take_record(struct worker *worker, const struct record *record)
         SLOTS_EACH(slot, worker)
             if (slot->job.number == record->number)
                 slot_feed(slot, record);
+        break;
+    case RECORD_CHANGES:
+        worker->outbox.last_attempt = record->number;
         break;
     case RECORD_ATTEMPT: worker->next_attempt = (uint32_t)record->number; break;
     case RECORD_JOB:

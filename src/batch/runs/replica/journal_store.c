@@ -140,8 +140,19 @@ static void keep_files(void *self, struct job *job, enum attempt_fate fate)
         job->position <= printed[STREAM_OUT] + printed[STREAM_ERR])
         return;
     primary_put_result(run->primary, job, fate);
-    if (fate == FATE_CONTINUED)
-        catalog_take(&run->primary->store.catalog, job->binding.number);
+    if (fate != FATE_CONTINUED)
+        return;
+    catalog_take(&run->primary->store.catalog, job->binding.number);
+    job->kept_result = run->catalog->result_count;
+}
+
+static enum kept_files find_files(void *self, const struct job *job)
+{
+    const struct primary *primary = ((const struct journal_store *)self)->primary;
+    if (primary->stored_count >= job->kept_result)
+        return KEPT_IN_FOLDER;
+    return primary->fetcher.tid > 0 || primary->fetcher.due_us <= now_us() ? KEPT_ON_THEIR_WAY
+                                                                           : KEPT_OUT_OF_REACH;
 }
 
 static void acknowledge_records(void *self, struct remote *remote)
@@ -375,6 +386,7 @@ void journal_store_run(struct primary *primary, const struct plan *plan)
                                        .discard = discard_output,
                                        .commit = commit_job,
                                        .keep_files = keep_files,
+                                       .find_files = find_files,
                                        .acknowledge = acknowledge_records,
                                        .adopt = adopt_job,
                                        .obey = obey_order,

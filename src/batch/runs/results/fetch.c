@@ -274,7 +274,8 @@ int fetch_confirm(struct run_client *client, uint64_t count, struct strbuf *erro
     return 0;
 }
 
-/* The runs of --after wait for the files, but not until the user has fetched the printed output. */
+/* The runs of --after wait for the files, but not until the user has fetched the printed output.
+ * So does an attempt in the folder itself, after one in a copy. */
 static void report_stored(const struct locator *locator, uint64_t count)
 {
     char lock[ENTRY_BYTES];
@@ -302,7 +303,8 @@ static void deliver_continually(struct replay *replay, struct renderer *renderer
                 fetch_confirm(replay->client, catalog->result_count, renderer->error);
             return;
         }
-        if (catalog_is_over(catalog) && reported_end != replay->end) {
+        const bool is_awaited = catalog_is_over(catalog) || renderer->spec.options.tries > 1;
+        if (is_awaited && reported_end != replay->end) {
             report_stored(&replay->client->found.locator, catalog->result_count);
             reported_end = replay->end;
         }

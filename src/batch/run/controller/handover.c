@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Chooses the fate of an attempt, and keeps the held jobs. */
+#include "run/controller/handover.h"
+
+#include "base/mem.h"
+
+#include <inttypes.h>
+
+enum { HOLD_US_MAX = 600 * US_PER_S }; /* the fetcher of an older release reports only at the end */
+
+struct held {
+    uint64_t job, until_us;
+};
+
+static bool works_in_place(const struct plan *plan, const struct site *site)
+{
+    return plan_sees_folder(plan, site) && !plan_uses_scratch(plan, site) &&
+           site->abilities & ABLE_CHANGES;
+}
+
+void handover_ask(const struct handover *handover, const struct map *remotes, bool expects_workers)
+{
+    const struct plan *plan = handover->carry.plan;
+    if (!plan->root || plan->options->tries <= 1 || !plan_wants_copy(plan, false))
+        return;
+    bool has_copies = expects_workers;
+    MAP_EACH(const struct remote, remote, remotes)
+        has_copies |= remote->site.has_copy;
+    const uint64_t last_attempt = has_copies ? plan->options->tries : 0;
+    MAP_EACH(struct remote, remote, remotes) {
+        if (remote->last_attempt == last_attempt || !works_in_place(plan, &remote->site))
+            continue;
+        remote->last_attempt = last_attempt;
+        record_put(&remote->site.sender.batch, RECORD_CHANGES, last_attempt, NULL, 0);
+    }
+}
+
+static void warn_of_gap(const struct handover *handover, const struct job *job, const char *host)
+{
+    display_say(handover->display,
+                "job %" PRIu64 " is repeated on %s without the files of its last attempt, which "
+                               "are too large or out of reach",
+                job->binding.number, host);
+}
+
+void handover_pass(struct handover *handover, const struct site *site, struct job *job)
+{
+    const struct plan *plan = handover->carry.plan;
+    const bool needs_files = !plan->root || plan_uses_scratch(plan, site) ||
+                             (works_in_place(plan, site) && !job->is_in_place);
+    handover->store->keep_files(handover->store->self, job,
+                                job->is_continued && needs_files ? FATE_CONTINUED
+                                                                 : FATE_SUPERSEDED);
+    if (!job->is_continued)
+        return;
+    carry_over_take(&handover->carry, job);
+    if (site->has_copy && carry_over_has_gap(&handover->carry, job->binding.number))
+        warn_of_gap(handover, job, site->name);
+}
+
+bool handover_holds(struct handover *handover, const struct job *job)
+{
+    const uint64_t number = job->binding.number;
+    if (!job->is_in_place || !job->kept_result)
+        return false;
+    struct held *held = entry_make(&handover->held, number, sizeof(*held));
+    *held = (struct held){number, now_us() + HOLD_US_MAX};
+    return true;
+}
+
+/* NULL if its worker was lost, or if it has gone back to the queue now. */
+static struct job *job_of(const struct handover *handover, const struct held *held, bool recalls)
+{
+    const struct pvmjobs_status *status = pvmjobs_find(handover->queue, held->job);
+    if (!status || (status->state != PVMJOBS_RUNNING && status->state != PVMJOBS_BACKLOG))
+        return NULL;
+    struct job *job = status->job.data;
+    if (!recalls && !job->is_given_up)
+        return job;
+    job->binding.attempt--;
+    pvmjobs_returned(handover->queue, status->worker, held->job);
+    return NULL;
+}
+
+struct job *handover_release(struct handover *handover, bool recalls, uint64_t *due_us)
+{
+    const struct result_store *store = handover->store;
+    for (size_t i = handover->held.count; i-- > 0;) {
+        const struct held *held = handover->held.entries[i].value;
+        struct job *job = job_of(handover, held, recalls);
+        const enum kept_files files = job ? store->find_files(store->self, job) : KEPT_IN_FOLDER;
+        if (files == KEPT_ON_THEIR_WAY && now_us() < held->until_us) {
+            *due_us = MIN_OF(*due_us, held->until_us);
+            continue;
+        }
+        mem_free(map_remove(&handover->held, held->job));
+        if (files != KEPT_IN_FOLDER)
+            warn_of_gap(handover, job, job->host);
+        if (job)
+            return job;
+    }
+    return NULL;
+}
+
+void handover_fini(struct handover *handover)
+{
+    carry_over_fini(&handover->carry);
+    map_free_values(&handover->held);
+}

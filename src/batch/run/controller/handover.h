@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Hands the files of a failed attempt over to the job's next one, wherever that runs.
+ *
+ * An attempt in a temporary folder gets them by run/files/carry_over.h. An attempt in the run's very
+ * folder finds them where the store has put them. In a detached run that takes a while, so the job
+ * is held: it has its slot in the queue, but its worker does not know of it yet.
+ */
+#ifndef RUN_CONTROLLER_HANDOVER_H
+#define RUN_CONTROLLER_HANDOVER_H
+
+#include "jobs/steering.h"
+#include "run/controller/result_store.h"
+#include "run/files/carry_over.h"
+
+/* Begins as zeros, but for the first four members. */
+struct handover {
+    struct carry_over carry;
+    const struct result_store *store;
+    struct pvmjobs *queue;
+    struct display *display;
+    struct map held; /* by job */
+};
+
+/* In each turn: tells the workers in the folder itself whether a copy may need their files. */
+void handover_ask(const struct handover *handover, const struct map *remotes, bool expects_workers);
+/* The job's latest attempt does not count, and its next one is to run on |site|. */
+void handover_pass(struct handover *handover, const struct site *site, struct job *job);
+/* The next attempt has begun. Returns true if it must not be sent yet. */
+bool handover_holds(struct handover *handover, const struct job *job);
+/* Returns a held job that is to be sent now, or NULL; and lowers |due_us| for the others. A job that
+ * is given up goes back to the queue, and with |recalls| each. */
+struct job *handover_release(struct handover *handover, bool recalls, uint64_t *due_us);
+void handover_fini(struct handover *handover);
+
+#endif

@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Judges by the time of each inode's last change. */
+#include "run/files/in_place.h"
+
+#include "os/clock.h"
+#include "os/inventory.h"
+#include "run/util/tree.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+enum { TICK_US = 10 * US_PER_MS }; /* the times of files lag behind the clock */
+
+static bool has_changed(const char *name, uint64_t from_us, uint64_t until_us)
+{
+    struct stat status;
+    const uint64_t changed_us = lstat(name, &status) == 0 ? file_ctime_ns(&status) / NS_PER_US : 0;
+    return changed_us + TICK_US >= from_us && changed_us <= until_us + TICK_US;
+}
+
+/* A copy may lack the whole target of a new link. */
+void in_place_list(const struct strbuf *inventory, uint64_t from_us, uint64_t until_us,
+                   struct strbuf *names)
+{
+    char folder[PATH_BYTES] = "", real[PATH_BYTES], outside[PATH_BYTES];
+    const char *link = NULL;
+    bool is_new = false;
+    (void)!getcwd(folder, sizeof(folder));
+    INVENTORY_EACH(entry, inventory) {
+        if (!link || !path_lies_in(entry.name, link)) {
+            link = inventory_followed(&entry, NULL) ? entry.name : NULL;
+            is_new = has_changed(entry.name, from_us, until_us);
+            if (is_new)
+                words_add(names, entry.name);
+        }
+        if (link && realpath(entry.name, real) && (is_new || has_changed(real, from_us, until_us)))
+            words_add(names, path_from(folder, real, outside));
+    }
+}
+
+static bool fit_into_copy(const struct strbuf *names)
+{
+    struct stat status;
+    uint64_t total_bytes = 0;
+    WORDS_EACH(name, names)
+        total_bytes += lstat(name, &status) == 0 ? (uint64_t)status.st_size : 0;
+    return total_bytes <= (uint64_t)INVENTORY_MIB_MAX << 20;
+}
+
+void in_place_send(struct sender *sender, uint64_t from_us)
+{
+    char folder[PATH_BYTES];
+    struct strbuf inventory = {0}, names = {0};
+    const bool is_whole = getcwd(folder, sizeof(folder)) &&
+                          inventory_make_part(&inventory,
+                                              &(struct inventory_source){.folder = folder}, "");
+    need_memory(!inventory.failed);
+    in_place_list(&inventory, from_us, clock_wall_us(), &names);
+    if (is_whole && fit_into_copy(&names)) {
+        WORDS_EACH(name, &names)
+            sender_add_entry(sender, name, 0, name);
+        record_put(sender_tail(sender), RECORD_FOLDER, 0, inventory.text, inventory.length);
+    }
+    strbuf_fini(&inventory);
+    strbuf_fini(&names);
+}
