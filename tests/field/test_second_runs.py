@@ -143,8 +143,9 @@ def test_the_retries_of_a_detached_run_go_back_and_forth(vm):
         until [ -e ~/go -o $PVM_ATTEMPT != 1 ]; do sleep .02; done
         ls *.dump >>seen; [ $PVM_ATTEMPT = 4 ]
     """)
-    vm.sh("""set -e; : >1.dump; pvm run -j1 -S north --detach --name a --retries 4 ./job ::: a >&2
-        touch ~/go ~/north/home/go; pvm runs a wait; pvm runs a remove >&2
+    done = vm.sh(": >1.dump; pvm run -j1 -S north --detach --name a --retries 4 ./job ::: a")
+    assert done.out.splitlines()[1].startswith("pvm runs a [follow | wait")
+    vm.sh("""set -e; touch ~/go ~/north/home/go; pvm runs a wait; pvm runs a remove >&2
         echo * $(cat seen) $(uniq hosts | wc -l)""",
           "5.dump hosts job seen 2.dump 3.dump 4.dump 5.dump 4\n")
 

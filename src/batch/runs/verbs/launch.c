@@ -202,8 +202,21 @@ static bool relies_on_origin(const struct found *found)
            locator_burden(locator, locator->holders[1]) > 0;
 }
 
-/* |options| are those of a new run, or NULL. A person gets the verbs too, at the end of
- * |advice|. */
+/* The verbs are a line of standard output. Where standard error is the same file, as on a terminal,
+ * they share their line with |advice|. */
+static void tell_verbs(const char *name, struct strbuf *advice)
+{
+    static const char verbs[] =
+        "follow | wait | fetch | add | retry | pause | resume | cancel | remove";
+    struct stat out, err;
+    if (!answer_is_json() && fstat(STDOUT_FILENO, &out) == 0 && fstat(STDERR_FILENO, &err) == 0 &&
+        out.st_dev == err.st_dev && out.st_ino == err.st_ino)
+        text_addf(advice, "%sNext: pvm runs %s [%s]", advice->length > 0 ? ". " : "", name, verbs);
+    else
+        answer_say("pvm runs %s [%s]\n", name, verbs);
+}
+
+/* |options| are those of a new run, or NULL. */
 static void tell_start(const struct locator *locator, const struct options *options,
                        struct strbuf *advice)
 {
@@ -222,10 +235,7 @@ static void tell_start(const struct locator *locator, const struct options *opti
         answer_say("%s: %" PRIu64 " job%s; the controller is on %s, %s%s\n", locator->name,
                    locator->total, locator->total == 1 ? "" : "s", controller,
                    *standby ? "its standby on " : "without a standby", standby);
-        text_addf(advice,
-                  "%sNext: pvm runs %s [follow | wait | fetch | add | retry | pause | "
-                  "resume | cancel | remove]",
-                  advice->length > 0 ? ". " : "", locator->name);
+        tell_verbs(locator->name, advice);
     }
 }
 
