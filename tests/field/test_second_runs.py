@@ -109,6 +109,14 @@ def test_a_grown_folder_is_refused_with_the_command_that_works(vm, way):
         vm.sh(f"{RUN} {options} ./job ::: b; cat b", "7\n")
 
 
+@full
+def test_the_state_of_a_folder_goes_a_month_after_it(vm):
+    vm.sh(f"""pvm add north >&2; use() {{ mkdir $1; (cd $1; {RUN} true ::: 1); }}
+        state=~/.local/state/pvm/folders
+        use stays; use gone; touch -d 2001-01-01 $state/*; use recent; rmdir gone recent; use new
+        basename -a $(readlink $state/*/origin) | sort""", "new\nrecent\nstays\n")
+
+
 def test_a_copy_goes_when_its_job_succeeds_under_another_number_and_command(vm):
     vm.write("job", STEPS)
     vm.sh(f"{RUN} ./job ::: a b c", status=3)

@@ -3,21 +3,58 @@
 #include "run/util/folder_state.h"
 
 #include "base/hash.h"
+#include "os/cache.h"
+#include "os/clock.h"
 #include "run/util/tree.h"
 #include "settings/places.h"
 
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define ORIGIN "origin"
+
+/* 0 if there is no such folder. */
+static uint64_t key_of(const char *folder, char real[PATH_BYTES])
+{
+    struct stat status;
+    return realpath(folder, real) && stat(real, &status) == 0
+               ? hash_number(path_key(real), status.st_ino)
+               : 0;
+}
 
 static bool name_in_place(const char *folder, const char *name, char below[PATH_BYTES])
 {
-    char real[PATH_BYTES];
-    struct stat status;
-    if (!realpath(folder, real) || stat(real, &status) < 0)
-        return false;
-    path_format(below, "folders/%016" PRIx64 "/%s", hash_number(path_key(real), status.st_ino),
-                name);
-    return true;
+    const uint64_t key = key_of(folder, (char[PATH_BYTES]){0});
+    path_format(below, "folders/%016" PRIx64 "/%s", key, name);
+    return key != 0;
+}
+
+/* The month is for a disk that is not mounted, and for another computer with the same home. */
+static void remove_if_orphan(void *context, const char *path, const char *name,
+                             const struct stat *status)
+{
+    char origin[PATH_BYTES], real[PATH_BYTES];
+    path_format(origin, "%s/" ORIGIN, path);
+    if (file_mtime_ns(status) / NS_PER_S + (uint64_t)CACHE_DAYS * S_PER_DAY <
+            clock_wall_us() / US_PER_S &&
+        cache_is_marked(path) && key_of(origin, real) != strtoull(name, NULL, 16))
+        file_remove_tree(path);
+}
+
+/* |path| lies in the entry of |folder|. */
+static void note_use(const char *folder, const char *path)
+{
+    char entry[PATH_BYTES], origin[PATH_BYTES], real[PATH_BYTES];
+    path_format(entry, "%.*s", (int)(strrchr(path, '/') - path), path);
+    utimensat(AT_FDCWD, entry, NULL, 0);
+    if (!realpath(folder, real) || symlink(real, path_format(origin, "%s/" ORIGIN, entry)) < 0)
+        return;
+    cache_mark(entry);
+    *strrchr(entry, '/') = '\0';
+    file_each(entry, remove_if_orphan, NULL);
 }
 
 bool folder_state_find(const char *folder, const char *name, char path[PATH_BYTES])
@@ -34,5 +71,7 @@ bool folder_state_make(const char *folder, const char *name, char path[PATH_BYTE
                           (places_find(PLACE_STATE, below, path) ||
                            places_make(PLACE_STATE, &(size_t){0}, below, 0, path, &refusals));
     strbuf_fini(&refusals);
+    if (is_there)
+        note_use(folder, path);
     return is_there;
 }
