@@ -5,13 +5,13 @@
 #include "base/program.h"
 #include "os/inventory.h"
 #include "run/files/failed_files.h"
+#include "run/files/outward_links.h"
 #include "run/files/placement.h"
 #include "run/files/replaced.h"
 #include "run/util/name_shape.h"
 #include "run/util/tree.h"
 #include "system/open_file.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 enum { NAMED_MAX = 10 };
@@ -25,6 +25,7 @@ struct findings {
     const struct stale_search *search;
     struct names opened, unopened;
     struct strbuf now; /* an inventory */
+    struct map aliases; /* find_aliases() */
     struct map shapes; /* of the names that jobs in a copy have written or removed */
 };
 
@@ -55,37 +56,57 @@ static bool is_returned(const struct stale_search *search, const char *name)
            replaced_has_removed(search->plan->options->detaches ? search->run_us : 0, name);
 }
 
-/* True if a job has changed a link by which |name| leads out of the folder, or the file itself
- * under its real name. */
-static bool is_returned_by_link(const struct stale_search *search, const char *name)
+static const char *real_path_of(const struct outward_links *links, const char *folder,
+                                const char *name, char place[PATH_BYTES])
 {
-    const struct renewal *copies = search->copies;
-    char part[PATH_BYTES], real[PATH_BYTES];
-    struct inventory_entry entry;
-    if (realpath(name, real) &&
-        is_returned(search, path_from(search->plan->folders.text, real, part)))
-        return true;
-    for (const char *slash = name; (slash = strchr(slash + 1, '/'));) {
-        path_format(part, "%.*s", (int)(slash - name), name);
-        const bool was_link = copies &&
-                              inventory_find(&copies->inventory, &copies->index, part, &entry) &&
-                              inventory_followed(&entry, NULL);
-        const bool is_link = S_ISLNK(file_mode(part));
-        if (is_link ? is_stored(search, part) : was_link && is_returned(search, part))
-            return true;
+    char path[PATH_BYTES];
+    outward_links_locate(links, path_format(path, "%s/%s", folder, name), place);
+    return outward_links_follow(links, place);
+}
+
+/* Adds to |aliases| the entries that jobs have changed under another name: by changing a link that
+ * leads out of the folder, or by another way to its target. */
+static void find_aliases(const struct stale_search *search, const struct strbuf *inventory,
+                         struct map *aliases)
+{
+    const char *folder = search->plan->folders.text, *changed_link = NULL;
+    char place[PATH_BYTES], name[PATH_BYTES];
+    struct outward_links links = {0};
+    struct map returned = {0};
+    INVENTORY_EACH(entry, inventory) {
+        const char *target = inventory_followed(&entry, NULL);
+        const char *real = real_path_of(&links, folder, entry.name, place);
+        if (target) {
+            outward_links_add(&links, entry.name, place, target);
+            real = target;
+        }
+        if (changed_link && path_lies_in(entry.name, changed_link))
+            set_add(aliases, path_key(entry.name));
+        else if (target &&
+                 (S_ISLNK(file_mode(entry.name)) ? is_stored : is_returned)(search, entry.name))
+            changed_link = entry.name;
+        if (!path_lies_in(real, folder) &&
+            (is_returned(search, entry.name) || is_returned(search, path_from(folder, real, name))))
+            set_add(&returned, path_key(real));
     }
-    return false;
+    if (returned.count > 0)
+        INVENTORY_EACH(entry, inventory)
+            if (map_get_flags(&returned, path_key(real_path_of(&links, folder, entry.name, place))))
+                set_add(aliases, path_key(entry.name));
+    outward_links_fini(&links);
+    map_fini(&returned);
 }
 
 /* False if the change is the run's own, or has gone with the jobs that need it. */
-static bool is_news(const struct stale_search *search, const char *name)
+static bool is_news(const struct findings *findings, const char *name)
 {
+    const struct stale_search *search = findings->search;
     const struct renewal *copies = search->copies;
     const bool was_opened = map_get(search->opened, path_key(name));
     if (plan_is_log(search->plan, name) ||
         (copies && map_get(was_opened ? &copies->delivered : &copies->renewed, path_key(name))))
         return false;
-    return !is_returned(search, name) && !is_returned_by_link(search, name);
+    return !is_returned(search, name) && !map_get_flags(&findings->aliases, path_key(name));
 }
 
 static void add_finding(struct findings *findings, const char *name, bool was_opened)
@@ -130,6 +151,8 @@ static void survey_folder(struct findings *findings)
     if (!search->copies)
         return;
     plan_list_part(search->plan, "", &findings->now);
+    find_aliases(search, &search->copies->inventory, &findings->aliases);
+    find_aliases(search, &findings->now, &findings->aliases);
     if (!search->has_jobs_here)
         return;
     INVENTORY_EACH(entry, &findings->now)
@@ -143,6 +166,7 @@ static void survey_folder(struct findings *findings)
 static void findings_fini(struct findings *findings)
 {
     strbuf_fini(&findings->now);
+    map_fini(&findings->aliases);
     map_fini(&findings->shapes);
 }
 
@@ -155,7 +179,7 @@ static void compare_entry(struct findings *findings, const struct inventory_entr
     if ((entry->kind != INVENTORY_FILE && entry->kind != INVENTORY_LINK) ||
         (inventory_is_current(entry, entry->name, &status) &&
          !map_get(&search->copies->disputed, key)) ||
-        !is_news(search, entry->name))
+        !is_news(findings, entry->name))
         return;
     const bool was_opened = map_get(search->opened, key);
     const bool is_unknown = map_get(search->opened, path_key(""));
@@ -183,7 +207,7 @@ static void find_new(struct findings *findings)
             !map_get(&copies->index, path_key(entry.name)) &&
             !inventory_is_outside(&copies->inventory, &copies->index, entry.name) &&
             has_come_since(entry.name, search->run_us) && !is_of_the_run(findings, entry.name) &&
-            is_news(search, entry.name) && !is_being_written(entry.name))
+            is_news(findings, entry.name) && !is_being_written(entry.name))
             add_finding(findings, entry.name, false);
 }
 
@@ -204,7 +228,7 @@ static void compare_sent(void *context, const char *path, const char *below,
     struct findings *findings = context;
     const struct stale_search *search = findings->search;
     if (S_ISREG(status->st_mode) && file_written_us(status) >= search->run_us &&
-        !placement_has_file(status) && is_news(search, path) && !is_being_written(path))
+        !placement_has_file(status) && is_news(findings, path) && !is_being_written(path))
         add_finding(findings, path, true);
 }
 
