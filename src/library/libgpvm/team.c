@@ -9,6 +9,7 @@
 #include "libpvm/api/api_team.h"
 #include "libpvm/api/error.h"
 #include "libpvm/private.h"
+#include "system/freed.h"
 #include "team/bytes.h"
 #include "team/member.h"
 #include "team/restart_check.h"
@@ -334,10 +335,23 @@ static COLD void explain_unread(void)
                   team.unread_tag, seat, (unsigned)team.unread_tid);
 }
 
+/* The commit would crash, or store whatever gets that address next. */
+static void require_memory(const struct regions *regions)
+{
+    for (size_t place = 0; place < regions->count; place++)
+        if (freed_is_unmapped(regions->items[place].data, region_bytes(&regions->items[place])))
+            stop_member(
+                explain_error(PvmBadParam,
+                              "a member has freed or moved the array of region %zu; copy new items "
+                              "into the kept array, or call pvm_keep() for its new address",
+                              place + 1));
+}
+
 static int commit_version(void)
 {
     char why[TEAM_REASON_BYTES];
     require_all_regions();
+    require_memory(member_regions(team.member));
     if (!restart_check_commit(&team.check, member_regions(team.member), why, sizeof(why)))
         checkpoint_warn(why);
     member_commit(team.member);

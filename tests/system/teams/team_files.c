@@ -4,7 +4,7 @@
  * It makes 9 steps, or $STEPS, and commits after every third. In each step each member writes a
  * line to each file NAME, in which % stands for its number. With $FAIL all members write half a
  * line in that step, and exit with status 75. With $TRAILER the first file gets a line after the
- * last step. WAY is a mode of fopen(), or:
+ * last step. With $FREED a kept array is freed. WAY is a mode of fopen(), or:
  *
  *   closed   the file is open only for that line
  *   counted  its first byte counts the lines
@@ -14,9 +14,11 @@
  *   rotate   no file: three arrays rotate through two regions */
 #include <pvmteam.h>
 
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -90,6 +92,16 @@ static void write_line(const char *way, const char *name, FILE *file, const char
     (void)fflush(file);
 }
 
+/* As malloc() and free() do it for a large array, but also under a sanitizer. */
+static void keep_and_free(void)
+{
+    enum { BYTES = 1 << 20 };
+    void *array = mmap(NULL, BYTES, PROT_READ, MAP_PRIVATE, open("/dev/zero", O_RDONLY), 0);
+    pvm_keep(team, array, BYTES, PVM_BYTE);
+    munmap(array, BYTES);
+    pvm_commit(team);
+}
+
 int main(int argc, char **argv)
 {
     FILE *files[FILES_MAX] = {0};
@@ -108,6 +120,8 @@ int main(int argc, char **argv)
     pvm_keep(team, &step, 1, PVM_INT);
     pvm_keep(team, arrays[0], 100, PVM_INT);
     pvm_keep(team, arrays[1], 100, PVM_INT);
+    if (setting("FREED", 0))
+        keep_and_free();
     while (step < setting("STEPS", 9)) {
         const int fails = ++step == setting("FAIL", 0);
         for (int i = 0; i < count; i++)

@@ -243,3 +243,7 @@ def test_fortran(vm):
 
 def test_rotating_arrays_are_reported_once_in_the_undisturbed_run(vm):
     assert vm.sh(f"{TWO} rotate -").err.count("a restart would exchange the arrays") == 1
+
+
+def test_a_freed_region_is_named(vm):
+    vm.sh(f"FREED=1 {ONE}", status=1, err="has freed or moved the array of region 4")
