@@ -59,12 +59,12 @@ def test_a_late_edit_may_hide_an_earlier_one(vm):
     vm.sh("pvm runs a fetch; pvm runs a remove", err="a has changed here during or after the run")
 
 
-@pytest.mark.parametrize("options", ["--no-local --log log", "--results out", *(
+@pytest.mark.parametrize("options", ["--no-local --log log >said", "--results out", *(
     pytest.param(options, marks=full)
     for options in ["--results r{}", "--results r.csv", "--detach --results out"])])
 def test_a_new_file_is_named_but_no_result(vm, north, options):
     vm.write("job", f"#!/bin/sh\n{GATE}; : >$1-$PVM_JOB.out")
-    done = with_edit(vm, north, f"pvm run -j1 --name a -S north {options} ./job ::: ann bob >said",
+    done = with_edit(vm, north, f"pvm run -j1 --name a -S north {options} ./job ::: ann bob",
                      "cp -p job stop.out")
     assert re.search(r"[.:] stop.out has changed here during", done.err)
 

@@ -20,6 +20,10 @@ DEEDS = {
     "new hard link": 'ln -f $k.need out/$k.need',
     "absolute link": 'mkdir $k.run$n; cat $k.latest/v >$k.run$n/v; echo "$v" >>$k.run$n/v\n'
                      'ln -sfn "$PWD/$k.run$n" $k.latest',
+    "write through outward links": 'cat $k.far/v $k.note >$k.read\n'
+                                   'echo "$v" | tee -a $k.far/v >>$k.note',
+    "move an outward link": 'mkdir $k.in$n; cat $k.away/v $k.need >$k.in$n/v\n'
+                            'ln -sfn $k.in$n $k.away',
     "mode": 'stat -c %a $k.d >>$k.d/modes; chmod 7$((n % 8))$((n % 2)) $k.d',
     "closed folder": 'mkdir -p $k.ro; chmod u+w $k.ro; echo "$v" >$k.ro/f; chmod a-w $k.ro',
 }
@@ -36,6 +40,8 @@ PROJECT = f"""mkdir out; echo first >settings
 for k in {" ".join(KEYS)}; do
     echo 0 >$k.need; echo start >$k.one; ln $k.one out/$k.two; mkdir -m 770 $k.d $k.run0
     echo start >$k.run0/v; ln -s "$PWD/$k.run0" $k.latest
+    o=$PWD.outside/$k; mkdir -p $o.far $o.away; echo start | tee $o.far/v $o.away/v >$o.note
+    ln -s $o.* .
 done"""
 EDITS = ["echo %d >settings", "echo %d >>settings", "echo %d >new; mv new settings",
          "sed -i s/$/%d/ settings"]
