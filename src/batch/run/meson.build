@@ -18,7 +18,7 @@ if have_os
               leader_lock_dep]
   run_sources = files(
     'util/first_names.c', 'util/folder_state.c', 'util/keyset.c', 'util/median.c', 'util/rewrite.c',
-    'util/name_shape.c', 'util/same_path.c',
+    'util/name_shape.c', 'util/outward_links.c', 'util/same_path.c',
     'util/spool.c', 'util/system.c', 'util/termseq.c', 'util/tree.c',
     'options/cells.c', 'options/field.c', 'options/unsupported.c', 'options/host_options.c',
     'options/options.c', 'options/script.c', 'options/separator.c',
@@ -28,7 +28,7 @@ if have_os
     'files/file_receiver.c', 'files/collect.c', 'files/plan.c', 'files/returned.c',
     'files/placement.c', 'files/renewal.c', 'files/replaced.c', 'files/snapshot.c',
     'files/backup_place.c', 'files/baseline.c', 'files/folder_copy.c',
-    'files/in_place.c', 'files/outward_links.c', 'files/stale.c',
+    'files/in_place.c', 'files/stale.c',
     'files/carry_over.c', 'files/failed_files.c', 'files/folder_modes.c',
     'files/named_code.c', 'files/rollback.c', 'files/scratch.c', 'files/sender.c',
     'worker/grants.c', 'worker/guard.c', 'worker/job_processes.c', 'worker/job_program.c',

@@ -2,7 +2,7 @@
 /*
  * Hands the files of a failed attempt over to the job's next one, wherever that runs.
  *
- * An attempt in a temporary folder gets them by run/files/carry_over.h. An attempt in the run's very
+ * An attempt in a temporary folder gets them by run/files/carry_over.h. One in the run's very
  * folder finds them where the store has put them. In a detached run that takes a while, so the job
  * is held: it has its slot in the queue, but its worker does not know of it yet.
  */
@@ -28,7 +28,7 @@ void handover_ask(const struct handover *handover, const struct map *remotes, bo
 void handover_pass(struct handover *handover, const struct site *site, struct job *job);
 /* The next attempt has begun. Returns true if it must not be sent yet. */
 bool handover_holds(struct handover *handover, const struct job *job);
-/* Returns a held job that is to be sent now, or NULL; and lowers |due_us| for the others. A job that
+/* Returns a held job that is to go now, or NULL; and lowers |due_us| for the others. A job that
  * is given up goes back to the queue, and with |recalls| each. */
 struct job *handover_release(struct handover *handover, bool recalls, uint64_t *due_us);
 void handover_fini(struct handover *handover);

@@ -60,7 +60,7 @@ struct result_store {
     void (*commit)(void *self, struct job *job, enum pvmjobs_state state);
     /* The latest attempt has ended and does not count, but its files are not to be lost. */
     void (*keep_files)(void *self, struct job *job, enum attempt_fate fate);
-    /* Where the files of FATE_CONTINUED are. NULL if keep_files() itself puts them in the folder. */
+    /* Where the files of FATE_CONTINUED are. NULL if keep_files() puts them in the folder. */
     enum kept_files (*find_files)(void *self, const struct job *job);
     /* Tells a worker how much of its output is stored; without that it stops reading its jobs. */
     void (*acknowledge)(void *self, struct remote *remote);

@@ -45,7 +45,7 @@ static const char *path_of(const struct plan *plan, uint64_t job, const char *na
                        plan->folders.text, name);
 }
 
-/* True if a folder of |name|, with which |path| ends, is a link. Below the root such a link may lead
+/* True if a folder of |name|, with which |path| ends, is a link. Below the root that may lead
  * to this host's own files. */
 static bool is_behind_link(const char *path, const char *name)
 {

@@ -20,8 +20,8 @@
 
 #include "os/inventory.h"
 #include "run/files/baseline.h"
-#include "run/files/outward_links.h"
 #include "run/files/scratch.h"
+#include "run/util/outward_links.h"
 
 #define SLOT_TREE "slot" /* and its number: its name among the trees */
 

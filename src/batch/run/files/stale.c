@@ -5,10 +5,10 @@
 #include "base/program.h"
 #include "os/inventory.h"
 #include "run/files/failed_files.h"
-#include "run/files/outward_links.h"
 #include "run/files/placement.h"
 #include "run/files/replaced.h"
 #include "run/util/name_shape.h"
+#include "run/util/outward_links.h"
 #include "run/util/tree.h"
 #include "system/open_file.h"
 

@@ -5,7 +5,7 @@
  *
  * Jobs in the folder itself change files too, which is no news. So the workers tell which files
  * their jobs have opened, and a change of such a file gets a warning. A job may also depend on a
- * file that it does not open, or that its copy lacks. Such changes get a remark. No system tells who
+ * file that it does not open, or that its copy lacks. Such changes get a remark. Nothing tells who
  * has made them. But the jobs here are like those in the copies, so a file is passed over if its
  * name has the shape of one that has come back (run/util/name_shape.h).
  */

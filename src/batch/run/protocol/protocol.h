@@ -218,8 +218,8 @@ struct file_note {
     bool is_common;         /* --return gives all jobs this name */
     bool is_in_place;       /* the job has written it where it belongs */
     uint32_t sent_mode;     /* of the folder that the job found under this name; 0 = none */
-    /* The first name of a file with hard links, in both directions. For a FILE_REMOVED behind a link
-     * of run/files/outward_links.h, its real path. */
+    /* The first name of a file with hard links, in both directions. For a FILE_REMOVED behind a
+     * link of run/util/outward_links.h, its real path. */
     struct strbuf linked;
 };
 

@@ -8,8 +8,8 @@
  *
  * A *place* is a name of run/files/baseline.h. It leads through no link.
  */
-#ifndef RUN_FILES_OUTWARD_LINKS_H
-#define RUN_FILES_OUTWARD_LINKS_H
+#ifndef RUN_UTIL_OUTWARD_LINKS_H
+#define RUN_UTIL_OUTWARD_LINKS_H
 
 #include "run/util/file.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Looks up each beginning of a path. */
-#include "run/files/outward_links.h"
+#include "run/util/outward_links.h"
 
 #include "base/hash.h"
 #include "base/mem.h"
