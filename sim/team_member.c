@@ -220,7 +220,7 @@ static int send_value(struct sim_team_member *member, int tag)
     const int status = membership_check(client, client_getcontext(client));
     if (status < 0)
         return status;
-    membership_send(client, &tid, 1, false);
+    membership_send(client, tid);
     return client_psend_marked(client, tid, tag, &member->value, sizeof(member->value), 0);
 }
 

@@ -4,6 +4,7 @@
 
 #include "client/bufs.h"
 #include "client/hold.h"
+#include "client/membership.h"
 #include "client/seq.h"
 #include "client/state.h"
 
@@ -11,8 +12,9 @@
 
 bool client_can_bypass(const struct client *client)
 {
-    return client->queue.count == 0 && !client->needs_queue &&
-           handlers_are_idle(&client->handlers) && !holds_exist(client);
+    return client->queue.count == 0 && !client->matcher && handlers_are_idle(&client->handlers) &&
+           !holds_exist(client) &&
+           (!client->team || membership_runs_in(client, client->thread->context));
 }
 
 bool client_bypass_matches(struct client *client, int source, int tag, int context,
@@ -28,6 +30,8 @@ bool client_bypass_matches(struct client *client, int source, int tag, int conte
 static void count_received(struct client *client, const struct msg_desc *desc)
 {
     client->recent->next++;
+    if (client->team)
+        membership_bypass(client, client->recent_tid, (int)desc->context);
     chain_learn(client, client->recent->cause);
     queue_see_all(&client->queue);
     client->queue.seen_time = MAX_OF(client->queue.seen_time, desc->time);

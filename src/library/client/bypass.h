@@ -9,8 +9,8 @@
 
 #include "client/client.h"
 
-/* True if no message is queued and the program has no matcher, handler or team. The calls below
- * require it. */
+/* True if no message is queued, the program has no matcher or handler, and a member of a team is in
+ * its running era. The calls below require it. */
 bool client_can_bypass(const struct client *client);
 /* True if |desc| is the next message from |source|, and matches |tag| and |context|. */
 bool client_bypass_matches(struct client *client, int source, int tag, int context,

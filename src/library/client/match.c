@@ -431,7 +431,6 @@ client_matcher_f client_set_matcher(struct client *client, client_matcher_f matc
 {
     const client_matcher_f previous = client->matcher;
     client->matcher = matcher;
-    client->needs_queue = matcher || client->team;
     return previous;
 }
 

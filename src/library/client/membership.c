@@ -19,7 +19,6 @@ int membership_begin(struct client *client)
                            client->identity.host_name);
     if (!client->team && !(client->team = mem_calloc(1, sizeof(*client->team))))
         return CLIENT_PvmNoMem;
-    client->needs_queue = true;
     return 0;
 }
 
@@ -62,6 +61,13 @@ static int context_of_part(const struct client *client, const struct msg *msg)
 static bool is_broken(const struct client *client, int context)
 {
     return map_get(&client->team->broken, (uint32_t)context & ~1u);
+}
+
+static void note_running(struct client *client)
+{
+    const int context = client->team->context;
+    client->team->is_running = context == team_context(membership_team(client)->group, false) &&
+                               !is_broken(client, context);
 }
 
 static bool is_stale(const struct client *client, const struct msg *msg)
@@ -151,6 +157,7 @@ int membership_input(struct client *client, const struct slice *body)
     membership->memory = memory;
     membership->news = *news;
     membership->serial++;
+    note_running(client);
     return 0;
 }
 
@@ -171,6 +178,7 @@ int membership_resume(struct client *client)
         move_threads(client, membership->first_context, context);
     }
     membership->context = context;
+    note_running(client);
     return context;
 }
 
@@ -204,6 +212,13 @@ int membership_check(struct client *client, int context)
                        team_is_over(team) ? "" : "; call pvm_recover()");
 }
 
+bool membership_runs_in(const struct client *client, int context)
+{
+    const struct membership *membership = client->team;
+    return membership && membership->is_running &&
+           (context == membership->context || context == TID_CONTEXT_GROUPS);
+}
+
 bool membership_awaits_word(const struct client *client, int tid)
 {
     const struct wire_team *team = membership_team(client);
@@ -220,33 +235,50 @@ static bool is_of_members(const struct client *client, int tid, int context)
            map_get(&client->team->members, (uint32_t)tid);
 }
 
+static void count_sent(struct membership *membership, int64_t count)
+{
+    membership->last_sent = count;
+    membership->sent += count;
+    membership->has_talked |= count > 0;
+}
+
+void membership_send(struct client *client, int tid)
+{
+    count_sent(client->team, is_of_members(client, tid, client->thread->context) ? 1 : 0);
+}
+
 /* IS_COUNTED marks a receiver during the call, so that a duplicate counts once. Changing the flags
  * of a member needs no memory. */
-void membership_send(struct client *client, const int *tids, int count, bool is_multicast)
+void membership_multicast(struct client *client, const int *tids, int count)
 {
-    struct membership *membership = client->team;
-    struct map *members = &membership->members;
-    membership->last_sent = 0;
+    struct map *members = &client->team->members;
+    int64_t receivers = 0;
     for (int i = 0; i < count; i++) {
         if (!is_of_members(client, tids[i], client->thread->context) ||
-            (is_multicast && tids[i] == client->identity.tid) ||
+            tids[i] == client->identity.tid ||
             map_get_flags(members, (uint32_t)tids[i]) == IS_COUNTED)
             continue;
         map_put_flags(members, (uint32_t)tids[i], IS_COUNTED);
-        membership->last_sent++;
+        receivers++;
     }
     for (int i = 0; i < count; i++) {
         if (map_get(members, (uint32_t)tids[i]))
             map_put_flags(members, (uint32_t)tids[i], IS_MEMBER);
     }
-    membership->sent += membership->last_sent;
-    membership->has_talked |= membership->last_sent > 0;
+    count_sent(client->team, receivers);
 }
 
 void membership_unsend(struct client *client)
 {
     client->team->sent -= client->team->last_sent;
     client->team->last_sent = 0;
+}
+
+NOINLINE void membership_bypass(struct client *client, int source, int context)
+{
+    client->team->has_talked = true;
+    if (is_of_members(client, source, context))
+        client->team->delivered++;
 }
 
 bool membership_admits(struct client *client, const struct msg *msg)
@@ -307,5 +339,4 @@ void membership_end(struct client *client)
     map_fini(&membership->broken);
     mem_free(membership);
     client->team = NULL;
-    client->needs_queue = client->matcher;
 }

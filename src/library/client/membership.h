@@ -2,8 +2,8 @@
 /* This task as a member of a team (wire/team.h): the daemon's last word, the contexts of its eras,
  * and the count of the program's messages between members.
  *
- * Messages of a broken era are freed, also those that come later. They must pass the queue for that
- * and for the count, so a member has no bypass (client/bypass.h). */
+ * Messages of a broken era are freed, also those that come later. They must pass the queue for that,
+ * so only those of the running era may bypass it (client/bypass.h). */
 #ifndef CLIENT_MEMBERSHIP_H
 #define CLIENT_MEMBERSHIP_H
 
@@ -22,6 +22,7 @@ struct membership {
     struct map broken;  /* flags by the contexts of the program in broken eras */
     int context;        /* of the program, since the last membership_resume(); 0 = none yet */
     int first_context;  /* the one before the first */
+    bool is_running;    /* the era of |context| is not broken */
     int64_t sent, delivered, last_sent;
     bool has_talked; /* since the last version */
 };
@@ -51,9 +52,13 @@ int membership_check(struct client *client, int context);
 /* True if the log has yet to say what the end of |tid| means for the team. */
 bool membership_awaits_word(const struct client *client, int tid);
 
-/* Counts a message in the thread's context that is about to go to |tids|; a multicast goes once to
- * each other task. If the send fails, membership_unsend() must follow at once. */
-void membership_send(struct client *client, const int *tids, int count, bool is_multicast);
+/* True for a member whose calls in |context| belong to the running era. */
+bool membership_runs_in(const struct client *client, int context);
+
+/* These count a message in the thread's context that is about to go; a multicast goes once to each
+ * other task. If the send fails, membership_unsend() must follow at once. */
+void membership_send(struct client *client, int tid);
+void membership_multicast(struct client *client, const int *tids, int count);
 void membership_unsend(struct client *client);
 /* The messages of this era that were sent to members, less those received from them. Also gets the
  * oldest that has come and was not received; |*tid| 0 = there is none. */
@@ -63,6 +68,8 @@ int64_t membership_balance(const struct client *client, int *tid, int *tag);
 
 /* Takes the encoded TM_TEAM_STATE |body|. Returns 0 or PvmNoMem. */
 int membership_input(struct client *client, const struct slice *body);
+/* Counts a message that the program has received past the queue. */
+void membership_bypass(struct client *client, int source, int context);
 /* Counts the delivered |msg|. Returns false if the caller must free it. */
 bool membership_admits(struct client *client, const struct msg *msg);
 

@@ -132,7 +132,6 @@ struct client {
     struct queue queue;
     struct handlers handlers;
     client_matcher_f matcher;
-    bool needs_queue;        /* it has a matcher or a team, so no message may bypass that */
     struct membership *team; /* membership.c */
     client_hook_f hook;
     void *hook_argument;

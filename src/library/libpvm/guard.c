@@ -21,7 +21,7 @@ static int enrol_and_follow_team(void)
     return 0;
 }
 
-int guard_call(int context, bool talks)
+NOINLINE int guard_call(int context, bool talks)
 {
     const int status = enrol_and_follow_team();
     if (status < 0 || !membership_of(routes.client))
@@ -34,30 +34,42 @@ int guard_call(int context, bool talks)
     return membership_check(client, context);
 }
 
-static int admit_message(const int *tids, int count, bool is_multicast)
+/* True if guard_call() would find nothing to do. */
+static bool is_running_member(void)
 {
-    int status = guard_call(0, false);
-    if (status == 0)
-        status = order_before_send(tids, count);
+    const struct client *client = task_tid() ? task_client() : NULL;
+    return client && membership_runs_in(client, client_getcontext(client)) &&
+           !routes_daemon_has_news();
+}
+
+static int admit_message(int context, const int *tids, int count)
+{
+    const int status = is_running_member() ? 0 : guard_call(context, false);
+    if (status < 0 || !client_has_order_to_keep(routes.client))
+        return status;
+    return order_before_send(tids, count);
+}
+
+NOINLINE FLATTEN int guard_message(int tid)
+{
+    const int status = admit_message(0, &tid, 1);
     if (routes.client && membership_of(routes.client)) /* a refusal counts nothing */
-        membership_send(task_client(), tids, status == 0 ? count : 0, is_multicast);
+        membership_send(task_client(), status == 0 ? tid : 0);
     return status;
 }
 
-int guard_message(int tid)
+NOINLINE int guard_part(int tid)
 {
-    return admit_message(&tid, 1, false);
-}
-
-int guard_part(int tid)
-{
-    const int status = guard_call(TID_CONTEXT_GROUPS, false);
-    return status == 0 ? order_before_send(&tid, 1) : status;
+    return admit_message(TID_CONTEXT_GROUPS, &tid, 1);
 }
 
 int guard_multicast(const int *tids, int count)
 {
-    return admit_message(tids, tids ? count : 0, true);
+    count = tids ? count : 0;
+    const int status = admit_message(0, tids, count);
+    if (routes.client && membership_of(routes.client))
+        membership_multicast(task_client(), tids, status == 0 ? count : 0);
+    return status;
 }
 
 int guard_unsent(int status)
