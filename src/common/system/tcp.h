@@ -26,4 +26,8 @@ uint64_t tcp_bytes_per_s(int fd);
 /* Written, and not yet acknowledged by the other host. */
 size_t tcp_unacked_bytes(int fd);
 
+/* What those bytes wait for: packets are in flight, or the other host has said that it is full. */
+enum tcp_wait { TCP_FOR_UNKNOWN, TCP_FOR_LINK, TCP_FOR_READER };
+enum tcp_wait tcp_waits_for(int fd);
+
 #endif

@@ -7,7 +7,7 @@ client_sources = files('bufs.c', 'direct.c', 'group.c', 'handlers.c', 'life.c', 
                        'parts.c', 'relayed.c', 'roll.c', 'send.c',
                        'seq.c', 'thread.c', 'timeout.c', 'tokens.c', 'upload.c', 'view.c',
   'trace.c', 'bypass.c', 'forget.c', 'membership.c', 'tid_set.c', 'fence.c', 'marks.c',
-  'debt.c', 'hold.c', 'cause.c', 'chain.c', 'label.c')
+  'debt.c', 'hold.c', 'cause.c', 'chain.c', 'label.c', 'halves.c')
 client_lib = static_library('client', client_sources, include_directories: library_inc, pic: true,
   objects: client_xdr_lib.extract_all_objects(recursive: false))
 client_dep = declare_dependency(link_with: client_lib, include_directories: library_inc,

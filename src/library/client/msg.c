@@ -83,21 +83,23 @@ void msg_pool_clear(struct msg_pool *pool)
     pool->free_count = 0;
 }
 
+int msg_reserve(struct msg *msg, size_t count)
+{
+    if (msg->fragments == &msg->first) {
+        struct fragment *fragments = mem_calloc(8, sizeof(*fragments));
+        if (!fragments)
+            return -1;
+        fragments[0] = msg->first;
+        msg->fragments = fragments;
+        msg->fragment_capacity = 8;
+    }
+    return MEM_GROW(&msg->fragments, &msg->fragment_capacity, msg->fragment_count + count);
+}
+
 static struct fragment *fragment_add(struct msg *msg)
 {
-    if (msg->fragment_count == msg->fragment_capacity) {
-        if (msg->fragments == &msg->first) {
-            struct fragment *fragments = mem_calloc(8, sizeof(*fragments));
-            if (!fragments)
-                return NULL;
-            fragments[0] = msg->first;
-            msg->fragments = fragments;
-            msg->fragment_capacity = 8;
-        } else if (MEM_GROW(&msg->fragments, &msg->fragment_capacity, msg->fragment_count + 1) <
-                   0) {
-            return NULL;
-        }
-    }
+    if (msg->fragment_count == msg->fragment_capacity && msg_reserve(msg, 1) < 0)
+        return NULL;
     struct fragment *fragment = &msg->fragments[msg->fragment_count++];
     *fragment = (struct fragment){0};
     return fragment;

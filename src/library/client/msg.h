@@ -125,6 +125,8 @@ int msg_append(struct msg *msg, const void *bytes, size_t length);
 /* Appends a reference to |slice|; one without a buffer is in-place data. Returns 0, or -1 without
  * memory and without a change. */
 int msg_append_slice(struct msg *msg, struct slice slice);
+/* Makes room for |count| more slices behind a body that is not small. Returns 0 or -1. */
+int msg_reserve(struct msg *msg, size_t count);
 /* Appends the body of |from| by reference. Copies pieces of up to |copied_bytes|, and in-place data
  * unless |share_in_place|. Returns as msg_append(). */
 int msg_append_body(struct msg *msg, const struct msg *from, size_t copied_bytes,

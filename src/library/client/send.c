@@ -167,7 +167,7 @@ static struct msg_desc desc_of(const struct message_head *head, int other_tid, u
                              .sequence = sequence};
 }
 
-static struct message_head head_of_desc(const struct msg_desc *desc)
+struct message_head head_of_desc(const struct msg_desc *desc)
 {
     return (struct message_head){.encoding = desc->encoding,
                                  .tag = desc->tag,

@@ -21,4 +21,6 @@ int send_opening(struct client *client, const uint32_t *tids, size_t count, stru
 /* For a task of this host, to which a message follows at once. */
 int send_ahead(struct client *client, struct peer *peer, struct msg_desc desc);
 
+struct message_head head_of_desc(const struct msg_desc *desc);
+
 #endif

@@ -8,6 +8,7 @@
 #include "client/bufs.h"
 #include "client/debt.h"
 #include "client/fence.h"
+#include "client/halves.h"
 #include "client/hold.h"
 #include "client/match.h"
 #include "client/pack.h"
@@ -189,12 +190,36 @@ static struct msg *pending_find(const struct client *client, const struct peer *
                                      : map_get2(&client->pending, (uint32_t)msg->source, sequence);
 }
 
+/* Call when |msg| has grown. Returns 0 or -1. */
+static int prepare_join(const struct client *client, const struct peer *peer, struct msg *msg)
+{
+    if (half_is(msg, ENCODING_REST))
+        return halves_reserve(pending_find(client, peer, msg->sequence - 1), msg);
+    if (half_is(msg, ENCODING_FRONT))
+        return halves_reserve(msg, pending_find(client, peer, msg->sequence + 1));
+    return 0;
+}
+
+bool client_wants_front(const struct client *client, int tid, uint64_t sequence, size_t bytes)
+{
+    const struct peer *peer = peer_find(client, tid);
+    return peer && !pending_find(client, peer, sequence) &&
+           halves_front_bytes(pending_find(client, peer, sequence + 1)) <= bytes;
+}
+
+/* A front gives way to any copy through the daemons, since it may be too short or have no rest. */
+static bool gives_way(const struct msg *pending)
+{
+    return !pending || (pending->is_complete && half_is(pending, ENCODING_FRONT));
+}
+
 /* Takes over |msg|, which replaces a pending one of its sequence. Returns 0 or PvmNoMem. */
 static int pending_add(struct client *client, struct peer *peer, struct msg *msg)
 {
     struct msg *replaced = pending_find(client, peer, msg->sequence);
-    if (!list_is_empty(&peer->pending) &&
-        map_put2(&client->pending, (uint32_t)msg->source, msg->sequence, msg) < 0) {
+    if (prepare_join(client, peer, msg) < 0 ||
+        (!list_is_empty(&peer->pending) &&
+         map_put2(&client->pending, (uint32_t)msg->source, msg->sequence, msg) < 0)) {
         msg_destroy(msg);
         return CLIENT_PvmNoMem;
     }
@@ -240,6 +265,10 @@ static void deliver_in_turn(struct client *client, struct peer *peer, struct msg
         chain_take_note(client, peer, msg);
         return;
     }
+    if (half_is(msg, ENCODING_REST)) {
+        msg_destroy(msg);
+        return;
+    }
     give_cause(msg, peer);
     queue_date(&client->queue, msg);
     msg->own_time = msg->time;
@@ -280,6 +309,9 @@ static void deliver_messages(struct client *client, struct peer *peer)
         }
         if (!msg->is_complete)
             return;
+        if (half_is(msg, ENCODING_FRONT) &&
+            !halves_join(client, msg, pending_find(client, peer, peer->next + 1)))
+            return;
         peer->next++;
         deliver_one(client, peer, msg);
         if (holds_exist(client))
@@ -319,11 +351,14 @@ static void peer_advance(struct client *client, struct peer *peer)
 /* Follows the last fragment of the pending |msg|. */
 static void pending_complete(struct client *client, struct peer *peer, struct msg *msg)
 {
+    const bool is_rest = half_is(msg, ENCODING_REST);
     if (msg->sequence == 0)
         deliver_one(client, peer, msg);
     else if (msg->sequence != peer->next && msg->tag >= 0)
         labels_add(&peer->awaited, label_of(msg->context, msg->tag));
     peer_advance(client, peer);
+    if (is_rest && client->config.routes.read_direct) /* for its front */
+        client->config.routes.read_direct(peer->tid);
 }
 
 bool client_is_lacking(const struct client *client)
@@ -423,7 +458,8 @@ static int first_frame(struct client *client, struct peer *peer, const struct fr
 {
     struct rd rd = rd_init(frame->body.data, frame->body.length);
     struct message_head head;
-    if (message_head_read(&rd, &head) < 0 || pending_find(client, peer, frame->sequence))
+    if (message_head_read(&rd, &head) < 0 ||
+        !gives_way(pending_find(client, peer, frame->sequence)))
         return frame_bad(client);
     struct msg *msg = msg_from_head(client, &head, (int)frame->source);
     if (!msg)
@@ -449,7 +485,8 @@ static int later_frame(struct client *client, struct peer *peer, const struct fr
     if (!msg || msg->is_complete || msg->is_aborted)
         return frame_bad(client);
     const struct msg_mark mark = msg_mark(msg);
-    if (!msg->is_torn && body_append(msg, frame->body) < 0) {
+    if (!msg->is_torn &&
+        (body_append(msg, frame->body) < 0 || prepare_join(client, peer, msg) < 0)) {
         msg_rollback(msg, mark);
         return CLIENT_PvmNoMem;
     }
@@ -530,18 +567,26 @@ struct msg *msg_from_desc(struct client *client, int source, const struct msg_de
     return NULL;
 }
 
+/* A whole message replaces an incomplete copy from another route, which may yet be aborted. The
+ * front that a direct route has made replaces nothing. */
+static bool replaces(const struct msg_desc *desc, const struct msg *pending)
+{
+    if (desc->encoding == ENCODING_FRONT && !desc->other_tid)
+        return false;
+    return !pending->is_complete || gives_way(pending);
+}
+
 int client_input_desc(struct client *client, int source, const struct msg_desc *desc)
 {
     struct peer *peer = sender_get(client, source, desc->sequence);
     if (!peer)
         return CLIENT_PvmNoMem;
-    if (desc->length > MSG_BODY_BYTES_MAX)
+    if (desc->length > MSG_BODY_BYTES_MAX || (desc->encoding == ENCODING_REST && !desc->other_tid))
         return frame_bad(client);
     if (desc->other_tid && desc->context != TID_CONTEXT_CONTROL)
         read_direct_first(client, peer, source, desc->sequence);
-    /* A whole message replaces an incomplete copy from another route, which may yet be aborted. */
     const struct msg *other = pending_find(client, peer, desc->sequence);
-    if (desc->sequence != 0 && (desc->sequence < peer->next || (other && other->is_complete))) {
+    if (desc->sequence != 0 && (desc->sequence < peer->next || (other && !replaces(desc, other)))) {
         if (peer->next != SEQUENCE_CUT)
             client->stats.duplicates++;
         return 0;
@@ -550,7 +595,7 @@ int client_input_desc(struct client *client, int source, const struct msg_desc *
     if (!msg)
         return CLIENT_PvmNoMem;
     if (desc->sequence == peer->next && list_is_empty(&peer->pending) &&
-        list_is_empty(&peer->notices) && !holds_exist(client)) {
+        list_is_empty(&peer->notices) && !holds_exist(client) && !half_is(msg, ENCODING_FRONT)) {
         peer->next++;
         deliver_in_turn(client, peer, msg);
         return 0;
@@ -599,7 +644,7 @@ static int input_abort(struct client *client, const struct frame *frame)
     if (frame->sequence < peer->next)
         return 0;
     struct msg *msg = pending_find(client, peer, frame->sequence);
-    if (msg && msg->is_complete) /* it came by a direct route */
+    if (!gives_way(msg) && msg->is_complete) /* it came by a direct route */
         return 0;
     if (!msg) {
         msg = msg_create(&client->pool, 0);
@@ -611,6 +656,7 @@ static int input_abort(struct client *client, const struct frame *frame)
             return CLIENT_PvmNoMem;
     }
     msg_clear(msg);
+    msg->is_complete = false;
     msg->is_aborted = true;
     peer_advance(client, peer);
     return 0;

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "direct/out.h"
+#include "wire/halves.h"
 #include "wire/rw.h"
 
 #include <string.h>
@@ -218,6 +219,17 @@ int direct_in_reclaim(struct direct_in *in)
     return 0;
 }
 
+int direct_in_front(struct direct_in *in, struct msg_desc *front)
+{
+    if (in->target && direct_in_reclaim(in) < 0)
+        return -1;
+    size_t count = 0;
+    for (size_t done = 0; done < in->body_filled; done += DIRECT_PIECE_BYTES)
+        in->body[count++].length = MIN_OF(in->body_filled - done, (size_t)DIRECT_PIECE_BYTES);
+    *front = half_desc(ENCODING_FRONT, in->desc.sequence, in->body, count);
+    return 0;
+}
+
 static enum direct_in_result body_result(struct direct_in *in)
 {
     if (in->body_filled < in->desc.length)
@@ -247,11 +259,13 @@ static enum direct_in_result take_more(struct direct_in *in, const uint8_t *reco
 
 static enum direct_in_result cancel(struct direct_in *in, size_t payload_length)
 {
-    if (!in->is_open || payload_length != 0)
+    if (!in->is_open || payload_length != 0 || direct_in_front(in, &in->desc) < 0)
         return DIRECT_IN_BAD;
-    body_drop(in);
     in->is_open = false;
-    in->taken++;
+    in->has_desc = true;
+    if (in->desc.length > 0)
+        return DIRECT_IN_MESSAGE;
+    direct_in_consume(in);
     return DIRECT_IN_ACK;
 }
 

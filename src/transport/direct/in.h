@@ -78,6 +78,9 @@ void direct_in_set_target(struct direct_in *in, uint8_t *memory, size_t head_byt
 /* Copies the partial body out of that memory, which must be set. Returns 0, or -1 without memory:
  * the connection must then be closed. */
 int direct_in_reclaim(struct direct_in *in);
+/* Describes what has come of an incomplete body as a front (wire/halves.h), valid until the next
+ * call. Returns as direct_in_reclaim(). A cancelled message is delivered as such a front. */
+int direct_in_front(struct direct_in *in, struct msg_desc *front);
 /* When the pending message reached this host. The kernel has one time for all bytes that waited in
  * the socket, that of the last. The messages before those are dated by the sender's clock. */
 int64_t direct_in_arrival(struct direct_in *in);

@@ -3,6 +3,7 @@
 #include "direct/out.h"
 
 #include "base/mem.h"
+#include "wire/halves.h"
 #include "wire/rw.h"
 #include "wire/status.h"
 
@@ -168,7 +169,7 @@ static void seal_head(struct direct_out *out, struct unacked *unacked)
         wr_bytes(&wr, desc->bytes, desc->length);
     unacked->has_begun = true;
     out->begun++;
-    out->piece = out->offset = out->done = 0;
+    out->piece = out->offset = out->done = out->written = 0;
     seal_record(out, RECORD_MESSAGE, payload, wr.length);
     if (desc->bytes)
         unacked->end = out->sealed_bytes;
@@ -248,6 +249,7 @@ static bool seal_more(struct direct_out *out)
         out->plain = (struct slice){.data = bytes, .length = length};
         out->end -= length;
     }
+    out->written = out->done;
     out->done += length;
     if (out->done == unacked->desc.length) {
         unacked->end = out->sealed_bytes;
@@ -314,7 +316,8 @@ static size_t unsent_bytes(const struct direct_out *out)
 
 static bool is_sent(const struct direct_out *out, const struct unacked *unacked)
 {
-    return unacked->end > 0 && unacked->end <= out->sealed_bytes - unsent_bytes(out);
+    return unacked->is_front ||
+           (unacked->end > 0 && unacked->end <= out->sealed_bytes - unsent_bytes(out));
 }
 
 void direct_out_sent(struct direct_out *out, size_t length)
@@ -387,13 +390,35 @@ void direct_out_control(struct direct_out *out, enum record_kind kind)
 
 /* ---- diverting ---- */
 
-/* Cancels the rest of a message. Its empty entry stays, because acknowledgements count it. */
-static void cancel_message(struct direct_out *out, struct unacked *unacked)
+static void cancel_rest(struct direct_out *out, const struct unacked *unacked)
 {
     if (out->current == unacked) {
         out->current = NULL;
         out->due |= bit_of(RECORD_CANCEL);
     }
+}
+
+void direct_out_split(struct direct_out *out, direct_rest_f give, void *context)
+{
+    if (list_is_empty(&out->unacked) || out->written <= HALF_BYTES_MIN)
+        return;
+    struct unacked *newest = LIST_ENTRY(out->unacked.prev, struct unacked, link);
+    if (!newest->has_begun || newest->was_diverted || is_sent(out, newest))
+        return;
+    const size_t from = MIN_OF(out->written, newest->desc.length - HALF_BYTES_MIN);
+    drop_kept(out);
+    replace_zero_copy(out, NULL);
+    if (unacked_restore(newest) < 0 || !give(context, &newest->desc, from))
+        return;
+    cancel_rest(out, newest);
+    out->unacked_bytes -= newest->desc.length - from;
+    unacked_keep_front(newest, from);
+}
+
+/* Its empty entry stays, because acknowledgements count it. */
+static void cancel_message(struct direct_out *out, struct unacked *unacked)
+{
+    cancel_rest(out, unacked);
     unacked->was_diverted = true;
     unacked_empty(unacked);
     out->unacked_bytes -= unacked->desc.length;

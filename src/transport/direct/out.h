@@ -29,6 +29,7 @@ struct direct_out {
     struct unacked *current;  /* has begun and is not all sealed */
     size_t piece, offset;  /* the position in |current| */
     size_t done;           /* bytes of |current| already sealed */
+    size_t written;        /* of these, those before the last record */
     struct unacked *zero_copy; /* sealed, but still refers to the program's memory */
     uint64_t begun, taken; /* messages begun and acknowledged so far */
 
@@ -81,6 +82,10 @@ void direct_out_clock(struct direct_out *out, int64_t wall_ns);
 /* Queues a WELCOME, READY or BYE. */
 void direct_out_control(struct direct_out *out, enum record_kind kind);
 
+/* Offers |give| the unsent rest of the newest message, if a part of that is sent. If it returns true,
+ * the queue keeps only the front, which counts as sent. */
+typedef bool (*direct_rest_f)(void *context, const struct msg_desc *desc, size_t from);
+void direct_out_split(struct direct_out *out, direct_rest_f give, void *context);
 /* Passes messages to |give|, oldest first: with |all| the unacknowledged ones, else those not fully
  * sent, whose rest is cancelled. Stops at an error of |give| and returns it; the call may be
  * repeated. */

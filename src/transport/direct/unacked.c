@@ -3,6 +3,7 @@
 #include "direct/unacked.h"
 
 #include "base/mem.h"
+#include "wire/halves.h"
 
 #include <string.h>
 
@@ -16,6 +17,17 @@ void unacked_empty(struct unacked *unacked)
     if (unacked->records)
         mem_free(unacked->records);
     unacked->records = NULL;
+}
+
+void unacked_keep_front(struct unacked *unacked, size_t bytes)
+{
+    size_t count = 0;
+    for (; bytes > 0; bytes -= unacked->pieces[count++].length)
+        unacked->pieces[count].length = MIN_OF(unacked->pieces[count].length, bytes);
+    for (size_t i = count; i < unacked->desc.piece_count; i++)
+        slice_drop(&unacked->pieces[i]);
+    unacked->desc = half_desc(ENCODING_FRONT, unacked->desc.sequence, unacked->pieces, count);
+    unacked->is_front = true;
 }
 
 static struct unacked *keep_short(const struct msg_desc *desc)

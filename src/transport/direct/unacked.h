@@ -34,6 +34,7 @@ struct unacked {
     size_t copied;        /* pieces, by unacked_copy_some() */
     bool has_begun;
     bool was_diverted; /* diverted to another route */
+    bool is_front;     /* its rest has taken another route */
     bool is_orphan; /* free it when |under_way| reaches 0 */
     /* the pieces still point to the program's memory; their buffers are reserved */
     bool is_zero_copy;
@@ -62,6 +63,8 @@ int unacked_restore(struct unacked *unacked);
 void unacked_copy(struct unacked *unacked);
 /* Makes a part of that copy. Returns true if more is left. */
 bool unacked_copy_some(struct unacked *unacked);
+/* Makes a restored entry the front of so many |bytes| (wire/halves.h). */
+void unacked_keep_front(struct unacked *unacked, size_t bytes);
 /* Drops the body. The caller frees the entry with mem_free(). */
 void unacked_empty(struct unacked *unacked);
 

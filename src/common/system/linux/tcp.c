@@ -19,3 +19,14 @@ uint64_t tcp_bytes_per_s(int fd)
     getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &length);
     return info.delivery_rate;
 }
+
+/* One probe of a closed window may still be on its way. */
+enum tcp_wait tcp_waits_for(int fd)
+{
+    struct tcp_info info = {0};
+    if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof(info)}) < 0)
+        return TCP_FOR_UNKNOWN;
+    if (info.tcpi_unacked > 0)
+        return TCP_FOR_LINK;
+    return info.tcpi_probes > 1 ? TCP_FOR_UNKNOWN : TCP_FOR_READER;
+}

@@ -1,8 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Other systems do not tell the rate of a connection. */
+/* Other systems tell neither the rate of a connection nor its packets in flight. */
 #include "system/tcp.h"
 
 uint64_t tcp_bytes_per_s(int fd)
 {
     return 0;
+}
+
+enum tcp_wait tcp_waits_for(int fd)
+{
+    return TCP_FOR_UNKNOWN;
 }

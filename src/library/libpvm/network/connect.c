@@ -159,7 +159,7 @@ static struct wire_bytes own_signature(void)
 
 static int connect_invite(struct direct *route, struct wire_tm_invite *invite)
 {
-    static struct wire_address addresses[ADDRESSES_MAX]; /* until the invitation is packed */
+    static struct wire_address addresses[ADDRESSES_MAX + 1]; /* until the invitation is packed */
     struct direct_secret *secret = &route->secret;
     uint16_t port;
     secret->crypto = sealing(NULL);
@@ -177,6 +177,7 @@ static int connect_invite(struct direct *route, struct wire_tm_invite *invite)
         addresses[i].ip.data = directs.home.ips[i];
         addresses[i].port = port;
     }
+    addresses[directs.home.address_count] = (struct wire_address){0}; /* invitation.is_current */
     memcpy(invite->key.bytes, secret->key, sizeof(secret->key));
     route->is_alike = false;
     route->asked_clock = false;
@@ -184,7 +185,7 @@ static int connect_invite(struct direct *route, struct wire_tm_invite *invite)
     invite->name = own_signature();
     invite->seal = (uint8_t)secret->mode;
     invite->cipher = secret->crypto ? secret->crypto->cipher_name : "";
-    invite->addresses.count = directs.home.address_count;
+    invite->addresses.count = directs.home.address_count + 1;
     invite->addresses.items = addresses;
     return 0;
 }
@@ -377,6 +378,7 @@ static void connect_call(struct direct *route, const struct invitation *invitati
     route->is_alike = invitation->name_length == own.length &&
                       memcmp(invitation->name, own.data, own.length) == 0;
     route->asked_clock = strcmp(invitation->network, ASKS_CLOCK) == 0;
+    route->base.is_current = invitation->is_current;
     route->secret.crypto = sealing(invitation->cipher);
     route->secret.mode = invitation->seal;
     memcpy(route->secret.key, invitation->key, sizeof(invitation->key));

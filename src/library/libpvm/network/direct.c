@@ -20,6 +20,7 @@
 #include "libpvm/network/connect.h"
 #include "libpvm/network/exchange.h"
 #include "libpvm/network/fabric.h"
+#include "libpvm/network/stall.h"
 #include "libpvm/network/stream.h"
 #include "wire/msgs.h"
 
@@ -85,6 +86,8 @@ static void read_offer(struct invitation *invitation, const struct wire_tm_invit
         invitation->addresses[invitation->address_count] = *address;
         invitation->addresses[invitation->address_count++].ip.data = ip;
     }
+    const size_t count = invite->addresses.count;
+    invitation->is_current = count > 0 && invite->addresses.items[count - 1].ip.length == 0;
     str_copy(invitation->network, sizeof(invitation->network), invite->network);
     if (invite->name.length > 0 && invite->name.length <= sizeof(invitation->name)) {
         memcpy(invitation->name, invite->name.data, invite->name.length);
@@ -530,11 +533,13 @@ static bool say_bye(void)
     return is_due;
 }
 
-/* Sends all unsent messages through the daemon. */
+/* Sends through the daemon what peers do not read. A full link would be no faster for it. */
 static int divert_unsent(void)
 {
     MAP_EACH(struct direct, route, &directs.by_tid) {
-        const int status = route->is_unsent ? route->carrier->resend(route, false) : 0;
+        if (!route->is_unsent || stall_waits_for_link(route))
+            continue;
+        const int status = route->carrier->resend(route, false);
         if (status != 0)
             return status;
     }
@@ -603,15 +608,36 @@ static int wait_until_sent(void)
     return MIN_OF(status, 0);
 }
 
+static bool waits_for_a_link(void)
+{
+    MAP_EACH(const struct direct, route, &directs.by_tid) {
+        if (route->out.unacked_bytes > RECORD_PAYLOAD_MAX && stall_waits_for_link(route))
+            return true;
+    }
+    return false;
+}
+
+/* The patience with a peer begins when the link has carried its long messages. */
+static void wait_until_acknowledged(void)
+{
+    int status = 0;
+    for (bool goes_on = true; goes_on && status == 0;) {
+        const int64_t deadline_ns = task_now_ns() + PATIENCE_NS;
+        goes_on = waits_for_a_link();
+        do {
+            if (!say_bye())
+                return;
+        } while ((status = wait_until(deadline_ns)) > 0);
+    }
+}
+
 /* A task that leaves also sends its unacknowledged messages through the daemon, because the kernel
  * keeps the connections of an ended process for only a few minutes. */
 static int direct_drain(bool is_leaving)
 {
     if (!is_leaving)
         return wait_until_sent();
-    const int64_t deadline_ns = task_now_ns() + PATIENCE_NS;
-    while (say_bye() && wait_until(deadline_ns) > 0)
-        continue;
+    wait_until_acknowledged();
     close_all(true);
     return 0;
 }

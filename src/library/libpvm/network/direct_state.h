@@ -22,6 +22,7 @@ struct invitation {
     int tid;
     bool is_offer; /* TM_INVITE */
     bool is_back;  /* its sender could not connect to us */
+    bool is_current; /* its last address is empty, as since 4.3.0 */
     bool again;    /* TM_DECLINE: a new invitation is allowed */
     enum direct_reason reason;
     uint64_t id;

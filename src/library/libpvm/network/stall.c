@@ -17,6 +17,14 @@ enum {
     STALL_NS = 300 * 1000 * 1000 /* plus two round trips; TCP repairs a single loss sooner */
 };
 
+/* TCP asks a full receiver ever more rarely, so it would be slow to find a lost path. */
+#define UNREAD_NS INT64_C(3000000000)
+
+static int64_t patience_ns(int fd)
+{
+    return tcp_waits_for(fd) == TCP_FOR_READER ? UNREAD_NS : STALL_NS + 2 * tcp_round_trip_ns(fd);
+}
+
 static void timer_set(bool runs)
 {
     directs.stall_check_ns = runs ? task_now_ns() + CHECK_NS : 0;
@@ -32,7 +40,7 @@ static void check_progress(struct direct *route, int64_t now_ns)
     progress->acked_bytes = acked_bytes;
     if (acked_bytes == progress->written_bytes && !route->is_unsent) {
         progress->since_ns = 0;
-    } else if (now_ns - progress->since_ns >= STALL_NS + 2 * tcp_round_trip_ns(route->writing.fd)) {
+    } else if (now_ns - progress->since_ns >= patience_ns(route->writing.fd)) {
         progress->is_stalled = true;
         route_set_busy(ROUTES_DIRECT, true); /* frames for the daemon */
         if (route->carrier->resend(route, true) == 0)
@@ -82,6 +90,12 @@ void stall_watch(struct direct *route)
         timer_set(true);
     else if (now_ns >= directs.stall_check_ns)
         route_set_busy(ROUTES_DIRECT, true); /* a task that only sends would not see the timer */
+}
+
+bool stall_waits_for_link(const struct direct *route)
+{
+    return route->progress.since_ns && !route->is_out_lost &&
+           tcp_waits_for(route->writing.fd) == TCP_FOR_LINK;
 }
 
 bool stall_lasts(struct direct *route)

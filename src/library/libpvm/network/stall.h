@@ -12,6 +12,8 @@ int stall_open(struct direct *route);
 void stall_close(struct direct *route);
 /* Call after each write. If the connection stalls, its messages are resent through the daemon. */
 void stall_watch(struct direct *route);
+/* True while the other host takes the bytes as fast as the network brings them. */
+bool stall_waits_for_link(const struct direct *route);
 /* The connection has stalled and has not caught up yet. */
 bool stall_lasts(struct direct *route);
 

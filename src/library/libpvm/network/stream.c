@@ -112,10 +112,17 @@ int stream_send(struct client_route *base, const struct msg_desc *desc)
     return 1;
 }
 
+static bool send_rest(void *route, const struct msg_desc *desc, size_t from)
+{
+    return client_send_rest(routes.client, ((const struct direct *)route)->tid, desc, from);
+}
+
 int stream_resend(struct direct *route, bool all)
 {
     if (!route->out.bytes)
         return 0;
+    if (!all && route->base.is_current)
+        direct_out_split(&route->out, send_rest, route);
     const int status = direct_out_divert(&route->out, all, direct_send_again, route);
     direct_count_unsent(route, !direct_out_is_idle(&route->out));
     return status;
@@ -188,9 +195,7 @@ static int take_record(struct direct *route, enum direct_in_result result)
             acknowledge_messages(route, true);
         break;
     case DIRECT_IN_ACK:
-        if (route->in.is_current && !route->base.is_current && route->out.bytes)
-            send_clock(route); /* a peer that only sends must learn the same */
-        route->base.is_current = route->in.is_current;
+        route->base.is_current |= route->in.is_current;
         if (routes.posted)
             aim_at_posted_buffer(route);
         break;
@@ -206,6 +211,16 @@ static int take_record(struct direct *route, enum direct_in_result result)
     return status;
 }
 
+/* Hands the client what has come of an incomplete message. Returns as take_record(). */
+static int give_front(struct direct *route)
+{
+    struct msg_desc front;
+    if (direct_in_front(&route->in, &front) < 0)
+        return 1;
+    directs.taken++;
+    return client_input_desc(routes.client, route->tid, &front);
+}
+
 /* Takes all whole records. Returns as take_record(). */
 static int take_records(struct direct *route)
 {
@@ -213,6 +228,10 @@ static int take_records(struct direct *route)
     enum direct_in_result result;
     while (status == 0 && (result = direct_in_next(&route->in)) != DIRECT_IN_NONE)
         status = take_record(route, result);
+    const struct direct_in *in = &route->in;
+    if (status == 0 && in->is_open &&
+        client_wants_front(routes.client, route->tid, in->desc.sequence, in->body_filled))
+        return give_front(route);
     return status;
 }
 
@@ -281,8 +300,10 @@ static void stream_read(struct direct *route, bool was_read, bool reads_all)
         const ssize_t got = exchange_read(route, bytes, &room, true);
         if (got == 0)
             return;
-        if (got < 0)
+        if (got < 0) { /* the sender may have ended with its rest still on the way */
+            status = route->in.is_open ? give_front(route) : 0;
             break;
+        }
         direct_in_filled(&route->in, (size_t)got);
         status = take_records(route);
         total += (size_t)got;

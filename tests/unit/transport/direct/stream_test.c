@@ -2,6 +2,7 @@
 /* One direction of a direct route: messages arrive whole and in order, are kept until confirmed,
  * and fall back to the daemon when the connection breaks or is full. */
 #include "ends.h"
+#include "wire/halves.h"
 
 static const size_t sizes[] = {0,     1,     8,     4095,    4096,    4097,    65535,
                                65536, 65537, 70000, 1048575, 1048576, 1048577, 3000000};
@@ -350,7 +351,9 @@ static void other_does_not_read(void)
     OK(direct_out_is_stuck(&ends.out), "but its place is not free yet");
     EQUAL(next(&ends, SIZE_MAX), DIRECT_IN_MESSAGE, "the other side reads again: the first");
     direct_in_consume(&ends.in);
-    EQUAL(next(&ends, SIZE_MAX), DIRECT_IN_NONE, "of the second it hears that it was called off");
+    EQUAL(next(&ends, SIZE_MAX), DIRECT_IN_MESSAGE, "the second was called off");
+    EQUAL(ends.in.desc.encoding, ENCODING_FRONT, "and is only a front");
+    direct_in_consume(&ends.in);
     OK(!direct_out_is_stuck(&ends.out), "the place is free");
     put(&ends, 9000);
     EQUAL(next(&ends, SIZE_MAX), DIRECT_IN_MESSAGE, "and the next comes over");
@@ -361,6 +364,56 @@ static void other_does_not_read(void)
     EQUAL(direct_out_acked(&ends.out, 4), -1, "more than there were cannot be");
     EQUAL(direct_out_acked(&ends.out, 2), -1, "nor fewer than before");
     ends_close(&ends);
+}
+
+static size_t rest_from;
+
+static bool take_rest(void *context, const struct msg_desc *desc, size_t from)
+{
+    rest_from = from;
+    return is_message(desc, 1, *(size_t *)context);
+}
+
+static bool is_front(struct msg_desc desc)
+{
+    const bool is_enough = desc.encoding == ENCODING_FRONT && desc.length >= rest_from;
+    desc.tag = 4, desc.context = 3, desc.encoding = 2, desc.wait_id = 1;
+    return is_enough && is_message(&desc, 1, desc.length);
+}
+
+static int take_front(void *context, const struct msg_desc *desc)
+{
+    *(bool *)context = is_front(*desc) && desc->length == rest_from;
+    return 0;
+}
+
+static void split_after(enum seal_mode mode, size_t length, size_t carried)
+{
+    struct ends ends;
+    struct msg_desc front;
+    bool is_resent = false;
+    ends_open(&ends, mode);
+    put(&ends, length);
+    for (size_t done = 0; done < carried;) {
+        done += carry(&ends, carried - done);
+        while (direct_in_next(&ends.in) == DIRECT_IN_ACK)
+            continue;
+    }
+    direct_out_split(&ends.out, take_rest, &length);
+    OK(direct_out_is_idle(&ends.out), "the sender is free");
+    OK(rest_from + RECORD_BYTES_MAX + HALF_BYTES_MIN > carried, "and repeats one record at most");
+    OK(direct_in_front(&ends.in, &front) == 0 && is_front(front), "the receiver has the front");
+    direct_out_divert(&ends.out, true, take_front, &is_resent);
+    OK(is_resent, "a break costs only the front");
+    EQUAL(next(&ends, SIZE_MAX), DIRECT_IN_MESSAGE, "the connection goes on");
+    ends_close(&ends);
+}
+
+static void only_the_rest_is_diverted(void)
+{
+    split_after(SEAL_ENCRYPT, 2000000, 1300000);
+    split_after(SEAL_OFF, 2000000, 1300000);
+    split_after(SEAL_ENCRYPT, 3 * RECORD_PAYLOAD_MAX + 200, 3 * RECORD_BYTES_MAX + 100);
 }
 
 /* A buffer of the library's own is held and not copied. */
@@ -480,6 +533,7 @@ int main(void)
     TEST(lent_bytes_wait_for_their_copy);
     TEST(body_follows_head);
     TEST(other_does_not_read);
+    TEST(only_the_rest_is_diverted);
     TEST(held);
     TEST(no_memory);
     TEST(arrivals_are_dated);
