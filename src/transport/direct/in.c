@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "direct/out.h"
+#include "direct/spare.h"
 #include "wire/halves.h"
 #include "wire/rw.h"
 
@@ -21,11 +22,14 @@ _Static_assert(SMALL_BYTES >= MESSAGE_HEAD_RECORD_BYTES + DIRECT_SHORT_BYTES + R
 #define BODY_BYTES_MAX ((uint64_t)INT32_MAX)
 #define CLOCK_NS_MAX ((uint64_t)INT64_MAX / 2) /* so that no sum with a peer's time overflows */
 
+static uint8_t *spare;
+
 int direct_in_init(struct direct_in *in, const struct direct_secret *secret, enum direct_side side,
                    direct_room_f room)
 {
     *in = (struct direct_in){
         .id = secret->id, .room = room, .capacity = SMALL_BYTES, .bytes = mem_alloc(SMALL_BYTES)};
+    in->small = in->bytes;
     if (in->bytes && record_seal_init(&in->seal, secret, side) == 0)
         return 0;
     mem_free(in->bytes);
@@ -43,28 +47,39 @@ static void body_drop(struct direct_in *in)
     in->target = NULL;
 }
 
+/* Drops the bytes. */
+static void shrink(struct direct_in *in)
+{
+    if (in->bytes != in->small)
+        spare_put(&spare, in->bytes);
+    in->bytes = in->small;
+    in->capacity = SMALL_BYTES;
+    in->start = in->end = 0;
+}
+
 void direct_in_fini(struct direct_in *in)
 {
     if (!in->bytes)
         return;
     record_seal_fini(&in->seal);
     body_drop(in);
+    shrink(in);
+    spare_put(&spare, NULL);
     mem_free(in->bytes);
     in->bytes = NULL;
 }
 
 /* ---- bytes ---- */
 
-/* Enlarges the buffer for the records of long messages. It never shrinks. */
+/* Enlarges the buffer for the records of long messages. */
 static int grow(struct direct_in *in)
 {
     if (in->capacity == LARGE_BYTES)
         return 0;
-    uint8_t *bytes = mem_alloc(LARGE_BYTES);
+    uint8_t *bytes = spare_take(&spare, LARGE_BYTES);
     if (!bytes)
         return -1;
     memcpy(bytes, in->bytes + in->start, in->end - in->start);
-    mem_free(in->bytes);
     in->bytes = bytes;
     in->capacity = LARGE_BYTES;
     in->end -= in->start;
@@ -88,7 +103,7 @@ uint8_t *direct_in_room(struct direct_in *in, size_t *length)
                          in->plain_left + RECORD_HEADER_BYTES);
         return body_place(in);
     }
-    if (in->is_open && in->seal.mode != SEAL_OFF && grow(in) < 0)
+    if (in->had_long && in->seal.mode != SEAL_OFF && grow(in) < 0)
         return NULL;
     if (in->start > 0) {
         memmove(in->bytes, in->bytes + in->start, in->end - in->start);
@@ -115,6 +130,8 @@ void direct_in_filled(struct direct_in *in, size_t length)
     }
     CHECK(length <= in->capacity - in->end);
     in->end += length;
+    if (in->end == 0)
+        shrink(in);
 }
 
 /* ---- records ---- */
@@ -144,6 +161,7 @@ static enum direct_in_result take_head(struct direct_in *in, const uint8_t *payl
         return DIRECT_IN_BAD;
     desc->length = (size_t)body_bytes;
     in->is_open = !is_short;
+    in->had_long |= !is_short;
     in->has_desc = is_short;
     desc->bytes = is_short ? rd.at : NULL;
     return is_short ? DIRECT_IN_MESSAGE : DIRECT_IN_ACK;
@@ -316,6 +334,8 @@ enum direct_in_result direct_in_next(struct direct_in *in)
     uint8_t *record = in->bytes + in->start;
     enum record_kind kind;
     size_t payload_length;
+    if (here == 0)
+        shrink(in);
     if (here < RECORD_HEADER_BYTES)
         return DIRECT_IN_NONE;
     const size_t length = record_length(&in->seal, record, &kind, &payload_length);

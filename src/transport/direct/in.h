@@ -58,6 +58,8 @@ struct direct_in {
 
     uint8_t *bytes; /* [start, end) is read and not yet opened */
     size_t start, end, capacity;
+    uint8_t *small; /* |bytes|, unless that is a large buffer (direct/spare.h) */
+    bool had_long;  /* a long message has come, so each read gets a large one */
 };
 
 /* |side| is the sender's. Returns 0, or -1 without memory. */
@@ -68,6 +70,7 @@ void direct_in_fini(struct direct_in *in);
 /* Returns space for *length more bytes, or NULL without memory. Not allowed while a message is
  * pending. */
 uint8_t *direct_in_room(struct direct_in *in, size_t *length);
+/* Also after a read that has found nothing. */
 void direct_in_filled(struct direct_in *in, size_t length);
 enum direct_in_result direct_in_next(struct direct_in *in);
 /* True within a long body, once its first |head_bytes| have come. The shell may then direct the

@@ -3,11 +3,14 @@
 #include "direct/out.h"
 
 #include "base/mem.h"
+#include "direct/spare.h"
 #include "wire/halves.h"
 #include "wire/rw.h"
 #include "wire/status.h"
 
 #include <string.h>
+
+static uint8_t *spare;
 
 static uint32_t bit_of(enum record_kind kind)
 {
@@ -19,7 +22,7 @@ int direct_out_init(struct direct_out *out, const struct direct_secret *secret,
 {
     *out = (struct direct_out){.id = secret->id, .room = room};
     list_init(&out->unacked);
-    out->bytes = mem_alloc(DIRECT_OUT_SMALL_BYTES);
+    out->bytes = out->small = mem_alloc(DIRECT_OUT_SMALL_BYTES);
     out->capacity = DIRECT_OUT_SMALL_BYTES;
     if (out->bytes && record_seal_init(&out->seal, secret, side) == 0)
         return 0;
@@ -62,6 +65,14 @@ static void unacked_drop(struct direct_out *out, struct unacked *unacked)
     mem_free(unacked);
 }
 
+static void shrink_buffer(struct direct_out *out)
+{
+    if (out->bytes != out->small)
+        spare_put(&spare, out->bytes);
+    out->bytes = out->small;
+    out->capacity = DIRECT_OUT_SMALL_BYTES;
+}
+
 void direct_out_fini(struct direct_out *out)
 {
     if (!out->bytes)
@@ -70,20 +81,21 @@ void direct_out_fini(struct direct_out *out)
     LIST_EACH_ENTRY(struct unacked, unacked, &out->unacked, link)
         unacked_drop(out, unacked);
     record_seal_fini(&out->seal);
+    shrink_buffer(out);
+    spare_put(&spare, NULL);
     mem_free(out->bytes);
     out->bytes = NULL;
 }
 
-/* Enlarges the buffer for long messages; it never shrinks. Returns 0 or -1. */
+/* Enlarges the buffer for long messages, until all is sent. Returns 0 or -1. */
 static int grow_buffer(struct direct_out *out)
 {
     if (out->capacity == DIRECT_OUT_LARGE_BYTES)
         return 0;
-    uint8_t *bytes = mem_alloc(DIRECT_OUT_LARGE_BYTES);
+    uint8_t *bytes = spare_take(&spare, DIRECT_OUT_LARGE_BYTES);
     if (!bytes)
         return -1;
     CHECK(out->start == out->end);
-    mem_free(out->bytes);
     out->bytes = bytes;
     out->capacity = DIRECT_OUT_LARGE_BYTES;
     out->start = out->end = 0;
@@ -304,6 +316,8 @@ size_t direct_out_bytes(struct direct_out *out, const uint8_t **bytes)
         out->start = out->end = 0;
         while (seal_next(out))
             continue;
+        if (out->end == 0)
+            shrink_buffer(out);
     }
     *bytes = buffer_of(out) + out->start;
     return out->end - out->start;

@@ -35,6 +35,7 @@ struct direct_out {
 
     uint8_t *bytes; /* sealed, and not yet sent: [start, end) */
     size_t start, end, capacity;
+    uint8_t *small;   /* |bytes|, unless that is a large buffer (direct/spare.h) */
     struct buf *kept; /* if set, they lie here instead: unacked_keep_record() */
     struct slice plain;    /* follows them: the payload of an unsealed record, where it lies */
     uint64_t sealed_bytes; /* since the connection began */

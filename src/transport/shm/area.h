@@ -66,9 +66,14 @@ struct shm_heap {
     size_t area_max;
 };
 
+/* The powers of four, and those of two with a page more: arrays often have such a length, and a head
+ * comes on top. */
 static inline uint32_t block_bytes(int size_index)
 {
-    return (uint32_t)SHM_BLOCK_BYTES_MIN << (2 * size_index);
+    static const uint32_t sizes[SHM_BLOCK_SIZES] = {
+        SHM_BLOCK_BYTES_MIN, 1 << 10, 4 << 10, 16 << 10, 20 << 10, 36 << 10, 64 << 10, 68 << 10,
+        132 << 10, 256 << 10, 260 << 10, 516 << 10, SHM_BLOCK_BYTES_MAX};
+    return sizes[size_index];
 }
 
 static inline int area_has_page(const struct area *area, uint32_t page)

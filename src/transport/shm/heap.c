@@ -182,8 +182,7 @@ static struct area *area_new(struct shm_heap *heap)
 /* The first area holds the header, so the largest blocks do not fit there. */
 static int area_suits(const struct area *area, int size_index)
 {
-    return area->offset != 0 ||
-           block_bytes(size_index) <= SHM_AREA_BYTES - area->heap->reserved_bytes;
+    return area->offset != 0 || block_bytes(size_index) <= SHM_AREA_BYTES / 2;
 }
 
 static struct area *find_empty(struct shm_heap *heap, int size_index)
@@ -311,8 +310,10 @@ static inline int size_index_of(size_t wanted)
 {
     if (wanted <= SHM_BLOCK_BYTES_MIN)
         return 0;
-    const int index = (bit_width(wanted - 1) - 7) / 2;
-    return MIN_OF(index, SHM_BLOCK_SIZES - 1);
+    int index = MIN_OF((bit_width(wanted - 1) - 7) / 2, SHM_BLOCK_SIZES - 1); /* or a later one */
+    while (index < SHM_BLOCK_SIZES - 1 && block_bytes(index) < wanted)
+        index++;
+    return index;
 }
 
 struct buf *shm_heap_get(struct shm_heap *heap, size_t wanted)

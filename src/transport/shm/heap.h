@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The allocator of a process's own segment: blocks of seven sizes as reference-counted buffers.
+/* The allocator of a process's own segment: blocks of some sizes as reference-counted buffers.
  *
  * The segment is cut into areas of SHM_AREA_BYTES. An area holds blocks of one size and can change
  * that size when it is empty. The block freed last is reused first, while it is still in the cache.
@@ -15,9 +15,9 @@
 
 enum {
     SHM_AREA_BYTES = 1024 * 1024,
-    SHM_BLOCK_BYTES_MIN = 256,        /* 256, 1 Ki, 4 Ki, 16 Ki, 64 Ki, 256 Ki, 1 Mi */
+    SHM_BLOCK_BYTES_MIN = 256,
     SHM_BLOCK_BYTES_MAX = SHM_AREA_BYTES,
-    SHM_BLOCK_SIZES = 7,
+    SHM_BLOCK_SIZES = 13,
     SHM_TRIM_KEEP_BYTES = 256 * 1024 /* this much free memory is always kept */
 };
 

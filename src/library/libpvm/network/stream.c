@@ -241,10 +241,10 @@ static bool try_read(struct direct *route)
     size_t room;
     uint8_t *bytes = route->in.has_desc ? NULL : direct_in_room(&route->in, &room);
     const ssize_t got = bytes ? exchange_read(route, bytes, &room, false) : -1;
+    if (got >= 0)
+        direct_in_filled(&route->in, (size_t)got);
     if (got == 0)
         return false;
-    if (got > 0)
-        direct_in_filled(&route->in, (size_t)got);
     route->was_read = got > 0;
     socket_again(&route->reading);
     return true;
@@ -298,13 +298,13 @@ static void stream_read(struct direct *route, bool was_read, bool reads_all)
             break;
         }
         const ssize_t got = exchange_read(route, bytes, &room, true);
-        if (got == 0)
-            return;
         if (got < 0) { /* the sender may have ended with its rest still on the way */
             status = route->in.is_open ? give_front(route) : 0;
             break;
         }
         direct_in_filled(&route->in, (size_t)got);
+        if (got == 0)
+            return;
         status = take_records(route);
         total += (size_t)got;
         if (status == 0 && ((size_t)got < room || total > READ_BYTES_MAX))

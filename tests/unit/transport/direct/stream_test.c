@@ -22,6 +22,9 @@ static void all_sizes_by(enum seal_mode mode, size_t step)
     OK(same, "messages of all sizes arrive unchanged");
     EQUAL(next(&ends, step), DIRECT_IN_NONE, "and nothing else");
     OK(!direct_in_is_torn(&ends.in), "the connection ends between two records");
+    OK(direct_in_next(&ends.in) == DIRECT_IN_NONE && ends.in.bytes == ends.in.small &&
+           ends.out.bytes == ends.out.small,
+       "an idle route has no large buffer");
     EQUAL(direct_out_acked(&ends.out, ends.in.taken), 0, "all are taken");
     EQUAL(ends.out.unacked_bytes, 0, "and forgotten");
     ends_close(&ends);
