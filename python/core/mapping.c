@@ -7,6 +7,7 @@
 
 #include <errno.h>
 #include <pthread.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -81,6 +82,7 @@ enum { SLICES = 4, SLICE_BYTES_MIN = 32 * MEMFILE_LARGE_PAGE_BYTES };
 struct slice {
     uint64_t offset;
     char *bytes;
+    const char *source; /* of a copy */
     size_t length;
     pthread_t thread;
     int fd;
@@ -94,29 +96,45 @@ static void *prepare_slice(void *argument)
     return NULL;
 }
 
-/* Clearing the new pages is most of the cost of a put(), so threads share a long range. */
-static int make_large_pages(int fd, uint64_t offset, uint64_t length)
+static void *copy_slice(void *argument)
 {
-    char *bytes = map_aligned(fd, (off_t)offset, (size_t)length, PROT_READ, MAP_SHARED);
+    const struct slice *slice = argument;
+    memcpy(slice->bytes, slice->source, slice->length);
+    return NULL;
+}
+
+/* Clearing the new pages and copying are the cost of a put(), so threads share a long range. Returns
+ * false if it cannot be mapped. */
+static bool share_out(struct slice whole, int protection, void *(*work)(void *slice))
+{
+    const size_t large = MEMFILE_LARGE_PAGE_BYTES, total = whole.length;
+    char *bytes = map_aligned(whole.fd, (off_t)whole.offset, total, protection, MAP_SHARED);
     if (bytes == MAP_FAILED)
-        return 0;
-    const size_t large = MEMFILE_LARGE_PAGE_BYTES, total = (size_t)length;
+        return false;
     const size_t step = Py_MAX((total / large / SLICES + 1) * large, (size_t)SLICE_BYTES_MIN);
     struct slice slices[SLICES];
     size_t count = 0;
     for (size_t at = 0; at < total; at += step) {
         struct slice *slice = &slices[count++];
-        *slice = (struct slice){.fd = fd, .offset = offset + at, .bytes = bytes + at};
+        *slice = (struct slice){.fd = whole.fd, .offset = whole.offset + at, .bytes = bytes + at};
+        slice->source = whole.source ? whole.source + at : NULL;
         slice->length = Py_MIN(step, total - at);
         slice->has_thread = at + step < total &&
-                            pthread_create(&slice->thread, NULL, prepare_slice, slice) == 0;
+                            pthread_create(&slice->thread, NULL, work, slice) == 0;
         if (!slice->has_thread)
-            prepare_slice(slice);
+            work(slice);
     }
     for (size_t i = 0; i < count; i++)
         if (slices[i].has_thread)
             pthread_join(slices[i].thread, NULL);
     munmap(bytes, total);
+    return true;
+}
+
+static int make_large_pages(int fd, uint64_t offset, uint64_t length)
+{
+    const struct slice whole = {.fd = fd, .offset = offset, .length = (size_t)length};
+    share_out(whole, PROT_READ, prepare_slice);
     return 0;
 }
 
@@ -150,12 +168,28 @@ static PyObject *core_make_large_pages(PyObject *module, PyObject *args)
     return on_range(args, make_large_pages);
 }
 
+static PyObject *core_copy_to_pages(PyObject *module, PyObject *args)
+{
+    int fd;
+    unsigned long long offset;
+    Py_buffer data;
+    if (!PyArg_ParseTuple(args, "iKy*", &fd, &offset, &data))
+        return NULL;
+    const struct slice whole = {
+        .fd = fd, .offset = offset, .source = data.buf, .length = (size_t)data.len};
+    bool is_done;
+    WITHOUT_GIL_IF(true, is_done = share_out(whole, PROT_READ | PROT_WRITE, copy_slice));
+    PyBuffer_Release(&data);
+    return PyBool_FromLong(is_done);
+}
+
 int mapping_init(PyObject *module)
 {
     static PyMethodDef methods[] = {{"lease", core_lease, METH_VARARGS, NULL},
                                     {"is_leased", core_is_leased, METH_VARARGS, NULL},
                                     {"punch", core_punch, METH_VARARGS, NULL},
                                     {"make_large_pages", core_make_large_pages, METH_VARARGS, NULL},
+                                    {"copy_to_pages", core_copy_to_pages, METH_VARARGS, NULL},
                                     {0}};
     /* NOLINTBEGIN(performance-no-int-to-ptr): a slot holds its function as a void pointer. */
     PyType_Slot slots[] = {{Py_tp_new, SLOT(mapping_new)},

@@ -175,6 +175,18 @@ def test_a_long_range_is_prepared_whole_and_alone(count):
     assert os.pread(file.descriptor, 1, 0) + os.pread(file.descriptor, 2, end) == b"xx"
 
 
+@pytest.mark.parametrize("mib", pvmtest.size([7], [7, 131]))
+def test_a_region_that_threads_copy_has_each_byte_in_its_place(monkeypatch, mib):
+    monkeypatch.setattr(_regions, "THREADED_BYTES", 3 * _core.LARGE_PAGE_BYTES)
+    monkeypatch.setattr(_regions._File, "unwritten_bytes", lambda _: 0)
+    pieces = b"head", random.Random(0).randbytes((1 << 20) + 1) * mib, b"tail"
+    region = _regions.Region(sum(map(len, pieces)))
+    for piece in pieces:
+        region.append(piece)
+    is_equal = region.read(0, region.size) == b"".join(pieces)
+    assert is_equal
+
+
 def test_a_forked_child_leaves_the_regions_of_its_parent_alone():
     region = region_of(b"a" * 70_000)
     if not (child := os.fork()):

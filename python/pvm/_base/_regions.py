@@ -29,6 +29,7 @@ CHECKED_BYTES = 16 << 20  # for less, asking for the free memory takes longer th
 MARGIN_BYTES = 64 << 20  # stay free for the rest of the computer
 REGIONS_PER_FILE = 4096  # the kernel searches a file's leases one by one
 LANES = min(os.cpu_count() or 1, 16)  # files in use at a time, since each admits one writer
+THREADED_BYTES = 128 << 20  # several threads copy more: `bench/run build --only pool_host`
 STAMP_BYTES = 16
 SPARE_S, LEASED_S = 0.1, 1.0  # between two sweeps
 WANTED_S = 1.0  # spare large pages last so long while others of their length serve again
@@ -90,6 +91,17 @@ class _File:
 
     def unwritten_bytes(self) -> int:
         return max(self.used_bytes - os.fstat(self.descriptor).st_blocks * 512, 0)
+
+    def write(self, offset: int, data: Any) -> int:
+        """As _write(). A file admits one writer, so threads copy through a mapping. They do so only
+        into pages that exist, since a lack of memory would be a signal there."""
+        large, whole = _core.LARGE_PAGE_BYTES, memoryview(data)
+        if len(whole) >= THREADED_BYTES and has_leases() and self.unwritten_bytes() < large:
+            first, last = -offset % large, len(whole) - (offset + len(whole)) % large
+            if _core.copy_to_pages(self.descriptor, offset + first, whole[first:last]):
+                _write(self.descriptor, offset, whole[:first])
+                return _write(self.descriptor, offset + last, whole[last:])
+        return _write(self.descriptor, offset, whole)
 
     def admits(self, length: int) -> bool:
         limit = resource.getrlimit(resource.RLIMIT_FSIZE)[0]
@@ -244,7 +256,7 @@ class Region:
         if self._end == self.location.offset:
             _prepare_pages(self._file.descriptor, self.location)
         try:
-            self._end = _write(self._file.descriptor, self._end, data)
+            self._end = self._file.write(self._end, data)
         except OSError as error:
             raise _shortage(self.size, error.strerror) from None
 
