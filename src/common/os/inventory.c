@@ -55,22 +55,30 @@ static uint64_t mix_word(uint64_t digest, uint64_t word)
     return digest ^ digest >> 29;
 }
 
-uint64_t inventory_digest(const char *path, const struct stat *status)
+uint64_t inventory_digest_start(const char *path, uint64_t length)
 {
-    uint64_t words[PIECE_WORDS + 1], digest = hash_number(HASH_BEGIN, (uint64_t)status->st_size);
-    ssize_t got = S_ISLNK(status->st_mode) ? readlink(path, (char *)words, PATH_BYTES) : -1;
-    if (got >= 0)
-        return hash_bytes(HASH_BEGIN, words, (size_t)got);
-    const int fd = S_ISREG(status->st_mode) ? open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC) : -1;
+    uint64_t words[PIECE_WORDS + 1], digest = hash_number(HASH_BEGIN, length);
+    ssize_t got;
+    const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0)
         return 0;
-    while ((got = read(fd, words, PIECE_WORDS * sizeof(*words))) > 0) {
+    while ((got = read(fd, words, (size_t)MIN_OF(length, PIECE_WORDS * sizeof(*words)))) > 0) {
+        length -= (uint64_t)got;
         memset((char *)words + got, 0, sizeof(*words));
         for (size_t i = 0; i * sizeof(*words) < (size_t)got; i++)
             digest = mix_word(digest, words[i]);
     }
     close(fd);
     return got < 0 ? 0 : digest;
+}
+
+uint64_t inventory_digest(const char *path, const struct stat *status)
+{
+    char target[PATH_BYTES];
+    const ssize_t got = S_ISLNK(status->st_mode) ? readlink(path, target, sizeof(target)) : -1;
+    if (got >= 0)
+        return hash_bytes(HASH_BEGIN, target, (size_t)got);
+    return S_ISREG(status->st_mode) ? inventory_digest_start(path, (uint64_t)status->st_size) : 0;
 }
 
 /* ---- the walk ---- */
@@ -252,7 +260,9 @@ static void add_entry(void *context, const char *path, const char *below, const 
     }
     if (kind == INVENTORY_FILE)
         listing->size.bytes += (uint64_t)status->st_size;
-    listing->walk.is_over = ++listing->size.count >= WALKED_MAX;
+    const bool is_unlimited = listing->source->has_any_size &&
+                              (listing->keeps_links || !listing->has_links);
+    listing->walk.is_over = ++listing->size.count >= WALKED_MAX && !is_unlimited;
     strbuf_addf(&listing->entries, "%c %x %" PRIx64 " %" PRIx64 " %0*d %s%c%s%c", (int)kind,
                 permissions, (uint64_t)status->st_size, (uint64_t)timespec_ns(status->st_mtim),
                 DIGEST_DIGITS, 0, name, 0, target, 0);
@@ -305,7 +315,7 @@ bool inventory_is_current(const struct inventory_entry *entry, const char *path,
 }
 
 /* A file that changes before its digest is whole gets none. */
-static void add_digests(struct strbuf *inventory, const char *folder)
+static void add_digests(struct strbuf *inventory, const char *folder, uint64_t bytes_max)
 {
     char path[PATH_BYTES], digits[DIGEST_DIGITS + 1];
     struct stat status;
@@ -313,7 +323,7 @@ static void add_digests(struct strbuf *inventory, const char *folder)
     INVENTORY_EACH(entry, inventory) {
         total_bytes += entry.kind == INVENTORY_FILE ? entry.size_bytes : 0;
         str_format(path, sizeof(path), "%s/%s", folder, entry.name);
-        if (total_bytes > BYTES_MAX || entry.kind == INVENTORY_OUTSIDE ||
+        if (total_bytes > bytes_max || entry.kind == INVENTORY_OUTSIDE ||
             !inventory_is_current(&entry, path, &status))
             continue;
         str_format(digits, sizeof(digits), "%016" PRIx64, inventory_digest(path, &status));
@@ -356,7 +366,7 @@ void inventory_make(struct strbuf *inventory, const struct inventory_source *sou
         listing.keeps_links = true;
         walk_tree(&listing.walk, source->folder);
     }
-    if (is_too_large(listing.size))
+    if (is_too_large(listing.size) && !source->has_any_size)
         explain_size(&listing, inventory);
     else if (listing.entries.length > source->text_bytes_max)
         strbuf_addf(inventory, "it has too many files (list parts in .pvmignore)");
@@ -368,7 +378,7 @@ void inventory_make(struct strbuf *inventory, const struct inventory_source *sou
     inventory->failed |= listing.patterns.failed | listing.entries.failed;
     if (!inventory->failed)
         strbuf_add(inventory, listing.entries.text + 2, listing.entries.length - 2);
-    add_digests(inventory, source->folder);
+    add_digests(inventory, source->folder, source->has_any_size ? UINT64_MAX : BYTES_MAX);
     end_listing(&listing);
 }
 

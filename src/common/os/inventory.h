@@ -50,6 +50,7 @@ struct inventory_source {
     const struct map *apart; /* may be NULL; the inode_key() of entries that travel otherwise */
     const char *part_option; /* may be NULL; sends a large part, as in "--basefile" */
     bool marks_links;
+    bool has_any_size; /* the limits only decide about links to the outside */
 };
 
 /* Equal for all names of one file. */
@@ -92,5 +93,7 @@ void inventory_choose_links(struct strbuf *inventory, struct strbuf *problem);
 void inventory_compare(const struct strbuf *inventory, const char *folder, struct strbuf *text);
 /* A hash of the content of a file, or of the target of a link. 0 for all else, and on failure. */
 uint64_t inventory_digest(const char *path, const struct stat *status);
+/* The digest that the regular file |path| would have with only its first |length| bytes. */
+uint64_t inventory_digest_start(const char *path, uint64_t length);
 
 #endif

@@ -71,6 +71,7 @@ struct known *baseline_note(struct baseline *baseline, const char *name, const s
     *known = (struct known){.state = baseline->has_stamps ? state_of(status) : 0,
                             looks_of(status),
                             digest,
+                            (uint64_t)status->st_size,
                             file_mtime_ns(status),
                             .mode = status->st_mode,
                             .is_folder = S_ISDIR(status->st_mode),
@@ -102,14 +103,13 @@ void baseline_note_all(struct baseline *baseline, const char *name)
     walk_tree(&(struct walk){note_if_new, .context = baseline}, path_of(baseline, name, path));
 }
 
-/* Forgets |name| and all below it. */
-static void forget_name(struct baseline *baseline, const char *name)
+void baseline_forget(struct baseline *baseline, const char *name)
 {
     struct known *known = map_remove(&baseline->known, path_key(name));
     if (!known)
         return;
     LIST_EACH_ENTRY(struct known, child, &known->children, link)
-        forget_name(baseline, child->name);
+        baseline_forget(baseline, child->name);
     baseline->has_lost_link |= known->is_linked;
     list_remove(&known->link);
     mem_free(known);
@@ -119,7 +119,7 @@ void baseline_remove(struct baseline *baseline, const char *name)
 {
     char path[PATH_BYTES];
     file_remove_tree(path_of(baseline, name, path));
-    forget_name(baseline, name);
+    baseline_forget(baseline, name);
 }
 
 void baseline_remove_linked(struct baseline *baseline)

@@ -16,7 +16,7 @@ struct known {
     struct list link, children;
     uint64_t state; /* moves with each change, but also with a new link; 0 = it may not */
     uint64_t looks; /* size, time and mode */
-    uint64_t digest;
+    uint64_t digest, size_bytes;
     uint64_t mtime_ns; /* of the user's file */
     uint64_t seen_in;  /* the last comparison that found it */
     mode_t mode;
@@ -53,6 +53,8 @@ struct known *baseline_note(struct baseline *baseline, const char *name, const s
                             uint64_t digest);
 /* Notes all entries at and below |name| that are not known yet. */
 void baseline_note_all(struct baseline *baseline, const char *name);
+/* Forgets |name| and all below it. */
+void baseline_forget(struct baseline *baseline, const char *name);
 /* Removes |name| and all below it from tree and baseline. */
 void baseline_remove(struct baseline *baseline, const char *name);
 /* The same for all files that have hard links. */

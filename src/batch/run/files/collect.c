@@ -430,6 +430,8 @@ static void add_written(struct collection *collection, const char *below)
     if (S_ISREG(status.st_mode) && !(status.st_mode & S_IRUSR))
         chmod(path, status.st_mode | S_IRUSR);
     note_sent(baseline_find(tree_of(collection), below), &note);
+    if (collection->admits && !collection->admits(collection->context, path, &status, &note))
+        return;
     if (collection->setup->returns_new_files)
         send_from_tree(collection, path, &status, name_of(collection, below, name), note);
     else if (S_ISREG(status.st_mode))

@@ -30,6 +30,10 @@ struct collection {
     struct strbuf dropped;   /* a new file that does not go back */
     struct map old;          /* without a tree: versions of the files of --return before the job */
     struct strbuf untouched; /* one of these that stands for the job's result */
+    /* May be NULL. Sees each changed entry of the tree, and returns false to hold it back. */
+    bool (*admits)(void *context, const char *path, const struct stat *status,
+                   struct file_note *note);
+    void *context;
 };
 
 /* Begins as zeros. */

@@ -327,7 +327,7 @@ static void place_outward_link(const struct folder_copy *copy, struct slot_tree 
 }
 
 /* Makes |entry| unless the tree has it. The cache had each listed file when it was checked. */
-static void place_entry(struct folder_copy *copy, struct slot_tree *tree,
+void folder_copy_place(struct folder_copy *copy, struct slot_tree *tree,
                         const struct inventory_entry *entry)
 {
     struct baseline *baseline = &tree->baseline;
@@ -368,12 +368,12 @@ static void restore_part(struct folder_copy *copy, struct slot_tree *tree, const
         tree_make(path);
         baseline_note_all(baseline, name);
         while (inventory_next(&copy->inventory, &entry))
-            place_entry(copy, tree, &entry);
+            folder_copy_place(copy, tree, &entry);
     } else if (path_lies_in(name, folder) &&
                folder_copy_find(copy, name + strlen(folder) + 1, &entry)) {
         const char *first = entry.name;
         do
-            place_entry(copy, tree, &entry);
+            folder_copy_place(copy, tree, &entry);
         while (inventory_next(&copy->inventory, &entry) && path_lies_in(entry.name, first));
     }
     scratch_add_common(copy->scratch, baseline->top.text, name);
@@ -433,7 +433,7 @@ static void restore_tree(struct folder_copy *copy, struct slot_tree *tree)
     if (baseline->has_lost_link)
         baseline_remove_linked(baseline);
     INVENTORY_EACH(entry, &copy->inventory)
-        place_entry(copy, tree, &entry);
+        folder_copy_place(copy, tree, &entry);
     scratch_add_common(copy->scratch, baseline->top.text, "");
     tree_walk(scratch_tree(copy->scratch, 0, (char[PATH_BYTES]){0}), note_common, tree, NULL);
 }

@@ -74,6 +74,9 @@ bool folder_copy_has_file(const struct folder_copy *copy, const char *name);
  * if the program cannot be executed there, as in a folder that is mounted noexec. */
 bool folder_copy_put_program(const struct folder_copy *copy, const char *path, const char *name,
                              struct strbuf *problem);
+/* Makes |entry| in |tree|, unless that has it. */
+void folder_copy_place(struct folder_copy *copy, struct slot_tree *tree,
+                       const struct inventory_entry *entry);
 /* Makes the tree of |slot| ready for |job|. */
 struct slot_tree *folder_copy_furnish(struct folder_copy *copy, uint32_t slot, uint64_t job);
 /* After the job of |tree|: puts a RECORD_OPENED into |batch|, if there is news. */

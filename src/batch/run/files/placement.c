@@ -113,6 +113,13 @@ static bool remove_torn(struct unpacking *unpacking, const char *path)
                0;
 }
 
+static const char *author_of(const struct unpacking *unpacking)
+{
+    static char job[32];
+    str_format(job, sizeof(job), "job %" PRIu64, unpacking->number);
+    return unpacking->to->kinship ? "a task" : job;
+}
+
 /* Gives the first TOLD_MAX warnings that |count| counts. Each begins with the job and its file. */
 PRINTF_LIKE(3, 4)
 static void warn_of_file(const struct unpacking *unpacking, uint64_t *count, const char *format,
@@ -126,7 +133,7 @@ static void warn_of_file(const struct unpacking *unpacking, uint64_t *count, con
     va_start(args, format);
     str_format_args(text, sizeof(text), format, args);
     va_end(args);
-    display_say(unpacking->to->display, "job %" PRIu64 " %s %s on %s%s", unpacking->number,
+    display_say(unpacking->to->display, "%s %s %s on %s%s", author_of(unpacking),
                 note->role == FILE_REMOVED ? "removed" : "wrote", note->name.text,
                 unpacking->job->host, text);
     if (*count == TOLD_MAX)
@@ -140,7 +147,7 @@ static void remark_on_file(const struct unpacking *unpacking, bool *is_told, con
     char text[PATH_BYTES];
     if (!*is_told)
         display_remark(unpacking->to->display,
-                       path_format(text, "job %" PRIu64 " wrote %s on %s%s", unpacking->number,
+                       path_format(text, "%s wrote %s on %s%s", author_of(unpacking),
                                    unpacking->receiver.note.name.text, unpacking->job->host, news));
     *is_told = true;
 }
@@ -267,9 +274,8 @@ static int replace_ours(struct unpacking *unpacking, enum replaced_kind kind)
             path_format(
                 news,
                 " without being sent yours, which is now %s; further such files go to that "
-                "folder too. If jobs need the old content, send it in the copy of this folder "
-                "or with --basefile",
-                replacement.kept));
+                "folder too. If jobs need the old content, send it in the copy of this folder%s",
+                replacement.kept, unpacking->to->kinship ? "" : " or with --basefile"));
     return 0;
 }
 
@@ -515,7 +521,13 @@ static int store_new(struct unpacking *unpacking, bool is_taken)
         return store_beside(unpacking, SIDELINE_JOURNAL);
     if (!is_taken)
         return store_under_free_name(unpacking);
-    if (is_as_at_start(unpacking) || gives_way(unpacking, &unpacking->ours))
+    const struct destination *to = unpacking->to;
+    const enum kinship kinship = to->kinship ? to->kinship(to->context, &unpacking->receiver.note,
+                                                           &unpacking->ours)
+                                             : KIN_UNKNOWN;
+    if (kinship == KIN_OWN)
+        return replace_ours(unpacking, REPLACED_GROWN);
+    if (kinship == KIN_SENT || is_as_at_start(unpacking) || gives_way(unpacking, &unpacking->ours))
         return replace_ours(unpacking, kind_of_ours(unpacking));
     if (is_users_work(unpacking))
         return store_beside(unpacking, SIDELINE_TAKEN);
@@ -605,7 +617,8 @@ int placement_store(struct unpacking *unpacking)
         to->note(to->context,
                  &(struct returned_file){
                      unpacking->number, job_key(unpacking->number, name),
-                     (uint64_t)MIN_OF(status.st_size, unpacking->theirs.st_size), path});
+                     (uint64_t)MIN_OF(status.st_size, unpacking->theirs.st_size), path, name,
+                     status.st_ino == unpacking->theirs.st_ino});
     if (!unpacking->has_succeeded && unpacking->other.length == 0 &&
         status.st_ino == unpacking->theirs.st_ino)
         note_failed(unpacking, &status);

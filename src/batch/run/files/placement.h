@@ -16,6 +16,15 @@ struct returned_file {
     uint64_t key; /* of the job and the name that it has given */
     uint64_t size_bytes;
     const char *path;
+    const char *name; /* that the job has given */
+    bool is_draft;    /* and no equal file that was there */
+};
+
+/* What a file here is to the one that comes for its name, from a copy that outlasts a return. */
+enum kinship {
+    KIN_UNKNOWN,
+    KIN_SENT, /* the copy has got this very state */
+    KIN_OWN   /* an earlier state from that copy, which needs no backup */
 };
 
 struct destination {
@@ -30,6 +39,8 @@ struct destination {
     bool is_own_computer, is_own_folder; /* where jobs have written in place */
     bool has_several_jobs;
     void (*note)(void *context, const struct returned_file *file);
+    /* Only for the files of tasks (run/copies/arrivals.h). */
+    enum kinship (*kinship)(void *context, const struct file_note *note, const struct stat *ours);
     void *context;
 };
 

@@ -21,8 +21,8 @@
 #include "run/util/file.h"
 
 enum replaced_kind {
-    /* The run itself has stored the old file, and the new one begins with all its bytes. It gets no
-     * other name, or a log that each job returns would be kept in each of its states. */
+    /* The run itself has stored the old file, and the new one begins with all its bytes, or is
+     * its KIN_OWN. It gets no other name, or a log would be kept in each of its states. */
     REPLACED_GROWN,
     REPLACED_CHANGED,
     REPLACED_REMOVED,

@@ -163,7 +163,9 @@ static ssize_t read_chunk(const struct upload *upload, char bytes[CHUNK_BYTES])
     const int fd = open(upload->path.text, O_RDONLY | O_NONBLOCK);
     if (fd < 0)
         return -1;
-    const ssize_t got = pread(fd, bytes, CHUNK_BYTES, upload->offset);
+    const uint64_t at = upload->note.start_bytes + (uint64_t)upload->offset;
+    const uint64_t left = upload->note.end_bytes ? upload->note.end_bytes - at : CHUNK_BYTES;
+    const ssize_t got = pread(fd, bytes, (size_t)MIN_OF(left, CHUNK_BYTES), (off_t)at);
     close(fd);
     return got;
 }

@@ -245,9 +245,13 @@ void file_note_put(struct strbuf *batch, uint64_t job, const struct file_note *n
     wr_u8(&wr, note->is_common);
     write_text(&wr, &note->name);
     wr_u8(&wr, note->is_in_place);
-    if (note->sent_mode || note->linked.length > 0) {
+    if (note->sent_mode || note->linked.length > 0 || note->start_bytes) {
         wr_u32(&wr, note->sent_mode);
         write_text(&wr, &note->linked);
+    }
+    if (note->start_bytes) {
+        wr_u64(&wr, note->start_bytes);
+        wr_u64(&wr, note->start_digest);
     }
     record_put_written(batch, RECORD_FILE_BEGIN, job, &wr);
 }
@@ -266,5 +270,7 @@ bool file_note_read(struct rd body, struct file_note *note)
     note->sent_mode = rd_left(&body) > 0 ? rd_u32(&body) : 0;
     if (rd_left(&body) > 0)
         read_text(&body, &note->linked);
+    note->start_bytes = rd_left(&body) > 0 ? rd_u64(&body) : 0;
+    note->start_digest = rd_left(&body) > 0 ? rd_u64(&body) : 0;
     return rd_ok(&body) && note->role <= FILE_OF_FOLDER && note->name.length > 0;
 }

@@ -221,6 +221,9 @@ struct file_note {
     /* The first name of a file with hard links, in both directions. For a FILE_REMOVED behind a
      * link of run/util/outward_links.h, its real path. */
     struct strbuf linked;
+    /* For a file that is still being written: run/copies/live_tree.h. */
+    uint64_t start_bytes, start_digest; /* of its beginning, which is not sent */
+    uint64_t end_bytes;                 /* the sender stops there; 0 = at the file's end */
 };
 
 struct result {

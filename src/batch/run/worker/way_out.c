@@ -120,8 +120,8 @@ static void warn_of_outside(struct workplace *place, const char *text)
         place->outside_count++;
         record_put_note(place->batch,
                         "%.200s lies outside the copy, so jobs read and write that host's own, "
-                        "and nothing comes back from there; use a path in this folder, or --return",
-                        path);
+                        "and nothing comes back from there; use a path in this folder%s",
+                        path, place->setup.keeps_copy ? "" : ", or --return");
     }
 }
 
