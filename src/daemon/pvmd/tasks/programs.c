@@ -4,6 +4,7 @@
 
 #include "base/command_words.h"
 #include "base/environment.h"
+#include "base/folder_service.h"
 #include "base/hash.h"
 #include "base/mem.h"
 #include "base/owner.h"
@@ -252,6 +253,18 @@ static enum loader_verdict verdict_of_node(const char *const *environment)
                : LOADER_ACCEPTS;
 }
 
+/* A task in a copy of the user's folder never runs a build from the host's own folder. */
+static enum program_copy choose_copy(const struct program_query *query)
+{
+    const char *folder = environment_value(query->environment, FOLDER_VARIABLE "=");
+    const enum program_copy wanted = copy_wanted(query->environment);
+    struct program program;
+    const bool is_of_folder =
+        folder && program_read(&program, query->description.data, query->description.length) &&
+        folder_address_rest(folder, program.files[0].name);
+    return is_of_folder && wanted == PROGRAM_COPY_ON ? PROGRAM_COPY_ALWAYS : wanted;
+}
+
 static void fill_question(struct job *job, const struct program_query *query)
 {
     const struct daemon *daemon = job->daemon;
@@ -273,7 +286,7 @@ static void fill_question(struct job *job, const struct program_query *query)
         .root = keep_text(job, environment_value(given, PROGRAM_CALLER_ROOT)),
         .script = keep_text(job, environment_value(given, PROGRAM_CALLER_SCRIPT)),
         .kind = own_kind(),
-        .copy = copy_wanted(given),
+        .copy = choose_copy(query),
         .is_direct = is_direct(query),
         .of_node = verdict_of_node(given),
         .has_directory = daemon->tasks.has_directory || owned_has_copies(&owner)};

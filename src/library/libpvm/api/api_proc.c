@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Task identity, spawning, output, signals, notices and exported variables (API-1 to API-7, API-15,
  * API-26 to API-35). */
+#include "base/environment.h"
+#include "base/folder_service.h"
 #include "base/mem.h"
 #include "base/owner.h"
 #include "base/program.h"
@@ -261,7 +263,7 @@ static int caller_add(struct arena *arena, char **list, size_t *count, const cha
 static char **environment_make(struct arena *arena, const char *file, char **more)
 {
     const char *names = export_list();
-    size_t count = 0, room = 11 + str_list_length((const char *const *)more);
+    size_t count = 0, room = 12 + str_list_length((const char *const *)more);
     for (const char *at = names; *at; at++)
         if (*at == ':')
             room++;
@@ -282,6 +284,9 @@ static char **environment_make(struct arena *arena, const char *file, char **mor
         return NULL;
     if (!list_find(names, OWNER_VARIABLE) && /* programs replace PVM_EXPORT */
         environment_add(arena, list, &count, OWNER_VARIABLE, strlen(OWNER_VARIABLE)) < 0)
+        return NULL;
+    if (!environment_value((const char *const *)list, FOLDER_VARIABLE "=") &&
+        environment_add(arena, list, &count, FOLDER_VARIABLE, strlen(FOLDER_VARIABLE)) < 0)
         return NULL;
     if (environment_add(arena, list, &count, "PVM_HOST_ORDER", strlen("PVM_HOST_ORDER")) < 0 ||
         caller_add(arena, list, &count, file) < 0)

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * --copy-folder for tasks and Python's workers. A task inherits the address of its folder in
+ * FOLDER_VARIABLE. The first such task of a host fetches a copy, which the host's tasks share.
+ *
+ *     launcher --pipes-- service --PVM messages--+-- agent   holds the copy of one host
+ *                                                +-- entry   runs before each task's program
+ *
+ * All three are pvm-run (src/batch/run/copies). The launcher starts the service in the folder:
+ *
+ *     pvm-run --folder-service [OPTION...] -- [ARGUMENT...]
+ *
+ *     --same-path         the copies appear at the folder's own path
+ *     --leave-out PREFIX  files whose paths begin so are not copied
+ *     --any-size          the folder has grown by the results of an earlier start
+ *     --no-edits          the launcher itself warns of files that have changed here
+ *     --for-job VALUE     the folder is that of a job of `pvm run`, which has this FOLDER_VARIABLE
+ *
+ * The ARGUMENTs are those of the tasks. They are only searched for paths that lead out of a copy.
+ *
+ * A request is a string with its NUL: a verb, and names of hosts behind blanks. An answer is a list
+ * of such strings, each led by an enum folder_answer, and then an empty one. The first comes unasked.
+ *
+ *     prepare HOSTS  makes their copies now. A daemon of 4.2.0 gets its copy only in this way, and
+ *                    its tasks must be spawned in that directory.
+ *     changes        names what a sync would move
+ *     fetch HOSTS    brings back what has changed in all copies, and puts it on the disk
+ *     sync HOSTS     the same without open files; then the copies get the present folder
+ *     end HOSTS      as fetch; then the copies are removed, and the service exits
+ *
+ * For the last three, the loss of a copy since the last sync is a failure only on the HOSTS. Among
+ * them "*" means each copy that a task has entered, and "+" each that one has entered without
+ * FOLDER_WATCHED. The end of the input counts as "end *". Warnings go to standard error.
+ */
+#ifndef BASE_FOLDER_SERVICE_H
+#define BASE_FOLDER_SERVICE_H
+
+#include "base/str.h"
+
+#include <stdbool.h>
+
+#define FOLDER_SERVICE_OPTION "--folder-service"
+#define FOLDER_VARIABLE "PVMFOLDER" /* struct folder_address; "" = none */
+/* For the entry alone. */
+#define FOLDER_ENTRY "PVMFOLDERENTRY"       /* the task's debugger, or "" */
+#define FOLDER_HIDDEN "PVMFOLDERHIDDEN_"    /* before each of the task's variables for the loader */
+#define FOLDER_WATCHED "PVMFOLDERWATCHED"   /* the task tells its launcher when it has written */
+#define FOLDER_BROUGHT_PREFIX "PVM_BROUGHT_" /* python/pvm/_worker/_origin.py */
+/* The entry sets these for the task. */
+#define FOLDER_HERE "PVMFOLDERHERE"     /* the top of its folder, as it sees that */
+#define FOLDER_ORIGIN "PVMFOLDERORIGIN" /* the real path of the user's folder */
+#define FOLDER_COPY "PVMFOLDERCOPY"     /* the real path of its copy, if it has one */
+/* The path of a copy ends with this, and then with the real path of the user's folder. */
+#define FOLDER_COPY_TOP "/slot0"
+
+enum { FOLDER_LEVEL = 13 }; /* from which all daemons know FOLDER_VARIABLE */
+
+/* A pair is a host's name, or "" for the folder itself, FOLDER_SEPARATOR, and a path. */
+enum folder_answer {
+    FOLDER_FAILURE = 'E', /* with cause and remedy */
+    FOLDER_WARNING = 'W', /* only with --for-job */
+    FOLDER_VALUE = 'V',   /* of FOLDER_VARIABLE */
+    FOLDER_PLACE = 'H',   /* a pair: the directory of that host's tasks */
+    FOLDER_CHANGED = 'N', /* a pair */
+    FOLDER_BACK = 'B',    /* a pair: that change has come back */
+    FOLDER_OPEN = 'O'     /* a pair: a sync has left that file alone */
+};
+
+struct folder_address {
+    int tid;      /* of the service; or of the worker of |job|, which starts one */
+    uint64_t job; /* 0 = none */
+    bool has_same_path;
+    const char *mark;    /* of the folder that the service offers: system/folder_mark.h */
+    const char *source;  /* its real path, which for a job may be that of a copy */
+    struct strbuf names; /* of the user's folder, each with its NUL: run/util/folder.h */
+    struct strbuf words; /* hold the strings of an address that was parsed */
+};
+
+void folder_address_format(const struct folder_address *address, struct strbuf *value);
+/* False if |value| is NULL or invalid, and without memory. Free |address| in both cases. */
+bool folder_address_parse(struct folder_address *address, const char *value);
+void folder_address_fini(struct folder_address *address);
+/* If the absolute |path| lies in the folder of the address |value|, or in a copy of it on any host,
+ * returns its rest: "" or "/a/b". Otherwise NULL. */
+const char *folder_address_rest(const char *value, const char *path);
+
+#endif
