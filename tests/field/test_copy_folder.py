@@ -113,7 +113,7 @@ def test_tasks_share_their_hosts_copy_and_their_files_come_back(vm, hosts):
     vm.sh(f"echo factor=7 >factor; mkdir out; echo x >todo; {TASKS} -K0 -np 4 bin/sim '{{2}}'",
           status=3)
     vm.sh("cat out/* done .pvm-replaced/*/removed/todo", "0\n7\n14\n21\nx\nx\n")
-    assert not [path for host in hosts.values() for path in host.tmp.glob("pvm-run.*")]
+    assert not [path for host in hosts.values() for path in host.home.glob(".local/state/pvm/copies/*")]
 
 
 def test_files_come_back_after_ctrl_c(vm):
@@ -125,17 +125,16 @@ def test_files_come_back_after_ctrl_c(vm):
 
 
 @pytest.mark.faults
-def test_a_descendant_works_in_a_copy_or_does_not_start(vm, hosts):
+def test_a_descendant_works_in_a_copy_also_on_a_late_host(vm, hosts):
     hosts.make("late")
     vm.sh("echo 7 >factor; pvm --copy-folder -S south -np 1 sh -c 'pvm add late; for h in late "
-          """south; do pvm spawn "->" -$h:$PWD /bin/cp factor $h; done'""",
-          err="serves only the hosts that are there at the start")
-    vm.sh("ls; cat south", "factor\nsouth\n7\n")
+          """south; do pvm spawn "->" -$h:$PWD /bin/cp factor $h; done'""")
+    vm.sh("cat late south", "7\n7\n")
 
 
-def test_a_script_imports_from_the_copy_and_a_variable_is_named(vm):
-    vm.sh(f"echo 'import near' >main.py; echo 'print(7)' >near.py; OUT=$PWD {TASKS} -np 2 "
-          "python3 main.py", "7\n7\n", err="OUT has the path of this folder")
+def test_a_script_imports_from_the_copy_and_a_variable_leads_there(vm):
+    vm.sh("mkdir lib; echo 'import near, far' >main.py; echo 'print(7)' | tee near.py >lib/far.py;"
+          f"PYTHONPATH=$PWD/lib {TASKS} -np 2 python3 main.py", "7\n" * 4)
 
 
 def test_each_input_that_a_task_changes_here_is_named(vm):
@@ -155,13 +154,13 @@ def test_a_program_of_the_folder_runs_in_the_copy_also_by_its_absolute_path(vm):
     for place in vm.folder, fakessh.own_view(vm.home, "south", "project"):
         write(place / "bin/sim", '#!/bin/sh\ncat "$(dirname "$0")/../factor"')
     vm.sh(f"echo 7 >factor; {TASKS} -np 2 $PWD/bin/sim ::: a", "7\n7\n")
-    vm.sh(f"PATH=$PWD/bin:$PATH {TASKS} -np 2 sim", "7\n7\n", err="PATH has the path")
+    vm.sh(f"PATH=$PWD/bin:$PATH {TASKS} -np 2 sim", "7\n7\n")
 
 
 def test_a_copy_stays_until_its_files_are_stored(vm, north):
     vm.sh("mkdir -m 555 closed; echo closed >.pvmignore")
     said = vm.sh(f"{TASKS} -np 2 sh -c 'mkdir closed; echo 1 >closed/a'", status=1).err
-    place, = re.findall(r"the copies stay .*north:(\S+)", said)
+    place, = re.findall(r"north: .* its copy stays in (\S+)", said)
     assert north.sh(f"cat {place}/closed/a").out == "1\n"
 
 
@@ -174,13 +173,12 @@ def test_the_files_of_a_task_without_output_and_of_a_busy_child_come_back(vm):
 
 def test_a_child_that_stays_is_named_and_keeps_its_copy(vm, north):
     said = vm.sh("pvm --copy-folder --no-local -S north -np 1 sh -c 'sleep 999 >&- 2>&- &'").err
-    place, = re.findall(r"sleep still runs in the copy.* PWD=(\S+);", said)
+    place, = re.findall(r"sleep still runs in the copy.*, in (\S+);", said)
     north.sh(f"test -d {place}")
 
 
 @pytest.mark.parametrize("line, said", [
     ("%s -np 1 touch $PWD/x", "leads out of the copy"),
-    ("%s -np 1 --checkpoint saved touch x", "only at the end"),
     ("cd; %s -np 1 touch project/x", "because it holds your home")])
 def test_a_refusal_starts_nothing(vm, line, said):
     vm.sh(line % TASKS, status=1, err=said)

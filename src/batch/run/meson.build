@@ -5,7 +5,7 @@ run_shared_lib = static_library('run_shared', 'util/file.c', 'util/folder.c', 'u
                                 'options/host_choice.c', 'options/host_list.c',
                                 'options/hostfiles.c', 'protocol/ask.c', 'protocol/host_marks.c',
                                 'protocol/named_hosts.c', 'util/quantity.c', 'util/spelling.c',
-                                'util/slurm_job.c', 'util/sync_batch.c',
+                                'protocol/folder_client.c', 'util/slurm_job.c', 'util/sync_batch.c',
                                 c_args: run_args, include_directories: [batch_inc, pub_inc],
                                 dependencies: [base_dep, system_dep])
 # The part that the Python package uses too.
@@ -24,7 +24,7 @@ if have_os
     'options/options.c', 'options/script.c', 'options/separator.c',
     'options/shell.c', 'options/placeholders.c', 'options/template.c', 'options/variables.c',
     'protocol/block.c', 'protocol/channel.c', 'protocol/display.c', 'protocol/machine.c',
-    'protocol/live_run.c', 'protocol/protocol.c',
+    'protocol/copy_records.c', 'protocol/live_run.c', 'protocol/protocol.c',
     'files/file_receiver.c', 'files/collect.c', 'files/plan.c', 'files/returned.c',
     'files/placement.c', 'files/renewal.c', 'files/replaced.c', 'files/snapshot.c',
     'files/backup_place.c', 'files/baseline.c', 'files/folder_copy.c',
@@ -35,6 +35,9 @@ if have_os
     'worker/named_paths.c', 'worker/reattach.c', 'worker/share.c',
     'worker/probe.c', 'worker/slot.c', 'worker/starter.c', 'worker/stdin_pipe.c',
     'worker/time_limit.c', 'worker/way_out.c', 'worker/worker.c', 'worker/workplace.c',
+    'copies/agent.c', 'copies/arrivals.c', 'copies/entry.c', 'copies/fleet.c', 'copies/hold.c',
+    'copies/host_copy.c', 'copies/live_tree.c', 'copies/offer.c', 'copies/old_worker.c',
+    'copies/part.c', 'copies/service.c', 'copies/visit.c',
     'output/committer.c', 'output/pending_file.c',
     'output/escape.c', 'output/joblog.c', 'output/joblog_index.c', 'output/output.c',
     'output/printer.c', 'output/results.c', 'output/results_table.c', 'output/resume.c',
@@ -42,8 +45,7 @@ if have_os
     'input/input.c', 'input/source.c', 'input/splitter.c', 'input/table.c',
     'controller/attached.c', 'controller/controller.c', 'controller/description.c',
     'controller/notes.c', 'controller/dispatch.c', 'controller/gateway.c',
-    'controller/handover.c',
-    'controller/health.c', 'controller/hold.c', 'controller/host_folders.c',
+    'controller/handover.c', 'controller/health.c', 'controller/host_folders.c',
     'controller/host_states.c', 'controller/last_output.c', 'controller/offers.c',
     'controller/pacing.c', 'controller/readd_hosts.c', 'controller/remote.c',
     'controller/clusters.c', 'controller/recruit.c', 'controller/run_status.c')

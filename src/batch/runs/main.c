@@ -5,11 +5,17 @@
  * gateway.h, worker.h. For --detach then: README.md, launch.h, replica.h, primary.h,
  * journal_store.h, reattach.h, run_client.h, fetch.h.
  */
+#include "base/folder_service.h"
 #include "base/json.h"
 #include "base/version.h"
 #include "os/signals.h"
 #include "run/controller/attached.h"
 #include "run/controller/host_folders.h"
+#include "run/copies/agent.h"
+#include "run/copies/entry.h"
+#include "run/copies/hold.h"
+#include "run/copies/service.h"
+#include "run/copies/visit.h"
 #include "run/files/rollback.h"
 #include "run/input/command.h"
 #include "run/input/descriptor.h"
@@ -123,8 +129,6 @@ static int start_run(char **argv, struct options *options, struct strbuf *error)
     struct wr predecessors = {0};
     struct locator started = {0};
     int status = 0, waits = 0;
-    if (options->holds)
-        setsid(); /* Ctrl-C is for the tasks, whose files must still come back */
     display_init(&display, options);
     if (options_among_inputs(options))
         display_say(&display,
@@ -223,6 +227,19 @@ static int play_role(const char *role, const char *name, uint64_t id, const char
     return replica_main(name, id, str_equal(role, ROLE_STANDBY), word);
 }
 
+/* The parts of base/folder_service.h. -1 for other arguments. */
+static int play_folder_part(int argc, char **argv)
+{
+    if (argc == 3 && str_equal(argv[1], VISIT_OPTION))
+        return visit_main(argv[2]);
+    unsetenv(FOLDER_VARIABLE); /* our own tasks are no children of the user's program */
+    if (argc == 2 && str_equal(argv[1], AGENT_OPTION))
+        return agent_main();
+    if (argc > 1 && str_equal(argv[1], FOLDER_SERVICE_OPTION))
+        return service_main(argv + 2);
+    return argc == 4 && str_equal(argv[1], HOLD_OPTION) ? hold_main(argv[3]) : -1;
+}
+
 /* The parser has not seen the options behind a wrong one. */
 static bool asks_json(char **argv)
 {
@@ -247,6 +264,8 @@ int main(int argc, char **argv)
     struct strbuf error = {0};
     sigset_t none;
     int64_t gateway;
+    if (argc > 1 && getenv(FOLDER_ENTRY))
+        return entry_main(argv);
     /* Some parents leave standard streams closed or signals blocked. */
     for (int fd = 0; fd <= STDERR_FILENO; fd++)
         if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", O_RDWR) < 0)
@@ -255,6 +274,9 @@ int main(int argc, char **argv)
     sigprocmask(SIG_SETMASK, &none, NULL);
     pvm_setopt(PvmAutoErr, 0);
     pvm_setopt(PvmRoute, PvmDontRoute);
+    int status = play_folder_part(argc, argv);
+    if (status >= 0)
+        return status;
     if (argc == 3 && str_has_prefix(argv[1], "--worker") && str_to_i64(argv[2], &gateway) == 0) {
         ignore_write_signals();
         return worker_main((int)gateway, str_equal(argv[1], "--worker-of-copy"), NULL);
@@ -265,7 +287,7 @@ int main(int argc, char **argv)
     }
     if (argc >= 2 + PROBE_ARGUMENTS_MIN && str_equal(argv[1], PROBE_OPTION))
         return probe_main(argv + 2);
-    int status = argc == 5 ? play_role(argv[1], argv[2], strtoull(argv[3], NULL, 16), argv[4]) : -1;
+    status = argc == 5 ? play_role(argv[1], argv[2], strtoull(argv[3], NULL, 16), argv[4]) : -1;
     if (status >= 0 || (argc > 1 && (status = survey_main(argv + 1)) >= 0))
         return status;
     status = 0;

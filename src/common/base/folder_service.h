@@ -13,7 +13,7 @@
  *     --same-path         the copies appear at the folder's own path
  *     --leave-out PREFIX  files whose paths begin so are not copied
  *     --any-size          the folder has grown by the results of an earlier start
- *     --no-edits          the launcher itself warns of files that have changed here
+ *     --no-edits          the end gives no warning of files that have changed here
  *     --for-job VALUE     the folder is that of a job of `pvm run`, which has this FOLDER_VARIABLE
  *
  * The ARGUMENTs are those of the tasks. They are only searched for paths that lead out of a copy.
@@ -24,6 +24,7 @@
  *     prepare HOSTS  makes their copies now. A daemon of 4.2.0 gets its copy only in this way, and
  *                    its tasks must be spawned in that directory.
  *     changes        names what a sync would move
+ *     edits          the same only for the folder itself; both imply --no-edits
  *     fetch HOSTS    brings back what has changed in all copies, and puts it on the disk
  *     sync HOSTS     the same without open files; then the copies get the present folder
  *     end HOSTS      as fetch; then the copies are removed, and the service exits
@@ -42,9 +43,9 @@
 #define FOLDER_SERVICE_OPTION "--folder-service"
 #define FOLDER_VARIABLE "PVMFOLDER" /* struct folder_address; "" = none */
 /* For the entry alone. */
-#define FOLDER_ENTRY "PVMFOLDERENTRY"       /* the task's debugger, or "" */
-#define FOLDER_HIDDEN "PVMFOLDERHIDDEN_"    /* before each of the task's variables for the loader */
-#define FOLDER_WATCHED "PVMFOLDERWATCHED"   /* the task tells its launcher when it has written */
+#define FOLDER_ENTRY "PVMFOLDERENTRY"     /* the task's debugger, or "" */
+#define FOLDER_HIDDEN "PVMFOLDERHIDDEN_"  /* before each of the task's variables for the loader */
+#define FOLDER_WATCHED "PVMFOLDERWATCHED" /* the task tells its launcher when it has written */
 #define FOLDER_BROUGHT_PREFIX "PVM_BROUGHT_" /* python/pvm/_worker/_origin.py */
 /* The entry sets these for the task. */
 #define FOLDER_HERE "PVMFOLDERHERE"     /* the top of its folder, as it sees that */
@@ -70,8 +71,9 @@ struct folder_address {
     int tid;      /* of the service; or of the worker of |job|, which starts one */
     uint64_t job; /* 0 = none */
     bool has_same_path;
+    bool is_copy;        /* the offered folder is a job's copy of the user's */
     const char *mark;    /* of the folder that the service offers: system/folder_mark.h */
-    const char *source;  /* its real path, which for a job may be that of a copy */
+    const char *source;  /* its real path */
     struct strbuf names; /* of the user's folder, each with its NUL: run/util/folder.h */
     struct strbuf words; /* hold the strings of an address that was parsed */
 };

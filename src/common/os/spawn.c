@@ -83,7 +83,7 @@ static void child_print(const char *text)
 }
 
 /* The file exists, so strerror() alone would mislead. */
-static const char *exec_remedy(int failure)
+const char *spawn_exec_hint(int failure)
 {
     switch (failure) {
     case ENOENT:
@@ -170,7 +170,7 @@ static int child_exec(const struct start *start)
     child_print(plan->argv[0]);
     child_print(": cannot execute: ");
     child_print(strerror(failure)); /* only a table lookup, as no locale is set */
-    child_print(exec_remedy(failure));
+    child_print(spawn_exec_hint(failure));
     child_print("\n");
     return 0;
 }

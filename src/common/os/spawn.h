@@ -52,6 +52,8 @@ int spawn_process(const struct spawn_plan *plan, pid_t *pid);
 
 /* Words to follow strerror() of a failed start: which limit was hit, and where it is set. Or "". */
 const char *spawn_limit_hint(int failure);
+/* The same for a file that exists and cannot be executed. */
+const char *spawn_exec_hint(int failure);
 
 /* Logs, once, that clone(2) was refused and fork() is used. Call it after a start. */
 void spawn_tell_refusal(const struct log_sink *log);

@@ -7,6 +7,7 @@
  * (pvmd/state/daemonize.h), and prints its answer with addresses and public key, which the master
  * reads through ssh. Either line comes last, when the directory is locked and the sockets are open,
  * because the reader connects at once. */
+#include "base/folder_service.h"
 #include "base/each.h"
 #include "base/owner.h"
 #include "base/str.h"
@@ -307,6 +308,10 @@ static int set_environment(const struct parts *parts)
     unsetenv(HOLDERS_STARTER);
     unsetenv(OWNER_VARIABLE);
     unsetenv(OWNER_LOGIN);
+    unsetenv(FOLDER_VARIABLE);
+    unsetenv(FOLDER_HERE);
+    unsetenv(FOLDER_ORIGIN);
+    unsetenv(FOLDER_COPY);
     /* Local hosts and local tasks must not inherit our pool. */
     static const char *const ours[] = {"PVM_POOL", "PVM_POLICY", "PVM_SIZE", "PVM_PARTITION",
                                        "PVM_FABRIC"};

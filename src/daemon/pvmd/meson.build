@@ -21,7 +21,8 @@ if have_pvmd
     'hosts/hosts.c',
     'hosts/lookup.c', 'hosts/old_master.c', 'hosts/own_addresses.c', 'hosts/peers.c',
     'hosts/token_join.c', 'hosts/visit.c',
-    'tasks/descendants.c', 'tasks/kept_file.c', 'tasks/look.c', 'tasks/owned.c',
+    'tasks/descendants.c', 'tasks/folder_entry.c',
+  'tasks/kept_file.c', 'tasks/look.c', 'tasks/owned.c',
     'tasks/program_cache.c', 'tasks/program_search.c', 'tasks/programs.c', 'tasks/samples.c',
     'tasks/program_fit.c', 'tasks/program_lend.c', 'tasks/program_question.c', 'tasks/tasks.c',
     'daemon_signals.c', 'loop.c', 'names.c', 'profile.c', 'rejoin.c', 'succession.c')

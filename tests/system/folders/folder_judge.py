@@ -16,6 +16,7 @@ from folder_case import COMMON, FOLDER, LOG, REPLACED, TABLE, TMPFS_HOST, differ
 BESIDE = r"\.(?:job|failed|earlier)\d+(?:-\d+)?"
 KEPT = re.escape(REPLACED) + r"/(?:[^/]+/(?:changed|removed|failed)/)?"
 OWN_MARK = re.escape(REPLACED) + r"/(\.gitignore|[^/]+/(\.pvm-made|used))"
+AUTHOR = r"(?:job \d+|a task)"
 NO_ROOM = r"cannot write .*: No space left on device"
 LEADS_OUT = r"its jobs would run in a copy of this folder, and .* leads out of the copy"
 
@@ -251,7 +252,7 @@ def leave_open_files(trial, tree):
                                   "an open file is not announced")
             tree[stored[1]] = tree[name]
         else:
-            trial.expect(rf"job \d+ removed {pattern} on {trial.places[key_of(name)]}, but it "
+            trial.expect(rf"{AUTHOR} removed {pattern} on {trial.places[key_of(name)]}, but it "
                          "stays: ", "an open file is not announced")
         tree[name] = trial.before[name]
     return {"announced: an open file is left alone"} if names else set()
@@ -263,7 +264,7 @@ def leave_venvs(trial, tree):
     names = [name for name in trial.changes if is_in_venv(name) and key_of(name) in in_copy]
     if not names:
         return set()
-    trial.expect(r"job \d+ has made .*k\d+\.env.*, which stays on that host",
+    trial.expect(AUTHOR + r" has made .*k\d+\.env.*, which stays on that host",
                  "a venv stays on a host in silence")
     for name in names:
         del tree[name]

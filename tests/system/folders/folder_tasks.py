@@ -4,7 +4,6 @@
 Each key is a task of `pvm -np`, or a call. They run on all hosts, and those of one host share a
 copy. The oracle and the contract are those of `pvm run`. But a host that is lost keeps the files of
 its finished work, and the end must fail and name their place."""
-import pathlib
 import shlex
 import sys
 
@@ -14,6 +13,7 @@ from folder_judge import Wrong
 from folder_case import HERE, HOSTS, TMPFS_HOST, Entry, differences, key_of, read_tree
 
 WAYS = "tasks", "executor"
+COPIES = ".local/state/pvm/copies"  # below the home; the site mounts the host's TMPDIR there
 HAZARDS = [None, "lost", None, "open", "lost", None, "cleaner", None, "lost", None, "full host"]
 # Each host gets a call of its own first.
 CALLS = """import subprocess, sys, pvm
@@ -76,8 +76,7 @@ def tree_left_on(site, trial, host):
     """Reads the copy that the end has named."""
     place = trial.expect(rf"{host} is lost, .* stay in (.*?) until `pvm clean`",
                          "a failure with another message")[1]
-    assert pathlib.Path(place).is_relative_to(site), place
-    return read_tree(pathlib.Path(place))
+    return read_tree(site / f"site/witness/tmp-{host}" / place.split(COPIES + "/")[1])
 
 
 def check_others(trial, host):
@@ -103,7 +102,7 @@ def judge(site, case, before, wanted, got):
         rules.check_strangers(trial)
         return rules.judge_whole_run(trial)
     if case.hazard == "full host":
-        trial.expect(f"{TMPFS_HOST} gets no jobs: {rules.NO_ROOM}",
+        trial.expect(f"{TMPFS_HOST} gets no copy of this folder: {rules.NO_ROOM}",
                      "a failure with another message")
         if trial.places or got.tree != before:
             raise Wrong("a start that is refused has done something")

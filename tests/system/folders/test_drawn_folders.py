@@ -119,6 +119,7 @@ class Site(User):
             tmpdir = self.host_disk if host == TMPFS_HOST else self.tmp / f"site/tmp{index}"
             tmpdir.mkdir(exist_ok=True)
             (self.witness / f"tmp-{host}").symlink_to(tmpdir)
+            lines.append(f'mount --bind -o X-mount.mkdir {tmpdir} "$HOME/{tasks.COPIES}"')
             (self.tmp / f"{host}.env").write_text("export TMPDIR=%s\nsetup=%s\n" % (
                 shlex.quote(str(tmpdir)), shlex.quote("\n".join(lines))))
 

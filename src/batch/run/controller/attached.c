@@ -5,7 +5,6 @@
 #include "base/each.h"
 #include "base/mem.h"
 #include "run/controller/controller.h"
-#include "run/controller/hold.h"
 #include "run/controller/run_status.h"
 #include "run/files/replaced.h"
 
@@ -29,7 +28,6 @@ struct attached {
     struct progress progress; /* when the loop ended */
     struct binding *kept;     /* the inputs of failed jobs */
     size_t kept_count, kept_capacity, kept_bytes;
-    struct hold hold;
 };
 
 /* ---- input and progress ---- */
@@ -43,9 +41,7 @@ static bool can_read_job(const struct attached *run)
 static void read_jobs(void *self, bool is_settled, bool is_readable)
 {
     struct attached *run = self;
-    if (is_readable && run->output->options->holds) {
-        hold_release(&run->hold, run->dispatch);
-    } else if (is_readable) {
+    if (is_readable) {
         feed_read(run->feed);
         run->input_state = INPUT_JOB;
     }
@@ -90,8 +86,6 @@ static int prepare_wait(void *self, uint64_t *due_us)
         display_progress(display, &progress, false);
     }
     *due_us = can_read_job(run) ? 0 : MIN_OF(*due_us, display->due_us);
-    if (run->output->options->holds && !run->hold.is_released)
-        return STDIN_FILENO;
     if (run->input_state > INPUT_WAIT || run->dispatch->is_stopping)
         return -1;
     return feed_descriptor(run->feed);
@@ -102,10 +96,7 @@ static int prepare_wait(void *self, uint64_t *due_us)
 static void take_output(void *self, struct job *job, uint32_t stream, struct rd bytes)
 {
     struct attached *run = self;
-    if (run->output->options->holds && stream == STREAM_OUT)
-        hold_take_folder(&run->hold, run->dispatch, job, bytes);
-    else
-        output_take(run->output, job, stream, (const char *)bytes.at, rd_left(&bytes));
+    output_take(run->output, job, stream, (const char *)bytes.at, rd_left(&bytes));
 }
 
 static void discard_output(void *self, struct job *job)
@@ -171,8 +162,6 @@ static void count_end(void *self, const struct pvmjobs_status *status)
         count_aside(run, job, false);
         return;
     }
-    if (run->output->options->holds && status->state != PVMJOBS_SUCCEEDED)
-        hold_take_failure(&run->hold, run->dispatch, job);
     const bool was_counted = run_status_set_aside(run->run_status, job, false);
     if (!was_counted)
         run_status_note_end(run->run_status, job, status->state);
@@ -288,12 +277,6 @@ static void stop_store(void *self, const char *failure)
 {
     struct attached *run = self;
     run->progress = progress_of(run);
-    if (run->output->options->holds) {
-        hold_end(&run->hold, run->dispatch,
-                 failure || run->output->error->length > 0 ||
-                     run->progress.done != run->progress.total);
-        dispatch_act(run->dispatch, run->run_status->out);
-    }
 }
 
 static void close_store(void *self)
@@ -305,8 +288,6 @@ static void close_store(void *self)
     ARRAY_EACH(kept, run->kept, run->kept_count)
         strbuf_fini(&kept->values);
     mem_free(run->kept);
-    strbuf_fini(&run->hold.table);
-    strbuf_fini(&run->hold.copies);
 }
 
 static void print_summary(const struct attached *run)
@@ -323,7 +304,7 @@ static void print_summary(const struct attached *run)
     strbuf_fini(&removed);
     display_progress(output->display, &run->progress, true);
     resume_summarise(&output->resume, run->input_state == INPUT_END);
-    if (done != run->progress.total && done > 0 && !options->copies && !options->holds)
+    if (done != run->progress.total && done > 0 && !options->copies)
         display_say(
             output->display, "stopped after %" PRIu64 " job%s; %s", done, done == 1 ? "" : "s",
             options->log || options->results ? "the same command with --resume runs the rest"

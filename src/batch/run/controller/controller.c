@@ -186,8 +186,7 @@ static void gateway_close(struct controller *run)
         return;
     }
     while (run->stage == CONNECTED &&
-           (run->run_status.was_watched || run->options->holds ||
-            run->dispatch.folders.has_jobs_away) &&
+           (run->run_status.was_watched || run->dispatch.folders.has_jobs_away) &&
            channel_flush(&run->channel).events & POLLOUT &&
            poll(&(struct pollfd){run->channel.fd, POLLOUT, 0}, 1, LAST_REPORT_MS) > 0)
         continue;

@@ -273,7 +273,7 @@ void host_folders_note(struct host_folders *folders, struct site *site)
     if (remark->hosts.length == 0)
         text_addf(&remark->text, "%s", site->remark.text);
     text_addf(&remark->hosts, "%s%s", remark->hosts.length > 0 ? ", " : "", site->name);
-    folders->is_warning |= !site->has_copy || folders->snapshot.plan->options->holds;
+    folders->is_warning |= !site->has_copy;
     if (!folders->due_us)
         folders->due_us = now_us() + US_PER_S;
 }

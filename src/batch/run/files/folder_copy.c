@@ -328,7 +328,7 @@ static void place_outward_link(const struct folder_copy *copy, struct slot_tree 
 
 /* Makes |entry| unless the tree has it. The cache had each listed file when it was checked. */
 void folder_copy_place(struct folder_copy *copy, struct slot_tree *tree,
-                        const struct inventory_entry *entry)
+                       const struct inventory_entry *entry)
 {
     struct baseline *baseline = &tree->baseline;
     char path[PATH_BYTES];

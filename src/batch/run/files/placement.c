@@ -515,16 +515,19 @@ static bool fits_database(const struct unpacking *unpacking)
     return true;
 }
 
+static enum kinship kinship_of(const struct unpacking *unpacking, const struct stat *ours)
+{
+    const struct destination *to = unpacking->to;
+    return to->kinship ? to->kinship(to->context, &unpacking->receiver.note, ours) : KIN_UNKNOWN;
+}
+
 static int store_new(struct unpacking *unpacking, bool is_taken)
 {
     if (!fits_database(unpacking))
         return store_beside(unpacking, SIDELINE_JOURNAL);
     if (!is_taken)
         return store_under_free_name(unpacking);
-    const struct destination *to = unpacking->to;
-    const enum kinship kinship = to->kinship ? to->kinship(to->context, &unpacking->receiver.note,
-                                                           &unpacking->ours)
-                                             : KIN_UNKNOWN;
+    const enum kinship kinship = kinship_of(unpacking, &unpacking->ours);
     if (kinship == KIN_OWN)
         return replace_ours(unpacking, REPLACED_GROWN);
     if (kinship == KIN_SENT || is_as_at_start(unpacking) || gives_way(unpacking, &unpacking->ours))
@@ -614,11 +617,10 @@ int placement_store(struct unpacking *unpacking)
     if (unpacking->other.length == 0)
         put_mark(file_stamp(&status), job_key(unpacking->number, ""));
     if (to->note)
-        to->note(to->context,
-                 &(struct returned_file){
-                     unpacking->number, job_key(unpacking->number, name),
-                     (uint64_t)MIN_OF(status.st_size, unpacking->theirs.st_size), path, name,
-                     status.st_ino == unpacking->theirs.st_ino});
+        to->note(to->context, &(struct returned_file){
+                                  unpacking->number, job_key(unpacking->number, name),
+                                  (uint64_t)MIN_OF(status.st_size, unpacking->theirs.st_size), path,
+                                  name, status.st_ino == unpacking->theirs.st_ino});
     if (!unpacking->has_succeeded && unpacking->other.length == 0 &&
         status.st_ino == unpacking->theirs.st_ino)
         note_failed(unpacking, &status);
@@ -668,6 +670,8 @@ void placement_remove(struct unpacking *unpacking)
         cause = "a link leads to it here";
     else if (!S_ISDIR(ours.st_mode) && has_changed)
         cause = "it has changed here meanwhile";
+    else if (kinship_of(unpacking, &ours) == KIN_OWN)
+        cause = unlink(removal.path) < 0 ? strerror(errno) : NULL;
     else if (move_ours(unpacking, &removal) < 0 && !S_ISDIR(ours.st_mode))
         cause = errno == EBUSY ? sidelines[SIDELINE_OPEN].cause : strerror(errno);
     if (cause)

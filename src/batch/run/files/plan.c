@@ -422,7 +422,7 @@ void plan_make_inventory(const struct plan *plan, walk_test_f lacks, void *conte
                                       lacks,
                                       context,
                                       &plan->apart,
-                                      .part_option = options->holds ? NULL : "--basefile",
+                                      .part_option = "--basefile",
                                       options->copies_folder};
     text_append(&words, &template->words);
     for (size_t i = 0; template->is_shell && i < words.length; i++)
@@ -563,7 +563,6 @@ static void send_setup(const struct plan *plan, struct site *site)
 {
     const struct options *options = plan->options;
     const bool is_same_computer = is_here(plan, site) && !site->hello.node;
-    const bool keeps_copy = options->holds && site->has_copy;
     struct setup setup = {
         .template = options->template,
         .program = plan->program,
@@ -579,16 +578,15 @@ static void send_setup(const struct plan *plan, struct site *site)
         .run = plan->run,
         .processors = site->entry ? site->entry->processors : 0,
         .is_same_computer = is_same_computer,
-        .has_blocks = options_have_blocks(options) || keeps_copy,
+        .has_blocks = options_have_blocks(options),
         .has_private_tmp = options->has_private_tmp,
         .has_environment = !options->no_env,
         .shares_folder = shares_folder(plan, site),
         .makes_folder = options->workdir && str_equal(options->workdir, "."),
         .uses_scratch = plan_uses_scratch(plan, site),
         .returns_in_place = options->locator != NULL,
-        .keeps_copy = keeps_copy,
         .has_same_path = options->has_same_path,
-        .keeps_results = !options->locator && !options->holds,
+        .keeps_results = !options->locator,
         .returns_new_files = !options->workdir &&
                              (options->copies_folder || !options->returns.length)};
     add_named_variables(plan, site, &setup.named_variables);

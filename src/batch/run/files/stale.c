@@ -24,9 +24,9 @@ struct names {
 struct findings {
     const struct stale_search *search;
     struct names opened, unopened;
-    struct strbuf now; /* an inventory */
+    struct strbuf now;  /* an inventory */
     struct map aliases; /* find_aliases() */
-    struct map shapes; /* of the names that jobs in a copy have written or removed */
+    struct map shapes;  /* of the names that jobs in a copy have written or removed */
 };
 
 static void add_name(struct names *names, const char *name)
@@ -170,7 +170,6 @@ static void findings_fini(struct findings *findings)
     map_fini(&findings->shapes);
 }
 
-/* The tasks of --copy-folder may write files for each other, so there each change is a warning. */
 static void compare_entry(struct findings *findings, const struct inventory_entry *entry)
 {
     const struct stale_search *search = findings->search;
@@ -185,7 +184,7 @@ static void compare_entry(struct findings *findings, const struct inventory_entr
     const bool is_unknown = map_get(search->opened, path_key(""));
     if (!was_opened && is_being_written(entry->name))
         return;
-    if (was_opened || (search->plan->options->holds && file_mode(entry->name)))
+    if (was_opened)
         add_finding(findings, entry->name, true);
     else if (is_unknown || !is_of_the_run(findings, entry->name))
         add_finding(findings, entry->name, false);
@@ -236,8 +235,7 @@ static const char *remedy_for(const struct options *options)
 {
     if (options->detaches)
         return "only add, retry and resume send such changes";
-    return options->holds ? "if they read a file, write it before the run"
-                          : "repeat the jobs that needed the new one";
+    return "repeat the jobs that needed the new one";
 }
 
 void stale_describe(const struct stale_search *search, struct strbuf *warning,
@@ -251,7 +249,7 @@ void stale_describe(const struct stale_search *search, struct strbuf *warning,
     if (search->copies)
         INVENTORY_EACH(entry, &search->copies->inventory)
             compare_entry(&findings, &entry);
-    if (search->copies && !options->holds)
+    if (search->copies)
         find_new(&findings);
     struct map compared = {0};
     WORDS_EACH(path, &search->sent)

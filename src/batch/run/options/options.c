@@ -537,25 +537,8 @@ static const char *find_conflict(const struct options *options)
     return NULL;
 }
 
-/* The given words become arguments that the job ignores, without their replacement strings. */
-static void add_holding_job(struct options *options)
-{
-    static const char job[] = "/bin/sh\0-c\0printf %s \"$PWD\"; read -r end || true";
-    struct strbuf given = options->template.words;
-    options->template.words = (struct strbuf){0};
-    text_add(&options->template.words, job, sizeof(job));
-    for (size_t i = 0; i < given.length; i++)
-        text_add(&options->template.words, given.text[i] == '{' ? " " : given.text + i, 1);
-    strbuf_fini(&given);
-    options->name = "copy-folder";
-    options->copies_folder = options->is_nonall = options->only_hosts = options->no_env = true;
-    options->is_quiet = options->quotes_words = options->ignores_defaults = true;
-}
-
 static void add_implied(struct options *options)
 {
-    if (options->holds)
-        add_holding_job(options);
     needs_complete(&options->needs);
     options->copies_folder |= options->has_same_path;
     if (options->retries_failed)

@@ -245,11 +245,11 @@ void file_note_put(struct strbuf *batch, uint64_t job, const struct file_note *n
     wr_u8(&wr, note->is_common);
     write_text(&wr, &note->name);
     wr_u8(&wr, note->is_in_place);
-    if (note->sent_mode || note->linked.length > 0 || note->start_bytes) {
+    if (note->sent_mode || note->linked.length > 0 || note->start_digest) {
         wr_u32(&wr, note->sent_mode);
         write_text(&wr, &note->linked);
     }
-    if (note->start_bytes) {
+    if (note->start_digest) {
         wr_u64(&wr, note->start_bytes);
         wr_u64(&wr, note->start_digest);
     }

@@ -483,7 +483,7 @@ static void give_up_waiting(struct slot *slot, const struct job_processes *proce
 }
 
 /* The session of a process that some job has detached, or 0. The search is made only while no other
- * job runs, because it would find that job's processes too. A held copy (run/controller/hold.h) has
+ * job runs, because it would find that job's processes too. A copy that release 4.2.0 holds has
  * the processes of others, which began with its path as their PWD. */
 static pid_t detached_session(const struct slot *slot)
 {

@@ -6,6 +6,7 @@
 #include "base/logtext.h"
 #include "os/cache.h"
 #include "os/ignore.h"
+#include "run/copies/agent.h"
 #include "run/files/backup_place.h"
 #include "run/files/folder_copy.h"
 #include "run/util/tree.h"
@@ -245,8 +246,10 @@ void leftovers_sweep(struct sweep *sweep)
         if (sweep_folder(sweep, &place, "", visit_daemon) && place.is_temporary)
             sweep_prune(sweep, parent_of(place.path, path));
     }
-    for (size_t next = 0; places_next(PLACE_STATE, &next, &place);)
+    for (size_t next = 0; places_next(PLACE_STATE, &next, &place);) {
         sweep_folder(sweep, &place, BACKUP_PLACES, visit_backups);
+        sweep_folder(sweep, &place, AGENT_COPIES, visit_temporary);
+    }
     sweep_launcher(sweep);
     sweep_each(sweep, temporary_folder(), visit_temporary);
     if (machines_folder(path)) {

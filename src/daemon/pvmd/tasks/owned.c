@@ -5,6 +5,7 @@
 #include "base/environment.h"
 #include "os/process_attributes.h"
 #include "pvmd/nodes/pool.h"
+#include "pvmd/tasks/folder_entry.h"
 #include "system/folder_mark.h"
 
 #include <string.h>
@@ -189,12 +190,13 @@ static unsigned choose_flags(const struct child_start *child, const struct owner
     const bool is_here = is_own_computer(owner);
     const bool is_whole = is_here && environment_value(child->environment, OWNER_LOGIN "=");
     const bool is_asked = !is_here && !is_far && str_equal(child->directory, owner->directory);
+    const bool has_entry = folder_entry_address(child) != NULL; /* which finds the directory */
     const bool speaks_for_all = child->owned.is_first && child->owned.index == 0;
     return (child->owned.has_input ? ATTRIBUTES_INPUT : 0) |
            (child->is_heard && owner->parts_streams ? ATTRIBUTES_ERRORS : 0) |
            (is_whole ? ATTRIBUTES_ONLY_GIVEN : 0) | (is_far ? ATTRIBUTES_ON_NODE : 0) |
-           (owned_has_copies(owner) ? ATTRIBUTES_NEEDS_DIRECTORY : 0) |
-           (is_asked ? 0 : ATTRIBUTES_TELLS_DIRECTORY) |
+           (owned_has_copies(owner) && !has_entry ? ATTRIBUTES_NEEDS_DIRECTORY : 0) |
+           (is_asked || has_entry ? 0 : ATTRIBUTES_TELLS_DIRECTORY) |
            (speaks_for_all && is_here && !is_far ? ATTRIBUTES_TELLS_TRAITS : 0);
 }
 

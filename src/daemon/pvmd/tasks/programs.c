@@ -259,9 +259,10 @@ static enum program_copy choose_copy(const struct program_query *query)
     const char *folder = environment_value(query->environment, FOLDER_VARIABLE "=");
     const enum program_copy wanted = copy_wanted(query->environment);
     struct program program;
-    const bool is_of_folder =
-        folder && program_read(&program, query->description.data, query->description.length) &&
-        folder_address_rest(folder, program.files[0].name);
+    const bool is_of_folder = folder &&
+                              program_read(&program, query->description.data,
+                                           query->description.length) &&
+                              folder_address_rest(folder, program.files[0].name);
     return is_of_folder && wanted == PROGRAM_COPY_ON ? PROGRAM_COPY_ALWAYS : wanted;
 }
 

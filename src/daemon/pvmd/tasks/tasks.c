@@ -24,6 +24,7 @@
 #include "pvmd/state/path_errand.h"
 #include "pvmd/state/program_holds.h"
 #include "pvmd/state/supervise.h"
+#include "pvmd/tasks/folder_entry.h"
 #include "pvmd/tasks/owned.h"
 #include "settings/settings.h"
 #include "wire/status.h"
@@ -430,7 +431,7 @@ void perform_child_start(struct daemon *daemon, struct effect *effect)
         got_started(daemon, effect->ticket, CHILD_NO_RESOURCES, 0, "no memory for a task");
         return;
     }
-    const struct child_request request = {
+    struct child_request request = {
         .file = child->file,
         .search = daemon_search(daemon, child->file, child->compute_node),
         .directory = child->directory,
@@ -442,7 +443,9 @@ void perform_child_start(struct daemon *daemon, struct effect *effect)
         .is_from_afar = effect->flag,
     };
     program_holds_begin_task(daemon, effect->ticket, request.found.path);
-    if (child->is_proxy)
+    if (folder_entry_prepare(daemon, &effect->child, &request) < 0)
+        got_started(daemon, effect->ticket, CHILD_NO_RESOURCES, 0, "no memory for a task");
+    else if (child->is_proxy)
         start_proxy(daemon, effect);
     else if (child->compute_node && pool_is_far(daemon))
         start_far(daemon, effect, &request);

@@ -4,6 +4,7 @@
 #include "console/checkpoint/job_files.h"
 
 #include "base/each.h"
+#include "base/folder_service.h"
 #include "base/hash.h"
 #include "base/program.h"
 #include "console/checkpoint/rollbacks.h"
@@ -212,6 +213,7 @@ void job_files_open(struct job_files *files, const struct checkpoint_store *stor
     *files = (struct job_files){.store = store, .arguments = arguments, .started_ns = UINT64_MAX};
     if (!getcwd(files->folder, sizeof(files->folder)))
         *files->folder = '\0';
+    str_copy(files->host, sizeof(files->host), host_table_name(pvm_mytid()));
     inputs_init(&files->inputs);
     struct rd rest = read_outputs(files);
     files->resumed.is_last_step = store->found.version == (uint64_t)store->ended_at;
@@ -278,6 +280,10 @@ void job_files_take_list(struct job_files *files, const char *host, uint64_t sen
     if (files->list_count++ == 0 || commit_ns < files->draft.commit_ns)
         files->draft.commit_ns = commit_ns;
     for (struct written_file record; written_file_next(&list, &record);) {
+        char path[PATH_BYTES];
+        const char *rest = folder_address_rest(getenv(FOLDER_VARIABLE), record.path);
+        if (rest)
+            record.path = path_format(path, "%s%s", files->folder, rest);
         const char *name = outputs_name_in(files->folder, record.path);
         const struct written_file *former = find_record(files, record.path);
         if (record.is_read_too && !(former && is_output(former))) {
@@ -290,6 +296,23 @@ void job_files_take_list(struct job_files *files, const char *host, uint64_t sen
             inputs_note_output(&files->inputs, name);
         outputs_add(&files->draft, &record, host);
     }
+}
+
+void job_files_bring_home(struct job_files *files)
+{
+    struct outputs away = files->draft;
+    char mark[FOLDER_MARK_BYTES];
+    files->draft = (struct outputs){.commit_ns = away.commit_ns};
+    MAP_EACH(const struct output_file, file, &away.files) {
+        struct written_file record = file->record;
+        const bool is_inside = outputs_name_in(files->folder, record.path) != record.path;
+        if (is_inside)
+            folder_mark(record.path, mark);
+        if (is_inside && *mark)
+            record.mark = mark;
+        outputs_add(&files->draft, &record, is_inside ? files->host : file->host);
+    }
+    outputs_fini(&away);
 }
 
 void job_files_end_draft(struct job_files *files, uint32_t size, struct wr *out)

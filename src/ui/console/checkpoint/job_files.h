@@ -12,6 +12,7 @@ struct job_files {
     const struct checkpoint_store *store;
     char **arguments;
     char folder[PATH_BYTES]; /* of pvm */
+    char host[256];          /* likewise */
     struct inputs inputs;
     struct outputs resumed; /* at the commit from which the members have started */
     struct outputs stored;  /* at a later checkpoint, until job_files_tick() */
@@ -40,6 +41,9 @@ void job_files_begin_draft(struct job_files *files);
  * |sent_ns|. */
 void job_files_take_list(struct job_files *files, const char *host, uint64_t sent_ns,
                          struct rd list);
+/* With --copy-folder, when the files have come back: makes the draft's records those of the files
+ * in this folder. */
+void job_files_bring_home(struct job_files *files);
 /* Writes the end of the draft of a team of |size| members. */
 void job_files_end_draft(struct job_files *files, uint32_t size, struct wr *out);
 

@@ -14,6 +14,8 @@ struct checkpoint_request {
     double every_s;      /* after request_check(); -1 = the default */
     const char *program; /* the caller sets these two for request_describe() */
     char **arguments;
+    /* With --copy-folder: brings the members' files into the folder, or sets |error|. */
+    void (*fetch_files)(struct strbuf *error);
 };
 
 /* Reads "NAME VALUE", "--NAME=VALUE" or "-XVALUE". Returns the number of words taken; 0 for another

@@ -3,12 +3,13 @@
  * its files lie on a shared disk, so the other hosts are then asked in turn for the rest. */
 #include "console/checkpoint/rollbacks.h"
 
+#include "base/folder_service.h"
 #include "base/mem.h"
+#include "base/owner.h"
 #include "console/common/out.h"
 #include "publish/host_table.h"
 #include "run/files/rollback.h"
 #include "run/protocol/protocol.h"
-#include "settings/settings.h"
 #include "system/clock.h"
 #include "system/folder_mark.h"
 
@@ -37,17 +38,22 @@ static void list_hosts(struct strbuf *hosts)
  * Returns its tid, or an error. */
 static int spawn_helper(const char *host)
 {
+    static const char *const names[] = {"PVM_EXPORT", OWNER_VARIABLE, FOLDER_VARIABLE};
+    struct strbuf values[ARRAY_LEN(names)] = {0};
     int tid = PvmSysErr;
-    struct strbuf exported = {0};
-    const char *names = settings_text(SETTING_PVM_EXPORT);
-    text_addf(&exported, "%s", names ? names : "");
-    unsetenv("PVM_EXPORT");
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        const char *value = getenv(names[i]);
+        text_addf(&values[i], "%s", value ? value : "");
+        unsetenv(names[i]);
+    }
     const int sink = pvm_setopt(PvmOutputTid, 0);
     pvm_spawn(WORKER_PROGRAM, (char *[]){ROLLBACK_OPTION, NULL}, PvmTaskHost | PvmMppFront,
               (char *)host, 1, &tid);
     pvm_setopt(PvmOutputTid, sink);
-    need_memory(exported.length == 0 || setenv("PVM_EXPORT", exported.text, 1) == 0);
-    strbuf_fini(&exported);
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        need_memory(values[i].length == 0 || setenv(names[i], values[i].text, 1) == 0);
+        strbuf_fini(&values[i]);
+    }
     return tid;
 }
 

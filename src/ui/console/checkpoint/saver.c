@@ -223,6 +223,11 @@ void saver_close(struct saver *saver, bool is_good, bool may_go_on)
     saver_free(saver);
 }
 
+bool saver_has_checkpoint(const struct saver *saver)
+{
+    return saver->stored != 0;
+}
+
 bool saver_misses_end(const struct saver *saver)
 {
     return saver->request->restarts && saver->tids && saver->stored && !saver->last;
@@ -458,9 +463,18 @@ static void got_files(struct saver *saver, int source, int length)
     mem_free(list);
 }
 
+/* A restart does not repeat the work before the commit, so its files must be here first. */
 static void complete_draft(struct saver *saver)
 {
     struct wr files = {0};
+    if (saver->request->fetch_files) {
+        saver->request->fetch_files(&saver->store.error);
+        job_files_bring_home(&saver->files);
+    }
+    if (saver->store.error.length > 0) {
+        store_drop_draft(&saver->store);
+        return;
+    }
     job_files_end_draft(&saver->files, saver->job.size, &files);
     store_complete(&saver->store, written_reader(&files));
     wr_fini(&files);

@@ -18,6 +18,7 @@ struct saver *saver_open(const struct checkpoint_request *request, int size);
 void saver_close(struct saver *saver, bool is_good, bool may_go_on);
 /* True under --restart if no member has announced its end, so that all may have been killed. */
 bool saver_misses_end(const struct saver *saver);
+bool saver_has_checkpoint(const struct saver *saver);
 /* Call under --restart when all tasks have ended after a loss. Prints how much work is lost, and
  * prepares the next spawn. Returns false after printing why the tasks must not start again. */
 bool saver_restart(struct saver *saver);

@@ -48,6 +48,7 @@ static const char options_page[] =
     "  -l, --label                begin each line with the number of its task\n"
     "      --copy                 run your build even if a host has another build\n"
     "      --copy-folder          send this folder to hosts that do not share it\n"
+    "      --same-path            and show that copy at the path that it has here\n"
     "      --checkpoint DIR       store a team's state in DIR, and resume from it\n"
     "      --restart              after a loss, start all tasks again from DIR\n"
     "      --checkpoint-every T   store it at this interval, such as 90 or 10m\n"
@@ -82,11 +83,22 @@ static const char python_page[] =
 
 static const char *const topics[][2] = {{"options", options_page}, {"python", python_page}};
 
-static const char *const options[] = {
-    "--help",       "--version",          "--slurm",           "-np",
-    "--hosts",      "--hostfile",         "--label",           "--kill-on-bad-exit",
-    "--copy",       "--copy-folder",      "--no-local",        "--restart",
-    "--checkpoint", "--checkpoint-every", "--checkpoint-force"};
+static const char *const options[] = {"--help",
+                                      "--version",
+                                      "--slurm",
+                                      "-np",
+                                      "--hosts",
+                                      "--hostfile",
+                                      "--label",
+                                      "--kill-on-bad-exit",
+                                      "--copy",
+                                      "--copy-folder",
+                                      "--same-path",
+                                      "--no-local",
+                                      "--restart",
+                                      "--checkpoint",
+                                      "--checkpoint-every",
+                                      "--checkpoint-force"};
 
 bool usage_answer(const char *word)
 {

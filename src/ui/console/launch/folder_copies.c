@@ -1,63 +1,121 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Starts `pvm-run --hold`, and waits for its end. */
+/* The tasks get the table of the present hosts too. By it daemons find a relative program, and those
+ * of release 4.2.0 the copy. */
 #include "console/launch/folder_copies.h"
 
 #include "console/commands/cmds.h"
+#include "console/common/inquire.h"
 #include "publish/host_table.h"
-#include "run/util/text.h"
+#include "run/protocol/folder_client.h"
 
-#include <stdio.h>
 #include <stdlib.h>
-#include <sys/socket.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
-static pid_t holder_pid;
-static FILE *holder;
-static bool has_table;
+enum { LEVEL_WITH_TABLE = 12 }; /* of the daemons: base/owner.h */
+
+static struct folder_client client;
+
+/* Frees |answer|. */
+static void explain_failures(struct strbuf *answer)
+{
+    WORDS_EACH(word, answer)
+        if (*word == FOLDER_FAILURE)
+            out_explain("%s", word + 1);
+    strbuf_fini(answer);
+}
+
+static void fetch_files(struct strbuf *error)
+{
+    struct strbuf answer = {0};
+    if (!folder_client_ask(&client, "fetch *", &answer))
+        text_fail(error, "%s", folder_answer_find(&answer, FOLDER_FAILURE));
+    strbuf_fini(&answer);
+}
+
+static bool check_level(int level, const char *options, const char *release)
+{
+    if (inquire_level() >= level)
+        return true;
+    out_explain(
+        "%s needs PVM %s on all hosts; `pvm conf` shows their versions, and after `pvm halt` "
+        "the next start has this one",
+        options, release);
+    return false;
+}
+
+bool folder_copies_check(struct launch *launch)
+{
+    unsetenv(FOLDER_VARIABLE); /* this console may be a task of another */
+    if (!launch->copies_folder)
+        return true;
+    launch->checkpoint.fetch_files = fetch_files;
+    if (launch->has_same_path)
+        return check_level(FOLDER_LEVEL, "--same-path", "4.3.0");
+    if (launch->checkpoint.folder)
+        return check_level(FOLDER_LEVEL, "--copy-folder with --checkpoint", "4.3.0");
+    return check_level(LEVEL_WITH_TABLE, "--copy-folder", "4.2.0");
+}
+
+static void execute_service(char **words)
+{
+    helper_exec(0, NULL, (int)str_list_length((const char *const *)words), words);
+}
+
+static bool start_service(const struct launch *launch, struct strbuf *answer)
+{
+    struct strbuf options = {0};
+    if (launch->has_same_path)
+        words_add(&options, "--same-path");
+    if (launch->saver) {
+        words_add(&options, "--leave-out");
+        text_addf(&options, "%s/" STORE_NAME "%c", launch->checkpoint.folder, 0);
+    }
+    /* The results so far are no inputs: they have no limit, and members here continue them. */
+    if (launch->has_loss || (launch->saver && saver_has_checkpoint(launch->saver))) {
+        words_add(&options, "--any-size");
+        words_add(&options, "--no-edits");
+    }
+    words_add(&options, "--");
+    for (char **word = launch->argv; *word; word++)
+        words_add(&options, *word);
+    const bool is_started = folder_client_start(&client, &options, execute_service, answer);
+    strbuf_fini(&options);
+    return is_started;
+}
 
 bool folder_copies_open(struct launch *launch)
 {
-    struct strbuf words = {0};
-    size_t size_bytes;
-    int ends[2];
-    text_addf(&words, "run%c--hold%c-S", 0, 0);
-    HOST_TABLE_EACH(host) {
-        text_addf(&words, "%s,", host->hi_name);
-        set_add(&launch->used_hosts, (uint32_t)host->hi_tid);
+    struct strbuf request = {0}, answer = {0};
+    if (!launch->copies_folder)
+        return true;
+    text_addf(&request, "prepare");
+    HOST_TABLE_EACH(host)
+        text_addf(&request, " %s", host->hi_name);
+    const bool is_ready = start_service(launch, &answer) &&
+                          folder_client_ask(&client, request.text, &answer);
+    if (is_ready) {
+        folder_answer_table(&answer, &launch->folders);
+        need_memory(setenv(FOLDER_VARIABLE, folder_answer_find(&answer, FOLDER_VALUE), 1) == 0);
+    } else {
+        folder_client_close(&client);
     }
-    launch->compared_count = launch->used_hosts.count;
-    text_addf(&words, "%c--%c", 0, 0);
-    for (char **word = launch->argv; *word; word++)
-        if (!str_has_prefix(*word, ":::"))
-            words_add(&words, *word);
-    if (socketpair(AF_UNIX, SOCK_STREAM, 0, ends) < 0 || (holder_pid = fork()) < 0) {
-        perror("pvm: pvm-run cannot be started; see `ulimit -a`");
-        exit(1);
-    }
-    if (holder_pid == 0) {
-        close(ends[0]);
-        dup2(ends[1], STDIN_FILENO);
-        dup2(ends[1], STDOUT_FILENO);
-        close(ends[1]);
-        helper_exec(0, NULL, (int)words_count(&words), words_array(&words));
-        _exit(1);
-    }
-    close(ends[1]);
-    strbuf_fini(&words);
-    holder = fdopen(ends[0], "r");
-    need_memory(holder != NULL);
-    has_table = getdelim(&launch->folders, &size_bytes, '\0', holder) > 0 && feof(holder);
-    return has_table;
+    explain_failures(&answer);
+    strbuf_fini(&request);
+    return is_ready;
 }
 
-bool folder_copies_close(struct launch *launch)
+bool folder_copies_close(struct launch *launch, bool is_repeated)
 {
-    int status = 1;
-    fclose(holder);
-    waitpid(holder_pid, &status, 0);
-    free(launch->folders);
-    if (status != 0 && has_table)
+    struct strbuf answer = {0};
+    if (!client.pid)
+        return true;
+    const bool is_whole = !launch->is_cut_off &&
+                          folder_client_ask(&client, is_repeated ? "end" : "end *", &answer);
+    if (!launch->is_cut_off)
+        folder_client_close(&client);
+    explain_failures(&answer);
+    if (!is_whole)
         out_explain("not all files of --copy-folder have come back");
-    return status == 0;
+    strbuf_fini(&launch->folders);
+    unsetenv(FOLDER_VARIABLE);
+    return is_whole;
 }

@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* --copy-folder: a child of the console holds the copies (run/controller/hold.h). Both calls block,
- * and return false after the cause was printed. */
+/* --copy-folder: each start of the tasks has a service of its own (base/folder_service.h). So at a
+ * restart the files come back, are taken back to the commit here, and go out again. The calls block,
+ * do nothing without the option, and return false after printing the cause. */
 #ifndef CONSOLE_LAUNCH_FOLDER_COPIES_H
 #define CONSOLE_LAUNCH_FOLDER_COPIES_H
 
 #include "console/launch/launch.h"
 
+/* Call it before the checkpoint is opened. */
+bool folder_copies_check(struct launch *launch);
 /* Gives each present host a copy unless it shares the folder, and sets |launch->folders|. */
 bool folder_copies_open(struct launch *launch);
-/* Brings the changes back. Call it also if the first call has failed. */
-bool folder_copies_close(struct launch *launch);
+/* Brings the changes back. A lost copy is no failure if its work |is_repeated|. */
+bool folder_copies_close(struct launch *launch, bool is_repeated);
 
 #endif

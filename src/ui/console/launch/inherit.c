@@ -4,6 +4,7 @@
 
 #include "base/checkpoint.h"
 #include "base/environment.h"
+#include "base/folder_service.h"
 #include "base/owner.h"
 #include "run/util/text.h"
 #include "settings/settings.h"
@@ -40,7 +41,7 @@ static void set_variable(const char *name, struct strbuf *value)
     strbuf_fini(value);
 }
 
-static void set_owner(int tid, const char *directory)
+void inherit_set_owner(int tid, const char *directory)
 {
     struct owner owner = {
         .tid = (uint32_t)tid, .parts_streams = parts_streams(), .directory = directory};
@@ -66,6 +67,8 @@ static void set_lists(void)
                 "%s%sPVM_BIND:" OWNER_VARIABLE ":" OWNER_LOGIN ":" OWNER_FIRST ":" OWNER_SLOTS "%s",
                 given ? given : "", given ? ":" : "",
                 getenv(CHECKPOINT_VARIABLE) ? ":" CHECKPOINT_VARIABLE : "");
+    if (getenv(FOLDER_VARIABLE)) /* the library of an earlier release does not pass it on */
+        strbuf_addf(&names, ":" FOLDER_VARIABLE);
     unsetenv("PVM_EXPORT");
     for (char **variable = environ; *variable; variable++) {
         if (!environment_is_of_host(*variable))
@@ -77,11 +80,10 @@ static void set_lists(void)
     set_variable("PVM_EXPORT", &names);
 }
 
-int inherit_export(int tid, const char *directory)
+int inherit_export(void)
 {
     unsetenv("PVM_INDEX"); /* this console may be a task of another */
     unsetenv("PVM_COUNT");
     set_lists();
-    set_owner(tid, directory);
     return setenv(OWNER_FIRST, inherit_has_input() ? "input" : "", 1);
 }

@@ -7,7 +7,9 @@
 #include <stdbool.h>
 
 /* Sets these variables and PVM_EXPORT for the next spawn. Returns -1 without memory. */
-int inherit_export(int tid, const char *directory);
+int inherit_export(void);
+/* Sets OWNER_VARIABLE. Call it before each start. */
+void inherit_set_owner(int tid, const char *directory);
 /* False if standard input is /dev/null. */
 bool inherit_has_input(void);
 

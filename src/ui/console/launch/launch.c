@@ -29,8 +29,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { LEVEL_WITH_COPIES = 12 }; /* of the daemons, for the table of base/owner.h */
-
 /* ---- the command line ---- */
 
 static bool take_flag(struct launch *launch, const char *word)
@@ -41,6 +39,8 @@ static bool take_flag(struct launch *launch, const char *word)
         launch->always_copies = true;
     else if (str_equal(word, "--copy-folder"))
         launch->copies_folder = true;
+    else if (str_equal(word, "--same-path"))
+        launch->copies_folder = launch->has_same_path = true;
     else if (text_is_listed(word, "--no-local --nolocal -nolocal"))
         launch->hosts.no_local = true;
     else if (text_is_listed(word, "-K -K1 --kill-on-bad-exit --kill-on-bad-exit=1"))
@@ -210,9 +210,6 @@ bool launch_prepare(struct launch *launch)
         out_explain("%s is an MPI program, and each copy would run alone; start it with mpirun or "
                     "srun",
                     program);
-    else if (launch->copies_folder && launch->checkpoint.folder)
-        out_explain("--copy-folder brings files back only at the end, so a checkpoint would lack "
-                    "them; leave out one of the two, or work in a folder that all hosts share");
     else if ((job_hosts_are_named(&launch->hosts) || launch->checkpoint.folder) && !launch->count &&
              !getenv("SLURM_JOB_ID"))
         out_explain("the number of tasks is unknown; write `-np N` before %s", program);
@@ -282,18 +279,17 @@ static int spawn_tasks(const struct console *console, struct launch *launch, int
     /* With copies, each daemon knows the folder, and looks there for a relative program. */
     if (!getcwd(folder, sizeof(where) - strlen(where)))
         *folder = '\0';
-    if (launch->folders) {
+    if (launch->copies_folder) {
         lead_into_copy(launch->program, folder);
         *folder = '\0';
     }
-    const bool is_relative = program_is_relative_path(launch->program) && !launch->folders;
+    const bool is_relative = program_is_relative_path(launch->program) && !launch->copies_folder;
     str_format(path, sizeof(path), "%s/%s", folder, launch->program);
     const bool is_restart = launch->has_loss;
     launch->has_loss = false;
-    if (!is_restart &&
-        ((launch->always_copies && paths_copy_always() < 0) ||
-         inherit_export(console->tid, launch->folders ? launch->folders : folder) < 0))
+    if (!is_restart && ((launch->always_copies && paths_copy_always() < 0) || inherit_export() < 0))
         return PvmNoMem;
+    inherit_set_owner(console->tid, launch->copies_folder ? strbuf_text(&launch->folders) : folder);
     job_hosts_export_slots(&launch->hosts);
     pvm_setopt(PvmOutputTid, console->tid);
     pvm_setopt(PvmOutputContext, 0);
@@ -356,26 +352,12 @@ static int run_tasks(struct console *console, struct launch *launch, int count, 
     return 1;
 }
 
-int launch_run(struct console *console, struct launch *launch)
+/* Under --restart it starts the tasks again after each loss. Returns the exit status. */
+static int run_until_done(struct console *console, struct launch *launch, int count, int *tids)
 {
-    const int count = job_hosts_check(&launch->hosts) ? count_tasks(console, launch) : 0;
-    if (!count || !open_saver(launch, count))
-        return 1;
-    if (launch->copies_folder && inquire_level() < LEVEL_WITH_COPIES) {
-        out_explain("--copy-folder needs PVM 4.2.0 on all hosts; `pvm conf` shows their versions, "
-                    "and after `pvm halt` the next start has this one");
-        return 1;
-    }
-    warn_of_colon(launch);
-    warn_of_cgroup(console);
-    paths_warn_of_hidden(launch->argv[-1]);
-    int *tids = allocate((size_t)count, sizeof(*tids));
-    keep_arrived(true);
-    int status = 1;
-    const bool may_start = !launch->copies_folder || folder_copies_open(launch);
-    while (may_start) {
+    while (folder_copies_open(launch)) {
         const int64_t began_ms = clock_monotonic_ms();
-        status = run_tasks(console, launch, count, tids);
+        int status = run_tasks(console, launch, count, tids);
         /* A wrapping script such as `program | tee log` hides the signal. */
         if (status == 0 && !launch->end_signal && launch->saver &&
             saver_misses_end(launch->saver)) {
@@ -383,13 +365,27 @@ int launch_run(struct console *console, struct launch *launch)
             status = 1;
             launch->has_loss = true;
         }
+        if (!folder_copies_close(launch, launch->has_loss))
+            return status ? status : 1;
         if (!launch->has_loss || !saver_restart(launch->saver))
-            break;
+            return status;
         job_hosts_readd(&launch->hosts, began_ms);
         saver_roll_back(launch->saver);
     }
-    if (launch->copies_folder && !folder_copies_close(launch) && status == 0)
-        status = 1;
+    return 1;
+}
+
+int launch_run(struct console *console, struct launch *launch)
+{
+    const int count = job_hosts_check(&launch->hosts) ? count_tasks(console, launch) : 0;
+    if (!count || !folder_copies_check(launch) || !open_saver(launch, count))
+        return 1;
+    warn_of_colon(launch);
+    warn_of_cgroup(console);
+    paths_warn_of_hidden(launch->argv[-1]);
+    int *tids = allocate((size_t)count, sizeof(*tids));
+    keep_arrived(true);
+    const int status = run_until_done(console, launch, count, tids);
     saver_close(launch->saver, status == 0 && !launch->end_signal,
                 launch->has_lost_daemon || launch->is_cut_off);
     keep_arrived(false);

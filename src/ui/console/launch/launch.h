@@ -29,8 +29,8 @@ struct launch {
     struct map used_hosts; /* the tids of the daemons that have had a task */
     size_t compared_count; /* the first so many: console/launch/own_folders.h */
     bool always_copies;  /* --copy */
-    bool copies_folder;
-    char *folders; /* then the table of base/owner.h */
+    bool copies_folder, has_same_path;
+    struct strbuf folders; /* then the table of base/owner.h */
     bool has_labels;
     bool has_read_input;  /* up to its end */
     bool has_loss;        /* after follow(): under --restart, the tasks must start again */

@@ -2,6 +2,7 @@
 /* Asks first without an inventory, so the folder is listed only for a host that has its own. */
 #include "console/launch/own_folders.h"
 
+#include "base/folder_service.h"
 #include "console/common/inquire.h"
 #include "console/common/out.h"
 #include "run/util/text.h"
@@ -40,6 +41,8 @@ static const char *compare_host(const struct owned *owned, int host, struct strb
 void own_folders_compare(const struct owned *owned, struct launch *launch)
 {
     struct strbuf topic = {0}, line = {0}, last = {0};
+    if (launch->copies_folder)
+        launch->compared_count = launch->used_hosts.count;
     while (launch->compared_count < launch->used_hosts.count && !owned->is_halted) {
         const int host = (int)launch->used_hosts.entries[launch->compared_count++].key;
         if (host == pvm_tidtohost(owned->console->tid))
@@ -57,7 +60,7 @@ void own_folders_compare(const struct owned *owned, struct launch *launch)
         out_explain("%s: %s. So tasks may read other files than yours, and the files that they "
                     "write do not come back; if they use files, %s",
                     line.text, last.text,
-                    launch->checkpoint.folder
+                    launch->checkpoint.folder && inquire_level() < FOLDER_LEVEL
                         ? "leave these to member 0, or work in a folder that all hosts share"
                         : "give --copy-folder");
     strbuf_fini(&topic);

@@ -1,0 +1,294 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Obeys the records of the service, one after the other. */
+#include "run/copies/agent.h"
+
+#include "run/copies/live_tree.h"
+#include "run/copies/part.h"
+#include "run/protocol/copy_records.h"
+#include "run/protocol/machine.h"
+#include "run/util/folder.h"
+#include "run/util/same_path.h"
+#include "run/worker/way_out.h"
+#include "settings/places.h"
+#include "system/proctable.h"
+
+#include <pvm3.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { LOOK_US = 100 * US_PER_MS };
+
+struct agent {
+    int service;
+    struct folder_address address;
+    struct strbuf arguments; /* word list: of the tasks */
+    struct workplace place;
+    char scratch_path[PATH_BYTES];
+    struct live_tree tree;
+    struct sender sender;
+    struct strbuf failure; /* of the files that are on their way back */
+    struct map users;      /* the pids of COPY_USER that still run */
+    uint64_t user_count, look_us;
+    bool is_returning;
+    bool has_unstored; /* changes were sent, and may not be on the user's disk */
+    bool is_finished;  /* the last recall has found no process in the copy */
+    bool is_over;
+};
+
+/* Sends the problem instead, if there is one. */
+static void answer(struct agent *agent, int type, const char *text)
+{
+    const struct strbuf *problem = &agent->place.problem;
+    if (problem->length > 0)
+        copy_put(&agent->sender.batch, RECORD_UNFIT, 0, problem->text);
+    else
+        copy_put(&agent->sender.batch, type, 0, text);
+}
+
+/* ---- the folder comes ---- */
+
+static void begin(struct agent *agent, const struct record *record)
+{
+    struct workplace *place = &agent->place;
+    char path[PATH_BYTES];
+    agent->arguments = record_text(record);
+    need_memory(folder_address_parse(&agent->address, agent->arguments.text));
+    text_drop(&agent->arguments, strlen(agent->arguments.text) + 1);
+    place->folders = agent->address.names;
+    place->has_folder = folder_find(&place->folders, path);
+    place->setup.has_same_path = agent->address.has_same_path;
+    place->scratch.folder = place->folders.text;
+    place->scratch.same_names = place->setup.has_same_path ? &place->folders : NULL;
+    if (!part_find_source(&agent->address, path))
+        *path = '\0';
+    else if (place->setup.has_same_path && same_path_is_needed(&place->folders, path))
+        same_path_try(&place->folders, path, &place->problem);
+    answer(agent, COPY_PLACE, path);
+}
+
+/* Tree 0 stays empty. It is the working directory that run/worker/way_out.h expects. */
+static void make_scratch(struct workplace *place)
+{
+    char parent[PLACE_PATH_BYTES];
+    struct strbuf refusals = {0};
+    if (places_make(PLACE_STATE, &(size_t){0}, AGENT_COPIES, 0, parent, &refusals) &&
+        realpath(parent, place->scratch.parent)) {
+        scratch_furnish(&place->scratch, 0, place->here);
+        (void)!chdir(place->here);
+    } else {
+        text_fail(&place->problem,
+                  "it has no place for a copy (%s); set XDG_STATE_HOME in ~/.pvmprofile there",
+                  strbuf_text(&refusals));
+    }
+    strbuf_fini(&refusals);
+}
+
+static void take_inventory(struct agent *agent, const struct record *record)
+{
+    if (!*agent->scratch_path)
+        make_scratch(&agent->place);
+    if (agent->place.problem.length > 0)
+        answer(agent, RECORD_UNFIT, "");
+    else
+        live_tree_take_inventory(&agent->tree, record);
+}
+
+static void complete_copy(struct agent *agent, bool may_ask)
+{
+    struct workplace *place = &agent->place;
+    const bool is_first = !agent->tree.slot;
+    if (!folder_copy_check(&place->copy) && may_ask) {
+        answer(agent, COPY_AGAIN, "");
+        return;
+    }
+    if (is_first)
+        way_out_check_values(place, &agent->arguments);
+    if (place->problem.length == 0)
+        live_tree_furnish(&agent->tree);
+    if (place->scratch.is_damaged)
+        text_fail(&place->problem, "files have vanished from its cache %s; start again",
+                  place->scratch.cache);
+    if (place->problem.length == 0 && is_first && place->setup.has_same_path)
+        same_path_try(&place->folders, agent->tree.path, &place->problem);
+    if (place->problem.length == 0 && is_first && place->has_folder && !place->setup.has_same_path)
+        copy_put(place->batch, COPY_HAS_OWN, 0, "");
+    answer(agent, COPY_READY, agent->tree.path);
+}
+
+/* ---- changes go back ---- */
+
+static void begin_return(struct agent *agent, unsigned flags)
+{
+    const char *user = flags & RECALL_LAST ? part_await_users(agent->tree.path) : NULL;
+    if (user)
+        record_put_note(&agent->sender.batch,
+                        "%s still runs in the copy, so its further files stay there, in %s; let "
+                        "your program wait for it",
+                        user, agent->tree.path);
+    agent->is_finished = flags & RECALL_LAST && !user;
+    live_tree_gather(&agent->tree, flags, &agent->sender, &agent->failure);
+    agent->is_returning = agent->has_unstored = true;
+}
+
+/* A cleaner may have struck until the last file was read. */
+static void end_return(struct agent *agent)
+{
+    struct scratch *scratch = &agent->place.scratch;
+    way_out_check_host(&agent->place, &agent->failure);
+    if (scratch_is_damaged(scratch)) {
+        text_cut(&agent->failure, 0);
+        text_addf(&agent->failure,
+                  "a cleaner has removed files of the copy from %s, so results may be wrong or "
+                  "missing; set XDG_STATE_HOME in ~/.pvmprofile there, and start again",
+                  scratch->parent);
+    }
+    copy_put(&agent->sender.batch, COPY_RECALLED, scratch->is_damaged,
+             strbuf_text(&agent->failure));
+    strbuf_fini(&agent->failure);
+    agent->is_returning = false;
+}
+
+static void look_at_users(struct agent *agent)
+{
+    for (size_t i = agent->users.count; i-- > 0;)
+        if (!proctable_runs((pid_t)agent->users.entries[i].key))
+            map_remove(&agent->users, agent->users.entries[i].key);
+    if (agent->users.count == 0)
+        copy_put(&agent->sender.batch, COPY_IDLE, agent->user_count, "");
+    agent->look_us = now_us() + LOOK_US;
+}
+
+/* ---- the loop ---- */
+
+static void take_record(struct agent *agent, const struct record *record)
+{
+    switch ((int)record->type) {
+    case COPY_BEGIN:
+        begin(agent, record);
+        break;
+    case RECORD_FOLDER:
+        take_inventory(agent, record);
+        break;
+    case RECORD_FILE_DATA:
+        copy_put(&agent->sender.batch, RECORD_ACK, rd_left(&record->body), "");
+        scratch_take(&agent->place.scratch, record);
+        break;
+    case RECORD_FILE_BEGIN:
+    case RECORD_FILE_END:
+        scratch_take(&agent->place.scratch, record);
+        break;
+    case RECORD_CHECK:
+        complete_copy(agent, record->number != 0);
+        break;
+    case RECORD_ACK:
+        agent->sender.unacknowledged_bytes -= record->number;
+        break;
+    case COPY_GONE:
+        text_add_rest(&agent->tree.gone, record->body);
+        break;
+    case COPY_SPARED:
+        set_add(&agent->tree.spared, record->number);
+        break;
+    case COPY_RECALL:
+        begin_return(agent, (unsigned)record->number);
+        break;
+    case COPY_WHOLE:
+        live_tree_send_again(&agent->tree, record->number);
+        break;
+    case COPY_STORED:
+        agent->has_unstored = false;
+        break;
+    case COPY_LIST:
+        live_tree_list(&agent->tree);
+        answer(agent, COPY_READY, agent->tree.path);
+        break;
+    case COPY_USER:
+        set_add(&agent->users, record->number);
+        agent->user_count++;
+        agent->look_us = now_us() + LOOK_US;
+        break;
+    case COPY_QUIT:
+        agent->is_over = true;
+        break;
+    default:
+        break;
+    }
+}
+
+/* A file that cannot be read does not keep the others back. */
+static void send_batch(struct agent *agent)
+{
+    struct sender *sender = &agent->sender;
+    for (bool has_failed = true; has_failed;) {
+        struct strbuf failure = {0};
+        sender_fill(sender, &failure);
+        has_failed = failure.length > 0;
+        text_fail(&agent->failure, "%s", strbuf_text(&failure));
+        strbuf_fini(&failure);
+    }
+    if (agent->is_returning && list_is_empty(&sender->files))
+        end_return(agent);
+    if (sender->batch.length > 0)
+        agent->is_over |= batch_send(agent->service, sender->batch.text, sender->batch.length) < 0;
+    text_cut(&sender->batch, 0);
+}
+
+static void take_message(struct agent *agent)
+{
+    struct strbuf inbox = {0};
+    struct record record;
+    int tag, source;
+    const int message = pvm_nrecv(-1, -1);
+    if (message == 0)
+        part_wait(-1, ms_until(agent->look_us));
+    else if (pvm_bufinfo(message, NULL, &tag, &source) < 0 || (tag == TAG_TASK_EXIT && source < 0))
+        agent->is_over = true;
+    else if (tag == TAG_BATCH && source == agent->service)
+        batch_unpack(&inbox);
+    for (struct rd batch = text_reader(&inbox); record_next(&batch, &record);)
+        take_record(agent, &record);
+    strbuf_fini(&inbox);
+}
+
+static bool must_stay(struct agent *agent)
+{
+    if (!agent->tree.slot)
+        return false;
+    return agent->has_unstored || (!agent->is_finished && (part_has_users(agent->tree.path) ||
+                                                           live_tree_list(&agent->tree)));
+}
+
+int agent_serve(int service)
+{
+    static struct agent agent;
+    struct workplace *place = &agent.place;
+    agent.service = service;
+    agent.look_us = NEVER;
+    agent.tree.place = place;
+    sender_init(&agent.sender);
+    place->batch = &agent.sender.batch;
+    place->setup.returns_new_files = place->setup.keeps_copy = true;
+    place->scratch = (struct scratch){
+        .path = agent.scratch_path, .problem = &place->problem, .lock_fd = -1};
+    agent.is_over = pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &service) < 0;
+    while (!agent.is_over && !signal_to_end()) {
+        take_message(&agent);
+        if (agent.look_us <= now_us())
+            look_at_users(&agent);
+        if (!agent.is_over)
+            send_batch(&agent);
+    }
+    scratch_close(&place->scratch);
+    if (*agent.scratch_path && !must_stay(&agent))
+        scratch_remove(agent.scratch_path);
+    if (place->setup.has_same_path)
+        same_path_release(&place->folders);
+    pvm_exit();
+    return 0;
+}
+
+int agent_main(void)
+{
+    return part_enrol() < 0 ? EXIT_TROUBLE : agent_serve(pvm_parent());
+}

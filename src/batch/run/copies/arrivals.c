@@ -1,0 +1,230 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Rewrites the notes of whole files on their way into the spool, and appends the ends itself. */
+#include "run/copies/arrivals.h"
+
+#include "base/hash.h"
+#include "base/mem.h"
+#include "os/inventory.h"
+#include "run/files/replaced.h"
+#include "run/files/returned.h"
+#include "run/util/tree.h"
+#include "system/descriptors.h"
+#include "system/open_file.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <unistd.h>
+
+struct appending {
+    struct arrivals *arrivals;
+    struct file_note note;
+    const char *path;
+    int fd; /* -1 = the present end is passed over */
+};
+
+static void note_fini(struct file_note *note)
+{
+    strbuf_fini(&note->name);
+    strbuf_fini(&note->linked);
+}
+
+static const char *path_of(const struct arrivals *arrivals, const char *name)
+{
+    const char *alias = map_get(&arrivals->aliases, path_key(name));
+    return alias ? alias : name;
+}
+
+/* ---- whose state a file is ---- */
+
+static uint64_t state_key(const char *name)
+{
+    struct stat status;
+    return hash_text(lstat(name, &status) == 0 ? file_stamp(&status) : 0, name);
+}
+
+bool depot_has_returned(const struct depot *depot, const char *name)
+{
+    return map_get_flags(&depot->returned, state_key(name)) != 0;
+}
+
+static bool is_own(const struct arrivals *arrivals, const char *path, const struct stat *status)
+{
+    const struct stat *own = map_get(&arrivals->own, path_key(path));
+    return own && file_stamp(own) == file_stamp(status);
+}
+
+static void note_own(struct arrivals *arrivals, const char *path)
+{
+    lstat(path, entry_make(&arrivals->own, path_key(path), sizeof(struct stat)));
+}
+
+static enum kinship find_kinship(void *context, const struct file_note *note,
+                                 const struct stat *ours)
+{
+    const struct arrivals *arrivals = context;
+    const struct depot *depot = arrivals->depot;
+    if (is_own(arrivals, note->name.text, ours))
+        return KIN_OWN;
+    if (note->sent_mtime_ns != file_mtime_ns(ours) ||
+        !offer_has_state(&depot->offer, note->name.text, ours))
+        return KIN_UNKNOWN;
+    return depot->is_scratch ? KIN_OWN : KIN_SENT;
+}
+
+static void set_alias(struct arrivals *arrivals, const char *name, const char *path)
+{
+    uint64_t key = path_key(name);
+    for (size_t i = 0; i < arrivals->aliases.count; i++)
+        if (str_equal(arrivals->aliases.entries[i].value, name))
+            key = arrivals->aliases.entries[i].key;
+    char *alias = mem_strdup(path);
+    mem_free(map_remove(&arrivals->aliases, key));
+    need_memory(alias && map_put(&arrivals->aliases, key, alias) == 0);
+}
+
+/* An equal file that was there becomes the copy's own only if it was that before. */
+static void note_stored(void *context, const struct returned_file *file)
+{
+    struct arrivals *arrivals = context;
+    if (file->is_draft || map_get(&arrivals->own, path_key(file->path)))
+        note_own(arrivals, file->path);
+    if (!str_equal(file->path, file->name))
+        set_alias(arrivals, file->name, file->path);
+    set_add(&arrivals->depot->returned, state_key(file->path));
+}
+
+void arrivals_forget_aliases(struct arrivals *arrivals)
+{
+    map_free_values(&arrivals->aliases);
+}
+
+/* ---- records ---- */
+
+/* The time of a link that was stored here is not that on its host. */
+static void adapt_note(const struct arrivals *arrivals, struct file_note *note)
+{
+    const char *alias = map_get(&arrivals->aliases, path_key(note->name.text));
+    struct stat ours;
+    if (alias && (note->role == FILE_REMOVED || !S_ISDIR(note->mode))) {
+        text_cut(&note->name, 0);
+        text_addf(&note->name, "%s", alias);
+    }
+    if (lstat(note->name.text, &ours) == 0 && is_own(arrivals, note->name.text, &ours))
+        note->sent_mtime_ns = file_mtime_ns(&ours);
+}
+
+static void begin_file(struct arrivals *arrivals, struct rd body, struct strbuf *bytes)
+{
+    struct file_note note = {0};
+    if (file_note_read(body, &note)) {
+        offer_note_name(&arrivals->depot->offer, note.name.text);
+        if (note.role == FILE_REMOVED)
+            set_add(&arrivals->depot->returned, hash_text(0, note.name.text));
+        if (note.role == FILE_REMOVED || !S_ISDIR(note.mode))
+            words_add(&arrivals->names, note.name.text);
+        arrivals->is_in_end = note.start_digest != 0;
+        if (!arrivals->is_in_end)
+            adapt_note(arrivals, &note);
+        file_note_put(bytes, 0, &note);
+    }
+    note_fini(&note);
+}
+
+void arrivals_take(struct arrivals *arrivals, const struct record *record, struct strbuf *error)
+{
+    struct strbuf bytes = {0};
+    if (record->type == RECORD_FILE_BEGIN)
+        begin_file(arrivals, record->body, &bytes);
+    else
+        record_put(&bytes, record->type, 0, record->body.at, rd_left(&record->body));
+    struct spool *spool = arrivals->is_in_end ? &arrivals->ends
+                                              : &arrivals->job.streams[STREAM_FILES].spool;
+    if (!arrivals->has_gap &&
+        spool_add(&arrivals->depot->spools, spool, bytes.text, bytes.length) < 0)
+        arrivals->has_gap = fail_to_write(error, temporary_folder()) < 0;
+    strbuf_fini(&bytes);
+}
+
+/* ---- new ends ---- */
+
+/* Returns -1 unless ours is the beginning of the file, and only this copy continues it. */
+static int open_to_append(const struct appending *appending)
+{
+    const struct file_note *note = &appending->note;
+    const char *path = appending->path;
+    struct stat ours;
+    if (lstat(path, &ours) < 0 || !S_ISREG(ours.st_mode) || ours.st_nlink > 1 ||
+        (uint64_t)ours.st_size != note->start_bytes || open_file_is_written(path) ||
+        inventory_digest(path, &ours) != note->start_digest)
+        return -1;
+    if (!is_own(appending->arrivals, path, &ours) && replaced_keep_copy(path) < 0)
+        return -1;
+    return open(path, O_WRONLY | O_APPEND | O_CLOEXEC);
+}
+
+static int end_append(struct appending *appending)
+{
+    struct depot *depot = appending->arrivals->depot;
+    const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT},
+                                      timespec_of_ns(appending->note.mtime_ns)};
+    futimens(appending->fd, times);
+    const int status = close(appending->fd);
+    appending->fd = -1;
+    note_own(appending->arrivals, appending->path);
+    set_add(&depot->returned, state_key(appending->path));
+    words_add(&depot->syncs.paths, appending->path);
+    return status;
+}
+
+static int append_record(void *context, const struct record *record)
+{
+    struct appending *appending = context;
+    if (record->type == RECORD_FILE_BEGIN) {
+        fd_close(&appending->fd);
+        note_fini(&appending->note);
+        file_note_read(record->body, &appending->note);
+        appending->path = path_of(appending->arrivals, appending->note.name.text);
+        appending->fd = open_to_append(appending);
+        if (appending->fd < 0)
+            set_add(&appending->arrivals->again, appending->note.source);
+        return 0;
+    }
+    if (appending->fd < 0)
+        return 0;
+    if (record->type == RECORD_FILE_END)
+        return end_append(appending);
+    return write_all(appending->fd, record->body.at, rd_left(&record->body));
+}
+
+static void append_ends(struct arrivals *arrivals, struct strbuf *error)
+{
+    struct appending appending = {.arrivals = arrivals, .path = temporary_folder(), .fd = -1};
+    if (file_records_read(&arrivals->depot->spools, &arrivals->ends, append_record, &appending) < 0)
+        fail_to_write(error, appending.path);
+    fd_close(&appending.fd);
+    note_fini(&appending.note);
+}
+
+void arrivals_store(struct arrivals *arrivals, bool is_damaged, struct strbuf *error)
+{
+    struct depot *depot = arrivals->depot;
+    struct strbuf failure = {0};
+    const struct destination to = {.spools = &depot->spools,
+                                   .syncs = &depot->syncs,
+                                   .display = &depot->display,
+                                   .error = &failure,
+                                   .fate = is_damaged ? FATE_SUPERSEDED : FATE_COUNTS,
+                                   .note = note_stored,
+                                   .kinship = find_kinship,
+                                   .context = arrivals};
+    if (!arrivals->has_gap)
+        returned_store(&to, &arrivals->job);
+    if (!arrivals->has_gap && !is_damaged)
+        append_ends(arrivals, &failure);
+    if (arrivals->names.length + depot->syncs.paths.length > 0)
+        sync_batch_commit(&depot->syncs, &failure);
+    spool_clear(&depot->spools, &arrivals->job.streams[STREAM_FILES].spool);
+    spool_clear(&depot->spools, &arrivals->ends);
+    text_fail(error, "%s", strbuf_text(&failure));
+    strbuf_fini(&failure);
+}

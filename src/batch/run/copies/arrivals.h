@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Stores the files that come back from one copy, by the rules of run/files/returned.h. Unlike a job,
+ * a copy returns a file again and again, which needs three more rules:
+ *
+ *   - A file replaces its own earlier state without a backup. The tasks have overwritten that.
+ *   - A file that was stored beside its name goes on under that other name, until a sync.
+ *   - The new end of a file is appended to ours, if ours has just the bytes before it. So `tail -f`
+ *     follows it.
+ */
+#ifndef RUN_COPIES_ARRIVALS_H
+#define RUN_COPIES_ARRIVALS_H
+
+#include "run/copies/offer.h"
+#include "run/files/placement.h"
+
+/* What all copies share. */
+struct depot {
+    struct offer offer;
+    struct display display;
+    struct spool_file spools;
+    struct sync_batch syncs;
+    struct map returned; /* the states that copies have brought, removals too */
+    bool is_scratch;     /* the folder is a job's copy, in which nothing needs a backup */
+};
+
+/* Begins as zeros, but for |depot|, and the number and host of |job|. */
+struct arrivals {
+    struct depot *depot;
+    struct job job;    /* holds the whole files */
+    struct spool ends; /* the records of the others */
+    bool is_in_end;    /* the present file is one of these */
+    bool has_gap;      /* a spool lacks a part, so nothing more is stored */
+    struct map own;    /* path_key() of a path here -> struct stat of the file that it has stored */
+    struct map aliases;  /* path_key() of a name in the copy -> its other name here */
+    struct strbuf names; /* word list: of this return; the caller empties it */
+    struct map again;    /* the same for the |source| of the files that must come whole */
+};
+
+/* Takes a RECORD_FILE_BEGIN, RECORD_FILE_DATA or RECORD_FILE_END. */
+void arrivals_take(struct arrivals *arrivals, const struct record *record, struct strbuf *error);
+/* Stores all that was taken, and waits for the disk. The files of a copy that |is_damaged| only go
+ * to the backups. */
+void arrivals_store(struct arrivals *arrivals, bool is_damaged, struct strbuf *error);
+/* The copy gets the present folder. */
+void arrivals_forget_aliases(struct arrivals *arrivals);
+/* True if |name| is, or is missing, as a copy has brought it. */
+bool depot_has_returned(const struct depot *depot, const char *name);
+
+#endif

@@ -1,0 +1,244 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The process keeps its pid, descriptors and signals, since it becomes the task. */
+#include "run/copies/entry.h"
+
+#include "base/mem.h"
+#include "base/program.h"
+#include "os/spawn.h"
+#include "run/copies/part.h"
+#include "run/copies/visit.h"
+#include "run/util/same_path.h"
+#include "run/worker/way_out.h"
+#include "settings/settings.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+extern char **environ;
+
+enum { EXIT_NOT_STARTED = 127 };
+
+struct entry {
+    const char *value; /* of FOLDER_VARIABLE */
+    struct folder_address address;
+    char real[PATH_BYTES]; /* the top of the task's folder */
+    const char *seen;      /* the same, as the task sees it */
+    bool is_copy;
+    struct strbuf error;
+};
+
+static void set_variable(const char *name, const char *value)
+{
+    need_memory(setenv(name, value, 1) == 0);
+}
+
+/* ---- the folder ---- */
+
+/* A team goes on without its launcher. The daemon has then found the copy by base/owner.h. */
+static bool is_in_copy_already(struct entry *entry)
+{
+    const bool is_copy = getcwd(entry->real, sizeof(entry->real)) &&
+                         strstr(entry->real, FOLDER_COPY_TOP "/");
+    const char *rest = is_copy ? folder_address_rest(entry->value, entry->real) : NULL;
+    if (rest)
+        entry->real[rest - entry->real] = '\0';
+    return rest != NULL;
+}
+
+/* The worker of a job must hear of each task in the job's own copy too, and wait for it. */
+static void find_folder(struct entry *entry, const char *self)
+{
+    struct strbuf text = {0};
+    const bool sees_source = part_find_source(&entry->address, entry->real);
+    entry->is_copy = !sees_source || entry->address.is_copy;
+    if (!entry->is_copy)
+        return;
+    const enum visit_outcome outcome = visit_service(self, &text);
+    if (outcome == VISIT_PLACE)
+        str_copy(entry->real, sizeof(entry->real), text.text);
+    else if (outcome == VISIT_REFUSED)
+        text_fail(&entry->error, "%s", text.text);
+    else if (!sees_source && !is_in_copy_already(entry))
+        text_fail(&entry->error,
+                  "the program that has offered it has ended, or is in another virtual machine; "
+                  "let it wait for this task, or spawn without the variable " FOLDER_VARIABLE);
+    strbuf_fini(&text);
+}
+
+static void enter_folder(struct entry *entry)
+{
+    const struct strbuf *names = &entry->address.names;
+    if (entry->address.has_same_path && same_path_is_needed(names, entry->real))
+        same_path_enter(names, entry->real, SAME_PATH_SHARED, &entry->error);
+    else if (chdir(entry->real) < 0)
+        text_fail(&entry->error, "%s: %s; start again", entry->real, strerror(errno));
+}
+
+static void enter_directory(struct entry *entry)
+{
+    char path[PATH_BYTES];
+    const char *asked = settings_text(SETTING_PVMSPAWNWD);
+    const char *rest = asked ? folder_address_rest(entry->value, asked) : "";
+    if (rest)
+        path_format(path, "%s%s", entry->seen, rest);
+    else if (*asked == '/')
+        path_format(path, "%s", asked);
+    else
+        path_format(path, "%s/%s", entry->seen, asked);
+    if (chdir(path) < 0)
+        text_fail(&entry->error, "%s: %s; make that directory before the start, or in the task",
+                  path, strerror(errno));
+    set_variable("PWD", path);
+}
+
+/* ---- the program ---- */
+
+static uint64_t digest_of(const char *path)
+{
+    struct stat status;
+    return stat(path, &status) == 0 ? inventory_digest(path, &status) : 0;
+}
+
+/* Writes the path that a program in the cache has on its origin, or else |path| itself. */
+static const char *find_original(const char *path, char original[PATH_BYTES])
+{
+    static struct program program;
+    struct strbuf description = {0};
+    path_format(original, "%.*s../description", (int)(program_last_name(path) - path), path);
+    const bool is_described = program_is_copy(path) && read_file(original, &description) == 0 &&
+                              program_read(&program, description.text, description.length);
+    str_copy(original, PATH_BYTES, is_described ? program.files[0].name : path);
+    strbuf_fini(&description);
+    return original;
+}
+
+/* The daemon has chosen a file before there was a copy. But a program looks for data beside itself,
+ * so an equal file of the copy takes its place. A node may not see the chosen one at all. */
+static void choose_file(const struct entry *entry, char **word)
+{
+    char original[PATH_BYTES], path[PATH_BYTES];
+    const char *rest = folder_address_rest(entry->value, find_original(*word, original));
+    if (!rest || access(path_format(path, "%s%s", entry->real, rest), F_OK) < 0)
+        return;
+    if (!path_lies_in(*word, entry->real) && access(*word, F_OK) == 0 &&
+        digest_of(*word) != digest_of(path))
+        return;
+    *word = mem_strdup(path_format(path, "%s%s", entry->seen, rest));
+    need_memory(*word != NULL);
+}
+
+/* ---- variables ---- */
+
+static void reveal_variables(void)
+{
+    static const char *const names[] = {FOLDER_HIDDEN "LD_LIBRARY_PATH",
+                                        FOLDER_HIDDEN "LD_PRELOAD"};
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        const char *value = getenv(names[i]);
+        if (value)
+            set_variable(names[i] + strlen(FOLDER_HIDDEN), value);
+        unsetenv(names[i]);
+    }
+}
+
+/* The spawner's variables have the path of its own copy. */
+static void add_other_copies(const struct entry *entry, const char *variable, struct strbuf *names)
+{
+    char path[PATH_BYTES];
+    for (const char *top = variable; (top = strstr(top, FOLDER_COPY_TOP "/")); top++) {
+        const char *start = top;
+        while (start > variable && !(*start == '/' && strchr("=: ", start[-1])))
+            start--;
+        path_format(path, "%.*s" FOLDER_COPY_TOP "%s", (int)(top - start), start,
+                    entry->address.names.text);
+        if (*start == '/' && str_has_prefix(start, path))
+            words_add(names, path);
+    }
+}
+
+/* PVM's own variables keep the user's paths, and no venv is copied. A worker of Python gets each of
+ * the user's variables as the value of another. */
+static void choose_variable(const struct entry *entry, struct workplace *place,
+                            const char *variable)
+{
+    const char *users = variable;
+    if (str_has_prefix(variable, FOLDER_BROUGHT_PREFIX) && strchr(variable, '='))
+        users = strchr(variable, '=') + 1;
+    if (str_has_prefix(users, "VIRTUAL_ENV=/") || str_has_prefix(users, "CONDA_PREFIX=/"))
+        words_add(&place->kept_paths, strchr(users, '/'));
+    if (str_has_prefix(users, "PVM"))
+        return;
+    words_add(&place->setup.variables, variable);
+    add_other_copies(entry, users, &place->folders);
+}
+
+static void move_variables(const struct entry *entry)
+{
+    static struct workplace place;
+    static struct strbuf moved;
+    place.environment = environ;
+    place.copy.scratch = &place.scratch;
+    if (entry->is_copy) {
+        words_add(&place.folders, entry->address.source);
+        text_append(&place.folders, &entry->address.names);
+    }
+    for (char **variable = environ; *variable; variable++)
+        choose_variable(entry, &place, *variable);
+    environ = way_out_move_variables(&place, entry->real, &moved);
+}
+
+static void set_variables(const struct entry *entry)
+{
+    unsetenv(FOLDER_WATCHED);
+    reveal_variables();
+    if (!entry->address.has_same_path)
+        move_variables(entry);
+    set_variable(FOLDER_HERE, entry->seen);
+    set_variable(FOLDER_ORIGIN, entry->address.names.text);
+    if (entry->is_copy)
+        set_variable(FOLDER_COPY, entry->real);
+}
+
+/* ---- the start ---- */
+
+static void prepare_task(struct entry *entry, char **command)
+{
+    entry->seen = entry->address.has_same_path ? same_path_pwd(&entry->address.names) : entry->real;
+    for (char **word = command; *word; word++)
+        if (word == command || program_is_copy(*word))
+            choose_file(entry, word);
+    set_variables(entry);
+    enter_folder(entry);
+    enter_directory(entry);
+}
+
+int entry_main(char **argv)
+{
+    static struct entry entry;
+    char host[256] = "";
+    char *debugger = getenv(FOLDER_ENTRY);
+    unsetenv(FOLDER_ENTRY);
+    unsetenv(FOLDER_COPY);
+    entry.value = getenv(FOLDER_VARIABLE);
+    if (folder_address_parse(&entry.address, entry.value))
+        find_folder(&entry, *argv);
+    else
+        text_fail(&entry.error, FOLDER_VARIABLE " is damaged; leave that variable as it is");
+    if (entry.error.length == 0)
+        prepare_task(&entry, argv + 1);
+    if (entry.error.length > 0) {
+        gethostname(host, sizeof(host) - 1);
+        fprintf(stderr, "pvm: a task on %s cannot enter your folder: %s\n", host, entry.error.text);
+        return EXIT_TROUBLE;
+    }
+    if (debugger && *debugger)
+        *argv = debugger;
+    else
+        argv++;
+    execv(*argv, argv);
+    fprintf(stderr, "%s: cannot execute: %s%s\n", *argv, strerror(errno), spawn_exec_hint(errno));
+    return EXIT_NOT_STARTED;
+}

@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* One listing of the folder serves the copies that are made at the same time. */
+#include "run/copies/fleet.h"
+
+#include "base/facts.h"
+#include "os/inventory.h"
+#include "publish/host_table.h"
+#include "run/copies/agent.h"
+#include "run/copies/old_worker.h"
+#include "run/copies/part.h"
+#include "run/protocol/machine.h"
+#include "run/util/tree.h"
+
+/* ---- agents ---- */
+
+bool fleet_is_mixed(void)
+{
+    char *report = NULL;
+    bool is_mixed = false;
+    pvm_inquire("host", pvm_tidtohost(pvm_mytid()), 0, &report);
+    FACTS_EACH(facts, report)
+        is_mixed |= facts_number(&facts, "level", FOLDER_LEVEL) < FOLDER_LEVEL;
+    return is_mixed;
+}
+
+static struct host_copy *find_copy(const struct fleet *fleet, int host_tid, uint64_t computer)
+{
+    MAP_EACH(struct host_copy, copy, &fleet->agents)
+        if (copy->host_tid == host_tid && copy->computer == computer && !copy->is_closing)
+            return copy;
+    return NULL;
+}
+
+static struct host_copy *add_copy(struct fleet *fleet, int host_tid, uint64_t computer)
+{
+    const uint64_t number = fleet->copies.count + 1;
+    struct host_copy *copy = entry_make(&fleet->copies, number, sizeof(*copy));
+    copy->hub = &fleet->hub;
+    copy->host_tid = host_tid;
+    copy->computer = computer;
+    str_copy(copy->host, sizeof(copy->host), host_table_name(host_tid));
+    sender_init(&copy->sender);
+    copy->arrivals.depot = &fleet->hub.depot;
+    copy->arrivals.job = (struct job){.binding.number = number, .host = copy->host};
+    return copy;
+}
+
+static void greet_agent(struct fleet *fleet, struct host_copy *copy, int tid)
+{
+    copy->tid = tid;
+    copy->is_busy = true;
+    need_memory(map_put(&fleet->agents, (uint32_t)tid, copy) == 0);
+    pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &tid);
+    if (copy->is_old)
+        old_worker_begin(copy);
+    else
+        copy_put_words(&copy->sender.batch, COPY_BEGIN, &fleet->hub.greeting);
+}
+
+struct host_copy *fleet_provide(struct fleet *fleet, int host_tid, bool is_old)
+{
+    char self[16];
+    char *of_agent[] = {AGENT_OPTION, NULL}, *of_worker[] = {"--worker", self, NULL};
+    struct host_copy *copy = find_copy(fleet, host_tid, 0);
+    int tid;
+    if (copy)
+        return copy;
+    copy = add_copy(fleet, host_tid, 0);
+    copy->is_old = is_old;
+    str_format(self, sizeof(self), "%d", pvm_mytid());
+    if (pvm_spawn(WORKER_PROGRAM, is_old ? of_worker : of_agent, PvmTaskHost | PvmMppFront,
+                  copy->host, 1, &tid) == 1) {
+        greet_agent(fleet, copy, tid);
+    } else {
+        text_fail(&copy->failure, WORKER_PROGRAM " does not start there: %s",
+                  *pvm_reason() ? pvm_reason() : pvm_strerror());
+        host_copy_take_end(copy);
+    }
+    return copy;
+}
+
+/* ---- messages ---- */
+
+static void take_wish(struct fleet *fleet, int tid)
+{
+    const struct copy_wish wish = copy_wish_unpack();
+    const int host_tid = pvm_tidtohost(tid);
+    if (fleet->is_ending || wish.address_key != path_key(fleet->hub.greeting.text)) {
+        copy_wish_answer(tid, RECORD_UNFIT, 0,
+                         "the program that has offered it has ended; let it wait for this task");
+        return;
+    }
+    struct host_copy *copy = wish.computer ? find_copy(fleet, host_tid, wish.computer)
+                                           : fleet_provide(fleet, host_tid, false);
+    if (copy) {
+        struct copy_waiter *waiter = entry_make(&copy->waiters, (uint32_t)tid, sizeof(*waiter));
+        *waiter = (struct copy_waiter){tid, wish};
+    } else {
+        copy_wish_answer(tid, COPY_BECOME, 0, "");
+        greet_agent(fleet, add_copy(fleet, host_tid, wish.computer), tid);
+    }
+}
+
+static void take_batch(struct host_copy *copy)
+{
+    struct strbuf inbox = {0};
+    struct record record;
+    batch_unpack(&inbox);
+    for (struct rd batch = text_reader(&inbox); record_next(&batch, &record);) {
+        if (copy->is_old)
+            old_worker_take(copy, &record);
+        else
+            host_copy_take(copy, &record);
+    }
+    strbuf_fini(&inbox);
+}
+
+static void take_exit(struct fleet *fleet)
+{
+    int tid = 0;
+    pvm_upkint(&tid, 1, 1);
+    struct host_copy *copy = map_remove(&fleet->agents, (uint32_t)tid);
+    if (copy)
+        host_copy_take_end(copy);
+}
+
+static void cut_off(struct fleet *fleet)
+{
+    fleet->is_cut_off = true;
+    FLEET_EACH(copy, fleet)
+    host_copy_take_end(copy);
+    pvm_exit();
+}
+
+/* Returns false if there is none. */
+static bool take_message(struct fleet *fleet)
+{
+    int tag, source;
+    const bool is_enrolled = !signal_to_end() && pvm_mytid() == fleet->hub.tid;
+    const int message = is_enrolled ? pvm_nrecv(-1, -1) : PvmSysErr;
+    if (message == 0)
+        return false;
+    if (message < 0 || pvm_bufinfo(message, NULL, &tag, &source) < 0)
+        cut_off(fleet);
+    else if (tag == TAG_COPY_WANTED)
+        take_wish(fleet, source);
+    else if (tag == TAG_TASK_EXIT && source < 0)
+        take_exit(fleet);
+    else if (tag == TAG_BATCH && map_get(&fleet->agents, (uint32_t)source))
+        take_batch(map_get(&fleet->agents, (uint32_t)source));
+    return true;
+}
+
+/* ---- the loop ---- */
+
+static void describe_copies(const struct strbuf *inventory, struct strbuf *line)
+{
+    size_t count = 0;
+    uint64_t total_bytes = 0;
+    INVENTORY_EACH(entry, inventory) {
+        if (entry.kind == INVENTORY_FOLDER || entry.kind == INVENTORY_OUTSIDE)
+            continue;
+        count++;
+        total_bytes += entry.size_bytes;
+    }
+    text_addf(
+        line,
+        ": tasks run in a copy of this folder (%zu file%s, %.1f MiB), and their files come back",
+        count, count == 1 ? "" : "s", (double)total_bytes / (1 << 20));
+    if (*inventory_left_out(inventory))
+        text_addf(line, "; the copy lacks %s", inventory_left_out(inventory));
+}
+
+static void announce_copies(struct fleet *fleet)
+{
+    struct depot *depot = &fleet->hub.depot;
+    struct strbuf line = {0}, owners = {0};
+    FLEET_EACH(copy, fleet)
+    {
+        if (copy->is_announced || copy->place.length == 0 || copy->computer)
+            continue;
+        copy->is_announced = true;
+        text_addf(&line, "%s%s", line.length > 0 ? ", " : "", copy->host);
+        if (copy->has_own_folder)
+            text_addf(&owners, "%s%s", owners.length > 0 ? ", " : "", copy->host);
+    }
+    if (line.length > 0)
+        describe_copies(&depot->offer.inventory, &line);
+    if (owners.length > 0)
+        text_addf(&line,
+                  "; on %s absolute paths still lead to the host's own folder (`pip install -e` "
+                  "writes such paths)",
+                  owners.text);
+    if (!fleet->hub.address.job)
+        display_remark(&depot->display, strbuf_text(&line));
+    strbuf_fini(&line);
+    strbuf_fini(&owners);
+}
+
+void fleet_serve(struct fleet *fleet, int fd)
+{
+    for (bool has_input = fd < 0; !fleet->is_cut_off;) {
+        bool is_busy = false;
+        FLEET_EACH(copy, fleet)
+        {
+            host_copy_advance(copy);
+            is_busy |= copy->is_busy;
+        }
+        if (!is_busy) {
+            announce_copies(fleet);
+            fleet->hub.depot.offer.is_fresh = false;
+        }
+        if (take_message(fleet))
+            continue;
+        if (!is_busy && has_input)
+            return;
+        has_input |= part_wait(has_input ? -1 : fd, -1);
+    }
+}

@@ -1,0 +1,225 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Tasks enter only while the agent is not busy, so none sees a folder that is half made. */
+#include "run/copies/host_copy.h"
+
+#include "run/protocol/machine.h"
+#include "run/util/tree.h"
+#include "system/folder_mark.h"
+
+enum { LISTINGS_MAX = 3 }; /* a file that still changes then is a log, or the like */
+
+void hub_answer(struct hub *hub, enum folder_answer code, const char *host, const char *text)
+{
+    struct strbuf word = {0};
+    text_addf(&word, "%c%s%s%s", (int)code, host ? host : "", host ? FOLDER_SEPARATOR : "", text);
+    if (set_add(&hub->answered, path_key(word.text)))
+        words_add(&hub->answer, word.text);
+    strbuf_fini(&word);
+}
+
+bool host_copy_is_open(const struct host_copy *copy)
+{
+    return copy->place.length > 0 && !copy->is_closing;
+}
+
+void host_copy_order(struct host_copy *copy, int type)
+{
+    copy_put(&copy->sender.batch, type, 0, "");
+    copy->is_busy = true;
+}
+
+/* ---- the folder goes out ---- */
+
+void host_copy_send_folder(struct host_copy *copy)
+{
+    struct offer *offer = &copy->hub->depot.offer;
+    const char *refusal = offer_list(offer);
+    copy->is_busy = !refusal;
+    if (refusal) {
+        text_fail(&copy->failure, "this folder cannot be sent, because %s", refusal);
+        return;
+    }
+    text_cut(&copy->inventory, 0);
+    text_append(&copy->inventory, &offer->inventory);
+    copy->listing_count++;
+    copy_put_words(&copy->sender.batch, RECORD_FOLDER, &copy->inventory);
+}
+
+static void send_wanted(struct host_copy *copy, const struct strbuf *keys)
+{
+    offer_send(&copy->inventory, keys, &copy->sender);
+    strbuf_fini(&copy->inventory);
+    copy_put(sender_tail(&copy->sender), RECORD_CHECK,
+             !copy->is_old && copy->listing_count < LISTINGS_MAX, "");
+}
+
+/* ---- files come back ---- */
+
+/* A copy that is recalled only at its end returns whole files, as a job does. */
+void host_copy_recall(struct host_copy *copy, unsigned flags)
+{
+    copy->recall_flags = flags | (copy->recall_flags & RECALL_ENDS);
+    copy->is_closing |= (flags & RECALL_LAST) != 0;
+    copy->is_busy = true;
+    copy_put(&copy->sender.batch, COPY_RECALL, copy->recall_flags, "");
+}
+
+void host_copy_store(struct host_copy *copy, bool is_damaged, const char *failure)
+{
+    arrivals_store(&copy->arrivals, is_damaged, &copy->failure);
+    text_fail(&copy->failure, "%s", failure);
+    WORDS_EACH(name, &copy->arrivals.names)
+        hub_answer(copy->hub, FOLDER_BACK, copy->host, name);
+    strbuf_fini(&copy->arrivals.names);
+}
+
+static void end_recall(struct host_copy *copy)
+{
+    struct strbuf *batch = &copy->sender.batch;
+    struct map *again = &copy->arrivals.again;
+    if (again->count > 0) {
+        for (size_t i = 0; i < again->count; i++)
+            copy_put(batch, COPY_WHOLE, again->entries[i].key, "");
+        map_fini(again);
+        copy_put(batch, COPY_RECALL, copy->recall_flags, "");
+        return;
+    }
+    if (copy->failure.length == 0)
+        copy_put(batch, COPY_STORED, 0, "");
+    copy->is_busy = false;
+    copy->is_home = copy->is_closing;
+    if (copy->is_closing)
+        host_copy_order(copy, COPY_QUIT);
+}
+
+/* ---- messages ---- */
+
+static void take_text(struct host_copy *copy, const struct record *record,
+                      const struct strbuf *body)
+{
+    const char *text = strbuf_text(body);
+    switch ((int)record->type) {
+    case COPY_PLACE:
+        text_append(&copy->shared, body);
+        copy->is_busy = false;
+        if (!*text)
+            host_copy_send_folder(copy);
+        break;
+    case RECORD_FOLDER:
+        send_wanted(copy, body);
+        break;
+    case COPY_READY:
+        text_fail(&copy->place, "%s", text);
+        copy->listing_count = 0;
+        copy->is_busy = false;
+        break;
+    case RECORD_UNFIT:
+        text_fail(&copy->failure, "%s", text);
+        copy->is_busy = false;
+        break;
+    case COPY_RECALLED:
+        host_copy_store(copy, record->number != 0, text);
+        end_recall(copy);
+        break;
+    case COPY_NAME:
+        hub_answer(copy->hub, (enum folder_answer)record->number, copy->host, text);
+        break;
+    case RECORD_NOTE:
+        display_say(&copy->hub->depot.display, "%s: %s", copy->host, text);
+        break;
+    default:
+        break;
+    }
+}
+
+void host_copy_take(struct host_copy *copy, const struct record *record)
+{
+    struct strbuf body = {0};
+    switch ((int)record->type) {
+    case RECORD_FILE_DATA:
+        copy_put(&copy->sender.batch, RECORD_ACK, rd_left(&record->body), "");
+        arrivals_take(&copy->arrivals, record, &copy->failure);
+        break;
+    case RECORD_FILE_BEGIN:
+    case RECORD_FILE_END:
+        arrivals_take(&copy->arrivals, record, &copy->failure);
+        break;
+    case RECORD_ACK:
+        copy->sender.unacknowledged_bytes -= record->number;
+        break;
+    case COPY_HAS_OWN:
+        copy->has_own_folder = true;
+        break;
+    case COPY_AGAIN:
+        copy->hub->depot.offer.is_fresh = false;
+        host_copy_send_folder(copy);
+        break;
+    case COPY_IDLE:
+        if (record->number == copy->user_count && !copy->is_busy && !copy->is_closing)
+            host_copy_recall(copy, RECALL_LAST);
+        break;
+    default:
+        text_add_rest(&body, record->body);
+        take_text(copy, record, &body);
+        strbuf_fini(&body);
+        break;
+    }
+}
+
+void host_copy_take_end(struct host_copy *copy)
+{
+    copy->has_ended = copy->is_closing = true;
+    copy->is_busy = false;
+}
+
+static void answer_waiter(struct host_copy *copy, const struct copy_waiter *waiter)
+{
+    if (!host_copy_is_open(copy) || copy->failure.length > 0) {
+        copy_wish_answer(waiter->tid, RECORD_UNFIT, 0,
+                         copy->failure.length > 0
+                             ? copy->failure.text
+                             : "the process that holds its copy has ended; see `pvm log`");
+        return;
+    }
+    copy->is_entered = true;
+    copy->has_unwatched |= !waiter->wish.is_watched;
+    if (copy->computer) {
+        copy->user_count++;
+        copy_put(&copy->sender.batch, COPY_USER, waiter->wish.pid, "");
+    }
+    copy_wish_answer(waiter->tid, COPY_PLACE, 0, copy->place.text);
+}
+
+/* A host that shares the folder needs a copy after all, if its nodes do not. */
+static void serve_waiters(struct host_copy *copy)
+{
+    if (copy->place.length + copy->failure.length == 0 && !copy->is_closing)
+        host_copy_send_folder(copy);
+    if (copy->is_busy)
+        return;
+    MAP_EACH(const struct copy_waiter, waiter, &copy->waiters)
+        answer_waiter(copy, waiter);
+    map_free_values(&copy->waiters);
+}
+
+void host_copy_advance(struct host_copy *copy)
+{
+    struct sender *sender = &copy->sender;
+    struct strbuf error = {0};
+    if (!copy->has_ended)
+        sender_fill(sender, &error);
+    if (error.length > 0) {
+        struct sender dropped;
+        sender_init(&dropped);
+        sender_take_over(&dropped, sender);
+        sender_fini(&dropped);
+        text_fail(&copy->failure, "%s", error.text);
+        copy->is_busy = false;
+    }
+    strbuf_fini(&error);
+    if (copy->waiters.count > 0 && !copy->is_busy)
+        serve_waiters(copy);
+    if (sender->batch.length > 0 && !copy->has_ended)
+        batch_send(copy->tid, sender->batch.text, sender->batch.length);
+    text_cut(&sender->batch, 0);
+}

@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The copy of one host or node, as the service knows it: its half of run/protocol/copy_records.h.
+ * An order makes it busy until the agent has answered. No call waits for the agent. */
+#ifndef RUN_COPIES_HOST_COPY_H
+#define RUN_COPIES_HOST_COPY_H
+
+#include "run/copies/arrivals.h"
+#include "run/protocol/copy_records.h"
+
+/* The service's state, as far as the copies need it. */
+struct hub {
+    int tid; /* of the service */
+    struct folder_address address;
+    struct strbuf greeting; /* body of COPY_BEGIN */
+    struct depot depot;
+    struct strbuf answer; /* word list: for the launcher's present request */
+    struct map answered;  /* path_key() of its words */
+};
+
+struct copy_waiter {
+    int tid;
+    struct copy_wish wish;
+};
+
+struct host_copy {
+    struct hub *hub;
+    int tid, host_tid; /* of its agent and of its daemon */
+    uint64_t computer; /* of a node that has it alone; else 0 */
+    char host[256];
+    struct sender sender;
+    struct strbuf inventory; /* that is on its way */
+    unsigned listing_count;  /* for that */
+    struct arrivals arrivals;
+    struct strbuf shared;  /* the path at which its agent sees the user's very folder */
+    struct strbuf place;   /* of the copy, once it is made */
+    struct strbuf failure; /* stays until the end */
+    struct map waiters;    /* by tid: struct copy_waiter */
+    uint64_t user_count;
+    unsigned recall_flags;
+    bool is_old; /* run/copies/old_worker.h */
+    bool is_busy;
+    bool has_own_folder, is_announced;
+    bool is_entered, has_unwatched;
+    bool is_closing; /* it takes no more tasks */
+    bool is_home;    /* its last recall is over, or a sync has settled its loss */
+    bool has_ended;  /* its agent */
+};
+
+/* Adds a word to the answer, unless that has it. A |host| that is not NULL makes it a pair. */
+void hub_answer(struct hub *hub, enum folder_answer code, const char *host, const char *text);
+
+/* True if it is made, and its agent takes orders. */
+bool host_copy_is_open(const struct host_copy *copy);
+/* Sends the present folder, or sets |failure|. */
+void host_copy_send_folder(struct host_copy *copy);
+/* |flags| are of enum recall_flag. After the last, the agent quits. */
+void host_copy_recall(struct host_copy *copy, unsigned flags);
+/* For COPY_LIST and COPY_QUIT. */
+void host_copy_order(struct host_copy *copy, int type);
+/* Stores the files that have come. */
+void host_copy_store(struct host_copy *copy, bool is_damaged, const char *failure);
+void host_copy_take(struct host_copy *copy, const struct record *record);
+void host_copy_take_end(struct host_copy *copy);
+/* Answers the waiters if it can, and sends what is ready. */
+void host_copy_advance(struct host_copy *copy);
+
+#endif

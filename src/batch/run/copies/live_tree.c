@@ -1,0 +1,323 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Each look searches the whole tree: its writers may be on other computers, or keep files mapped. */
+#include "run/copies/live_tree.h"
+
+#include "base/folder_service.h"
+#include "base/program.h"
+#include "os/clock.h"
+#include "os/ignore.h"
+#include "os/revalidate.h"
+#include "run/protocol/copy_records.h"
+#include "system/filesystem.h"
+#include "system/open_file.h"
+
+#include <stdio.h>
+#include <string.h>
+
+enum {
+    LISTED_MAX = 1000,
+    TICK_US = 2 * US_PER_S /* at most; a write within one tick may leave a file's times */
+};
+
+/* Writes the |path| of the folder's entry |name|, and returns its name in the baseline. */
+static const char *locate(const struct live_tree *tree, const char *name, char path[PATH_BYTES])
+{
+    const struct strbuf *top = &tree->slot->baseline.top;
+    char place[PATH_BYTES];
+    outward_links_locate(&tree->slot->links,
+                         path_format(path, "%s/%s", tree->place->scratch.folder, name), place);
+    return path_format(path, "%s%s", top->text, place) + top->length;
+}
+
+/* The same for the content of |entry|, which may lie behind a link. */
+static const char *locate_content(const struct live_tree *tree, const struct inventory_entry *entry,
+                                  char path[PATH_BYTES])
+{
+    const struct strbuf *top = &tree->slot->baseline.top;
+    const char *real = inventory_followed(entry, NULL);
+    return real ? path_format(path, "%s%s", top->text, real) + top->length
+                : locate(tree, entry->name, path);
+}
+
+/* |below| is a name of the baseline. */
+static void tell_name(const struct live_tree *tree, enum folder_answer code, const char *below)
+{
+    char name[PATH_BYTES];
+    copy_put(tree->place->batch, COPY_NAME, code,
+             path_from(tree->place->scratch.folder, below, name));
+}
+
+static bool is_written(const char *path, const struct stat *status)
+{
+    return S_ISREG(status->st_mode) && open_file_is_written(path);
+}
+
+/* ---- changes go back ---- */
+
+/* True if the next write is sure to change the file's times. */
+static bool is_settled(const char *path, const struct stat *status)
+{
+    return file_ctime_ns(status) / NS_PER_US + TICK_US < clock_wall_us() &&
+           !is_written(path, status);
+}
+
+static void accept_entry(struct baseline *baseline, const char *path, const struct stat *status)
+{
+    const char *below = path + baseline->top.length;
+    struct known *known = baseline_find(baseline, below);
+    if (known && known->is_folder && S_ISDIR(status->st_mode)) {
+        known->mode = status->st_mode;
+        return;
+    }
+    const bool has_stamp = baseline->has_stamps && is_settled(path, status);
+    baseline_forget(baseline, below);
+    known = baseline_note(baseline, below, status, inventory_digest(path, status));
+    if (!has_stamp)
+        known->state = 0;
+}
+
+/* Spares later looks the reading of a file that has come to rest. */
+static void settle_entry(void *context, const char *path, const char *below,
+                         const struct stat *status)
+{
+    struct baseline *baseline = context;
+    const struct known *known = baseline_find(baseline, below);
+    if (known && !known->state && S_ISREG(status->st_mode) && is_settled(path, status) &&
+        baseline_is_unchanged(known, path, status))
+        accept_entry(baseline, path, status);
+}
+
+static void revalidate_entry(void *context, const char *path, const char *below,
+                             const struct stat *status)
+{
+    if (S_ISREG(status->st_mode) || S_ISDIR(status->st_mode))
+        revalidate_path(path);
+}
+
+static void prepare_look(struct baseline *baseline)
+{
+    if (filesystem_kind(baseline->top.text) == FILESYSTEM_REMOTE)
+        tree_walk(baseline->top.text, revalidate_entry, NULL, NULL);
+    else if (baseline->has_stamps)
+        tree_walk(baseline->top.text, settle_entry, baseline, NULL);
+}
+
+static bool has_only_grown(const struct known *known, const char *path, const struct stat *status)
+{
+    return known && known->looks && S_ISREG(status->st_mode) && known->mode == status->st_mode &&
+           status->st_nlink == 1 && known->size_bytes < (uint64_t)status->st_size &&
+           inventory_digest_start(path, known->size_bytes) == known->digest;
+}
+
+static bool admit_entry(void *context, const char *path, const struct stat *status,
+                        struct file_note *note)
+{
+    struct live_tree *tree = context;
+    struct baseline *baseline = &tree->slot->baseline;
+    const struct known *known = baseline_find(baseline, path + baseline->top.length);
+    if (tree->recall_flags & RECALL_ONLY_CLOSED && is_written(path, status)) {
+        tell_name(tree, FOLDER_OPEN, path + baseline->top.length);
+        return false;
+    }
+    if (tree->recall_flags & RECALL_ENDS && has_only_grown(known, path, status)) {
+        note->start_bytes = known->size_bytes;
+        note->start_digest = known->digest;
+    }
+    note->end_bytes = (uint64_t)status->st_size;
+    note->may_vanish = true;
+    note->source = note->start_digest ? path_key(path + baseline->top.length) : 0;
+    outward_links_remove(&tree->slot->links, path + baseline->top.length);
+    accept_entry(baseline, path, status);
+    return true;
+}
+
+/* A name that has changed its kind is among the removed ones, but is already known anew. */
+static void accept_removals(struct slot_tree *slot)
+{
+    struct baseline *baseline = &slot->baseline;
+    WORDS_EACH(name, &baseline->removed) {
+        outward_links_remove(&slot->links, name);
+        if (!baseline->has_new_kind || !words_have(&baseline->written, name))
+            baseline_forget(baseline, name);
+    }
+}
+
+void live_tree_gather(struct live_tree *tree, unsigned flags, struct sender *sender,
+                      struct strbuf *error)
+{
+    struct workplace *place = tree->place;
+    struct baseline *baseline = &tree->slot->baseline;
+    struct collection collection = {.setup = &place->setup,
+                                    .scratch = &place->scratch,
+                                    .slot_tree = tree->slot,
+                                    .admits = admit_entry,
+                                    .context = tree};
+    tree->recall_flags = flags;
+    prepare_look(baseline);
+    sender_init(&collection.sender);
+    collection_gather(&collection, error);
+    accept_removals(tree->slot);
+    sender_take_over(sender, &collection.sender);
+    collection_fini(&collection);
+    WORDS_EACH(name, &baseline->staying)
+        if (!str_equal(program_last_name(name), IGNORE_PYTHON_CACHE))
+            record_put_note(
+                place->batch,
+                "a task has made %.200s, which stays on that host until the end, like all venvs",
+                path_from(place->scratch.folder, name, (char[PATH_BYTES]){0}));
+}
+
+void live_tree_send_again(struct live_tree *tree, uint64_t source)
+{
+    struct known *known = map_get(&tree->slot->baseline.known, source);
+    if (known)
+        known->state = known->looks = 0;
+}
+
+bool live_tree_list(struct live_tree *tree)
+{
+    struct baseline *baseline = &tree->slot->baseline;
+    struct strbuf error = {0};
+    size_t count = 0;
+    prepare_look(baseline);
+    baseline_compare(baseline, &error);
+    WORDS_EACH(name, &baseline->written)
+        if (count++ < LISTED_MAX)
+            tell_name(tree, FOLDER_CHANGED, name);
+    WORDS_EACH(name, &baseline->removed)
+        if (count++ < LISTED_MAX)
+            tell_name(tree, FOLDER_CHANGED, name);
+    const bool has_failed = error.length > 0;
+    strbuf_fini(&error);
+    return count > 0 || has_failed;
+}
+
+/* ---- the folder comes ---- */
+
+/* True if the tree needs nothing for |entry|, or must not get it. */
+static bool is_served(const struct live_tree *tree, const struct inventory_entry *entry)
+{
+    char path[PATH_BYTES];
+    const struct known *known = baseline_find(&tree->slot->baseline,
+                                              locate_content(tree, entry, path));
+    if (map_get_flags(&tree->spared, path_key(entry->name)))
+        return true;
+    if (entry->kind == INVENTORY_FOLDER)
+        return S_ISDIR(file_mode(path));
+    return known && entry->kind == INVENTORY_FILE && known->digest == entry->digest &&
+           known->mtime_ns == entry->mtime_ns && (known->mode & 0777) == entry->permissions;
+}
+
+void live_tree_take_inventory(struct live_tree *tree, const struct record *record)
+{
+    struct workplace *place = tree->place;
+    struct strbuf inventory = record_text(record), wanted = {0};
+    char key[FOLDER_KEY_BYTES];
+    inventory_choose_links(&inventory, &place->problem);
+    need_memory(!inventory.failed);
+    place->copy.folders = &place->folders;
+    folder_copy_take(&place->copy, &place->scratch, inventory);
+    INVENTORY_EACH(entry, &place->copy.inventory) {
+        if (tree->slot && is_served(tree, &entry))
+            map_remove(&place->copy.missing, entry.end);
+        else if (map_get_flags(&place->copy.missing, entry.end))
+            words_add(&wanted, folder_copy_key(&entry, key));
+    }
+    copy_put_words(place->batch, RECORD_FOLDER, &wanted);
+    strbuf_fini(&wanted);
+}
+
+/* Removes the file or empty folder |path|, unless a task works on it. Returns true if it has. */
+static bool remove_entry(const struct live_tree *tree, const char *path)
+{
+    struct baseline *baseline = &tree->slot->baseline;
+    const char *below = path + baseline->top.length;
+    const struct known *known = baseline_find(baseline, below);
+    struct stat status;
+    if (!known || lstat(path, &status) < 0)
+        return false;
+    if (!baseline_is_unchanged(known, path, &status) || is_written(path, &status)) {
+        tell_name(tree, FOLDER_OPEN, below);
+        return false;
+    }
+    if (known->is_folder) {
+        char cache[PATH_BYTES];
+        file_remove_tree(path_format(cache, "%s/" IGNORE_PYTHON_CACHE, path));
+    }
+    if (remove(path) < 0)
+        return false;
+    baseline_forget(baseline, below);
+    outward_links_remove(&tree->slot->links, below);
+    return true;
+}
+
+/* False also if a task has just removed that name, or its folder. */
+static bool is_free(const struct baseline *baseline, const char *path)
+{
+    char folder[PATH_BYTES];
+    path_format(folder, "%.*s", (int)(program_last_name(path) - path - 1), path);
+    return !baseline_find(baseline, path + baseline->top.length) && !file_mode(path) &&
+           baseline_find(baseline, folder + baseline->top.length) && S_ISDIR(file_mode(folder));
+}
+
+static void update_entry(const struct live_tree *tree, const struct inventory_entry *entry)
+{
+    const struct baseline *baseline = &tree->slot->baseline;
+    const char *real = inventory_followed(entry, NULL);
+    char path[PATH_BYTES];
+    const char *below = locate(tree, entry->name, path);
+    const bool has_link = real && str_equal(outward_links_follow(&tree->slot->links, below), real);
+    if ((!real && is_served(tree, entry)) ||
+        !(has_link || is_free(baseline, path) || remove_entry(tree, path)))
+        return;
+    below = locate_content(tree, entry, path);
+    if (real && !is_served(tree, entry))
+        remove_entry(tree, path);
+    if (baseline_find(baseline, below) || !file_mode(path))
+        folder_copy_place(&tree->place->copy, tree->slot, entry);
+}
+
+static void set_folder_modes(const struct live_tree *tree, mode_t more)
+{
+    char path[PATH_BYTES];
+    INVENTORY_EACH(entry, &tree->place->copy.inventory) {
+        struct known *known = baseline_find(&tree->slot->baseline,
+                                            locate_content(tree, &entry, path));
+        if (entry.kind == INVENTORY_FOLDER && known && known->is_folder &&
+            known->mode == file_mode(path) && chmod(path, (mode_t)entry.permissions | more) == 0)
+            known->mode = file_mode(path);
+    }
+}
+
+/* It repeats the removals, because a folder can go only after its content. */
+static void update_tree(struct live_tree *tree)
+{
+    struct folder_copy *copy = &tree->place->copy;
+    char path[PATH_BYTES];
+    set_folder_modes(tree, S_IRWXU);
+    for (bool has_removed = true; has_removed;) {
+        has_removed = false;
+        WORDS_EACH(name, &tree->gone) {
+            locate(tree, name, path);
+            has_removed |= remove_entry(tree, path);
+        }
+    }
+    INVENTORY_EACH(entry, &copy->inventory)
+        update_entry(tree, &entry);
+    set_folder_modes(tree, 0);
+}
+
+/* Slot 0 gives the path FOLDER_COPY_TOP. Job 1 was sent no files of its own. */
+void live_tree_furnish(struct live_tree *tree)
+{
+    struct workplace *place = tree->place;
+    if (tree->slot) {
+        update_tree(tree);
+    } else {
+        place->copy.changes.fd = -1;
+        tree->slot = folder_copy_furnish(&place->copy, 0, 1);
+        path_format(tree->path, "%s%s", tree->slot->baseline.top.text, place->scratch.folder);
+    }
+    strbuf_fini(&tree->gone);
+    map_fini(&tree->spared);
+}

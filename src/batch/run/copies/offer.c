@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Files are read from the folder itself when they are sent; the agent checks their digests. */
+#include "run/copies/offer.h"
+
+#include "base/hash.h"
+#include "base/program.h"
+#include "os/ignore.h"
+#include "run/files/failed_files.h"
+#include "run/files/folder_copy.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+struct listing {
+    struct inventory_source source;
+    struct strbuf words;
+    const char *left_out; /* the beginning of last names */
+    struct map apart, failed_copies;
+};
+
+static uint64_t state_key(const char *name, const struct stat *status)
+{
+    return hash_text(file_stamp(status), name);
+}
+
+static bool is_failed_copy(void *context, const char *path, const char *name,
+                           const struct stat *status)
+{
+    const struct listing *listing = context;
+    return map_get_flags(&listing->failed_copies, state_key(name, status)) != 0;
+}
+
+static void set_apart(void *context, const char *path, const char *name, const struct stat *status)
+{
+    struct listing *listing = context;
+    if (str_has_prefix(name, listing->left_out))
+        set_add(&listing->apart, inode_key(status));
+}
+
+static void begin_listing(struct listing *listing, const struct offer *offer)
+{
+    char folder[PATH_BYTES];
+    *listing = (struct listing){.source = {.folder = offer->folder,
+                                           .home = getenv("HOME"),
+                                           .words = &listing->words,
+                                           .text_bytes_max = SIZE_MAX,
+                                           .lacks = is_failed_copy,
+                                           .context = listing,
+                                           .apart = &listing->apart,
+                                           .marks_links = true,
+                                           .has_any_size = offer->has_any_size}};
+    failed_files_list_copies(offer->folder, &listing->failed_copies);
+    if (!offer->left_out)
+        return;
+    listing->left_out = program_last_name(offer->left_out);
+    path_format(folder, "%.*s.", (int)(listing->left_out - offer->left_out), offer->left_out);
+    file_each(folder, set_apart, listing);
+}
+
+static void end_listing(struct listing *listing)
+{
+    map_fini(&listing->apart);
+    map_fini(&listing->failed_copies);
+}
+
+/* A repository of the tasks is not stored beside the user's, and must stay in its copy. */
+void offer_note_name(struct offer *offer, const char *name)
+{
+    if (*name != '/' && !ignore_lies_in_version_control(name) &&
+        set_add(&offer->name_keys, path_key(name)))
+        words_add(&offer->names, name);
+}
+
+static void note_inventory(struct offer *offer)
+{
+    struct stat status;
+    offer->has_any_size = true;
+    if (offer->base.length == 0)
+        text_append(&offer->base, &offer->inventory);
+    INVENTORY_EACH(entry, &offer->inventory) {
+        offer_note_name(offer, entry.name);
+        if (inventory_is_current(&entry, entry.name, &status) && !S_ISDIR(status.st_mode))
+            set_add(&offer->states, state_key(entry.name, &status));
+    }
+}
+
+const char *offer_list(struct offer *offer)
+{
+    struct listing listing;
+    if (!offer->is_fresh) {
+        strbuf_fini(&offer->inventory);
+        begin_listing(&listing, offer);
+        inventory_make(&offer->inventory, &listing.source);
+        end_listing(&listing);
+        need_memory(!offer->inventory.failed);
+        if (!*offer->inventory.text)
+            note_inventory(offer);
+    }
+    offer->is_fresh = true;
+    return *offer->inventory.text ? offer->inventory.text : NULL;
+}
+
+/* A file that grows meanwhile is sent as it was listed. */
+void offer_send(const struct strbuf *inventory, const struct strbuf *keys, struct sender *sender)
+{
+    char key[FOLDER_KEY_BYTES];
+    struct map wanted = {0};
+    WORDS_EACH(each, keys)
+        set_add(&wanted, path_key(each));
+    INVENTORY_EACH(entry, inventory)
+        if (map_get_flags(&wanted, path_key(folder_copy_key(&entry, key))))
+            sender_add_file(sender, entry.name, &(struct stat){.st_mode = S_IFREG | S_IRUSR}, 0,
+                            key,
+                            (struct file_note){.role = FILE_OF_FOLDER,
+                                               .end_bytes = entry.digest ? entry.size_bytes : 0});
+    map_fini(&wanted);
+}
+
+bool offer_has_state(const struct offer *offer, const char *name, const struct stat *status)
+{
+    return map_get_flags(&offer->states, state_key(name, status)) != 0;
+}
+
+void offer_list_gone(const struct offer *offer, struct strbuf *names)
+{
+    WORDS_EACH(name, &offer->names)
+        if (!file_mode(name) && (errno == ENOENT || errno == ENOTDIR))
+            words_add(names, name);
+}
+
+void offer_list_changed(const struct offer *offer, struct strbuf *names)
+{
+    struct stat status;
+    INVENTORY_EACH(entry, &offer->base)
+        if (!inventory_is_current(&entry, entry.name, &status))
+            words_add(names, entry.name);
+}
+
+void offer_list_new(const struct offer *offer, struct strbuf *names)
+{
+    struct listing listing;
+    struct strbuf now = {0};
+    struct map index = {0};
+    if (offer->base.length == 0)
+        return;
+    begin_listing(&listing, offer);
+    inventory_make_part(&now, &listing.source, "");
+    end_listing(&listing);
+    need_memory(!now.failed && inventory_index(&offer->base, &index) == 0);
+    INVENTORY_EACH(entry, &now)
+        if (entry.kind != INVENTORY_FOLDER && !map_get_flags(&index, path_key(entry.name)) &&
+            !inventory_is_outside(&offer->base, &index, entry.name))
+            words_add(names, entry.name);
+    map_fini(&index);
+    strbuf_fini(&now);
+}

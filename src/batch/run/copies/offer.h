@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The user's folder, as the service gives it to the copies. It is the working directory.
+ *
+ * It is listed only when a host needs a copy, and anew for each later one. The limits of
+ * os/inventory.h hold for the first listing, because all growth after that may be the tasks' results.
+ */
+#ifndef RUN_COPIES_OFFER_H
+#define RUN_COPIES_OFFER_H
+
+#include "base/folder_service.h"
+#include "run/files/sender.h"
+
+/* Begins as zeros, but for the first three members. */
+struct offer {
+    const char *folder;   /* its real path */
+    const char *left_out; /* a prefix of paths, or NULL */
+    bool has_any_size;
+    struct strbuf inventory; /* the latest */
+    bool is_fresh;           /* it may serve a further copy; the caller clears that */
+    struct strbuf base;      /* the first since the last sync */
+    struct map states;       /* of each file that was listed */
+    struct strbuf names;     /* word list: all that any copy may have */
+    struct map name_keys;
+};
+
+/* Makes |inventory| fresh. Returns NULL, or why the folder cannot be sent. */
+const char *offer_list(struct offer *offer);
+/* Gives |sender| the files of |inventory| whose |keys| an agent has asked for. */
+void offer_send(const struct strbuf *inventory, const struct strbuf *keys, struct sender *sender);
+/* True if the file |name| was listed in just this state. */
+bool offer_has_state(const struct offer *offer, const char *name, const struct stat *status);
+/* A copy has returned that |name|. */
+void offer_note_name(struct offer *offer, const char *name);
+
+/* These append to word lists: the names that a copy may have and the folder lacks; */
+void offer_list_gone(const struct offer *offer, struct strbuf *names);
+/* the files of |base| that are no longer as listed; */
+void offer_list_changed(const struct offer *offer, struct strbuf *names);
+/* and the files that |base| lacks. */
+void offer_list_new(const struct offer *offer, struct strbuf *names);
+
+#endif

@@ -1,0 +1,439 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Serves the agents all the time, and a request when none of them is busy. */
+#include "run/copies/service.h"
+
+#include "publish/host_table.h"
+#include "run/copies/fleet.h"
+#include "run/copies/old_worker.h"
+#include "run/copies/part.h"
+#include "run/files/replaced.h"
+#include "run/util/folder.h"
+#include "run/util/tree.h"
+#include "system/folder_mark.h"
+#include "system/open_file.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { NAMED_MAX = 10, LISTED_MAX = 1000 };
+
+struct service {
+    struct fleet fleet;
+    struct options options; /* of a run that has none, for the display */
+    char mark[FOLDER_MARK_BYTES];
+    const char *job_address; /* --for-job */
+    bool hides_edits;
+    struct strbuf open_here; /* word list: the files that the last sync has not sent */
+    struct map told;         /* path_key() of the warnings */
+};
+
+static void warn_once(void *context, const char *text, bool is_remark)
+{
+    struct service *service = context;
+    if (!set_add(&service->told, path_key(text)))
+        return;
+    if (service->job_address)
+        hub_answer(&service->fleet.hub, FOLDER_WARNING, NULL, text);
+    else
+        fprintf(stderr, "pvm: %s\n", text);
+}
+
+static PRINTF_LIKE(2, 3) void add_failure(struct fleet *fleet, const char *format, ...)
+{
+    char text[3 * PATH_BYTES];
+    va_list args;
+    va_start(args, format);
+    str_format_args(text, sizeof(text), format, args);
+    va_end(args);
+    hub_answer(&fleet->hub, FOLDER_FAILURE, NULL, text);
+}
+
+static bool is_written(const char *name)
+{
+    return S_ISREG(file_mode(name)) && open_file_is_written(name);
+}
+
+/* ---- prepare ---- */
+
+/* A host that is lost meanwhile gets no task, and is no failure. */
+static void answer_place(struct fleet *fleet, const struct host_copy *copy)
+{
+    const struct strbuf *place = copy->shared.length > 0 ? &copy->shared : &copy->place;
+    if (place->length > 0 && copy->failure.length == 0)
+        hub_answer(&fleet->hub, FOLDER_PLACE, copy->host, place->text);
+    else if (fleet->is_cut_off || host_table_tid(copy->host) == copy->host_tid)
+        add_failure(fleet, "%s gets no copy of this folder: %s", copy->host,
+                    copy->failure.length > 0 ? copy->failure.text
+                                             : "its " WORKER_PROGRAM " has ended; see `pvm log`");
+}
+
+static void prepare_hosts(struct fleet *fleet, char *hosts)
+{
+    struct map asked = {0};
+    const bool is_mixed = fleet_is_mixed();
+    for (char *rest, *name = strtok_r(hosts, " ", &rest); name; name = strtok_r(NULL, " ", &rest)) {
+        const int tid = host_table_tid(name);
+        if (tid == pvm_tidtohost(fleet->hub.tid)) {
+            hub_answer(&fleet->hub, FOLDER_PLACE, name, fleet->hub.address.source);
+        } else if (tid > 0) {
+            const bool is_old = is_mixed && old_worker_is_needed(tid);
+            need_memory(map_put(&asked, (uint32_t)tid, fleet_provide(fleet, tid, is_old)) == 0);
+        }
+    }
+    fleet_serve(fleet, -1);
+    MAP_EACH(const struct host_copy, copy, &asked)
+        answer_place(fleet, copy);
+    map_fini(&asked);
+}
+
+/* ---- changes ---- */
+
+/* True for the file to which the user's shell leads the launcher's messages. */
+static bool is_log(const char *name)
+{
+    struct stat log, status;
+    return fstat(STDERR_FILENO, &log) == 0 && stat(name, &status) == 0 &&
+           log.st_dev == status.st_dev && log.st_ino == status.st_ino;
+}
+
+/* Appends what others than the copies have changed here since the last sync. */
+static void list_edits(const struct service *service, struct strbuf *edits)
+{
+    const struct depot *depot = &service->fleet.hub.depot;
+    struct strbuf names = {0};
+    offer_list_changed(&depot->offer, &names);
+    offer_list_new(&depot->offer, &names);
+    WORDS_EACH(name, &service->open_here)
+        if (!words_have(&names, name))
+            words_add(&names, name);
+    WORDS_EACH(name, &names)
+        if (!depot_has_returned(depot, name) && !is_log(name))
+            words_add(edits, name);
+    strbuf_fini(&names);
+}
+
+static void answer_changes(struct fleet *fleet)
+{
+    FLEET_EACH(copy, fleet)
+    if (host_copy_is_open(copy) && !copy->is_old)
+        host_copy_order(copy, COPY_LIST);
+    fleet_serve(fleet, -1);
+}
+
+static void answer_edits(struct service *service)
+{
+    struct fleet *fleet = &service->fleet;
+    struct strbuf edits = {0};
+    size_t count = 0;
+    service->hides_edits = true;
+    list_edits(service, &edits);
+    WORDS_EACH(name, &edits)
+        if (!is_written(name) && count++ < LISTED_MAX)
+            hub_answer(&fleet->hub, FOLDER_CHANGED, "", name);
+    strbuf_fini(&edits);
+}
+
+/* ---- fetch and sync ---- */
+
+static bool is_loss_named(const struct host_copy *copy, const char *hosts)
+{
+    return text_is_listed(copy->host, hosts) || (copy->is_entered && text_is_listed("*", hosts)) ||
+           (copy->has_unwatched && text_is_listed("+", hosts));
+}
+
+static void explain_failures(struct fleet *fleet, const char *hosts)
+{
+    FLEET_EACH(copy, fleet)
+    {
+        if (copy->place.length == 0)
+            continue;
+        if (copy->failure.length > 0)
+            add_failure(fleet, "%s: %s; its copy stays in %s until `pvm clean`", copy->host,
+                        copy->failure.text, copy->place.text);
+        else if (copy->has_ended && !copy->is_home && is_loss_named(copy, hosts))
+            add_failure(fleet,
+                        "%s%s is lost, and the files that were written there stay in %s until `pvm "
+                        "clean`",
+                        copy->computer ? "a node of " : "", copy->host, copy->place.text);
+    }
+}
+
+static void recall_copies(struct fleet *fleet, unsigned flags)
+{
+    FLEET_EACH(copy, fleet)
+    {
+        if (host_copy_is_open(copy) && copy->is_old)
+            add_failure(fleet, "%s returns its files only at the end: " OLD_WORKER_REFUSAL,
+                        copy->host);
+        else if (host_copy_is_open(copy))
+            host_copy_recall(copy, flags);
+    }
+    fleet_serve(fleet, -1);
+}
+
+static void find_open_files(struct service *service)
+{
+    struct strbuf edits = {0};
+    list_edits(service, &edits);
+    strbuf_fini(&service->open_here);
+    WORDS_EACH(name, &edits) {
+        if (!is_written(name))
+            continue;
+        words_add(&service->open_here, name);
+        hub_answer(&service->fleet.hub, FOLDER_OPEN, "", name);
+    }
+    strbuf_fini(&edits);
+}
+
+/* A copy whose files could not be stored must keep them. */
+static void renew_copies(struct service *service)
+{
+    struct fleet *fleet = &service->fleet;
+    struct offer *offer = &fleet->hub.depot.offer;
+    struct strbuf gone = {0};
+    find_open_files(service);
+    offer_list_gone(offer, &gone);
+    strbuf_fini(&offer->base);
+    FLEET_EACH(copy, fleet)
+    {
+        if (!host_copy_is_open(copy) || copy->is_old || copy->failure.length > 0)
+            continue;
+        arrivals_forget_aliases(&copy->arrivals);
+        copy_put_words(&copy->sender.batch, COPY_GONE, &gone);
+        WORDS_EACH(name, &service->open_here)
+            copy_put(&copy->sender.batch, COPY_SPARED, path_key(name), "");
+        host_copy_send_folder(copy);
+    }
+    strbuf_fini(&gone);
+    fleet_serve(fleet, -1);
+}
+
+static void sync_copies(struct service *service, const char *hosts)
+{
+    recall_copies(&service->fleet, RECALL_ENDS | RECALL_ONLY_CLOSED);
+    renew_copies(service);
+    explain_failures(&service->fleet, hosts);
+    FLEET_EACH(copy, &service->fleet)
+    copy->is_home |= copy->has_ended;
+}
+
+/* ---- end ---- */
+
+/* Tasks may write files for each other, so a change by a task on this computer counts too. */
+static void warn_of_edits(struct depot *depot)
+{
+    struct strbuf names = {0}, line = {0};
+    size_t count = 0;
+    offer_list_changed(&depot->offer, &names);
+    WORDS_EACH(name, &names)
+        if (file_mode(name) && !depot_has_returned(depot, name) && !is_written(name) &&
+            count++ < NAMED_MAX)
+            text_addf(&line, "%s%.200s", count > 1 ? ", " : "", name);
+    if (count > NAMED_MAX)
+        text_addf(&line, " and %zu more", count - NAMED_MAX);
+    if (count > 0)
+        display_say(&depot->display,
+                    "%s %s changed here during the run, but tasks in a copy had the old version; "
+                    "if they read a file, write it before the run",
+                    line.text, count == 1 ? "has" : "have");
+    strbuf_fini(&names);
+    strbuf_fini(&line);
+}
+
+static void remark_on_backups(struct display *display)
+{
+    struct strbuf text = {0};
+    replaced_describe_removed(0, &text);
+    display_remark(display, strbuf_text(&text));
+    text_cut(&text, 0);
+    replaced_describe_place(&text);
+    display_remark(display, strbuf_text(&text));
+    strbuf_fini(&text);
+}
+
+static void end_copies(struct service *service, const char *hosts)
+{
+    struct fleet *fleet = &service->fleet;
+    struct depot *depot = &fleet->hub.depot;
+    const char *user = depot->is_scratch ? part_await_users(depot->offer.folder) : NULL;
+    if (user)
+        add_failure(fleet, "its task %s still runs in its copy; let the job wait for it", user);
+    fleet_serve(fleet, -1);
+    fleet->is_ending = true;
+    FLEET_EACH(copy, fleet)
+    {
+        if (copy->has_ended)
+            continue;
+        if (copy->is_old)
+            old_worker_end(copy);
+        else if (host_copy_is_open(copy))
+            host_copy_recall(copy, RECALL_LAST);
+        else
+            host_copy_order(copy, COPY_QUIT);
+    }
+    fleet_serve(fleet, -1);
+    explain_failures(fleet, hosts);
+    if (!service->hides_edits)
+        warn_of_edits(depot);
+    remark_on_backups(&depot->display);
+}
+
+/* ---- requests ---- */
+
+static void obey_request(struct service *service, char *verb)
+{
+    struct fleet *fleet = &service->fleet;
+    char *hosts = verb + strcspn(verb, " ");
+    if (*hosts)
+        *hosts++ = '\0';
+    if (str_equal(verb, "prepare") && !fleet->is_cut_off) {
+        prepare_hosts(fleet, hosts);
+    } else if (str_equal(verb, "prepare")) {
+        add_failure(fleet, "no copy can be made, because the daemon has ended; start again");
+    } else if (str_equal(verb, "changes")) {
+        answer_changes(fleet);
+        answer_edits(service);
+    } else if (str_equal(verb, "edits")) {
+        answer_edits(service);
+    } else if (str_equal(verb, "fetch")) {
+        recall_copies(fleet, RECALL_ENDS);
+        explain_failures(fleet, hosts);
+    } else if (str_equal(verb, "sync")) {
+        sync_copies(service, hosts);
+    } else if (str_equal(verb, "end")) {
+        end_copies(service, hosts);
+    } else {
+        add_failure(fleet, "this " WORKER_PROGRAM " knows no request \"%s\"; update it", verb);
+    }
+}
+
+static void send_answer(struct hub *hub)
+{
+    fwrite(strbuf_text(&hub->answer), 1, hub->answer.length + 1, stdout);
+    fflush(stdout);
+    strbuf_fini(&hub->answer);
+    map_fini(&hub->answered);
+}
+
+/* Reads no byte of the next one. Returns false at the end of the input. */
+static bool read_request(struct strbuf *request)
+{
+    text_cut(request, 0);
+    for (char byte = ' '; byte;) {
+        const ssize_t got = read(STDIN_FILENO, &byte, 1);
+        if (got > 0)
+            text_add(request, &byte, 1);
+        else if (got == 0 || errno != EINTR)
+            return false;
+    }
+    return true;
+}
+
+static void serve_requests(struct service *service)
+{
+    struct fleet *fleet = &service->fleet;
+    struct strbuf request = {0};
+    while (!fleet->is_ending) {
+        fleet_serve(fleet, STDIN_FILENO);
+        if (read_request(&request)) {
+            obey_request(service, request.text);
+            send_answer(&fleet->hub);
+        } else {
+            end_copies(service, "*");
+        }
+    }
+    WORDS_EACH(word, &fleet->hub.answer)
+        if (*word == FOLDER_FAILURE)
+            fprintf(stderr, "pvm: %s\n", word + 1);
+    strbuf_fini(&request);
+}
+
+/* ---- the start ---- */
+
+/* Returns the tasks' arguments. */
+static char **take_options(struct service *service, char **words)
+{
+    struct hub *hub = &service->fleet.hub;
+    for (; *words && !str_equal(*words, "--"); words++) {
+        if (str_equal(*words, "--same-path"))
+            hub->address.has_same_path = true;
+        else if (str_equal(*words, "--any-size"))
+            hub->depot.offer.has_any_size = true;
+        else if (str_equal(*words, "--no-edits"))
+            service->hides_edits = true;
+        else if (str_equal(*words, "--leave-out") && words[1])
+            hub->depot.offer.left_out = *++words;
+        else if (str_equal(*words, "--for-job") && words[1])
+            service->job_address = *++words;
+        else
+            add_failure(&service->fleet, "this " WORKER_PROGRAM " knows no %s; update it", *words);
+    }
+    return *words ? words + 1 : words;
+}
+
+/* Returns false with errno. */
+static bool find_address(struct service *service)
+{
+    struct hub *hub = &service->fleet.hub;
+    struct folder_address *address = &hub->address;
+    if (service->job_address)
+        return folder_address_parse(address, service->job_address) && chdir(address->source) == 0;
+    if (folder_list(&address->names) < 0)
+        return false;
+    folder_mark(".", service->mark);
+    address->tid = hub->tid;
+    address->mark = service->mark;
+    address->source = address->names.text;
+    return true;
+}
+
+/* A job's tasks know the tid of its worker, and that worker needs ours. */
+static void open_service(struct service *service, char **arguments)
+{
+    struct hub *hub = &service->fleet.hub;
+    struct depot *depot = &hub->depot;
+    struct folder_address own = hub->address;
+    struct strbuf value = {0};
+    folder_address_format(&hub->address, &hub->greeting);
+    text_add(&hub->greeting, "", 1);
+    for (; *arguments; arguments++)
+        words_add(&hub->greeting, *arguments);
+    own.tid = hub->tid;
+    folder_address_format(&own, &value);
+    need_memory(!value.failed);
+    hub_answer(hub, FOLDER_VALUE, NULL, value.text);
+    strbuf_fini(&value);
+    depot->offer.folder = hub->address.source;
+    depot->is_scratch = hub->address.is_copy;
+    depot->spools.may_overflow = true;
+    display_init(&depot->display, &service->options);
+    depot->display.say = warn_once;
+    depot->display.context = service;
+    sync_batch_begin(&depot->syncs, NULL);
+}
+
+/* It has a session of its own, so that Ctrl-C does not keep the files from coming back. */
+int service_main(char **words)
+{
+    static struct service service;
+    struct fleet *fleet = &service.fleet;
+    char **arguments = take_options(&service, words);
+    setsid();
+    unsetenv("PVMEPID");
+    fleet->hub.tid = part_enrol();
+    if (fleet->hub.tid < 0)
+        add_failure(fleet, "the folder cannot be offered to the hosts: %s", pvm_reason());
+    else if (!find_address(&service))
+        add_failure(fleet, "no working directory: %s; cd to a folder", strerror(errno));
+    const bool has_failed = fleet->hub.answer.length > 0;
+    if (!has_failed)
+        open_service(&service, arguments);
+    send_answer(&fleet->hub);
+    if (!has_failed)
+        serve_requests(&service);
+    pvm_exit();
+    return has_failed ? EXIT_TROUBLE : 0;
+}

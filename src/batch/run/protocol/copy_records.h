@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The records between the parts of base/folder_service.h, beside those of run/protocol/protocol.h.
+ *
+ * A task's entry sends its wish with TAG_COPY_WANTED, and gets one record. All else is TAG_BATCH.
+ * An agent and its service take turns:
+ *
+ *     to the agent                                  its answer
+ *     COPY_BEGIN                                    COPY_PLACE, or RECORD_UNFIT
+ *     RECORD_FOLDER                                 RECORD_FOLDER
+ *     the wanted files, RECORD_CHECK                COPY_READY, COPY_AGAIN or RECORD_UNFIT
+ *     COPY_RECALL                                   the changed files, COPY_RECALLED
+ *     COPY_LIST                                     COPY_NAME for each change, COPY_READY
+ *     COPY_QUIT                                     its end
+ *
+ * Below, each type is followed by the meaning of its number and of its body.
+ */
+#ifndef RUN_PROTOCOL_COPY_RECORDS_H
+#define RUN_PROTOCOL_COPY_RECORDS_H
+
+#include "run/protocol/protocol.h"
+
+enum { TAG_COPY_WANTED = 64 };
+
+enum {
+    /* To an entry, like RECORD_UNFIT. */
+    COPY_PLACE = 128, /* -; the copy. From an agent: the user's very folder, if it sees that. */
+    COPY_ELSEWHERE,   /* the tid of the service, from the worker of a job */
+    COPY_BECOME,      /* the asker is to be the agent of its computer */
+    /* To an agent. */
+    COPY_BEGIN,  /* -; word list: FOLDER_VARIABLE, and the tasks' arguments */
+    COPY_GONE,   /* -; word list: the names that the next folder removes */
+    COPY_SPARED, /* the path_key() of a name that it leaves alone */
+    COPY_RECALL, /* enum recall_flag */
+    COPY_WHOLE,  /* the |source| in the note of a file whose new end was of no use */
+    COPY_STORED, /* all that was recalled is on the user's disk */
+    COPY_LIST,
+    COPY_USER, /* the pid of a task in a node's own copy */
+    COPY_QUIT,
+    /* From an agent. */
+    COPY_READY,    /* -; the path of the copy */
+    COPY_HAS_OWN,  /* absolute paths lead to a folder of that host */
+    COPY_AGAIN,    /* files have changed on their way */
+    COPY_RECALLED, /* 1 if the copy is damaged; what has failed */
+    COPY_NAME,     /* enum folder_answer; a name */
+    COPY_IDLE      /* so many COPY_USER have ended, and it knows no other */
+};
+
+enum recall_flag {
+    RECALL_LAST = 1, /* wait a little for the processes in the copy */
+    RECALL_ONLY_CLOSED = 2,
+    RECALL_ENDS = 4 /* of a file that has only grown, the new end is enough */
+};
+
+struct copy_wish {
+    uint64_t address_key; /* path_key() of FOLDER_VARIABLE */
+    uint64_t computer;    /* its identity, if it does not see its host's copy; else 0 */
+    uint32_t pid;
+    bool is_watched; /* FOLDER_WATCHED */
+};
+
+/* Returns a PVM status. */
+int copy_wish_send(int tid, const struct copy_wish *wish);
+/* Reads the TAG_COPY_WANTED that was just received. A damaged one gives a key of no address. */
+struct copy_wish copy_wish_unpack(void);
+void copy_wish_answer(int tid, int type, uint64_t number, const char *text);
+/* As record_put(), for the types of both lists. */
+void copy_put(struct strbuf *batch, int type, uint64_t number, const char *text);
+void copy_put_words(struct strbuf *batch, int type, const struct strbuf *words);
+
+#endif
