@@ -97,6 +97,11 @@ static void find_aliases(const struct stale_search *search, const struct strbuf 
     map_fini(&returned);
 }
 
+static bool is_alias(const struct findings *findings, const char *name)
+{
+    return map_get_flags(&findings->aliases, path_key(name)) != 0;
+}
+
 /* False if the change is the run's own, or has gone with the jobs that need it. */
 static bool is_news(const struct findings *findings, const char *name)
 {
@@ -106,7 +111,7 @@ static bool is_news(const struct findings *findings, const char *name)
     if (plan_is_log(search->plan, name) ||
         (copies && map_get(was_opened ? &copies->delivered : &copies->renewed, path_key(name))))
         return false;
-    return !is_returned(search, name) && !map_get_flags(&findings->aliases, path_key(name));
+    return !is_returned(search, name) && !is_alias(findings, name);
 }
 
 static void add_finding(struct findings *findings, const char *name, bool was_opened)
@@ -156,10 +161,11 @@ static void survey_folder(struct findings *findings)
     if (!search->has_jobs_here)
         return;
     INVENTORY_EACH(entry, &findings->now)
-        if (is_stored(search, entry.name))
+        if (is_stored(search, entry.name) || is_alias(findings, entry.name))
             set_add(&findings->shapes, name_shape(search->inputs, entry.name));
     INVENTORY_EACH(entry, &search->copies->inventory)
-        if (!file_mode(entry.name) && is_returned(search, entry.name))
+        if (is_alias(findings, entry.name) ||
+            (!file_mode(entry.name) && is_returned(search, entry.name)))
             set_add(&findings->shapes, name_shape(search->inputs, entry.name));
 }
 
