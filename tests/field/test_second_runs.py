@@ -228,13 +228,13 @@ def test_a_host_keeps_what_cannot_be_stored(vm, north, mounts):
     north.sh(f"test ! -e {place}")
 
 
-@pytest.mark.parametrize("way, lines", [("", 1), ("--detach --name a", 2)])
-def test_a_good_run_has_few_lines(vm, way, lines):
+@pytest.mark.parametrize("way", ["", "--detach --name a"])
+def test_a_good_run_has_few_lines(vm, way):
     vm.write("model.py", "")
     vm.write("job", f"""#!/bin/sh\n{sys.executable} -SEc 'import model'; gzip $1; echo 1 >index
                         mkdir -p env $1; : >env/pyvenv.cfg""")
     done = vm.sh(f"touch a b; {RUN} {way} ./job ::: a b 2>&1")
-    assert len(done.out.splitlines()) == lines and "pycache" not in done.out
+    assert len(done.out.splitlines()) == 1 and "pycache" not in done.out
     if way:
         assert len(vm.sh("pvm runs a wait 2>&1").out.splitlines()) == 1
         vm.sh("pvm runs a wait 2>&1; pvm runs a remove >&2", "")

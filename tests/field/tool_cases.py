@@ -11,7 +11,7 @@ ALWAYS = [
     Accepted(RUN, "`fetch` prints the output of the jobs.",
              said=r"pvm run: sweep: (\d) of \1 jobs have ended, \d failed(; their .*)?"),
     Accepted(RUN, "If the run still needs your computer, the command prints a warning.",
-             said=r"pvm run: (two hosts have no majority after a loss:|Next: pvm runs) .*"),
+             said=r"pvm run: two hosts have no majority after a loss: .*"),
     Accepted(RUN, "It does not print the output of the jobs.",
              said=r"pvm run: the results are kept on north; `pvm runs sweep fetch` brings them"),
     Accepted(RUN, "A job that fails is reported and logged.",

@@ -153,10 +153,10 @@ def machine(build):
 
 
 def lines_max(step):
-    """A host that comes to a detached run is news for `wait`, which also repeats old warnings."""
+    """After `retry` or `resume`, `wait` repeats old warnings."""
     if isinstance(step, Resume):
         return None
-    return 2 + isinstance(step, LateHost) if step.is_detached else 1
+    return 2 if step.is_detached else 1
 
 
 @pytest.mark.parametrize("seed", pvmtest.seeds(4, 100, 500))

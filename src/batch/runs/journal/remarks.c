@@ -42,14 +42,19 @@ static void add_untold(const struct locator *locator, struct strbuf *line)
     strbuf_fini(&told);
 }
 
-void remarks_print(const struct locator *locator, const char *last)
+void remarks_print_after(const char *start, const struct locator *locator, const char *last)
 {
     struct strbuf line = {0};
     if (remarks.length > 0)
         add_untold(locator, &line);
     add_sentence(&line, last);
     if (line.length > 0)
-        fprintf(stderr, "pvm run: %s\n", line.text);
+        fprintf(stderr, "%s%s\n", start, line.text);
     strbuf_fini(&line);
     strbuf_fini(&remarks);
+}
+
+void remarks_print(const struct locator *locator, const char *last)
+{
+    remarks_print_after("pvm run: ", locator, last);
 }

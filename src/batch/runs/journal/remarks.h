@@ -10,6 +10,8 @@
 void remarks_add(const char *text);
 /* Prints the line, unless it is empty. It ends with the sentence |last|, which may be "". */
 void remarks_print(const struct locator *locator, const char *last);
+/* The same with |start| in the place of "pvm run: ". */
+void remarks_print_after(const char *start, const struct locator *locator, const char *last);
 /* For a task, whose output the user does not see: leaves all remarks to a later command. */
 void remarks_defer(void);
 

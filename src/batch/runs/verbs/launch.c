@@ -202,18 +202,31 @@ static bool relies_on_origin(const struct found *found)
            locator_burden(locator, locator->holders[1]) > 0;
 }
 
-/* The verbs are a line of standard output. Where standard error is the same file, as on a terminal,
- * they share their line with |advice|. */
-static void tell_verbs(const char *name, struct strbuf *advice)
+static bool has_one_output(void)
+{
+    struct stat out, err;
+    return !answer_is_json() && fstat(STDOUT_FILENO, &out) == 0 &&
+           fstat(STDERR_FILENO, &err) == 0 && out.st_dev == err.st_dev && out.st_ino == err.st_ino;
+}
+
+/* Standard output has two lines. But where standard error is the same file, as on a terminal, they
+ * share one line with the remarks and |advice|. That leaves a good run one more for its end. */
+static void tell_person(const struct locator *locator, struct strbuf *advice)
 {
     static const char verbs[] =
         "follow | wait | fetch | add | retry | pause | resume | cancel | remove";
-    struct stat out, err;
-    if (!answer_is_json() && fstat(STDOUT_FILENO, &out) == 0 && fstat(STDERR_FILENO, &err) == 0 &&
-        out.st_dev == err.st_dev && out.st_ino == err.st_ino)
-        text_addf(advice, "%sNext: pvm runs %s [%s]", advice->length > 0 ? ". " : "", name, verbs);
-    else
-        answer_say("pvm runs %s [%s]\n", name, verbs);
+    const char *standby = locator->holders[1];
+    answer_say("%s: %" PRIu64 " job%s; the controller is on %s, %s%s", locator->name,
+               locator->total, locator->total == 1 ? "" : "s", locator->holders[0],
+               *standby ? "its standby on " : "without a standby", standby);
+    if (!has_one_output()) {
+        answer_say("\npvm runs %s [%s]\n", locator->name, verbs);
+        return;
+    }
+    text_addf(advice, "%sNext: pvm runs %s [%s]", advice->length > 0 ? ". " : "", locator->name,
+              verbs);
+    remarks_print_after(". ", locator, advice->text);
+    strbuf_fini(advice);
 }
 
 /* |options| are those of a new run, or NULL. */
@@ -232,10 +245,7 @@ static void tell_start(const struct locator *locator, const struct options *opti
     } else if (options && options->prints_name) {
         answer_say("%s\n", locator->name);
     } else {
-        answer_say("%s: %" PRIu64 " job%s; the controller is on %s, %s%s\n", locator->name,
-                   locator->total, locator->total == 1 ? "" : "s", controller,
-                   *standby ? "its standby on " : "without a standby", standby);
-        tell_verbs(locator->name, advice);
+        tell_person(locator, advice);
     }
 }
 
