@@ -158,6 +158,17 @@ def test_the_retries_of_a_detached_run_go_back_and_forth(vm):
           "5.dump hosts job seen 2.dump 3.dump 4.dump 5.dump 4\n")
 
 
+def test_a_second_run_finds_its_checkpoint_without_a_copy(vm):
+    vm.write("job", STEPS)
+    line = f"{RUN} --basefile job --return {{}}.state ./job ::: a"
+    vm.sh(f"{line} || {line} || {line}")
+
+
+def test_a_success_from_a_checkpoint_blames_no_host(vm):
+    done = vm.sh("pvm run -j3 -S :,north --retries 2 '[ -e {} ] || ! : >{}' ::: {1..12}")
+    assert "gets no jobs" not in done.err
+
+
 def test_no_attempt_gets_the_checkpoint_of_another_job(vm):
     vm.write("job", "#!/bin/sh\n[ -e state ] || echo $1 >state; cat state; [ $PVM_ATTEMPT = 2 ]")
     vm.sh(f"{RUN} -kj2 --retries 2 ./job ::: a b", "a\nb\n")

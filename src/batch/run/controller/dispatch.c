@@ -167,8 +167,11 @@ static void attempt_ended(struct dispatch *dispatch, struct remote *remote, stru
         if (!remote->site.is_own || remote->site.hello.node)
             notes_tell_refusal(&dispatch->notes, dispatch->display, job);
     }
-    const struct attempt attempt = {remote->id, job->binding.number, job->result.run_us,
-                                    result_is_success(&job->result), error.text};
+    const bool has_built_on = job->is_continued &&
+                              carry_over_has_files(&dispatch->handover.carry, job->binding.number);
+    const struct attempt attempt = {remote->id,         job->binding.number,
+                                    job->result.run_us, result_is_success(&job->result),
+                                    error.text,         has_built_on};
     if (attempt.has_succeeded && factor > 0) {
         const double timeout_us = factor * (double)median_add(&dispatch->median, attempt.run_us);
         dispatch->timeout_us = (uint64_t)MIN_OF(MAX_OF(timeout_us, TIMEOUT_US_MIN), 1e15);
@@ -221,6 +224,7 @@ static void job_begin(struct dispatch *dispatch, const struct remote *remote, st
 static void job_send(struct dispatch *dispatch, struct remote *remote, struct job *job)
 {
     display_command(dispatch->display, job, false);
+    carry_over_recall(&dispatch->handover.carry, &remote->site, job);
     carry_over_send(&dispatch->handover.carry, &remote->site, job->binding.number);
     int64_t sent_bytes = host_folders_renew(&dispatch->folders, &remote->site, &job->binding,
                                             &job->result.reason);

@@ -26,12 +26,11 @@ void handover_ask(const struct handover *handover, const struct map *remotes, bo
     bool has_copies = expects_workers;
     MAP_EACH(const struct remote, remote, remotes)
         has_copies |= remote->site.has_copy;
-    const uint64_t last_attempt = has_copies ? plan->options->tries : 0;
     MAP_EACH(struct remote, remote, remotes) {
-        if (remote->last_attempt == last_attempt || !works_in_place(plan, &remote->site))
+        if (remote->sends_changes == has_copies || !works_in_place(plan, &remote->site))
             continue;
-        remote->last_attempt = last_attempt;
-        record_put(&remote->site.sender.batch, RECORD_CHANGES, last_attempt, NULL, 0);
+        remote->sends_changes = has_copies;
+        record_put(&remote->site.sender.batch, RECORD_CHANGES, has_copies ? 1 : 0, NULL, 0);
     }
 }
 

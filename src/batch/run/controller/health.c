@@ -161,7 +161,7 @@ enum verdict health_take(struct health *health, const struct attempt *attempt, u
     if (!worker || !status)
         return count(health, attempt);
     if (attempt->has_succeeded) {
-        take_success(health, worker, accuser, now_us);
+        take_success(health, worker, attempt->has_built_on ? NULL : accuser, now_us);
         return count(health, attempt);
     }
     if (is_trial)

@@ -11,7 +11,7 @@
  *   - If two trials fail, the inputs are to blame. All failures count, and the next suspicion needs
  *     twice as many, so that few jobs ever run twice.
  *
- * A repetition by --retries serves as a trial too.
+ * A repetition by --retries serves as a trial too, unless it has got the files of the failure.
  */
 #ifndef RUN_CONTROLLER_HEALTH_H
 #define RUN_CONTROLLER_HEALTH_H
@@ -41,6 +41,7 @@ struct attempt {
     uint64_t worker, job, run_us;
     bool has_succeeded;
     const char *error; /* of a failure, in a line; may be NULL */
+    bool has_built_on; /* the files of the attempt before */
 };
 
 enum verdict { VERDICT_FINAL, VERDICT_RETRY, VERDICT_OPEN };

@@ -16,12 +16,12 @@ struct remote {
     struct offer offer;
     uint64_t taken_bytes; /* of output, to be acknowledged */
     uint64_t timeout_us;  /* as last sent */
-    uint64_t last_attempt; /* the same, by RECORD_CHANGES */
     uint64_t edition;     /* of its files; 0 if an earlier controller has sent them */
     struct receipt receipt;
     struct strbuf kept_folder; /* of RECORD_KEPT */
     size_t kept_count;         /* of the jobs whose files are there */
     bool awaits_setup;         /* or, once it is ready, the inventory and the remark */
+    bool sends_changes;        /* by the last RECORD_CHANGES */
     bool is_old;               /* its RECORD_ADOPTED is awaited */
     /* For run/controller/clusters.h: its first sight, its first jobs, and its last ones. */
     uint64_t seen_us, started_us, busy_us;

@@ -222,6 +222,27 @@ void carry_over_fini(struct carry_over *carry)
 
 /* ---- before the next ---- */
 
+void carry_over_recall(struct carry_over *carry, const struct site *site, const struct job *job)
+{
+    struct failed_files failed;
+    struct stat status;
+    if (carry->plan->root || site->has_copy || job->binding.attempt > 1 ||
+        !plan_uses_scratch(carry->plan, site))
+        return;
+    failed_files_open(&failed, carry->plan->options, job, 0);
+    for (struct failed_file file = {0}; failed_files_next(&failed.list, &file);)
+        if (file.command == failed.command && *file.path != '/' && lstat(file.path, &status) == 0 &&
+            file_stamp(&status) == file.stamp)
+            words_add(&attempts_of(carry, job->binding.number)->names, file.path);
+    failed_files_close(&failed);
+}
+
+bool carry_over_has_files(const struct carry_over *carry, uint64_t job)
+{
+    const struct attempts *attempts = map_get(&carry->jobs, job);
+    return attempts && attempts->names.length > 0;
+}
+
 static void list_changes_here(const struct carry_over *carry, struct attempts *attempts)
 {
     struct strbuf now = {0}, changed = {0};

@@ -28,6 +28,11 @@ void carry_over_add_changes(struct carry_over *carry, uint64_t job, struct rd by
 bool carry_over_has_gap(const struct carry_over *carry, uint64_t job);
 /* Notes the files of the job's latest attempt. */
 void carry_over_take(struct carry_over *carry, const struct job *job);
+/* For a |site| that gets no copy of the folder: notes the files that the job has left when it failed
+ * in an earlier run, if they are unchanged. */
+void carry_over_recall(struct carry_over *carry, const struct site *site, const struct job *job);
+/* True if the job's earlier attempts are known to have left files. */
+bool carry_over_has_files(const struct carry_over *carry, uint64_t job);
 /* Gives those of all its attempts to the sender of |site|, if its jobs need that. */
 void carry_over_send(struct carry_over *carry, struct site *site, uint64_t job);
 /* The job has left the queue. The first failures of an attached run are kept, for `retry`. */

@@ -133,7 +133,7 @@ enum record_type {
     /* To the controller: a job; the folder in which the worker keeps the files of all jobs until
      * they are stored (run/files/scratch.h). To the worker: a job whose files are stored. */
     RECORD_KEPT,
-    /* To a worker in the run's very folder: failed attempts below this one send STREAM_CHANGES. */
+    /* To a worker in the run's very folder: 1 if failed attempts are to send STREAM_CHANGES. */
     RECORD_CHANGES
 };
 

@@ -430,7 +430,7 @@ static void gather_files(struct slot *slot)
     take_file_error(slot, &error);
     collection_warn(&slot->collection, result_is_success(&slot->result),
                     &slot->outbox->told_of_files, &slot->outbox->batch);
-    if (!result_is_success(&slot->result) && slot->job.attempt < slot->outbox->last_attempt)
+    if (!result_is_success(&slot->result) && slot->outbox->sends_changes)
         in_place_send(&slot->changes, slot->result.start_us);
 }
 

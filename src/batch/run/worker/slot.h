@@ -23,7 +23,7 @@ struct outbox {
     struct strbuf batch;
     uint64_t unacknowledged_bytes;
     bool has_given_up;      /* on a process that a job left */
-    uint64_t last_attempt;  /* of RECORD_CHANGES */
+    bool sends_changes;     /* by RECORD_CHANGES */
     struct told_of_files told_of_files;
 };
 

@@ -247,7 +247,7 @@ static void take_record(struct worker *worker, const struct record *record)
                 slot_feed(slot, record);
         break;
     case RECORD_CHANGES:
-        worker->outbox.last_attempt = record->number;
+        worker->outbox.sends_changes = record->number != 0;
         break;
     case RECORD_ATTEMPT: worker->next_attempt = (uint32_t)record->number; break;
     case RECORD_JOB:
