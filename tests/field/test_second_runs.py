@@ -199,7 +199,24 @@ def test_links_that_lead_out_of_the_folder(vm, options):
         vm, """mkdir ../a ../b ../c ../d; echo 1 | tee ../{a,b,c,d}/{f,g} ../{x,y} >/dev/null
         ln -s ../{a,b,c,x,y} "${PWD%/*}/d" .; ln -s ../b twin; ln -s f ../b/near""", options,
         "mkdir new; echo 2 >>a/f; ln -sfn new a; echo 3 >a/h", "echo 2 >>x; sed -i s/1/3/ y",
-        "echo 2 >>b/near; cat twin/f; rm b/g; echo 4 >b/h", "rm -r c; mkdir c", "mv d e; cat e/f")
+        "echo 2 >>b/near; cat twin/f; rm b/g; echo 4 >b/h", "rm -r c; mkdir c", "mv d e; cat e/f",
+        "readlink b; cp -P b third")
+
+
+def test_the_files_beside_the_target_of_a_link_are_missed_loudly(vm):
+    done = vm.sh(f"""mkdir ../d; echo 1 | tee ../d/a >../d/log; ln -s ../d/a .
+        echo 'ls ../d >>../d/log' >job; {RUN} sh ::: job; cat ../d/log""", "1\n")
+    assert "a job has listed" in done.err and "its copy lacked your file" in done.err
+
+
+@pytest.mark.parametrize("options, target, name", [("--no-local", "d/state", "state"), pytest.param(
+    "--detach --name a", "d", "d/state", marks=full)])
+def test_retries_find_their_checkpoint_behind_a_link(vm, options, target, name):
+    end = "; pvm runs a wait; pvm runs a remove" * ("--detach" in options)
+    vm.write("job", "#!/bin/sh\necho step >>$1; [ $(wc -l <$1) = 5 ]")
+    vm.sh(f"""set -e; mkdir ../d; : >../d/state; ln -s ../{target} .
+        pvm run -j1 -S north {options} --retries 5 ./job ::: {name}{end}""")
+    assert vm.read("../d/state") == "step\n" * 5
 
 
 def test_the_next_job_finds_links_and_their_targets_as_they_were(vm):

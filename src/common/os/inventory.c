@@ -254,7 +254,9 @@ static void add_entry(void *context, const char *path, const char *below, const 
         kind = INVENTORY_LINK;
         permissions |= read_target(listing, path, target);
     } else if (leads_out) {
-        str_format(target, sizeof(target), "/%" PRIx64 "%s", link_ns, real);
+        (void)!readlink(path, target, 1);
+        str_format(target, sizeof(target), "/%" PRIx64 "%s%s", link_ns, *target == '/' ? "" : ".",
+                   real);
     } else if (kind == INVENTORY_FILE && status->st_nlink > 1) {
         str_copy(target, sizeof(target), inode_first_name(&listing->first_names, status, name));
     }
@@ -452,6 +454,12 @@ const char *inventory_followed(const struct inventory_entry *entry, uint64_t *li
     if (link_mtime_ns)
         *link_mtime_ns = strtoull(entry->target + 1, NULL, 16);
     return strchr(entry->target + 1, '/');
+}
+
+bool inventory_follows_relative(const struct inventory_entry *entry)
+{
+    const char *real = inventory_followed(entry, NULL);
+    return real && real[-1] == '.';
 }
 
 bool inventory_is_outside(const struct strbuf *inventory, const struct map *index, const char *name)

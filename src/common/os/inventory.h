@@ -82,6 +82,8 @@ bool inventory_find(const struct strbuf *inventory, const struct map *index, con
 /* If |entry| is the file or folder to which a link leads out of the folder, returns its real path
  * and sets the time of the link, unless that is NULL. Returns NULL for any other entry. */
 const char *inventory_followed(const struct inventory_entry *entry, uint64_t *link_mtime_ns);
+/* True if that link has a relative target. */
+bool inventory_follows_relative(const struct inventory_entry *entry);
 /* True if |name| is, or lies behind, a link to the outside whose content is not listed. */
 bool inventory_is_outside(const struct strbuf *inventory, const struct map *index,
                           const char *name);

@@ -16,8 +16,8 @@ struct changes {
 };
 
 /* Watches |folder|, but not those below. The path of each change is appended to |paths| with a NUL,
- * and that of each file that is opened to |opened|. If a list grows long or lacks a path, its
- * |failed| is set instead. */
+ * and that of each file or folder that is opened to |opened|. If a list grows long or lacks a path,
+ * its |failed| is set instead. */
 void changes_watch(struct changes *changes, const char *folder, struct strbuf *paths,
                    struct strbuf *opened);
 /* Brings all lists up to date. False if they may lack a change, now and from now on. */

@@ -28,7 +28,7 @@ void carry_over_add_changes(struct carry_over *carry, uint64_t job, struct rd by
 bool carry_over_has_gap(const struct carry_over *carry, uint64_t job);
 /* Notes the files of the job's latest attempt. */
 void carry_over_take(struct carry_over *carry, const struct job *job);
-/* For a |site| that gets no copy of the folder: notes the files that the job has left when it failed
+/* For a |site| without a copy of the folder: notes the files that the job has left when it failed
  * in an earlier run, if they are unchanged. */
 void carry_over_recall(struct carry_over *carry, const struct site *site, const struct job *job);
 /* True if the job's earlier attempts are known to have left files. */

@@ -419,6 +419,14 @@ static void gather_word(struct collection *collection, const char *word, struct 
 
 /* ---- new files ---- */
 
+static bool lies_in_partial(const struct collection *collection, const char *below)
+{
+    char folder[PATH_BYTES];
+    path_format(folder, "%.*s", (int)(program_last_name(below) - below - 1), below);
+    return collection->slot_tree && outward_links_is_partial(&collection->slot_tree->links,
+                                                             collection->scratch->folder, folder);
+}
+
 static void add_written(struct collection *collection, const char *below)
 {
     struct file_note note = {.role = FILE_NEW};
@@ -430,6 +438,8 @@ static void add_written(struct collection *collection, const char *below)
     if (S_ISREG(status.st_mode) && !(status.st_mode & S_IRUSR))
         chmod(path, status.st_mode | S_IRUSR);
     note_sent(baseline_find(tree_of(collection), below), &note);
+    if (!note.sent_mtime_ns && S_ISREG(status.st_mode) && lies_in_partial(collection, below))
+        note.sent_mtime_ns = SENT_WITHHELD;
     if (collection->admits && !collection->admits(collection->context, path, &status, &note))
         return;
     if (collection->setup->returns_new_files)

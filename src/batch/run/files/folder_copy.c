@@ -320,8 +320,12 @@ static void place_outward_link(const struct folder_copy *copy, struct slot_tree 
     if (baseline_find(baseline, place))
         return;
     scratch_age_decoy(copy->scratch, mtime_ns);
-    path_format(path, "%s%s", baseline->top.text, place);
-    if (file_make_link(path_format(target, "%s%s", baseline->top.text, real), path, mtime_ns) < 0)
+    path_format(path, "%.*s", (int)(program_last_name(place) - place - 1), place);
+    if (inventory_follows_relative(entry) && !copy->scratch->same_names)
+        path_from(path, real, target);
+    else
+        path_format(target, "%s%s", baseline->top.text, real);
+    if (file_make_link(target, path_format(path, "%s%s", baseline->top.text, place), mtime_ns) < 0)
         fail_to_write(copy->scratch->problem, path);
     baseline_note_all(baseline, place);
 }
@@ -564,6 +568,19 @@ static const char *listed_name(const struct folder_copy *copy, const struct slot
                 : path_from(copy->scratch->folder, place, name);
 }
 
+static void warn_if_partial(struct folder_copy *copy, const struct slot_tree *tree,
+                            const char *place, struct strbuf *batch)
+{
+    if (copy->has_told_partial ||
+        !outward_links_is_partial(&tree->links, copy->scratch->folder, place))
+        return;
+    copy->has_told_partial = true;
+    record_put_note(batch,
+                    "a job has listed %.200s, but its copy has only the files to which your links "
+                    "lead; if jobs need the others, add a link to that whole folder",
+                    place);
+}
+
 void folder_copy_tell_opened(struct folder_copy *copy, const struct slot_tree *tree,
                              struct strbuf *batch)
 {
@@ -577,8 +594,10 @@ void folder_copy_tell_opened(struct folder_copy *copy, const struct slot_tree *t
         const struct known *known = path_lies_in(path, baseline->top.text)
                                         ? baseline_find(baseline, path + baseline->top.length)
                                         : NULL;
-        if (known && known->is_listed &&
-            set_add(&copy->opened, path_key(listed_name(copy, tree, known->name, name))))
+        if (known && known->is_folder)
+            warn_if_partial(copy, tree, known->name, batch);
+        else if (known && known->is_listed &&
+                 set_add(&copy->opened, path_key(listed_name(copy, tree, known->name, name))))
             words_add(&names, name);
     }
     if (names.length > 0)

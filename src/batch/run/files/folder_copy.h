@@ -47,6 +47,7 @@ struct folder_copy {
     struct map missing;   /* the ends of their entries, until these have come unchanged */
     struct map opened;    /* path_key() of the names in each RECORD_OPENED so far */
     uint64_t edition;
+    bool has_told_partial;
     int used_fd;      /* holds the cache */
     struct map trees; /* slot -> struct slot_tree */
     struct changes changes;
@@ -79,7 +80,8 @@ void folder_copy_place(struct folder_copy *copy, struct slot_tree *tree,
                        const struct inventory_entry *entry);
 /* Makes the tree of |slot| ready for |job|. */
 struct slot_tree *folder_copy_furnish(struct folder_copy *copy, uint32_t slot, uint64_t job);
-/* After the job of |tree|: puts a RECORD_OPENED into |batch|, if there is news. */
+/* After the job of |tree|: puts a RECORD_OPENED into |batch|, if there is news; and a note if
+ * the job has listed a folder that is only partly there. */
 void folder_copy_tell_opened(struct folder_copy *copy, const struct slot_tree *tree,
                              struct strbuf *batch);
 

@@ -34,7 +34,9 @@ void in_place_list(const struct strbuf *inventory, uint64_t from_us, uint64_t un
                 words_add(names, entry.name);
         }
         if (link && realpath(entry.name, real) && (is_new || has_changed(real, from_us, until_us)))
-            words_add(names, path_from(folder, real, outside));
+            words_add(names, is_new || inventory_followed(&entry, NULL)
+                                 ? path_from(folder, real, outside)
+                                 : entry.name);
     }
 }
 

@@ -13,7 +13,8 @@
 #include "run/files/sender.h"
 
 /* Appends to the word list the |names| in |inventory| that have changed between the two times,
- * since 1970. A file behind a link out of the folder has its real name, as in ../data/a. */
+ * since 1970. The target of a link out of the folder has its real name, as in ../data; so has all
+ * behind a new one. */
 void in_place_list(const struct strbuf *inventory, uint64_t from_us, uint64_t until_us,
                    struct strbuf *names);
 /* Gives STREAM_CHANGES to |sender|, unless the changes are above the limit of a copy. */

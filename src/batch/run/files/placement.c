@@ -32,6 +32,7 @@ enum sideline {
     SIDELINE_FAILED,
     SIDELINE_ENDED,
     SIDELINE_JOURNAL,
+    SIDELINE_WITHHELD,
     SIDELINE_COUNT
 };
 
@@ -44,7 +45,8 @@ static const struct {
     {"jobs on this computer may overwrite that name", "; give each job a name of its own"},
     {"it has failed", ""},
     {"it was ended", ""},
-    {"another job has changed its database", "; give each job a database of its own"}};
+    {"another job has changed its database", "; give each job a database of its own"},
+    {"its copy lacked your file of that name", "; add a link to that file or its folder"}};
 
 /* The source_key() of each file that was stored from outside the trees of jobs. */
 static struct keyset sources;
@@ -262,6 +264,8 @@ static int replace_ours(struct unpacking *unpacking, enum replaced_kind kind)
     if (kind == REPLACED_GROWN)
         return 0;
     words_add(&unpacking->to->syncs->paths, replacement.kept);
+    if (kind == REPLACED_BESIDE)
+        keyset_add(&stored, path_key(replacement.kept));
     if (replacement.is_touched || !str_has_prefix(replacement.kept, IGNORE_REPLACED))
         warn_of_file(unpacking, &beside_count, "; %s is now %s",
                      replacement.is_touched || kind == REPLACED_BESIDE
@@ -532,6 +536,8 @@ static int store_new(struct unpacking *unpacking, bool is_taken)
         return replace_ours(unpacking, REPLACED_GROWN);
     if (kinship == KIN_SENT || is_as_at_start(unpacking) || gives_way(unpacking, &unpacking->ours))
         return replace_ours(unpacking, kind_of_ours(unpacking));
+    if (unpacking->receiver.note.sent_mtime_ns == SENT_WITHHELD)
+        return store_beside(unpacking, SIDELINE_WITHHELD);
     if (is_users_work(unpacking))
         return store_beside(unpacking, SIDELINE_TAKEN);
     return store_conflicting(unpacking,

@@ -18,6 +18,7 @@ struct search {
     const struct plan *plan;
     const struct binding *job;
     bool is_common;  /* all jobs have the name that is being looked at */
+    bool has_links;  /* the host keeps those of run/util/outward_links.h, and its jobs see ".." */
     struct map seen; /* path_key() of names */
     struct sender *sender;
     struct strbuf *problem;
@@ -87,6 +88,31 @@ static void add_gone(struct search *search, const char *name)
     sender_add_removed(search->sender, search->job->number, name, 0);
 }
 
+/* Sends a file to which a link leads out of the folder under its real name, and that link unless
+ * the copy has it. False if |entry| must go as a plain file instead. */
+static bool add_outward(const struct search *search, const struct inventory_entry *entry)
+{
+    const struct renewal *renewal = search->renewal;
+    const char *real = inventory_followed(entry, NULL), *folder = search->plan->folders.text;
+    char path[PATH_BYTES], name[PATH_BYTES], text[PATH_BYTES] = "";
+    struct inventory_entry sent;
+    if (!real || entry->kind != INVENTORY_FILE || !search->has_links)
+        return false;
+    if (search->is_common && placement_has_name(path_from(folder, real, name)))
+        return true;
+    if (!inventory_find(&renewal->inventory, &renewal->index, entry->name, &sent) ||
+        !str_equal(sent.target, entry->target) ||
+        map_get(&renewal->disputed, path_key(entry->name))) {
+        *strrchr(path_format(path, "%s/%s", folder, entry->name), '/') = '\0';
+        if (readlink(entry->name, text, sizeof(text) - 1) < 0 ||
+            !(str_equal(text, real) || str_equal(text, path_from(path, real, name))))
+            return false;
+        sender_add_entry(search->sender, entry->name, search->job->number, entry->name);
+    }
+    sender_add_entry(search->sender, real, search->job->number, path_from(folder, real, name));
+    return true;
+}
+
 /* |is_below| if the job names only a folder above the entry. */
 static void add_entry(struct search *search, const struct inventory_entry *entry, bool is_below)
 {
@@ -100,6 +126,8 @@ static void add_entry(struct search *search, const struct inventory_entry *entry
          (placement_has_name(name) || (S_ISREG(status.st_mode) && open_file_is_written(name)))))
         return;
     note_renewed(search, name);
+    if (add_outward(search, entry))
+        return;
     sender_add_file(search->sender, name, &status, search->job->number, name,
                     (struct file_note){.role = FILE_INPUT, .may_vanish = true});
 }
@@ -215,6 +243,7 @@ int renewal_send(struct renewal *renewal, const struct plan *plan, struct site *
     const struct strbuf *words = &plan->options->template.words;
     struct sender sender;
     struct search search = {renewal, plan, job, .sender = &sender, .problem = problem};
+    search.has_links = site->abilities & ABLE_CHANGES && !plan->options->has_same_path;
     sender_init(&sender);
     WORDS_EACH(value, &job->values) {
         compare_word(&search, value);

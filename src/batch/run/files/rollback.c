@@ -260,7 +260,8 @@ static void look_for_cut_line(struct rollback *work)
     if (strlen(later) >= strlen(work->cut_line) && !strstr(later, work->cut_line))
         add_warning(work,
                     "has not got the line again that was cut off after byte %" PRIu64 "; unless "
-                    "such lines differ from run to run, take it from the rest, and let the program "
+                    "you have changed the input, or such lines differ from run to run, take it "
+                    "from the rest, and let the program "
                     "write and flush before each commit",
                     work->file.length);
     mem_free(later);

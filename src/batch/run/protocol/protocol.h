@@ -32,7 +32,7 @@ enum ability {
     ABLE_NICE = 128,
     ABLE_OPENED = 256, /* that record */
     ABLE_SAME_PATH = 512,
-    ABLE_CHANGES = 1024 /* that record */
+    ABLE_CHANGES = 1024 /* that record; run/util/outward_links.h */
 };
 /* Controller and worker read no more output or files while this much is unacknowledged. */
 enum { WINDOW_BYTES = 1 << 20 };
@@ -204,6 +204,9 @@ enum file_role {
     /* To a worker. */
     FILE_OF_FOLDER /* for its cache; the name is a key of run/files/folder_copy.h */
 };
+
+/* As |sent_mtime_ns|: the job had the folder without its files, so this replaces none. */
+enum { SENT_WITHHELD = 1 };
 
 struct file_note {
     struct strbuf name; /* relative to the folder of the job or of the run, or absolute */

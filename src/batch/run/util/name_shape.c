@@ -4,6 +4,8 @@
 
 #include "base/hash.h"
 
+#include <string.h>
+
 enum { INPUT_WORDS_MAX = 20000 };
 
 static bool is_letter(char byte)
@@ -35,6 +37,8 @@ void name_shape_add_inputs(struct map *inputs, const struct strbuf *values)
 uint64_t name_shape(const struct map *inputs, const char *name)
 {
     uint64_t shape = HASH_BEGIN, word;
+    for (const char *slash = name; (slash = strchr(slash, '/')); slash++)
+        shape = hash_number(shape, '/');
     while (next_word(&name, &word))
         if (!map_get_flags(inputs, word))
             shape = hash_number(shape, word);

@@ -19,6 +19,8 @@ void outward_links_add(struct outward_links *links, const char *name, const char
 {
     put_text(&links->targets, place, target);
     put_text(&links->names, target, name);
+    for (const char *slash = target; (slash = strchr(slash + 1, '/'));)
+        set_add(&links->above, hash_bytes(HASH_BEGIN, target, (size_t)(slash - target)));
 }
 
 void outward_links_remove(struct outward_links *links, const char *place)
@@ -59,8 +61,17 @@ const char *outward_links_find(const struct outward_links *links, const char *pl
     return name;
 }
 
+bool outward_links_is_partial(const struct outward_links *links, const char *folder,
+                              const char *place)
+{
+    const char *rest;
+    return map_get_flags(&links->above, path_key(place)) && !path_lies_in(folder, place) &&
+           !outward_links_find(links, place, &rest);
+}
+
 void outward_links_fini(struct outward_links *links)
 {
+    map_fini(&links->above);
     map_free_values(&links->targets);
     map_free_values(&links->names);
 }

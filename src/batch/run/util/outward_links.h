@@ -17,6 +17,7 @@
 struct outward_links {
     struct map targets; /* of a link -> the place of its target */
     struct map names;   /* of a target -> the name of a link to it, as in the inventory */
+    struct map above;   /* the set of the folders above the targets */
 };
 
 void outward_links_add(struct outward_links *links, const char *name, const char *place,
@@ -32,6 +33,10 @@ const char *outward_links_locate(const struct outward_links *links, const char *
  * behind that target: "" or "/a/b". */
 const char *outward_links_find(const struct outward_links *links, const char *place,
                                const char **rest);
+/* True if the tree has the folder |place| only for the targets in it, and so lacks its other files.
+ * |folder| is that of the run. */
+bool outward_links_is_partial(const struct outward_links *links, const char *folder,
+                              const char *place);
 void outward_links_fini(struct outward_links *links);
 
 #endif

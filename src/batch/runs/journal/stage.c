@@ -132,7 +132,12 @@ void stage_pack(struct packing *packing, const char *path, bool is_common)
         return;
     const uint32_t stamp = stamp_of(path);
     if (packing->tells || catalog_stamp(packing->catalog, name))
-        fprintf(stderr, "pvm run: %s has changed, and is sent for the jobs that start now\n", path);
+        fprintf(stderr, "pvm run: %s has changed, and is sent for the jobs that start now%s\n",
+                path,
+                file_mode(path_format((char[PATH_BYTES]){0}, "%s/.", path))
+                    ? "; they still find the files that you have removed or renamed in it, unless "
+                      "you start a new run"
+                    : "");
     put_stamp(packing, name, 0, is_common); /* if this command is killed, the next sends it again */
     tree_follow(path, pack_entry, packing, packing->error);
     put_stamp(packing, name, stamp, is_common);

@@ -65,7 +65,7 @@ static void take_event(struct changes *changes, const struct inotify_event *even
         mem_free(map_remove(&changes->folders, (uint64_t)event->wd));
     else if (watched && !(event->mask & IN_OPEN))
         add_path(watched->paths, LIST_BYTES_MAX, watched->folder, event);
-    else if (watched && !(event->mask & IN_ISDIR))
+    else if (watched)
         add_path(watched->opened, OPENED_BYTES_MAX, watched->folder, event);
 }
 
