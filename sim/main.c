@@ -47,7 +47,8 @@ static int usage(void)
         "       pvmsim teams FROM COUNT [--trace=...]     a team under faults\n"
         "       pvmsim recovery MEMBERS...                a table of the rounds of a recovery\n"
         "       pvmsim plans FROM COUNT                   collective operations under faults\n"
-        "       pvmsim plan-cost OPERATION HOSTS EACH BYTES\n"
+        "       pvmsim plan-cost [--old] OPERATION HOST,HOST,... BYTES...    a HOST for each "
+        "member\n"
         "       pvmsim scale HOSTS...                     a table of what a host costs\n"
         "       pvmsim soak [--hosts N] [--minutes M] [--seed S] [--pause MS] [--trace=...]\n"
         "       pvmsim run --seed S [--scenario NAME] [--trace[=task,host,fault,dm,tm,log,net]]\n",
@@ -487,27 +488,58 @@ static int command_plans(int argc, char **argv)
     return !one.violation ? 0 : one.is_stuck ? EXIT_STUCK : EXIT_UNSAFE;
 }
 
+/* An ordered allreduce has the name "ordered". */
+static bool parse_operation(const char *name, struct sim_plans_call *call)
+{
+    static const char *const names[] = {
+        [PLAN_ALLREDUCE] = "allreduce", [PLAN_ALLGATHER] = "allgather",
+        [PLAN_ALLTOALL] = "alltoall",   [PLAN_ALLTOALLV] = "alltoallv",
+        [PLAN_BROADCAST] = "broadcast", [PLAN_GATHERV] = "gatherv",
+        [PLAN_SCATTERV] = "scatterv"};
+    call->is_ordered = str_equal(name, "ordered");
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        call->operation = (enum plan_operation)i;
+        if (names[i] && str_equal(names[i], call->is_ordered ? "allreduce" : name))
+            return true;
+    }
+    return false;
+}
+
+/* Hosts are numbered from 0, in the order of their first members. */
+static bool parse_hosts(char *text, struct sim_plans_call *call)
+{
+    do {
+        const long host = strtol(text, &text, 10);
+        if (host < 0 || host > call->members || call->members == SIM_PLANS_MEMBERS_MAX)
+            return false;
+        call->hosts[call->members++] = (int)host;
+    } while (*text++ == ',');
+    return text[-1] == '\0';
+}
+
 static int command_plan_cost(int argc, char **argv)
 {
-    static const char *const names[] = {"ordered", "allreduce", "allgather", "alltoall"};
-    struct sim_plans_outcome cost;
-    uint64_t hosts, each, bytes;
-    size_t operation = 0;
-    while (argc > 0 && operation < ARRAY_LEN(names) && !str_equal(argv[0], names[operation]))
-        operation++;
-    if (argc != 4 || operation == ARRAY_LEN(names) || !number_argument(argv[1], &hosts) ||
-        !number_argument(argv[2], &each) || !number_argument(argv[3], &bytes) || hosts < 1 ||
-        hosts > HOST_NUMBER_MAX || each < 1 || each > 64 || bytes < 16)
+    struct sim_plans_call call = {.has_old_member = argc > 0 && str_equal(argv[0], "--old")};
+    const int first = call.has_old_member ? 1 : 0;
+    if (argc < first + 3 || !parse_operation(argv[first], &call) ||
+        !parse_hosts(argv[first + 1], &call))
         return usage();
-    const bool is_ordered = operation < PLAN_ALLREDUCE;
-    sim_plans_measure(is_ordered ? PLAN_ALLREDUCE : (enum plan_operation)operation, is_ordered,
-                      (int)hosts, (int)each, (size_t)bytes, &cost);
-    if (cost.violation)
-        puts(cost.violation);
-    else
-        printf("%" PRIu64 " rounds, %" PRIu64 " messages, %" PRIu64 " bytes\n", cost.rounds,
-               cost.messages, cost.bytes);
-    return cost.violation ? EXIT_UNSAFE : 0;
+    puts("| part | rounds | hops | messages | bytes |\n|---|---|---|---|---|");
+    for (int i = first + 2; i < argc; i++) {
+        struct sim_plans_outcome cost;
+        uint64_t bytes;
+        if (!number_argument(argv[i], &bytes) || bytes < sizeof(double))
+            return usage();
+        call.bytes = (size_t)bytes;
+        sim_plans_measure(&call, &cost);
+        if (cost.violation) {
+            puts(cost.violation);
+            return EXIT_UNSAFE;
+        }
+        printf("| %" PRIu64 " | %" PRIu64 " | %" PRIu64 " | %" PRIu64 " | %" PRIu64 " |\n", bytes,
+               cost.rounds, cost.hops, cost.messages, cost.bytes);
+    }
+    return 0;
 }
 
 int main(int argc, char **argv)

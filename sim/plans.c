@@ -10,7 +10,7 @@
 
 #include <string.h>
 
-enum { SEATS_MAX = 90, SIGNATURE = 1 };
+enum { SEATS_MAX = 90, SIGNATURE = 1, MEASURED_ITEMS = 256 };
 enum { CALLS_MAX = 4, ITEM_BYTES_MAX = 1024, SEATS_FREE_PPM = 200000 };
 enum { OPERATOR_ERROR = -2, NO_DATA = -5, NO_MEMORY = -10 };
 
@@ -25,6 +25,8 @@ struct call {
     size_t count;
     size_t item_bytes;
     bool is_whole, is_ordered;
+    bool is_even; /* all parts have |count| items, whatever the operation */
+    int root;
     int miscounted; /* 1 + the member of which an uneven call expects one item too many, or 0 */
 };
 
@@ -33,7 +35,7 @@ enum fault { FAULT_NONE, FAULT_DEATH, FAULT_OTHER_CALL, FAULT_OPERATOR, FAULT_ST
 struct mail {
     struct mail *next;
     int sender;
-    uint64_t depth;
+    uint64_t depth, hops;
     struct run_head head;
     size_t count, read;
     struct item items[];
@@ -55,16 +57,16 @@ struct member {
     struct world *world;
     int instance;
     int number; /* of its call */
-    bool is_in_call, is_done, is_dead;
+    bool is_in_call, is_done, is_dead, may_be_lean;
     const struct call *call;
-    int counts[2][SEATS_MAX]; /* of an uneven call: taken and given */
+    int *counts[2]; /* of an uneven call: taken and given */
     struct history history;
     struct plan_task task;
     struct plan plan;
     struct run run;
     struct mail *inbox, **inbox_end, *open;
     struct loan *loans;
-    uint64_t depth;
+    uint64_t depth, hops;
 };
 
 struct world {
@@ -72,6 +74,8 @@ struct world {
     bool is_hesitant;  /* a message that has come may seem not to have */
     int era;           /* 2 when the survivors call again */
     bool are_apart;    /* they have not finished the same calls */
+    bool are_lean;     /* the members know that from the start */
+    int old_member;    /* 1 + one that lacks the lean plans, or 0 */
     int seats;
     int *tids;
     struct member *members;
@@ -117,7 +121,8 @@ static bool is_struck(const struct member *member, enum fault fault)
 
 /* ---- the port ---- */
 
-static void count_traffic(struct world *world, int from, int to, size_t bytes)
+/* Returns true for a message between hosts. */
+static bool count_traffic(struct world *world, int from, int to, size_t bytes)
 {
     const uint32_t hosts[] = {tid_host_number((uint32_t)world->tids[from]),
                               tid_host_number((uint32_t)world->tids[to])};
@@ -128,6 +133,7 @@ static void count_traffic(struct world *world, int from, int to, size_t bytes)
         world->outcome->messages = MAX_OF(world->outcome->messages, traffic->messages[way]);
         world->outcome->bytes = MAX_OF(world->outcome->bytes, traffic->bytes[way]);
     }
+    return hosts[0] != hosts[1];
 }
 
 /* A dying member's last messages are lost, for each receiver from some point on. */
@@ -175,7 +181,9 @@ static int port_send(void *context, int to, const struct run_head *head, const v
     }
     *receiver->inbox_end = mail;
     receiver->inbox_end = &mail->next;
-    count_traffic(member->world, member->instance, to, count * member->call->item_bytes);
+    mail->hops = member->hops;
+    if (count_traffic(member->world, member->instance, to, count * member->call->item_bytes))
+        mail->hops++;
     return 0;
 }
 
@@ -201,6 +209,8 @@ static int port_receive(void *context, int from, struct run_head *head, void *pl
         member->inbox_end = link;
     member->depth = MAX_OF(member->depth, member->open->depth);
     world->outcome->rounds = MAX_OF(world->outcome->rounds, member->depth);
+    member->hops = MAX_OF(member->hops, member->open->hops);
+    world->outcome->hops = MAX_OF(world->outcome->hops, member->hops);
     world->moves++;
     *head = member->open->head;
     return 1;
@@ -256,17 +266,31 @@ static bool is_reduction(const struct call *call)
 /* The items that |giver| has for |taker| in an exchange. Uneven ones are often none. */
 static size_t part_count(const struct call *call, int giver, int taker)
 {
-    if (!plan_is_uneven(call->operation))
+    const bool gathers = call->operation == PLAN_GATHERV;
+    if ((plan_has_root(call->operation) && (gathers ? taker : giver) != call->root) ||
+        (call->operation == PLAN_BROADCAST && taker == giver))
+        return 0;
+    if (!plan_is_uneven(call->operation) || call->is_even)
         return call->count;
-    const int pair = giver * SEATS_MAX + (call->operation == PLAN_ALLTOALLV ? taker : 0);
+    const int pair = giver * SEATS_MAX + (plan_is_pairwise(call->operation) ? taker : 0);
     return mix(call->count, (uint64_t)pair) % (call->count + 1);
+}
+
+static bool deals(const struct call *call)
+{
+    return call->operation == PLAN_ALLTOALL || call->operation == PLAN_ALLTOALLV ||
+           call->operation == PLAN_SCATTERV;
 }
 
 /* The items before that part in the data of |giver|. */
 static size_t part_start(const struct call *call, int giver, int taker)
 {
-    size_t start = call->operation == PLAN_ALLTOALL ? (size_t)taker * call->count : 0;
-    for (int i = 0; call->operation == PLAN_ALLTOALLV && i < taker; i++)
+    if (!deals(call))
+        return 0;
+    if (call->operation == PLAN_ALLTOALL || call->is_even)
+        return (size_t)taker * call->count;
+    size_t start = 0;
+    for (int i = 0; i < taker; i++)
         start += part_count(call, giver, i);
     return start;
 }
@@ -308,8 +332,9 @@ static void check_result(struct member *member)
     if (is_reduction(call))
         check_reduction(member, result);
     for (int part = 0; !is_reduction(call) && part < world->seats; part++) {
-        const size_t skipped = part_start(call, part, member->instance);
-        for (size_t i = 0; i < part_count(call, part, member->instance); i++, result++)
+        const size_t count = part_count(call, part, member->instance);
+        const size_t skipped = count ? part_start(call, part, member->instance) : 0;
+        for (size_t i = 0; i < count; i++, result++)
             demand(world, result->sum == datum(member->number, part, skipped + i),
                    "a part is wrong");
     }
@@ -329,6 +354,9 @@ static void check_error(struct member *member)
     else if (world->fault == FAULT_DEATH)
         demand(world, status == RUN_NO_TASK && member->run.culprit == world->tids[world->victim],
                "an error does not name the lost member");
+    else if (world->fault == FAULT_OPERATOR && world->faulty_call == 0 && member->number == 1)
+        demand(world, status == RUN_MISMATCH && member->plan.has_lean, /* run_allows_lean() */
+               "a second call fails, and not for its plan");
     else
         demand(world, world->fault != FAULT_NONE && member->number == world->faulty_call,
                "a call fails without a cause");
@@ -339,8 +367,9 @@ static void check_error(struct member *member)
 static struct item *make_items(size_t count, const struct member *owner)
 {
     struct item *items = must(mem_calloc(count, sizeof(*items)));
+    const uint64_t first = owner ? datum(owner->number, owner->instance, 0) : 0;
     for (size_t i = 0; owner && i < count; i++)
-        items[i].sum = items[i].order = datum(owner->number, owner->instance, i);
+        items[i].sum = items[i].order = first * (2 * i + 1);
     return items;
 }
 
@@ -348,10 +377,9 @@ static void provide(struct member *member)
 {
     const struct call *call = member->call;
     const size_t all = (call->count + 1) * (size_t)member->world->seats;
-    const bool gives_all = call->operation == PLAN_ALLTOALL || call->operation == PLAN_ALLTOALLV;
-    const bool gets_all = !is_reduction(call);
+    const bool gets_all = !is_reduction(call) && call->operation != PLAN_BROADCAST;
     char **buffers = member->run.buffers;
-    buffers[PLAN_DATA] = (char *)make_items(gives_all ? all : call->count, member);
+    buffers[PLAN_DATA] = (char *)make_items(deals(call) ? all : call->count, member);
     buffers[PLAN_RESULT] = (char *)make_items(gets_all ? all : call->count,
                                               is_reduction(call) ? member : NULL);
     buffers[PLAN_WORK] = (char *)make_items(member->plan.work_items, NULL);
@@ -365,9 +393,18 @@ static void count_parts(struct member *member)
                                (call->miscounted == 1 + i);
         member->counts[1][i] = (int)part_count(call, member->instance, i);
     }
+    const bool is_root = member->instance == call->root;
     member->task.count = 0;
-    member->task.counts = member->counts[0];
-    member->task.data_counts = member->counts[1];
+    if (call->operation == PLAN_GATHERV) {
+        member->task.count = (size_t)member->counts[1][call->root];
+        member->task.counts = is_root ? member->counts[0] : NULL;
+    } else if (call->operation == PLAN_SCATTERV) {
+        member->task.count = (size_t)member->counts[0][call->root];
+        member->task.data_counts = is_root ? member->counts[1] : NULL;
+    } else {
+        member->task.counts = member->counts[0];
+        member->task.data_counts = member->counts[1];
+    }
 }
 
 static void begin_call(struct member *member)
@@ -375,8 +412,8 @@ static void begin_call(struct member *member)
     struct world *world = member->world;
     const struct call *call = member->call = call_of(member, member->instance);
     const struct line *line = &world->line;
-    const size_t kind = call->operation | (call->is_whole ? 1U << 3 : 0) |
-                        (call->is_ordered ? 1U << 4 : 0) | call->item_bytes << 5;
+    const size_t kind = call->operation | (call->is_whole ? 1U << 4 : 0) |
+                        (call->is_ordered ? 1U << 5 : 0) | call->item_bytes << 7;
     member->task = (struct plan_task){.operation = call->operation,
                                       .line = line,
                                       .position = line_position(line, member->instance),
@@ -384,7 +421,9 @@ static void begin_call(struct member *member)
                                       .item_bytes = call->item_bytes,
                                       .is_whole = call->is_whole,
                                       .is_ordered = call->is_ordered,
-                                      .closes = call->is_whole};
+                                      .closes = call->is_whole,
+                                      .may_be_lean = member->may_be_lean,
+                                      .root = plan_has_root(call->operation) ? call->root : 0};
     if (plan_is_uneven(call->operation))
         count_parts(member);
     const int number = world->era > 1 ? 0 : member->number;
@@ -399,6 +438,10 @@ static void begin_call(struct member *member)
         .word = history_word(&member->history, SIGNATURE),
         .item_bytes = sizeof(struct item),
         .status = is_struck(member, FAULT_STALE) ? RUN_STALE : 0};
+    if (member->plan.has_lean && member->may_be_lean)
+        member->run.head.kind |= 1 << 6;
+    if (world->old_member == 1 + member->instance)
+        member->run.word &= ~1;
     provide(member);
     member->is_in_call = true;
 }
@@ -423,6 +466,13 @@ static void move(struct member *member)
     if (!run_advance(&member->run) || member->is_dead)
         return;
     const int status = member->run.status;
+    member->may_be_lean = run_allows_lean(&member->run);
+    demand(world, !member->may_be_lean || !world->old_member, "an old member goes unnoticed");
+    if (run_turns_lean(&member->run)) {
+        end_call(member);
+        world->moves++;
+        return;
+    }
     (status == 0 ? check_result : check_error)(member);
     ++*(status == 0 ? &world->outcome->results : &world->outcome->errors);
     end_call(member);
@@ -468,6 +518,7 @@ static void dismiss(struct member *member)
     if (member->is_in_call)
         end_call(member);
     mem_free(member->open);
+    mem_free(member->counts[0]);
     while (member->inbox) {
         struct mail *mail = member->inbox;
         member->inbox = mail->next;
@@ -493,6 +544,8 @@ static void call_again(struct world *world)
     if (first > last || last == CALLS_MAX)
         return;
     world->era = 2;
+    if (world->old_member == 1 + world->victim)
+        world->old_member = 0;
     world->are_apart = first < last;
     world->bits[first] = world->bits[last] = 0;
     world->calls[first].operation = PLAN_ALLREDUCE;
@@ -501,6 +554,7 @@ static void call_again(struct world *world)
     for (int i = 0; i < world->seats; i++) {
         demand(world, world->members[i].is_done || !world->tids[i], "a member waits for ever");
         world->members[i].is_done = !world->tids[i];
+        world->members[i].may_be_lean = false;
     }
     if (!world->outcome->violation)
         move_until_still(world);
@@ -516,6 +570,9 @@ static void play(struct world *world)
         struct member *member = &world->members[i];
         member->world = world;
         member->instance = i;
+        member->may_be_lean = world->are_lean;
+        member->counts[0] = must(mem_calloc(2 * (size_t)world->seats, sizeof(int)));
+        member->counts[1] = member->counts[0] + world->seats;
         member->is_done = !world->tids[i];
         member->inbox_end = &member->inbox;
     }
@@ -538,15 +595,18 @@ static int any_member(const struct world *world, struct rng *rng)
     return instance;
 }
 
-/* Members on one host, on as many hosts as they are, or anywhere; on hosts or on compute nodes. */
+/* Members on one host, on as many hosts as they are, in even runs, or anywhere; on hosts or on
+ * compute nodes. */
 static void draw_members(struct world *world, struct rng *rng, bool allows_gaps)
 {
     world->seats = 1 + (int)rng_below(rng, rng_below(rng, 4) ? 20 : SEATS_MAX);
     world->tids = must(mem_calloc((size_t)world->seats, sizeof(int)));
-    const uint64_t layout = rng_below(rng, 4), are_nodes = rng_below(rng, 4) == 0;
+    const uint64_t layout = rng_below(rng, 5), are_nodes = rng_below(rng, 4) == 0;
     const uint64_t sites = layout == 0 ? 1 : 1 + rng_below(rng, (uint64_t)world->seats);
+    const uint32_t run = layout == 1 ? 1 : 2 + (uint32_t)rng_below(rng, 15);
     for (uint32_t i = 0; i < (uint32_t)world->seats; i++) {
-        const uint32_t site = layout == 1 ? i : (uint32_t)rng_below(rng, sites);
+        const uint32_t site = layout == 1 || layout == 2 ? i / run
+                                                         : (uint32_t)rng_below(rng, sites);
         const uint32_t tid = are_nodes ? tid_of_host(1) | TID_NODE | (i << 14 & TID_PLACE) | site
                                        : tid_of_host(1 + site) | (1 + i);
         world->tids[i] = allows_gaps && i > 0 && rng_chance(rng, SEATS_FREE_PPM) ? 0 : (int)tid;
@@ -556,17 +616,20 @@ static void draw_members(struct world *world, struct rng *rng, bool allows_gaps)
 static void draw_size(struct call *call, struct rng *rng)
 {
     const bool is_long = rng_below(rng, 2);
+    const bool has_one_part = is_reduction(call) || call->operation == PLAN_BROADCAST;
     call->item_bytes = is_long ? ITEM_BYTES_MAX : sizeof(struct item);
-    call->count = 1 + rng_below(rng, is_long && is_reduction(call) ? 200 : 4);
+    call->count = 1 + rng_below(rng, is_long && has_one_part ? 200 >> 3 * rng_below(rng, 2) : 4);
+    if (is_long && !has_one_part && rng_below(rng, 2))
+        call->item_bytes = PLAN_CHUNK_BYTES;
     call->is_whole = is_reduction(call) && rng_below(rng, 3) == 0;
     call->is_ordered = call->operation == PLAN_ALLREDUCE && rng_below(rng, 2);
 }
 
 static enum plan_operation draw_operation(struct rng *rng)
 {
-    static const enum plan_operation operations[] = {PLAN_ALLREDUCE,  PLAN_ALLREDUCE,
-                                                     PLAN_ALLGATHER,  PLAN_ALLTOALL,
-                                                     PLAN_ALLGATHERV, PLAN_ALLTOALLV};
+    static const enum plan_operation operations[] = {
+        PLAN_ALLREDUCE, PLAN_ALLREDUCE, PLAN_ALLGATHER, PLAN_ALLTOALL, PLAN_ALLGATHERV,
+        PLAN_ALLTOALLV, PLAN_ALLREDUCE, PLAN_BROADCAST, PLAN_GATHERV,  PLAN_SCATTERV};
     return operations[rng_below(rng, ARRAY_LEN(operations))];
 }
 
@@ -577,6 +640,19 @@ static void scatter_members(struct world *world)
         world->tids[i] = world->tids[i] ? (int)(tid_of_host(1 + i) | 1) : 0;
     for (int i = 0; i < CALLS_MAX; i++)
         world->bits[i] = world->calls[i].is_ordered ? world->bits[i] : 0;
+}
+
+/* The victim expects too much if it takes a part of another member, or else names another root. */
+static void differ_with_root(struct world *world, const struct call *usual)
+{
+    struct call *other = &world->other_call;
+    const bool is_root = world->victim == usual->root;
+    if (usual->operation == PLAN_SCATTERV && !is_root) {
+        other->miscounted = 1 + usual->root;
+    } else if (usual->operation == PLAN_SCATTERV || !is_root) {
+        *other = *usual;
+        other->root = (usual->root + 1) % world->seats;
+    }
 }
 
 static void draw_fault(struct world *world, struct rng *rng, bool has_gaps)
@@ -596,6 +672,8 @@ static void draw_fault(struct world *world, struct rng *rng, bool has_gaps)
         *other = *usual;
         other->miscounted = 1 + (world->victim + 1) % world->seats;
     }
+    if (plan_has_root(usual->operation) && other->operation == usual->operation)
+        differ_with_root(world, usual);
     if (world->fault == FAULT_OTHER_CALL && (has_gaps || world->seats == 1))
         world->fault = FAULT_NONE; /* there may be nobody to differ from */
     world->lacks_memory = rng_below(rng, 3) == 0;
@@ -612,32 +690,40 @@ void sim_plans_run(uint64_t seed, struct sim_plans_outcome *outcome)
     draw_members(&world, &rng, has_gaps);
     for (struct call *call = world.calls; call < world.calls + CALLS_MAX; call++) {
         call->operation = has_gaps ? PLAN_ALLREDUCE : draw_operation(&rng);
+        call->root = any_member(&world, &rng);
         draw_size(call, &rng);
     }
+    world.old_member = rng_below(&rng, 4) == 0 ? 1 + any_member(&world, &rng) : 0;
     draw_fault(&world, &rng, has_gaps);
     play(&world);
-    if (world.fault == FAULT_NONE) /* another interleaving must give the same bits */
+    if (world.fault == FAULT_NONE) { /* other interleavings and plans must give the same bits */
+        world.old_member = world.old_member ? 0 : 1;
         play(&world);
-    if (world.fault == FAULT_NONE) {
         scatter_members(&world);
         play(&world);
     }
     mem_free(world.tids);
 }
 
-void sim_plans_measure(enum plan_operation operation, bool is_ordered, int hosts, int each,
-                       size_t bytes, struct sim_plans_outcome *outcome)
+void sim_plans_measure(const struct sim_plans_call *call, struct sim_plans_outcome *outcome)
 {
-    struct world world = {.seats = hosts * each, .call_count = 1, .outcome = outcome};
+    struct world world = {.seats = call->members,
+                          .call_count = 1,
+                          .are_lean = !call->has_old_member,
+                          .old_member = call->has_old_member,
+                          .outcome = outcome};
     *outcome = (struct sim_plans_outcome){0};
     world.tids = must(mem_calloc((size_t)world.seats, sizeof(int)));
     for (int i = 0; i < world.seats; i++)
-        world.tids[i] = (int)tid_of_host((uint32_t)(1 + i % hosts)) | (1 + i);
-    struct call *call = world.calls;
-    *call = (struct call){.operation = operation};
-    call->item_bytes = MIN_OF(bytes, (size_t)(is_reduction(call) ? ITEM_BYTES_MAX : 1 << 20));
-    call->count = bytes / call->item_bytes;
-    call->is_ordered = is_ordered;
+        world.tids[i] = (int)tid_of_host((uint32_t)(1 + call->hosts[i])) | (1 + i);
+    size_t item_bytes = call->bytes;
+    if (call->operation == PLAN_ALLREDUCE || call->operation == PLAN_BROADCAST)
+        item_bytes = MIN_OF(MAX_OF(call->bytes / MEASURED_ITEMS, sizeof(double)), PLAN_CHUNK_BYTES);
+    world.calls[0] = (struct call){.operation = call->operation,
+                                   .count = call->bytes / item_bytes,
+                                   .item_bytes = item_bytes,
+                                   .is_ordered = call->is_ordered,
+                                   .is_even = true};
     play(&world);
     mem_free(world.tids);
 }

@@ -11,15 +11,26 @@ struct sim_plans_outcome {
     const char *violation; /* NULL = none */
     bool is_stuck;         /* it is one of liveness */
     uint64_t results, errors;
-    /* The longest chain of messages, and the most that one host sent to or got from others. */
-    uint64_t rounds, messages, bytes;
+    uint64_t rounds;          /* the longest chain of messages */
+    uint64_t hops;            /* the most messages between hosts in one chain */
+    uint64_t messages, bytes; /* the most that one host sent to or got from others */
 };
 
 /* Draws members, their sites, some calls and a fault. After a death the survivors call again. */
 void sim_plans_run(uint64_t seed, struct sim_plans_outcome *outcome);
-/* One call without a fault, by |each| members on each of |hosts|. A part has |bytes|, a power of
- * 2. */
-void sim_plans_measure(enum plan_operation operation, bool is_ordered, int hosts, int each,
-                       size_t bytes, struct sim_plans_outcome *outcome);
+
+enum { SIM_PLANS_MEMBERS_MAX = 1024 };
+
+struct sim_plans_call {
+    enum plan_operation operation;
+    bool is_ordered;
+    bool has_old_member; /* it lacks the lean plans */
+    size_t bytes;        /* of a part: a power of 2 */
+    int members;
+    int hosts[SIM_PLANS_MEMBERS_MAX]; /* by instance, from 0 to below |members| */
+};
+
+/* One call without a fault, which is not the first of its members. */
+void sim_plans_measure(const struct sim_plans_call *call, struct sim_plans_outcome *outcome);
 
 #endif

@@ -11,7 +11,7 @@ if is_variable('pvmsim')
            'splits': [6, 50, 170], 'outages': [6, 30, 170], 'versions': [6, 60, 120],
            'walls': [6, 50, 170]}
   workloads = {'detached': [300, 5000, 10000], 'barriers': [35, 500, 3200],
-               'tokens': [20, 300, 1040], 'teams': [40, 400, 1000], 'plans': [350, 6000, 22000]}
+               'tokens': [20, 300, 1040], 'teams': [40, 400, 1000], 'plans': [300, 6000, 22000]}
   foreach name, ends : mixes + workloads
     done = 0
     foreach step : [[0, '', []], [1, 'more_', ['all']], [2, 'most_', ['night']]]

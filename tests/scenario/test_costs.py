@@ -38,14 +38,67 @@ def rows_of(table):
     return [dict(zip(heads, map(float, row))) for row in rows]
 
 
+def costs(pvmsim, operation, hosts, parts):
+    """|hosts| has that of each member."""
+    return rows_of(pvmsim("plan-cost", operation, ",".join(map(str, hosts)), *parts))
+
+
 @pytest.mark.parametrize("hosts, each, operation, part, most", [
     (hosts, each, operation, part, most)
     for hosts, each in ((8, 1), (8, 4), (256, 1), (64, 4), *size([], [(1000, 1)]))
     for operation, part, *most in limits(hosts, each)])
 def test_a_collective_costs_the_logarithm_or_its_data(pvmsim, hosts, each, operation, part, most):
-    counts = pvmsim("plan-cost", operation, hosts, each, part).split()[::2]
-    for found, limit in zip(counts[:3], most, strict=True):
-        assert int(found) <= limit
+    row, = costs(pvmsim, operation, [*range(hosts)] * each, [part])
+    for column, limit in zip(("rounds", "messages", "bytes"), most, strict=True):
+        assert row[column] <= limit
+
+
+# ---- several members on each host ----
+
+KIB = 1024
+HEAD_BYTES = 170  # of a message on a link, with its acknowledgement
+# The members of each host, which have consecutive numbers.
+EQUAL = [(16,) * 4, *size([], [(1, 1), (2, 2), (4,) * 4, (128,) * 2, (32,) * 8, (4,) * 16])]
+UNEQUAL = [(1, 7, 7), (3, 2, 5, 1, 3), *size([], [
+    (1, 2), (11, 21), (16,) * 3, (10,) * 4, (12,) * 4, (1, 16, 16, 16), (4, 32, 8, 20), (1, 64, 1),
+    (24,) * 5, (28,) * 6, (6,) * 7, (3,) * 12])]
+SHORT_PARTS = size((32, 4 * KIB), (8, 32, 256, 512, 4 * KIB))
+LONG_PARTS = size((32 * KIB, 256 * KIB), (32 * KIB, 64 * KIB, 256 * KIB, LONG, 8 * LONG))
+shapes = pytest.mark.parametrize("shape", EQUAL + UNEQUAL, ids=str)
+
+
+def costs_on(pvmsim, operation, shape, parts):
+    """Each row also has the "load" of the busiest link, in parts."""
+    hosts = [host for host, members in enumerate(shape) for _ in range(members)]
+    return [row | {"load": (row["bytes"] + HEAD_BYTES * row["messages"]) / row["part"]}
+            for row in costs(pvmsim, operation, hosts, parts)]
+
+
+@shapes
+def test_a_short_call_has_the_hops_and_messages_of_one_member_on_each_host(pvmsim, shape):
+    alone, = costs_on(pvmsim, "allreduce", (1,) * len(shape), [8])
+    for operation, parts in dict(ordered=SHORT_PARTS, broadcast=SHORT_PARTS, allgather=[8]).items():
+        for row in costs_on(pvmsim, operation, shape, parts):
+            assert (row["hops"], row["messages"]) == (alone["hops"], alone["messages"]), operation
+    for operation in "alltoallv", "gatherv", "scatterv", "alltoall":
+        rows = costs_on(pvmsim, operation, shape, [8, 4 * KIB])
+        assert max(row["hops"] for row in rows) <= alone["hops"], operation
+    assert rows[0]["messages"] == alone["messages"] or 2 * max(shape) > sum(shape)
+
+
+@shapes
+def test_a_long_call_loads_a_link_as_with_one_member_on_each_host(pvmsim, shape):
+    for row in costs_on(pvmsim, "broadcast", shape, LONG_PARTS):
+        assert row["load"] <= (1.05 if row["part"] >= 16 * KIB * len(shape) else 2)
+    for row in costs_on(pvmsim, "allgather", shape, LONG_PARTS):
+        assert row["load"] <= 1.2 * (sum(shape) - min(shape))
+
+
+@shapes
+def test_a_long_ordered_sum_pays_only_for_subtrees_that_span_hosts(pvmsim, shape):
+    least = 2 - 2 / len(shape)  # of any allreduce
+    for row in costs_on(pvmsim, "ordered", shape, LONG_PARTS):
+        assert row["load"] <= (1.1 if shape in EQUAL else 3.1) * least
 
 
 @pytest.mark.parametrize("hosts", (2, 7, 8, 24, 64, *size((), (256,), (256, 1000))))

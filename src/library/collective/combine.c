@@ -3,6 +3,7 @@
 #include "collective/combine.h"
 
 #include "base/check.h"
+#include "collective/ordered.h"
 #include "collective/spread.h"
 
 enum { HALVING_BYTES_MIN = 16 * 1024 };
@@ -180,8 +181,8 @@ void combine_allreduce(struct planner *planner)
         if (planner->family.parent < 0)
             combine_collected(planner);
         planner_hand_down(planner, PLAN_RESULT, task->count);
-    } else {
-        planner_meet(planner);
+    } else if (task->line->sites == 1 || !ordered_allreduce(planner, is_halved(planner))) {
+        planner_probe(planner);
         combine_by_rank(planner);
     }
     if (task->closes)

@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The plans of an allreduce. */
+/* The plans of an allreduce: recursive doubling for short parts, and for long ones recursive
+ * halving, then doubling.
+ *
+ * If it is ordered, very short parts take that way uncombined, and are combined at its end. Others
+ * follow collective/ordered.h, or else each member acts as a site of its own. */
 #ifndef COLLECTIVE_COMBINE_H
 #define COLLECTIVE_COMBINE_H
 

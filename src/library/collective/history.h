@@ -28,6 +28,8 @@ int32_t history_word(const struct history *history, uint64_t signature);
 int32_t history_merge(int32_t word, int32_t other);
 /* True if the call with this final |word| must fail. */
 bool history_forbids(int32_t word);
+/* True if this final |word| shows that all members have the lean plans (collective/plan.h). */
+bool history_allows_lean(int32_t word);
 
 /* Call |number| of view |era| has had a result, and the final |word|. */
 void history_succeeded(struct history *history, int32_t era, int32_t number, int32_t word);

@@ -91,6 +91,19 @@ int line_position(const struct line *line, int instance)
     return position;
 }
 
+int line_site(const struct line *line, int position)
+{
+    int low = 0, high = line->sites;
+    while (high - low > 1) {
+        const int middle = (low + high) / 2;
+        if (line->starts[middle] <= position)
+            low = middle;
+        else
+            high = middle;
+    }
+    return low;
+}
+
 bool line_has_sites(const int *tids, int count)
 {
     uint32_t first = 0;

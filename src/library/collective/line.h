@@ -21,6 +21,8 @@ bool line_up(struct line *line, const int *tids, int count);
 void line_free(struct line *line);
 /* The position of |instance|, which must be in the line. */
 int line_position(const struct line *line, int instance);
+/* The number of the site that has |position|. */
+int line_site(const struct line *line, int position);
 
 /* True if the line would have more than one site. */
 bool line_has_sites(const int *tids, int count);

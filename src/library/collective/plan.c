@@ -34,9 +34,9 @@ bool plan_make(struct plan *plan, const struct plan_task *task)
         .plan = plan, .task = *task, .members = task->line->members, .stations = task->line->sites};
     plan->steps = plan->few;
     plan->capacity = ARRAY_LEN(plan->few);
-    plan->count = plan->work_items = 0;
+    plan->count = plan->work_items = plan->probe = plan->balance = 0;
     plan->written_last = (struct plan_range){0};
-    plan->receives = false;
+    plan->receives = plan->has_lean = false;
     switch (task->operation) {
     case PLAN_ALLREDUCE:
         combine_allreduce(&planner);
@@ -57,9 +57,14 @@ bool plan_make(struct plan *plan, const struct plan_task *task)
         spread_allgather(&planner);
         break;
     case PLAN_ALLTOALLV:
+    case PLAN_GATHERV:
+    case PLAN_SCATTERV:
         planner_lay_out(&planner, PLAN_RESULT, task->counts);
         planner_lay_out(&planner, PLAN_DATA, task->data_counts);
-        exchange_alltoallv(&planner);
+        exchange_uneven(&planner);
+        break;
+    case PLAN_BROADCAST:
+        spread_broadcast(&planner);
         break;
     }
     for (int i = 0; i < PLAN_BUFFERS; i++)

@@ -3,24 +3,21 @@
  * copies, and in which order. A plan depends only on its task, so results have the same bits in
  * every run. Sends never wait. Members first meet within their site, then one for each site.
  *
- *   operation   short parts                     long parts
- *   allreduce   recursive doubling              recursive halving, then doubling
- *   allgather   recursive doubling              the same
- *   alltoall    Bruck's, above 16 members       each to each
- *   allgatherv  as allgather                    the same
- *   alltoallv   each to each                    the same
+ * combine.h, spread.h and exchange.h describe the algorithms, and docs/dev/datapath.md their costs.
  *
  * An *ordered* allreduce combines as if each member had a site of its own, so its bits depend only
- * on the instances and the count. Short parts take their usual way, and are combined at its end.
- * Long parts ignore the sites, so more of them pass between hosts: docs/dev/datapath.md.
+ * on the instances and the count.
  *
- * Members that disagree about a size must notice it and not wait for ever. So all plans begin
- * with the same exchanges, in which each member hears of all; a plan of PLAN_NOTHING has just
- * these. Only an alltoall of at most PLAN_FEW_MEMBERS does without, because there each member hears
- * from all.
+ * Members that disagree about a size must notice it and not wait for ever. So all plans first wait
+ * in the same exchanges, the *meeting*, in which each member hears of all; a plan of PLAN_NOTHING
+ * has just these. Only an alltoall of at most PLAN_FEW_MEMBERS may do without, because there each
+ * member hears from all.
  *
- * Some failures arise in the last step of one member alone: that of the program's operator, and a
- * wrong count in an alltoallv. Such a plan *closes* with those exchanges, so that all fail. */
+ * The program's operator may fail in the last step of one member alone. Such a plan *closes* with
+ * a second meeting, so that all fail.
+ *
+ * Libraries before 4.3.0 lack the *lean* plans, which spare the links between sites. A lean plan
+ * has the same result as the one that it replaces. */
 #ifndef COLLECTIVE_PLAN_H
 #define COLLECTIVE_PLAN_H
 
@@ -40,31 +37,47 @@ enum plan_operation {
     PLAN_ALLTOALL,
     PLAN_NOTHING,
     PLAN_ALLGATHERV,
-    PLAN_ALLTOALLV
+    PLAN_ALLTOALLV,
+    PLAN_BROADCAST,
+    PLAN_GATHERV,
+    PLAN_SCATTERV
 };
+
+/* True if only the sender and the receiver of a part know its length. */
+static inline bool plan_is_pairwise(enum plan_operation operation)
+{
+    return operation == PLAN_ALLTOALLV || operation == PLAN_GATHERV || operation == PLAN_SCATTERV;
+}
 
 static inline bool plan_is_uneven(enum plan_operation operation)
 {
-    return operation == PLAN_ALLGATHERV || operation == PLAN_ALLTOALLV;
+    return operation == PLAN_ALLGATHERV || plan_is_pairwise(operation);
+}
+
+static inline bool plan_has_root(enum plan_operation operation)
+{
+    return operation == PLAN_BROADCAST || operation == PLAN_GATHERV || operation == PLAN_SCATTERV;
 }
 
 struct plan_task {
     enum plan_operation operation;
-    const struct line *line; /* only reductions allow free instances */
+    const struct line *line; /* only reductions and broadcasts allow free instances */
     int position;            /* of this member */
     size_t count;            /* items in one part */
     size_t item_bytes;       /* the same in all members, whatever their data format */
     bool is_whole;           /* the operator must get whole parts */
     bool is_ordered, closes; /* for an allreduce; earlier builds know neither */
-    /* Uneven operations have these in place of |count|, by instance. */
+    bool may_be_lean;        /* all members are known to have those plans */
+    int root;                /* instance, or 0 */
+    /* By instance, for a buffer with an uneven part of each member; else NULL. */
     const int *counts;      /* of the parts in PLAN_RESULT */
-    const int *data_counts; /* of those in PLAN_DATA of an alltoallv */
+    const int *data_counts; /* of those in PLAN_DATA */
 };
 
 /* True if an allreduce of such parts is ordered without a further message. */
 bool plan_can_order_freely(const struct line *line, size_t part_bytes);
 
-/* A reduction works in place, in PLAN_RESULT. */
+/* A reduction works in place, in PLAN_RESULT. The root of a broadcast has only PLAN_DATA. */
 enum plan_buffer { PLAN_DATA, PLAN_RESULT, PLAN_WORK, PLAN_BUFFERS };
 
 struct plan_place {
@@ -74,12 +87,17 @@ struct plan_place {
 
 enum plan_kind { PLAN_SEND, PLAN_RECEIVE, PLAN_COPY };
 
+/* The meeting of a pairwise operation adds up the members' *balances*: digests of the parts that
+ * each gives, less those that it expects. A sum other than 0 shows a wrong count to all. */
+enum plan_audit { PLAN_NO_AUDIT, PLAN_PASSES_BALANCE, PLAN_CHECKS_BALANCE };
+
 struct plan_step {
     enum plan_kind kind;
     int peer;      /* instance */
     bool combines; /* to = to op from, where it is otherwise to = from */
     bool reclaims; /* |to| may have been sent since the last such step */
-    int rest;      /* in an alltoallv: the items of this part from here on */
+    int rest;      /* if pairwise: the items of this part from here on */
+    enum plan_audit audit;
     struct plan_place to, from;
     size_t count;
 };
@@ -97,6 +115,9 @@ struct plan {
     /* Only the last step of an allreduce writes these items of PLAN_RESULT. */
     struct plan_range written_last;
     bool receives;
+    bool has_lean; /* it is lean, or would be with |may_be_lean| */
+    size_t probe;  /* after so many steps a lean plan can take over; 0 = never */
+    uint32_t balance;
     size_t capacity;
     struct plan_step few[PLAN_FEW_STEPS];
 };

@@ -10,6 +10,25 @@
 
 enum { MESSAGE_BYTES = 64 * 1024 * 1024 }; /* far below the limit of a message, in any encoding */
 
+void *planner_allocate(struct planner *planner, int count, size_t size)
+{
+    void *memory = mem_calloc((size_t)count, size);
+    planner->has_failed |= !memory;
+    return memory;
+}
+
+struct plan_place planner_reserve(struct planner *planner, size_t count)
+{
+    planner->plan->work_items += count;
+    return place_at(PLAN_WORK, planner->plan->work_items - count);
+}
+
+bool planner_choose_lean(struct planner *planner)
+{
+    planner->plan->has_lean = true;
+    return planner->task.may_be_lean;
+}
+
 /* ---- steps ---- */
 
 static bool grow_plan(struct plan *plan)
@@ -58,7 +77,7 @@ void planner_add(struct planner *planner, struct plan_step step)
         struct plan_step *piece = &plan->steps[plan->count++];
         *piece = step;
         piece->count = MIN_OF(step.count, most);
-        piece->rest = planner->task.operation == PLAN_ALLTOALLV ? (int)step.count : 0;
+        piece->rest = plan_is_pairwise(planner->task.operation) ? (int)step.count : 0;
         step.count -= piece->count;
         step.to.first += piece->count;
         step.from.first += piece->count;
@@ -85,8 +104,8 @@ int planner_instance(const struct planner *planner, int position)
 void planner_lay_out(struct planner *planner, enum plan_buffer buffer, const int *counts)
 {
     const int members = planner->members;
-    size_t *starts = planner->starts[buffer] = mem_calloc((size_t)members + 1, sizeof(*starts));
-    planner->has_failed |= !starts;
+    size_t *starts = counts ? planner_allocate(planner, members + 1, sizeof(*starts)) : NULL;
+    planner->starts[buffer] = starts;
     for (int i = 0; starts && i < members; i++)
         starts[i + 1] = starts[i] +
                         (size_t)counts[buffer == PLAN_WORK ? planner_instance(planner, i) : i];
@@ -144,19 +163,6 @@ static int leader_of(const struct planner *planner, int station)
     return planner->is_spread ? station : planner->task.line->starts[station];
 }
 
-static int find_station(const struct planner *planner)
-{
-    int low = 0, high = planner->stations;
-    while (high - low > 1) {
-        const int middle = (low + high) / 2;
-        if (leader_of(planner, middle) <= planner->task.position)
-            low = middle;
-        else
-            high = middle;
-    }
-    return low;
-}
-
 /* The size of a full subtree below the root of [first, end). */
 static int share_of_child(int first, int end)
 {
@@ -170,7 +176,7 @@ static bool join_station(struct planner *planner)
 {
     struct family *family = &planner->family;
     const int own = planner->task.position;
-    planner->station = find_station(planner);
+    planner->station = planner->is_spread ? own : line_site(planner->task.line, own);
     int first = leader_of(planner, planner->station);
     int end = leader_of(planner, planner->station + 1);
     int share = share_of_child(first, end);
@@ -288,10 +294,24 @@ void planner_list_edges(struct planner *planner, struct edges *edges)
     list_edges(planner, rounds, round_count, edges);
 }
 
+void planner_list_site_edges(struct planner *planner, struct edges *edges)
+{
+    planner->is_spread = false;
+    join_station(planner);
+    list_edges(planner, NULL, 0, edges);
+}
+
 void planner_meet(struct planner *planner)
 {
     struct edges edges;
     planner_list_edges(planner, &edges);
     ARRAY_EACH(edge, edges.items, edges.count)
         planner_message(planner, edge->kind, edge->peer, place_at(PLAN_RESULT, 0), 0);
+}
+
+void planner_probe(struct planner *planner)
+{
+    planner_meet(planner);
+    if (planner->plan->has_lean)
+        planner->plan->probe = planner->plan->count;
 }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What all algorithms share: the steps of a plan, and the *meeting*, the exchanges with which each
- * plan begins. It leads up a tree in each station, across the core in rounds, and down again.
- * Members are named by position. */
+/* All algorithms share the steps of a plan, and the meeting. That leads up a tree in each
+ * station, across the core in rounds, and down again. Members are named by position. */
 #ifndef COLLECTIVE_PLANNER_H
 #define COLLECTIVE_PLANNER_H
 
@@ -12,7 +11,8 @@ enum {
      * So there four members exchange at once, and up to SPREAD_MEMBERS_MAX need no leader. */
     NEAR_RADIX = 4,
     SPREAD_MEMBERS_MAX = 64,
-    ROUNDS_MAX = 32
+    ROUNDS_MAX = 32,
+    HOP_BYTES = 16 * 1024 /* take about as long on a link as one message takes to cross it */
 };
 
 /* This member's place in a tree. Each subtree is a range of positions that begins with its root. */
@@ -62,6 +62,16 @@ struct edges {
     struct edge items[2 * (NEAR_RADIX + 2 + ROUNDS_MAX)];
 };
 
+/* As mem_calloc(). With NULL the plan has failed. */
+void *planner_allocate(struct planner *planner, int count, size_t size);
+/* Call it where a lean plan is the better one. Returns true if all members have it. */
+bool planner_choose_lean(struct planner *planner);
+
+static inline bool is_power_of_two(int number)
+{
+    return (number & (number - 1)) == 0;
+}
+
 /* ---- places ---- */
 
 static inline struct plan_place place_at(enum plan_buffer buffer, size_t first)
@@ -69,10 +79,17 @@ static inline struct plan_place place_at(enum plan_buffer buffer, size_t first)
     return (struct plan_place){buffer, first};
 }
 
+static inline struct plan_place place_behind(struct plan_place place, size_t count)
+{
+    return place_at(place.buffer, place.first + count);
+}
+
+/* Room for |count| items in PLAN_WORK that no step has used. */
+struct plan_place planner_reserve(struct planner *planner, size_t count);
 /* The place of part number |part|, and the items in the parts [first, end). */
 struct plan_place planner_part(const struct planner *planner, enum plan_buffer buffer, int part);
 size_t planner_items(const struct planner *planner, enum plan_buffer buffer, int first, int end);
-/* Lays out parts of |counts| in |buffer|: by instance, but in PLAN_WORK in the order of the line. */
+/* Lays out parts of |counts|, unless NULL: by instance, but in PLAN_WORK by position. */
 void planner_lay_out(struct planner *planner, enum plan_buffer buffer, const int *counts);
 int planner_instance(const struct planner *planner, int position);
 /* True if a part has more than |bytes|. */
@@ -111,9 +128,13 @@ static inline int number_in_turn(const struct round *round, int turn)
 
 /* Joins the core, and lists this member's messages in their order. */
 void planner_list_edges(struct planner *planner, struct edges *edges);
+/* The same for the tree of this member's site alone, whose leader then has no parent. */
+void planner_list_site_edges(struct planner *planner, struct edges *edges);
 /* Adds a meeting without items. */
 void planner_meet(struct planner *planner);
-/* Passes the |count| items of |buffer| from the core down to all other members. */
+/* The same at the beginning of a plan that is not lean. */
+void planner_probe(struct planner *planner);
+/* Passes the |count| items of |buffer| down the tree that this member has joined last. */
 void planner_hand_down(struct planner *planner, enum plan_buffer buffer, size_t count);
 
 #endif

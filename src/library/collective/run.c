@@ -5,6 +5,8 @@
 #include "base/bulk_copy.h"
 #include "base/check.h"
 
+#define DIGEST_FACTOR UINT32_C(0x9e3779b1)
+
 static char *address_of(const struct run *run, struct plan_place place)
 {
     char *buffer = run->buffers[place.buffer];
@@ -23,10 +25,10 @@ static void record_error(struct run *run, int status, int culprit)
 int32_t run_count(const struct plan_task *task)
 {
     if (!plan_is_uneven(task->operation))
-        return (int32_t)task->count;
+        return (int32_t)((task->count + (size_t)task->root * DIGEST_FACTOR) & INT32_MAX);
     uint32_t digest = 0;
     for (int i = 0; task->operation == PLAN_ALLGATHERV && i < task->line->members; i++)
-        digest = (digest + (uint32_t)task->counts[i]) * UINT32_C(0x9e3779b1);
+        digest = (digest + (uint32_t)task->counts[i]) * DIGEST_FACTOR;
     return (int32_t)(digest & INT32_MAX);
 }
 
@@ -57,11 +59,24 @@ static int receive_head(struct run *run, const struct plan_step *step, struct ru
     return status;
 }
 
-static bool is_of_same_call(const struct run *run, const struct run_head *head, int rest)
+static bool is_of_same_call(const struct run *run, const struct run_head *head,
+                            const struct plan_step *step)
 {
     const struct run_head *own = &run->head;
     return head->call == own->call && head->kind == own->kind && head->tag == own->tag &&
-           head->count == own->count + rest;
+           (step->audit || head->count == own->count + step->rest);
+}
+
+static uint32_t balance_of(const struct run *run)
+{
+    return run->plan->balance + run->balances;
+}
+
+static void add_balance(struct run *run, const struct plan_step *step, int32_t balance)
+{
+    run->balances += (uint32_t)balance;
+    if (step->audit == PLAN_CHECKS_BALANCE && balance_of(run) != 0)
+        record_error(run, RUN_MISMATCH, 0);
 }
 
 /* Combines the items where they have arrived, or else while their copy is in the nearest cache. */
@@ -99,8 +114,10 @@ static bool receive_step(struct run *run, const struct plan_step *step)
         record_error(run, status, tid);
     else if (head.status < 0)
         record_error(run, head.status, head.count);
-    else if (!is_of_same_call(run, &head, step->rest))
+    else if (!is_of_same_call(run, &head, step))
         record_error(run, RUN_MISMATCH, tid);
+    else if (step->audit)
+        add_balance(run, step, head.count);
     if (run->status == 0 && head.status != run->word)
         run->word = history_merge(run->word, head.status);
     if (step->reclaims) /* only now, since the message may have brought an acknowledgement */
@@ -125,7 +142,7 @@ static bool perform_step(struct run *run, const struct plan_step *step)
     if (step->kind == PLAN_SEND) {
         struct run_head head = run->head;
         head.status = run->word;
-        head.count += step->rest;
+        head.count += step->audit ? (int32_t)balance_of(run) : step->rest;
         record_error(run, run->port->send(run->context, step->peer, &head, from, step->count), 0);
     } else if (step->combines) {
         record_error(
@@ -179,10 +196,23 @@ static COLD void send_notes(struct run *run)
     tell_neighbours(run, &note);
 }
 
+bool run_turns_lean(const struct run *run)
+{
+    return run->status == 0 && run->plan->probe && run->next == run->plan->probe &&
+           history_allows_lean(run->word);
+}
+
+bool run_allows_lean(const struct run *run)
+{
+    if (run->status == 0)
+        return history_allows_lean(run->word);
+    return run->task->may_be_lean && run->status != RUN_MISMATCH;
+}
+
 bool run_advance(struct run *run)
 {
     /* A step that fails stays the next one, so that the receiver of a failed send gets a note. */
-    while (run->status == 0 && run->next < run->plan->count) {
+    while (run->status == 0 && run->next < run->plan->count && !run_turns_lean(run)) {
         if (!perform_step(run, &run->plan->steps[run->next]))
             return false;
         if (run->status == 0)

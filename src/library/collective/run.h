@@ -32,7 +32,7 @@ struct run_head {
     int32_t era;    /* the number of the view */
     int32_t call;   /* the number of the call in that view */
     int32_t status; /* a word (collective/history.h), or the error of a note */
-    int32_t count;  /* run_count(); in a note, the tid that caused the error, or 0 */
+    int32_t count;  /* run_count() or a balance; in a note, the tid that caused it, or 0 */
     int32_t kind;   /* operation, type and operator */
     int32_t tag;
 };
@@ -63,19 +63,26 @@ struct run {
     struct run_head head;
     char *buffers[PLAN_BUFFERS];
     size_t item_bytes;
-    int32_t word; /* this member's history, merged with each word that it receives */
-    int status;   /* the first error; it may be set before the run */
-    int culprit;  /* the tid that caused it, or 0 */
-    size_t next;  /* the next step of the plan; it begins as 0 */
+    int32_t word;      /* this member's history, merged with each word that it receives */
+    int status;        /* the first error; it may be set before the run */
+    int culprit;       /* the tid that caused it, or 0 */
+    size_t next;       /* the next step of the plan; it begins as 0 */
+    uint32_t balances; /* the sum of those received; it begins as 0 */
 };
 
-/* The count on which members must agree: the items in a part, or a digest of uneven counts. Those
- * of an alltoallv differ, so each of its messages has its own. */
+/* The count on which members must agree: the items in a part, or a digest of uneven counts or
+ * of count and root. In a pairwise operation each message has its own. */
 int32_t run_count(const struct plan_task *task);
 
 /* Returns false if it has to wait for a message: call it again then. A run that fails has not
  * changed |written_last| of its plan. */
 bool run_advance(struct run *run);
+/* True if the run has ended at the probe of its plan, as it then does in all members. They make the
+ * call again, by the lean plan and with the same number. */
+bool run_turns_lean(const struct run *run);
+/* |may_be_lean| for the next call of the view. If the first call fails in some members only, they
+ * differ in that, and a lean second call is a mismatch. So after a mismatch all learn it anew. */
+bool run_allows_lean(const struct run *run);
 
 static inline bool run_is_loss(int status)
 {

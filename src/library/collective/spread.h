@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The plans that bring the same items to all members. */
+/* The plans that bring the same items to all members.
+ *
+ * Few items follow the meeting. Where that would load a link twice, many pass among the leaders of
+ * the sites instead: by dissemination in log n rounds, and very many around a ring, so that no link
+ * carries an item twice. */
 #ifndef COLLECTIVE_SPREAD_H
 #define COLLECTIVE_SPREAD_H
 
@@ -9,5 +13,8 @@
 void spread_collect(struct planner *planner, enum plan_buffer buffer, enum plan_buffer source);
 /* Also for uneven parts. */
 void spread_allgather(struct planner *planner);
+void spread_broadcast(struct planner *planner);
+/* The leader of site i has the items from |bounds|[i] to the next bound, and gets all. */
+void spread_among_leaders(struct planner *planner, enum plan_buffer buffer, const size_t *bounds);
 
 #endif
