@@ -51,6 +51,7 @@ enum {
     PROTOCOL_TASK_MONOTONIC = 8, /* the first whose times are of CLOCK_MONOTONIC */
     PROTOCOL_TASK_FENCES = 8,    /* the first with TAG_CONTROL_FENCE */
     PROTOCOL_TASK_CAUSES = 9,    /* the first with TM_FENCES and TM_CAUSE */
+    PROTOCOL_TASK_SPLITS = 9,    /* the first with TM_SPLIT */
     PROTOCOL_TASK_VERSION = 9,
     PROTOCOL_DAEMON_VERSION = 13, /* the newest: wire/level.h */
     WIRE_KEY_BYTES = 32,

@@ -61,6 +61,15 @@ void giver_leaves_request(struct node *node, struct conn *conn, const struct mes
     ask_for_change(node, conn, request->wait, &command);
 }
 
+void split_request(struct node *node, struct conn *conn, const struct message *message)
+{
+    const struct wire_tm_split *request = &message->tm_split;
+    const struct message command = {
+        .type = CMD_GROUP_SPLIT,
+        .cmd_group_split = {conn->task->tid, request->parent, request->name, request->tids}};
+    ask_for_change(node, conn, request->wait, &command);
+}
+
 /* ---- rolls ---- */
 
 static int32_t write_roll(struct node *node, const struct group *group, const struct conn *conn,
@@ -267,6 +276,13 @@ static int apply_leave(struct node *node, struct command_origin *origin,
     return answer_changed(node, origin, groups_leave(&node->groups, leave->tid, leave->name));
 }
 
+static int apply_split(struct node *node, struct command_origin *origin,
+                       const struct wire_cmd_group_split *split)
+{
+    int32_t id;
+    return groups_split(&node->groups, split, &id) < 0 ? -1 : answer_changed(node, origin, id);
+}
+
 int group_apply(struct node *node, struct command_origin *origin, const struct message *command)
 {
     switch ((int)command->type) {
@@ -274,6 +290,8 @@ int group_apply(struct node *node, struct command_origin *origin, const struct m
         return apply_join(node, origin, &command->cmd_group_join);
     case CMD_GROUP_LEAVE:
         return apply_leave(node, origin, &command->cmd_group_leave);
+    case CMD_GROUP_SPLIT:
+        return apply_split(node, origin, &command->cmd_group_split);
     case CMD_GROUP_PASS:
         if (groups_pass(&node->groups, &command->cmd_group_pass, node->applying) < 0)
             return -1;

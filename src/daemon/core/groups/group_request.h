@@ -18,6 +18,8 @@ task_handler group_request;
 task_handler giver_leaves_request;
 task_handler roll_request;
 task_handler roll_settled_request;
+/* TM_SPLIT. */
+task_handler split_request;
 /* DM_GROUPS, DM_GROUPLIST. */
 peer_handler groups_question;
 peer_handler groups_answer;

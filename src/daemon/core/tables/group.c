@@ -267,6 +267,51 @@ void groups_host_gone(struct groups *groups, uint32_t number)
     }
 }
 
+/* ---- splitting ---- */
+
+static int32_t check_split(const struct groups *groups, const struct wire_cmd_group_split *split)
+{
+    const struct group *parent = group_find_own(groups, split->tid, split->parent);
+    uint64_t bytes = groups->bytes;
+    uint32_t previous = 0;
+    ARRAY_EACH(tid, split->tids.items, split->tids.count) {
+        bytes += previous ? GROUP_SEAT_BYTES : bytes_of(split->name, 0);
+        previous = *tid;
+        if (!*tid)
+            continue;
+        if (!parent || group_instance(parent, *tid) < 0)
+            return STATUS_NO_TASK;
+        const struct group *namesake = group_find_own(groups, *tid, split->name);
+        if (namesake && (namesake->state == GROUP_OPEN || group_instance(namesake, *tid) >= 0))
+            return STATUS_DUP_GROUP;
+    }
+    if (previous)
+        return STATUS_BAD_PARAM;
+    return bytes > GROUPS_BYTES_MAX ? STATUS_NO_MEM : check_join(groups, NULL, 0, split->name);
+}
+
+int groups_split(struct groups *groups, const struct wire_cmd_group_split *split, int32_t *id)
+{
+    struct group *group = NULL;
+    *id = check_split(groups, split);
+    if (*id < 0)
+        return 0;
+    *id = (int32_t)((groups->last_id + 1) & INT32_MAX);
+    ARRAY_EACH(tid, split->tids.items, split->tids.count) {
+        int32_t instance = -1;
+        if (*tid && groups_enter(groups, group, *tid, split->name, &instance) < 0)
+            return -1;
+        if (instance >= 0) {
+            group = group_by_id(groups, groups->last_id);
+            group_set_viewing(group, (size_t)instance, true);
+        } else if (!*tid && group) {
+            group->state = GROUP_FROZEN;
+            group = NULL;
+        }
+    }
+    return 0;
+}
+
 /* ---- calls ---- */
 
 int groups_pass(struct groups *groups, const struct wire_cmd_group_pass *pass, uint64_t index)

@@ -99,8 +99,8 @@ static inline void group_set_viewing(struct group *group, size_t instance, bool 
 void groups_init(struct groups *groups);
 void groups_fini(struct groups *groups);
 
-/* These three take constant time. Groups of teams may share a name; group_find() then returns the
- * newest. */
+/* These three take constant time. Groups of teams and of splits may share a name; group_find() then
+ * returns the newest. */
 struct group *group_find(const struct groups *groups, const char *name);
 struct group *group_by_id(const struct groups *groups, uint64_t id);
 /* The instance, or -1. */
@@ -115,6 +115,9 @@ int groups_join(struct groups *groups, uint32_t tid, const char *name, int32_t *
 /* The same for |group|, or with NULL for a new group, whichever others have that name. */
 int groups_enter(struct groups *groups, struct group *group, uint32_t tid, const char *name,
                  int32_t *instance);
+/* Forms all groups of |split| or none. Sets |*id| to that of the first, or to the error of a join,
+ * or to PvmNoTask if a task is not in the parent. Returns 0 or -1. */
+int groups_split(struct groups *groups, const struct wire_cmd_group_split *split, int32_t *id);
 /* Returns 0, PvmNullGroup, PvmNoGroup or PvmNotInGroup. Frees a group that becomes empty. */
 int32_t groups_leave(struct groups *groups, uint32_t tid, const char *name);
 /* Removes |tid| from all groups. |is_lost|: it ended without pvm_exit(). */

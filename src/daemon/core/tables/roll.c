@@ -165,7 +165,7 @@ struct wire_roll_seat roll_seat(const struct rolls *rolls, const struct group *g
     if (group->seats[instance].tid)
         return (struct wire_roll_seat){.tid = group->seats[instance].tid, .state = WIRE_SEAT_TAKEN};
     if (!note || !own || note->left <= own->settled)
-        return (struct wire_roll_seat){.state = WIRE_SEAT_FREE};
+        return (struct wire_roll_seat){.tid = note ? note->tid : 0, .state = WIRE_SEAT_FREE};
     struct wire_roll_seat seat = {
         .tid = note->tid, .state = (uint8_t)note->state, .is_told = note->left <= own->told};
     ARRAY_EACH(gift, note->gifts, note->gift_count) {
