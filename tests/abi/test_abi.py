@@ -88,6 +88,25 @@ int main(void)
     return pvm_gsize("") == PvmNullGroup && x == 5 ? 0 : 1;
 }
 """
+TEAMS = """
+#include <pvmteam.h>
+int pvm_broadcast(void) { return 1; }
+int pvm_gatherv(void) { return 1; }
+int pvm_scatterv(void) { return 1; }
+int pvm_split(void) { return pvm_broadcast() + pvm_gatherv() + pvm_scatterv(); }
+int main(void) { return pvm_gsize("") == PvmNullGroup && pvm_split() == 3 ? 0 : 1; }
+"""
+OWN_ROUTINES = """
+subroutine pvmfsplit(n)
+  n = 7
+end subroutine
+program own
+  use pvm3
+  call pvmfgsize('', n)
+  call pvmfsplit(n)
+  print '(i0)', n
+end program
+"""
 SHOW = r"""
 #include <stdarg.h>
 #define SHOW(x) _Generic((x), char *: text, default: number)(0, (x))
@@ -232,7 +251,18 @@ def test_libgpvm3_asks_for_no_libpvm3(build):
 
 def test_programs_with_functions_of_our_names_link_with_the_archives(build, cc):
     assert cc.output(PROGRAM, "-I", build.include, build.lib / "libpvm3.a") == "9 7\n"
-    cc.output(GROUPS, "-I", build.include, build.lib / "libgpvm3.a", build.lib / "libpvm3.a")
+    for text in GROUPS, TEAMS:
+        cc.output(text, "-I", build.include, build.lib / "libgpvm3.a", build.lib / "libpvm3.a")
+
+
+def test_a_program_that_uses_pvm3_may_have_routines_of_later_names(build, tmp_path):
+    modules = build.folder / "src/library/libfpvm"
+    if not (modules / "pvm3.mod").exists():
+        pytest.skip("no gfortran")
+    (tmp_path / "own.f90").write_text(OWN_ROUTINES)
+    run("gfortran", "-I", modules, tmp_path / "own.f90", "-o", tmp_path / "own",
+        *(build.lib / f"lib{name}3.a" for name in ("fpvm", "gpvm", "pvm")))
+    assert run(tmp_path / "own") == "7\n"
 
 
 def test_all_fortran_routines_of_the_original_are_there(build):

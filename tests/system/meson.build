@@ -121,7 +121,8 @@ if is_variable('pvm3_dep')
                                   c_args: os_args, include_directories: ui_inc,
                                   dependencies: [os_dep, base_dep, o0])
   endif
-  foreach path : ['groups/large_group', 'groups/misuse', 'groups/reduce', 'groups/roll']
+  foreach path : ['groups/large_group', 'groups/misuse', 'groups/open_tree', 'groups/ported',
+                  'groups/reduce', 'groups/roll', 'releases/team_bits']
     name = fs.name(path)
     system_programs += executable(name, path + '.c',
                                   dependencies: [gpvm3_dep, pvm3_dep, dependency('threads'), o0],

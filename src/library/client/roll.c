@@ -159,6 +159,18 @@ void roll_narrow(struct roll *roll, size_t instance)
     roll->is_settled = false;
 }
 
+void roll_narrow_to_host(const struct client *client, struct roll *roll)
+{
+    ARRAY_EACH(seat, roll->seats, roll->count) {
+        if ((seat->tid ^ (uint32_t)client->identity.tid) & TID_HOST)
+            seat->state = WIRE_SEAT_FREE;
+        else if (!roll->missing || (int)seat->tid < roll->missing)
+            roll->missing = (int)seat->tid;
+    }
+    roll->is_settled = false;
+    roll->is_quiet = true;
+}
+
 void roll_end(struct roll *roll)
 {
     mem_free(roll->tids);
@@ -234,6 +246,8 @@ static bool decide_seat(struct client *client, struct roll *roll, size_t instanc
     if (word == 0)
         return false;
     roll->tids[instance] = 0;
+    if (roll->is_quiet)
+        return true;
     roll->has_lost |= is_listed;
     const int other_tag = find_tag(client, roll, tid, ANY);
     roll->is_settled &= !is_listed && other_tag < 0;

@@ -36,6 +36,7 @@ struct roll {
     size_t decided;
     int tag;
     bool takes_parts;
+    bool is_quiet;
 };
 
 /* False if the members |tids|, 0 = free, are all that a roll call would find. */
@@ -45,6 +46,10 @@ bool roll_is_needed(const struct client *client, const int *tids, size_t count);
 int roll_begin(struct roll *roll, const struct wire_tm_rolled *answer, int tag, bool takes_parts);
 /* Leaves all seats but that of |instance| as they are, for a member that waits for its root. */
 void roll_narrow(struct roll *roll, size_t instance);
+/* For a member that may collect the parts of its host. It leaves out the former members of other
+ * hosts, and neither tells nor settles a departure. |missing| gets the lowest tid of this host that
+ * has a seat or was the last in one. */
+void roll_narrow_to_host(const struct client *client, struct roll *roll);
 /* Returns 0 when |roll| is decided, an error, or a tid: call again after input from that task or
  * about it. It may queue requests. */
 int roll_step(struct client *client, struct roll *roll);

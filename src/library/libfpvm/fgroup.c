@@ -7,7 +7,7 @@
 
 #include "libfpvm/group_name.h"
 
-#include "pvmteam.h"
+#include "pvmcoll.h"
 
 #include <dlfcn.h>
 
@@ -17,11 +17,15 @@
 #pragma weak pvmfallreduce_
 #pragma weak pvmfalltoall_
 #pragma weak pvmfalltoallv_
+#pragma weak pvmfbroadcast_
 #pragma weak pvmfcommit_
 #pragma weak pvmffixorder_
+#pragma weak pvmfgatherv_
 #pragma weak pvmfkeep_
 #pragma weak pvmfrecover_
 #pragma weak pvmfrevoke_
+#pragma weak pvmfscatterv_
+#pragma weak pvmfsplit_
 
 #pragma weak dlsym /* a static program lacks it */
 

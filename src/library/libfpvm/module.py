@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Writes the Fortran module pvm3: the constants of fpvm3.h, an explicit interface for each routine
 of fpvm.def, and short forms of pvmfpack, pvmfunpack and pvmfkeep that know type and size by
-themselves.
+themselves. The module pvmcoll adds the routines whose names a program of 4.2.0 may use for itself.
 
 The interfaces are not bind(c): strings would need descriptors, which the routines of PVM 3.4 do not
 take. Compiler directives admit data of any type, because type(*) lets no scalar pass as an array.
@@ -57,6 +57,14 @@ ADDRESSED = """
     end subroutine
   end interface
 """
+LATER = {"pvmfbroadcast", "pvmfgatherv", "pvmfscatterv", "pvmfsplit"}
+LATER_HEAD = """
+module pvmcoll
+  use, intrinsic :: iso_c_binding, only: c_int
+  use pvm3
+  implicit none
+  private :: c_int
+  interface"""
 RANK_MAX = 7
 KEEP_FORM = """
   subroutine {name}(group, items, info)
@@ -137,6 +145,8 @@ def module(table, constants):
     forms = {name: short_names(prefix) for name, (prefix, _, _) in generic.items()}
     forms["pvmfkeep"] = list(keep_forms())
     for name, parameters in routines(table):
+        if name in LATER:
+            continue
         yield "  interface %s" % (name if name in forms else "")
         yield from interface(name, parameters)
         if name in forms:
@@ -148,6 +158,12 @@ def module(table, constants):
     for prefix, call, intent in generic.values():
         yield from short_forms(prefix, call, intent)
     yield from keep_forms().values()
+    yield "end module"
+    yield LATER_HEAD
+    for name, parameters in routines(table):
+        if name in LATER:
+            yield from interface(name, parameters)
+    yield "  end interface"
     yield "end module"
 
 

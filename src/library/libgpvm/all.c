@@ -272,6 +272,11 @@ void all_note_barrier(const char *name, int count)
 
 static COLD const char *remedy_for_mismatch(const struct call *call, const struct series *series)
 {
+    if (call->operation == PLAN_BROADCAST)
+        return "all members must make the same call, with the same count, type, tag and root";
+    if (plan_has_root(call->operation))
+        return "all members must make the same call with the same type, tag and root, and the "
+               "root's counts must be those of the members";
     if (plan_is_uneven(call->operation))
         return "all members must make the same call with the same type and tag, and each must "
                "expect the counts that the others give; earlier builds of PVM lack this call";
@@ -286,6 +291,8 @@ static int check_arguments(const struct call *call, const struct series *series,
                            const char **reason)
 {
     const bool is_reduction = call_is_reduction(call);
+    if (call->operation == PLAN_BROADCAST)
+        return counts_check(call, &series->circle, reason);
     if (plan_is_uneven(call->operation))
         return series->has_gap ? PvmNoInst : counts_check(call, &series->circle, reason);
     if (!call->result || (is_reduction ? !call->function : !call->data) || call->count <= 0 ||
@@ -325,13 +332,17 @@ static COLD void explain_error(const struct call *call, const struct series *ser
     else if (status == PvmOverflow)
         explain_member(status, 0, call->name, "has longs of 32 bits, and a value does not fit",
                        "pass PVM_INT64 or PVM_UINT64");
+    else if (status == PvmNoInst && (!series->has_gap || call->operation == PLAN_BROADCAST))
+        explain_member(status, tid, call->name, "has named a root that is no member",
+                       "all members must pass the same root");
     else if (status == PvmNoInst)
         explain_member(status, 0, call->name,
                        "has gone and left a gap between the numbers of the "
                        "members",
                        series->is_frozen ? "fill it before pvm_freezegroup()"
                                          : "let another task join in its place");
-    else if (status == PvmBadParam && plan_is_uneven(call->operation))
+    else if (status == PvmBadParam &&
+             (plan_is_uneven(call->operation) || plan_has_root(call->operation)))
         explain_member(status, tid, call->name, "has passed an invalid argument",
                        "give memory, counts and a tag of at least 0, and a valid type");
     else if (status == PvmBadParam && !explain_refusal(call) && tid)
@@ -364,14 +375,15 @@ static int attempt_call(const struct call *call, struct series *series)
                        "this call needs the present build in all members and hosts");
     if (status < 0)
         return status == PvmNoMem ? pvmi_group_abandon() : status;
+    const struct call own = call_of_member(call, &series->circle);
     if (failure.status == 0)
-        failure = (struct failure){.status = check_arguments(call, series, &reason),
+        failure = (struct failure){.status = check_arguments(&own, series, &reason),
                                    .tid = series->self};
     if (series->circle.line.sites == 1)
         pvmi_group_expect(series->circle.line.members);
     series->calls = series->calls % INT32_MAX + 1;
     series->circle.is_ordered = series->is_ordered;
-    planned_run(call, &series->circle, (int)series->view, series->calls, &failure);
+    planned_run(&own, &series->circle, (int)series->view, series->calls, &failure);
     if (failure.status == 0 && series->exited)
         warn_of_exit(series);
     if (failure.status == 0)
@@ -399,7 +411,7 @@ static int enter_series(const char *name, struct series **series)
     return status;
 }
 
-static int perform_call(const struct call *call)
+int all_perform(const struct call *call)
 {
     struct series *series;
     int status = enter_series(call->name, &series);
@@ -410,49 +422,6 @@ static int perform_call(const struct call *call)
     while (status == RUN_STALE && !series->is_frozen);
     release_series(series);
     return status;
-}
-
-static int make_call(const char *name, const struct call *call)
-{
-    return result(name, perform_call(call));
-}
-
-int pvm_allreduce(void (*function)(int *, void *, void *, int *, int *), void *data, int count,
-                  int type, int tag, char *group)
-{
-    const struct call call = {PLAN_ALLREDUCE, function, NULL,  data, count,
-                              type,           tag,      group, NULL, NULL};
-    return make_call("pvm_allreduce", &call);
-}
-
-int pvm_allgather(void *result, void *data, int count, int type, int tag, char *group)
-{
-    const struct call call = {PLAN_ALLGATHER, NULL, data,  result, count,
-                              type,           tag,  group, NULL,   NULL};
-    return make_call("pvm_allgather", &call);
-}
-
-int pvm_alltoall(void *result, void *data, int count, int type, int tag, char *group)
-{
-    const struct call call = {PLAN_ALLTOALL, NULL, data,  result, count,
-                              type,          tag,  group, NULL,   NULL};
-    return make_call("pvm_alltoall", &call);
-}
-
-int pvm_allgatherv(void *result, const int *counts, void *data, int count, int type, int tag,
-                   char *group)
-{
-    const struct call call = {PLAN_ALLGATHERV, NULL,   data, result, count, type, tag,
-                              group,           counts, NULL};
-    return make_call("pvm_allgatherv", &call);
-}
-
-int pvm_alltoallv(void *result, const int *counts, void *data, const int *data_counts, int type,
-                  int tag, char *group)
-{
-    const struct call call = {PLAN_ALLTOALLV, NULL, data,  result, 0,
-                              type,           tag,  group, counts, data_counts};
-    return make_call("pvm_alltoallv", &call);
 }
 
 bool all_set_flat(const char *name, int group)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The calls of pvmall.h, which give every member a result.
+/* The calls of pvmall.h and pvmcoll.h, which no member ends before all have begun them.
  *
  * They are made under a view of the group (libpvm/private.h), and numbered within it. If a member
  * finds that the view is not current, the call fails in all of them. After a join or a leave they
@@ -14,6 +14,10 @@
 
 #include <stdbool.h>
 
+struct call;
+
+/* Returns 0, or an error that it has explained and does not report. */
+int all_perform(const struct call *call);
 /* Tells the members that may wait for this task in such a call that it is about to leave |name|. */
 void all_say_farewell(const char *name);
 /* This task has passed a barrier of |count| members of |name|. */

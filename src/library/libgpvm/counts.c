@@ -13,11 +13,18 @@ static bool are_valid(const int *counts, int members)
     return counts != NULL;
 }
 
-static const char *find_invalid_argument(const struct call *call, int members)
+static bool has_valid_counts(const struct call *call, int members, bool is_root)
 {
-    if (!are_valid(call->counts, members) ||
-        (call->operation == PLAN_ALLTOALLV ? !are_valid(call->data_counts, members)
-                                           : call->count < 0))
+    const enum plan_operation operation = call->operation;
+    const bool takes_of_all = !plan_has_root(operation) || (operation == PLAN_GATHERV && is_root);
+    const bool deals = operation == PLAN_ALLTOALLV || (operation == PLAN_SCATTERV && is_root);
+    return call->count >= 0 && (!takes_of_all || are_valid(call->counts, members)) &&
+           (!deals || are_valid(call->data_counts, members));
+}
+
+static const char *find_invalid_argument(const struct call *call, int members, bool is_root)
+{
+    if (!has_valid_counts(call, members, is_root))
         return "a count is negative or the counts are NULL; give one of at least 0 for each member";
     if (!items_size(call->type))
         return "the type must be one of those in pvm_allreduce(3)";
@@ -31,12 +38,16 @@ static const char *find_invalid_argument(const struct call *call, int members)
 
 int counts_check(const struct call *call, const struct circle *circle, const char **reason)
 {
-    const int own = circle->line.instances[circle->position];
-    *reason = find_invalid_argument(call, circle->line.members);
+    const int own = circle_own_instance(circle), root = call->root;
+    if (root < 0 || root >= circle->count || !circle->tids[root]) {
+        *reason = "no member has the number of the root; pass a member's number, and not its tid";
+        return PvmNoInst;
+    }
+    *reason = find_invalid_argument(call, circle->line.members, own == root);
     if (*reason)
         return PvmBadParam;
-    const int given = call->operation == PLAN_ALLTOALLV ? call->data_counts[own] : call->count;
-    if (given == call->counts[own])
+    const int given = call->data_counts ? call->data_counts[own] : call->count;
+    if (given == (call->counts ? call->counts[own] : call->count))
         return 0;
     *reason = "this task gives itself another count than it expects; the counts are in the order "
               "of the members' numbers";

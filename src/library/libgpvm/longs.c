@@ -39,15 +39,16 @@ int longs_widen(struct call *wide, const struct call *call, const struct circle 
     const size_t given = call_data_items(call, circle->line.members);
     const size_t room = call_result_items(call, circle->line.members);
     *wide = *call;
-    wide->data = make_items(given);
+    wide->data = call->data ? make_items(given) : NULL;
     wide->result = make_items(room);
-    if (!wide->data || !wide->result) {
+    if ((call->data && !wide->data) || !wide->result) {
         free(wide->data);
         free(wide->result);
         wide->data = wide->result = NULL;
         return PvmNoMem;
     }
-    widen_items(wide->data, call->data, given, call->type);
+    if (call->data)
+        widen_items(wide->data, call->data, given, call->type);
     if (call_is_reduction(call))
         widen_items(wide->result, call->result, room, call->type);
     return 0;

@@ -4,7 +4,9 @@
 
 #include "base/check.h"
 #include "base/hints.h"
+#include "libgpvm/longs.h"
 #include "libgpvm/part.h"
+#include "libgpvm/wide.h"
 #include "libpvm/private.h"
 
 #include "pvm3.h"
@@ -84,17 +86,35 @@ static COLD int send_error_instead(const struct transfer *transfer, int tid, int
     return status;
 }
 
+enum { HEAD_INTS_MAX = 6 };
+
+/* Returns the length of |head|. */
+static int fill_head(const struct transfer *transfer, int head[HEAD_INTS_MAX])
+{
+    const struct label *label = transfer->label;
+    int length = 0;
+    head[length++] = transfer->group | (transfer->is_hidden ? INT_MIN : 0);
+    if (label) {
+        head[length++] = PvmMismatch;
+        head[length++] = pvm_mytid();
+        head[length++] = label->collector;
+        head[length++] = (int)label->ticket;
+    }
+    head[length++] = label && transfer->count == 0 ? 0 : part_mark(transfer);
+    return length;
+}
+
 NOINLINE int part_send(const struct transfer *transfer, int tid, int status, void *items)
 {
     if (status != 0)
         return send_error(transfer, tid, status, transfer->failure->tid, false);
     const struct pvmi_part part = address_part(transfer, tid, transfer->stamp);
-    int head[2] = {transfer->group | (transfer->is_hidden ? INT_MIN : 0), part_mark(transfer)};
+    int head[HEAD_INTS_MAX]; /* it may stay in place until the send */
     buffers_save(transfer->around);
     status = items_begin(tid, transfer->bytes);
     if (status >= 0)
-        status = pvm_pkint(head, 2, 1);
-    if (status >= 0)
+        status = pvm_pkint(head, fill_head(transfer, head), 1);
+    if (status >= 0 && transfer->count > 0)
         status = items_pack(items, transfer->count, transfer->type);
     if (status >= 0)
         status = pvmi_part_send(&part);
@@ -220,10 +240,21 @@ static bool is_refusal(const int head[2])
     return head[0] < 0 && head[1] == PvmBadParam;
 }
 
+/* Reads what follows the error |status|. Returns that error, or the mark of a part with a label. */
+static int unpack_error(const struct transfer *transfer, int status)
+{
+    int culprit = 0, rest[3];
+    if (pvmi_group_unpack(&culprit, 1, PVM_INT) < 0 || !transfer->label ||
+        pvmi_group_unpack(rest, ARRAY_LEN(rest), PVM_INT) < 0)
+        return blame_member(transfer, culprit, status);
+    *transfer->label = (struct label){rest[0], (unsigned)rest[1]};
+    return rest[2];
+}
+
 NOINLINE int part_receive(const struct transfer *transfer, int tid, void *items)
 {
     struct pvmi_part part;
-    int head[2], culprit = 0;
+    int head[2];
     buffers_save(transfer->around);
     do {
         part = address_part(transfer, tid, transfer->stamp);
@@ -233,9 +264,10 @@ NOINLINE int part_receive(const struct transfer *transfer, int tid, void *items)
         if (pvmi_group_unpack(head, 2, PVM_INT) < 0)
             return PvmBadMsg;
     } while (is_refusal(head));
-    if (head[1] < 0)
-        return blame_member(transfer, pvmi_group_unpack(&culprit, 1, PVM_INT) < 0 ? 0 : culprit,
-                            head[1]);
+    if (head[1] < 0 && (head[1] = unpack_error(transfer, head[1])) < 0)
+        return head[1];
+    if (head[1] == 0 && transfer->label && transfer->label->collector)
+        return PART_LABEL_ALONE;
     if (part.stamp != transfer->stamp && judge_stamp(transfer, tid, part.stamp) < 0)
         return PvmMismatch;
     if (items && is_of_other_type(transfer, head[1]))
@@ -256,7 +288,7 @@ struct few {
 
 static bool are_few(const struct transfer *transfer)
 {
-    return transfer->bytes <= FEW_BYTES && transfer->tag >= 0;
+    return transfer->bytes <= FEW_BYTES && transfer->tag >= 0 && !transfer->label;
 }
 
 int part_give(const struct transfer *transfer, int tid, int status, void *items)
@@ -315,4 +347,14 @@ static int take_items(const struct transfer *transfer, int tid, void *items)
 int part_take(const struct transfer *transfer, int tid, void *items)
 {
     return blame_member(transfer, tid, take_items(transfer, tid, items));
+}
+
+int part_combine(const struct transfer *transfer, operator_f function, void *x, void *y)
+{
+    int type = transfer->type, count = transfer->count, info = 0;
+    if (longs_are_narrow(PVM_LONG) && type == PVM_INT64)
+        wide_combine(function, type, x, y, (size_t)count);
+    else if (function)
+        function(&type, x, y, &count, &info);
+    return info;
 }

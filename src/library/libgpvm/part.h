@@ -20,7 +20,7 @@
 
 enum { FEW = 64, FEW_BYTES = FEW * sizeof(double) };
 enum { REASON_BYTES = 512 };
-enum { PART_COMBINED = 1 };
+enum { PART_COMBINED = 1, PART_LABEL_ALONE };
 
 typedef void (*operator_f)(int *type, void *x, void *y, int *count, int *info);
 
@@ -28,6 +28,13 @@ typedef void (*operator_f)(int *type, void *x, void *y, int *count, int *info);
 struct failure {
     int status;
     int tid; /* the member that caused it, or 0 */
+};
+
+/* Precedes the items of a part under libgpvm/open_tree.h. Such a part begins as the error
+ * PvmMismatch, which is what a receiver without that tree gets. */
+struct label {
+    int collector; /* tid; 0 = the part has no label */
+    unsigned ticket;
 };
 
 /* Describes the messages of one operation. */
@@ -41,8 +48,9 @@ struct transfer {
     size_t bytes;   /* of the items */
     struct surroundings *around;
     struct failure *failure;
-    operator_f combine; /* one that may get any range of the items, or NULL */
-    char *combined;     /* its first operand */
+    operator_f combine;  /* one that may get any range of the items, or NULL */
+    char *combined;      /* its first operand */
+    struct label *label; /* to send or to fill, or NULL; |count| 0 sends it alone */
 };
 
 static inline int part_mark(const struct transfer *transfer)
@@ -53,11 +61,14 @@ static inline int part_mark(const struct transfer *transfer)
 /* Sends |status|, and the |items| if it is 0. Returns 0 or the error of the send. */
 int part_send(const struct transfer *transfer, int tid, int status, void *items);
 /* Receives from |tid|; |items| may be NULL. Returns 0, the sender's status or a local error.
- * With |combine| it may return PART_COMBINED, and has then used |items| only as spare memory. */
+ * With |combine| it may return PART_COMBINED, and has then used |items| only as spare memory.
+ * With |label| it may return PART_LABEL_ALONE. */
 int part_receive(const struct transfer *transfer, int tid, void *items);
 /* As those two, with a short cut for few items. part_take() records its error as the failure. */
 int part_give(const struct transfer *transfer, int tid, int status, void *items);
 int part_take(const struct transfer *transfer, int tid, void *items);
+/* Combines the part |y| into |x|, unless |function| is NULL. Returns its |info|. */
+int part_combine(const struct transfer *transfer, operator_f function, void *x, void *y);
 
 /* Sends the |status| of a failed call in place of a part. */
 void part_call_off(const struct transfer *transfer, int tid, int status, bool is_hidden);

@@ -17,8 +17,9 @@ static _Thread_local struct place last_place;
 
 static NOINLINE void find_place(struct place *place, const struct pvmi_group *group, int version)
 {
-    *place = (struct place){.version = version,
-                            .may_be_crowded = !line_has_sites(group->tids, group->count)};
+    const bool has_sites = line_has_sites(group->tids, group->count);
+    *place = (struct place){
+        .version = version, .has_sites = has_sites, .may_be_crowded = !has_sites};
     for (int i = 0; i < group->count; i++) {
         place->is_member |= group->tids[i] == group->self;
         if (group->tids[i] > 0) /* a member behind a free instance shows a gap */
@@ -87,6 +88,7 @@ int participants_call_roll(struct participants *participants, struct roll_call *
 {
     struct place *place = participants->place;
     const int version = place->version;
+    const bool is_ordered = place->is_ordered;
     const int status = pvmi_group_roll(name, &participants->group, role, tag, &call->roll);
     if (status < 0)
         return status;
@@ -94,6 +96,7 @@ int participants_call_roll(struct participants *participants, struct roll_call *
         place->plain_root = participants->root;
     if (status > 0)
         follow_roll(participants, call);
+    call->place.is_ordered = is_ordered;
     return 0;
 }
 
@@ -205,7 +208,7 @@ COLD void explain_failure(const struct participants *participants, const char *n
     else if (status == PvmMismatch)
         explain_member(status, tid, name, "has passed another type or made another call",
                        "all members must make the same call, with the same type, count and "
-                       "function");
+                       "function, and under the same PVM_REDUCE");
     else if (status == PvmNoMem && tid)
         explain_member(status, tid, name, "had no memory for the call, or its partner had none",
                        "the call counts as made, so either all members or no member must repeat "

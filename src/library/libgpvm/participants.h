@@ -17,6 +17,7 @@ struct place {
     bool is_member;
     bool is_ordered;     /* by pvm_fixorder() */
     bool is_flat;        /* the tree of the frozen group has no limit of width: freeze.c */
+    bool has_sites;      /* more than one */
     bool may_be_crowded; /* all members share a site, which may have fewer processors */
     bool has_dealt;      /* participants_will_deal() is done */
     int size;            /* PvmNoInst if the instances have a gap */

@@ -13,7 +13,9 @@
 #define pvm_alltoallv pvmi_alltoallv
 #define pvm_barrier pvmi_barrier
 #define pvm_bcast pvmi_bcast
+#define pvm_broadcast pvmi_broadcast
 #define pvm_gather pvmi_gather
+#define pvm_gatherv pvmi_gatherv
 #define pvm_getinst pvmi_getinst
 #define pvm_gettid pvmi_gettid
 #define pvm_gsize pvmi_gsize
@@ -21,5 +23,7 @@
 #define pvm_lvgroup pvmi_lvgroup
 #define pvm_reduce pvmi_reduce
 #define pvm_scatter pvmi_scatter
+#define pvm_scatterv pvmi_scatterv
+#define pvm_split pvmi_split
 
 #endif

@@ -20,7 +20,62 @@ _Static_assert(RUN_MISMATCH == PvmMismatch && RUN_NO_TASK == PvmNoTask &&
                "the rules know the errors of pvm3.h");
 
 enum { HEAD_INTS = sizeof(struct run_head) / sizeof(int) };
-enum { KIND_TYPE_SHIFT = 8, KIND_ORDERED = 1 << 16, KIND_CLOSES = 1 << 17 };
+enum { KIND_TYPE_SHIFT = 8, KIND_ORDERED = 1 << 16, KIND_CLOSES = 1 << 17, KIND_LEAN = 1 << 18 };
+
+/* ---- arguments ---- */
+
+static size_t counts_total(const int *counts, int members)
+{
+    size_t total = 0;
+    for (int i = 0; counts && i < members; i++)
+        total += (size_t)counts[i];
+    return total;
+}
+
+size_t call_data_items(const struct call *call, int members)
+{
+    switch (call->operation) {
+    case PLAN_ALLTOALLV:
+    case PLAN_SCATTERV:
+        return counts_total(call->data_counts, members);
+    case PLAN_ALLTOALL:
+        return (size_t)call->count * (size_t)members;
+    case PLAN_ALLREDUCE:
+    case PLAN_BROADCAST:
+        return call->data ? (size_t)call->count : 0;
+    default:
+        return (size_t)call->count;
+    }
+}
+
+size_t call_result_items(const struct call *call, int members)
+{
+    switch (call->operation) {
+    case PLAN_ALLREDUCE:
+    case PLAN_SCATTERV:
+        return (size_t)call->count;
+    case PLAN_ALLGATHER:
+    case PLAN_ALLTOALL:
+        return (size_t)call->count * (size_t)members;
+    case PLAN_BROADCAST:
+        return call->data ? 0 : (size_t)call->count;
+    default:
+        return counts_total(call->counts, members);
+    }
+}
+
+struct call call_of_member(const struct call *call, const struct circle *circle)
+{
+    struct call own = *call;
+    if (!plan_has_root(call->operation) || call->root == circle_own_instance(circle))
+        return own;
+    own.counts = own.data_counts = NULL;
+    if (call->operation == PLAN_GATHERV)
+        own.result = NULL;
+    else
+        own.data = NULL;
+    return own;
+}
 
 /* ---- members ---- */
 
@@ -54,6 +109,7 @@ static bool circle_plan(struct circle *circle, const struct plan_task *task)
     if (last->line && last->operation == task->operation && last->count == task->count &&
         last->item_bytes == task->item_bytes && last->is_whole == task->is_whole &&
         last->is_ordered == task->is_ordered && last->closes == task->closes &&
+        last->may_be_lean == task->may_be_lean && last->root == task->root &&
         !plan_is_uneven(task->operation))
         return true;
     plan_free(&circle->plan);
@@ -291,9 +347,11 @@ static struct plan_task task_of(const struct call *call, const struct circle *ci
     return (struct plan_task){.operation = call->operation,
                               .line = &circle->line,
                               .position = circle->position,
-                              .count = plan_is_uneven(call->operation) ? 0 : (size_t)call->count,
+                              .count = (size_t)call->count,
                               .item_bytes = items_size(longs_planned_type(call->type)),
                               .is_whole = !wide_operator_number(call->function),
+                              .may_be_lean = circle->may_be_lean,
+                              .root = call->root,
                               .counts = call->counts,
                               .data_counts = call->data_counts};
 }
@@ -326,7 +384,8 @@ static int32_t kind_of(const struct call *call, const struct plan_task *task)
 /* Leaves out uneven counts, which change with the members. */
 static uint64_t signature_of(const struct run *run)
 {
-    const uint64_t sizes = (uint64_t)run->task->count << 32 | (uint32_t)run->head.tag;
+    const uint64_t count = plan_is_uneven(run->task->operation) ? 0 : run->task->count;
+    const uint64_t sizes = count << 32 | (uint32_t)run->head.tag;
     const uint64_t kind = (uint64_t)run->head.kind % KIND_ORDERED;
     return sizes * UINT64_C(0x9e3779b97f4a7c15) + kind;
 }
@@ -342,13 +401,14 @@ static void record_outcome(struct circle *circle, const struct run *run, bool is
 {
     const int status = run->status;
     circle->are_all_new = status == 0 && run->word != 0;
+    circle->may_be_lean = run_allows_lean(run);
     if (status == 0 && is_final)
         history_succeeded(circle->history, run->head.era, run->head.call, run->word);
     else if (status < 0 && !fails_in_all(status))
         history_failed(circle->history, signature_of(run));
 }
 
-/* Returns false after a makeshift run that must be repeated. The caller's part is then restored. */
+/* Returns false if the run must be repeated by another plan. The caller's part is then restored. */
 static bool run_once(const struct call *call, struct circle *circle, int era, int number,
                      struct failure *failure)
 {
@@ -374,9 +434,12 @@ static bool run_once(const struct call *call, struct circle *circle, int era, in
     if (has_plan &&
         !(circle_plan(circle, &task) && provide_memory(&memory, &run, call, is_makeshift)))
         run.status = PvmNoMem;
+    if (task.may_be_lean && circle->plan.has_lean)
+        run.head.kind |= KIND_LEAN;
     run_advance(&run);
     port_reclaim(&port);
-    const bool is_final = run.status < 0 || !is_makeshift || run.word == 0;
+    const bool is_outdated = run.status == 0 && is_makeshift && run.word != 0;
+    const bool is_final = !is_outdated && !run_turns_lean(&run);
     release_memory(&memory, run.status < 0 || !is_final);
     buffers_restore(&port.around);
     record_outcome(circle, &run, is_final);
@@ -384,7 +447,7 @@ static bool run_once(const struct call *call, struct circle *circle, int era, in
     return is_final;
 }
 
-/* A makeshift run and its repetition have the same number. So the note of a member that fails in
+/* A run and its repetition have the same number. So the note of a member that fails in
  * the first also ends the second in the other members. */
 static void run_until_final(const struct call *call, struct circle *circle, int era, int number,
                             struct failure *failure)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Makes a call of pvmall.h by a plan: the shell of collective/run.h. items_begin() chooses the
- * encoding of its messages.
+/* Makes a call of pvmall.h or pvmcoll.h by a plan: the shell of collective/run.h. items_begin()
+ * chooses the encoding of its messages.
  *
  * Long messages to other hosts are sealed in place, and an allreduce keeps no copy of its last
  * range. Without both, a sum of 1 MiB on 4 hosts takes 1.11 times as long (bench/tunings.py). */
@@ -22,36 +22,12 @@ struct call {
     int tag;
     const char *name;
     const int *counts, *data_counts; /* as in struct plan_task */
+    int root;
 };
 
 static inline bool call_is_reduction(const struct call *call)
 {
     return call->operation == PLAN_ALLREDUCE;
-}
-
-static inline size_t counts_total(const int *counts, int members)
-{
-    size_t total = 0;
-    for (int i = 0; i < members; i++)
-        total += (size_t)counts[i];
-    return total;
-}
-
-static inline size_t call_data_items(const struct call *call, int members)
-{
-    if (call->operation == PLAN_ALLTOALLV)
-        return counts_total(call->data_counts, members);
-    if (call_is_reduction(call))
-        return 0;
-    const int parts = call->operation == PLAN_ALLTOALL ? members : 1;
-    return (size_t)call->count * (size_t)parts;
-}
-
-static inline size_t call_result_items(const struct call *call, int members)
-{
-    if (plan_is_uneven(call->operation))
-        return counts_total(call->counts, members);
-    return (size_t)call->count * (size_t)(call_is_reduction(call) ? 1 : members);
 }
 
 /* The members of a view, in line. */
@@ -64,11 +40,23 @@ struct circle {
     struct history *history;
     bool is_ordered;  /* the program has called pvm_fixorder() */
     bool are_all_new; /* the last call has shown that no member is of an earlier build */
+    bool may_be_lean; /* as in struct plan_task */
     /* The last plan, since a solver repeats its call. Without it, a step of
      * `bench/run build --only sum@host` takes 1.14 times as long. */
     struct plan_task planned; /* without a line if there is none */
     struct plan plan;
 };
+
+static inline int circle_own_instance(const struct circle *circle)
+{
+    return circle->line.instances[circle->position];
+}
+
+/* The items in this member's |data| and |result|, for a call that call_of_member() has returned. */
+size_t call_data_items(const struct call *call, int members);
+size_t call_result_items(const struct call *call, int members);
+/* |call| with NULL for the arguments that mean nothing in this member. */
+struct call call_of_member(const struct call *call, const struct circle *circle);
 
 /* Returns 0 or an error; either way circle_free() must follow. */
 int circle_make(struct circle *circle, const struct pvmi_group *group);

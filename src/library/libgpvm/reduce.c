@@ -3,6 +3,7 @@
  * and gives the result to its parent. In an open group all members are children of the root. A
  * frozen group has the tree of PVM 3.4: a leader on each host takes the parts of that host, and the
  * root takes those of the leaders. Beside an older library both steps have the width TREE_FAN.
+ * libgpvm/open_tree.h gives that tree to an open group on request.
  *
  * The tree depends on the members and the root alone, never on the length of the parts or on time.
  * So the members need no agreement before a call, and a sum always has the same bits.
@@ -12,6 +13,7 @@
 #include "base/check.h"
 #include "base/hints.h"
 #include "libgpvm/longs.h"
+#include "libgpvm/open_tree.h"
 #include "libgpvm/participants.h"
 #include "libgpvm/refusal.h"
 #include "libgpvm/wide.h"
@@ -171,13 +173,11 @@ static NOINLINE int give_combined(const struct transfer *transfer, int tid, int 
 static int combine_children(const struct transfer *transfer, const struct branch *branch,
                             operator_f function, void *data, void *other)
 {
-    int status = transfer->failure->status, type = transfer->type, count = transfer->count;
+    int status = transfer->failure->status;
     for (int i = 0; i < branch->child_count; i++) {
         int info = part_take(transfer, branch->children[i], other);
-        if (info == 0 && status == 0 && longs_are_narrow(PVM_LONG) && type == PVM_INT64)
-            wide_combine(function, type, data, other, (size_t)count);
-        else if (info == 0 && status == 0 && function)
-            function(&type, data, other, &count, &info);
+        if (info == 0 && status == 0)
+            info = part_combine(transfer, function, data, other);
         if (status == 0 && info < 0)
             status = info;
     }
@@ -289,6 +289,35 @@ struct request {
     int root; /* instance */
 };
 
+static bool is_up_to_setting(const struct participants *participants)
+{
+    return participants->place->has_sites && !participants->group.is_frozen &&
+           !participants->place->is_ordered;
+}
+
+static NOINLINE int reduce_in_open_tree(const struct transfer *transfer,
+                                        const struct participants *participants,
+                                        const struct request *request)
+{
+    const struct reduction reduction = {transfer, participants, request->name, request->function,
+                                        request->data};
+    return open_tree_reduce(&reduction);
+}
+
+static int reduce_parts(const struct transfer *transfer, const struct participants *participants,
+                        const struct request *request)
+{
+    if (is_up_to_setting(participants)) {
+        if (open_tree_concerns(participants))
+            return reduce_in_open_tree(transfer, participants, request);
+        open_tree_advise(participants, transfer->bytes);
+    }
+    if (longs_are_narrow(transfer->type))
+        return reduce_narrow_longs(transfer, participants, request->name, request->function,
+                                   request->data);
+    return reduce_in_tree(transfer, participants, request->function, request->data);
+}
+
 /* For a call that has failed with |status| before it found its partners. They would wait for ever,
  * so it looks for them once more and sends them the error. Returns the call's result. */
 static COLD int withdraw_from_call(const struct request *request, int status)
@@ -313,7 +342,13 @@ static COLD int withdraw_from_call(const struct request *request, int status)
                                       .stamp = STAMP_REDUCE | stamp_of_root(request->root),
                                       .around = &around,
                                       .failure = &failure};
-    call_off_branch(&transfer, &participants, status);
+    if (is_up_to_setting(&participants) && open_tree_concerns(&participants) &&
+        participants.group.self != participants.root) {
+        failure = (struct failure){status, participants.group.self};
+        reduce_in_open_tree(&transfer, &participants, request);
+    } else {
+        call_off_branch(&transfer, &participants, status);
+    }
     buffers_restore(&around);
     if (!participants.call)
         return status;
@@ -369,10 +404,7 @@ FLATTEN int pvm_reduce(void (*function)(int *, void *, void *, int *, int *), vo
                                       .bytes = (size_t)count * items_size(type),
                                       .around = &around,
                                       .failure = &failure};
-    if (longs_are_narrow(type))
-        status = reduce_narrow_longs(&transfer, &participants, group, function, data);
-    else
-        status = reduce_in_tree(&transfer, &participants, function, data);
+    status = reduce_parts(&transfer, &participants, &request);
     buffers_restore(&around);
     if (participants.call)
         status = participants_close(&participants, status);

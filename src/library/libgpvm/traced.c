@@ -3,7 +3,7 @@
 #include "libpvm/private.h"
 #include "libpvm/trace/traced.h"
 
-#include "pvmall.h"
+#include "pvmcoll.h"
 
 #include <stdlib.h>
 
@@ -39,6 +39,10 @@ TRACED(scatter, scatter,
 #pragma weak pvm_alltoall
 #pragma weak pvm_allgatherv
 #pragma weak pvm_alltoallv
+#pragma weak pvm_broadcast
+#pragma weak pvm_gatherv
+#pragma weak pvm_scatterv
+#pragma weak pvm_split
 TRACED(allreduce, reduce,
        (void (*function)(int *, void *, void *, int *, int *), void *data, int count, int type,
         int tag, char *group),
@@ -54,6 +58,18 @@ TRACED(alltoallv, scatter,
        (void *whole, const int *counts, void *data, const int *data_counts, int type, int tag,
         char *group),
        (whole, counts, data, data_counts, type, tag, group), CALL_FIELDS, INT(CC, result))
+TRACED(broadcast, scatter, (void *data, int count, int type, int tag, char *group, int root),
+       (data, count, type, tag, group, root), CALL_FIELDS, INT(CC, result))
+TRACED(gatherv, gather,
+       (void *whole, const int *counts, void *data, int count, int type, int tag, char *group,
+        int root),
+       (whole, counts, data, count, type, tag, group, root), CALL_FIELDS, INT(CC, result))
+TRACED(scatterv, scatter,
+       (void *part, int count, void *data, const int *counts, int type, int tag, char *group,
+        int root),
+       (part, count, data, counts, type, tag, group, root), CALL_FIELDS, INT(CC, result))
+TRACED(split, joingroup, (char *group, int color, int key, char *name), (group, color, key, name),
+       TEXT(GN, name), INT(CC, result))
 
 /* Lists the other members of |name| in *tids, which the caller frees. Returns their number, or 0 on
  * failure. */

@@ -1,7 +1,8 @@
 # libpvm3: a shared library that shows only the interface, and an archive of one object whose other
 # symbols are local, so that a program may have functions of its own with our names.
 libpvm_sources = files('control.c', 'daemon_route.c', 'handler.c', 'output.c', 'route.c', 'task.c',
-  'api/api.c', 'api/api_buf.c', 'api/api_group.c', 'api/api_handler.c', 'api/api_host.c',
+  'api/api.c', 'api/api_buf.c', 'api/api_context.c',
+  'api/api_group.c', 'api/api_handler.c', 'api/api_host.c',
   'api/api_info.c', 'api/api_mbox.c', 'api/api_msg.c', 'api/api_opt.c', 'api/api_proc.c',
   'api/api_service.c', 'api/api_team.c',
   'api/environment.c', 'api/error.c', 'api/helpers.c', 'api/hold.c',
@@ -92,4 +93,4 @@ endforeach
 install_headers('../../../include/pvm3.h', '../../../include/fpvm3.h',
                 '../../../include/pvmproto.h',
                 '../../../include/pvmtev.h', '../../../include/pvmall.h',
-                '../../../include/pvmteam.h')
+                '../../../include/pvmcoll.h', '../../../include/pvmteam.h')

@@ -108,6 +108,11 @@ int *pvmi_last_error(void);
 /* The instance, or an error. */
 int pvmi_group_join(const char *name);
 int pvmi_group_leave(const char *name);
+/* Forms frozen groups, all called |name|, of members of |parent|. In |tids| a 0 ends each group.
+ * Returns the first of their consecutive ids, or an error. */
+int pvmi_group_split(const char *parent, const char *name, const int *tids, int count);
+/* Each member of such a group calls this. Returns 0 or an error. */
+int pvmi_group_adopt(const char *name, int id, const int *tids, int count);
 /* As task_before_report(). */
 int pvmi_group_report(void);
 /* The same before a part that |leader| passes on to |root|. It seldom waits. */
@@ -180,7 +185,12 @@ struct pvmi_roll {
     int has_lost;
     int is_settled;
 };
-enum pvmi_role { PVMI_TAKING_ROOT, PVMI_GIVING_ROOT, PVMI_NO_ROOT /* only gets the members */ };
+enum pvmi_role {
+    PVMI_TAKING_ROOT,
+    PVMI_GIVING_ROOT,
+    PVMI_NO_ROOT,  /* only gets the members */
+    PVMI_COLLECTOR /* as roll_narrow_to_host() */
+};
 /* Makes the roll call for an operation with |tag|, which may end the life of |group->tids|. Returns
  * 1, an error, or 0 without an |outcome| if those are all who take part. */
 int pvmi_group_roll(const char *name, const struct pvmi_group *group, enum pvmi_role role, int tag,
@@ -205,6 +215,9 @@ int pvmi_group_will_give(const char *name, int root);
  * than its processors, they yield and do not spin, and it returns true:
  * `bench/run build --only sum@host,oldsum@host`. */
 int pvmi_group_expect(int tasks);
+/* The setting PVM_REDUCE, as it was at the first call. */
+enum pvmi_reduce_way { PVMI_REDUCE_UNSET = 1, PVMI_REDUCE_FLAT, PVMI_REDUCE_TREE };
+enum pvmi_reduce_way pvmi_group_reduce_way(void);
 /* Records that the program is about to learn of the end of |tid|. */
 void pvmi_group_tell(int tid);
 /* Adds the reason |text| for the error |status| that the caller is about to report. */

@@ -20,7 +20,7 @@ const char *duration_text(double seconds, char text[DURATION_BYTES])
 }
 
 /* The daemon cannot tell the calls of one line apart. */
-#define WITHOUT_ROOT "pvm_allreduce, pvm_allgather or pvm_alltoall"
+#define WITHOUT_ROOT "pvm_allreduce, pvm_broadcast or a similar call"
 #define WITH_ROOT "pvm_reduce, pvm_gather or pvm_scatter"
 
 static void describe_collective(struct facts *facts, char *text, size_t size_bytes)

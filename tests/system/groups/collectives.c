@@ -13,6 +13,7 @@
  * The first task spawns the others, and all run the same code. */
 #include "base/check.h"
 #include "base/rng.h"
+#include "want.h"
 #include "wire/reserved.h"
 
 #include <float.h>
@@ -26,25 +27,14 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include <pvmall.h> /* after stdio.h, for pvm_catchout() */
+#include <pvmall.h>
 
 enum { TAG = 1, TAG_GO, BYTES_MAX = 600 * 1024, LONG_COUNT = 40000 };
 enum operation { REDUCE, GATHER, SCATTER, ALLREDUCE, ALLGATHER, ALLTOALL, OPERATIONS };
 
 static char group[16]; /* its own in each run, since losses are remembered */
-static int members, me;
+static int members;
 static int formats; /* of data in the virtual machine */
-
-#define WANT(value, wanted) want((long)(value), (long)(wanted), __LINE__)
-
-static void want(long value, long wanted, int line)
-{
-    if (value == wanted)
-        return;
-    printf("failed: member %d, line %d has %ld, not %ld: %s\n", me, line, value, wanted,
-           pvm_reason());
-    exit(1);
-}
 
 /* ---- drawn calls ---- */
 

@@ -10,12 +10,12 @@ from pvmtest import size
 
 pytestmark = [pytest.mark.sanitize, pytest.mark.generic]
 
-CALLS = size(30, 50, 200)
+CALLS = size(20, 50, 200)
 WIDEST = Layout(size(7, 8))
 # The members of each group. With nodes, they are also on the front.
 GROUPS = size(
     {Layout(1): (1, 2, 3, 7, 18), WIDEST: (10,), Layout(nodes=3, kind="far"): (7,)},
-    {Layout(1): (*range(1, 10), 16, 18, 66), Layout(2): (2, 5, 40), Layout(3): (3, 19),
+    {Layout(1): (*range(1, 10), 16, 18, 66), Layout(2): (2, 5, 40), Layout(3): (3, 19, 49),
      WIDEST: (7, 8, 10, 33),
      **{Layout(1, 4, kind, "tcp"): (2, 5, 19) for kind in ("local", "far")},
      **{Layout(1, 7, kind, "off"): (8, 10, 22) for kind in ("local", "far")}})
@@ -77,6 +77,52 @@ def test_longs_that_are_too_many_to_pass_unconverted_are_summed(machine):
 def test_a_reduction_with_a_reserved_tag_keeps_no_memory_of_its_caller(vm):
     vm.env["PVM_SEAL"] = "off"  # a sealed part is a copy anyway
     play_on_direct_route(Layout(2).start(vm), "reserved")
+
+
+# ---- several members on each host ----
+
+CROWD = size(13, 49)
+on_three_hosts = pytest.mark.parametrize("layout", [Layout(3)], ids=str)
+
+
+def launch_ported(machine, way, members, lost=0):
+    build = machine.build
+    outcome = machine.run([build.pvm, "-K0", "-np", members, build.helpers / "ported", way], 200)
+    assert outcome.out.count("is well") == members - lost, outcome
+
+
+@on_three_hosts
+@pytest.mark.parametrize("way, members, lost",
+                         [("right", 1, 0), ("right", CROWD, 0), ("open", size(7, CROWD), 4)])
+def test_the_calls_of_pvmcoll_are_exact_or_an_error(machine, way, members, lost):
+    launch_ported(machine, way, members, lost)
+
+
+@pytest.mark.faults
+def test_a_team_splits_again_after_a_recovery(vm):
+    launch_ported(Layout(size(2, 3)).start(vm), "team", size(4, CROWD))
+
+
+def reduce_under(machine, setting, way, lost=0):
+    """Only the first task gets the |setting|."""
+    env = machine.env | ({"PVM_REDUCE": setting} if setting else {})
+    outcome = machine.run([machine.build.helpers / "open_tree", CROWD, way], 200, env=env)
+    assert are_well(outcome, CROWD - lost), outcome
+    return outcome.err
+
+
+@on_three_hosts
+@pytest.mark.parametrize("setting, way, lost", [
+    (None, "flat", 0), ("tree", "tree", 0), ("tree", "leave", 0), ("tree", "lose", 2),
+    ("tree", "differ", 0), (None, "differ", 0)])
+def test_an_open_group_reduces_by_a_tree_on_request(machine, setting, way, lost):
+    assert "PVM_REDUCE" not in reduce_under(machine, setting, way, lost)
+
+
+@pytest.mark.full
+@on_three_hosts
+def test_the_root_says_once_that_the_tree_would_have_saved_a_gigabyte(machine):
+    assert reduce_under(machine, None, "much").count("PVM_REDUCE=tree") == 1
 
 
 @ends("member 0 is well\n")

@@ -19,7 +19,7 @@ GONE = "leave_by_exit", "leave_as_giver", "leave_in_order", "leave_tag_early", "
 # `make check` has only these on six hosts.
 ACROSS_HOSTS = {"frozen": (*FROZEN, "refuse", "differ_in_count", "differ_in_type",
                            "exchange_in_turn"), "open": ("refuse",)}
-ALL = 'pvm_allreduce, pvm_allgather or pvm_alltoall for (t\\w+|others) of group "odd"'
+ALL = 'pvm_allreduce, pvm_broadcast or a similar call for (t\\w+|others) of group "odd"'
 ROOTED = r"pvm_reduce, pvm_gather or pvm_scatter for t\w+, tag 1"
 HANGS = {"hang_in_first": ALL, "hang_in_second": ALL, "hang_at_root": ROOTED}
 HANGS_ON = {"hang_in_first": SIX, "hang_in_second": ONE, "hang_at_root": SIX}  # in `make check`

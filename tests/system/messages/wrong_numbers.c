@@ -13,7 +13,7 @@
 #include "base/check.h"
 #include "base/rng.h"
 
-#include "pvmall.h"
+#include "pvmcoll.h"
 #include "pvmtev.h"
 
 #include <limits.h>
@@ -186,6 +186,9 @@ static int read_own(void)
     X(pvm_alltoall(results, items, COUNT, TYPE, TAG, name()))                                      \
     X(pvm_allgatherv(results, (int[8]){COUNT}, items, COUNT, TYPE, TAG, name()))                   \
     X(pvm_alltoallv(results, (int[8]){COUNT}, items, (int[8]){COUNT}, TYPE, TAG, name()))          \
+    X(pvm_broadcast(items, COUNT, TYPE, TAG, name(), NUMBER))                                      \
+    X(pvm_gatherv(results, (int[8]){COUNT}, items, COUNT, TYPE, TAG, name(), NUMBER))              \
+    X(pvm_scatterv(results, COUNT, items, (int[8]){COUNT}, TYPE, TAG, name(), NUMBER))             \
     X(pvm_fixorder(name()))                                                                        \
     X(pvm_scatter(results, items, COUNT, TYPE, TAG, name(), NUMBER)) X(TWICE(pvm_reg_hoster()))    \
     X(TWICE(pvm_reg_tasker()))                                                                     \

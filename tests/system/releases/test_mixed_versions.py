@@ -32,6 +32,7 @@ CHOSEN = [releases.RELEASES[commit]
           for commit in pvmtest.setting("RELEASES", ",".join(USUAL)).split(",")]
 PROGRAMS_LEVEL = 10
 PVMALL_LEVEL = 9  # the first with that header
+TEAMS_LEVEL, SPLITS_LEVEL = 10, 13
 # As with ssh, the daemon is no child of its master.
 RSH = '#!/bin/sh\nshift\nsh -c "$*"\nexit $?\n'
 
@@ -211,6 +212,22 @@ def test_static_old_and_new_programs_make_the_calls_of_pvmall_in_one_group(machi
     play(new, old, *[new] * 17)
     machine.pvm("new0", "add", "new1", "new2", "new3")
     play(old, new, new, new, new)  # long parts take direct routes
+    machine.finish("new0")
+
+
+@for_releases(lambda release: TEAMS_LEVEL <= release.protocol < SPLITS_LEVEL)
+@pytest.mark.parametrize("own", ["new"])
+def test_a_team_with_16_members_on_a_host_has_the_old_bits_in_any_mixture(machine, sides):
+    old, new = sides.old.folder / "team_bits", sides.new.helpers / "team_bits"
+    link(sides.old, old, ".a", source="team_bits.c")
+    machine.begin("old1", "new1")
+
+    def play(*words):
+        return sorted(machine.pvm("new0", "-K", "-np", 49, *words).out.splitlines())
+
+    bits = play(old)
+    assert len(bits) == 49 and play(new) == bits and play(new, old) == bits
+    assert len(play(sides.new.helpers / "ported", "old")) == 49
     machine.finish("new0")
 
 

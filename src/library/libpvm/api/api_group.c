@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Allocates contexts (API-59), and makes the group requests for libgpvm3 (private.h). */
+/* Makes the group requests for libgpvm3 (private.h). */
 #include "libpvm/api/api_group.h"
 
 #include "client/pack.h"
@@ -19,28 +19,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-
-/* ---- contexts ---- */
-
-static int context_request(int context)
-{
-    struct message request = {.type = TM_CONTEXT};
-    const int status = task_enrol();
-    request.tm_context.context = (uint32_t)context;
-    return status < 0 ? status : task_done(api_request(&request));
-}
-
-int pvm_newcontext(void)
-{
-    lock_enter();
-    return api_leave("pvm_newcontext", context_request(0));
-}
-
-int pvm_freecontext(int context)
-{
-    lock_enter();
-    return api_leave("pvm_freecontext", context > 0 ? context_request(context) : PvmNotFound);
-}
 
 /* ---- groups ---- */
 
@@ -163,6 +141,30 @@ int api_group_frozen(const struct wire_group_info *info)
     client_forget_group(task_client(), info->name);
     client_cache_group(task_client(), info);
     return size;
+}
+
+int pvmi_group_split(const char *parent, const char *name, const int *tids, int count)
+{
+    struct message request = {.type = TM_SPLIT, .tm_split = {.parent = parent, .name = name}};
+    request.tm_split.tids = (struct wire_u32s){(size_t)count, (const uint32_t *)tids};
+    lock_enter();
+    int status = begin_group_call(parent);
+    if (status == 0 && client_identity(task_client())->protocol < PROTOCOL_TASK_SPLITS)
+        status = PvmBadVersion;
+    return leave_quietly(status < 0 ? status : task_done(api_request(&request)));
+}
+
+int pvmi_group_adopt(const char *name, int id, const int *tids, int count)
+{
+    struct wire_group_info members = {.id = (uint64_t)id, .name = name, .state = 1};
+    members.tids = (struct wire_u32s){(size_t)count, (const uint32_t *)tids};
+    lock_enter();
+    int status = begin_group_call(name);
+    if (status == 0 && !held_view_make(task_client(), name))
+        status = PvmNoMem;
+    if (status == 0)
+        api_group_frozen(&members);
+    return leave_quietly(status);
 }
 
 static int hold_view(const char *name, const struct wire_tm_viewed *viewed)
@@ -549,7 +551,8 @@ static int ask_roll(const char *name, enum pvmi_role role, int tag, struct roll 
     const int status = api_answer(api_request(&request), TM_ROLLED, &answer);
     if (status < 0)
         return status;
-    return roll_begin(roll, &answer.tm_rolled, tag, role == PVMI_TAKING_ROOT);
+    return roll_begin(roll, &answer.tm_rolled, tag,
+                      role == PVMI_TAKING_ROOT || role == PVMI_COLLECTOR);
 }
 
 static int decide_roll(struct roll *roll, int tag)
@@ -597,6 +600,8 @@ int pvmi_group_roll(const char *name, const struct pvmi_group *group, enum pvmi_
     if (!roll_is_needed(task_client(), group->tids, (size_t)group->count))
         return leave_quietly(0);
     int status = ask_roll(name, role, tag, &roll);
+    if (status == 0 && role == PVMI_COLLECTOR)
+        roll_narrow_to_host(task_client(), &roll);
     if (status == 0 && role != PVMI_NO_ROOT)
         status = decide_roll(&roll, tag);
     if (status == 0 && roll.stray.tid && tag >= 0)

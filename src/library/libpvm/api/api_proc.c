@@ -263,7 +263,7 @@ static int caller_add(struct arena *arena, char **list, size_t *count, const cha
 static char **environment_make(struct arena *arena, const char *file, char **more)
 {
     const char *names = export_list();
-    size_t count = 0, room = 12 + str_list_length((const char *const *)more);
+    size_t count = 0, room = 13 + str_list_length((const char *const *)more);
     for (const char *at = names; *at; at++)
         if (*at == ':')
             room++;
@@ -289,6 +289,7 @@ static char **environment_make(struct arena *arena, const char *file, char **mor
         environment_add(arena, list, &count, FOLDER_VARIABLE, strlen(FOLDER_VARIABLE)) < 0)
         return NULL;
     if (environment_add(arena, list, &count, "PVM_HOST_ORDER", strlen("PVM_HOST_ORDER")) < 0 ||
+        environment_add(arena, list, &count, "PVM_REDUCE", strlen("PVM_REDUCE")) < 0 ||
         caller_add(arena, list, &count, file) < 0)
         return NULL;
     list[count++] = arena_format(arena, "PVMTMASK=%s", pvmctrc.tmask);

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Exports base/environment.h and the settings for the Python package alone. */
+/* Exports base/environment.h and the settings for the Python package and libgpvm3 alone. */
 #include "base/environment.h"
 #include "libpvm/private.h"
 #include "settings/settings.h"
 
+#include <stdatomic.h>
 #include <string.h>
 
 extern char **environ;
@@ -31,4 +32,14 @@ long pvmi_setting(const char *name, char *text, size_t size_bytes)
     if (size_bytes)
         str_copy(text, size_bytes, spelling);
     return (long)strlen(spelling);
+}
+
+enum pvmi_reduce_way pvmi_group_reduce_way(void)
+{
+    static atomic_int way;
+    if (!way) {
+        const struct setting_value value = settings_get(SETTING_PVM_REDUCE);
+        way = value.is_open ? PVMI_REDUCE_UNSET : PVMI_REDUCE_FLAT + (int)value.number;
+    }
+    return (enum pvmi_reduce_way)way;
 }
