@@ -47,7 +47,7 @@ system_folder = meson.current_source_dir() / pvm_source / 'src/common/system' / 
 system_inc = include_directories(pvm_source / 'src/common', pvm_source / 'src/compute',
                                  pvm_source / 'src/library', pvm_source / 'src/batch')
 system_sources = []
-foreach name : ['affinity', 'gpus', 'machine', 'memfile', 'proctable', 'self']
+foreach name : ['affinity', 'changes', 'gpus', 'machine', 'memfile', 'proctable', 'self']
   own = system_folder / name + '.c'
   system_sources += fs.exists(own) ? own : fs.parent(system_folder) / 'posix' / name + '.c'
 endforeach
@@ -59,7 +59,7 @@ else
 endif
 python_core_inc = include_directories(pvm_source / 'src/common', pvm_source / 'src/daemon')
 foreach name : ['common/base/arena', 'common/base/elf', 'common/base/program',
-                'common/base/word_list',
+                'common/base/map', 'common/base/word_list',
                 'common/base/check', 'common/base/mem', 'common/base/str', 'common/wire/rw',
                 'common/system/disk', 'common/system/self',
                 'common/system/proctable', 'common/system/rand', 'compute/resources/account',

@@ -113,6 +113,7 @@ struct pvmjobs *queue_jobs(PyObject *queue);
 /* ---- each of these adds the names of its file to the module ---- */
 
 int calls_init(PyObject *module);
+int changes_init(PyObject *module);
 int environment_init(PyObject *module);
 int items_init(PyObject *module);
 int mapping_init(PyObject *module);

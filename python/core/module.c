@@ -133,11 +133,12 @@ PyMODINIT_FUNC PyInit__core(void)
     static PyModuleDef definition = {PyModuleDef_HEAD_INIT, .m_name = "pvm._core", .m_size = -1,
                                      .m_methods = methods};
     PyObject *module = PyModule_Create(&definition);
-    if (module && (calls_init(module) < 0 || environment_init(module) < 0 ||
-                   items_init(module) < 0 || message_init(module) < 0 || process_init(module) < 0 ||
-                   queue_init(module) < 0 || run_init(module) < 0 ||
-                   account_client_init(module) < 0 || succession_init(module) < 0 ||
-                   mapping_init(module) < 0 || tables_init(module) < 0 || watcher_init(module) < 0))
+    if (module &&
+        (calls_init(module) < 0 || changes_init(module) < 0 || environment_init(module) < 0 ||
+         items_init(module) < 0 || message_init(module) < 0 || process_init(module) < 0 ||
+         queue_init(module) < 0 || run_init(module) < 0 || account_client_init(module) < 0 ||
+         succession_init(module) < 0 || mapping_init(module) < 0 || tables_init(module) < 0 ||
+         watcher_init(module) < 0))
         Py_CLEAR(module);
     pthread_atfork(NULL, NULL, forget_task);
     pvm_setopt(PvmAutoErr, 0);

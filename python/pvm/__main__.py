@@ -19,6 +19,7 @@ from types import ModuleType
 from typing import Any, TextIO
 
 from . import _check, errors
+from ._pool._folder_engine import FolderEngine
 from ._pool._map import AHEAD_PER_WORKER, Progress
 from ._serialize._code import Packer
 from ._serialize._to_client import summary_of
@@ -134,8 +135,10 @@ def run_map(options: argparse.Namespace) -> int:
         items = items_of(options, script, stack)
         ex = Executor(options.workers, hosts=options.hosts, job=options.job, store=options.store,
                       retry_failed=options.retry_failed, ship=options.ship,
-                      copy_folder=options.copy_folder)
+                      copy_folder=options.copy_folder, same_path=options.same_path)
         stack.callback(ex._abort)
+        if isinstance(ex._loop, FolderEngine) and ex._loop.copies:
+            ex._loop.copies.missed.is_told = True  # the items are one step
         if options.output:
             out = stack.enter_context(open(options.output, "w", encoding="utf-8"))
         shows = sys.stderr.isatty() and not out.isatty()
@@ -179,6 +182,8 @@ def parse(words: list[str]) -> argparse.Namespace:
     mapper.add_argument("--ship", action="store_true", help="send this environment to the hosts")
     mapper.add_argument("--copy-folder", action="store_true",
                         help="send this folder to hosts that do not share it")
+    mapper.add_argument("--same-path", action="store_true",
+                        help="the same, with the copies at the path of this folder")
     about = "try ssh, pvmd, Python and the package on each host"
     checker = commands.add_parser("check", help=about, description=about)
     checker.set_defaults(run=lambda options: _check.check_hosts(options.hosts, options.ship))

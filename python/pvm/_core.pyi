@@ -21,6 +21,9 @@ def setting(name: str, /) -> str:
 def places() -> list[tuple[str, str, str]]:
     """The rows COPIES of src/common/base/places.def."""
 def environment() -> list[bytes]: ...
+def watch_folder(path: bytes, /) -> None: ...
+def changed_paths() -> list[bytes] | None:
+    """In the watched folders, since the last call. None if the system cannot tell."""
 def library_path() -> str: ...
 def lease(descriptor: int, offset: int, length: int, /) -> None:
     """These four are in src/common/system/memfile.h, and raise OSError."""

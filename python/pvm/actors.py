@@ -10,9 +10,9 @@ from collections.abc import Callable
 from typing import Any, Concatenate, Generic, TypeVar, overload
 
 from . import errors
-from ._base import _logs
+from ._base import _folder, _logs
 from ._pool import _loop
-from ._pool._actor import ActorEngine, Life
+from ._pool._actor import ActorEngine, FolderActorEngine, Life
 from ._pool._call import Call, Future, Options
 from ._pool._items import Args
 from ._pool._lending import BorrowedCall, Link, Owned
@@ -26,7 +26,8 @@ C = TypeVar("C")
 
 
 class _Executor(Executor):
-    _kind, _engine_class = "actor", ActorEngine
+    _kind, _engine_class, _folder_engine_class = "actor", ActorEngine, FolderActorEngine
+    _folder_remedy = "give copy_folder=True to pvm.ActorOptions"
 
 
 class Method(Generic[P, T]):
@@ -129,6 +130,8 @@ class ActorOptions:
         The constructor has no limit.
     cpus, gpus, memory, gpu_model, gpu_memory: as for Executor, but it keeps them while it is idle.
     name: under which `pvm runs` and `pvm web` show it; by default that of its class.
+    copy_folder, same_path: as for Executor; the changes come back at its end. Beside an executor
+        with such an option, an actor shares the copies of that executor anyway.
     """
 
     host: HostNames = None
@@ -140,6 +143,8 @@ class ActorOptions:
     gpu_model: str | None = None
     gpu_memory: Size = None
     name: str | None = None
+    copy_folder: bool = False
+    same_path: bool = False
 
     def __post_init__(self) -> None:
         _at_least(0, "restarts", self.restarts)
@@ -154,7 +159,8 @@ class ActorOptions:
         name = kind.__name__.encode()[:NAME_BYTES_MAX].decode(errors="ignore")
         executor = _Executor(1, retries=0, ship=_shipped(), name=self.name or name, cpus=self.cpus,
                              gpus=self.gpus, memory=self.memory, gpu_model=self.gpu_model,
-                             gpu_memory=self.gpu_memory)
+                             gpu_memory=self.gpu_memory, same_path=self.same_path,
+                             copy_folder=self.copy_folder or bool(_folder.beside()))
         try:
             assert isinstance(executor._loop, ActorEngine)
             birth = executor._call(_instance.make, (kind, *args), kwargs)

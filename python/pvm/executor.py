@@ -16,11 +16,12 @@ from typing import TYPE_CHECKING, Any, Literal, ParamSpec, Protocol, TypeVar, ov
 from . import _core, _dask, errors, machine
 from ._api._failure import class_names
 from ._api._protocol import Setup
-from ._base import _imported, _logs
+from ._base import _folder, _imported, _logs
 from ._deploy._installer import Installer
 from ._pool import _actor, _loop
 from ._pool._call import Call, Future, Options
 from ._pool._engine import Engine
+from ._pool._folder_engine import FolderEngine
 from ._pool._items import Args, Kwargs
 from ._pool._map import Map, Progress, Results
 from ._pool._status import check_name
@@ -41,6 +42,9 @@ _Awaited = Ref[Any] | concurrent.futures.Future[Any]
 Deferred = _Awaited | Iterable[_Awaited] | Mapping[Any, _Awaited]
 HostNames = str | Iterable[str] | None
 Exceptions = type[BaseException] | Iterable[type[BaseException]]
+
+_JOBS_FOLDER_REMEDY = ("pass the data as arguments and results, or use a shared disk, since a job "
+                       "gets no copy of the folder")
 
 _executors: "weakref.WeakSet[Executor]" = weakref.WeakSet()
 _is_exiting = False  # an exception would then not fail the program
@@ -210,7 +214,7 @@ class Submitter(concurrent.futures.Executor):
         A future among the arguments arrives as its value, when it has one.
         """
         loop = self._loop
-        if type(loop) is not Engine:
+        if type(loop) is Client:
             if _dask.is_batch(fn):
                 return _dask.submit_to_job(self, fn, *args)
             return self._submit_to_job(fn, args, kwargs)
@@ -345,11 +349,13 @@ class Executor(Submitter):
     name: under which `pvm runs` and `pvm web` show it; by default the script's, or the job's.
     ship: whether hosts get a copy of this venv or conda environment, which they keep.
     copy_folder: whether a host that does not share this folder works in a copy of it. The changes
-        of calls there come back at the shutdown.
+        of calls there come back at sync_folder() and at the shutdown.
+    same_path: the same, and the copy lies at this folder's own path, so that absolute paths work.
     """
 
     _variables: Mapping[str, str] = {}  # for the workers, in place of this process's
-    _kind, _engine_class = "executor", Engine
+    _kind, _engine_class, _folder_engine_class = "executor", Engine, FolderEngine
+    _folder_remedy = "give copy_folder=True"
 
     def __init__(self, max_workers: int | None = None, mp_context: Any = None,
                  initializer: Callable[..., object] | None = None, initargs: Iterable[Any] = (), *,
@@ -359,7 +365,8 @@ class Executor(Submitter):
                  ship: "bool | Environment" = False, name: str | None = None,
                  cpus: int | None = None, gpus: float | None = None,
                  memory: Size = None, gpu_model: str | None = None,
-                 gpu_memory: Size = None, copy_folder: bool = False) -> None:
+                 gpu_memory: Size = None, copy_folder: bool = False,
+                 same_path: bool = False) -> None:
         needs = needs_of(0 if cpus is None else _at_least(1, "cpus", cpus), gpus, memory,
                          gpu_model, gpu_memory)
         if max_workers is not None:
@@ -376,9 +383,10 @@ class Executor(Submitter):
                                   "job=; within a run, use options(retry_on=)", "Executor")
         if name is not None and job is not None:
             raise errors.BadParam("a job is shown under its own name; leave out name=", "Executor")
-        if copy_folder and job is not None:
-            raise errors.BadParam("copy_folder= does not work with job=, whose calls continue "
-                                  "after this process ends; use `pvm run --detach`", "Executor")
+        if (copy_folder or same_path) and job is not None:
+            raise errors.BadParam(f"{'same_path' if same_path else 'copy_folder'}= does not work "
+                                  "with job=, whose calls continue after this process ends; use "
+                                  "`pvm run --detach`", "Executor")
         name = "" if name is None else check_name(name)
         functions = _code.Functions(is_job=job is not None)
         initargs = tuple(initargs) if initializer else ()
@@ -386,16 +394,22 @@ class Executor(Submitter):
                         else (None, []))
         setup = Setup(_imported.own_path(), _logs.levels(), output, start, max_tasks_per_child,
                       _versions.installed(), self._kind == "actor")
-        origin = _origin.of_this_process(self._variables, needs, job is not None)
+        origin = _origin.of_this_process(self._variables, needs, job is not None)._replace(
+            folder_remedy=self._folder_remedy if job is None else _JOBS_FOLDER_REMEDY)
         installer = Installer(_environment(ship))
-        loop: Engine | Client = (
-            self._engine_class(max_workers, setup, origin, installer, name, kind=self._kind)
-            if job is None else
-            Client(job, store, max_workers, setup, origin, initializer, initargs, installer,
-                   retry_failed))
+        loop: Engine | Client
+        if job is not None:
+            loop = Client(job, store, max_workers, setup, origin, initializer, initargs, installer,
+                          retry_failed)
+        elif copy_folder or same_path or _folder.is_inherited():
+            loop = self._folder_engine_class(max_workers, setup, origin, installer, name,
+                                             kind=self._kind)
+            loop.copy_folder, loop.same_path = bool(copy_folder or same_path), bool(same_path)
+        else:
+            loop = self._engine_class(max_workers, setup, origin, installer, name, kind=self._kind)
         super().__init__(loop, functions, Options(_at_least(0, "retries", retries)))
         loop.blobs = blobs
-        loop.start(hosts, job, copy_folder)
+        loop.start(hosts, job)
         _executors.add(self)
         weakref.finalize(self, _close, weakref.ref(loop))
         try:
@@ -417,6 +431,19 @@ class Executor(Submitter):
             raise errors.BadType("kill() takes a future that submit() has returned", "kill")
         _loop.kill(future)
 
+    def sync_folder(self) -> None:
+        """Waits for the calls so far, also those of the actors that share the copies. Then it
+        brings their changes back, and gives all hosts the present state of the folder.
+
+        It leaves files alone that are open for writing, and names them in a warning.
+        """
+        if not (isinstance(self._loop, FolderEngine) and self._loop.copies):
+            remedy = _JOBS_FOLDER_REMEDY if self._is_job else "give copy_folder=True"
+            raise errors.BadParam(f"this executor has made no copies of the folder; {remedy}",
+                                  "sync_folder")
+        self._loop.check_open()
+        self._loop.copies.sync(self._unread_maps)
+
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
         self._finish_maps(cancel_futures)
         self._loop.close()
@@ -425,8 +452,8 @@ class Executor(Submitter):
         if wait:
             self._loop.join()
             self._functions.clear()
-            if self._loop.copies and not _is_exiting:
-                self._loop.copies.check()
+            if not _is_exiting:
+                self._loop.check_end()
 
     def kill_workers(self) -> None:
         """Shuts down without waiting. Calls that run fail with WorkerLost, the others are

@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable, Iterable, Mapping
 from concurrent.futures import CancelledError
 from contextlib import suppress
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, final
 
 from . import errors
 from ._api import _protocol as p
@@ -19,9 +19,10 @@ from ._api._digest import digest
 from ._api._failure import exception_of
 from ._base import _host_marks, _launch, _lifetime, _logs, _session
 from ._base._locks import Lock
-from ._deploy._installer import Installer
+from ._deploy._installer import Installer, is_local
 from ._job._leader import POLL_S, Candidates, Streak, is_foreign
 from ._job._store import CALLS, RESULTS, Batch, Result, Unclaimed, enter, open_store
+from ._pool import _own_folder
 from ._pool._call import Call, Options
 from ._pool._loop import Broken, Loop, explain_new_workers, log
 from ._serialize import _code
@@ -49,6 +50,7 @@ class Unordered(NamedTuple):
     convert: Callable[[Any], Any]  # see Call
 
 
+@final
 class Client(Loop):
     def __init__(self, job: str, folder: str | os.PathLike[str] | None, max_workers: int | None,
                  setup: p.Setup, origin: Origin, initializer: object,
@@ -66,6 +68,7 @@ class Client(Loop):
         self._must_withdraw_failures = retry_failed
         self._streak, self._data = Streak(), DataWatch()
         self._is_detached = False
+        self._uncompared: dict[int, str] = {}  # new hosts, whose folder may not be the client's
 
     @property
     def size(self) -> int:
@@ -129,6 +132,14 @@ class Client(Loop):
         self._doubts_position = False  # in the ledger
         self._kills: set[int] = set()
         self._stored_files: dict[str, tuple[int, Files]] = {}  # with the serial number of edits
+
+    def hosts_changed(self, new: dict[int, str]) -> None:
+        self._uncompared.update((tid, name) for tid, name in new.items() if not is_local(name))
+
+    def _compare_folders(self) -> None:
+        hosts, self._uncompared = self._uncompared, {}
+        if warning := _own_folder.explain(self._origin, hosts):
+            self.warn(warning)
 
     def _read_batches(self) -> None:
         for batch in self._store.new_pages(CALLS):
@@ -266,6 +277,8 @@ class Client(Loop):
             self._read_again()
         if self._awaits_foreign_leader():
             return 1.0  # its entry goes a moment after its notice
+        if self._uncompared:
+            self._compare_folders()
         if self._must_withdraw_failures:
             self._withdraw_failures()
             self._must_withdraw_failures = False

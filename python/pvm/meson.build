@@ -20,7 +20,8 @@ daemon_rules = static_library('daemon_rules', python_pvm_source / 'src/common/os
   include_directories: python_core_inc, c_args: '-D_DEFAULT_SOURCE',
   gnu_symbol_visibility: 'hidden')
 # Meson 1.0 has no limited_api, so the file gets its name by hand.
-python_targets = [shared_module('_core', '../core/calls.c', '../core/environment.c',
+python_targets = [shared_module('_core', '../core/calls.c', '../core/changes.c',
+  '../core/environment.c',
   '../core/items.c', '../core/message.c', '../core/module.c', '../core/parts.c',
   '../core/process.c', '../core/queue.c', '../core/run.c', '../core/account_client.c',
   '../core/succession.c', '../core/mapping.c', '../core/tables.c', '../core/watcher.c',

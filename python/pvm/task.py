@@ -4,11 +4,10 @@ import atexit
 import os
 import sys
 from contextlib import suppress
-from functools import cache
 from typing import NamedTuple, TextIO
 
 from . import _core, errors, lib
-from ._base import _launch, _lifetime, _logs, _session
+from ._base import _folder, _launch, _lifetime, _logs, _session
 
 
 class Ended(NamedTuple):
@@ -133,11 +132,17 @@ def _path_advice(program: str) -> str:
     return f"; spawn() does not search PATH, so write {found!r}" if found else ""
 
 
-@cache
-def _warn_of_no_copy() -> None:
-    _logs.warn_once("pvm.spawn() gives its tasks no copy of the folder, so they may read old files "
-                    "or none, and their files may not come back; send the data in messages, or "
-                    "use absolute paths on a shared disk")
+def _warn_of_stray_words(words: list[str]) -> None:
+    """A script screens its arguments itself, on its host."""
+    if service := _folder.beside():
+        top = service.folder
+        is_moved = not service.same_path and {*service.paths.values()} != {top}
+    else:
+        top, is_moved = _folder.top(), _folder.top() != os.getenv(_folder.ORIGIN, "")
+    for name in _folder.names_of(top) if is_moved else ():
+        if word := next((word for word in words if name + "/" in word + "/"), ""):
+            _logs.warn_once(f"the argument {word} of pvm.spawn() leads out of the copies on other "
+                            f"hosts; {_folder.REMEDY}", "stray argument")
 
 
 def spawn(program: str | os.PathLike[str], *args: object, count: int = 1, where: str | None = None,
@@ -147,7 +152,8 @@ def spawn(program: str | os.PathLike[str], *args: object, count: int = 1, where:
     A .py file runs under this interpreter, and travels with this package to a host that lacks them.
     Another program is looked for in the current folder, then in the hosts' search path. The tasks'
     output goes to sys.stdout while this process receives or waits, and at its end; or with
-    output=False to the log.
+    output=False to the log. Beside or below an executor with copy_folder=True, they work in its
+    copies of the folder.
     """
     if count < 1:
         raise errors.BadParam(f"count must be at least 1, not {count}", "spawn")
@@ -159,19 +165,20 @@ def spawn(program: str | os.PathLike[str], *args: object, count: int = 1, where:
                                "spawn")
     if is_script or os.path.isfile(path) and os.access(path, os.X_OK):
         path = os.path.abspath(path)
-    # Below `pvm --copy-folder` (base/owner.h) a task starts in a copy, but a script then goes to
-    # this process's path.
-    if _session.folder_copies or is_script and "\x1f" in os.getenv("PVMOWNER", ""):
-        _warn_of_no_copy()
+    service = _folder.beside()
+    variables = [service.variable] if service else []
     _lifetime.hold_until_exit()
     sink = _own_sink() if output and lib.parent() == lib.PvmNoParent else None
     if is_script:
         from ._deploy._spawn_script import spawn_script
-        tids = spawn_script(path, words, where, count, sink)
+        tids = spawn_script(path, words, where, count, sink, variables)
     else:
+        _warn_of_stray_words(words)
         try:
-            tids = _launch.spawn(path, words, where, count, sink)
+            tids = _launch.spawn(path, words, where, count, sink, variables)
         except errors.NoProgram as error:
             raise errors.NoProgram(f"{error}{_path_advice(path)}", "spawn") from None
     _lifetime.note_spawn(tids)
+    if service:
+        service.tasks += tids
     return list(map(Task, tids))

@@ -129,6 +129,9 @@ class Worker:
         _origin.adopt_settings(origin)
         self.runner = HostRunner(channel, self.setup, host)
         self.runner.importer.is_with_client = _origin.is_here(origin)
+        if origin.folder_names:
+            from ._worker._in_copy import InCopy
+            self.in_copy = InCopy(self.runner, host)
         _children.adapt(origin, index, self.runner.importer)
         _imported.on_import("logging", partial(
             _logs.forward, self.setup.log_levels, self.setup.output, _children.process_name(index),
@@ -232,6 +235,8 @@ class Worker:
                 _core.note_abort()
             elif message.tag == p.SEEK:
                 self.seek(message.obj)
+            elif message.tag == p.SYNCED:
+                self.in_copy.watch_anew()
             del message  # frees the arguments before the wait
 
 

@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""--copy-folder for `pvm run`, `pvm -np` and the executor."""
+"""--copy-folder for `pvm run` and `pvm -np`."""
 import os
 import re
 import signal
-import sys
 import tempfile
 
 import pytest
@@ -16,13 +15,6 @@ pytestmark = pytest.mark.seconds(40)
 
 RUN = "pvm run -kj1 --no-local -S north --copy-folder"
 TASKS = "pvm --copy-folder --no-local -S north,south"
-EXECUTOR = """
-    import os, subprocess, pvm
-    ex = pvm.Executor(3, hosts=["north", "south"], copy_folder=True)
-    def on(host, line):
-        return ex.options(host=host).submit(subprocess.getoutput, line).result()
-"""
-NO_COPY = "gives its tasks no copy of the folder"
 # Member 1 is killed once.
 TEAM = r"""
     #include <pvmteam.h>
@@ -142,14 +134,6 @@ def test_each_input_that_a_task_changes_here_is_named(vm):
     assert re.search(": (a, c|c, a) have changed here", said)
 
 
-@pytest.mark.full
-def test_a_task_is_told_that_a_spawned_script_leaves_the_copy(vm):
-    vm.write("child.py", "")
-    vm.python("import pvm")  # skips the test without the package
-    vm.sh(f"pvm --copy-folder -S south -np 1 {sys.executable} -c "
-          """'import pvm; pvm.spawn("child.py")'""", err=NO_COPY)
-
-
 def test_a_program_of_the_folder_runs_in_the_copy_also_by_its_absolute_path(vm):
     for place in vm.folder, fakessh.own_view(vm.home, "south", "project"):
         write(place / "bin/sim", '#!/bin/sh\ncat "$(dirname "$0")/../factor"')
@@ -197,68 +181,8 @@ def test_a_team_reads_an_input_and_writes_snapshots(vm):
 def test_one_line_names_the_option_for_all_hosts(vm):
     vm.write("factor", "new\n")
     tasks = vm.sh("pvm -S north,south -np 6 true").err
-    calls = vm.python(EXECUTOR.replace("copy_folder=True", "")).err
+    calls = vm.python("import pvm; pvm.Executor(3, hosts=['north', 'south'])").err
     for said, remedy in (tasks, "--copy-folder"), (calls, "copy_folder=True"):
         line, = said.splitlines()
         assert "north: this folder is missing" in line and "factor differs" in line
         assert line.endswith("do not come back; if they use files, give " + remedy)
-
-
-# ---- the executor ----
-
-def test_an_absolute_path_and_a_changed_input_are_named(vm):
-    vm.write("factor", "7")
-    done = vm.python(EXECUTOR + """
-    print(ex.options(host="south").submit(open, os.path.abspath("factor")).exception())
-    open("factor", "w").write("8")
-    """)
-    assert "leads to this host's own disk" in done.out and "factor has changed here" in done.err
-
-
-def test_actors_and_spawned_tasks_are_told_to_have_no_copy(vm):
-    said = vm.python(EXECUTOR + """
-    import sys
-    ex.options(host="north").submit(pvm.spawn, "/bin/true").result()
-    print("in the client", file=sys.stderr, flush=True)
-    pvm.spawn("/bin/true"), pvm.spawn("/bin/false")
-    pvm.actor(dict, host="south")
-    """).err
-    in_call, in_client = said.split("in the client")
-    assert in_call.count(NO_COPY) == in_client.count(NO_COPY) == 1
-    assert "an actor gets no copy" in in_client and "give copy_folder" not in said
-
-
-def test_a_late_host_gets_no_worker(vm, hosts):
-    hosts.make("late")
-    done = vm.python(EXECUTOR + """
-    pvm.add_hosts("late")
-    print(ex.options(host="late").submit(os.getcwd).exception())
-    """)
-    assert "serves only the hosts that are there at the start" in done.out
-
-
-@pytest.mark.faults
-@pytest.mark.parametrize("end, said", [("", "pvm: "), ("ex.shutdown()", "Error: ")])
-def test_a_lost_host_fails_the_executor_and_keeps_its_files(vm, north, end, said):
-    done = vm.python("""
-    import atexit, ctypes
-    atexit.register(print, "handled")
-    (log := open("../log", "w")).write("buffered")
-    (libc := ctypes.CDLL(None)).fopen.restype = ctypes.c_void_p
-    libc.fputs(b"in C", ctypes.c_void_p(libc.fopen(b"../c", b"w")))
-    """ + EXECUTOR + f"""
-    on("north", "echo 1 >n"), on("south", "echo 2 >s")
-    ex.options(host="north", retries=0).submit(lambda: os.kill(os.getppid(), 9)).exception()
-    {end}
-    """, status=1)
-    assert re.search(said + ".*not all files", done.err) and vm.read("s") == "2\n"
-    assert (done.out, vm.read("../log"), vm.read("../c")) == ("handled\n", "buffered", "in C")
-    place, = re.findall(r"north is lost, .* stay in (\S+)", done.err)
-    assert north.sh(f"cat {place}/n").out == "1\n"
-
-
-def test_map_takes_the_option(vm):
-    vm.write("work.py", "def items(): return range(9)\ndef work(n): open(f'{n}.out', 'w').close()")
-    vm.python("import pvm")  # skips the test without the package
-    vm.sh(f"{sys.executable} -m pvm map --copy-folder work.py north")
-    assert len(list(vm.folder.glob("*.out"))) == 9

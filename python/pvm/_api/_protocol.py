@@ -81,6 +81,9 @@ HOLD, RELEASE, CALL, KILL_CALL, KILL_ACTOR = range(71, 76)
 OUTCOME = 76  # from it: (the number of a CALL, the value or None, a Failure or None)
 DROP_CALL = 77  # to it: the number of a CALL that has failed, and whether that was read
 TAGS = 2**30
+# About copies of the folder: _folder_engine.py.
+COPY = 80  # from a worker, at its start and before a result: (a host, whether its copy has changed)
+SYNCED = 81  # to it: its copy equals the user's folder again
 # From `pvm runs` and `pvm web`: bytes for _status.py.
 QUESTION = 90
 

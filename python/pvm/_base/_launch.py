@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from encodings.utf_8 import IncrementalDecoder
 
 from .. import _core, errors, lib
-from . import _accounts, _session
+from . import _accounts, _folder, _session
 from ._locks import Lock
 
 VERSION = "4.3.0"
@@ -182,11 +182,24 @@ def explain_failure(host: str, output: str) -> str:
     return f"Python ends at its start on {host}: {last_line or 'see `pvm ps -e`'}"
 
 
+def _enter_folder(folders: str) -> None:
+    import json
+    from ._stray_paths import Guard
+    current, *names = json.loads(folders)
+    _folder.adopt(names)
+    _folder.enter(current)
+    if _folder.other_names:
+        Guard().screen("an argument", sys.argv[1:])
+
+
 def main(script: str, *args: str) -> None:
     """Runs a script that pvm.spawn() has started."""
     import runpy
     source = os.environb.pop(SCRIPT_VARIABLE, None)
     sys.stdout = open(1, "w", buffering=1, encoding="utf-8", closefd=False)
+    if folders := os.environ.pop(_folder.SCRIPTS, ""):
+        _enter_folder(folders)
+        script = _folder.into_copy(script)
     _accounts.guard()
     sys.path.insert(0, os.path.dirname(script))
     if source is None:

@@ -127,7 +127,7 @@ def note_spawn(tids: list[int]) -> None:
     _state.spawned.update(tids)
 
 
-def _count_running_tasks() -> int:
+def count_running_tasks() -> int:
     """The spawned tasks that still run in a temporary machine. Shows their output meanwhile."""
     deadline = time.monotonic() + GRACE_S * int(_core.setting("PVM_PATIENCE"))
     with suppress(errors.Error):
@@ -143,7 +143,7 @@ def _count_running_tasks() -> int:
 @atexit.register
 def _release_at_exit() -> None:
     if _state.holds_until_exit:
-        if count := _count_running_tasks():
+        if count := count_running_tasks():
             _logs.warn(f"this script ends before {count} of its spawned tasks, which are killed "
                        "when the temporary virtual machine halts; wait for them by pvm.watch() and "
                        "pvm.recv(), or call pvm.start() first, so that the machine stays")

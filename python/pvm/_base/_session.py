@@ -40,7 +40,6 @@ class _State:
 state = _State()
 worker_index: int | None = None
 to_parent: Any = None  # a worker's channel
-folder_copies: set[object] = set()  # of the executors with copy_folder=True that it owns or serves
 os.register_at_fork(after_in_child=lambda: _State.__init__(state))
 
 

@@ -27,7 +27,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from .. import _core, errors, lib
 from .._api import _protocol as p
 from .._api._starts import Starts
-from .._base import _launch, _session
+from .._base import _folder, _launch, _session
 from .._base._locks import Lock
 
 if TYPE_CHECKING:
@@ -78,7 +78,7 @@ class Place(NamedTuple):
         """The tasks begin in the channel's context, where their output arrives too."""
         with _session.in_context(channel.context):
             return _launch.spawn(self.python, words, host, count, (channel.context, p.OUTPUT),
-                                 [*variables, *self.variables], flags)
+                                 _folder.only_if_named([*variables, *self.variables]), flags)
 
 
 class Installer:

@@ -4,6 +4,7 @@
 A script cannot be started again when it turns out that the package is missing, because its caller
 has the task ids by then. So each other computer is checked for the package before its first script.
 """
+import json
 import os
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
@@ -11,7 +12,7 @@ from contextlib import suppress
 from itertools import count as numbers
 
 from .. import _core, errors, lib
-from .._base import _accounts, _launch, _session
+from .._base import _accounts, _folder, _launch, _session
 from ._installer import VARIABLE_BYTES, Place, Installer, is_local
 
 SURVEYS_AT_ONCE_MAX = 16
@@ -50,16 +51,22 @@ def _variables(script: str) -> list[bytes]:
 
 
 def spawn_script(script: str, args: list[str], where: str | None, count: int,
-                 sink: _launch.Sink | None) -> list[int]:
+                 sink: _launch.Sink | None, variables: list[bytes]) -> list[int]:
     """Starts all tasks or none."""
+    top = service.folder if (service := _folder.beside()) else _folder.top()
+
     def spawn(place: Place, host: str | None, share: int) -> list[int]:
         words = _launch.python_arguments("pvm._launch", script, *args, python="",
-                                         home=place.home)
+                                         home=place.home, folder="" if top else None)
         return _launch.spawn(place.python, words, host, share, sink, variables)
 
     hosts = [host for host in _session.host_table() if not where or host.hi_name == where or
              where.startswith(host.hi_name + ":")]
-    variables = [] if all(is_local(host.hi_name) for host in hosts) else _variables(script)
+    if not all(is_local(host.hi_name) for host in hosts):
+        variables = variables + _variables(script)
+    if top:
+        folders = json.dumps([_launch.current_folder(), *_folder.names_of(top)])
+        variables = [*variables, f"{_folder.SCRIPTS}={folders}".encode()]
     if not _has_bare_host(hosts):
         return spawn(Place(_launch.interpreter()), where, count)
     shares = Counter(hosts[next(_turns) % len(hosts)].hi_name for _ in range(count))

@@ -22,7 +22,7 @@ from .. import _core, errors, lib
 from .._api import _protocol as p
 from .._api._pickling import Definitions, Names, Parts, load_with
 from .._api._protocol import Address
-from .._base import _launch, _memory, _process, _regions, _session
+from .._base import _folder, _launch, _memory, _process, _regions, _session
 from .._base._blob import laid_out, parts_of, size_of
 from .._base._regions import Location, Region
 from ._directory import Outcome
@@ -69,7 +69,12 @@ class Verdict(NamedTuple):
 
 
 def own_place() -> str:
-    return f"{lib.tidtohost(lib.mytid()):x} {_memory.computer()}"
+    """No process opens the memory of one outside its user namespace."""
+    return f"{lib.tidtohost(lib.mytid()):x} {_memory.computer()}{_folder.mounted_copy()}"
+
+
+def _can_spawn_here() -> bool:
+    return not (lib.mytid() & TID_NODE or _folder.mounted_copy())
 
 
 def send_piece(channel: p.Channel, reader: int, request: tuple[int, int, int],
@@ -163,7 +168,7 @@ def _ask_client(tag: int, request: Want | Offer) -> Any:
 def offer(number: int, value: object, parts: Parts, names: Names) -> bool:
     """Leaves the result of a call in this place if the client wants that. True if it must be sent,
     instead or as well."""
-    request = Offer(number, size_of(parts), names, own_place(), not lib.mytid() & TID_NODE)
+    request = Offer(number, size_of(parts), names, own_place(), _can_spawn_here())
     verdict: Verdict = _ask_client(p.OFFER, request)
     if verdict.wants_fingerprint and (channel := _session.to_parent):
         from ._fingerprint import fingerprint_of
@@ -182,7 +187,7 @@ def _content(key: int, is_private: bool, question: Any) -> Any:
     if len(_locations) >= KNOWN_LOCATIONS:
         _locations.clear()
     place, tid = own_place(), lib.mytid()
-    for want in ([Want(key, question, place, not tid & TID_NODE)] * ATTEMPTS +
+    for want in ([Want(key, question, place, _can_spawn_here())] * ATTEMPTS +
                  [Want(key, question, f"{place} {tid:x}", False)] * ATTEMPTS):
         # After an interrupt, the next question would get this one's answer.
         answer = _core.uninterrupted(partial(_ask_client, p.WANT_DATA), want)

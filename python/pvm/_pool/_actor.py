@@ -22,8 +22,9 @@ from .._base._process import is_failure
 from .._worker import _needs
 from ..task import Ended, how_ended
 from . import _loop
-from ._call import Call
+from ._call import Call, are_done
 from ._engine import Engine
+from ._folder_engine import FolderEngine
 from ._loop import Broken, log
 from ._pending_calls import PendingCalls
 from ._pool import State, Worker
@@ -61,6 +62,10 @@ class ActorEngine(Engine):
     def ended(self) -> None:
         super().ended()
         self.life = None
+
+
+class FolderActorEngine(FolderEngine, ActorEngine):
+    pass
 
 
 class Life(PendingCalls):
@@ -276,12 +281,6 @@ def lives() -> list[Life]:
     return sorted(filter(None, found), key=lambda life: -life.serial)
 
 
-def _are_done(calls: list[Call]) -> bool:
-    while calls and calls[-1].done():
-        calls.pop()
-    return not calls
-
-
 def end_all(error: BaseException | None) -> None:
     """The calls that actors still have may call others, so none ends before these are done. Actors
     that call each other for ever are not waited for."""
@@ -289,6 +288,6 @@ def end_all(error: BaseException | None) -> None:
         if not (busy := [(life, calls) for life in lives() if (calls := life.calls())]):
             break
         for life, calls in busy:
-            life.engine.wait_until(partial(_are_done, calls))
+            life.engine.wait_until(partial(are_done, calls))
     for life in lives():
         life.end(error)

@@ -46,7 +46,7 @@ def _log_unread(name: str, error: BaseException) -> None:
                                    exc_info=error)
 
 
-class _Condition(RLock):  # type: ignore[misc]
+class Condition(RLock):  # type: ignore[misc]
     """The part of a threading.Condition that a future uses, for a fraction of its cost."""
 
     _sleepers: Sequence[Any] = ()
@@ -101,7 +101,7 @@ class Call(Future[Any]):
     _handle: Callable[[], "Call | None"] | None = None
 
     def __init__(self, function: Function, parts: Parts, options: Options, index: int) -> None:
-        self._condition, self._state, self._waiters = _Condition(), PENDING, []
+        self._condition, self._state, self._waiters = Condition(), PENDING, []
         self._result, self._exception, self._done_callbacks = None, None, []
         self.function: Function | None = function  # dropped with the parts when the call is done
         self.name, self.epoch = function.name, function.epoch
@@ -226,6 +226,13 @@ class Handle(Call):
 
     def add_done_callback(self, fn: Callable[[Any], object]) -> None:
         super().add_done_callback(lambda _: fn(self))
+
+
+def are_done(calls: list[Call]) -> bool:
+    """Shortens the list, so that it is cheap to ask again."""
+    while calls and calls[-1].done():
+        calls.pop()
+    return not calls
 
 
 def describe_loss(call: Call, host: str, ended: Ended) -> str:

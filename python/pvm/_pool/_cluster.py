@@ -23,6 +23,7 @@ if TYPE_CHECKING:
 PAUSE_S = 0.5
 IDLE_S = 10
 SLACK_S = 6  # between the grant of a node and the start of its workers
+LAST_S, LAST_PAUSE_S = 30, 5  # before the time limit, the engine hears of it that often
 CALLS_MAX = 4096  # that are counted
 
 
@@ -32,6 +33,7 @@ class Cluster:
         self.key = random.SystemRandom().getrandbits(31) | 1 << 31
         self.queue = ""  # the place of a request, in words
         self._due_at = 0.0  # of the next demand
+        self._remind_at = 0.0  # of the time limit
         self._problem = ""  # that leaves the host out
         self._waiting = self._results = 0
         self._rested: set[Worker] = set()  # they have been without a call
@@ -82,6 +84,9 @@ class Cluster:
             pool.leave_out(host, f"{host.name}: {refusal}")
         self._ends_at = {worker: self._ends_at.get(worker, now + life - SLACK_S)
                          for worker in host.workers.values()}
+        if now >= max(min(self._ends_at.values(), default=math.inf) - LAST_S, self._remind_at):
+            self._remind_at = now + LAST_PAUSE_S
+            self._engine.before_time_limit(host.name)
         is_wanted = self._waiting > 0
         seen, self._seen = self._seen, {}
         for worker in host.active():

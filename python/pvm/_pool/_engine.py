@@ -413,11 +413,14 @@ class Engine(Loop):
         except errors.Error as error:
             return partial(self._not_spawned, name, count, str(error))
 
+    def origin_on(self, host: str) -> Origin:
+        return self.origin
+
     def _spawn_in(self, channel: p.Channel, host: str, count: int, place: Place) -> Event:
         channel.check()
-        origin = self.origin
-        arguments = _launch.python_arguments("pvm.worker", _launch.DIALECT, folder=origin.folder,
-                                             home=place.home)
+        origin = self.origin_on(host)
+        arguments = _launch.python_arguments("pvm.worker", _launch.DIALECT, home=place.home,
+                                             folder="" if origin.folder_names else origin.folder)
         unbound = [b"PVM_BIND=none"] if origin.needs else []  # the account divides a node
         if cluster := self.pool.hosts[host].cluster:
             unbound.append(b"PVMDEMAND=%d" % cluster.key)
@@ -428,7 +431,7 @@ class Engine(Loop):
             self.installer.doubt(host, place)
             return partial(self._not_spawned, host, count, f"{host}: {error}")
         is_client = origin.pid == os.getpid()  # and no job's leader
-        if is_client and not (self.copies or is_local(host) or host in self._compared):
+        if is_client and not (origin.folder_names or is_local(host) or host in self._compared):
             self._compare_folders()
         return partial(self._spawned, host, tids, place)
 
@@ -437,7 +440,7 @@ class Engine(Loop):
             new = {tid: name for tid, name in self.hosts.items()
                    if self.pool.hosts[name].target and name not in self._compared}
             self._compared.update(new.values())
-        if warning := _own_folder.explain(self.origin.folder, new, self.setup.is_actor):
+        if warning := _own_folder.explain(self.origin, new):
             self.warn(warning)
 
     def _not_spawned(self, host: str, count: int, problem: str) -> None:
@@ -449,9 +452,7 @@ class Engine(Loop):
         threads = max(host.cpus * self._task_cpus.get(name, 1) // max(host.target, 1), 1)
         self._remotes.update((tid, _Remote(place, {})) for tid in tids)
         self.pool.spawned(name, len(tids), tids)
-        origin = self.origin._replace(variables=[])
-        if self.copies:
-            origin = origin._replace(folder=self.copies.folders.get(name, ""), source=origin.folder)
+        origin = self.origin_on(name)._replace(variables=[])
         for tid in tids:
             self.channel.watch(tid)
             # After a reload, only its first call can say with which code a worker initializes.
@@ -545,6 +546,9 @@ class Engine(Loop):
         with self.lock:
             self._is_dispatch_due = False
             self.pool.dispatch()
+
+    def before_time_limit(self, host: str) -> None:
+        """Slurm is about to take a node of that host."""
 
     def wait_again(self, call: Call) -> None:
         PendingCalls(self).enter(call)

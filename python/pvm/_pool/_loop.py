@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures.process import BrokenProcessPool
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from .. import errors, lib, machine
 from .._api import _protocol as p
@@ -20,9 +20,6 @@ from .._deploy._installer import Installer
 from ..messages import Message
 from ..task import write_output
 from ._call import Call, Handle
-
-if TYPE_CHECKING:
-    from ._folder_copies import FolderCopies
 
 log = logging.getLogger("pvm")
 running: set["Loop"] = set()
@@ -45,7 +42,6 @@ class Loop(ABC):
         self.failure: BaseException | None = None
         self.hosts: dict[int, str] = {}
         self.blobs: Sequence[object] = ()  # the initializer's, which each new worker needs
-        self.copies: FolderCopies | None = None
         self._host_lines: list[str] = []
         self._job: str | None = None
         self._told: set[object] = set()  # the topics of warnings
@@ -56,15 +52,11 @@ class Loop(ABC):
 
     # ---- for other threads ----
 
-    def start(self, hosts: machine.Hosts, job: str | None = None,
-              copy_folder: bool = False) -> None:
+    def start(self, hosts: machine.Hosts, job: str | None = None) -> None:
         self._job = job
         _lifetime.hold()
         try:
-            machine.ensure_hosts(hosts, job)
-            if copy_folder:
-                from ._folder_copies import FolderCopies
-                self.copies = FolderCopies()
+            self.prepare(hosts)
             self._open()
         except BaseException:
             _lifetime.release()
@@ -73,6 +65,13 @@ class Loop(ABC):
         self._thread = threading.Thread(target=self._run, name=_process.EXECUTOR_THREAD,
                                         daemon=True)
         self._thread.start()
+
+    def prepare(self, hosts: machine.Hosts) -> None:
+        """The first step of start()."""
+        machine.ensure_hosts(hosts, self._job)
+
+    def check_end(self) -> None:
+        """After join(): raises what has failed at the end."""
 
     def post(self, action: Callable[..., object], *args: object) -> None:
         """Has the thread run `action`. Takes no lock, so a finalizer may call it."""
@@ -248,8 +247,6 @@ class Loop(ABC):
             self.failure = error
         try:
             self.ended()
-            if self.copies:
-                self.copies.close()
             self._free_channel()
             _lifetime.release()
         finally:

@@ -331,6 +331,11 @@ class Map(Results):
         if self.input.ready or self.input.is_private and (self.total or 0) <= ORDERED_ITEMS_MAX:
             self._feed(is_unlimited=True)
 
+    def send_known(self) -> None:
+        """Sends all items, unless the input may be endless or is read as results are taken."""
+        if not self._buffersize and (self.total is not None or self.input.is_read):
+            self.fill(is_unlimited=True)
+
     def _feed(self, is_unlimited: bool = False) -> None:
         """Sends the items that can be had without the caller's iterators."""
         source = self.input

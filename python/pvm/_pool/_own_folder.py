@@ -7,12 +7,11 @@ from contextlib import suppress
 
 from .. import errors, lib
 from .._base import _logs, _memory
+from .._worker._origin import Origin
 
 _SEPARATOR = "\x1f"
 _RESULT = ("So calls may read other files than yours, and the files that they write do not come "
            "back; if they use files, ")
-_REMEDY = "give copy_folder=True"
-_ACTORS_REMEDY = "use absolute paths on a shared disk, since an actor gets no copy of the folder"
 
 
 def _mark(folder: str) -> str:
@@ -26,10 +25,10 @@ def _ask(tid: int, *words: str) -> str:
     return ""
 
 
-def explain(folder: str, hosts: dict[int, str], is_actor: bool) -> str:
-    """One warning for the `hosts` that do not share `folder`. It leaves out what this process has
+def explain(origin: Origin, hosts: dict[int, str]) -> str:
+    """One warning for the `hosts` that do not share the folder. It leaves out what this process has
     told already, and the workers of these hosts do not repeat it."""
-    found: dict[str, list[str]] = {}
+    folder, found = origin.folder, dict[str, list[str]]()
     with suppress(OSError):
         topic, inventory = (f"folder {folder}", _mark(folder)), ""
         for tid, host in hosts.items():
@@ -40,4 +39,4 @@ def explain(folder: str, hosts: dict[int, str], is_actor: bool) -> str:
                 _logs.told |= {f"{host} {folder} {text}", f"{host} {folder}"}
                 found.setdefault(text, []).append(host)
     sentences = "".join(f"{', '.join(names)}: {text}. " for text, names in found.items())
-    return sentences and sentences + _RESULT + (_ACTORS_REMEDY if is_actor else _REMEDY)
+    return sentences and sentences + _RESULT + origin.folder_remedy

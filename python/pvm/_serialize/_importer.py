@@ -12,6 +12,9 @@ host's other files. But links do not lead upwards, and a walk does not follow th
 stays in the host's folder if the module takes its path apart, for a package, and on the client's
 computer. The first is a guess from the module's text, so nothing is destroyed on it: the files that
 calls have written into any private folder move out when the worker ends.
+
+If the folder follows the worker, __file__ always leads into that copy. A module that calls have
+written there is imported from there.
 """
 import _imp
 import atexit
@@ -31,7 +34,7 @@ from typing import Any
 from .. import _core
 from .._api import _hooks
 from .._api import _protocol as p
-from .._base import _logs
+from .._base import _folder, _logs
 from .._base._imported import find_on_host, is_installed, top_of
 from . import _compiled, _sources
 from ._module_merge import note_import
@@ -170,6 +173,7 @@ class Importer:
         self.host = host
         self.epoch = epoch  # of the present call; None is that of the executor's start
         self.is_with_client = False  # on its computer
+        self.is_written: Callable[[str], bool] = lambda _: False  # by calls, in the copy
         self._client, self._context = client, context
         self._pid = os.getpid() if setup else 0  # of the worker
         self._own_path = setup.path if setup else []
@@ -197,6 +201,9 @@ class Importer:
         if isinstance(answer, ImportError):
             raise answer
         return answer
+
+    def equals_clients(self, path: str) -> bool:
+        return bool(digest_of_file(path) == self.ask_client("digests", "/", [path]).get(path))
 
     def changed_at(self, epoch: int) -> list[str]:
         """The imported modules that the client has in another version at that epoch."""
@@ -231,6 +238,9 @@ class Importer:
                 os.getpid() != self._pid and place and is_installed(place) or
                 is_in_foreign and place and file and place.startswith(os.path.dirname(file))):
             return None
+        if local and local.origin and _folder.is_in_copy(local.origin) and self.is_written(
+                local.origin):
+            return None
         folder = self._added_folder(place) if place and not package else ""
         is_reload = target is not None or name in _imported
         source = self.ask_client("source_to_import", name, self.epoch, folder, is_reload)
@@ -256,6 +266,8 @@ class Importer:
         if has_client:
             if is_file:
                 self._versions.check(name, place)
+        elif _folder.is_in_copy(place):
+            pass
         elif package in self._packages and place.startswith(self._packages[package][1]):
             raise ModuleNotFoundError(f"No module named {name!r}", name=name)
         elif is_file and os.path.dirname(place.removesuffix("/__init__.py")) in self._own_path:
@@ -275,7 +287,7 @@ class Importer:
         package, _, last = name.rpartition(".")
         outer, outer_folder = self._packages.get(package, (None, ""))
         others = list(local and local.submodule_search_locations or ())
-        path, folders = source.path, None
+        path, folders = _folder.into_copy(source.path), None
         if source.is_package:
             if outer and not is_apart(source, outer):
                 folder = outer_folder + folder_of(source).removeprefix(folder_of(outer))
@@ -292,29 +304,31 @@ class Importer:
         elif local and local.origin and (package or not (os.path.exists(path) or
                                                          is_installed(local.origin))):
             path = local.origin
-        if may_read_neighbours(name, source) and not self.is_with_client:
+        is_at_home = self.is_with_client or _folder.is_in_copy(path)
+        if may_read_neighbours(name, source) and not is_at_home:
             self._compare_neighbours(path, source)
         depth = min(name.count(".") + (1 if source.is_package else 0), 9)
-        if (depth and path != source.path and b"__file__" in source.text and
+        if (depth and path != _folder.into_copy(source.path) and b"__file__" in source.text and
                 re.search((_GOES_UP % {"n": depth}).encode(), source.text)):
             _logs.warn_once(f"{name} seems to look above its package, which on {self.host} lies in "
                             "another folder; pass that path as an argument, and copy the files")
         loader: Any = (self._compiled_loader(name, source, path, added) if source.is_compiled else
-                       self._text_loader(name, source, path))
+                       self._text_loader(name, source, path, is_at_home))
         return spec_from_file_location(name, loader.path, loader=loader,
                                        submodule_search_locations=folders)
 
-    def _text_loader(self, name: str, source: Source, path: str) -> _Loader:
+    def _text_loader(self, name: str, source: Source, path: str, is_at_home: bool) -> _Loader:
+        """`is_at_home`: the files around `path` are the client's."""
         copy = path
         # A cache such as numba's must not keep other code under the name of the user's file.
         if source.has_other_code or _sources.read_file(path) != source.text:
             with suppress(ImportError, OSError):  # a host without room can still import
                 copy = _copy_beside_links(path, source.text)
-            if not self.is_with_client:
+            if not is_at_home:
                 self._warn_if_written_here(name, path, source)
         hosts = _hooks.hosts_loader(name, [path, copy])
         rest, readings = re.subn(_READS_ITSELF, b"", source.text)
-        if copy == path or self.is_with_client:
+        if copy == path or is_at_home:
             pass
         elif b"__file__" in rest and re.search(_TAKES_PATH_APART, rest):
             _logs.warn_once(f"{name} uses __file__, which on {self.host} names an old or missing "
@@ -336,10 +350,10 @@ class Importer:
     def _compiled_loader(self, name: str, source: Source, near: str,
                          added: str) -> _compiled.Loader:
         """A file `near` the rest of its package finds the libraries there."""
-        equal = next((path for path in (near, source.path)
+        equal = next((path for path in (near, _folder.into_copy(source.path))
                       if digest_of_file(path) == source.digest), "")
         if not equal and (data := self.ask_client("source", name, self.epoch, added).text):
-            equal = _copy_beside_links(source.path, data)
+            equal = _copy_beside_links(_folder.into_copy(source.path), data)
         specs = (_sources.find_in(name, [os.path.dirname(path)]) for path in (source.path, near))
         hosts = next((spec.origin for spec in specs if spec and spec.origin and
                       spec.origin != equal and source._replace(path=spec.origin).is_compiled), "")
@@ -414,9 +428,11 @@ class Importer:
         self._follow(folder_of(source), path, serial, follow)
 
     def _folder_with_data(self, package: str, clients: str, others: list[str]) -> str:
+        if _folder.is_in_copy(own := _folder.into_copy(clients)) and os.path.isdir(own):
+            return own
         serial, listing = self._watch(clients), self.ask_client("listing", clients)
         found: dict[str, str] = {}
-        for folder in filter(os.path.isdir, dict.fromkeys([clients, *others])):
+        for folder in filter(os.path.isdir, dict.fromkeys([own, *others])):
             equal = listing.equal_files(folder, self.is_with_client,
                                         partial(self.ask_client, "digests", clients))
             if len(equal) == len(listing.files):
@@ -425,7 +441,7 @@ class Importer:
                 return str(folder)
             found.update((name, os.path.abspath(os.path.join(folder, name))) for name in equal)
         contents = self.ask_client("package", clients).contents
-        folder = _stand_in(_private_folder(sum(map(len, contents.values()))), clients)
+        folder = _stand_in(_private_folder(sum(map(len, contents.values()))), own)
         _write_files(folder, contents)
         for name in listing.files.keys() - contents.keys():
             path = _make_path(folder, name)

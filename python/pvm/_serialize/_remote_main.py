@@ -20,7 +20,7 @@ from types import CellType, CodeType, FunctionType
 from typing import Any, NamedTuple
 
 from .._api._pickling import Namespace
-from .._base import _logs
+from .._base import _folder, _logs
 
 
 class Variable(NamedTuple):
@@ -147,6 +147,10 @@ class RemoteMain:
             unpickler = _Unpickler(io.BytesIO(_content(data)))
             unpickler.uses = uses
             value, objects = _of_module(name, unpickler) if ":" in name else unpickler.load()
+            if name == "__file__" and isinstance(value, str):
+                value = _folder.into_copy(value)
+            if _folder.screen and name not in self.initialized:
+                _folder.screen(f"the global {name.replace(':', '.')}", value)
             loaded = self._loaded[name] = _Loaded(stamp, value, objects, uses, content)
             self.changes += 1
             if name not in self.initialized and ":" not in name:

@@ -11,7 +11,7 @@ from functools import partial, wraps
 from typing import Any
 
 from .._api._pickling import Reduced
-from .._base import _launch
+from .._base import _folder, _launch
 from .._base._imported import on_import
 from .._serialize import _remote_main
 from .._serialize._importer import Importer
@@ -40,6 +40,8 @@ class SubprocessImporter(Importer):
     def __init__(self, worker: int, *arguments: Any) -> None:
         super().__init__(*arguments)
         self._worker = worker
+        if _folder.top():
+            _folder.adopt(())
 
     def find_spec(self, name: str, *args: Any, **named: Any) -> Any:
         """Each Python looks for sitecustomize. Nobody may answer once the worker has ended."""
@@ -114,7 +116,7 @@ def _pass_code_on(importer: Importer, module: Any) -> None:
     prepare = module.get_preparation_data
 
     def prepare_with_code(*args: Any) -> Any:
-        arguments = _pickle_script(), *importer.arguments()
+        arguments = _pickle_script(), _folder.other_names, *importer.arguments()
         names = dict(home=_launch.home(), path=sys.path, arguments=arguments)
         data = prepare(*args) | {"pvm": Reduced(exec, _RESUME, names)}
         data.pop("init_main_from_path", None)
@@ -127,12 +129,16 @@ def _serve_pools(importer: Importer) -> None:
         on_import(f"{package}.spawn", partial(_pass_code_on, importer))
 
 
-def resume(script: bytes, *arguments: Any) -> None:
+def resume(script: bytes, folder_names: list[str], *arguments: Any) -> None:
     """Runs in that child, which gets the modules from the client and the script from the worker."""
     importer = Importer(*arguments)
     sys.meta_path.insert(0, importer)
     _serve_pools(importer)
+    _folder.other_names[:] = folder_names
     _remote_main.install(script)
+    if folder_names:
+        from .._base._stray_paths import Guard
+        Guard(importer.equals_clients)
 
 
 def adapt(origin: Origin, index: int, importer: Importer) -> None:

@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from .. import errors, lib
+from .._base import _folder
 from .._serialize._remote_main import Variable, remote_main
 
 _objects: list[object] = []
@@ -31,6 +32,8 @@ def call_packed(name: str, variables: Iterable[Variable], data: bytes) -> Any:
     """For the arguments of a borrower (_lending.py), who has stamped the globals anew."""
     remote_main.install(variable for variable in variables if not remote_main.keeps(variable))
     args, kwargs = pickle.loads(data)
+    if _folder.screen:
+        _folder.screen("an argument", (args, kwargs))
     return call(name, *args, **kwargs)
 
 

@@ -5,7 +5,6 @@ An Origin holds secrets. It travels in messages and in the environment, never in
 a job's store.
 """
 import os
-import re
 import resource
 import sys
 from collections.abc import Mapping
@@ -13,7 +12,7 @@ from contextlib import suppress
 from typing import NamedTuple
 
 from .. import _core
-from .._base import _accounts, _launch, _memory, _session
+from .._base import _accounts, _folder, _launch, _memory
 from .._base._imported import on_import, own_path
 from ._needs import Needs
 
@@ -45,7 +44,10 @@ class Origin(NamedTuple):
     start_method: str | None
     needs: Needs | None = None  # of each worker
     allowance: bytes = b""  # its affinity and cgroups
-    source: str = ""  # with copy_folder=True the client's folder; `folder` is the host's, if any
+    folder_remedy: str = ""  # for a host that does not share the folder
+    folder_names: tuple[str, ...] = ()  # if a folder follows the workers: _folder.names_of() it
+    top: str = ""  # that folder on the worker's host, if the client knows it
+    is_watched: bool = False  # see _folder.py
 
 
 def this_computer() -> bytes:
@@ -99,11 +101,10 @@ def is_here(origin: Origin) -> bool:
 def missing_folder(origin: Origin, host: str) -> str:
     """A sentence for the user if this process could not enter the client's folder."""
     with suppress(OSError):
-        if not origin.folder or os.path.samefile(origin.folder, "."):
+        if not origin.folder or os.path.samefile(_folder.into_copy(origin.folder), "."):
             return ""
     return (f"{host} lacks the folder {origin.folder}, so calls there read and write relative "
-            f"paths in {_launch.current_folder()}; if they use files, give copy_folder=True "
-            "to an executor (an actor gets no copy)")
+            f"paths in {_launch.current_folder()}; if they use files, {origin.folder_remedy}")
 
 
 def enter_allowance(origin: Origin) -> tuple[bytes, str]:
@@ -113,33 +114,26 @@ def enter_allowance(origin: Origin) -> tuple[bytes, str]:
     return (b"", "") if problem is None else (origin.allowance, problem)
 
 
-def _refuse_files_below(folder: str) -> None:
-    """The host may have old files there. Modules and a venv are compared in other ways."""
-    def refuse(event: str, arguments: tuple[object, ...]) -> None:
-        if event == "open" and (path := str(arguments[0])).startswith(folder) and \
-                not re.search(r"\.pyc?\b|/lib/python", path):
-            raise PermissionError(f"{path} leads to this host's own disk, and not to its copy of "
-                                  "the folder; give the path relative to that folder")
-    sys.addaudithook(refuse)
+def _enter_folder(origin: Origin) -> None:
+    if origin.top and not _folder.top():  # a daemon of 4.2.0 sets no variables
+        os.environ.update({_folder.HERE: origin.top, _folder.ORIGIN: origin.folder_names[0]})
+        if not _folder.is_same(origin.top, origin.folder_names[0]):
+            os.environ[_folder.COPY] = origin.top
+    _folder.is_watched = origin.is_watched
+    _folder.adopt(origin.folder_names)
+    _folder.enter(origin.folder)
 
 
 def adopt_settings(origin: Origin) -> None:
     """Must run before threads are started, since each thread has a priority of its own."""
-    if origin.source:
-        _session.folder_copies.add(origin.source)
-        if not os.path.isdir(origin.folder):
-            sys.exit("it has no copy of the folder; copy_folder=True serves only the hosts that "
-                     "are there at the start, so name them all in hosts=")
-        os.chdir(origin.folder)
-        os.environ["PWD"] = origin.folder
-        if os.path.realpath(origin.source) != os.getcwd():
-            _refuse_files_below(origin.source + "/")
-    sys.argv = origin.argv
+    if origin.folder_names:
+        _enter_folder(origin)
+    sys.argv = [*map(_folder.into_copy, origin.argv[:1]), *origin.argv[1:]]
     main = sys.modules["__main__"] = type(sys)("__main__")  # without the names of the bootstrap
     if origin.script:  # libraries take a process without it for an interactive session
-        main.__file__ = origin.script
+        main.__file__ = script = _folder.into_copy(origin.script)
         on_import("linecache", lambda module: module.cache.update(  # for inspect
-            {origin.script: (0, None, origin.lines, origin.script)}))
+            {name: (0, None, origin.lines, name) for name in (origin.script, script)}))
     os.umask(origin.umask)
     if is_here(origin):
         with suppress(OSError):

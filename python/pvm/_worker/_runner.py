@@ -21,7 +21,7 @@ from .._api import _pickling
 from .._api import _protocol as p
 from .._api._failure import Failure, ValueLost
 from .._api._pickling import ATOMS, Namespace, Parts
-from .._base import _accounts, _logs
+from .._base import _accounts, _folder, _logs
 from .._base._imported import top_of
 from .._core import interruptible
 from .._serialize._importer import Importer
@@ -97,6 +97,8 @@ def _initialize(code: Code) -> None:
     before = {variable.name: names[variable.name] for variable in code.variables
               if variable.name in names}
     prints, others = _fingerprints(before) if before else {}, names.keys() - before.keys()
+    if _folder.screen:
+        _folder.screen("the initializer", initializer)
     initializer()
     same = {name: value for name, value in before.items() if names.get(name, names) is value}
     unchanged = dict(prints.items() & _fingerprints(same).items()) if same else {}
@@ -117,18 +119,19 @@ class Runner:
     def __init__(self, channel: Any, setup: p.Setup, host: str) -> None:
         self.channel, self.setup = channel, setup
         self.place = f"in task t{channel.tid:x} on {host}"
+        self.make_function: Callable[[bytes, int], Function] = Function
         self._functions: dict[int, Function] = {}
         self._chunk: _Chunk | None = None  # while it runs
         self._is_initialized = False
         _accounts.guard()
-        sys.path[:0] = setup.path
+        sys.path[:0] = map(_folder.into_copy, setup.path)
         self.importer = Importer(channel.parent, channel.context, host, None, setup)
         sys.meta_path.insert(0, self.importer)
 
     def take_function(self, parts: Parts) -> None:
         """Takes the parts of a FUNCTION."""
         key, epoch, old_keys = pickle.loads(parts[0])
-        self._functions[key] = Function(bytes(parts[1]), epoch)
+        self._functions[key] = self.make_function(bytes(parts[1]), epoch)
         for key in old_keys:
             del self._functions[key]
 

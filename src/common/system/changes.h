@@ -17,7 +17,7 @@ struct changes {
 
 /* Watches |folder|, but not those below. The path of each change is appended to |paths| with a NUL,
  * and that of each file or folder that is opened to |opened|. If a list grows long or lacks a path,
- * its |failed| is set instead. */
+ * its |failed| is set instead. |opened| may be NULL. */
 void changes_watch(struct changes *changes, const char *folder, struct strbuf *paths,
                    struct strbuf *opened);
 /* Brings all lists up to date. False if they may lack a change, now and from now on. */

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 enum {
-    EVENTS = IN_CREATE | IN_DELETE | IN_MOVE | IN_MODIFY | IN_ATTRIB | IN_CLOSE_WRITE | IN_OPEN,
+    EVENTS = IN_CREATE | IN_DELETE | IN_MOVE | IN_MODIFY | IN_ATTRIB | IN_CLOSE_WRITE,
     LIST_BYTES_MAX = 1 << 16,
     OPENED_BYTES_MAX = 4 << 20
 };
@@ -31,7 +31,7 @@ void changes_watch(struct changes *changes, const char *folder, struct strbuf *p
 {
     if (changes->fd == 0)
         changes->fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
-    const int id = inotify_add_watch(changes->fd, folder, EVENTS);
+    const int id = inotify_add_watch(changes->fd, folder, opened ? EVENTS | IN_OPEN : EVENTS);
     const size_t length = strlen(folder);
     mem_free(map_remove(&changes->folders, (uint64_t)id));
     struct watched *watched = id < 0 ? NULL
@@ -55,12 +55,19 @@ static void add_path(struct strbuf *list, size_t bytes_max, const char *folder,
         strbuf_addf(list, "%s/%s%c", folder, event->name, 0);
 }
 
+static void mark_incomplete(struct watched *watched)
+{
+    watched->paths->failed = 1;
+    if (watched->opened)
+        watched->opened->failed = 1;
+}
+
 static void take_event(struct changes *changes, const struct inotify_event *event)
 {
     const struct watched *watched = map_get(&changes->folders, (uint64_t)event->wd);
     if (event->mask & IN_Q_OVERFLOW)
         MAP_EACH(struct watched, folder, &changes->folders)
-            folder->paths->failed = folder->opened->failed = 1;
+            mark_incomplete(folder);
     else if (event->mask & IN_IGNORED)
         mem_free(map_remove(&changes->folders, (uint64_t)event->wd));
     else if (watched && !(event->mask & IN_OPEN))

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The one watch of this process over folders: src/common/system/changes.h. */
+#include "core.h"
+
+#include "system/changes.h"
+
+static struct changes changes;
+static struct strbuf paths;
+
+static PyObject *core_watch_folder(PyObject *module, PyObject *args)
+{
+    const char *folder;
+    if (!PyArg_ParseTuple(args, "y", &folder))
+        return NULL;
+    changes_watch(&changes, folder, &paths, NULL);
+    Py_RETURN_NONE;
+}
+
+static PyObject *core_changed_paths(PyObject *module, PyObject *unused)
+{
+    const bool is_whole = changes_read(&changes) && !paths.failed;
+    PyObject *list = is_whole ? list_of(paths.text, (long)paths.length) : Py_NewRef(Py_None);
+    strbuf_fini(&paths);
+    return list;
+}
+
+int changes_init(PyObject *module)
+{
+    static PyMethodDef methods[] = {{"watch_folder", core_watch_folder, METH_VARARGS, NULL},
+                                    {"changed_paths", core_changed_paths, METH_NOARGS, NULL},
+                                    {0}};
+    return PyModule_AddFunctions(module, methods);
+}

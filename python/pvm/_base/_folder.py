@@ -1,0 +1,120 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The folder that follows a task (src/common/base/folder_service.h), as this process sees it.
+
+A copy usually lies at another path than the user's folder. Then the paths that PVM itself brings,
+such as __file__ and sys.path, move into the copy. The user's values never do; _stray_paths.py
+screens them.
+"""
+import os
+import sys
+from collections.abc import Callable, Iterable
+from contextlib import suppress
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from ._folder_service import Service
+
+VARIABLE = "PVMFOLDER"
+HERE, ORIGIN, COPY, WATCHED = (VARIABLE + end for end in ("HERE", "ORIGIN", "COPY", "WATCHED"))
+SCRIPTS = "PVM_SCRIPT_FOLDERS"  # JSON: the spawner's current folder, then its names_of() the top
+REMEDY = "give same_path=True (in a command --same-path), or use a path relative to the folder"
+
+other_names: list[str] = []  # of the folder elsewhere; on this computer they do not lead to it
+# With `other_names`: takes a description and a value, and raises if that has a stray path.
+screen: Callable[[str, object], None] | None = None
+is_watched = False  # in a worker: what it tells of changes reaches the process with the service
+offered: list["Service"] = []  # those of the open executors
+os.register_at_fork(after_in_child=offered.clear)
+
+
+def beside() -> "Service | None":
+    """The service that a new actor or spawned task shares with an executor."""
+    with suppress(OSError):
+        return next((each for each in offered[::-1] if lies_in(os.getcwd(), each.folder)), None)
+    return None
+
+
+def is_inherited() -> bool:
+    return bool(os.getenv(VARIABLE))
+
+
+def inherited_variable() -> bytes:
+    return os.fsencode(f"{VARIABLE}={os.environ[VARIABLE]}")
+
+
+def only_if_named(variables: list[bytes]) -> list[bytes]:
+    """For a spawn that passes this task's folder on only if the variables say so."""
+    none = f"{VARIABLE}=".encode()
+    if is_inherited() and not any(variable.startswith(none) for variable in variables):
+        return [*variables, none]
+    return variables
+
+
+def top() -> str:
+    """Empty if no folder follows this task."""
+    here, origin = os.getenv(HERE, ""), os.getenv(ORIGIN, "")
+    return origin if here and is_same(here, origin) else here
+
+
+def mounted_copy() -> str:
+    """With same_path=True the real path of the copy, whose tasks have a user namespace."""
+    copy = os.getenv(COPY, "")
+    return copy if copy != os.getenv(HERE) else ""
+
+
+def lies_in(path: str, folder: str) -> bool:
+    return f"{path}/".startswith(folder + "/")
+
+
+def is_same(path: str, other: str) -> bool:
+    with suppress(OSError, ValueError):
+        return os.path.samefile(path, other)
+    return False
+
+
+def names_of(folder: str) -> tuple[str, ...]:
+    """The paths by which this program may know the folder, also those through links."""
+    names = [folder]
+    if top() and lies_in(folder, top()):
+        names += [name + folder.removeprefix(top()) for name in (*other_names, os.environ[ORIGIN])]
+    home = os.path.expanduser("~")
+    for path in (os.getenv("PWD"), getattr(sys.modules["__main__"], "__file__", None), *sys.argv,
+                 *sys.path, home + folder.removeprefix(os.path.realpath(home))):
+        while isinstance(path, str) and path.startswith("/") and path.strip("/"):
+            if is_same(path, folder):
+                names.append(os.path.normpath(path))
+            path = os.path.dirname(path)
+    return tuple(dict.fromkeys(names))
+
+
+def adopt(names: Iterable[str]) -> None:
+    """Takes the names_of() the folder in the process that has started this one."""
+    if not top():
+        sys.exit(f"the PVM of {os.uname().nodename} is too old to give this task a copy of the "
+                 "folder; upgrade it, or leave that host out")
+    other_names[:] = [name for name in dict.fromkeys([*names, os.environ[ORIGIN]])
+                      if not is_same(name, top())]
+
+
+def into_copy(path: str) -> str:
+    """The path on this computer for one of the client's. No environment is ever copied."""
+    for name in other_names:
+        if lies_in(path, name) and not (lies_in(sys.prefix, name) and lies_in(path, sys.prefix)):
+            return top() + path.removeprefix(name)
+    return path
+
+
+def is_in_copy(path: str) -> bool:
+    return COPY in os.environ and lies_in(path, top())
+
+
+def enter(folder: str) -> None:
+    """Makes the client's current folder the current one, if that lies in the folder. It may be new
+    in the client's own copy."""
+    if lies_in(folder := into_copy(folder), top()):
+        os.makedirs(folder, exist_ok=True)
+    with suppress(OSError):
+        os.chdir(folder)
+        if not is_same(os.getenv("PWD", ""), folder):
+            os.environ["PWD"] = folder
+    sys.path[:] = map(into_copy, sys.path)

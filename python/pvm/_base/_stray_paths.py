@@ -1,0 +1,157 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Refuses stray paths: those that name the user's folder, in a process whose copy lies elsewhere.
+
+They lead to the host's own disk, which has old files or none. There are two nets. The values that
+come from the client are searched, since a library of C or another program may get them. And an
+audit hook sees the paths that Python uses, however they were put together.
+
+A path passes if it leads to the same place as in the copy, or if it is only read and has the right
+bytes. The error is no OSError, which libraries take for a missing file.
+"""
+import filecmp
+import gc
+import os
+import re
+import sys
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from types import CodeType, FrameType, FunctionType, ModuleType
+from typing import Any
+
+from .. import errors
+from . import _folder
+from ._arrays import is_ndarray
+from ._imported import is_installed, top_of
+
+# By audit event: the arguments that may have paths.
+_READING = {"open": [0], "os.listdir": [0], "os.scandir": [0], "os.walk": [0], "os.chdir": [0],
+            "glob.glob": [0], "pathlib.Path.glob": [0], "pathlib.Path.rglob": [0],
+            "sqlite3.connect": [0], "ctypes.dlopen": [0], "os.system": [0],
+            "subprocess.Popen": [1, 2], "os.posix_spawn": [1]}
+_WRITING = {"os.mkdir": [0], "os.remove": [0], "os.rmdir": [0], "os.truncate": [0], "os.chmod": [0],
+            "os.utime": [0], "os.rename": [0, 1], "os.link": [0, 1], "os.symlink": [1],
+            "shutil.rmtree": [0]}
+_EVENTS = _READING | _WRITING
+_LEAVES = frozenset({int, float, complex, bool, type(None), str, ModuleType, FrameType})
+_PATH_BYTES = 4096
+
+
+def _inside(obj: Any, enters_script: bool) -> list[Any]:
+    """The parts that have come with it. Modules and their definitions are the host's."""
+    kind = type(obj)
+    if kind is bytes:
+        return [os.fsdecode(obj)] if obj.startswith(b"/") and len(obj) < _PATH_BYTES else []
+    if kind is dict:
+        return [*obj, *obj.values()]
+    if kind is CodeType:
+        return [*obj.co_consts]
+    if kind is FunctionType or issubclass(kind, type):
+        if "<" not in obj.__qualname__ and not (enters_script and obj.__module__ == "__main__"):
+            return []
+        parts = [*vars(obj).values()]
+        if kind is FunctionType:
+            parts += obj.__closure__, obj.__defaults__, obj.__kwdefaults__, *obj.__code__.co_consts
+        return [part for part in parts if part is not obj.__doc__]
+    if issubclass(kind, os.PathLike):
+        with suppress(Exception):
+            return [os.fspath(obj)]
+    if is_ndarray(obj):
+        return [*obj.ravel().tolist()] if obj.dtype.kind in "OUST" else []
+    package = top_of(str(kind.__module__))
+    if package == "pyarrow" and hasattr(kind, "to_pylist"):  # such as the strings of pandas
+        return [*obj.to_pylist()] if "string" in str(getattr(obj, "type", "")) else []
+    if issubclass(kind, str):
+        return [str.__str__(obj)]
+    return [] if package in ("logging", "pvm") else gc.get_referents(obj)
+
+
+def _texts_in(root: object, enters_script: bool) -> Iterator[str]:
+    seen: dict[int, object] = {}
+    level: list[Any] = [root]
+    while level:
+        yield from [obj for obj in level if type(obj) is str and "/" in obj]
+        new = {id(obj): obj for obj in level if type(obj) not in _LEAVES and id(obj) not in seen}
+        seen |= new
+        level = []
+        for obj in new.values():
+            level += obj if type(obj) in (list, tuple) else _inside(obj, enters_script)
+
+
+def _change_ns(path: str) -> int:
+    with suppress(OSError):
+        return os.stat(path).st_ctime_ns
+    return 0
+
+
+class Guard:
+    """A process has one, if it has _folder.other_names."""
+
+    def __init__(self, equals_clients: Callable[[str], bool] = lambda _: False) -> None:
+        """`equals_clients` judges a file that the copy leaves out."""
+        self._equals_clients = equals_clients
+        names = "|".join(map(re.escape, _folder.other_names))
+        self._whole = re.compile(rf"(?:{names})(?:/[^\n\0]*)?")
+        self._within = re.compile(rf"(?:(?<![\w.~-])|(?<=-[A-Za-z]))(?:{names})"
+                                  r"(?:/[^\s\0'\";:,|&<>()]*|(?![^\s'\";:,|&<>()]))")
+        self._lent: dict[str, int] = {}  # the host's files that have passed, with their times
+        self._refusal = ""  # the last one
+        _folder.screen = self.screen
+        sys.addaudithook(self._audit)
+
+    def _paths_in(self, value: object, enters_script: bool = False) -> Iterator[str]:
+        """Also those within a command or a URL."""
+        for text in _texts_in(value, enters_script):
+            if any(name in text for name in _folder.other_names):
+                yield from [text] if self._whole.fullmatch(text) else self._within.findall(text)
+
+    def _is_right(self, path: str, is_written: bool) -> bool:
+        own = _folder.into_copy(os.path.normpath(path))
+        if (_folder.lies_in(path, _folder.top()) or is_installed(path) or
+                os.path.realpath(path) == os.path.realpath(own)):
+            return True
+        if is_written or not os.path.isfile(path):
+            return False
+        with suppress(OSError):
+            if (filecmp.cmp(path, own, shallow=False) if os.path.exists(own) else
+                    self._equals_clients(path)):
+                self._lent.setdefault(path, _change_ns(path))
+                return True
+        return False
+
+    def _refuse(self, subject: str, path: str) -> None:
+        self._refusal = (
+            f"{subject} {path}, which on {os.uname().nodename} leads to that host's own disk, and "
+            f"not to its copy of the folder; {_folder.REMEDY}")
+        raise errors.Error(self._refusal, "submit")
+
+    def screen(self, subject: str, value: object, enters_script: bool = True) -> None:
+        for path in self._paths_in(value, enters_script):
+            if not self._is_right(path, False):
+                self._refuse(subject + " has the path", path)
+
+    def _audit(self, event: str, arguments: tuple[Any, ...]) -> None:
+        if event not in _EVENTS:
+            return
+        for path in self._paths_in([arguments[place] for place in _EVENTS[event]]):
+            is_written = event in _WRITING or (event == "open" and arguments[2] & os.O_ACCMODE != 0)
+            caller = top_of(sys._getframe(1).f_globals.get("__name__", ""))
+            # Code keeps the client's names of its files, which tracebacks and caches use.
+            is_for_code = "/__pycache__" in path or (
+                event == "open" and path.endswith(".py") and not is_written)
+            if not (is_for_code or caller in ("pvm", "filecmp") or
+                    self._is_right(path, is_written)):
+                self._refuse("the program uses", path)
+
+    def begin_call(self, *parts: object) -> None:
+        """The script's definitions have been screened as globals."""
+        self._refusal = ""
+        self.screen("an argument or the function", parts, False)
+
+    def end_call(self) -> None:
+        """Fails a call that has swallowed the error, or has written a file that has passed."""
+        if self._refusal:
+            raise errors.Error(self._refusal, "submit")
+        lent, self._lent = self._lent, {}
+        for path, change_ns in lent.items():
+            if _change_ns(path) != change_ns:
+                self._refuse("the call has written", path)

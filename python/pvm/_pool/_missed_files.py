@@ -1,0 +1,130 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Gives the one warning to a program that could have missed files for lack of sync_folder().
+
+Calls that run side by side cannot rely on each other's files, on one computer either. So only a
+*look* at a finished call makes its files due, and the next submit begins a new *step*. Missed are:
+
+- the changes of a copy, if a look is followed by a step, or by the end of the executor or of a
+  notebook's cell;
+- the changes of the user's folder before a submit, if a call then runs in a copy.
+
+A search of the user's folder takes a while. So it is made only at a step, and within a SHARE of the
+time. For the other submits, the times of the files decide later.
+"""
+import logging
+import os
+import time
+from contextlib import suppress
+
+from .._base import _folder
+from .._base._folder_service import CHANGED, Files, Service, pairs
+from .._serialize._modules import name_some
+from .._serialize._sources import imports
+
+SHARE = 0.05
+SYNC = "call ex.sync_folder() before the files are needed"
+END_ACTOR = ("an actor's files come back at its end; to move files earlier, make it beside an "
+             "executor with copy_folder=True, and call ex.sync_folder()")
+
+
+def without_own(folder: str, files: Files) -> Files:
+    """Leaves out the output and the logs of this program, and its code, which calls get anyway."""
+    loggers = [logging.root, *logging.root.manager.loggerDict.values()]
+    own = {getattr(handler, "baseFilename", "") for logger in loggers
+           for handler in getattr(logger, "handlers", ())}
+    own.update(history[-1][1].path for history in imports.history.copy().values())
+
+    def is_own(path: str) -> bool:
+        return (path in own or ".ipynb" in path or _folder.is_same(path, "/dev/stdout") or
+                _folder.is_same(path, "/dev/stderr"))
+    return [(host, name) for host, name in files if host or not is_own(f"{folder}/{name}")]
+
+
+def name_files(files: Files) -> str:
+    hosts = sorted({host or "this computer" for host, _ in files})
+    return f"{name_some(sorted({name for _, name in files}))} on {name_some(hosts)}"
+
+
+class MissedFiles:
+    def __init__(self, service: Service, remedy: str) -> None:
+        self._service, self._remedy = service, remedy
+        self.is_told = False
+        self.copy_hosts: set[str] = set()
+        self.begin()
+
+    def begin(self) -> None:
+        """All hosts have the same files now."""
+        self._has_looked, self._is_step_due = False, True
+        self._has_used_copy = self._has_used_folder = False
+        self._overtaken: set[str] = set()  # the hosts that had changes before a step
+        self._edits: Files = []  # of the user's folder, before a step
+        self._fetched: Files = []  # from copies, unknown to the program and to the other copies
+        self._step_ns = self._submit_ns = 0  # the last ones without a search
+        self._search_at = 0.0
+
+    # ---- events; those that return True ask for a review() ----
+
+    def note_look(self) -> None:
+        self._has_looked = self._is_step_due = True
+
+    def note_submit(self) -> bool:
+        if self.is_told:
+            return False
+        self._submit_ns = time.time_ns()
+        if not self._is_step_due:
+            return False
+        self._is_step_due, self._step_ns = False, self._submit_ns
+        self._search()
+        new = self._service.changed - self._overtaken if self._has_looked else set()
+        self._overtaken |= new
+        return bool(new)
+
+    def _search(self) -> None:
+        service, began = self._service, time.monotonic()
+        if self._edits or began < self._search_at or not service.lock.acquire(False):
+            return
+        try:
+            self._edits = without_own(service.folder, pairs(service.ask("edits"), CHANGED))
+        finally:
+            service.lock.release()
+        self._step_ns = self._submit_ns = 0
+        self._search_at = began + (time.monotonic() - began) / SHARE
+
+    def note_call(self, host: str) -> bool:
+        if host not in self.copy_hosts:
+            self._has_used_folder = True
+            return False
+        self._has_used_copy = True
+        return bool(self._edits) and not self.is_told
+
+    def note_fetch(self, files: Files) -> None:
+        """For one that the program has not asked for."""
+        self._fetched += files
+
+    # ---- the verdict ----
+
+    def _is_missed_edit(self, name: str) -> bool:
+        """Calls in the user's folder write while their step is still being submitted."""
+        before_ns = self._step_ns if self._has_used_folder else self._submit_ns
+        with suppress(OSError):
+            return os.lstat(f"{self._service.folder}/{name}").st_ctime_ns < before_ns
+        return bool(before_ns)
+
+    def review(self, is_end: bool = False) -> None:
+        service = self._service
+        with service.lock:
+            if self.is_told or not service.users:
+                return
+            is_due = is_end and (self._has_looked or bool(service.tasks))
+            changes = pairs(service.ask("changes" if is_due or self._overtaken else "edits"),
+                            CHANGED)
+            files = [(host, name) for host, name in changes + self._fetched
+                     if host and (is_due or host in self._overtaken)]
+            if self._has_used_copy:
+                files += self._edits + [(host, name) for host, name in changes
+                                        if not host and self._is_missed_edit(name)]
+            self.is_told = bool(files := without_own(service.folder, files))
+        if files:
+            logging.getLogger("pvm").warning(
+                "this program or its later calls may have missed the changes of %s, since hosts "
+                "work in copies of the folder; %s", name_files(files), self._remedy)

@@ -1,0 +1,106 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Wraps each call of a worker whose folder follows it. The worker refuses stray paths, and tells
+the client before the result if its copy has changed."""
+import os
+import stat
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from functools import partial
+from typing import Any
+
+from .. import _core
+from .._api import _protocol as p
+from .._base import _folder
+from .._base._stray_paths import Guard
+from ._runner import Function, Runner
+
+_CACHE = b"__pycache__"  # it never comes back
+
+
+def _facts(path: bytes) -> tuple[int, ...]:
+    """Empty if it is missing. A folder's times also change by files that have gone again."""
+    try:
+        status = os.lstat(path)
+    except OSError:
+        return ()
+    if stat.S_ISDIR(status.st_mode):
+        return status.st_mode, status.st_ino
+    return status.st_mode, status.st_ino, status.st_size, status.st_mtime_ns, status.st_ctime_ns
+
+
+def _paths_in(top: bytes) -> Iterator[bytes]:
+    """Watches each folder before it is read."""
+    folders = [top]
+    for folder in folders:
+        _core.watch_folder(folder)
+        with suppress(OSError), os.scandir(folder) as entries:
+            for entry in entries:
+                if entry.name != _CACHE:
+                    yield entry.path
+                    if entry.is_dir(follow_symlinks=False):
+                        folders.append(entry.path)
+
+
+class Watch:
+    """Compares a folder with its state at the start. Where the system reports changes, a look
+    costs one system call, and elsewhere a search."""
+
+    def __init__(self, top: str) -> None:
+        self._top = os.fsencode(top)
+        _core.changed_paths()
+        self._before = {path: _facts(path) for path in _paths_in(self._top)}
+
+    def differs(self, path: str | bytes) -> bool:
+        path = os.fsencode(path)
+        return _facts(path) != self._before.get(path, ()) and os.path.basename(path) != _CACHE
+
+    def has_changed(self) -> bool:
+        """Do not ask again once it has."""
+        paths = _core.changed_paths()
+        return any(map(self.differs, {*self._before, *_paths_in(self._top)} if paths is None
+                       else paths))
+
+
+class InCopy:
+    def __init__(self, runner: Runner, host: str) -> None:
+        self._tell = partial(runner.channel.tell, p.COPY, host)
+        self._importer = runner.importer
+        self._guard = Guard(runner.importer.equals_clients) if _folder.other_names else None
+        self._watch: Watch | None = None  # until it has told of a change
+        runner.make_function = partial(_Function, self)
+        if _folder.COPY in os.environ:
+            self._tell(False)
+        self.watch_anew()
+
+    def watch_anew(self) -> None:
+        if _folder.COPY in os.environ:
+            self._watch = Watch(_folder.top())
+            self._importer.is_written = self._watch.differs
+
+    def look(self) -> None:
+        if self._watch and self._watch.has_changed():
+            self._tell(True)
+            self._watch = None
+
+    def call(self, function: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
+        try:
+            if self._guard:
+                self._guard.begin_call(function, args, kwargs)
+            value = function(*args, **kwargs)
+            if self._guard:
+                self._guard.end_call()
+            return value
+        finally:
+            self.look()
+
+
+class _Function(Function):
+    def __init__(self, in_copy: InCopy, data: bytes, epoch: int) -> None:
+        super().__init__(data, epoch)
+        self._call = in_copy.call
+
+    def copy(self) -> Any:
+        return partial(self._call, super().copy())
+
+    def with_arguments(self, args: Any, kwargs: Any, call: Any = None) -> tuple[Any, Any, Any]:
+        return args, kwargs, self.copy() if call is None else partial(self._call, call)

@@ -1,0 +1,262 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""copy_folder=True and same_path=True. system/folders/test_python_folders.py has drawn programs."""
+import re
+import sys
+
+import pytest
+
+import fakessh
+from computers import write
+
+pytestmark = pytest.mark.seconds(15)
+
+HEAD = """
+    import concurrent.futures, glob, importlib, os, pathlib, subprocess, sys, threading, time, pvm
+    from subprocess import getoutput as sh
+"""
+EXECUTOR = HEAD + """
+    ex = pvm.Executor(2, hosts=["south"], copy_folder=True)
+    south, here = ex.options(host="south"), ex.options(host=pvm.me().host)
+    def there(*call):
+        return south.submit(*call).result()
+"""
+MISSED = r"may have missed the changes of (.*), since .*sync_folder\(\)"
+LOSE_SOUTH = """
+    south.options(retries=0).submit(lambda: os.kill(os.getppid(), 9)).exception()
+"""
+
+
+@pytest.fixture(autouse=True)
+def south(vm, hosts):
+    """It has an old folder, in which only `equal` is the user's."""
+    host = hosts.make("south")
+    for name, ours, theirs in ("factor", "7", "old"), ("equal", "1", "1"):
+        vm.write(name, ours)
+        write(fakessh.own_view(vm.home, "south", "project/" + name), theirs)
+    return host
+
+
+# ---- paths ----
+
+def test_a_path_to_the_hosts_own_disk_is_refused_however_it_comes(vm):
+    vm.python(EXECUTOR + """
+    import ctypes, functools, numpy, types
+    HERE, path = pathlib.Path(__file__).parent, os.path.abspath("factor")
+    parts = os.getcwd().split("/")
+    class Settings:
+        data = HERE / "data"
+    def by_default(path=path):
+        pass
+    def swallow():
+        try:
+            open("/".join([*parts, "factor"]))
+        except Exception:
+            pass
+    for call in [(id, path), (id, os.fsencode(path)), (id, {path: 1}), (id, HERE / "new"),
+                 (id, [types.SimpleNamespace(file=HERE / "factor")]), (id, f"wc <{path} | cat"),
+                 (id, f"sqlite:///{path}"), (id, numpy.array([path])), (id, ex.put([path])),
+                 (functools.partial(id, path),), (lambda: HERE,), (lambda: Settings,),
+                 (by_default,), (swallow,), (lambda: glob.glob("/".join([*parts, "*"])),),
+                 (lambda: open("/".join([*parts, "equal"]), "w"),)]:
+        error = south.submit(*call).exception()
+        assert "same_path=True" in str(error) and not isinstance(error, OSError), (call, error)
+    for text in f"{HERE}2/factor", f"/mnt{path}", "factor":
+        assert there(str, text) == text
+    assert there((HERE / "equal").read_text) == "1"
+    assert here.submit((HERE / "factor").read_text).result() == "7"
+    cut = south.submit(lambda path: ctypes.CDLL(None).truncate(path, 0), bytes(HERE / "equal"))
+    assert "has written" in str(cut.exception())
+    """)
+
+
+def test_file_and_a_reload_lead_into_the_copy(vm):
+    reader = "import pathlib\ndef read(): return (pathlib.Path(__file__).%s / 'factor').read_text()"
+    vm.write("single.py", reader % "parent")
+    vm.write("package/__init__.py", reader % "parents[1]")
+    vm.write("params.py", "N = 1")
+    done = vm.python(EXECUTOR + """
+    import package, single
+    def rewrite():
+        import params
+        pathlib.Path("params.py").write_text("N = 22")
+        return importlib.reload(params).N
+    print(there(single.read), there(package.read),
+          there(lambda: pathlib.Path(__file__).with_name("factor").read_text()))
+    sh("echo ' * 2' >>single.py")
+    print(there(importlib.reload(single).read), there(rewrite))
+    ex.sync_folder()
+    """)
+    assert done.out == "7 7 7\n77 22\n" and not re.search("__file__|above|missed", done.err)
+
+
+def test_with_the_same_path_absolute_paths_work(vm):
+    vm.python(EXECUTOR.replace("copy_folder", "same_path") + """
+    there(sh, "cp {0}/factor {0}/out".format(os.getcwd()))
+    assert there(len, ex.put(bytes(1 << 20))) == 1 << 20
+    """)
+    assert vm.read("out") == "7"
+
+
+# ---- sync_folder() and the warning ----
+
+def test_a_sync_waits_for_calls_moves_both_ways_and_leaves_open_files(vm):
+    done = vm.python(EXECUTOR + """
+    def begin_log():
+        sys.log = open("log", "w", buffering=1)
+        print(1, file=sys.log)
+    south.submit(begin_log)
+    unread = south.map(lambda n: pathlib.Path(f"{n}.out").touch(), range(100))
+    ex.sync_folder()
+    print(len(glob.glob("*.out")), os.path.exists("log"))
+    sh("echo 8 >factor; rm *.out")
+    ex.sync_folder()
+    print(there(lambda: print(2, file=sys.log) or sys.log.close() or sh("cat factor; echo *.out")))
+    ex.sync_folder()
+    """)
+    assert (done.out, vm.read("log")) == ("100 False\n8\n*.out\n", "1\n2\n")
+    assert done.err.count("has not moved log on south") == 1 and "missed" not in done.err
+
+
+@pytest.mark.full
+def test_calls_of_other_threads_wait_for_a_sync_and_a_callback_is_refused(vm):
+    vm.python(EXECUTOR + """
+    def append():
+        for n in range(200):
+            there(sh, f"echo {n} >>rows")
+    (thread := threading.Thread(target=append)).start()
+    while thread.is_alive():
+        ex.sync_folder()
+    """)
+    assert vm.read("rows").split() == list(map(str, range(200)))
+    assert "a callback cannot wait" in vm.python(EXECUTOR + """
+    gate = concurrent.futures.Future()
+    south.submit(id, gate).add_done_callback(lambda _: ex.sync_folder())
+    gate.set_result(1)
+    there(id, gate)
+    """).err
+
+
+def full(*values):
+    return pytest.param(*values, marks=pytest.mark.full)
+
+
+@pytest.mark.parametrize("program, named", [
+    ("there(sh, 'touch a b')", "a, b on south"),
+    ("sh('echo 8 >factor'); there(int); there(int); ex.sync_folder()", "factor on this computer"),
+    full("concurrent.futures.wait([south.submit(sh, 'rm factor')])", "factor on south"),
+    full("there(sh, 'touch a'); here.submit(int); ex.sync_folder()", "a on south"),
+    full("here.submit(id, south.submit(sh, 'touch a')); ex.sync_folder()", "a on south"),
+    full("here.submit(sh, 'touch a').result(); there(int)", "a on this computer"),
+    full("[each.submit(sh, 'mktemp -p .') for each in [south, here] * 20]", None),
+    full("south.map(sh, ['mktemp -p .'] * 200)", None),
+    full("there(sh, 'touch a; rm a'); sh('touch summary')", None),
+    full("import logging; logging.getLogger('a').addHandler(logging.FileHandler('log')); "
+         "there(int)", None)])
+def test_one_warning_names_the_files_that_could_be_missed(vm, program, named):
+    assert re.findall(MISSED, vm.python(f"{EXECUTOR}\n    {program}").err) == [named] * bool(named)
+
+
+@pytest.mark.full
+def test_a_notebook_is_warned_at_the_end_of_the_cell(vm):
+    pytest.importorskip("IPython", reason="the Python module IPython is not installed")
+    said = vm.python("""
+    from IPython import InteractiveShell
+    shell = InteractiveShell.instance(user_module=__import__("__main__"))
+    """ + EXECUTOR + """
+    shell.run_cell("there(sh, 'touch a')")
+    ex.sync_folder()
+    """).err
+    assert re.findall(MISSED, said) == ["a on south"]
+
+
+# ---- actors, tasks, and executors within them ----
+
+def test_actors_and_scripts_share_the_copy_and_may_outlive_the_executor(vm):
+    vm.write("tools/child.py", """
+        import pathlib, pvm
+        pvm.recv()
+        pathlib.Path("task").write_text((pathlib.Path(__file__).parents[1] / "call").read_text())
+        pvm.parent().send(0)
+    """)
+    vm.python(EXECUTOR + """
+    there(sh, "cp factor call")
+    actor = pvm.actor(pathlib.Path, "actor", host="south")
+    task, = pvm.spawn("tools/child.py", where="south")
+    ex.shutdown()
+    actor.write_text(sh("cat call")).result()
+    task.send(0), pvm.recv(task)
+    """)
+    vm.sh("cat actor task", "77")
+
+
+@pytest.mark.full
+def test_an_actor_takes_the_option_that_its_warning_names(vm):
+    done = vm.python(HEAD + """
+    pvm.add_hosts("south")
+    for option in False, True:
+        with pvm.ActorOptions(host="south", copy_folder=option).actor(pathlib.Path, "factor") as it:
+            print(it.read_text().result())
+            it.write_text("8")
+    print(sh("cat factor"))
+    """)
+    assert done.out == "old\n7\n8\n" and "copy_folder=True to pvm.ActorOptions" in done.err
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("option", [False, True])
+def test_an_executor_in_a_task_inherits_the_folder_or_copies_it(vm, hosts, option):
+    hosts.make("north")
+    vm.python("")  # skips the test without the package
+    vm.write("main.py", HEAD + f"""
+    pvm.add_hosts("south")
+    with pvm.Executor(1, copy_folder={option}) as ex:
+        ex.options(host="south").submit(lambda: sh(f"cp {{os.path.dirname(__file__)}}/factor out"))
+    """)
+    vm.sh(f"pvm --copy-folder --no-local -S north -np 1 {sys.executable} main.py; cat out", "7")
+
+
+def test_a_job_warns_of_an_old_folder_and_advises_no_option_that_it_refuses(vm, hosts):
+    hosts.make("north")
+    said = vm.python(HEAD + """
+    with pvm.Executor(1, hosts=["north", "south"], job="sweep") as ex:
+        print(ex.options(host="north").submit(open, "factor").exception().__notes__,
+              file=sys.stderr)
+    """).err
+    assert re.search("south: .*factor", said) and "north lacks" in said
+    assert "copy_folder" not in said
+
+
+@pytest.mark.parametrize("option", ["--copy-folder", full("--same-path")])
+def test_map_takes_the_option(vm, option):
+    vm.write("work.py", "def items(): return range(9)\ndef work(n): open(f'{n}.out', 'w').close()")
+    vm.python("")  # skips the test without the package
+    assert "missed" not in vm.sh(f"{sys.executable} -m pvm map {option} work.py south").err
+    assert len(list(vm.folder.glob("*.out"))) == 9
+
+
+# ---- losses ----
+
+@pytest.mark.faults
+def test_a_lost_host_is_no_error_if_its_files_are_back(vm):
+    vm.python(EXECUTOR + """
+    there(sh, "touch out"), ex.sync_folder(), there(sh, "cp factor draft; rm draft")
+    """ + LOSE_SOUTH)
+
+
+@pytest.mark.faults
+@pytest.mark.parametrize("end, said", [("", "pvm: "), full("ex.shutdown()", "Error: ")])
+def test_a_lost_host_fails_the_executor_and_keeps_its_files(vm, south, end, said):
+    done = vm.python("""
+    import atexit, ctypes
+    atexit.register(print, "handled")
+    (log := open("../log", "w")).write("buffered")
+    (libc := ctypes.CDLL(None)).fopen.restype = ctypes.c_void_p
+    libc.fputs(b"in C", ctypes.c_void_p(libc.fopen(b"../c", b"w")))
+    """ + EXECUTOR + f"""
+    there(sh, "echo 1 >out"){LOSE_SOUTH}
+    {end}
+    """, status=1)
+    assert re.search(said + ".*not all files", done.err)
+    assert (done.out, vm.read("../log"), vm.read("../c")) == ("handled\n", "buffered", "in C")
+    place, = re.findall(r"south is lost, .* stay in (\S+)", done.err)
+    assert south.sh(f"cat {place}/out").out == "1\n"

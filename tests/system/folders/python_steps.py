@@ -1,0 +1,215 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""python_steps.py SEED...: the client of test_python_folders.py, which runs and judges its cases.
+
+A case has a drawn folder, and steps with a sync between them. A step is some lines of sh, each of
+which reads a few files and changes others. Every case uses each of the WAYS. The oracle runs the
+same lines one after the other in a twin of the folder.
+
+- Outputs and files equal the oracle's, without a warning. If a sync is left out, they equal them or
+  there is one warning. If a host is lost with changes, there is an error.
+- Nothing is destroyed: what a copy replaces is kept, and a lost host's files lie where the error
+  says."""
+import collections
+import logging.handlers
+import os
+import pathlib
+import random
+import re
+import shlex
+import shutil
+import signal
+import subprocess
+import sys
+import traceback
+
+import pvm
+from folder_case import FOLDER, REPLACED, Entry, differences, read_tree, write_tree
+from pvm._base import _session
+from waiting import wait_until
+
+HAZARDS = [None, "late", "lost writer", "no sync", "node", "lost reader", None, "no sync"]
+WAYS = ["call", "actor", "task", "nested"]
+NAMES = ["a", "b.csv", "my notes", "größe", ".hidden", "in/1", "in/2", "in/deep/3", "out/x", "-n"]
+CHANGES = ["echo {word} >{name}", "echo {word} >>{name}", "rm -f {name}", ": >{name}",
+           "touch {name}; mv {name} {word}", "touch {name}; chmod +x {name}",
+           "mkdir -p {word}/empty; echo {word} >{word}/new", "ln -s {name} {word}",
+           "rm -f {name}; mkdir {name}; echo {word} >{name}/part",
+           "echo {word} >{word}; mv {word} {name}", "echo {word} >{word}; rm {word}"]
+Line = collections.namedtuple("Line", "way host text name")
+HOME = pathlib.Path.home()
+
+
+def shell(text):
+    return subprocess.getoutput(text)
+
+
+class Shell:
+    def run(self, text):
+        return shell(text)
+
+
+def nested(host, text):
+    with pvm.Executor(1) as inner:
+        return inner.options(host=host).submit(shell, text).result()
+
+
+def spawned(host, text, wanted):
+    """The task's status tells whether it has printed what is wanted."""
+    task, = pvm.spawn("/bin/sh", "-c", '[ "$(sh -c "$0" 2>&1)" = "$1" ]', text, wanted, where=host)
+    wait_until(lambda: task.ended and task.ended.how != "unknown", "the task has ended")
+    return wanted if task.ended.how == "exit 0" else task.ended.how
+
+
+def host_names():
+    return [host.name for host in pvm.hosts()]
+
+
+def users_part(tree):
+    return {name: entry for name, entry in tree.items() if not name.startswith(REPLACED)}
+
+
+class Case:
+    def __init__(self, seed):
+        self.draw = draw = random.Random(seed)
+        self.hazard, self.same_path = HAZARDS[seed % len(HAZARDS)], draw.random() < 0.3
+        self.here, self.target = pvm.me().host, "gate" if self.hazard == "node" else "south"
+        self.folder = HOME / f"cases/{seed}" / draw.choice(["project", "my project"])
+        self.twin = self.folder.with_name("twin")
+        self.own = pathlib.Path(f"{HOME}/north{self.folder}")  # north has it at that path
+        self.kept = set()  # the contents that copies have replaced
+        self.is_equal = True
+        tree = {name: Entry("file", f"first {name}\n") for name in draw.sample(NAMES, 7)}
+        for top in self.folder, self.twin:
+            write_tree(top, tree | dict.fromkeys(["in", "in/deep", "out"], FOLDER))
+        self.stale = draw.choice([{}, dict.fromkeys(NAMES[:5], Entry("file", "stale\n"))])
+        if self.stale:
+            write_tree(self.own, self.stale)
+
+    def draw_lines(self, places):
+        """No line reads or changes a file that another one changes."""
+        names = self.draw.sample(NAMES, len(NAMES))
+        top = f"{self.folder}/" if self.same_path else "./"
+        lines = []
+        for (way, host), name in zip(places, names):
+            quoted = shlex.quote("./" + name)
+            read = shlex.join(top + each for each in names[len(places):])
+            change = self.draw.choice(CHANGES).format(name=quoted,
+                                                      word=f"w{self.draw.getrandbits(32):08x}")
+            text = f"cat {read} 2>&-; [ ! -d {quoted} ] || rm -r {quoted}; {change}"
+            lines.append(Line(way, host, text, name))
+        return lines
+
+    def ask_oracle(self, line):
+        print(*line[:3])
+        if line.host != self.here and (old := read_tree(self.folder).get(line.name)):
+            self.kept.add((line.name, old.content))
+        return shell(f"cd {self.twin}; " + line.text.replace(f"{self.folder}/", "./"))
+
+    def begin(self, ex, line, wanted):
+        """Returns what waits for the output."""
+        if line.way == "call":
+            return ex.options(host=line.host).submit(shell, line.text).result
+        if line.way == "actor":
+            return pvm.actor(Shell, host=line.host).run(line.text).result
+        if line.way == "nested":
+            return ex.options(host="north").submit(nested, line.host, line.text).result
+        if line.way == "task" and self.draw.random() < 0.5:
+            return ex.options(host="north").submit(spawned, line.host, line.text, wanted).result
+        return lambda: (spawned(line.host, line.text, wanted) if line.way == "task" else
+                        shell(line.text))
+
+    def step(self, ex, lines):
+        wanted = list(map(self.ask_oracle, lines))
+        waits = [self.begin(ex, *pair) for pair in zip(lines, wanted)]
+        if (got := [wait() for wait in waits]) != wanted:
+            assert self.hazard == "no sync", (got, wanted)
+            self.is_equal = False
+
+    def compare(self):
+        tree = read_tree(self.folder)
+        found = {(origin, entry.content) for name, entry in tree.items() for origin, _ in self.kept
+                 if origin in name or re.fullmatch(r"w\w{8}", name)}
+        assert self.kept <= found or self.hazard == "no sync", ("destroyed", self.kept - found)
+        self.kept = set()
+        if wrong := differences(users_part(tree), read_tree(self.twin)):
+            assert self.hazard == "no sync", ("other files", wrong)
+            self.is_equal = False
+
+    def lose_target(self, ex):
+        """After a sync. The last work there writes a file, or only reads."""
+        writes = self.hazard == "lost writer"
+        way = self.draw.choice(WAYS if writes else ["call", "actor", "nested"])
+        assert self.begin(ex, Line(way, "south", "echo only >last" if writes else "ls >/dev/null",
+                                   ""), "")() == ""
+        tid, = [host.hi_tid for host in _session.host_table() if host.hi_name == "south"]
+        os.kill(_session.inquire("host", tid)[0]["pid"], signal.SIGKILL)
+        wait_until(lambda: "south" not in host_names(), "south is lost")
+        try:
+            self.draw.choice([ex.sync_folder, ex.shutdown])()
+        except pvm.Error as error:
+            assert writes, error
+            place = re.search(r"south .* in (/.*?) until", str(error))[1]
+            assert pathlib.Path(place, "last").read_text() == "only\n"
+        else:
+            assert not writes, "files are lost in silence"
+
+    def work(self, ex):
+        draw, hosts = self.draw, ["north", self.target]
+        ways = draw.sample(WAYS, len(WAYS))
+        for number in range(3):
+            places = [("call", draw.choice(["north", self.here]))]
+            if number == 1 and self.hazard == "late":
+                pvm.add_hosts("south")
+            if number:
+                places += [(ways.pop(), host) for host in hosts]
+            self.step(ex, self.draw_lines(places))
+            if draw.random() < 0.5:  # the client's own edit comes after the files of the calls
+                self.sync(ex)
+                self.step(ex, self.draw_lines([("client", self.here)]))
+            self.sync(ex)
+        if self.hazard in ("lost writer", "lost reader"):
+            self.lose_target(ex)
+
+    def sync(self, ex):
+        if self.hazard != "no sync" or self.draw.random() < 0.6:
+            print("sync")
+            ex.sync_folder()
+            self.compare()
+
+    def set_hosts(self):
+        wanted = {self.here, "north"} | (set() if self.hazard == "late" else {self.target})
+        for name in set(host_names()) - wanted:
+            pvm.delete_hosts(name)
+        for name in wanted - set(host_names()):
+            pvm.add_hosts(name + " slurm=2" * (name == "gate"))
+
+    def play(self, warnings):
+        """Returns the kind of outcome."""
+        os.chdir(self.folder)
+        self.set_hosts()
+        with pvm.Executor(3, copy_folder=True, same_path=self.same_path) as ex:
+            self.work(ex)
+        self.compare()
+        told = [record.getMessage() for record in warnings.buffer]
+        assert len(told) <= (self.hazard == "no sync"), told
+        assert self.is_equal or "sync_folder()" in "".join(told), "files are missed in silence"
+        assert (read_tree(self.own) if self.own.exists() else {}) == self.stale
+        os.chdir(HOME)
+        shutil.rmtree(self.folder.parent)
+        return f"{self.hazard or 'plain'}: " + ("equal" if self.is_equal else "warned")
+
+
+def main():
+    logging.getLogger("pvm").addHandler(warnings := logging.handlers.BufferingHandler(1000))
+    for seed in sorted(map(int, sys.argv[1:]), key=lambda seed: seed % len(HAZARDS)):
+        case = Case(seed)
+        print("seed", seed, case.hazard, "with the same path" * case.same_path)
+        warnings.flush()
+        try:
+            print("outcome", case.play(warnings))
+        except (AssertionError, pvm.Error):
+            traceback.print_exc()
+
+
+if __name__ == "__main__":
+    main()
