@@ -13,7 +13,7 @@ from concurrent.futures import CancelledError
 from contextlib import suppress
 from typing import Any, NamedTuple, final
 
-from . import errors
+from . import errors, lib, machine
 from ._api import _protocol as p
 from ._api._digest import digest
 from ._api._failure import exception_of
@@ -75,6 +75,15 @@ class Client(Loop):
         return self._max_workers or len(self.hosts) * (os.cpu_count() or 1)
 
     # ---- for other threads ----
+
+    def prepare(self, hosts: machine.Hosts) -> None:
+        """The job may have outlived one of its hosts."""
+        try:
+            super().prepare(hosts)
+        except errors.Error as error:
+            if error.code not in (lib.PvmCantStart, lib.PvmNoHost) or not self._store.is_here():
+                raise
+            log.warning("job %r goes on without a host: %s", self._store.job, error)
 
     def submit(self, packer: _code.Packer, function: _code.Function,
                arguments: Iterable[tuple[tuple[Any, ...], Mapping[str, Any]]],

@@ -236,6 +236,18 @@ def test_map_takes_the_option(vm, option):
 
 # ---- losses ----
 
+@pytest.mark.full
+@pytest.mark.faults
+def test_a_dead_host_stops_only_a_new_job(vm, south):
+    south.at_login("exit 255")
+    vm.start()
+    script = "import pvm; print(pvm.Executor(1, hosts=%r, job='a').submit(abs, -1).result())"
+    vm.python(script % ["south"], status=1)
+    vm.python(script % [])
+    done = vm.python(script % ["south"])
+    assert done.out == "1\n" and "goes on without a host: south" in done.err
+
+
 @pytest.mark.faults
 def test_a_lost_host_is_no_error_if_its_files_are_back(vm):
     vm.python(EXECUTOR + """

@@ -156,6 +156,10 @@ class Store(ABC):
         """The task that leads the job, or 0."""
         return int(_core.calls["leader_lock_holder"](self.leader_entry))
 
+    def is_here(self) -> bool:
+        """True if this virtual machine has the job. One in a folder may be led from another."""
+        return bool(self.leader()) or (not self.folder and self._read(CALLS, 0) is not None)
+
     def claim(self) -> bool:
         """Makes this task the leader, unless a living one is. Earlier releases read the tid."""
         with typed.buffer_of(_core.dumps(lib.mytid())) as mid:
