@@ -7,8 +7,8 @@ same lines one after the other in a twin of the folder.
 
 - Outputs and files equal the oracle's, without a warning. If a sync is left out, they equal them or
   there is one warning. If a host is lost with changes, there is an error.
-- Nothing is destroyed: what a copy replaces is kept, and a lost host's files lie where the error
-  says."""
+- Nothing is destroyed: what a copy replaces is kept, unless that copy has written it itself. A lost
+  host's files lie where the error says."""
 import collections
 import logging.handlers
 import os
@@ -35,7 +35,7 @@ CHANGES = ["echo {word} >{name}", "echo {word} >>{name}", "rm -f {name}", ": >{n
            "mkdir -p {word}/empty; echo {word} >{word}/new", "ln -s {name} {word}",
            "rm -f {name}; mkdir {name}; echo {word} >{name}/part",
            "echo {word} >{word}; mv {word} {name}", "echo {word} >{word}; rm {word}"]
-Line = collections.namedtuple("Line", "way host text name")
+Line = collections.namedtuple("Line", "way host text")
 HOME = pathlib.Path.home()
 
 
@@ -77,6 +77,7 @@ class Case:
         self.twin = self.folder.with_name("twin")
         self.own = pathlib.Path(f"{HOME}/north{self.folder}")  # north has it at that path
         self.kept = set()  # the contents that copies have replaced
+        self.authors = {}  # by a file's name: the host that has last changed it
         self.is_equal = True
         tree = {name: Entry("file", f"first {name}\n") for name in draw.sample(NAMES, 7)}
         for top in self.folder, self.twin:
@@ -96,14 +97,19 @@ class Case:
             change = self.draw.choice(CHANGES).format(name=quoted,
                                                       word=f"w{self.draw.getrandbits(32):08x}")
             text = f"cat {read} 2>&-; [ ! -d {quoted} ] || rm -r {quoted}; {change}"
-            lines.append(Line(way, host, text, name))
+            lines.append(Line(way, host, text))
         return lines
 
     def ask_oracle(self, line):
         print(*line[:3])
-        if line.host != self.here and (old := read_tree(self.folder).get(line.name)):
-            self.kept.add((line.name, old.content))
-        return shell(f"cd {self.twin}; " + line.text.replace(f"{self.folder}/", "./"))
+        before = read_tree(self.twin)
+        output = shell(f"cd {self.twin}; " + line.text.replace(f"{self.folder}/", "./"))
+        for name in differences(before, read_tree(self.twin)):
+            if before.get(name, FOLDER) != FOLDER and line.host not in (self.here,
+                                                                        self.authors.get(name)):
+                self.kept.add((name, before[name].content))
+            self.authors[name] = line.host
+        return output
 
     def begin(self, ex, line, wanted):
         """Returns what waits for the output."""
@@ -128,7 +134,7 @@ class Case:
     def compare(self):
         tree = read_tree(self.folder)
         found = {(origin, entry.content) for name, entry in tree.items() for origin, _ in self.kept
-                 if origin in name or re.fullmatch(r"w\w{8}", name)}
+                 if origin in name}
         assert self.kept <= found or self.hazard == "no sync", ("destroyed", self.kept - found)
         self.kept = set()
         if wrong := differences(users_part(tree), read_tree(self.twin)):
@@ -139,8 +145,8 @@ class Case:
         """After a sync. The last work there writes a file, or only reads."""
         writes = self.hazard == "lost writer"
         way = self.draw.choice(WAYS if writes else ["call", "actor", "nested"])
-        assert self.begin(ex, Line(way, "south", "echo only >last" if writes else "ls >/dev/null",
-                                   ""), "")() == ""
+        line = Line(way, "south", "echo only >last" if writes else "ls >/dev/null")
+        assert self.begin(ex, line, "")() == ""
         tid, = [host.hi_tid for host in _session.host_table() if host.hi_name == "south"]
         os.kill(_session.inquire("host", tid)[0]["pid"], signal.SIGKILL)
         wait_until(lambda: "south" not in host_names(), "south is lost")
