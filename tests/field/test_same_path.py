@@ -99,6 +99,50 @@ def test_a_host_that_forbids_it_is_refused_and_check_tells(vm, hosts, north):
     north.as_root("echo 1 >/proc/sys/user/max_user_namespaces")  # the login takes that one
     remedy = "make `unshare -rm true` work, or give --copy-folder"
     vm.sh(f"{RUN} touch ::: ran", status=255, err=remedy)
+    vm.sh(f"pvm {THERE} -np 1 touch ran", status=1, err=remedy)
     assert os.listdir(vm.folder) == ["factor"]
     said = vm.sh("pvm check north south").out
     assert re.search(f"north +mount +note .*{remedy}", said) and re.search("south +mount +ok", said)
+
+
+def test_the_tasks_of_a_copy_reach_each_others_descriptors(vm):
+    """Python's workers share their objects in this way."""
+    vm.write("task", """
+        #!/bin/sh
+        meet() { echo $$ >$1.$PVM_INDEX; until [ -s $1.0 -a -s $1.1 ]; do sleep 0.02; done; }
+        exec 5<$1
+        meet pid; cat /proc/$(cat pid.$((1 - PVM_INDEX)))/fd/5; meet end
+    """)
+    vm.sh(f"pvm {THERE} -np 2 ./task $PWD/factor", "7\n7\n")
+
+
+@pytest.mark.parametrize("start", [f"pvm {THERE},south -np 1",
+                                   pytest.param(f"{RUN} --once", marks=pytest.mark.full)])
+def test_what_a_task_starts_is_the_copys_build_with_the_copys_library(vm, hosts, start):
+    hosts.make("south")
+    vm.write("main.c", '#include <stdio.h>\nint get(void); int main() { printf("=%d%d\\n", N, '
+             "get()); }")
+    build = ("echo 'int get(void) { return N; }' | cc -DN=$N -shared -xc - -o libget.so; "
+             "cc -DN=$N main.c -o main -L. -lget -Wl,-rpath,$PWD")
+    vm.write("task", """
+        #!/bin/sh
+        pvm add south
+        pvm spawn --follow -north ./main; pvm spawn --follow -south $PWD/main
+        pvm run -j1 --only-hosts -S : --once './main >out'
+    """)
+    own(vm).mkdir(parents=True)
+    done = vm.sh(f"N=1; {build}; cp -r . {own(vm, 'project')}; N=2; {build}; "
+                 f"{start} ./task; cat out")
+    assert re.findall(r"=(\d\d)\n", done.out) == ["22"] * 3, done
+
+
+@pytest.mark.full
+def test_a_replica_of_the_root_leaves_the_systems_files_trusted(vm, north):
+    north.write(".pvmprofile", "export HOME=/no-such-top/ann")
+    assert vm.python("""
+        import os, pvm
+        with pvm.Executor(2, hosts=["north"], same_path=True) as ex:
+            print(*ex.options(host="north").submit(lambda: (
+                os.stat("/").st_uid == os.getuid(), pvm._core.calls["is_trusted"]("/usr/bin/env")
+            )).result())
+    """).out == "True True\n"

@@ -7,6 +7,7 @@
  */
 #include "base/folder_service.h"
 #include "base/json.h"
+#include "base/mounted.h"
 #include "base/version.h"
 #include "os/signals.h"
 #include "run/controller/attached.h"
@@ -21,6 +22,7 @@
 #include "run/input/descriptor.h"
 #include "run/options/host_options.h"
 #include "run/protocol/live_run.h"
+#include "run/util/same_path.h"
 #include "run/worker/probe.h"
 #include "run/worker/worker.h"
 #include "runs/query/remote_query.h"
@@ -129,6 +131,8 @@ static int start_run(char **argv, struct options *options, struct strbuf *error)
     struct wr predecessors = {0};
     struct locator started = {0};
     int status = 0, waits = 0;
+    if (same_path_is_inside()) /* not even the workers of this host see our folder */
+        options->has_same_path = options->copies_folder = true;
     display_init(&display, options);
     if (options_among_inputs(options))
         display_say(&display,
@@ -232,6 +236,8 @@ static int play_folder_part(int argc, char **argv)
 {
     if (argc == 3 && str_equal(argv[1], VISIT_OPTION))
         return visit_main(argv[2]);
+    if (argc > 3 && str_equal(argv[1], MOUNTED_OPTION))
+        return same_path_execute(argv[2], argv + 3);
     unsetenv(FOLDER_VARIABLE); /* our own tasks are no children of the user's program */
     if (argc == 2 && str_equal(argv[1], AGENT_OPTION))
         return agent_main();

@@ -20,6 +20,7 @@
 #define PROGRAM_CALLER "PVMCALLER"
 #define PROGRAM_CALLER_FOLDER PROGRAM_CALLER "WD=" /* if it names a relative path */
 #define PROGRAM_CALLER_COPY PROGRAM_CALLER "COPY=" /* its own path, if that is in a cache */
+#define PROGRAM_CALLER_VIEW PROGRAM_CALLER "VIEW=" /* base/mounted.h */
 #define PROGRAM_CALLER_ROOT PROGRAM_CALLER "ROOT=" /* stands for / in the paths of the files */
 /* And a task that starts processes itself adds these. */
 #define PROGRAM_CALLER_STARTS PROGRAM_CALLER "STARTS=" /* no shell can change the environment */

@@ -6,6 +6,7 @@
 
 #include "base/elf.h"
 #include "base/hash.h"
+#include "base/mounted.h"
 #include "base/time_units.h"
 #include "system/capture.h"
 #include "system/clock.h"
@@ -221,9 +222,9 @@ static void judge_line(struct answer *answer, const char *line)
 }
 
 /* The line of a library is "\tNAME => PATH (ADDRESS)", or "\tPATH (ADDRESS)" if these are equal. */
-static void read_line(struct answer *answer, const char *folder, char *line)
+static void read_line(struct answer *answer, const char *folder, const char *view, char *line)
 {
-    char whole[PATH_BYTES];
+    char whole[PATH_BYTES], outside[PATH_BYTES];
     char *tried = strstr(line, TRIED), *arrow = strstr(line, " => "), *address = strrchr(line, '(');
     const char *path = line + 1;
     judge_line(answer, line);
@@ -240,6 +241,7 @@ static void read_line(struct answer *answer, const char *folder, char *line)
     str_format(whole, sizeof(whole), "%s/%s", folder, path);
     if (*path != '/')
         path = whole;
+    path = mounted_outside(view, path, outside, sizeof(outside));
     note_tried(answer, path);
     if (!tried)
         strbuf_addf(&answer->libraries, "%s\n%s\n", line + 1, path);
@@ -256,15 +258,17 @@ static bool may_run_loader(const char *loader, const char *program)
 }
 
 /* |words| are the arguments of listing_script. Returns 0 or an errno value. */
-static int ask_loader(struct answer *answer, const char *const words[5])
+static int ask_loader(struct answer *answer, const char *const words[5], struct program_view view)
 {
+    enum { VIEW_WORDS = 3 };
     const char *loader = may_run_loader(words[2], words[3]) ? words[2] : "false";
-    const char *argv[] = {"/bin/sh", "-c",   listing_script, "sh",     words[0],
-                          words[1],  loader, words[3],       words[4], NULL};
+    const char *argv[] = {view.helper,    MOUNTED_OPTION, view.text, "/bin/sh", "-c",
+                          listing_script, "sh",           words[0],  words[1],  loader,
+                          words[3],       words[4],       NULL};
     char *rest;
     struct strbuf output = {0};
     /* NOLINTNEXTLINE(performance-no-int-to-ptr): only drops the const, as for execve() */
-    char *const *command = (char *const *)argv;
+    char *const *command = (char *const *)argv + (view.text ? 0 : VIEW_WORDS);
     int failure = capture_run(
         &(struct capture){.argv = command, .is_detached = true, .output = &output});
     if (!strstr(strbuf_text(&output), TRIED) || strstr(output.text, "cannot be preloaded"))
@@ -272,7 +276,7 @@ static int ask_loader(struct answer *answer, const char *const words[5])
     note_tried(answer, LOADER_CACHE);
     note_tried(answer, words[3]);
     for (char *line = output.text; output.text && (line = strtok_r(line, "\n", &rest)); line = NULL)
-        read_line(answer, words[0], line);
+        read_line(answer, words[0], view.text, line);
     if (output.failed || answer->tried.failed || answer->libraries.failed)
         failure = ENOMEM;
     if (failure || answer->verdict > LOADER_LACKS_SYMBOL)
@@ -320,7 +324,7 @@ static int list_libraries(const char *path, const char *loader, const struct pro
                                  search->library_path ? search->library_path : "", loader, real,
                                  search->preload ? search->preload : ""};
     struct answer answer = {0};
-    uint64_t question = HASH_BEGIN;
+    uint64_t question = hash_word(HASH_BEGIN, search->view.text ? search->view.text : "");
     int failure = 0;
     if (!realpath(path, real))
         return errno;
@@ -331,7 +335,7 @@ static int list_libraries(const char *path, const char *loader, const struct pro
     if (answer.question != question || program_files_have_changed(&tried)) {
         answer_fini(&answer);
         answer = (struct answer){.question = question};
-        failure = ask_loader(&answer, words);
+        failure = ask_loader(&answer, words, search->view);
     }
     strbuf_addf(libraries, "%s", strbuf_text(&answer.libraries));
     if (!failure && search->report)

@@ -22,6 +22,12 @@ struct loader_report {
     char *libraries;       /* all, in the order of loading and as in PROGRAM_LISTS; or NULL */
 };
 
+/* The loader is asked with this view (base/mounted.h), and its paths are turned into ours. */
+struct program_view {
+    const char *text;   /* NULL = our own */
+    const char *helper; /* the path of pvm-run */
+};
+
 struct program_search {
     const char *library_path;     /* LD_LIBRARY_PATH, or NULL */
     const char *preload;          /* LD_PRELOAD, or NULL */
@@ -29,6 +35,7 @@ struct program_search {
     const char *home;             /* may be NULL */
     const char *root;             /* NULL, or it stands for /, and all below it is the user's */
     struct loader_report *report; /* NULL, or it is filled in; below a |root| all is accepted */
+    struct program_view view;
 };
 
 /* True if the user or root owns the file at the absolute |path|, and each folder and link on the

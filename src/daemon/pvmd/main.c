@@ -9,6 +9,7 @@
  * because the reader connects at once. */
 #include "base/folder_service.h"
 #include "base/each.h"
+#include "base/mounted.h"
 #include "base/owner.h"
 #include "base/str.h"
 #include "base/time_units.h"
@@ -312,6 +313,7 @@ static int set_environment(const struct parts *parts)
     unsetenv(FOLDER_HERE);
     unsetenv(FOLDER_ORIGIN);
     unsetenv(FOLDER_COPY);
+    unsetenv(MOUNTED_VARIABLE);
     /* Local hosts and local tasks must not inherit our pool. */
     static const char *const ours[] = {"PVM_POOL", "PVM_POLICY", "PVM_SIZE", "PVM_PARTITION",
                                        "PVM_FABRIC"};

@@ -3,6 +3,7 @@
 #include "run/copies/entry.h"
 
 #include "base/mem.h"
+#include "base/mounted.h"
 #include "base/program.h"
 #include "os/spawn.h"
 #include "run/copies/part.h"
@@ -68,11 +69,20 @@ static void find_folder(struct entry *entry, const char *self)
     strbuf_fini(&text);
 }
 
+static void enter_same_path(struct entry *entry)
+{
+    struct strbuf view = {0};
+    same_path_add_view(&entry->address.names, entry->real, &view);
+    set_variable(MOUNTED_VARIABLE, view.text);
+    strbuf_fini(&view);
+    same_path_enter(&entry->address.names, entry->real, SAME_PATH_SHARED, &entry->error);
+}
+
 static void enter_folder(struct entry *entry)
 {
     const struct strbuf *names = &entry->address.names;
     if (entry->address.has_same_path && same_path_is_needed(names, entry->real))
-        same_path_enter(names, entry->real, SAME_PATH_SHARED, &entry->error);
+        enter_same_path(entry);
     else if (chdir(entry->real) < 0)
         text_fail(&entry->error, "%s: %s; start again", entry->real, strerror(errno));
 }

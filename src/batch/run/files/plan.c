@@ -12,6 +12,7 @@
 #include "run/files/plan.h"
 
 #include "base/each.h"
+#include "base/mounted.h"
 #include "base/program.h"
 #include "os/inventory.h"
 #include "os/spawn.h"
@@ -180,6 +181,9 @@ static void check_options(const struct plan *plan, struct strbuf *error)
         (options->needs.gpu_parts && settings_text(SETTING_PVM_GPUS)))
         text_fail(error, "this is a job with processors or GPUs of its own, and would wait for "
                          "itself; leave out --cpus and --gpus here or in the outer run");
+    if (plan->view && options->detaches)
+        text_fail(error, "a detached run would outlive the copy of --same-path in which this "
+                         "command runs; leave out --detach here");
     if (options->copies_folder && options->workdir)
         text_fail(error,
                   "with %s, jobs run in this folder or its copy; leave out --workdir, and write "
@@ -206,6 +210,7 @@ int plan_init(struct plan *plan, const struct options *options, struct strbuf *e
     *plan = (struct plan){
         .options = options, .computer = computer_identity(), .folder = folder_identity()};
     folder_mark(".", plan->folder_mark);
+    plan->view = getenv(MOUNTED_VARIABLE);
     plan->run = rand_u64();
     plan->is_nested = settings_text(SETTING_PVM_WORKER) != NULL;
     plan->umask = umask(0);
@@ -330,6 +335,8 @@ bool plan_describe(const struct plan *plan, size_t index, struct strbuf *words)
     text_addf(words, "%.*s%s%c", dot ? (int)(dot - path) : 0, path, dot ? dot + 2 : path, 0);
     text_addf(words, "LD_LIBRARY_PATH=%s%c", libraries ? libraries : "", 0);
     text_addf(words, PROGRAM_CALLER_FOLDER "%s%c", plan->folders.text, 0);
+    if (plan->view)
+        text_addf(words, PROGRAM_CALLER_VIEW "%s%c", plan->view, 0);
     if (preload)
         text_addf(words, "LD_PRELOAD=%s%c", preload, 0);
     if (copy)
@@ -375,7 +382,8 @@ static bool shares_folder(const struct plan *plan, const struct site *site)
 bool plan_sees_folder(const struct plan *plan, const struct site *site)
 {
     return site->hello.folder &&
-           (site->hello.folder == plan->folder || (site->is_own && !site->hello.node) ||
+           (site->hello.folder == plan->folder ||
+            (site->is_own && !site->hello.node && !plan->view) ||
             (*site->folder_mark && !folder_marks_differ(plan->folder_mark, site->folder_mark)));
 }
 

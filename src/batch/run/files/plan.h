@@ -38,6 +38,7 @@ struct plan {
     bool is_nested;         /* a job has started the run */
     bool is_of_older_release; /* which has started this detached run, and packs no folder */
     bool was_copied;          /* the folder, by an earlier run: run/util/folder_state.h */
+    const char *view;         /* of this process (base/mounted.h), or NULL */
     uint32_t umask;
     struct allowance allowance;
     const char *root; /* below which the files of absolute paths are; NULL = the real one */

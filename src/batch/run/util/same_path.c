@@ -3,12 +3,15 @@
 #include "run/util/same_path.h"
 
 #include "base/mem.h"
+#include "base/mounted.h"
 #include "run/util/folder.h"
 #include "system/descriptors.h"
 #include "system/file.h"
 #include "system/private_mount.h"
 
 #include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -87,6 +90,52 @@ void same_path_release(const struct strbuf *names)
     WORDS_EACH(name, names)
         if (*folder_path_of(name, path) == '/')
             private_mount_release(path);
+}
+
+/* Appends what getcwd() will give at |path|. The host may have links in the part that exists. */
+static void add_real_path(const char *path, struct strbuf *view)
+{
+    char part[PATH_BYTES], real[PATH_BYTES];
+    str_copy(part, sizeof(part), path);
+    for (char *slash; !realpath(part, real); *slash = '\0')
+        if (!(slash = strrchr(part, '/')))
+            return;
+    if (!str_equal(part, real))
+        text_addf(view, "%s%s" MOUNTED_SEPARATOR, real, path + strlen(part));
+}
+
+void same_path_add_view(const struct strbuf *names, const char *copy, struct strbuf *view)
+{
+    char path[PATH_BYTES];
+    text_addf(view, "%s" MOUNTED_SEPARATOR, copy);
+    WORDS_EACH(name, names)
+        if (*folder_path_of(name, path) == '/')
+            text_addf(view, "%s" MOUNTED_SEPARATOR, path);
+    add_real_path(names->text, view);
+}
+
+bool same_path_is_inside(void)
+{
+    char here[PATH_BYTES], outside[PATH_BYTES];
+    const char *view = getenv(MOUNTED_VARIABLE);
+    return view && getcwd(here, sizeof(here)) &&
+           mounted_outside(view, here, outside, sizeof(outside)) == outside;
+}
+
+int same_path_execute(const char *view, char **argv)
+{
+    char copy[PATH_BYTES];
+    struct strbuf names = {0}, error = {0};
+    const char *at = view + strcspn(view, MOUNTED_SEPARATOR);
+    path_format(copy, "%.*s", (int)(at - view), view);
+    for (; *(at += strspn(at, MOUNTED_SEPARATOR)); at += strcspn(at, MOUNTED_SEPARATOR))
+        text_addf(&names, "%.*s%c", (int)strcspn(at, MOUNTED_SEPARATOR), at, 0);
+    if (mount_copy(&names, copy, SAME_PATH_ALONE, &error) == 0)
+        execv(*argv, argv);
+    fprintf(stderr, "pvm run: %s: %s\n", *argv, error.length > 0 ? error.text : strerror(errno));
+    strbuf_fini(&names);
+    strbuf_fini(&error);
+    return EXIT_TROUBLE;
 }
 
 const char *same_path_pwd(const struct strbuf *names)

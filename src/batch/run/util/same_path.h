@@ -25,6 +25,13 @@ int same_path_try(const struct strbuf *names, const char *copy, struct strbuf *e
 /* Call it when the processes that have entered are gone. */
 void same_path_release(const struct strbuf *names);
 
+/* Appends the view (base/mounted.h) of a process that has entered. */
+void same_path_add_view(const struct strbuf *names, const char *copy, struct strbuf *view);
+/* True if this process has a view, and works in its copy. */
+bool same_path_is_inside(void);
+/* Takes on the |view| of another process, and becomes a program. Or returns an exit status. */
+int same_path_execute(const char *view, char **argv);
+
 /* The user's $PWD. */
 const char *same_path_pwd(const struct strbuf *names);
 /* The rest of |path| behind one of |names|: "" or with a first slash. NULL if it lies elsewhere, or

@@ -4,6 +4,7 @@
 
 #include "base/environment.h"
 #include "base/mem.h"
+#include "base/mounted.h"
 #include "base/program.h"
 #include "os/revalidate.h"
 #include "os/spawn.h"
@@ -69,6 +70,18 @@ static void set_own_variables(struct workplace *place, const struct binding *job
     str_format(place->own[OWN_JOBSLOT], size, "PARALLEL_JOBSLOT=%u", job->slot);
     str_format(place->own[OWN_ATTEMPT], size, "PVM_ATTEMPT=%u", job->attempt);
     str_format(place->own[OWN_PWD], size, "PWD=%s", folder);
+}
+
+static void set_mounted_variables(struct workplace *place, const struct binding *job,
+                                  const char *copy)
+{
+    struct strbuf variable = {0};
+    set_own_variables(place, job, same_path_pwd(&place->folders));
+    text_addf(&variable, MOUNTED_VARIABLE "=");
+    same_path_add_view(&place->folders, copy, &variable);
+    workplace_set_variable(place, variable.text);
+    strbuf_fini(&place->view_variable);
+    place->view_variable = variable;
 }
 
 static void make_environment(struct workplace *place)
@@ -209,7 +222,7 @@ int workplace_admit(struct workplace *place, const struct binding *job,
             return -1;
     }
     if (place->mounts_folder)
-        set_own_variables(place, job, same_path_pwd(&place->folders));
+        set_mounted_variables(place, job, folder->length > 0 ? path : place->here);
     else
         set_own_variables(place, job, folder->length > 0 ? path : place->here);
     return 0;

@@ -45,6 +45,7 @@ struct workplace {
     struct strbuf variables;              /* word list that |environment| points into, */
     char own[OWN_COUNT][PATH_BYTES + 32]; /* as into these */
     char own_tmpdir[PATH_BYTES + 32];     /* and with --private-tmp into this */
+    struct strbuf view_variable;          /* or with --same-path into this */
     const char *search;                   /* the jobs' PATH */
 };
 

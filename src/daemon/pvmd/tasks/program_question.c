@@ -28,6 +28,7 @@ int program_question_list(const struct program_question *question, const char *p
         .folder = question->caller_folder ? question->caller_folder : question->owner_folder,
         .home = question->home,
         .root = question->root,
+        .view = question->view,
         .report = &answer->report};
     program->kind = question->kind;
     return program_files_list(program, &answer->arena, path, &search);

@@ -19,6 +19,7 @@ struct program_question {
     const char *owner_folder;  /* from which tasks of `pvm PROGRAM` read relative paths */
     const char *caller_folder, *caller_copy, *root; /* the variables of base/program.h */
     const char *script;                             /* PROGRAM_CALLER_SCRIPT */
+    struct program_view view;                       /* PROGRAM_CALLER_VIEW */
     const char *kind;
     enum program_copy copy;      /* as the spawner wants it */
     bool has_directory;          /* wd= or PVM_WD */

@@ -7,6 +7,7 @@
 #include "base/folder_service.h"
 #include "base/hash.h"
 #include "base/mem.h"
+#include "base/mounted.h"
 #include "base/owner.h"
 #include "deploy/bundle.h"
 #include "pvmd/hosts/bundle_cache.h"
@@ -299,6 +300,23 @@ static void fill_question(struct job *job, const struct program_query *query)
                                                          query->description.length);
 }
 
+/* Only the host of the caller has the copy that its view names. */
+static void take_callers_view(struct job *job, const struct program_query *query)
+{
+    struct program_question *question = &job->question;
+    const char *view = environment_value(query->environment, PROGRAM_CALLER_VIEW);
+    const char *self = job->daemon->own_path;
+    const char **paths[] = {&question->query.file, &question->script, &question->caller_folder,
+                            &question->owner_folder};
+    char path[PATH_MAX];
+    if (!view || job->kind != EFFECT_PROGRAM_DESCRIBE)
+        return;
+    for (size_t i = 0; i < ARRAY_LEN(paths); i++)
+        *paths[i] = keep_text(job, mounted_outside(view, *paths[i], path, sizeof(path)));
+    str_format(path, sizeof(path), "%.*spvm-run", (int)(program_last_name(self) - self), self);
+    question->view = (struct program_view){keep_text(job, view), keep_text(job, path)};
+}
+
 /* The pieces of one program keep their order. Questions about one file share its digest. */
 static uint64_t lane_of(const struct effect *effect, const struct program_query *query)
 {
@@ -338,6 +356,7 @@ static void submit_job(struct daemon *daemon, const struct effect *effect,
             .kind = effect->kind,
             .event = failure};
         fill_question(job, query);
+        take_callers_view(job, query);
         fill_job(job, effect);
     }
     if (job && !job->lacks_memory) {

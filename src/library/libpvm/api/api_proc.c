@@ -4,6 +4,7 @@
 #include "base/environment.h"
 #include "base/folder_service.h"
 #include "base/mem.h"
+#include "base/mounted.h"
 #include "base/owner.h"
 #include "base/program.h"
 #include "base/str.h"
@@ -252,6 +253,9 @@ static int caller_add(struct arena *arena, char **list, size_t *count, const cha
     char folder[PATH_MAX];
     if (file && program_is_relative_path(file) && getcwd(folder, sizeof(folder)) &&
         !(list[(*count)++] = arena_format(arena, PROGRAM_CALLER_FOLDER "%s", folder)))
+        return -1;
+    const char *view = getenv(MOUNTED_VARIABLE);
+    if (view && !(list[(*count)++] = arena_format(arena, PROGRAM_CALLER_VIEW "%s", view)))
         return -1;
     if (*own_copy() &&
         !(list[(*count)++] = arena_format(arena, PROGRAM_CALLER_COPY "%s", own_copy())))
