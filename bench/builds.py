@@ -1,25 +1,28 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Ping-pong, and the kernels inside a host, with several builds in turns.
+"""Ping-pong, and kernels, with several builds in turns.
 
 Prints the median time of one way or one step in microseconds, and the median ratio to the first
 build. A build is a build folder, or the prefix of an installation.
 
     bench/builds.py build build/generic
-    bench/builds.py /usr/local build
+    bench/builds.py /usr/local build --only cg@4 transpose@4
 """
 # mypy: allow-untyped-calls
 import argparse
+import contextlib
 import functools
 import pathlib
 import statistics
 import sys
 import tempfile
-from typing import Any, Callable, Iterator
+from typing import Any, Callable, Sequence
 
 sys.dont_write_bytecode = True
 import contestants  # noqa: E402
 import kernels  # noqa: E402
+import measures  # noqa: E402
+import steps  # noqa: E402
 import pvmtest  # type: ignore  # noqa: E402
 from goals import OURS  # noqa: E402
 
@@ -48,33 +51,43 @@ def ping(size: int, environment: dict[str, str], ms: int, player: Any) -> float:
         return float(player.task(machine, command)["us"])
 
 
-def step(kernel: str, ms: int, player: Any) -> float:
-    return kernels.figures(player, kernel, kernels.LAYOUTS["host"], ms, 3)["us"]
+def compare(title: str, plays: Sequence[Callable[[], float]], count: int) -> None:
+    turns = []
+    for number in range(count):
+        way = -1 if number % 2 else 1
+        turns.append([play() for play in plays[::way]][::way])
+    cells = [(statistics.median(turn[i] for turn in turns),
+              statistics.median(turn[i] / turn[0] for turn in turns)) for i in range(len(plays))]
+    print(f"{title:20}", *(f"{us:9.2f} ({ratio:.2f})" for us, ratio in cells), flush=True)
 
 
-def rows(ms: int) -> Iterator[tuple[str, Callable[[Any], float]]]:
-    for title, size, environment in ROWS:
-        yield title, functools.partial(ping, size, environment, ms)
-    for kernel in kernels.KERNELS:
-        yield f"{kernel}@host", functools.partial(step, kernel, ms)
+def compare_kernel(key: str, players: Sequence[Any], turns: int) -> None:
+    def step(job: steps.Job) -> float:
+        return kernels.burst(job, kernel, measures.FULL)["us"]
+
+    kernel, layout = kernels.parts(key)
+    with contextlib.ExitStack() as stack:
+        jobs = [stack.enter_context(steps.job(player, layout)) for player in players]
+        compare(key, [functools.partial(step, job) for job in jobs],
+                turns * measures.FULL["bursts"])
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("builds", nargs="+", type=build_at, metavar="BUILD")
     parser.add_argument("--turns", type=int, default=7)
-    parser.add_argument("--ms", type=int, default=200, help="of one measurement")
+    parser.add_argument("--ms", type=int, default=200, help="of one ping-pong")
+    parser.add_argument("--only", nargs="+", metavar="KERNEL@LAYOUT", help="see bench/kernels.py")
     options = parser.parse_args()
     pvmtest.end_on_signals()
     with tempfile.TemporaryDirectory() as folder:
         players = [contestants.Ours(OURS, pathlib.Path(tempfile.mkdtemp(dir=folder)), build)
                    for build in options.builds]
-        for title, measure in rows(options.ms):
-            turns = [[measure(player) for player in players] for _ in range(options.turns)]
-            cells = [(statistics.median(turn[i] for turn in turns),
-                      statistics.median(turn[i] / turn[0] for turn in turns))
-                     for i in range(len(players))]
-            print(f"{title:20}", *(f"{us:9.2f} ({ratio:.2f})" for us, ratio in cells), flush=True)
+        for title, size, environment in [] if options.only else ROWS:
+            compare(title, [functools.partial(ping, size, environment, options.ms, player)
+                            for player in players], options.turns)
+        for key in options.only or [kernel + "@host" for kernel in kernels.PROGRAMS]:
+            compare_kernel(key, players, options.turns)
 
 
 if __name__ == "__main__":

@@ -3,7 +3,7 @@
 own benchmark, and the floors.
 
 play(measure, scale) returns {metric: figure} from the method named after the measure's kind. It
-raises Lacking or Failed otherwise. Each call starts and removes its own virtual machine.
+raises Lacking or Failed otherwise. Each call has its own virtual machine, unless it uses keep().
 """
 import contextlib
 import dataclasses
@@ -138,6 +138,17 @@ class Contestant:
         self.name = name
         self.work = work / re.sub(r"\W", "", name)
         self.work.mkdir()
+        self.kept, self.keeping = None, contextlib.ExitStack()
+
+    def keep(self, start):
+        """Enters the context that |start| returns, once until rest()."""
+        if not self.kept:
+            self.kept = self.keeping.enter_context(start())
+        return self.kept
+
+    def rest(self):
+        self.kept = None
+        self.keeping.close()
 
     def absent(self):
         """Returns the reason why the contestant cannot run on this machine, or None."""
@@ -321,8 +332,6 @@ class Mpi(Contestant):
         words = measure.command(scale)
         return values(run([*self.mpirun(words), self.patterns(), *words], cwd=self.work))
 
-    play_eight = play_patterns  # MPI has one host here; PVM has eight
-
     def play_job(self, measure, scale):
         self.patterns()
         return milliseconds(lambda: self.play_patterns(measure, scale))
@@ -377,9 +386,6 @@ class Pvm(Contestant):
 
     def play_patterns(self, measure, scale):
         return self.run_program(self.patterns(), measure, scale)
-
-    def play_eight(self, measure, scale):
-        return self.run_program(self.patterns(), measure, scale, 8)
 
     def play_spawn(self, measure, scale):
         return self.run_program(self.program("spawner"), measure, scale)

@@ -26,7 +26,7 @@ ROUNDS = 3
 LOAD_MAX = 1
 COMMAND = "bench/run build --write-docs"
 # In the place of measures.FULL, so that the run takes minutes.
-SCALE = {"kernel_ms": 150, "vector_steps": 2, "replays": 2, "net_ms": 150, "variants": "alone",
+SCALE = {"vector_steps": 2, "replays": 2, "net_ms": 150, "variants": "alone",
          "netpipe": ((1, 3072, 2000), (4096, 192 * KIB, 100), (256 * KIB, 8 * MIB, 8))}
 PEER_NAMES = {FLOOR: "plain TCP"}
 
@@ -62,6 +62,10 @@ SOLVERS = [row("a step of conjugate gradients on 8 hosts, with the calls of PVM 
                "oldcg@8", "us", OPEN_MPI),
            row("the same, with the hosts 1 ms apart", "oldcg@8far", "us", OPEN_MPI),
            row("the same, 1 ms apart, with `pvm_allreduce`", "cg@8far", "us", OPEN_MPI)]
+TEAM = row("a step of conjugate gradients, for a team on 4 hosts with 16 tasks each", "cg@4x16",
+           "us", OPEN_MPI)
+LONG_SUM = row("a sum of 1 MiB on 4 hosts with fast links, which only PVM encrypts", "vector@4",
+               "us", OPEN_MPI)
 START = row("starting and ending a program of 50 processes", "job", "ms", OPEN_MPI, "ms")
 HOSTS = row("adding 60 hosts, all on this computer", "grow_hosts", "ms", unit="ms")
 TAKEOVER = row("from killing the master's daemon until the other four hosts start tasks again",
@@ -101,8 +105,15 @@ PERFORMANCE: Table = {
         row("a barrier of 8 hosts", "barrier@8", "us", OPEN_MPI),
         row("a sum of 1 MiB with `pvm_allreduce`, for 8 hosts at 100 Mbit/s", "vector@8slow", "us",
             OPEN_MPI),
-        *SOLVERS,
+        LONG_SUM, *SOLVERS,
         row("the same, at the busiest host", "cg@8far", "packets", OPEN_MPI, "packets")),
+    "Hosts with many cores": (
+        row("8 B between two members of a team, in a host", "ping@1x2", "us", MPIS),
+        TEAM,
+        row("its sum of 24 B", "sum24@4x16counted", "all_packets", MPIS, "packets"),
+        row("its alltoall of 8 B", "alltoall@4x16counted", "all_packets", MPIS, "packets"),
+        row("its broadcast of 256 KiB, on the busiest link", "broadcast@4x16counted", "bytes", MPIS,
+            "B")),
     "Starting": (
         START,
         row("4,096 tasks on 64 compute nodes, all on this computer", "full_pool", "spawn",
@@ -113,7 +124,7 @@ PERFORMANCE: Table = {
 # By file and section.
 TABLES: dict[tuple[str, str], Table] = {
     ("docs/performance.md", "figures"): PERFORMANCE,
-    ("README.md", "figures"): {"": (*JOBS, CALLS, FUTURES[0], SMALL, START)},
+    ("README.md", "figures"): {"": (*JOBS, CALLS, FUTURES[0], SMALL, TEAM, LONG_SUM, START)},
     ("docs/mpp.md", "streams"): {"": (
         beside("200 MB through standard input and output", "streams", "ours", "srun", "srun",
                "MB/s"),)},
@@ -123,9 +134,9 @@ TABLES: dict[tuple[str, str], Table] = {
 }
 SIZES = row("NetPIPE", "netpipe", "4096", MPIS)
 PROGRAMS: Table = {
-    kernels.LAYOUTS[place].title: [row(kernels.KERNELS[kernel], f"{kernel}@{place}", "us", OPEN_MPI)
-                                   for kernel in ("oldcg", "cg", "oldsum", "halo", "halobarrier",
-                                                  "oldtranspose", "farm")]
+    kernels.LAYOUTS[place].title: [
+        row(kernels.KERNELS[kernel].title, f"{kernel}@{place}", "us", OPEN_MPI)
+        for kernel in ("oldcg", "cg", "oldsum", "halo", "halobarrier", "oldtranspose", "farm")]
     for place in ("host", "8", "8slow", "8far")}
 
 ROWS = [SIZES, *(goal for table in (*TABLES.values(), PROGRAMS) for rows in table.values()

@@ -48,6 +48,8 @@ class Measure:
     is_extra: bool = False        # runs only with --all or by its key
     heats: str = ""               # a list in the scale; each heat finds one item under "heat"
     feels_distance: bool = False  # two tasks on two cores, whose time is that of cache lines
+    stage: str = ""               # measures in a row with one stage share Contestant.keep()
+    has_bursts: bool = False      # a heat has many short turns of each contestant
 
     def heat_scales(self, scale: Scale) -> list[Scale]:
         return [{**scale, "heat": item} for item in scale[self.heats]] if self.heats else [scale]
@@ -112,6 +114,17 @@ def play_at_one_distance(turns: Mapping[str, Callable[[], Figures]],
         else:
             return figures
     return {who: turn() for who, turn in turns.items()}
+
+
+def play_in_bursts(turns: Mapping[str, Callable[[], Figures]], bursts: int) -> dict[str, Figures]:
+    """Returns each contestant's medians. The order is reversed after each turn of all."""
+    found: dict[str, dict[Any, list[float]]] = {who: {} for who in turns}
+    for number in range(bursts):
+        for who in list(turns)[::-1 if number % 2 else 1]:
+            for metric, figure in turns[who]().items():
+                found[who].setdefault(metric, []).append(figure)
+    return {who: {metric: median(series) for metric, series in figures.items()}
+            for who, figures in found.items()}
 
 
 def size_name(size: int) -> str:

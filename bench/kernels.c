@@ -3,30 +3,37 @@
  * Small whole programs, written against team.h for PVM and MPI. Each checks its results, and ends
  * with status 1 at the first wrong one.
  *
- *   kernels NAME TASKS MILLISECONDS STEPS [PID]
+ *   kernels FOLDER TASKS TASKS_OF_A_HOST
  *
- * A kernel makes only calls that PVM 3.4 has, unless its row in |kernels| says otherwise.
- *
- * After a warm-up it runs for about so long, and for at least so many steps. Rank 0 prints the
- * figures of one step: "us" of the slowest task, and "packets" and "bytes" that the busiest eth0
- * sent or received. "datagrams" are those that the busiest daemon sent. "watched" are
- * the packets of eth0 in the network namespace of PID.
+ * A task reads orders "KERNEL ITEMS STEPS" from the pipe FOLDER/ordersRANK until that ends. It answers
+ * "BEGIN_NS END_NS" in FOLDER/answersRANK, first for its start. So measuring sends no message, and
+ * a program that is not being measured sleeps. steps.py gives the orders.
  */
 #include "team.h"
 
 #include "timing.h"
 
+#include <fcntl.h>
 #include <math.h>
+#include <poll.h>
 #include <stdbool.h>
+#include <unistd.h>
 
-enum { TAG_JOB = 1, TAG_ANSWER, TAG_FIGURES };
+enum { TAG_JOB = 1, TAG_ANSWER };
 
 static int rank, ranks;
+static const char *folder;
 static bool has_new_calls;
+static int length; /* the ITEMS of the order, for the kernels that have no size of their own */
 
 static void sum_for_all(double *items, int count)
 {
-    (has_new_calls ? team_sum : team_sum_by_root)(items, count);
+    if (has_new_calls) {
+        team_sum(items, count);
+        return;
+    }
+    team_reduce(items, count);
+    team_broadcast(items, count);
 }
 
 static void expect(bool is_right, const char *what)
@@ -35,6 +42,29 @@ static void expect(bool is_right, const char *what)
         fprintf(stderr, "rank %d: %s is wrong\n", rank, what);
         exit(1);
     }
+}
+
+/* Room for so many times |length| items, which stays for the next order. */
+static double *array_of(int parts)
+{
+    static double *items;
+    static size_t room;
+    if ((size_t)parts * (size_t)length > room) {
+        free(items);
+        room = (size_t)parts * (size_t)length;
+        items = calloc(room, sizeof(*items));
+    }
+    expect(items != NULL, "the size");
+    return items;
+}
+
+static int open_pipe(const char *name, int number, int flags)
+{
+    char path[4096];
+    snprintf(path, sizeof(path), "%s/%s%d", folder, name, number);
+    const int fd = open(path, flags);
+    expect(fd >= 0, path);
+    return fd;
 }
 
 /* |grid| has |rows| of this task between two halos. The tasks' parts lie one below the other. */
@@ -119,14 +149,15 @@ static void cg(int steps)
     }
 }
 
-/* ---- sums for all, and the barrier ---- */
+/* ---- single collective calls ---- */
 
-enum { VECTOR_ITEMS = 1 << 17, VECTOR_STRIDE = 509 };
+enum { VECTOR_STRIDE = 509 };
 
 /* Most items of a vector stay zero, so that filling and checking it take little of the time. */
-static void sums(int count, int steps)
+static void sum(int steps)
 {
-    static double items[VECTOR_ITEMS];
+    const int count = length;
+    double *const items = array_of(1);
     for (int step = 0; step < steps; step++) {
         for (int i = 0; i < count; i += VECTOR_STRIDE)
             items[i] = (rank + 1.0) * (step + i + 1);
@@ -136,14 +167,43 @@ static void sums(int count, int steps)
     }
 }
 
-static void sum(int steps)
+static void reduce(int steps)
 {
-    sums(1, steps);
+    double *const items = array_of(1), *const last = items + length - 1;
+    for (int step = 0; step < steps; step++) {
+        *last = step + rank;
+        team_reduce(items, length);
+        expect(rank != 0 || *last == ranks * (step + (ranks - 1.0) / 2), "a reduction");
+    }
 }
 
-static void vector(int steps)
+static void broadcast(int steps)
 {
-    sums(VECTOR_ITEMS, steps);
+    double *const items = array_of(1), *const last = items + length - 1;
+    for (int step = 0; step < steps; step++) {
+        *last = step + rank;
+        team_broadcast(items, length);
+        expect(*last == step, "a broadcast");
+    }
+}
+
+static void all_to_all(int steps)
+{
+    const size_t part = (size_t)length;
+    double *const out = array_of(2 * ranks), *const in = out + (size_t)ranks * part;
+    for (int step = 0; step < steps; step++) {
+        for (int to = 0; to < ranks; to++)
+            out[(size_t)to * part] = step + rank * ranks + to;
+        team_all_to_all(in, out, length);
+        for (int from = 0; from < ranks; from++)
+            expect(in[(size_t)from * part] == step + from * ranks + rank, "a part");
+    }
+}
+
+static void split(int steps)
+{
+    for (int i = 0; i < steps; i++)
+        expect(team_split() == rank / 2, "the rank in a half");
 }
 
 static void barrier(int steps)
@@ -290,141 +350,139 @@ static void farm(int steps)
     }
 }
 
-/* ---- measuring ---- */
+/* ---- pairs: each task has a partner in the other half of the ranks ---- */
 
-typedef void kernel(int steps);
+static int partner(void)
+{
+    return (rank + ranks / 2) % ranks;
+}
+
+static void swap_after(int steps, long delay_us)
+{
+    double *const items = array_of(2);
+    const struct team_side sides[2] = {{partner(), items, items + length},
+                                       {TEAM_NOBODY, items, items}};
+    for (int step = 0; step < steps; step++) {
+        for (int i = 0; i < length; i += VECTOR_STRIDE)
+            items[i] = step + rank + i;
+        if (delay_us > 0)
+            sleep_us(delay_us);
+        team_exchange(sides, length);
+        for (int i = 0; i < length; i += VECTOR_STRIDE)
+            expect(items[length + i] == step + partner() + i, "the partner's item");
+    }
+}
+
+static void swap(int steps)
+{
+    swap_after(steps, 0);
+}
+
+static void swap_late(int steps)
+{
+    swap_after(steps, rank > partner() ? 600000 : 0);
+}
+
+/* A step is one way. With |signals| a task waits in a pipe, so that its library never polls. */
+static void take_turns(int steps, const int *signals)
+{
+    double *const items = array_of(1);
+    char signal = 0;
+    for (int step = 0; step < steps; step++) {
+        if ((step % 2 == 0) == (rank < ranks / 2)) {
+            items[0] = step;
+            team_send(partner(), TAG_JOB, items, length);
+            expect(!signals || write(signals[1], &signal, 1) == 1, "a signal");
+        } else {
+            expect(!signals || read(signals[0], &signal, 1) == 1, "a signal");
+            team_receive(partner(), TAG_JOB, items, length);
+            expect(items[0] == step, "a message");
+        }
+    }
+}
+
+static void ping(int steps)
+{
+    pin_to(rank);
+    take_turns(steps, NULL);
+}
+
+static void relay(int steps)
+{
+    const int signals[2] = {open_pipe("signals", rank, O_RDWR),
+                            open_pipe("signals", partner(), O_RDWR)};
+    take_turns(steps, signals);
+    close(signals[0]);
+    close(signals[1]);
+}
+
+/* ---- orders ---- */
+
+enum { IDLE_MS = 200 };
 
 static const struct {
     const char *name;
-    kernel *run;
-    bool has_new_calls; /* pvm_allreduce() and pvm_alltoall() */
+    void (*run)(int steps);
+    bool has_new_calls; /* for sums and the transpose: pvm_allreduce() and pvm_alltoall() */
 } kernels[] = {
     {"cg", cg, true},
     {"oldcg", cg, false},
     {"sum", sum, true},
     {"oldsum", sum, false},
-    {"vector", vector, true},
-    {"oldvector", vector, false},
     {"transpose", transpose, true},
     {"oldtranspose", transpose, false},
     {"barrier", barrier, false},
     {"halo", halo, false},
     {"halobarrier", halo_then_barrier, false},
     {"farm", farm, false},
+    {"reduce", reduce, false},
+    {"broadcast", broadcast, false},
+    {"alltoall", all_to_all, true},
+    {"split", split, true},
+    {"swap", swap, false},
+    {"lateswap", swap_late, false},
+    {"ping", ping, false},
+    {"relay", relay, false},
 };
 
-enum { US, PACKETS, BYTES, DATAGRAMS, WATCHED, FIGURES };
+/* Not inlined, since callgrind writes its counts at the end of this function. */
+__attribute__((noinline)) void obey(char *order);
 
-/* Received and sent. */
-struct traffic {
-    double packets[2], bytes[2];
-};
-
-/* All zero without an eth0. */
-static struct traffic traffic_of(const char *process)
+void obey(char *order)
 {
-    struct traffic traffic = {0};
-    char text[512];
-    snprintf(text, sizeof(text), "/proc/%s/net/dev", process);
-    FILE *const file = fopen(text, "r");
-    if (!file) {
-        perror(text);
-        exit(1);
+    char *numbers = order + strcspn(order, " ");
+    *numbers++ = '\0';
+    length = (int)strtol(numbers, &numbers, 10);
+    for (size_t i = 0; i < sizeof(kernels) / sizeof(kernels[0]); i++) {
+        if (strcmp(order, kernels[i].name) == 0) {
+            has_new_calls = kernels[i].has_new_calls;
+            kernels[i].run(atoi(numbers));
+            return;
+        }
     }
-    while (fgets(text, sizeof(text), file))
-        sscanf(text, " eth0: %lf %lf %*f %*f %*f %*f %*f %*f %lf %lf", &traffic.bytes[0],
-               &traffic.packets[0], &traffic.bytes[1], &traffic.packets[1]);
-    fclose(file);
-    return traffic;
-}
-
-/* Only daemons use UDP. */
-static double datagrams_sent(void)
-{
-    double sent = 0;
-    char text[512];
-    FILE *const file = fopen("/proc/self/net/snmp", "r");
-    expect(file != NULL, "the access to /proc/self/net/snmp");
-    while (fgets(text, sizeof(text), file))
-        sscanf(text, "Udp: %*f %*f %*f %lf", &sent);
-    fclose(file);
-    return sent;
-}
-
-static double larger(double a, double b)
-{
-    return a > b ? a : b;
-}
-
-static double growth(const double before[2], const double after[2])
-{
-    return larger(after[0] - before[0], after[1] - before[1]);
-}
-
-/* Doubles the steps for a third of |ms|, and returns how many fit into |ms|. */
-static double warm_up(kernel *run, double ms, int least_steps)
-{
-    for (int steps = 1;; steps *= 2) {
-        const int64_t begin_ns = now_ns();
-        run(steps);
-        double took_ms = (double)(now_ns() - begin_ns) / 1e6 / ranks;
-        sum_for_all(&took_ms, 1);
-        if (took_ms >= ms / 6 && steps > 1 && steps >= least_steps / 4)
-            return steps * ms / took_ms;
-    }
-}
-
-static void measure(kernel *run, int steps, const char *watched, double figures[FIGURES])
-{
-    team_barrier();
-    const struct traffic own = traffic_of("self"), other = traffic_of(watched);
-    const double datagrams = datagrams_sent();
-    const int64_t begin_ns = now_ns();
-    run(steps);
-    figures[US] = (double)(now_ns() - begin_ns) / 1e3;
-    const struct traffic own_after = traffic_of("self"), other_after = traffic_of(watched);
-    figures[PACKETS] = growth(own.packets, own_after.packets);
-    figures[BYTES] = growth(own.bytes, own_after.bytes);
-    figures[DATAGRAMS] = datagrams_sent() - datagrams;
-    figures[WATCHED] = growth(other.packets, other_after.packets);
-}
-
-static void print_largest(double figures[FIGURES], int steps)
-{
-    static const char *const names[FIGURES] = {"us", "packets", "bytes", "datagrams", "watched"};
-    for (int from = 1; from < ranks; from++) {
-        double theirs[FIGURES];
-        team_receive(from, TAG_FIGURES, theirs, FIGURES);
-        for (int i = 0; i < FIGURES; i++)
-            figures[i] = larger(figures[i], theirs[i]);
-    }
-    for (int i = 0; i < FIGURES; i++)
-        printf("%s %.4f\n", names[i], figures[i] / steps);
+    expect(false, "the name of the kernel");
 }
 
 int main(int argc, char **argv)
 {
-    kernel *run = NULL;
-    for (size_t i = 0; argc >= 5 && i < sizeof(kernels) / sizeof(kernels[0]); i++) {
-        if (strcmp(argv[1], kernels[i].name) == 0) {
-            run = kernels[i].run;
-            has_new_calls = kernels[i].has_new_calls;
-        }
+    if (argc != 4 || (ranks = atoi(argv[2])) < 2 || ranks > TEAM_MAX)
+        return fputs("usage: kernels FOLDER TASKS TASKS_OF_A_HOST\n", stderr), 2;
+    folder = argv[1];
+    int64_t begin_ns = now_ns();
+    rank = team_open(argc, argv, ranks, atoi(argv[3]));
+    struct pollfd orders = {.fd = open_pipe("orders", rank, O_RDONLY), .events = POLLIN};
+    const int answers = open_pipe("answers", rank, O_WRONLY);
+    for (;;) {
+        char order[128] = "";
+        dprintf(answers, "%lld %lld\n", (long long)begin_ns, (long long)now_ns());
+        while (poll(&orders, 1, IDLE_MS) <= 0)
+            team_idle();
+        if (read(orders.fd, order, sizeof(order) - 2) <= 0)
+            break;
+        begin_ns = now_ns();
+        obey(order);
     }
-    if (!run || (ranks = atoi(argv[2])) < 2 || ranks > TEAM_MAX)
-        return fputs("usage: kernels NAME TASKS MILLISECONDS STEPS [PID]\n", stderr), 2;
-    rank = team_open(argc, argv, ranks);
-    const int least_steps = atoi(argv[4]);
-    /* Rank 0 decides: the sums of the others might differ in their last bit. */
-    double steps = larger(warm_up(run, atoi(argv[3]), least_steps), least_steps) * (rank == 0);
-    sum_for_all(&steps, 1);
-    double figures[FIGURES];
-    measure(run, (int)steps, argc > 5 ? argv[5] : "self", figures);
     check_barrier();
-    if (rank == 0)
-        print_largest(figures, (int)steps);
-    else
-        team_send(0, TAG_FIGURES, figures, FIGURES);
     team_close();
     return 0;
 }

@@ -1,208 +1,211 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Measures the whole programs of kernels.c beside Open MPI: times, and packets between hosts.
+"""Measures the programs of kernels.c beside MPI: times, and what they put on the links.
 
-    bench/run build --only kernels packets --rounds 1     # both tables
-    bench/run build --only cg@8 --rounds 1                # one kernel on one layout, in seconds
-    bench/run build --only 'halo@*' '*@host' --rounds 3   # a kernel everywhere, and a whole layout
-    perf record -g bench/run build --only sum@4 --rounds 1 --with ours --set kernel_ms=3000
-    perf report --comms kernels,pvmd
+    bench/run build --only kernels packets cores     # the three tables
+    bench/run build --only cg@8                      # one kernel on one layout, in seconds
+    bench/run build --only 'halo@*' '*@4x16'         # a kernel everywhere, and a whole layout
 
-A measure is KERNEL@LAYOUT, from KERNELS and LAYOUTS below. It needs pvmd, pvm and the libraries.
+A measure is KERNEL@LAYOUT, from KERNELS and LAYOUTS below. 4x16 is a team on four hosts with 16
+tasks each. All contestants stay alive, and take turns in short bursts. steps.py explains the
+figures. It needs pvmd, pvm and the libraries.
 """
 # mypy: allow-untyped-calls
-import contextlib
-import dataclasses
-import os
-from typing import Any, Callable, Iterator, NamedTuple, Optional
+import shutil
+from typing import Any, Iterator, Optional, Sequence
 
 import network
-from contestants import Lacking, run, values
-from goals import FLOOR, OPEN_MPI, OURS, Goal, Measure, Scale, Topic
-from network import Links, Network
-import pvmtest  # type: ignore  # contestants has put it on the path
+import steps
+from contestants import Lacking
+from goals import (EVERYONE, FLOOR, KIB, MIB, MPIS, OPEN_MPI, ORIGINAL, OURS, Goal, Measure, Scale,
+                   Topic)
+from network import Links
+from steps import Kernel, Layout
 
 # Only the calls pvm_allreduce and pvm_alltoall are not in PVM 3.4. MPI makes the same calls.
-KERNELS = {"oldcg": "conjugate gradients by reduce and bcast",
-           "cg": "conjugate gradients by allreduce",
-           "oldsum": "sum of 8 B by reduce and bcast", "sum": "sum of 8 B by allreduce",
-           "oldvector": "sum of 1 MiB by reduce and bcast", "vector": "sum of 1 MiB by allreduce",
-           "oldtranspose": "transpose by sends", "transpose": "transpose by alltoall",
-           "barrier": "barrier", "halo": "halo exchange",
-           "halobarrier": "halo exchange, then barrier", "farm": "master and workers"}
+PROGRAMS = {"oldcg": Kernel("conjugate gradients by reduce and bcast", "oldcg"),
+            "cg": Kernel("conjugate gradients by allreduce", "cg"),
+            "oldsum": Kernel("sum of 8 B by reduce and bcast", "oldsum"),
+            "sum": Kernel("sum of 8 B by allreduce", "sum"),
+            "oldvector": Kernel("sum of 1 MiB by reduce and bcast", "oldsum", MIB),
+            "vector": Kernel("sum of 1 MiB by allreduce", "sum", MIB),
+            "oldtranspose": Kernel("transpose by sends", "oldtranspose"),
+            "transpose": Kernel("transpose by alltoall", "transpose"),
+            "barrier": Kernel("barrier", "barrier"), "halo": Kernel("halo exchange", "halo"),
+            "halobarrier": Kernel("halo exchange, then barrier", "halobarrier"),
+            "farm": Kernel("master and workers", "farm")}
+KERNELS = {**PROGRAMS, "ping": Kernel("8 B, one way", "ping"),
+           "relay": Kernel("8 B, sent and received", "relay"),
+           "sum24": Kernel("sum of 24 B", "sum", 24),
+           "sum16k": Kernel("sum of 16 KiB", "sum", 16 * KIB),
+           "alltoall": Kernel("alltoall of 8 B", "alltoall"),
+           "alltoall64k": Kernel("alltoall of 64 KiB", "alltoall", 64 * KIB),
+           "broadcast": Kernel("broadcast of 256 KiB", "broadcast", 256 * KIB),
+           "reduce": Kernel("reduction of 256 KiB", "reduce", 256 * KIB),
+           "split": Kernel("split", "split"), "swap": Kernel("halo of 1 MiB", "swap", MIB),
+           "lateswap": Kernel("halo of 8 MiB with a late partner", "lateswap", 8 * MIB)}
 
-FLOORED = set(KERNELS) - {"farm"}  # team_tcp.c can run these
+FLOORED = set(PROGRAMS) - {"farm"}  # team_tcp.c can run these
 # On fast links the cipher sets the time of these, so their goal is a ratio to the floor.
 LARGE, LARGE_LIMIT = {"oldvector", "vector", "oldtranspose", "transpose"}, 1.1
-# In the floor two tasks may both send before they receive, so a socket must hold a long message.
-WIDE_SOCKETS = "echo 4096 4194304 4194304 >/proc/sys/net/ipv4/tcp_wmem"
 HALO_LIMIT = 1.2
 
-
-class Layout(NamedTuple):
-    title: str
-    tasks: int
-    hosts: int  # with more hosts than tasks, the master has none
-    limit: float  # of our time over Open MPI's
-    links: Links = Links()
-    has_sessions: bool = False  # on one host: rank 0 and the daemon each have their own
-    settings: Optional[dict[str, str]] = None  # of our daemons and tasks, on several hosts
-
-
 SLOW, FAR, LONG = Links(mbit=100), Links(trip_ms=2), Links(trip_ms=100)
-LAYOUTS = {"host": Layout("4 tasks on one host", 4, 1, 1),
-           **{f"{hosts}{key}": Layout(f"{hosts} hosts{title}", hosts, hosts, limit, links)
-              for key, title, limit, links in (("", "", 1.3, Links()),
-                                               ("slow", " at 100 Mbit/s", 1.05, SLOW),
-                                               ("far", ", 1 ms apart", 1.05, FAR))
-              for hosts in (4, 8)}}
-OTHER_LAYOUTS = {"apart": Layout("2 hosts and a master", 2, 3, 1.3),
-                 "long": Layout("2 hosts and a master, round trip of 100 ms", 2, 3, 1.05, LONG),
-                 "sessions": Layout("4 tasks in two sessions", 4, 1, 1, has_sessions=True),
-                 "4plain": Layout("4 hosts, without the cipher", 4, 4, 1.3,
-                                  settings=network.UNSEALED),
-                 "2x2": Layout("2 hosts with 2 tasks each", 4, 2, 1.3),
-                 "2x2unordered": Layout("the same with PVM_HOST_ORDER=off", 4, 2, 1.3,
-                                        settings={"PVM_HOST_ORDER": "off"})}
+LIMITS = {Links(): 1.3, SLOW: 1.05, FAR: 1.05}  # of our time over Open MPI's, between hosts
+TIMED = {"host": Layout("4 tasks on one host", 1, 4),
+         **{f"{hosts}{key}": Layout(f"{hosts} hosts{title}", hosts, links=links)
+            for key, title, links in (("", "", Links()), ("slow", " at 100 Mbit/s", SLOW),
+                                      ("far", ", 1 ms apart", FAR))
+            for hosts in (4, 8)}}
+LAYOUTS = {
+    **TIMED,
+    "apart": Layout("2 hosts and a master", 2, has_master=True),
+    "long": Layout("2 hosts and a master, 50 ms apart", 2, links=LONG, has_master=True),
+    "sessions": Layout("4 tasks in two sessions", 1, 4, has_sessions=True),
+    "4plain": Layout("4 hosts, without the cipher", 4, settings=network.UNSEALED),
+    "1x2": Layout("a team of two in a host", 1, 2, is_team=True),
+    "1x2counted": Layout("a team of two in a host", 1, 2, is_team=True, has_callgrind=True,
+                         settings={"PVM_SHM_LIMIT": str(256 * MIB)}),
+    "2x8slow": Layout("2x8 at 100 Mbit/s", 2, 8, SLOW, is_team=True, is_counted=True),
+    "4x4": Layout("4x4", 4, 4, is_team=True),
+    "4x4open": Layout("4x4 in an open group", 4, 4),
+    "4x4unordered": Layout("the same with PVM_HOST_ORDER=off", 4, 4,
+                           settings={"PVM_HOST_ORDER": "off"}),
+    "4x16": Layout("4x16", 4, 16, is_team=True),
+    "4x16counted": Layout("4x16", 4, 16, is_team=True, is_counted=True),
+    "4x16long": Layout("4x16, 50 ms apart", 4, 16, LONG, is_team=True, is_counted=True),
+    "4x16tree": Layout("4x16 in an open group, PVM_REDUCE=tree", 4, 16, is_counted=True,
+                       settings={"PVM_REDUCE": "tree"}),
+    "8x32": Layout("8x32", 8, 32, is_team=True, is_counted=True)}
+UNITS = {"us": "µs", "packets": "packets", "bytes": "B", "watched": "packets of the master",
+         "hops": "hops", "all_packets": "packets in all", "mib": "MiB",
+         "instructions": "instructions"}
 
 
-@contextlib.contextmanager
-def one_host(player: Any, layout: Layout) -> network.Launch:
-    program = program_of(player)
-    if player.name != OURS:
-        yield [*player.mpirun([f"n={layout.tasks}"]), program], dict(os.environ)
-        return
-    with pvmtest.Machine(player.build) as machine:
-        if not layout.has_sessions:
-            network.keep_in_session(player, machine)
-        machine.start()
-        yield [program], machine.env
-
-
-def program_of(player: Any) -> str:
-    return str(player.program("kernels", "team_pvm.c" if player.name == OURS else "team_mpi.c"))
-
-
-def launch(player: Any, net: Network, first: int,
-           settings: Optional[dict[str, str]] = None) -> contextlib.AbstractContextManager[Any]:
-    if player.name == FLOOR:
-        for pid in net.pids:
-            run([*network.enter(pid), "sh", "-c", WIDE_SOCKETS])
-        return network.by_tcp(player, net, "kernels", "kernels.c", "team_tcp.c")
-    if player.name == OURS:
-        return network.by_pvm(player, net, program_of(player), first, settings)
-    return network.by_mpi(player, net, program_of(player), first)
-
-
-Runner = Callable[[str, int, int], dict[str, float]]
-
-
-@contextlib.contextmanager
-def runner(player: Any, layout: Layout, more: Optional[dict[str, str]] = None) -> Iterator[Runner]:
-    """Sets up the hosts, and yields a function as figures(). Its programs get |more| variables."""
-    with contextlib.ExitStack() as stack:
-        watched = []
-        if layout.hosts == 1:
-            command, environment = stack.enter_context(one_host(player, layout))
-        else:
-            net = Network(stack, layout.hosts, player, layout.links)
-            command, environment = stack.enter_context(
-                launch(player, net, max(layout.hosts - layout.tasks, 0), layout.settings))
-            watched = [str(net.pids[0])]
-        environment.update(network.with_cipher(player) if player.name == FLOOR else more or {})
-
-        def run_kernel(kernel: str, ms: int, steps: int) -> dict[str, float]:
-            words = [kernel, str(layout.tasks), str(ms), str(steps), *watched]
-            found: dict[str, float] = values(run([*command, *words], env=environment))
-            if layout.links.trip_ms:
-                found["trips"] = found["us"] / 1000 / layout.links.trip_ms
-            return found if watched else {"us": found["us"]}
-
-        yield run_kernel
-
-
-def figures(player: Any, kernel: str, layout: Layout, ms: int, steps: int) -> dict[str, float]:
-    """Runs a kernel for about |ms| and at least |steps|. kernels.c explains the figures."""
-    with runner(player, layout) as run_kernel:
-        return run_kernel(kernel, ms, steps)
-
-
-def parts(key: str) -> tuple[str, Layout]:
+def parts(key: str) -> tuple[Kernel, Layout]:
     kernel, place = key.split("@")
-    return kernel, {**LAYOUTS, **OTHER_LAYOUTS}[place]
+    return KERNELS[kernel], LAYOUTS[place]
+
+
+def title_of(key: str) -> str:
+    kernel, layout = parts(key)
+    return f"{layout.title}: {kernel.title}"
 
 
 def absent(measure: Measure) -> Optional[str]:
-    """Returns the reason why this machine cannot have the measure's hosts, or None."""
+    """Returns the reason why this machine cannot run the measure, or None."""
     _, layout = parts(measure.key)
+    if layout.has_callgrind and not shutil.which("valgrind"):
+        return "no valgrind"
     return network.absent(layout.links) if layout.hosts > 1 else None
 
 
-def is_large(kernel: str, layout: Layout) -> bool:
-    return kernel in LARGE and layout.hosts > 1 and layout.links == Links()
+def burst(job: steps.Job, kernel: Kernel, scale: Scale, is_timed: bool = True) -> dict[str, float]:
+    if kernel.size >= 64 * KIB or kernel.name == "split":
+        count = warm = scale["vector_steps"]
+        warm *= 5 if job.layout.links == FAR else 1  # the daemons first measure their links
+    else:
+        warm = scale["kernel_steps"]
+        count = scale["burst_steps"] if is_timed or job.layout.links == LONG else warm
+    return job.burst(kernel, scale["kernel_ms"] if is_timed else 0, count, warm)
 
 
 def play(player: Any, measure: Measure, scale: Scale) -> dict[str, float]:
     if absent(measure):
         raise Lacking(absent(measure))
     kernel, layout = parts(measure.key)
-    steps = scale["vector_steps" if kernel.endswith("vector") else
-                  "long_steps" if layout.links == LONG else "kernel_steps"]
-    if kernel == "oldvector" and layout.links == FAR:
-        steps *= 5  # in the first steps the daemons still measure their links
-    return figures(player, kernel, layout, scale["kernel_ms"], steps)
+    layout = layout._replace(each=min(layout.each, scale["each_max"]))
+    job = player.keep(lambda: steps.job(player, layout))
+    found = burst(job, kernel, scale, "us" in measure.metrics)
+    return {**found, "mib": job.memory_mib()} if "mib" in measure.metrics else found
 
 
-def has_floor(kernel: str, layout: Layout) -> bool:
-    """Between hosts without a delay the processors may be the limit, and they pay the cipher."""
-    return kernel in FLOORED and layout.hosts > 1 and not layout.links.trip_ms
-
-
-def measure_of(kernel: str, place: str, layout: Layout, metrics: dict[str, str]) -> Measure:
-    return Measure(f"{kernel}@{place}", f"{layout.title}: {KERNELS[kernel]}", play, "", metrics,
-                   (OURS, *OPEN_MPI), floor="tcp" if has_floor(kernel, layout) else "", rounds=5)
+def measure_of(key: str, *metrics: str, who: Sequence[str] = (OURS, *OPEN_MPI),
+               **more: Any) -> Measure:
+    kernel, layout = parts(key)
+    is_timed = "us" in metrics
+    is_brief = kernel.size < MIB or layout.links == Links()
+    return Measure(key, title_of(key), play, "", {metric: UNITS[metric] for metric in metrics}, who,
+                   rounds=1, heats="thrice" if is_timed else "", stage=key.split("@")[1],
+                   has_bursts=is_timed and is_brief, **more)
 
 
 def time_measures() -> Iterator[Measure]:
-    for place, layout in LAYOUTS.items():
-        counts = {"packets": "packets", "bytes": "B"} if layout.hosts > 1 else {}
-        for kernel in KERNELS:
-            yield measure_of(kernel, place, layout, {"us": "µs", **counts})
-    yield measure_of("cg", "sessions", OTHER_LAYOUTS["sessions"], {"us": "µs"})
-    for place, names, who in (("4plain", ("vector", "oldvector"), (OURS, *OPEN_MPI)),
-                              *((place, ("oldcg", "oldtranspose", "halo", "farm"), (OURS,))
-                                for place in ("2x2", "2x2unordered"))):
-        for kernel in names:
-            yield dataclasses.replace(measure_of(kernel, place, OTHER_LAYOUTS[place], {"us": "µs"}),
-                                      who=who, floor="", is_extra=True)
+    """Between hosts without a delay the processors may be the limit, so there is a floor."""
+    for place, layout in TIMED.items():
+        counts = ("packets", "bytes") if layout.hosts > 1 else ()
+        for kernel in PROGRAMS:
+            has_floor = kernel in FLOORED and layout.hosts > 1 and not layout.links.trip_ms
+            yield measure_of(f"{kernel}@{place}", "us", *counts, floor="tcp" if has_floor else "")
+    yield measure_of("cg@sessions", "us")
+    for kernel in "vector", "oldvector":
+        yield measure_of(kernel + "@4plain", "us", is_extra=True)
+    for place, who in ("4x4open", (OURS, ORIGINAL, *OPEN_MPI)), ("4x4unordered", (OURS, *OPEN_MPI)):
+        for kernel in "oldcg", "oldtranspose", "halo", "farm":
+            yield measure_of(f"{kernel}@{place}", "us", "all_packets", who=who, is_extra=True)
 
 
-def time_goals(kernel: str, place: str, layout: Layout) -> list[Goal]:
-    title, key = f"{layout.title}: {KERNELS[kernel]}", f"{kernel}@{place}"
-    if is_large(kernel, layout):
-        return [Goal(title, key, "us", LARGE_LIMIT, (FLOOR,)),
+def time_goals(kernel: str, place: str) -> list[Goal]:
+    key, layout = f"{kernel}@{place}", LAYOUTS[place]
+    if kernel in LARGE and layout.hosts > 1 and layout.links == Links():
+        return [Goal(title_of(key), key, "us", LARGE_LIMIT, (FLOOR,)),
                 Goal("the same", key, "us", None, OPEN_MPI)]
-    limit = min(layout.limit, HALO_LIMIT) if kernel == "halo" else layout.limit
-    return [Goal(title, key, "us", limit, OPEN_MPI)]
+    limit = LIMITS[layout.links] if layout.hosts > 1 else 1
+    return [Goal(title_of(key), key, "us", min(limit, HALO_LIMIT) if kernel == "halo" else limit,
+                 OPEN_MPI)]
 
 
 TIMES = Topic("kernels", "Whole programs: the time of a step", list(time_measures()), [
-    *(goal for place, layout in LAYOUTS.items() for kernel in KERNELS
-      for goal in time_goals(kernel, place, layout)),
+    *(goal for place in TIMED for kernel in PROGRAMS for goal in time_goals(kernel, place)),
     Goal("4 tasks in two sessions: conjugate gradients", "cg@sessions", "us", None, OPEN_MPI)])
 
 PACKETS = Topic("packets", "Whole programs: a step at the busiest of 8 hosts", (
-    measure_of("barrier", "apart", OTHER_LAYOUTS["apart"], {"watched": "packets of the master"}),
-    measure_of("barrier", "long", OTHER_LAYOUTS["long"], {"trips": "round trips"}),
+    measure_of("barrier@apart", "us", "watched"), measure_of("barrier@long", "hops"),
 ), (
-    *(Goal(KERNELS[kernel], kernel + "@8", "packets", limit, OPEN_MPI, "packets")
+    *(Goal(KERNELS[kernel].title, kernel + "@8", "packets", limit, OPEN_MPI, "packets")
       for kernel, limit in (("barrier", 1), ("halobarrier", None), ("oldsum", None), ("sum", 1),
                             ("oldcg", None), ("cg", 1))),
-    *(Goal(KERNELS[kernel], kernel + "@8", "bytes", 1.05, OPEN_MPI, "B")
+    *(Goal(KERNELS[kernel].title, kernel + "@8", "bytes", 1.05, OPEN_MPI, "B")
       for kernel in ("vector", "oldtranspose", "transpose")),
-    Goal(KERNELS["oldvector"] + ", at 100 Mbit/s", "oldvector@8slow", "bytes", 0.75, OPEN_MPI, "B"),
+    Goal(title_of("oldvector@8slow"), "oldvector@8slow", "bytes", 0.75, OPEN_MPI, "B"),
     Goal("barrier of 2 hosts, at a master without a member", "barrier@apart", "watched", 0.01,
          unit="packets"),
-    Goal("barrier of 2 hosts, 100 ms there and back", "barrier@long", "trips", 1,
-         unit="round trips"),
-    Goal("the same", "barrier@long", "trips", None, OPEN_MPI, "round trips"),
+    Goal("barrier of 2 hosts, 50 ms apart", "barrier@long", "hops", 2, unit="hops"),
+    Goal("the same", "barrier@long", "hops", None, OPEN_MPI, "hops"),
+))
+
+# By measure: its count, and the limit in that unit.
+COUNTS: dict[str, tuple[str, Optional[float]]] = {
+    "relay@1x2counted": ("instructions", 1000),
+    "sum24@4x16counted": ("all_packets", 20),
+    "sum16k@4x16counted": ("bytes", None),
+    "alltoall@4x16counted": ("all_packets", 40),
+    "broadcast@4x16counted": ("bytes", 800 * KIB),
+    "alltoall64k@4x16counted": ("mib", 1000),
+    "sum24@4x16long": ("hops", 2.4),
+    "alltoall@4x16long": ("hops", None),
+    "split@4x16long": ("hops", 10),
+    "reduce@4x16tree": ("bytes", 900 * KIB),
+    "sum@8x32": ("all_packets", 50),
+    "swap@2x8slow": ("bytes", 1.08 * 8 * MIB)}
+COUNT_LIMIT = 1.5  # over the better MPI, for a count without a limit of its own
+TEAM_TIMES = [f"{kernel}@{place}" for place in ("4x4", "4x16")
+              for kernel in ("cg", "halo", "transpose", "vector")]
+
+
+def count_goals(key: str, metric: str, limit: Optional[float]) -> Iterator[Goal]:
+    yield Goal(title_of(key), key, metric, None if limit else COUNT_LIMIT, MPIS, UNITS[metric])
+    if limit:
+        yield Goal("the same", key, metric, limit, unit=UNITS[metric])
+
+
+CORES = Topic("cores", "Hosts with many cores: 4x16 is a team on 4 hosts with 16 tasks each", (
+    measure_of("ping@1x2", "us", who=(OURS, *MPIS)),
+    *(measure_of(key, "us") for key in TEAM_TIMES),
+    *(measure_of(key, metric, who=(OURS, *MPIS) if parts(key)[1].is_team else EVERYONE)
+      for key, (metric, _) in COUNTS.items()),
+), (
+    Goal(title_of("ping@1x2"), "ping@1x2", "us", 0.9, MPIS),
+    *(Goal(title_of(key), key, "us", None, OPEN_MPI) for key in TEAM_TIMES),
+    *(goal for key, count in COUNTS.items() for goal in count_goals(key, *count)),
+    Goal(title_of("reduce@4x16tree"), "reduce@4x16tree", "bytes", None, (ORIGINAL,), "B"),
 ))

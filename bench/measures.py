@@ -29,7 +29,8 @@ SCALE: dict[str, tuple[Any, Any]] = {
     "full": (1, 0), "kills": (8, 4), "dead_afters": ("5,1", "4"), "dead_after": (5, 3),
     "short_lease": (2, 20), "variants": ("", "alone"), "nap_ms": (3000, 10),
     "faults": ("SECONDS=40", "COUNT=1 FAULTS=kill"), "many_tasks": (256, 48),
-    "watch_s": (5, 0.1), "kernel_ms": (250, 0), "kernel_steps": (40, 2), "long_steps": (20, 2),
+    "watch_s": (5, 0.1), "kernel_ms": (20, 0), "kernel_steps": (40, 2), "burst_steps": (10, 2),
+    "bursts": (7, 1), "each_max": (32, 2),
     "vector_steps": (3, 1), "run_jobs": (4000, 40), "pipe_mb": (200, 2), "line_ms": (3000, 50),
     "hosts_few": (25, 3), "hosts_most": (250, 4),
     "pool_calls": (1000, 10), "pool_mib": (32, 1),
@@ -187,8 +188,6 @@ COLLECTIVES = Topic("collectives", "Collectives (2 tasks are bound to a core eac
               {metric: title + ", µs" for metric, title in MOVING.items()}, (OURS, *MPIS),
               heats="thrice" if count == 2 else "", feels_distance=count == 2)
       for count in (2, 16)),
-    *(Measure(key + "8", title + " of 64 on 8 local hosts", "eight", key + " n={members} ms={ms}",
-              US, (OURS, *MPIS), is_extra=True) for key, title in SYNCHRONISING.items()),
 ), (
     *(Goal(f"{title}, {count} tasks", f"both{count}", key, limit, peers)
       for key, title in SYNCHRONISING.items() for count, (_, peers, limit) in GROUPS.items()),
@@ -322,8 +321,8 @@ FLOORS = Topic("floors", "Floors", [
         ("udp", "UDP on loopback, 8 B one way", "udp 8"))
 ], ())
 
-TOPICS = (NETPIPE, MESSAGES, WAITING, NETWORK, COLLECTIVES, kernels.TIMES, kernels.PACKETS, SPAWN,
-          GROWTH, many_hosts.TOPIC, FAULTS, recovery.TOPIC, POOLS, folders.TOPIC, LOOPBACK, OLD,
-          FLOORS)
+TOPICS = (NETPIPE, MESSAGES, WAITING, NETWORK, COLLECTIVES, kernels.TIMES, kernels.PACKETS,
+          kernels.CORES, SPAWN, GROWTH, many_hosts.TOPIC, FAULTS, recovery.TOPIC, POOLS,
+          folders.TOPIC, LOOPBACK, OLD, FLOORS)
 MEASURES = [measure for topic in TOPICS for measure in topic.measures]
 GOALS = [goal for topic in TOPICS for goal in topic.goals]

@@ -154,7 +154,10 @@ Launch = Iterator[tuple[list[str], dict[str, str]]]
 @contextlib.contextmanager
 def by_pvm(player: Any, network: Network, program: str, first: int = 0,
            settings: Optional[dict[str, str]] = None) -> Launch:
-    with pvmtest.Machine(player.build, settings, wrap=enter(network.pids[0])) as machine:
+    name = "h0"
+    if player.name != OURS:  # the original looks its name up, and needs to find its group server
+        name, settings = network.addresses[0], {"PVM_ROOT": "/usr/lib/pvm3", "PVM_PATH": "/usr/bin"}
+    with pvmtest.Machine(player.build, settings, name, wrap=enter(network.pids[0])) as machine:
         machine.env["PVM_RSH"] = network.remote_shell(machine.tmp)
         machine.env["PVM_CARRY"] = "0"  # that shell bypasses the network
         keep_in_session(player, machine)
@@ -167,11 +170,20 @@ def by_pvm(player: Any, network: Network, program: str, first: int = 0,
 
 
 @contextlib.contextmanager
-def by_mpi(player: Any, network: Network, program: str, first: int = 0) -> Launch:
-    settings = {"plm_rsh_agent": network.remote_shell(player.work), "plm_rsh_no_tree_spawn": "1",
-                "pml": "ob1", "btl": "tcp,self", "rtc": "^hwloc"}
+def by_mpi(player: Any, network: Network, program: str, first: int = 0, each: int = 1) -> Launch:
+    """MPICH uses TCP also inside a host, since its UCX would find that all share their memory."""
+    shell, addresses = network.remote_shell(player.work), network.addresses[first:]
+    places = [",".join(f"{address}:{each}" for address in addresses), "-np",
+              str(each * len(addresses)), program]
+    if player.name not in OPEN_MPI:
+        yield ([*enter(network.pids[0]), player.launcher, "-launcher", "rsh", "-launcher-exec",
+                shell, "-localhost", network.addresses[0], "-hosts", *places],
+               {**ENVIRONMENT, "UCX_TLS": "tcp,self", "UCX_NET_DEVICES": "eth0"})
+        return
+    settings = {"plm_rsh_agent": shell, "plm_rsh_no_tree_spawn": "1",
+                "pml": "ob1", "btl": "tcp,self" + ",vader" * (each > 1), "rtc": "^hwloc"}
     yield ([*enter(network.pids[0]), player.launcher, *player.arguments, *player.yielding,
-            "--bind-to", "none", "-H", ",".join(network.addresses[first:]), program],
+            "--bind-to", "none", "-H", *places],
            {**ENVIRONMENT, "TMPDIR": str(player.work), **one_session(player),
             **{"OMPI_MCA_" + name: value for name, value in settings.items()}})
 

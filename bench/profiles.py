@@ -43,7 +43,7 @@ CASES = {
 USUAL = list(CASES)
 CASES.update({measure.key: Case(measure.key, "us", {"kernel_ms": 2000},
                                 peer=FLOOR if measure.floor else OPEN_MPI[0])
-              for measure in kernels.TIMES.measures})
+              for measure in (*kernels.TIMES.measures, *kernels.CORES.measures)})
 PROGRAMS = "floor_tasks,growth,kernels,network,pvmd,spawner,tcp"
 OUR_CODE = "our other code"
 # A sample "function (file)" counts for the first column that matches.
@@ -64,8 +64,9 @@ def play(build: pathlib.Path, title: str, who: str) -> None:
     measure = next(one for one in measures.MEASURES if one.key == case.key)
     with tempfile.TemporaryDirectory(prefix="pvmbench-") as work:
         player = next(p for p in contestants.make(build, pathlib.Path(work)) if p.name == who)
-        player.play(dataclasses.replace(measure, metrics={case.metric: ""}),
-                    {**measures.FULL, **case.scale})
+        with player.keeping:
+            player.play(dataclasses.replace(measure, metrics={case.metric: ""}),
+                        {**measures.FULL, **case.scale})
 
 
 def record(build: pathlib.Path, title: str, who: str) -> list[str]:

@@ -7,10 +7,12 @@
 #ifndef BENCH_TEAM_H
 #define BENCH_TEAM_H
 
-enum { TEAM_ANY = -1, TEAM_NOBODY = -2, TEAM_MAX = 64 };
+enum { TEAM_ANY = -1, TEAM_NOBODY = -2, TEAM_MAX = 256 };
 
-/* Becomes one of |size| tasks and returns its rank. The user has started rank 0. */
-int team_open(int argc, char **argv, int size);
+/* Becomes one of |size| tasks and returns its rank. |each| consecutive ranks share a host. */
+int team_open(int argc, char **argv, int size, int each);
+/* Lets the library work for a moment while the program does nothing. */
+void team_idle(void);
 void team_close(void);
 
 void team_send(int to, int tag, double *items, int count);
@@ -31,10 +33,12 @@ void team_barrier(void);
 void team_sum(double *items, int count);
 /* Part i of |out| goes to rank i, and part i of |in| comes from it. A part has |count| items. */
 void team_all_to_all(double *in, double *out, int count);
-
-/* The last two with the calls that PVM 3.4 has, and with their counterparts in MPI: a reduction
- * and a broadcast; a message to each task. All other calls here are of PVM 3.4 anyway. */
-void team_sum_by_root(double *items, int count);
+/* The same by a message to each task, as with PVM 3.4. */
 void team_all_to_all_by_sends(double *in, double *out, int count);
+/* Rank 0 is the root of these two. */
+void team_reduce(double *items, int count);
+void team_broadcast(double *items, int count);
+/* Forms a group of the even ranks and one of the odd ranks. Returns the rank there. */
+int team_split(void);
 
 #endif

@@ -5,19 +5,27 @@
 /* The linters also run where MPI is not installed. */
 #if __has_include(<mpi.h>)
 #include <mpi.h>
+#include <stddef.h>
 
 enum { TAG_HALO = 100, TAG_PARTS };
 
 static int rank, ranks;
 
-int team_open(int argc, char **argv, int size)
+int team_open(int argc, char **argv, int size, int each)
 {
+    (void)each;
     MPI_Init(&argc, &argv);
     MPI_Comm_rank(MPI_COMM_WORLD, &rank);
     MPI_Comm_size(MPI_COMM_WORLD, &ranks);
     if (ranks != size)
         MPI_Abort(MPI_COMM_WORLD, 1);
     return rank;
+}
+
+void team_idle(void)
+{
+    int has_come;
+    MPI_Iprobe(rank, TAG_PARTS, MPI_COMM_WORLD, &has_come, MPI_STATUS_IGNORE);
 }
 
 void team_close(void)
@@ -60,11 +68,24 @@ void team_sum(double *items, int count)
     MPI_Allreduce(MPI_IN_PLACE, items, count, MPI_DOUBLE, MPI_SUM, MPI_COMM_WORLD);
 }
 
-void team_sum_by_root(double *items, int count)
+void team_reduce(double *items, int count)
 {
     MPI_Reduce(rank == 0 ? MPI_IN_PLACE : items, items, count, MPI_DOUBLE, MPI_SUM, 0,
                MPI_COMM_WORLD);
+}
+
+void team_broadcast(double *items, int count)
+{
     MPI_Bcast(items, count, MPI_DOUBLE, 0, MPI_COMM_WORLD);
+}
+
+int team_split(void)
+{
+    MPI_Comm half;
+    int place;
+    MPI_Comm_split(MPI_COMM_WORLD, rank % 2, rank, &half);
+    MPI_Comm_rank(half, &place);
+    return place;
 }
 
 void team_all_to_all(double *in, double *out, int count)

@@ -1,20 +1,25 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Implements team.h with PVM: the default encoding, a group that stays open, and no options. The
- * tasks go to the hosts in turn, beginning with that of rank 0.
+ * Implements team.h with PVM, without options. With BENCH_TEAM it is a team, as docs/mpi.md teaches.
+ * A task that the user starts spawns the others, from its own host on, and they follow the book of
+ * PVM 3.4: the default encoding, and a group that stays open.
  */
 #include "team.h"
 
-#include <pvmall.h>
+#include "timing.h"
+
+#include <pvmcoll.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum { TAG_HALO = 100, TAG_SUM, TAG_RESULT, TAG_PARTS };
 
-static char group[16]; /* its own in each run, since members of the last may still be leaving */
+static char group[16] = "world";
 static int tids[TEAM_MAX];
 static int rank, ranks;
+static bool is_team;
 
 /* The library has printed the cause. */
 static int must(int result)
@@ -24,7 +29,8 @@ static int must(int result)
     return result;
 }
 
-static void start_others(char **argv)
+/* The tasks of a host join before the next are spawned, and so get consecutive ranks. */
+static void start_others(char **argv, int each)
 {
     struct pvmhostinfo *hosts;
     int count, kinds, own = 0;
@@ -33,30 +39,41 @@ static void start_others(char **argv)
         own++;
     for (int i = 1; i < ranks; i++) {
         int tid;
-        must(pvm_spawn(argv[0], argv + 1, PvmTaskHost, hosts[(own + i) % count].hi_name, 1, &tid));
+        while (i % each == 0 && must(pvm_gsize(group)) < i)
+            sleep_us(1000);
+        char *const host = hosts[(own + i / each) % count].hi_name;
+        must(pvm_spawn(argv[0], argv + 1, PvmTaskHost, host, 1, &tid));
         must(tid);
     }
 }
 
-int team_open(int argc, char **argv, int size)
+int team_open(int argc, char **argv, int size, int each)
 {
     (void)argc;
     ranks = size;
     const int parent = pvm_parent();
-    snprintf(group, sizeof(group), "%x", (unsigned)(parent < 0 ? pvm_mytid() : parent));
-    rank = must(pvm_joingroup(group));
-    if (rank == 0)
-        start_others(argv);
+    is_team = getenv("BENCH_TEAM") != NULL;
+    if (!is_team) /* members of the last run may still be leaving their group */
+        snprintf(group, sizeof(group), "%x", (unsigned)(parent < 0 ? pvm_mytid() : parent));
+    rank = must(is_team ? pvm_recover(group, size, NULL) : pvm_joingroup(group));
+    if (rank == 0 && !is_team)
+        start_others(argv, each);
     team_barrier();
     for (int i = 0; i < ranks; i++)
         tids[i] = must(pvm_gettid(group, i));
     return rank;
 }
 
+void team_idle(void)
+{
+    must(pvm_probe(tids[rank], TAG_PARTS));
+}
+
 void team_close(void)
 {
     team_barrier();
-    must(pvm_lvgroup(group));
+    if (!is_team)
+        must(pvm_lvgroup(group));
     pvm_exit();
 }
 
@@ -68,12 +85,20 @@ static void pack(double *items, int count)
 
 void team_send(int to, int tag, double *items, int count)
 {
+    if (is_team) {
+        must(pvm_psend(tids[to], tag, items, count, PVM_DOUBLE));
+        return;
+    }
     pack(items, count);
     must(pvm_send(tids[to], tag));
 }
 
 int team_receive(int from, int tag, double *items, int count)
 {
+    if (is_team && from != TEAM_ANY) {
+        must(pvm_precv(tids[from], tag, items, count, PVM_DOUBLE, NULL, NULL, NULL));
+        return from;
+    }
     const int buffer = must(pvm_recv(from == TEAM_ANY ? -1 : tids[from], tag));
     must(pvm_upkdouble(items, count, 1));
     if (from != TEAM_ANY)
@@ -107,10 +132,24 @@ void team_sum(double *items, int count)
     must(pvm_allreduce(PvmSum, items, count, PVM_DOUBLE, TAG_SUM, group));
 }
 
-void team_sum_by_root(double *items, int count)
+void team_reduce(double *items, int count)
 {
     must(pvm_reduce(PvmSum, items, count, PVM_DOUBLE, TAG_SUM, group, 0));
-    if (rank == 0) {
+}
+
+int team_split(void)
+{
+    static int number;
+    char half[64];
+    snprintf(half, sizeof(half), "half%d", number++);
+    return must(pvm_split(group, rank % 2, rank, half));
+}
+
+void team_broadcast(double *items, int count)
+{
+    if (is_team) {
+        must(pvm_broadcast(items, count, PVM_DOUBLE, TAG_RESULT, group, 0));
+    } else if (rank == 0) {
         pack(items, count);
         must(pvm_bcast(group, TAG_RESULT));
     } else {

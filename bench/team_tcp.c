@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The floor of the kernels: team.h on the bare connections of world_tcp.c, without conversion. It
- * has no TEAM_ANY, its number of tasks is a power of two, and a message must fit into a socket.
+ * has no TEAM_ANY and no split, its number of tasks is a power of two, and a message must fit into a
+ * socket.
  */
 #include "team.h"
 
@@ -15,10 +16,15 @@ enum { RECORD_ITEMS = RECORD_PAYLOAD_MAX / sizeof(double) };
 
 static int rank, ranks;
 
-int team_open(int argc, char **argv, int size)
+int team_open(int argc, char **argv, int size, int each)
 {
+    (void)each;
     ranks = size;
     return rank = world_open(argc, argv, size, "mesh", 0);
+}
+
+void team_idle(void)
+{
 }
 
 void team_close(void)
@@ -94,17 +100,25 @@ void team_sum(double *items, int count)
     }
 }
 
-void team_sum_by_root(double *items, int count)
+void team_reduce(double *items, int count)
 {
-    if (rank != 0) {
+    if (rank != 0)
         team_send(0, 0, items, count);
-        team_receive(0, 0, items, count);
-        return;
-    }
-    for (int from = 1; from < ranks; from++)
+    for (int from = 1; rank == 0 && from < ranks; from++)
         receive_and_add(from, items, count);
-    for (int to = 1; to < ranks; to++)
+}
+
+void team_broadcast(double *items, int count)
+{
+    if (rank != 0)
+        team_receive(0, 0, items, count);
+    for (int to = 1; rank == 0 && to < ranks; to++)
         team_send(to, 0, items, count);
+}
+
+int team_split(void)
+{
+    abort();
 }
 
 void team_all_to_all(double *in, double *out, int count)

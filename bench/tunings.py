@@ -20,6 +20,7 @@ import goals
 import kernels
 import network
 import report
+import steps
 import pvmtest  # type: ignore  # contestants has put it on the path
 
 # By source: {tuning: (a text that the source has once, what OFF makes of it, and so on)}.
@@ -109,8 +110,8 @@ def play(player: Any, row: Row, is_on: bool, is_quick: bool) -> dict[str, float]
     ms = 1 if is_quick else row.ms
     if "@" in row.words:
         kernel, layout = kernels.parts(row.words)
-        with kernels.runner(player, layout, more) as run_kernel:
-            return run_kernel(kernel, ms, 1)
+        with steps.job(player, layout, more) as job:
+            return job.burst(kernel, ms, 1, 2)
     words = f"{row.words} n=2 pin=spread ms={ms} warm={ms}".split()
     player.more = more
     with player.machine() as machine:

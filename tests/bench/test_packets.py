@@ -14,7 +14,8 @@ import pytest
 import contestants
 import kernels
 import network
-from goals import MIB, OURS
+import steps as stepping
+from goals import KIB, MIB, OURS
 
 pytestmark = pytest.mark.seconds(10)
 
@@ -34,8 +35,17 @@ CASES = (
     ("vector@8", 4, "bytes", HEADERS * 2 * 7 / 8 * MIB, "a sum of 1 MiB moves 1.75 MiB a host"),
     ("transpose@8", 40, "bytes", HEADERS * 7 * 8192, "in a transpose a host moves only its parts"),
     ("barrier@apart", 300, "watched", 0, "a barrier has none at a master without a member"),
+    ("lateswap@apart", 1, "bytes", HEADERS * 8 * MIB, "a late receiver gets no byte twice"),
+    ("swap@2x8slow", 2, "bytes", HEADERS * 8 * MIB, "no byte crosses a full link twice"),
+    ("sum24@4x16", 60, "packets", 2 * 2, "a team's short sum has 2 messages a host"),
+    ("alltoall@4x16", 60, "packets", 2 * (2 + 3), "its short alltoall has 5"),
+    ("sum16k@4x16", 20, "bytes", HEADERS * 32 * KIB, "its sum of 16 KiB leaves a host twice"),
+    ("broadcast@4x16", 4, "bytes", HEADERS * 3 * 256 * KIB, "a broadcast goes once to each host"),
+    ("reduce@4x16tree", 4, "bytes", HEADERS * 3 * 256 * KIB, "a tree has one part of each host"),
+    ("sum@8x32", 40, "packets", 2 * ROUNDS, "a sum of 256 tasks has 3 messages a host"),
 )
-LEFT_TO_CHECK_ALL = "cg@8", "oldcg@8", "halobarrier@8", "transpose@8"
+LEFT_TO_CHECK_ALL = ("cg@8", "oldcg@8", "halobarrier@8", "transpose@8", "sum@8", "swap@2x8slow",
+                     "reduce@4x16tree", "sum@8x32")
 
 
 @pytest.fixture(scope="module")
@@ -45,11 +55,11 @@ def run_kernel(build, tmp_path_factory, request):
         pytest.skip("ip is not installed (Debian: iproute2)")
     if not (build.lib / "libpvm3seal.so").exists():
         pytest.skip("built without direct routes")
-    if network.absent():
+    if network.absent(request.param.links):
         pytest.skip("no user namespaces with veth")
     player = contestants.Ours(OURS, tmp_path_factory.mktemp("bench"), build)
-    with kernels.runner(player, request.param) as run:
-        yield run
+    with stepping.job(player, request.param) as job:
+        yield job.burst
 
 
 @pytest.mark.parametrize("run_kernel, kernel, steps, name, limit", [
@@ -57,7 +67,7 @@ def run_kernel(build, tmp_path_factory, request):
                  marks=pytest.mark.full if key in LEFT_TO_CHECK_ALL else ())
     for key, *case, point in CASES], indirect=["run_kernel"], scope="module")
 def test_count(run_kernel, kernel, steps, name, limit):
-    found = run_kernel(kernel, 0, steps)
+    found = run_kernel(kernel, 0, steps, max(steps // 2, 2))
     others = PACKETS_PER_S * found["us"] / 1e6 + PACKETS_AT_THE_ENDS / steps
     assert found[name] <= limit + others * (PACKET_BYTES if name == "bytes" else 1)
     if name == "packets":
