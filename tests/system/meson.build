@@ -65,6 +65,7 @@ if is_variable('pvm3_dep')
                   'faults/ends', 'faults/injection', 'faults/patient', 'hosts/rounds',
                   'hosts/scale', 'launch/travel', 'messages/across', 'messages/backlog',
                   'messages/big', 'messages/direct', 'messages/direct_calls',
+                  'messages/direct_late',
                   'messages/direct_often', 'messages/echoes', 'messages/idle', 'messages/lent',
                   'messages/local_route', 'messages/mailbox_size', 'messages/no_descriptors',
                   'messages/short_tasks', 'messages/soak', 'messages/spawn_many', 'releases/mixed',

@@ -76,6 +76,13 @@ def test_sleeper_does_not_hold_up_the_sender(vm):
     pvmtest.figure("sleeper_ms", int(re.search(r"ms (\d+)", outcome.out)[1]))
 
 
+@pytest.mark.parametrize("end, seal", [("computes", "encrypt"), ("leaves", "encrypt"),
+                                       ("killed", "encrypt"), ("computes", "off")])
+def test_a_late_receiver_gets_a_long_message_whole(vm, end, seal):
+    vm.env.update(PVM_SEAL=seal)
+    play(vm, "direct_late", end, {})
+
+
 @pytest.mark.parametrize("case, numbers", [("lands", {}), ("relayed", {"added": (5, 999)})])
 def test_relay_drops_connections_in_the_middle_of_messages(vm, case, numbers):
     vm.env.update(CUT_BYTES="6000000", LD_PRELOAD=str(vm.build.helpers / "libcutter.so"))
