@@ -14,6 +14,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* Older releases lack these, and run the other kernels. */
+#pragma weak pvm_broadcast
+#pragma weak pvm_split
+
 enum { TAG_HALO = 100, TAG_SUM, TAG_RESULT, TAG_PARTS };
 
 static char group[16] = "world";
