@@ -32,7 +32,7 @@ if have_os
     'files/carry_over.c', 'files/failed_files.c', 'files/folder_modes.c',
     'files/named_code.c', 'files/rollback.c', 'files/scratch.c', 'files/sender.c',
     'worker/grants.c', 'worker/guard.c', 'worker/job_processes.c', 'worker/job_program.c',
-    'worker/named_paths.c', 'worker/reattach.c', 'worker/share.c',
+    'worker/job_folder.c', 'worker/named_paths.c', 'worker/reattach.c', 'worker/share.c',
     'worker/probe.c', 'worker/slot.c', 'worker/starter.c', 'worker/stdin_pipe.c',
     'worker/time_limit.c', 'worker/way_out.c', 'worker/worker.c', 'worker/workplace.c',
     'copies/agent.c', 'copies/arrivals.c', 'copies/entry.c', 'copies/fleet.c', 'copies/hold.c',

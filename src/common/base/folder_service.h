@@ -44,6 +44,7 @@
 #define FOLDER_VARIABLE "PVMFOLDER" /* struct folder_address; "" = none */
 /* For the entry alone. */
 #define FOLDER_ENTRY "PVMFOLDERENTRY"     /* the task's debugger, or "" */
+#define FOLDER_PROGRAM "PVMFOLDERPROGRAM" /* the path of its program or script on the origin */
 #define FOLDER_HIDDEN "PVMFOLDERHIDDEN_"  /* before each of the task's variables for the loader */
 #define FOLDER_WATCHED "PVMFOLDERWATCHED" /* the task tells its launcher when it has written */
 #define FOLDER_BROUGHT_PREFIX "PVM_BROUGHT_" /* python/pvm/_worker/_origin.py */

@@ -23,7 +23,8 @@ extern char **environ;
 enum { EXIT_NOT_STARTED = 127 };
 
 struct entry {
-    const char *value; /* of FOLDER_VARIABLE */
+    const char *value;   /* of FOLDER_VARIABLE */
+    const char *program; /* of FOLDER_PROGRAM; may be NULL */
     struct folder_address address;
     char real[PATH_BYTES]; /* the top of the task's folder */
     const char *seen;      /* the same, as the task sees it */
@@ -112,25 +113,20 @@ static uint64_t digest_of(const char *path)
     return stat(path, &status) == 0 ? inventory_digest(path, &status) : 0;
 }
 
-/* Writes the path that a program in the cache has on its origin, or else |path| itself. */
-static const char *find_original(const char *path, char original[PATH_BYTES])
+/* True if the daemon has provided |word| for the user's file FOLDER_PROGRAM. */
+static bool is_provided(const struct entry *entry, const char *word)
 {
-    static struct program program;
-    struct strbuf description = {0};
-    path_format(original, "%.*s../description", (int)(program_last_name(path) - path), path);
-    const bool is_described = program_is_copy(path) && read_file(original, &description) == 0 &&
-                              program_read(&program, description.text, description.length);
-    str_copy(original, PATH_BYTES, is_described ? program.files[0].name : path);
-    strbuf_fini(&description);
-    return original;
+    return entry->program && (program_is_copy(word) || str_equal(word, entry->program)) &&
+           str_equal(program_last_name(word), program_last_name(entry->program));
 }
 
 /* The daemon has chosen a file before there was a copy. But a program looks for data beside itself,
  * so an equal file of the copy takes its place. A node may not see the chosen one at all. */
 static void choose_file(const struct entry *entry, char **word)
 {
-    char original[PATH_BYTES], path[PATH_BYTES];
-    const char *rest = folder_address_rest(entry->value, find_original(*word, original));
+    char path[PATH_BYTES];
+    const char *rest = folder_address_rest(entry->value,
+                                           is_provided(entry, *word) ? entry->program : *word);
     if (!rest || access(path_format(path, "%s%s", entry->real, rest), F_OK) < 0)
         return;
     if (!path_lies_in(*word, entry->real) && access(*word, F_OK) == 0 &&
@@ -203,6 +199,7 @@ static void move_variables(const struct entry *entry)
 static void set_variables(const struct entry *entry)
 {
     unsetenv(FOLDER_WATCHED);
+    unsetenv(FOLDER_PROGRAM);
     reveal_variables();
     if (!entry->address.has_same_path)
         move_variables(entry);
@@ -218,7 +215,7 @@ static void prepare_task(struct entry *entry, char **command)
 {
     entry->seen = entry->address.has_same_path ? same_path_pwd(&entry->address.names) : entry->real;
     for (char **word = command; *word; word++)
-        if (word == command || program_is_copy(*word))
+        if (word == command || is_provided(entry, *word))
             choose_file(entry, word);
     set_variables(entry);
     enter_folder(entry);
@@ -232,6 +229,7 @@ int entry_main(char **argv)
     char *debugger = getenv(FOLDER_ENTRY);
     unsetenv(FOLDER_ENTRY);
     unsetenv(FOLDER_COPY);
+    entry.program = getenv(FOLDER_PROGRAM);
     entry.value = getenv(FOLDER_VARIABLE);
     if (folder_address_parse(&entry.address, entry.value))
         find_folder(&entry, *argv);

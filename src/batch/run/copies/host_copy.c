@@ -175,6 +175,7 @@ void host_copy_take_end(struct host_copy *copy)
 static void answer_waiter(struct host_copy *copy, const struct copy_waiter *waiter)
 {
     if (!host_copy_is_open(copy) || copy->failure.length > 0) {
+        copy->has_refused |= copy->failure.length > 0 && !waiter->wish.is_watched;
         copy_wish_answer(waiter->tid, RECORD_UNFIT, 0,
                          copy->failure.length > 0
                              ? copy->failure.text

@@ -41,9 +41,10 @@ struct host_copy {
     bool is_busy;
     bool has_own_folder, is_announced;
     bool is_entered, has_unwatched;
-    bool is_closing; /* it takes no more tasks */
-    bool is_home;    /* its last recall is over, or a sync has settled its loss */
-    bool has_ended;  /* its agent */
+    bool has_refused; /* a task whose launcher does not watch it, for its |failure| */
+    bool is_closing;  /* it takes no more tasks */
+    bool is_home;     /* its last recall is over, or a sync has settled its loss */
+    bool has_ended;   /* its agent */
 };
 
 /* Adds a word to the answer, unless that has it. A |host| that is not NULL makes it a pair. */

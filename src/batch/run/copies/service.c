@@ -148,6 +148,9 @@ static void explain_failures(struct fleet *fleet, const char *hosts)
 {
     FLEET_EACH(copy, fleet)
     {
+        if (copy->place.length == 0 && copy->has_refused)
+            add_failure(fleet, "a task has not run, because %s got no copy of this folder: %s",
+                        copy->host, copy->failure.text);
         if (copy->place.length == 0)
             continue;
         if (copy->failure.length > 0)
@@ -421,7 +424,8 @@ int service_main(char **words)
     static struct service service;
     struct fleet *fleet = &service.fleet;
     char **arguments = take_options(&service, words);
-    setsid();
+    if (!service.job_address) /* a worker would take it for something that a job has detached */
+        setsid();
     unsetenv("PVMEPID");
     fleet->hub.tid = part_enrol();
     if (fleet->hub.tid < 0)

@@ -595,6 +595,7 @@ static void send_setup(const struct plan *plan, struct site *site)
         .returns_in_place = options->locator != NULL,
         .has_same_path = options->has_same_path,
         .keeps_results = !options->locator,
+        .offers_folder = options->copies_folder,
         .returns_new_files = !options->workdir &&
                              (options->copies_folder || !options->returns.length)};
     add_named_variables(plan, site, &setup.named_variables);

@@ -176,13 +176,15 @@ struct setup {
     bool keeps_copy;       /* the copy of a job outlives the worker, unless RECORD_SAFE comes */
     bool keeps_results;    /* RECORD_KEPT */
     bool has_same_path;     /* run/util/same_path.h */
+    bool offers_folder;     /* run/worker/job_folder.h */
 };
 
 /* Released workers read the setup, so the fields that protocol.c lists never change. A new one gets
  * the last row here, as X(type on the wire, member). It is 0 in the setup of an older controller.
  * An older worker passes it over; if its jobs would then be wrong, add to enum ability too. */
 #define SETUP_ADDITIONS(X)                                                                         \
-    X(u8, returns_in_place) X(u8, keeps_copy) X(u8, keeps_results) X(u8, has_same_path)
+    X(u8, returns_in_place)                                                                        \
+    X(u8, keeps_copy) X(u8, keeps_results) X(u8, has_same_path) X(u8, offers_folder)
 
 struct worker_limits {
     uint32_t slots;

@@ -30,6 +30,7 @@ enum {
     PIPE_CHUNKS_MAX = 16, /* a pipe holds at most 1 MiB */
     LINGER_ROUNDS_MAX = 6,
     DYING_US = 5 * US_PER_S, /* a killed process may have much memory to free */
+    RECALL_LOOK_US = 10 * US_PER_MS,
     LOOK_US_MAX = 100 * US_PER_MS,
     /* A host that shuts down kills jobs and worker in any order. The result of a killed job waits
      * this long, so that it is lost with the worker and does not count as a failure. */
@@ -207,6 +208,7 @@ static bool prepare_job(struct slot *slot)
     }
     way_out_check_values(place, &slot->job.values);
     collection_begin(collection);
+    job_folder_offer(&slot->folder, place, collection);
     return place->problem.length == 0 && !scratch_is_damaged(&place->scratch);
 }
 
@@ -257,6 +259,8 @@ bool slot_start(struct slot *slot, const struct binding *job, bool may_wait)
     slot->look_us = slot->pid ? NEVER : 0;
     const bool is_taken = failure ? take_failure(slot, failure, may_wait)
                                   : !place->problem.length && !place->scratch.is_damaged;
+    if (!slot->pid)
+        job_folder_recall(&slot->folder);
     if (!is_taken) {
         collection_fini(&slot->collection);
         strbuf_fini(&slot->result.reason);
@@ -456,6 +460,18 @@ static void conclude_job(struct slot *slot)
     close_pipes(slot);
     slot->place->guard->sessions[slot->job.slot - 1] = slot->session = 0;
     slot->look_us = was_killed ? now_us() + KILLED_WAIT_US : 0;
+    if (!job_folder_recall(&slot->folder))
+        gather_files(slot);
+}
+
+static void await_files_of_tasks(struct slot *slot)
+{
+    struct strbuf error = {0};
+    if (!job_folder_finish(&slot->folder, slot->place, &error)) {
+        slot->look_us = now_us() + RECALL_LOOK_US;
+        return;
+    }
+    take_file_error(slot, &error);
     gather_files(slot);
 }
 
@@ -493,7 +509,11 @@ static pid_t detached_session(const struct slot *slot)
             return 0;
     if (slot->place->setup.keeps_copy)
         return job_processes_session_with(slot->place->own[OWN_PWD]);
-    return slot->outbox->has_given_up ? 0 : job_processes_detached_session(guard);
+    if (slot->outbox->has_given_up)
+        return 0;
+    const struct strbuf *of_tasks = &slot->folder.variable;
+    const pid_t session = job_processes_detached_session(guard);
+    return session || of_tasks->length == 0 ? session : job_processes_session_with(of_tasks->text);
 }
 
 static void await_leftovers(struct slot *slot, bool has_backlog)
@@ -587,7 +607,9 @@ bool slot_advance(struct slot *slot, bool has_backlog)
     if (slot->session || (slot->look_us && slot->look_us > now_us()) ||
         scratch_is_damaged(&slot->place->scratch))
         return false;
-    if (!list_is_empty(&slot->collection.sender.files))
+    if (slot->folder.client.pid)
+        await_files_of_tasks(slot);
+    else if (!list_is_empty(&slot->collection.sender.files))
         send_files(slot);
     else if (!list_is_empty(&slot->changes.files) || slot->changes.batch.length > 0)
         send_changes(slot);

@@ -12,6 +12,7 @@
 #ifndef RUN_WORKER_SLOT_H
 #define RUN_WORKER_SLOT_H
 
+#include "run/worker/job_folder.h"
 #include "run/worker/job_processes.h"
 #include "run/files/collect.h"
 #include "run/worker/stdin_pipe.h"
@@ -47,6 +48,7 @@ struct slot {
     uint64_t oom_kills; /* the kernel's count before the job */
     struct result result;
     struct collection collection;
+    struct job_folder folder;
     struct sender changes; /* STREAM_CHANGES */
 };
 

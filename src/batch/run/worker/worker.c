@@ -21,6 +21,7 @@
 #include "os/spill.h"
 #include "run/worker/job_processes.h"
 #include "run/worker/job_program.h"
+#include "run/protocol/copy_records.h"
 #include "run/protocol/machine.h"
 #include "run/worker/share.h"
 #include "run/worker/slot.h"
@@ -331,6 +332,15 @@ static void take_adoption(struct worker *worker, int gateway)
     worker->outbox.unacknowledged_bytes = worker->reattach.retention.output_bytes;
 }
 
+static void take_wish(struct worker *worker, int tid)
+{
+    const struct copy_wish wish = copy_wish_unpack();
+    SLOTS_EACH(slot, worker)
+    if (job_folder_admit(&slot->folder, tid, wish.address_key))
+        return;
+    job_folder_refuse(&worker->place, tid);
+}
+
 static void take_messages(struct worker *worker)
 {
     struct record record;
@@ -342,6 +352,8 @@ static void take_messages(struct worker *worker)
             take_gateway_end(worker);
         } else if (tag == TAG_ADOPT) {
             take_adoption(worker, source);
+        } else if (tag == TAG_COPY_WANTED) {
+            take_wish(worker, source);
         } else if (tag == TAG_QUIT && source == worker->gateway) {
             worker->state = DISMISSED;
         } else if (tag == TAG_BATCH && source == worker->gateway) {

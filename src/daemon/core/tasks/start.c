@@ -3,6 +3,7 @@
 #include "core/tasks/start.h"
 
 #include "base/each.h"
+#include "base/folder_service.h"
 #include "base/owner.h"
 #include "core/messages/route.h"
 #include "core/state/reason.h"
@@ -31,7 +32,7 @@ static const char *const defaults[] = {("PVMTMASK=" TRACE_MASK_NONE), "PVMTRCBUF
  * and then posts that message's buffer to it again (1.17 to 2.4; libfabric's issue 11828). */
 static const char *const node_defaults[] = {"FI_OFI_RXM_EAGER_LIMIT=131072",
                                             "FI_OFI_RXM_ENABLE_PASSTHRU=1", "FI_OFI_RXM_USE_SRX=1"};
-enum { OWN_VARIABLES_MAX = ARRAY_LEN(defaults) + ARRAY_LEN(node_defaults) + 10 };
+enum { OWN_VARIABLES_MAX = ARRAY_LEN(defaults) + ARRAY_LEN(node_defaults) + 11 };
 
 const char *start_find_variable(const struct wire_texts *environment, const char *prefix)
 {
@@ -57,6 +58,16 @@ const char *start_require_text(struct node *node, const char *text)
     if (!text)
         node_fatal(node, "no memory for an environment");
     return text;
+}
+
+/* The value of FOLDER_PROGRAM, or NULL. */
+static const char *program_for_entry(const struct wire_dm_spawn *spawn)
+{
+    const char *folder = start_find_variable(&spawn->environment, FOLDER_VARIABLE "=");
+    struct program program;
+    if (!folder || !*folder || !program_read(&program, spawn->program.data, spawn->program.length))
+        return NULL;
+    return program.files[0].name;
 }
 
 static const char *const *make_environment(struct node *node, const struct wire_dm_spawn *spawn,
@@ -104,6 +115,9 @@ static const char *const *make_environment(struct node *node, const struct wire_
                 items[count++] = node_defaults[i];
         }
     }
+    const char *program = program_for_entry(spawn);
+    if (program)
+        items[count++] = arena_format(arena, FOLDER_PROGRAM "=%s", program);
     if (child->proxy)
         items[count++] = "PVMPROXIED=1";
     if (child->is_on_node && fabric)

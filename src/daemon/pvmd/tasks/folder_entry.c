@@ -77,6 +77,9 @@ int folder_entry_prepare(struct daemon *daemon, struct child_start *child,
     if (!request->environment || !request->debugger)
         return -1;
     const bool is_far = child->compute_node && pool_is_far(daemon);
-    return is_far && folder_address_rest(address, request->file) ? pass_as_argument(arena, request)
-                                                                 : 0;
+    if (is_far && folder_address_rest(address, request->file) &&
+        pass_as_argument(arena, request) < 0)
+        return -1;
+    child->argv = request->argv;
+    return 0;
 }

@@ -8,7 +8,7 @@
 
 /* The FOLDER_VARIABLE of |child|, or NULL if it has none. */
 const char *folder_entry_address(const struct child_start *child);
-/* Changes |request| and the variables of |child|, if that has an address. Returns 0, or -1 without
+/* Changes |request| and |child|, if that has an address. Returns 0, or -1 without
  * memory. */
 int folder_entry_prepare(struct daemon *daemon, struct child_start *child,
                          struct child_request *request);

@@ -160,6 +160,12 @@ static void explain_unfit(const char *path)
 
 void launch_explain_option(const char *word)
 {
+    if (str_equal(word, "--detach")) {
+        out_explain(
+            "only `pvm run` detaches; while this computer stays on, `pvm run --detach --once "
+            "--only-hosts -S : pvm -np N PROGRAM` keeps the tasks running");
+        return;
+    }
     if (usage_suggest(word))
         return;
     if (strstr(word, "host") || text_is_listed(word, "-H -S"))
