@@ -106,6 +106,9 @@ if is_variable('pvm3_dep')
                                 dependencies: [gpvm3_dep, pvm3_dep, dependency('threads'), o0])
   system_programs += executable('restarts', 'teams/restarts.c', c_args: '-D_DEFAULT_SOURCE',
                                 dependencies: [gpvm3_dep, pvm3_dep, o0])
+  system_programs += executable('command_team', 'folders/command_team.c',
+                                c_args: '-D_DEFAULT_SOURCE',
+                                dependencies: [gpvm3_dep, pvm3_dep, o0])
   system_programs += executable('team_files', 'teams/team_files.c', c_args: '-D_DEFAULT_SOURCE',
                                 dependencies: [gpvm3_dep, pvm3_dep, o0])
   system_programs += executable('team_losses', 'teams/team_losses.c', c_args: '-D_DEFAULT_SOURCE',

@@ -34,6 +34,7 @@ class Setting(types.SimpleNamespace):
     has_copy = False  # --copy
     way_out = None  # how a path leads out of a copy
     hazard = None  # as folder_drawing.py lists them
+    turn = None  # as folder_turns.py lists them
     open_names = ()  # a process here holds these files open
 
     def gets_copy(self, host):

@@ -274,8 +274,8 @@ def leave_venvs(trial, tree):
 def check_removals(trial):
     count = sum(bool(re.match(rf"{re.escape(REPLACED)}/[^/]+/removed/", name)) and entry != FOLDER
                 for name, entry in trial.got.tree.items() if name not in trial.before)
-    told = re.findall(r"jobs have removed (\d+) files?; .*\.pvm-replaced/", trial.got.said)
-    if int(told[-1] if told else 0) != count:
+    told = re.findall(r"jobs have removed (\d+) files?; .*?\.pvm-replaced/([^/]*)", trial.got.said)
+    if sum({run: int(number) for number, run in told}.values()) != count:
         raise Wrong("the number of removed files is not told", f"{count}, but it says {told}")
 
 

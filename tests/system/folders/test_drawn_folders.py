@@ -6,7 +6,8 @@ A seed draws a project, a command, the state of the folder on each host, a hazar
 after an edit: folder_drawing.py. The oracle is the same command, attached, in a twin of the
 folder and in a virtual machine that has no other host. folder_judge.py has the rules.
 
-folder_tasks.py has the cases for `pvm -np` and the executor.
+folder_tasks.py has the cases for `pvm -np` and the executor, and folder_turns.py those with late
+hosts, restarts and nodes.
 
 PVM_TEST_STATES has the states of hosts from which to draw, such as `shares`. With `pytest -s` each
 case shows its story, and the end counts the kinds of outcome."""
@@ -25,6 +26,7 @@ import pytest
 
 import fakessh
 import folder_tasks as tasks
+import folder_turns as turns
 import pvmtest
 from desk import Desk
 from folder_drawing import LONG_AGO, STATES, Case, compile_programs
@@ -120,8 +122,10 @@ class Site(User):
             tmpdir.mkdir(exist_ok=True)
             (self.witness / f"tmp-{host}").symlink_to(tmpdir)
             lines.append(f'mount --bind -o X-mount.mkdir {tmpdir} "$HOME/{tasks.COPIES}"')
-            (self.tmp / f"{host}.env").write_text("export TMPDIR=%s\nsetup=%s\n" % (
-                shlex.quote(str(tmpdir)), shlex.quote("\n".join(lines))))
+            (self.tmp / f"{host}.pool").touch()
+            (self.tmp / f"{host}.env").write_text("export TMPDIR=%s\nsetup=%s\n. %s.pool\n" % (
+                shlex.quote(str(tmpdir)), shlex.quote("\n".join(lines)), self.tmp / host))
+        self.has_nodes = False
 
     def clean_up(self):
         for disk in self.small_disk, self.host_disk:
@@ -146,12 +150,29 @@ class Site(User):
             return not missing
         pvmtest.wait_until(is_whole, "all hosts are back")
 
+    def set_nodes(self, are_on):
+        """Starts the hosts of turns.NODES anew, as login hosts or as ordinary ones."""
+        if are_on == self.has_nodes:
+            return
+        self.has_nodes = are_on
+        for host in turns.NODES:
+            (self.tmp / f"{host}.pool").write_text(turns.login_with_node(host) * are_on)
+        self.remove_hosts(*turns.NODES)
+        self.restore_hosts()
+
+    def remove_hosts(self, *hosts):
+        self.console("delete " + " ".join(hosts))
+        pvmtest.wait_until(lambda: not self.daemons().keys() & set(hosts), "the daemons end")
+
     def run_with_hazard(self, case, folder, number):
         with contextlib.ExitStack() as stack:
             stack.callback(shutil.rmtree, self.witness / "once", ignore_errors=True)
-            if case.hazard == "lost":
+            self.set_nodes(case.turn == "nodes")
+            if case.hazard == "lost" or case.turn in ("late", "restart"):
                 (self.witness / "daemon").write_text("%d\n" % self.daemons()[case.target])
                 stack.callback(self.restore_hosts)
+            if case.turn == "late":
+                self.remove_hosts(case.target)
             if case.room_bytes is not None:
                 disk = self.small_disk if case.hazard == "full here" else self.host_disk
                 stack.enter_context(filled(disk, case.room_bytes))
@@ -161,7 +182,7 @@ class Site(User):
             got.events.extend(Event("gone", name, HERE) for name, file in held.items()
                               if not is_at(file, folder / name))
             if (self.witness / "once").exists():
-                got.events.append(Event("struck", case.hazard, case.target))
+                got.events.append(Event("struck", case.hazard or case.turn, case.target))
             return got
 
 
@@ -201,7 +222,9 @@ def play_run(site, alone, case, folder, own_folders, number):
     if any(case.gets_copy(host) for what, _, host in got.events if what == "begins"):
         kinds += ["(runs with jobs in a copy)"] + ["(those with a program)"] * bool(case.layout)
     if any(what in ("struck", "cleaned") for what, _, _ in got.events):
-        kinds.append(f"(hazard met: {case.hazard})")
+        kinds.append(f"(hazard met: {case.hazard or case.turn})")
+    if case.turn and any(what == "begins" and host == case.target for what, _, host in got.events):
+        kinds.append(f"(turn met: {case.turn}, {case.way})")
     return kinds
 
 
@@ -262,3 +285,13 @@ def test_launch(build, stage, programs, way, seed):
     if way == "executor" and not (build.folder / "python/pvm/_core.abi3.so").exists():
         pytest.skip("the Python package is not built")
     play(*stage, tasks.TaskCase(way, seed, CHOSEN_STATES, programs))
+
+
+@pytest.mark.parametrize("door", ["run", "tasks"])
+@pytest.mark.parametrize("seed", sorted(pvmtest.seeds(1, 40, 500),
+                                        key=lambda seed: seed % len(turns.TURNS)))
+def test_turn(build, stage, programs, door, seed):
+    """The seeds come by their turns, so that the hosts get nodes only once."""
+    drawn = seed, CHOSEN_STATES, programs
+    play(*stage, turns.RunTurn(*drawn) if door == "run"
+         else turns.TaskTurn(build.helpers / "command_team", *drawn))

@@ -183,6 +183,25 @@ def test_copy_folder_starts_no_task_beside_an_old_daemon(machine, own, hosts):
     machine.finish(own + "0")
 
 
+@for_releases(lambda release: release.name == "4.2.0")
+def test_a_host_and_a_launcher_without_the_folder_service_keep_their_copies(vm, hosts, sides):
+    hosts.make("new")
+    hosts.make("old").at_login("unset LD_LIBRARY_PATH")
+    with open(vm.env["PVMHOSTFILE"], "r+") as file:
+        lines = file.read().rstrip()
+        file.seek(0)
+        print(lines, f"dx={sides.old.pvmd}", file=file)
+    tasks = "--copy-folder -np 3 sh -c 'cat factor >>out.$PVM_INDEX'"
+    vm.start()
+    assert "4.2.0" in vm.sh("echo 7 >factor; pvm add new old; pvm conf").out
+    vm.sh(f"unset LD_LIBRARY_PATH; pvm {tasks} && {sides.old.pvm} {tasks}; cat out.*", "7\n" * 6)
+    vm.sh(f"pvm --checkpoint saved {tasks}", status=1, err="needs PVM 4.3.0 on all hosts")
+    assert vm.sh("pvm-run --hold -S new,old </dev/null").out.split("\x1f")[1::2] == ["new", "old"]
+    done = vm.sh("pvm run --copy-folder --only-hosts -S new --once pvm spawn -old /bin/true")
+    assert "get no copy of your folder" in done.out + done.err
+    vm.halt()
+
+
 @for_releases(lambda release: release.name == "4.0.0")
 def test_seventy_members_reduce(sides, own):
     """Static old programs, new ones, and both in one group. Those of 4.0.0 shared more memory."""

@@ -1,0 +1,152 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The folder follows a task to nodes, through restarts and from a job; the requests of
+base/folder_service.h. system/folders/folder_turns.py draws whole projects for the same."""
+import os
+import shlex
+import shutil
+import signal
+import subprocess
+
+import pytest
+
+import fakessh
+import mppbed
+import pvmtest
+from computers import write
+
+pytestmark = pytest.mark.seconds(20)
+
+STORED = "$(od -An -j24 -N1 -tu1 saved/pvm.checkpoint 2>/dev/null)"
+COPIES = ".local/state/pvm/copies"
+
+
+@pytest.fixture(autouse=True)
+def north(hosts):
+    """The host north lacks the folder, and south has an old one."""
+    hosts.make("south")
+    write(fakessh.own_view(hosts.vm.home, "south", "project/factor"), "old\n")
+    hosts.vm.write("factor", "7\n")
+    return hosts.make("north")
+
+
+class Service:
+    def __init__(self, vm):
+        vm.start()
+        vm.sh("pvm add north south")
+        self.child = vm.begin("exec pvm-run --folder-service", stdin=subprocess.PIPE)
+        self.read()
+        self.places = dict(word[1:].split(":") for word in self.ask("prepare north south"))
+
+    def read(self):
+        text = b"\0"
+        while not text.endswith(b"\0\0"):
+            text += self.child.stdout.read1() or b"Eit has ended\0\0"
+        return sorted(text.decode().replace("\x1f", ":").split("\0")[1:-2])
+
+    def ask(self, request):
+        self.child.stdin.write(request.encode() + b"\0")
+        self.child.stdin.flush()
+        return self.read()
+
+    def on(self, host, line):
+        return subprocess.check_output(["sh", "-ec", line], cwd=self.places[host], text=True)
+
+
+def test_a_sync_moves_each_kind_of_change_both_ways_and_spares_open_files(vm):
+    vm.sh("mkdir -p gone/below kind ../one ../two; touch gone/below/x kind/x old; echo 1 >../one/v;"
+          "echo 2 >../two/v; ln -s ../one data")
+    service = Service(vm)
+    service.on("north", "echo n >n; ln -s n link; rm old; mkdir old; echo o >old/o; echo 1 >both")
+    service.on("south", "echo 2 >both")
+    vm.sh("echo 8 >factor; rm -r gone kind; echo k >kind; ln -sfn ../two data")
+    assert {"N:factor", "Nnorth:n"} <= set(service.ask("changes"))
+    with open(service.places["north"] + "/there", "w"), open(vm.folder / "here", "w"):
+        assert [word for word in service.ask("sync") if word[0] != "B"] == ["O:here",
+                                                                            "Onorth:there"]
+    assert service.on("south", "cat factor link old/o kind data/v; ls | grep -c ere || :"
+                      ) == "8\nn\no\nk\n2\n0\n"
+    service.on("south", "echo s >n; rm link; echo 3 >data/v")
+    service.ask("sync")
+    look = "LC_ALL=C ls; cat n both data/v"
+    assert service.on("north", look) == service.on("south", look) == vm.sh(look).out
+    assert service.ask("changes") == service.ask("end north south") == []
+    vm.sh("cat n ../two/v here there; sort both*; ! ls link", "s\n3\n1\n2\n")
+    vm.end(service.child)
+    vm.halt()
+
+
+def test_of_a_growing_file_only_the_end_comes_unless_its_beginning_differs(vm):
+    service = Service(vm)
+
+    def fetch(line):
+        service.on("north", line)
+        assert service.ask("fetch") == ["Bnorth:log"]
+
+    fetch("echo 1 >log")
+    with open(vm.folder / "log") as follower:
+        fetch("echo 2 >>log")
+        assert follower.read() == "1\n2\n"
+    fetch("seq 4 6 >log")
+    vm.sh("cat log; ! ls .pvm-replaced", "4\n5\n6\n")
+    vm.sh("seq 3 >log")
+    fetch("echo 7 >>log")
+    fetch("echo 8 >>log")
+    vm.sh("echo $(cat log log.job*)", "1 2 3 4 5 6 7 8\n")
+    vm.end(service.child)
+    vm.halt()
+
+
+@pytest.mark.faults
+@pytest.mark.parametrize("option", ["--copy-folder",
+                                    pytest.param("--same-path", marks=pytest.mark.full)])
+def test_a_restart_and_a_second_command_continue_the_files_of_a_lost_host(vm, option):
+    pvmtest.give(shutil.copy(vm.build.helpers / "command_team", vm.folder))
+    vm.write("step", """
+        [ $FIRST_STEP$STEP != 02 ] || exit 75
+        echo $(($(cat factor) * STEP)) | tee new.$PVM_INDEX >at.$PVM_INDEX.$STEP
+        mv new.$PVM_INDEX last.$PVM_INDEX
+    """)
+    line = (f"pvm {option} --restart --checkpoint saved --checkpoint-every 0 --no-local "
+            "-S north,south -np 2 ./command_team 5 '[ $STEP != \"$STOP\" ] && . ./step' series")
+    job = vm.begin("STOP=4 " + line)
+    vm.sh(f'until [ "$(echo {STORED})" = 2 ]; do sleep 0.05; done; cat at.?.1', "7\n7\n")
+    os.kill(vm.daemons()["north"], signal.SIGKILL)
+    print(vm.end(job, status=1, err="restarts from commit 2").err)
+    assert "warning: series" not in vm.sh(line, err="resumes from commit 4").err
+    vm.sh("echo $(cat series* last* at.*)",
+          "0 1 2 3 4 " * 2 + "28 28" + " 0 7 14 21 28" * 2 + "\n")
+
+
+@pytest.mark.parametrize("hidden, count", [("project", 1), ("project " + COPIES, 2)])
+def test_nodes_share_one_copy_if_they_see_its_disk(vm, hidden, count):
+    """The daemon has the folder itself, and its nodes lack that."""
+    (vm.home / COPIES).mkdir(parents=True)
+    hide = f'hostname n$$; for name in {hidden}; do mount -t tmpfs none "$HOME/$name"; done'
+    vm.env.update(mppbed.environment("far", size=2, fabric="off"), PVM_LOAD=(
+        f'f() {{ shift 2; exec {shlex.join(fakessh.in_namespaces("mu", hide))} "$@"; }}; f'))
+    vm.write("sim", '#!/bin/sh\npwd; cat "${0%/*}/factor" >out.$PVM_INDEX')
+    done = vm.sh("pvm --copy-folder -np 2 ./sim")
+    assert len(set(done.out.split())) == count and done.out.startswith(f"{vm.home}/{COPIES}/")
+    assert "no directory" not in done.err
+    vm.sh(f"cat out.*; ls ~/{COPIES}", "7\n7\n")
+
+
+def test_the_children_of_a_job_get_its_folder_on_each_host(vm):
+    vm.write("child", '#!/bin/sh\ncat "${0%/*}/factor" "$DATA/made.$1" >$1.$2; rm todo.$1.$2')
+    vm.write("master", """
+        #!/bin/sh
+        echo $1 >made.$1
+        for host in h0 north south; do pvm spawn '->' -$host ./child $1 $host; done
+    """)
+    write(fakessh.own_view(vm.home, "south", "project/child"), "#!/bin/sh\n")
+    vm.start()
+    vm.sh("touch todo.{a,b}.{h0,north,south}; pvm add south; pvm run --copy-folder --only-hosts "
+          "-S north 'DATA=$PWD PVM_EXPORT=DATA ./master {}' ::: a b")
+    vm.sh("cat a.* b.*; ls .pvm-replaced/*/removed | wc -l", "7\na\n" * 3 + "7\nb\n" * 3 + "6\n")
+    vm.halt()
+
+
+def test_the_warning_names_old_files_first_and_no_checkpoint(vm):
+    said = vm.sh("mkdir saved; touch {a..h} saved/pvm.checkpoint a.commit3;"
+                 "pvm -S south -np 2 true").err
+    assert "(factor differs, " in said and "and 4 more" in said
