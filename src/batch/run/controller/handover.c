@@ -38,7 +38,7 @@ static void warn_of_gap(const struct handover *handover, const struct job *job, 
 {
     display_say(handover->display,
                 "job %" PRIu64 " is repeated on %s without the files of its last attempt, which "
-                               "are too large or out of reach",
+                "are too large or out of reach",
                 job->binding.number, host);
 }
 

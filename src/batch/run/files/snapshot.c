@@ -26,7 +26,7 @@ struct choice {
     uint64_t new_bytes_limit; /* only smaller new files are taken */
     bool has_met_new, has_met_edit;
     struct strbuf unfinished; /* word list: the closed files that were left out as such */
-    struct stat log; /* of --log: reading that file would release the run's lock on it */
+    struct stat log;          /* of --log: reading that file would release the run's lock on it */
 };
 
 static bool is_being_written(const struct choice *choice, const char *path,

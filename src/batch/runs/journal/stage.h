@@ -23,7 +23,7 @@ struct packing {
     struct wr records;
     struct map seen;
     struct map first_names; /* for inode_first_name() */
-    size_t count; /* of the paths that were packed */
+    size_t count;           /* of the paths that were packed */
 };
 
 /* True if |path| exists, and is not as it was sent. */
