@@ -43,6 +43,7 @@ def test_an_option_among_the_inputs_is_named(vm):
     vm.sh("pvm run --dry-run echo ::: 1 --jobs=2", err="--jobs=2 stands after :::")
     vm.sh("pvm run --dry-run echo ::: -0 -1.5 -Ofast - --other", err="")
     vm.sh("pvm run --dry-run echo ::: 1 -Snorth", err="-Snorth stands after :::")
+    vm.sh("pvm run --dry-run echo ::: 1 -kj4", err="-kj4 stands after :::")
     vm.sh("pvm run --dry-run -- echo ::: -H", err="")
 
 
@@ -77,3 +78,47 @@ def test_a_pool_without_retries_rests_that_host_too(vm, hosts):
         errors = [future.exception() for future in [ex.submit(work, x) for x in range(120)]]
         assert 3 <= len(list(filter(None, errors))) < 80
     """)
+
+
+# It goes on when both hosts have had a success.
+HEALTHY = """
+    import os, socket, time, pvm
+    from pvm._pool import _health
+
+    def work(x):
+        if x < 0 or (x > 0 and socket.gethostname() == "north"):
+            raise ValueError(x)
+        time.sleep(0.01)
+        return socket.gethostname()
+
+    with pvm.Executor(2, hosts=["north"], retries=%d) as ex:
+        while len(set(ex.map(work, [0] * 8))) < 2:
+            pass
+"""
+
+
+def test_a_pool_counts_the_chunks_of_a_host_that_breaks_later(vm, hosts):
+    hosts.make("north")
+    assert "north gets no calls" in vm.python(HEALTHY % 2 + """
+        for _ in range(10):
+            try:
+                list(ex.map(work, range(1, 20)))
+                break
+            except ValueError:
+                pass
+    """).err
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("retries", [0, 2])
+def test_bad_inputs_beside_a_busy_host_raise_and_rest_no_host(vm, hosts, retries):
+    hosts.make("north")
+    assert "gets no calls" not in vm.python(HEALTHY % retries + """
+        _health.VERDICT_S = 0.1
+        busy = ex.options(host=pvm.hosts()[0].name).submit(
+            os.system, "touch begun; until [ -e over ]; do sleep 0.1; done")
+        while not os.path.exists("begun"):
+            time.sleep(0.01)
+        assert all(ex.submit(work, x).exception().args == (x,) for x in range(-12, 0))
+        open("over", "w").close()
+    """).err

@@ -39,6 +39,15 @@ def start_run(web, name, script, *words):
                      stderr=subprocess.DEVNULL)
 
 
+@pytest.mark.full
+def test_a_resting_host_is_shown_with_its_error(web, page):
+    web.add("local")
+    start_run(web, "sweep", """[ "$PARALLEL_SSHHOST" = : ] || { echo no licence >&2; exit 7; }
+              sleep 0.2""", "-j", "1", "./simulate", ":::", *range(5000))
+    page.open(web)
+    page.see("#problems", "gets no jobs.*7: no licence")
+
+
 def test_a_run_shows_its_progress_and_its_jobs_are_retried_and_cancelled(web, page):
     web.add("local")
     process = start_run(web, "sweep", """case $1 in

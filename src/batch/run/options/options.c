@@ -427,7 +427,20 @@ bool is_source_mark(const char *word)
            (!*word || str_equal(word, "+"));
 }
 
-/* A letter counts alone, with a number or with hosts. So -0, -1.5 and -Ofast are plain inputs. */
+/* A letter counts alone, with a number or with hosts, also behind flags, as in -kj4. So -0, -1.5
+ * and -Ofast are plain inputs. */
+static bool are_short_options(const char *letters)
+{
+    ARRAY_EACH(option, table, ARRAY_LEN(table)) {
+        if (option->letter != *letters || !isalpha((unsigned char)*letters))
+            continue;
+        if (!letters[1] || strchr("HS", *letters))
+            return true;
+        return *option->value ? isdigit((unsigned char)letters[1]) : are_short_options(letters + 1);
+    }
+    return false;
+}
+
 static bool is_option(const char *word)
 {
     char name[64];
@@ -435,13 +448,7 @@ static bool is_option(const char *word)
         str_format(name, sizeof(name), "%.*s", (int)strcspn(word, "="), word);
         return find_long_option(name) != NULL;
     }
-    if (!skip_prefix(&word, "-") || !isalpha((unsigned char)*word))
-        return false;
-    ARRAY_EACH(option, table, ARRAY_LEN(table))
-        if (option->letter == *word)
-            return !word[1] || strchr("HS", *word) ||
-                   (*option->value && isdigit((unsigned char)word[1]));
-    return false;
+    return skip_prefix(&word, "-") && are_short_options(word);
 }
 
 const char *options_among_inputs(const struct options *options)
