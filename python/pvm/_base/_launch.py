@@ -174,6 +174,9 @@ def explain_failure(host: str, output: str) -> str:
     if found := re.search(r"version .(GLIBC_[\w.]+). not found", output):
         return (f"{host} has an older C library, which lacks {found[1]}; install the Python "
                 f"package pvm there or leave {host} out")
+    if re.search(r"Error (relocating|loading shared library) .*/pvm/", output):
+        return (f"the Python of {host} uses the C library musl, which cannot load this build of "
+                f"pvm; install the Python package pvm there from its source, or leave {host} out")
     if lacks_package(output):
         return f"{host} lacks the Python package pvm; {remedy}"
     if re.search(r"env: .*python3", output):

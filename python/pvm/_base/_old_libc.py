@@ -6,6 +6,7 @@ glibc 2.17 lacks: most of the newer versions only tell that a function has moved
 copies that do not ask for these versions, and the extension has the few functions that are new
 (src/common/system/linux/old_libc/fallbacks.c).
 """
+import glob
 import os
 import re
 import struct
@@ -16,6 +17,7 @@ from importlib.util import module_from_spec, spec_from_file_location
 
 LIBRARIES = "_runtime/lib/libpvm3.so.3", "_runtime/lib/libgpvm3.so.3"
 COPIES = "_runtime/for-old-libc"
+SEAL = "pvm3/libpvm3seal.so"  # without it, messages have no direct routes
 OLDEST_MINOR = 17
 C23 = b"__isoc23_"  # before strtol and the like, which then read 0b101 too
 
@@ -70,6 +72,8 @@ class _Library:
                 for at in range(self._table(tag), self._table(tag) + self._value(size), 24)}
 
     def drop_new_versions(self) -> None:
+        if VERNEED not in self._entries:
+            return
         dropped = set(self._weaken_versions())
         for number in self._used_symbols():
             version, name = self._table(VERSYM) + 2 * number, self._table(SYMTAB) + 24 * number
@@ -100,6 +104,15 @@ def _make_copy(source: str, path: str) -> None:
         os.rename(draft, path)
 
 
+def _seal_files() -> dict[str, str]:
+    """The module and its libraries came with the daemon (src/daemon/deploy/portable.h)."""
+    for folder in os.environ.get("LD_LIBRARY_PATH", "").split(":"):
+        if os.path.exists(f"{folder}/{SEAL}"):
+            names = glob.glob("**/pvm*.so*", root_dir=folder, recursive=True)
+            return {f"_runtime/lib/{name}": f"{folder}/{name}" for name in (*names, SEAL)}
+    return {}
+
+
 def load_core(package: str, refusal: ImportError) -> None:
     """Only a `package` that has travelled gets such copies. Any other counts as missing, so that a
     client sends its own."""
@@ -110,15 +123,20 @@ def load_core(package: str, refusal: ImportError) -> None:
         raise ImportError("No module named 'pvm._core' for this computer's older C library; "
                           "install the package here", name="pvm") from refusal
     core = os.path.basename(found.origin)
-    for name in *LIBRARIES, core:
+    sources = {name: f"{package}/{name}" for name in (*LIBRARIES, core)} | _seal_files()
+    for name, source in sources.items():
         if not os.path.exists(path := f"{package}/{COPIES}/{name}"):
-            _make_copy(f"{package}/{name}", path)
+            _make_copy(source, path)
     spec = spec_from_file_location(found.name, f"{package}/{COPIES}/{core}")
     assert spec and spec.loader
+    flags = sys.getdlopenflags()
+    sys.setdlopenflags(flags | os.RTLD_GLOBAL)  # OpenSSL needs the new functions too
     try:
         spec.loader.exec_module(module := module_from_spec(spec))
     except ImportError as error:
         raise refusal from error
+    finally:
+        sys.setdlopenflags(flags)
     module.__file__ = found.origin  # that is passed on to further hosts
     sys.modules[found.name] = module
     setattr(sys.modules["pvm"], "_core", module)

@@ -28,6 +28,9 @@ int old_fstatat(int folder, const char *path, void *status, int flags) EXPORTED_
 int old_stat(const char *path, void *status) EXPORTED_AS("stat64");
 int old_lstat(const char *path, void *status) EXPORTED_AS("lstat64");
 int old_fstat(int fd, void *status) EXPORTED_AS("fstat64");
+/* OpenSSL uses these names. */
+int old_plain_stat(const char *path, void *status) EXPORTED_AS("stat");
+int old_plain_fstat(int fd, void *status) EXPORTED_AS("fstat");
 int old_fcntl(int fd, int command, long argument) EXPORTED_AS("fcntl64");
 int old_memfd_create(const char *name, unsigned flags) EXPORTED_AS("memfd_create");
 long old_getrandom(void *bytes, size_t length, unsigned flags) EXPORTED_AS("getrandom");
@@ -53,6 +56,16 @@ int old_lstat(const char *path, void *status)
 int old_fstat(int fd, void *status)
 {
     return (int)syscall(SYS_fstat, fd, status);
+}
+
+int old_plain_stat(const char *path, void *status)
+{
+    return old_stat(path, status);
+}
+
+int old_plain_fstat(int fd, void *status)
+{
+    return old_fstat(fd, status);
 }
 
 int old_fcntl(int fd, int command, long argument)
