@@ -23,6 +23,29 @@ FORTRAN = """
       print '(f0.6)', ddot(1000, x, 1, x, 1)
     end
 """
+TEAM = r"""
+    #include <pvm3.h>
+    #include <pvmteam.h>
+    #include <signal.h>
+    #include <stdio.h>
+    #include <sys/stat.h>
+    int main(void)
+    {
+        int step = 0, sum = 0;
+        pvm_keep("team", &step, 1, PVM_INT);
+        pvm_keep("team", &sum, 1, PVM_INT);
+        const int me = pvm_recover("team", 3, NULL);
+        while (step < 10) {
+            if (me == 1 && step == 5 && mkdir("/tmp/died", 0700) == 0)
+                raise(SIGKILL);
+            sum += step++;
+            if (pvm_commit("team") < 0)
+                pvm_recover("team", 3, NULL);
+        }
+        printf("%d\n", sum);
+        return pvm_exit();
+    }
+"""
 POOL = """
     import multiprocessing, os, sys, pvm
 
@@ -34,12 +57,24 @@ POOL = """
         assert list(ex.map(lambda x: x ** 2, range(10))) == [x ** 2 for x in range(10)]
         print(*(ex.options(host=name).submit(libc_of_child).result() for name in %r), sep=",")
 """
+DIRECT = """
+    import pvm
+
+    if parent := pvm.parent():
+        while pvm.recv(parent).obj:
+            parent.send(len(pvm.lib.getfds()))
+    else:
+        pvm.lib.setopt(pvm.lib.PvmRoute, pvm.lib.PvmRouteDirect)
+        task, = pvm.spawn(__file__, where=%r)
+        assert any(task.send(1) or pvm.recv(task).obj > 1 for _ in range(3000)), "no direct route"
+        task.send(0)
+"""
 
 
 @pytest.fixture(autouse=True)
 def project(vm):
     del vm.env["PVM_DPATH"]
-    vm.ordinary += [".*copied pvmd", ".*were sent too"]
+    vm.ordinary += [".*copied pvmd", ".*were sent too", ".*that came with PVM"]
     readme = (vm.build.source / "README.md").read_text()
     vm.write("sum.c", re.search(r"(?s)/\* sum.c.*?\n}", readme)[0])
     vm.sh(f"cc sum.c -o sum -I{vm.build.source}/include -L{vm.build.lib} -lgpvm3 -lpvm3")
@@ -56,10 +91,16 @@ def run_c(vm, names):
     there = f"-S {','.join(names)} --no-local"
     vm.sh(f"pvm run {there} -k echo seed {{}} ::: 1 2 3", "seed 1\nseed 2\nseed 3\n")
     vm.sh(f"pvm -np 4 {there} ./sum", "4 processes, sum 10\n")
+    vm.write("plain.c", 'int puts(const char *); int main(void) { puts("ran"); }')
+    vm.sh("cc plain.c -o plain")
+    for command in "./plain", "'./plain && true'":
+        vm.sh(f"pvm run {there} {command} ::: 1", "ran\n")
 
 
 def run_python(vm, names):
-    return vm.python(POOL % (names, names), interpreter=conda(vm, "python") / "bin/python").out
+    python = conda(vm, "python") / "bin/python"
+    vm.python(DIRECT % names[0], interpreter=python)
+    return vm.python(POOL % (names, names), interpreter=python).out
 
 
 def test_all_ways_reach_bare_debians(vm, hosts):
@@ -75,12 +116,26 @@ def test_all_ways_reach_bare_debians(vm, hosts):
     run_c(vm, names)
     vm.sh(f"pvm run --nonall -S {','.join(names)} ./norm", 2 * vm.sh("./norm").out,
           err="libgfortran")
+    vm.write("job", "#!/bin/sh\n./other")
+    vm.sh("gfortran -O -fopenmp norm.f90 -o other -lblas")
+    for name in names:
+        vm.sh(f"pvm run -S {name} --no-local ./job ::: 1", vm.sh("./other").out)
+    vm.sh(f"pvm -np 1 -S {names[0]} --no-local --copy-folder ./job", vm.sh("./other").out)
     assert run_python(vm, names).startswith("glibc 2.31,")
+
+
+@pytest.mark.faults
+def test_a_team_recovers_on_an_old_host(vm, hosts):
+    systems.debian(hosts.make("old"), 11)
+    vm.write("team.c", TEAM)
+    vm.sh(f"cc team.c -o team -I{vm.build.source}/include -L{vm.build.lib} -lgpvm3 -lpvm3")
+    vm.sh("pvm -np 3 -S old --no-local ./team", "45\n" * 3, err="has recovered")
 
 
 def test_a_host_with_glibc_2_17(vm, hosts):
     libc, = conda(vm, "sysroot_linux-64").glob("*/sysroot/lib64")
     systems.busybox(hosts.make("old"), libc.glob("*.so.?"))
+    vm.start().sh("pvm add old")
     run_c(vm, ["old"])
     assert run_python(vm, ["old"]) == "glibc 2.17\n"
 
@@ -90,3 +145,10 @@ def test_a_host_with_musl_alone(vm, hosts):
         pytest.skip("musl is not installed")
     systems.busybox(hosts.make("alpine"), [loader])
     run_c(vm, ["alpine"])
+    vm.write("tool.c", """
+        #include <unistd.h>
+        int main(int argc, char **argv) { return execvp(argv[1], argv + 1); }
+    """)
+    if vm.sh("musl-gcc tool.c -o tool", status=None).status:
+        pytest.skip("musl-tools is not installed")
+    vm.sh("pvm run -S alpine --no-local ./tool ::: ./plain", "ran\n")

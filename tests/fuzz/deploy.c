@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Fuzzes the index of a bundle, an ELF file in it, and the lines of a new host. An empty line ends
  * a command. */
+#include "base/elf.h"
 #include "base/elf_fit.h"
 #include "base/mem.h"
 #include "deploy/dialog.h"
@@ -21,6 +22,9 @@ static void rewrite(const uint8_t *data, size_t size)
     struct strbuf file = {0};
     strbuf_add(&file, (const char *)data, size);
     const struct elf_fit fit = {"/ld.so", "$ORIGIN", (const char *[]){"libm.so", NULL}, false};
+    struct elf elf;
+    if (elf_open(&elf, data, size))
+        (void)elf_hash_needs(&elf);
     if (elf_fit(&file, &fit))
         CHECK(file.length > size);
     strbuf_fini(&file);

@@ -6,6 +6,7 @@ run_shared_lib = static_library('run_shared', 'util/file.c', 'util/folder.c', 'u
                                 'options/hostfiles.c', 'protocol/ask.c', 'protocol/host_marks.c',
                                 'protocol/named_hosts.c', 'util/quantity.c', 'util/spelling.c',
                                 'protocol/folder_client.c', 'util/slurm_job.c', 'util/sync_batch.c',
+                                'util/folder_programs.c',
                                 c_args: run_args, include_directories: [batch_inc, pub_inc],
                                 dependencies: [base_dep, system_dep])
 # The part that the Python package uses too.
@@ -32,6 +33,7 @@ if have_os
     'files/carry_over.c', 'files/failed_files.c', 'files/folder_modes.c',
     'files/named_code.c', 'files/rollback.c', 'files/scratch.c', 'files/sender.c',
     'worker/grants.c', 'worker/guard.c', 'worker/job_processes.c', 'worker/job_program.c',
+    'worker/ask_program.c', 'worker/job_loading.c', 'worker/load.c',
     'worker/job_folder.c', 'worker/named_paths.c', 'worker/reattach.c', 'worker/share.c',
     'worker/probe.c', 'worker/slot.c', 'worker/starter.c', 'worker/stdin_pipe.c',
     'worker/time_limit.c', 'worker/way_out.c', 'worker/worker.c', 'worker/workplace.c',

@@ -23,6 +23,7 @@
 #include "run/options/host_options.h"
 #include "run/protocol/live_run.h"
 #include "run/util/same_path.h"
+#include "run/worker/load.h"
 #include "run/worker/probe.h"
 #include "run/worker/worker.h"
 #include "runs/query/remote_query.h"
@@ -272,6 +273,8 @@ int main(int argc, char **argv)
     int64_t gateway;
     if (argc > 1 && getenv(FOLDER_ENTRY))
         return entry_main(argv);
+    if (argc >= 5 && str_equal(argv[1], LOAD_OPTION))
+        return load_main(argv + 2);
     /* Some parents leave standard streams closed or signals blocked. */
     for (int fd = 0; fd <= STDERR_FILENO; fd++)
         if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", O_RDWR) < 0)
@@ -291,6 +294,8 @@ int main(int argc, char **argv)
         ignore_write_signals();
         return rollback_main();
     }
+    if (argc == 4 && str_equal(argv[1], BORROW_OPTION))
+        return borrow_main(argv + 2);
     if (argc >= 2 + PROBE_ARGUMENTS_MIN && str_equal(argv[1], PROBE_OPTION))
         return probe_main(argv + 2);
     status = argc == 5 ? play_role(argv[1], argv[2], strtoull(argv[3], NULL, 16), argv[4]) : -1;

@@ -2,6 +2,8 @@
 /* Follows the program headers of an ELF file, as the loader does. */
 #include "base/elf.h"
 
+#include "base/hash.h"
+
 #include <string.h>
 
 enum { SEGMENT_LOAD = 1, SEGMENT_DYNAMIC = 2, SEGMENT_INTERPRETER = 3, ENTRY_STRINGS = 5 };
@@ -80,4 +82,27 @@ bool elf_next_name(const struct elf *elf, struct elf_name *name)
         return true;
     }
     return false;
+}
+
+uint64_t elf_entry(const struct elf *elf, uint64_t wanted)
+{
+    const uint64_t step = 2 * (uint64_t)elf->word;
+    for (uint64_t at = elf->dynamic, tag; at && (tag = elf_value(elf, at, elf->word)); at += step)
+        if (tag == wanted)
+            return elf_value(elf, at + elf->word, elf->word);
+    return 0;
+}
+
+/* A library or a path has a dot or a slash, and a version has no small letter. */
+uint64_t elf_hash_needs(const struct elf *elf)
+{
+    const uint64_t size_bytes = elf_entry(elf, ELF_STRINGS_BYTES);
+    uint64_t sum = 0;
+    if (elf->strings > elf->length || size_bytes > elf->length - elf->strings)
+        return 0;
+    const char *text = (const char *)elf->bytes + elf->strings, *end = text + size_bytes;
+    for (; memchr(text, '\0', (size_t)(end - text)); text += strlen(text) + 1)
+        if (strpbrk(text, "./") || !strpbrk(text, "abcdefghijklmnopqrstuvwxyz"))
+            sum += hash_text(HASH_BEGIN, text);
+    return sum;
 }

@@ -19,6 +19,8 @@ struct elf {
 
 /* The tags of the entries whose value is a string. */
 enum elf_tag { ELF_NEEDED = 1, ELF_SONAME = 14, ELF_RPATH = 15, ELF_RUNPATH = 29 };
+/* And some others. */
+enum { ELF_STRINGS_BYTES = 10, ELF_DEPAUDIT = 0x6ffffefb, ELF_AUDIT };
 
 struct elf_name {
     enum elf_tag tag;
@@ -32,6 +34,10 @@ struct elf_name {
 bool elf_open(struct elf *elf, const void *bytes, size_t length);
 /* Advances |name|, which begins as zeros. Returns false after the last. */
 bool elf_next_name(const struct elf *elf, struct elf_name *name);
+/* The value of the entry with the tag |wanted|, or 0. */
+uint64_t elf_entry(const struct elf *elf, uint64_t wanted);
+/* A hash of the libraries, versions and run paths that it names, but hardly of any symbol. */
+uint64_t elf_hash_needs(const struct elf *elf);
 /* The number of 1 to 8 bytes at |offset|, in the file's byte order; 0 beyond the file. */
 uint64_t elf_value(const struct elf *elf, uint64_t offset, unsigned size_bytes);
 

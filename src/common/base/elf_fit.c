@@ -9,7 +9,7 @@
 #include <string.h>
 
 enum { SEGMENT_LOAD = 1, SEGMENT_DYNAMIC = 2, SEGMENT_INTERPRETER = 3, SEGMENT_NOTE = 4 };
-enum { ENTRY_STRINGS = 5, ENTRY_STRINGS_BYTES = 10 };
+enum { ENTRY_STRINGS = 5 };
 enum { READ_AND_WRITE = 6, LARGEST_PAGE_BYTES = 65536 };
 /* The fields of a segment's header, counted in words. */
 enum { FIELD_OFFSET = 1, FIELD_ADDRESS, FIELD_PHYSICAL, FIELD_FILE_BYTES, FIELD_MEMORY_BYTES };
@@ -87,7 +87,7 @@ static bool copy_dynamic(struct fitting *fitting)
     uint64_t size_bytes = 0;
     for (uint64_t i = 0, tag; (tag = word_at(elf, elf->dynamic, i)); i += 2) {
         const uint64_t value = word_at(elf, elf->dynamic, i + 1);
-        if (tag == ENTRY_STRINGS_BYTES)
+        if (tag == ELF_STRINGS_BYTES)
             size_bytes = value;
         else if (tag != ENTRY_STRINGS && tag != ELF_RPATH && tag != ELF_RUNPATH)
             add_entry(fitting, tag, value);
@@ -115,7 +115,7 @@ static void extend_dynamic(struct fitting *fitting, const struct elf_fit *fit)
     strbuf_addf(strings, "%s%c", fit->loader ? fit->loader : "", 0);
     pad_to(strings, round_up(strings->length, 16));
     add_entry(fitting, ENTRY_STRINGS, fitting->address);
-    add_entry(fitting, ENTRY_STRINGS_BYTES, strings->length);
+    add_entry(fitting, ELF_STRINGS_BYTES, strings->length);
     add_entry(fitting, 0, 0);
 }
 

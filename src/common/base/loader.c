@@ -84,7 +84,8 @@ const char *loader_explain(enum loader_verdict verdict)
 {
     static const char *const texts[] = {
         [LOADER_ACCEPTS] = "",
-        [LOADER_LACKS_SYMBOL] = "a library of the host is too old; update it, or link statically",
+        [LOADER_LACKS_SYMBOL] = "a library of the host lacks a function; link with -Wl,-z,now, so "
+                                "that PVM sees that and sends yours, or update it there",
         [LOADER_LACKS_LIBRARY] =
             "a library is missing on the host; install it there, or link statically",
         [LOADER_LACKS_LIBC] = "the host has an older or another C library; compile the program "

@@ -12,7 +12,7 @@
 /* The folder of a C library that was sent, and the name of the loader in it. */
 #define LOADER_LIBC_FOLDER "libc"
 #define LOADER_NAME "ld.so"
-/* Follows the name of a program that would otherwise have run among the user's files. */
+/* Follows the name of a program that belongs among the user's files, but cannot run in place. */
 #define LOADER_MOVED_WARNING                                                                       \
     " needs your libraries, so it runs from PVM's cache; if it looks for files beside its own "    \
     "path, also plugins, name them from the working folder instead"
@@ -20,7 +20,7 @@
 /* Of several complaints, the one that is later in this list counts. */
 enum loader_verdict {
     LOADER_ACCEPTS,
-    LOADER_LACKS_SYMBOL, /* the program may run until it calls that */
+    LOADER_LACKS_SYMBOL, /* a function counts only once it is called, or with -z now */
     LOADER_LACKS_DRIVER,
     LOADER_LACKS_LIBRARY,
     LOADER_LACKS_LIBC,

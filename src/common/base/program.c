@@ -141,7 +141,8 @@ bool program_is_in_system(const char *path)
 
 bool program_is_of_pvm(const char *file)
 {
-    static const char *const libraries[] = {"libpvm3.so", "libgpvm3.so", "libfpvm3.so", NULL};
+    static const char *const libraries[] = {"libpvm3.so", "libgpvm3.so", "libfpvm3.so",
+                                            PROGRAM_HOOK, NULL};
     const char *name = program_last_name(file);
     return str_equal(name, "pvm") || str_equal(name, "pvmd") || str_equal(name, "pvm-run") ||
            str_has_any_prefix(name, libraries);
@@ -174,16 +175,27 @@ bool program_is_users(const char *path, const char *home, uint32_t owner, uint32
     return owner == user && (user != 0 || !str_has_any_prefix(path, installed));
 }
 
+/* True if the first |length| bytes of |path| name |folder| in an entry of a cache. */
+static bool is_in_entry(const char *path, size_t length, const char *folder)
+{
+    const size_t tail = strlen("/" PROGRAM_CACHE "/") + PROGRAM_ID_DIGITS + strlen(folder);
+    if (*path != '/' || length < tail)
+        return false;
+    const char *id = path + length - strlen(folder) - PROGRAM_ID_DIGITS;
+    return str_has_prefix(path + length - tail, "/" PROGRAM_CACHE "/") &&
+           strspn(id, "0123456789abcdef") == PROGRAM_ID_DIGITS &&
+           str_has_prefix(id + PROGRAM_ID_DIGITS, folder);
+}
+
 bool program_is_copy(const char *path)
 {
-    const size_t tail = strlen("/" PROGRAM_CACHE "/") + PROGRAM_ID_DIGITS + strlen("/bin/");
-    const char *name = program_last_name(path);
-    if (*path != '/' || (size_t)(name - path) < tail)
-        return false;
-    const char *id = name - strlen("/bin/") - PROGRAM_ID_DIGITS;
-    return str_has_prefix(name - tail, "/" PROGRAM_CACHE "/") &&
-           strspn(id, "0123456789abcdef") == PROGRAM_ID_DIGITS &&
-           str_has_prefix(id + PROGRAM_ID_DIGITS, "/bin/");
+    return is_in_entry(path, (size_t)(program_last_name(path) - path), "/bin/");
+}
+
+size_t program_entry_length(const char *libraries)
+{
+    const size_t length = strcspn(libraries, ":");
+    return is_in_entry(libraries, length, "/lib") ? length - strlen("/lib") : 0;
 }
 
 /* Several tasks must not mix builds, even on one host. */

@@ -8,7 +8,8 @@
  * LD_LIBRARY_PATH without serving another program.
  *
  * If the loader refuses that, the host borrows the system's libraries from a host on which the
- * program loads (core/state/lenders.h), and runs a fitted copy (pvmd/tasks/program_fit.h). */
+ * program loads (core/state/lenders.h), and makes a fitted copy (pvmd/tasks/program_fit.h). That
+ * runs in place of a copy. The host's own file runs with its libraries (run/worker/load.h). */
 #ifndef BASE_PROGRAM_H
 #define BASE_PROGRAM_H
 
@@ -25,7 +26,9 @@
 /* And a task that starts processes itself adds these. */
 #define PROGRAM_CALLER_STARTS PROGRAM_CALLER "STARTS=" /* no shell can change the environment */
 #define PROGRAM_CALLER_LACKS PROGRAM_CALLER "LACKS="   /* the loader_verdict of its compute node */
+#define PROGRAM_CALLER_ASKS PROGRAM_CALLER "ASKS="     /* only tell which libraries would be sent */
 
+#define PROGRAM_HOOK "libpvm-hook.so" /* system/load_hook.h, in an entry of its own */
 #define PROGRAM_CACHE "programs"
 #define PROGRAM_ORIGINALS "sent" /* in the entry of a program with libraries: its files, by index */
 #define PROGRAM_BORROWED "borrowed" /* in the entry of a fitted copy: the system's libraries */
@@ -100,6 +103,9 @@ const char *program_interpreter_folder(const char *file);
 bool program_is_users(const char *path, const char *home, uint32_t owner, uint32_t user);
 /* True if |path| has the form of a copy in a cache. */
 bool program_is_copy(const char *path);
+/* If the list |libraries| begins with a folder of a cache's entry, the length of that entry's path.
+ * Otherwise 0. */
+size_t program_entry_length(const char *libraries);
 /* False if a spawn needs no look at the program before its tasks start. */
 bool program_needs_look(const char *file, bool has_caller, bool has_other_hosts, uint32_t count);
 

@@ -22,6 +22,7 @@
 #include "os/child_input.h"
 #include "os/child_request.h"
 #include "os/fds.h"
+#include "os/fitted.h"
 #include "os/limits.h"
 #include "os/linger.h"
 #include "os/program_files.h"
@@ -607,8 +608,10 @@ static void starting_work(struct errand *errand)
         return;
     }
     errand->path = starting->plan.path;
-    const int failure = starting->is_killed ? ECANCELED
-                                            : spawn_process(&starting->plan, &starting->child->pid);
+    const int failure = starting->is_killed
+                            ? ECANCELED
+                            : fitted_spawn_task(&starting->plan, request->is_on_node,
+                                                &starting->child->pid);
     if (failure) {
         starting->noted_pid = 0;
         starting->result = explain_failure(starting->path, failure, starting->error);

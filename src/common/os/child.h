@@ -66,6 +66,7 @@ struct child_request {
     struct errands *errands;
     /* The spawn comes from another host, which may have changed the files (os/revalidate.h). */
     bool is_from_afar;
+    bool is_on_node; /* so its daemon has asked another loader than ours about the program */
 };
 
 struct children;

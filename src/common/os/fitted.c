@@ -2,15 +2,23 @@
 /* A written file has no known digest, so it is on the disk before it gets its name. */
 #include "os/fitted.h"
 
+#include "base/command_words.h"
+#include "base/copies.h"
 #include "base/each.h"
 #include "base/elf_fit.h"
+#include "base/environment.h"
+#include "base/mem.h"
 #include "system/file.h"
+#include "system/load_hook.h"
+#include "system/self.h"
 
 #include <errno.h>
+#include <pthread.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-enum { PATH_BYTES = 4096 };
+enum { PATH_BYTES = FITTED_PATH_BYTES };
 
 /* Passes over what is no file, such as the kernel's vdso. */
 static int add_library(struct program *all, const char *name, const char *source)
@@ -65,14 +73,97 @@ bool fitted_is_program(const char *path)
     return program_is_copy(path) && file_exists_in(entry, PROGRAM_BORROWED);
 }
 
-static bool is_intact(const char *path, const struct strbuf *bytes)
+static bool is_self_fitted;
+
+static void look_at_self(void)
+{
+    char own[PATH_BYTES];
+    is_self_fitted = self_program(own, sizeof(own)) && strstr(own, "/" COPY_FITTED "/pvm");
+}
+
+bool fitted_is_self(void)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, look_at_self);
+    return is_self_fitted;
+}
+
+bool fitted_find_entry(const char *libraries, char entry[FITTED_PATH_BYTES])
+{
+    str_format(entry, PATH_BYTES, "%.*s", (int)program_entry_length(libraries), libraries);
+    return *entry && file_exists_in(entry, PROGRAM_BORROWED);
+}
+
+const char *fitted_program_in(const char *entry, char path[FITTED_PATH_BYTES])
+{
+    struct strbuf text = {0};
+    struct program program;
+    str_format(path, PATH_BYTES, "%s/description", entry);
+    if (file_read(path, SIZE_MAX, &text) == 0 && program_read(&program, text.text, text.length))
+        str_format(path, PATH_BYTES, "%s/bin/%s", entry, program_last_name(program.files->name));
+    strbuf_fini(&text);
+    return path;
+}
+
+/* ---- starts in place ---- */
+
+int fitted_spawn(const struct spawn_plan *plan, const char *helper, const char *settings,
+                 pid_t *pid)
+{
+    const char *const first[] = {helper, LOAD_OPTION, settings, plan->path};
+    const size_t count = str_list_length((const char *const *)plan->argv);
+    char **argv = mem_calloc(ARRAY_LEN(first) + count + 1, sizeof(*argv));
+    if (!argv)
+        return ENOMEM;
+    memcpy(argv, first, sizeof(first));
+    memcpy(argv + ARRAY_LEN(first), plan->argv, count * sizeof(*argv));
+    struct spawn_plan changed = *plan;
+    changed.path = helper;
+    changed.argv = argv;
+    const int failure = spawn_process(&changed, pid);
+    mem_free((void *)argv);
+    return failure;
+}
+
+bool fitted_needs_helper(const struct spawn_plan *plan, bool asks_loader)
+{
+    char entry[PATH_BYTES];
+    const char *libraries = environment_value((const char *const *)plan->environment, LOADER_PATH);
+    if (load_hook_length == 0 || program_is_of_pvm(plan->path))
+        return false;
+    if (fitted_is_self() ||
+        (libraries && !program_is_copy(plan->path) && fitted_find_entry(libraries, entry)))
+        return true;
+    return asks_loader && program_files_belong_to_user(plan->path, getenv("HOME")) &&
+           program_files_judge(plan->path, libraries, plan->directory) != LOADER_ACCEPTS;
+}
+
+int fitted_spawn_task(const struct spawn_plan *plan, bool asks_loader, pid_t *pid)
+{
+    char own[PATH_BYTES], helper[PATH_BYTES];
+    if (!fitted_needs_helper(plan, asks_loader) || !self_program(own, sizeof(own)))
+        return spawn_process(plan, pid);
+    str_format(helper, sizeof(helper), "%.*spvm-run", (int)(program_last_name(own) - own), own);
+    return fitted_spawn(plan, helper, helper, pid);
+}
+
+/* ---- writing ---- */
+
+static bool is_intact(const char *path, const void *bytes, size_t length)
 {
     struct strbuf found = {0};
-    const bool is_equal = access(path, X_OK) == 0 && file_read(path, bytes->length, &found) == 0 &&
-                          found.length == bytes->length &&
-                          memcmp(strbuf_text(&found), strbuf_text(bytes), found.length) == 0;
+    const bool is_equal = access(path, X_OK) == 0 && file_read(path, length, &found) == 0 &&
+                          found.length == length && memcmp(strbuf_text(&found), bytes, length) == 0;
     strbuf_fini(&found);
     return is_equal;
+}
+
+int fitted_store(const char *path, const void *bytes, size_t length)
+{
+    const bool is_stored = is_intact(path, bytes, length) ||
+                           (file_make_parents(path, 0700) == 0 &&
+                            file_replace(path, bytes, length, FILE_SYNCED | FILE_EXECUTABLE) == 0);
+    return is_stored ? 0 : errno;
 }
 
 /* |fit| may be NULL. */
@@ -82,10 +173,8 @@ static int copy_file(const char *from, const char *to, const struct elf_fit *fit
     int failure = file_read(from, SIZE_MAX, &bytes);
     if (!failure && fit && !elf_fit(&bytes, fit))
         failure = ENOEXEC;
-    if (!failure && !is_intact(to, &bytes) &&
-        (file_make_parents(to, 0700) < 0 ||
-         file_replace(to, bytes.text, bytes.length, FILE_SYNCED | FILE_EXECUTABLE) < 0))
-        failure = errno;
+    if (!failure)
+        failure = fitted_store(to, strbuf_text(&bytes), bytes.length);
     strbuf_fini(&bytes);
     return failure;
 }

@@ -10,6 +10,7 @@ if have_os
     'cache.c', 'child_find.c', 'child_request.c', 'ignore.c', 'inventory.c',
     'fitted.c', 'program_files.c', 'program_owner.c', 'revalidate.c',
     'udp_batch.c', 'unixsock.c', 'watchpid.c', 'child_input.c', 'linger.c', 'process_attributes.c'),
+    hook_bytes,
     c_args: os_args + (platform == 'linux' ? [] : ['-D_DEFAULT_SOURCE']),
     include_directories: common_inc, dependencies: os_deps)
   os_dep = declare_dependency(link_with: os_lib, include_directories: common_inc,

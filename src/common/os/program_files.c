@@ -31,12 +31,12 @@ enum {
 #define LOADER_CACHE "/etc/ld.so.cache"
 
 /* The arguments are the folder, LD_LIBRARY_PATH, the loader, the program and LD_PRELOAD. With the
- * variable for tracing, a missing library does not end the list. LD_WARN and LD_BIND_NOW make
- * glibc's loader name missing functions too, but not with --list. So it gets an idle option of its
+ * variable for tracing, a missing library does not end the list. LD_WARN makes glibc's loader name
+ * the missing symbols that a start needs, but not with --list. So it gets an idle option of its
  * own, which keeps any other loader from running the program. Those of the BSDs have no --list. */
 static const char listing_script[] =
     "cd \"$1\" || cd /; unset LD_PRELOAD LD_AUDIT LD_DEBUG_OUTPUT; export LD_LIBRARY_PATH=\"$2\";"
-    "p=$5; list() { LD_PRELOAD=$p LD_DEBUG=libs LD_TRACE_LOADED_OBJECTS=1 LD_WARN=1 LD_BIND_NOW=1 "
+    "p=$5; list() { LD_PRELOAD=$p LD_DEBUG=libs LD_TRACE_LOADED_OBJECTS=1 LD_WARN=1 "
     "\"$@\" 2>&1; };"
     "list \"$3\" --inhibit-rpath /dev/null \"$4\" || list \"$3\" --list \"$4\" ||"
     "/usr/bin/ldd \"$4\"";
@@ -279,7 +279,7 @@ static int ask_loader(struct answer *answer, const char *const words[5], struct 
         read_line(answer, words[0], view.text, line);
     if (output.failed || answer->tried.failed || answer->libraries.failed)
         failure = ENOMEM;
-    if (failure || answer->verdict > LOADER_LACKS_SYMBOL)
+    if (failure || answer->verdict != LOADER_ACCEPTS)
         answer->question = 0;
     strbuf_fini(&output);
     return failure;
@@ -439,4 +439,16 @@ int program_files_list(struct program *program, struct arena *arena, const char 
     }
     strbuf_fini(&libraries);
     return failure;
+}
+
+enum loader_verdict program_files_judge(const char *path, const char *library_path,
+                                        const char *folder)
+{
+    struct arena arena = {0};
+    struct program files;
+    struct loader_report report;
+    const struct program_search search = {library_path, .folder = folder, .report = &report};
+    const int failure = program_files_list(&files, &arena, path, &search);
+    arena_fini(&arena);
+    return failure ? LOADER_ACCEPTS : report.verdict;
 }

@@ -55,6 +55,9 @@ bool program_files_belong_to_user(const char *path, const char *home);
  * |arena|. Returns 0 or an errno value, E2BIG for too many libraries. */
 int program_files_list(struct program *program, struct arena *arena, const char *path,
                        const struct program_search *search);
+/* Only the loader's verdict. It accepts what cannot be examined. */
+enum loader_verdict program_files_judge(const char *path, const char *library_path,
+                                        const char *folder);
 /* Sets all fields of |file| that |status| tells. */
 void program_file_note(struct program_file *file, const struct stat *status);
 /* The same by a stat() of its |source|. After a failure the fields stay as they are. */

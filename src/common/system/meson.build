@@ -30,6 +30,18 @@ endforeach
 if platform == 'linux'
   system_sources += files('linux/scope.c')
 endif
+# The library of load_hook.h. Before glibc 2.34, dlsym() is in libdl.
+hook_library = []
+if platform == 'linux'
+  hook_library = shared_module('hook', 'linux/hook_library.c', include_directories: common_inc,
+    implicit_include_directories: false,
+    c_args: ['-D_GNU_SOURCE', '-fno-stack-protector', '-fno-sanitize=all', '-fno-builtin'],
+    link_args: ['-nostdlib', '-s', '-Wl,-Bsymbolic'] +
+               (glibc_minor == '' ? [] : ['-Wl,--no-as-needed', '-l:libdl.so.2']),
+    override_options: ['b_sanitize=none', 'b_coverage=false', 'b_lto=false'])
+endif
+hook_bytes = custom_target('load_hook.c', output: 'load_hook.c', capture: true,
+  command: [find_program('python3'), files('embed_hook.py'), hook_library])
 system_lib = static_library('system_layer', system_sources, include_directories: common_inc,
                             pic: true,
   gnu_symbol_visibility: 'hidden', implicit_include_directories: false,

@@ -7,6 +7,7 @@ import pytest
 
 import fakeslurm
 import fakessh
+import pvmtest
 import systems
 
 pytestmark = [pytest.mark.newer, pytest.mark.seconds(20)]
@@ -44,13 +45,36 @@ TASK = r"""
         return pvm_exit();
     }
 """
+# It looks beside itself in all usual ways, and starts itself again.
+BESIDE = r"""
+    #include <dlfcn.h>
+    #include <libgen.h>
+    #include <stdio.h>
+    #include <stdlib.h>
+    #include <sys/epoll.h>
+    #include <unistd.h>
+    const char *uv_err_name(int);
+    int main(int argc, char **argv)
+    {
+        char link[4096] = "";
+        epoll_pwait2(-1, NULL, 0, NULL, NULL);
+        if (argc < 3)
+            return execl("/proc/self/exe", argv[0], uv_err_name(-2), "", NULL);
+        readlink("/proc/self/exe", link, sizeof(link));
+        char *own[] = {realpath(argv[0], NULL), link, realpath("/proc/self/exe", NULL)};
+        for (int i = 0; i < 3; i++)
+            printf("%d", chdir(dirname(own[i])) == 0 && access("a.so", F_OK) == 0);
+        printf("%d%d\n", !!dlopen("a.so", RTLD_NOW), !!dlopen("$ORIGIN/b.so", RTLD_NOW));
+        return !fopen("written", "w");
+    }
+"""
 THERE = "pvm run -S old --no-local -k"
 SENT = "so yours were sent too"
 
 
 @pytest.fixture
 def old(vm, hosts):
-    vm.ordinary += [r".*copied pvmd", f".*{SENT}"]
+    vm.ordinary += [r".*copied pvmd", f".*{SENT}", ".*that came with PVM"]
     del vm.env["PVM_DPATH"]
     vm.write("m.c", PROGRAM)
     vm.sh("cc m.c -o m -luv")
@@ -59,6 +83,17 @@ def old(vm, hosts):
 
 def lack_libuv(host):
     systems.without_library(host, host.vm.folder / "m", "libuv.so.1")
+
+
+def compile_beside(vm):
+    vm.write("bin/beside.c", BESIDE)
+    vm.sh("""cd bin; cc beside.c -o beside -luv '-Wl,-rpath,$ORIGIN' &&
+             cc -shared -x c /dev/null -o a.so && cp a.so b.so""")
+
+
+def share_folder(vm, host):
+    fakessh.own_view(vm.home, host.name).mkdir(parents=True, exist_ok=True)
+    vm.write("../login", fakessh.script(shared=[vm.folder], has_own_name=True))
 
 
 def compile_task(vm):
@@ -70,20 +105,71 @@ def compile_task(vm):
 def test_the_daemon_gets_the_c_library_once_and_check_tells_it(vm, old):
     systems.older_libc(old)
     vm.sh(f"{THERE} echo ::: 1", "1\n", err="its C library does not suit PVM, so yours was sent")
-    assert "C library" not in vm.sh(f"{THERE} ./m ::: 2", "ENOENT 2\n").err
     assert not list(old.home.glob(".cache/pvm/*/new.*"))
-    assert "libc    note" in vm.sh("pvm check old").out
+    lack_libuv(old)
+    told = vm.sh("pvm check old").out
+    assert "libc    note" in told and "will be sent too" in told and "libuv.so.1" in told
+    assert not list(old.home.glob(".cache/pvm/programs/*/borrowed"))
     assert "pvm" in old.sh("~/.local/bin/pvm --version").out
 
 
+@pytest.mark.full
 def test_a_missing_library_travels_alone_and_the_hosts_programs_do_not_get_it(vm, old):
     lack_libuv(old)
     assert "C library" not in vm.sh(f"{THERE} ./m ::: 1", "ENOENT 1\n", err="): libuv.so.1").err
     done = vm.sh(f"{THERE} ./m 1 ::: 'env; cat /proc/self/maps'")
     assert "libc.so" in done.out and "borrowed" not in done.out and SENT not in done.err
-    assert "if it looks for files beside its own path" in done.err
 
 
+@pytest.mark.parametrize("is_shared", [False, pytest.param(True, marks=pytest.mark.full)])
+@pytest.mark.parametrize("lacks_libc", [True, pytest.param(False, marks=pytest.mark.full)])
+def test_a_program_runs_among_its_files_however_it_is_started(vm, old, is_shared, lacks_libc):
+    if lacks_libc:
+        systems.older_libc(old, "GLIBC_2.35")
+    else:
+        lack_libuv(old)
+    if is_shared:
+        share_folder(vm, old)
+    compile_beside(vm)
+    vm.write("job", "#!/bin/sh\ncd bin && timeout 100 ./beside && cksum beside")
+    vm.sh("pvm add old")
+    vm.sh(f"{THERE} ./job ::: 1", "11111\n" + vm.sh("cd bin; cksum beside").out, err=SENT)
+    vm.sh(f"rm bin/written && {THERE} bin/beside ::: 1", "11111\n")
+    if pvmtest.FULL:
+        for words in "::: bin/beside", "{} ::: bin/beside", "'./m 1 true && bin/beside' ::: 1":
+            vm.sh(f"rm bin/written && {THERE} {words}", "11111\n")
+        option = "" if is_shared else "--copy-folder"
+        for words in "bin/beside", "nice bin/beside":
+            vm.sh(f"rm bin/written && pvm -np 1 -S old --no-local {option} {words}", "11111\n")
+
+
+@pytest.mark.full
+def test_a_script_starts_a_program_at_the_users_path(vm, old):
+    lack_libuv(old)
+    vm.write("job", f"#!/bin/sh\n{vm.folder}/m $1 && ./m 1 true $(seq 600)")
+    vm.sh(f"{THERE} --same-path ./job ::: 1", "ENOENT 1\n", err=SENT)
+
+
+@pytest.mark.full
+def test_a_program_that_gets_the_daemons_c_library_is_named(vm, old):
+    systems.older_libc(old)
+    vm.write("new.c", 'int sigabbrev_np(int); int main(void) { sigabbrev_np(1); }')
+    vm.sh(f"cc new.c -o new && {THERE} ./new ::: 1", err="new, which gets the one that came with")
+
+
+@pytest.mark.full
+def test_jobs_get_no_hook_where_all_programs_load(vm, old):
+    vm.write("audit.c", """
+        #include <sys/stat.h>
+        int la_version(int version) { return mkdir("/tmp/audited", 0700), version; }
+    """)
+    vm.sh("""cc -shared -fPIC audit.c -o audit.so &&
+             cc m.c -o unused -luv '-Wl,--audit,$ORIGIN/audit.so'""")
+    assert "LD_PRELOAD" not in vm.sh(f"{THERE} ::: env").out
+    assert not (old.tmp / "audited").exists()
+
+
+@pytest.mark.full
 def test_no_changed_binary_comes_back_and_a_job_may_build_its_own(vm, old):
     systems.older_libc(old, "GLIBC_2.35")
     vm.sh("pvm add old; cp m before")
@@ -93,7 +179,8 @@ def test_no_changed_binary_comes_back_and_a_job_may_build_its_own(vm, old):
     vm.sh(f"{THERE} 'cp /bin/echo m && ./m {{}}' ::: 3", "3\n")
 
 
-@pytest.mark.parametrize("flags", ["-no-pie", pytest.param("-s -z now", marks=pytest.mark.full)])
+@pytest.mark.full
+@pytest.mark.parametrize("flags", ["-no-pie", "-s -z now"])
 def test_a_library_of_the_user_with_a_run_path_finds_what_was_sent(vm, old, flags):
     systems.older_libc(old, "GLIBC_2.35")
     lack_libuv(old)
@@ -102,6 +189,7 @@ def test_a_library_of_the_user_with_a_run_path_finds_what_was_sent(vm, old, flag
     vm.sh(f"{THERE} ./outer ::: 1", "ENOENT 1\n", err=SENT)
 
 
+@pytest.mark.full
 def test_tasks_spawn_themselves_on_hosts_without_any_c_library(vm, old, hosts):
     systems.busybox(old)
     systems.busybox(hosts.make("older"))
@@ -117,6 +205,7 @@ def test_a_detached_run_borrows_from_the_users_computer(vm, old):
     vm.sh("pvm runs far wait >&2 && pvm runs far fetch", "ENOENT 1\nENOENT 2\n")
 
 
+@pytest.mark.full
 def test_accounts_are_found_by_the_hosts_own_module(vm, old):
     vm.write("nss.c", """
         #include <pwd.h>
@@ -157,15 +246,19 @@ def test_python_works_with_the_hosts_c_library(vm, old):
 
 
 @pytest.mark.full
-def test_a_library_that_lacks_a_function_is_replaced(vm, old):
+def test_a_library_that_lacks_a_function_is_replaced_only_if_the_start_needs_that(vm, old):
     vm.sh("cc -shared -x c /dev/null -o empty.so -Wl,-soname,libuv.so.1")
     systems.replace_file(old, systems.libraries_of(vm.folder / "m")["libuv.so.1"],
                          (vm.folder / "empty.so").read_bytes())
     old.as_root(f"mount -t tmpfs none {vm.build.bin}")
-    vm.sh(f"{THERE} ./m ::: 1", "ENOENT 1\n", err=SENT)
+    vm.sh("cc m.c -o m -luv -z lazy && pvm add old")
+    assert SENT not in vm.sh(f"{THERE} ./m 1 ::: true").err
+    vm.sh(f"{THERE} ./m ::: 1", status=1, err="link with -Wl,-z,now")
+    vm.sh(f"cc m.c -o m -luv -Wl,-z,now && {THERE} ./m ::: 1", "ENOENT 1\n", err=SENT)
 
 
 @pytest.mark.faults
+@pytest.mark.full
 def test_compute_nodes_that_are_older_than_their_login_host(vm, old, hosts):
     node, slurm = hosts.make("node"), vm.home / "slurm"
     node.as_root = (mounts := []).append
@@ -177,10 +270,31 @@ def test_compute_nodes_that_are_older_than_their_login_host(vm, old, hosts):
     vm.env.update(PATH=f"{slurm}/bin:{vm.env['PATH']}", SLURM_CONF=str(slurm / "nodes"),
                   FAKE_SLURM=str(slurm))
     vm.sh("pvm run -S 'local slurm=1' --no-local ./m ::: 1", "ENOENT 1\n", err=SENT)
+    compile_task(vm)
+    vm.sh("pvm -np 2 -S 'local slurm=1' --no-local ./task", "ENOENT\n" * 2, err=SENT)
 
 
+@pytest.mark.full
 def test_a_library_that_the_job_chooses_goes_before_the_one_that_was_sent(vm, old):
     lack_libuv(old)
     vm.write("own.c", 'const char *uv_err_name(int code) { return "chosen"; }')
     vm.sh(f"cc -shared -fPIC own.c -o {old.home}/libuv.so.1")
     vm.sh(f"{THERE} 'export LD_LIBRARY_PATH=$HOME; ./m {{}}' ::: 1", "chosen 1\n")
+
+
+@pytest.mark.full
+@pytest.mark.faults
+def test_python_on_musl_is_refused_with_the_remedy(vm):
+    """The words are those of musl's own loader about the extension."""
+    vm.write("open.c", """
+        #include <dlfcn.h>
+        #include <stdio.h>
+        int main(int argc, char **argv) { dlopen(argv[1], RTLD_NOW); puts(dlerror()); }
+    """)
+    if vm.sh("musl-gcc open.c -o open", status=None).status:
+        pytest.skip("musl-tools is not installed")
+    words = vm.sh(f"./open {vm.build.folder}/python/pvm/_core.abi3.so").out
+    assert "uses the C library musl" in vm.python(f"""
+        from pvm._base._launch import explain_failure
+        print(explain_failure("alpine", {words!r}))
+    """).out

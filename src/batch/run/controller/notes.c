@@ -39,8 +39,7 @@ void notes_tell_refusal(struct notes *notes, struct display *display, const stru
         return;
     text_addf(&text, "a program of a job cannot run: %s", loader_explain(verdict));
     if (verdict == LOADER_LACKS_LIBRARY || verdict == LOADER_LACKS_LIBC)
-        text_addf(&text, "; libraries are sent only for a program whose name stands in the "
-                         "command, not in a script or an input");
+        text_addf(&text, "; or name it in the command, so that all its libraries are sent");
     notes_tell(notes, display, job->host, &(struct record){.body = text_reader(&text)});
     strbuf_fini(&text);
 }

@@ -5,10 +5,12 @@
 #include "base/mem.h"
 #include "base/mounted.h"
 #include "base/program.h"
+#include "os/fitted.h"
 #include "os/spawn.h"
 #include "run/copies/part.h"
 #include "run/copies/visit.h"
 #include "run/util/same_path.h"
+#include "run/worker/load.h"
 #include "run/worker/way_out.h"
 #include "settings/settings.h"
 
@@ -120,17 +122,27 @@ static bool is_provided(const struct entry *entry, const char *word)
            str_equal(program_last_name(word), program_last_name(entry->program));
 }
 
+/* A fitted copy without libraries of the user's stands for its original, which can run in place. */
+static const char *unfitted(const char *path, char sent[PATH_BYTES])
+{
+    const int length = (int)(program_last_name(path) - path);
+    if (load_hook_length == 0 || !fitted_is_program(path) ||
+        access(path_format(sent, "%.*s../" PROGRAM_ORIGINALS "/1", length, path), F_OK) == 0)
+        return path;
+    return path_format(sent, "%.*s../" PROGRAM_ORIGINALS "/0", length, path);
+}
+
 /* The daemon has chosen a file before there was a copy. But a program looks for data beside itself,
  * so an equal file of the copy takes its place. A node may not see the chosen one at all. */
 static void choose_file(const struct entry *entry, char **word)
 {
-    char path[PATH_BYTES];
+    char sent[PATH_BYTES], path[PATH_BYTES];
     const char *rest = folder_address_rest(entry->value,
                                            is_provided(entry, *word) ? entry->program : *word);
     if (!rest || access(path_format(path, "%s%s", entry->real, rest), F_OK) < 0)
         return;
     if (!path_lies_in(*word, entry->real) && access(*word, F_OK) == 0 &&
-        digest_of(*word) != digest_of(path))
+        digest_of(unfitted(*word, sent)) != digest_of(path))
         return;
     *word = mem_strdup(path_format(path, "%s%s", entry->seen, rest));
     need_memory(*word != NULL);
@@ -246,7 +258,7 @@ int entry_main(char **argv)
         *argv = debugger;
     else
         argv++;
-    execv(*argv, argv);
+    load_execute_task(argv, entry.address.names.text, entry.real);
     fprintf(stderr, "%s: cannot execute: %s%s\n", *argv, strerror(errno), spawn_exec_hint(errno));
     return EXIT_NOT_STARTED;
 }

@@ -94,3 +94,12 @@ int fail_to_write(struct strbuf *error, const char *what)
     return text_fail(error, "cannot write %s: %s; %s", what, strerror(errno),
                      remedy_for_write(errno));
 }
+
+bool is_text_file(const char *path)
+{
+    char start[64];
+    const int fd = open(path, O_RDONLY);
+    const ssize_t got = read(fd, start, sizeof(start));
+    close(fd);
+    return got >= 0 && !memchr(start, '\0', (size_t)got);
+}

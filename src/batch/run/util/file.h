@@ -11,6 +11,8 @@ enum { PATH_BYTES = 4096, CHUNK_BYTES = 65536 };
 char *path_format(char path[PATH_BYTES], const char *format, ...) PRINTF_LIKE(2, 3);
 /* Appends a file of up to 4 MiB to |text|. */
 int read_file(const char *path, struct strbuf *text);
+/* True if it begins without a NUL. */
+bool is_text_file(const char *path);
 /* Makes the folders that lead to |path|. */
 int make_parents(const char *path);
 /* Writes the path of |name| among the user's settings for GNU parallel, and returns it. */

@@ -16,15 +16,20 @@
 #include "os/spawn.h"
 #include "run/options/script.h"
 #include "run/util/tree.h"
+#include "run/util/folder_programs.h"
+#include "run/worker/ask_program.h"
+#include "run/worker/job_loading.h"
 #include "run/worker/starter.h"
 #include "run/worker/way_out.h"
 #include "system/descriptors.h"
-#include "wire/tid.h"
+#include "system/load_hook.h"
 
 #include <pvm3.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+#define NO_COPY "PVM_COPY=0"
 
 /* A question to the daemon about one program, and its answer. */
 struct request {
@@ -34,6 +39,7 @@ struct request {
     struct program described;
     struct pvmi_program answer;
     struct starter starter;
+    char fitted[PATH_BYTES];
     bool is_direct; /* the worker itself starts it */
 };
 
@@ -163,29 +169,51 @@ static const char *lead_to_libraries(struct request *request)
     return starter->path;
 }
 
+/* The hook of system/load_hook.h does not get into a static shell, and valgrind loads a program
+ * itself. */
+static bool can_load_in_place(const struct request *request)
+{
+    char shell[PATH_BYTES];
+    struct folder_programs dynamic = {0};
+    if (load_hook_length == 0 || names_tool(request->place, "valgrind"))
+        return false;
+    folder_programs_add(&dynamic,
+                        workplace_find(request->place, "", "bash", shell) == 0 ? shell : "/bin/sh");
+    const bool has_hook = request->is_direct || dynamic.paths.length > 0;
+    folder_programs_fini(&dynamic);
+    return has_hook;
+}
+
+static void warn_of_move(const struct request *request, const char *name)
+{
+    char warning[PATH_BYTES];
+    warn_once(request->program, path_format(warning, "%s" LOADER_MOVED_WARNING, name));
+}
+
 /* Makes the jobs find the cache's program of the answer under |name|. Returns the path by which
  * they start it, or "" for that name.
  *
  * In the cache a program with libraries is patched, as is a fitted one, and a copy of the folder
- * must not hold such a file. If the user's bytes could meet a library outside the copy, or the
- * loader refuses them, they run only if the job |may_build| them. */
+ * must not hold such a file. If the user's bytes could meet a library outside the copy, or cannot
+ * be loaded in place, they run only if the job |may_build| them. */
 static const char *put_program(struct request *request, const char *name, bool may_build)
 {
     struct workplace *place = request->place;
     const char *path = request->answer.path;
-    char original[PATH_BYTES], warning[PATH_BYTES];
-    const bool is_fitted = fitted_is_program(path);
-    if (is_fitted)
-        warn_once(request->program, path_format(warning, "%s" LOADER_MOVED_WARNING, name));
-    if (!is_fitted && (!place->copy.scratch || request->described.count == 1))
+    char original[PATH_BYTES];
+    const bool is_fitted = fitted_is_program(path), is_alone = request->described.count == 1;
+    if (!is_fitted && (!place->copy.scratch || is_alone))
         return folder_copy_put_program(&place->copy, path, name, &place->problem) ? "" : path;
-    request->starter = (struct starter){place, &request->described, name, path, is_fitted, ""};
-    if ((!is_fitted && !may_build && starter_may_leave(&request->starter)) ||
+    request->starter = (struct starter){place, &request->described, name, path, ""};
+    if ((place->copy.scratch && !is_alone && !may_build && starter_may_leave(&request->starter)) ||
         !folder_copy_put_program(&place->copy, starter_original(&request->starter, 0, original),
-                                 name, &place->problem) ||
-        (is_fitted && !may_build))
+                                 name, &place->problem))
         return path;
-    return lead_to_libraries(request);
+    if (is_fitted && !may_build && !can_load_in_place(request)) {
+        warn_of_move(request, name);
+        return path;
+    }
+    return is_alone ? "" : lead_to_libraries(request);
 }
 
 /* ---- the daemon ---- */
@@ -237,50 +265,33 @@ static bool set_description(struct request *request, struct rd description)
     return program_read(&request->described, description.at, rd_left(&description));
 }
 
-/* Returns what this compute node lacks for the answer's file, which the loader of the daemon's host
- * has judged. */
-static enum loader_verdict ask_own_loader(const struct request *request)
-{
-    struct arena arena = {0};
-    struct program files;
-    struct loader_report report;
-    const char *own = request->answer.libraries;
-    const char *given = given_variable(request->place, LOADER_PATH) + strlen(LOADER_PATH);
-    const struct program_search search = {
-        .library_path = arena_format(&arena, "%s%s%s", own, *own && *given ? ":" : "", given),
-        .folder = request->place->here,
-        .report = &report};
-    const int failure = program_files_list(&files, &arena, request->answer.path, &search);
-    arena_fini(&arena);
-    return failure ? LOADER_ACCEPTS : report.verdict;
-}
-
 static int ask_daemon(struct request *request, const char *own, const char *copy)
 {
-    struct workplace *place = request->place;
-    const struct pvmi_program question = request->answer;
-    const bool is_on_node = tid_is_node((uint32_t)pvm_mytid());
-    char folder[PATH_BYTES + 32], how[64] = PROGRAM_CALLER_STARTS;
-    const char *variables[] = {given_variable(place, LOADER_PATH),
-                               given_variable(place, LOADER_PRELOAD),
-                               folder,
-                               how,
-                               copy,
-                               NULL};
-    str_format(folder, sizeof(folder), PROGRAM_CALLER_FOLDER "%s", place->here);
-    for (enum loader_verdict lacked = LOADER_ACCEPTS, verdict;; lacked = verdict) {
-        if (is_on_node || !request->is_direct)
-            str_format(how, sizeof(how), PROGRAM_CALLER_LACKS "%d", (int)lacked);
-        request->answer = question;
-        /* NOLINTNEXTLINE(performance-no-int-to-ptr): only drops the const, as for execve() */
-        char **list = (char **)variables;
-        const int status = pvmi_program(&request->answer, own, *request->program->gateway, list);
-        if (status < 0)
-            return status;
-        warn_once(request->program, request->answer.text);
-        if (!is_on_node || (verdict = ask_own_loader(request)) <= lacked)
-            return 0;
-    }
+    const struct workplace *place = request->place;
+    struct strbuf warnings = {0};
+    const struct program_asking asking = {.own = own,
+                                          .origin = *request->program->gateway,
+                                          .folder = place->here,
+                                          .library_path = given_variable(place, LOADER_PATH),
+                                          .preload = given_variable(place, LOADER_PRELOAD),
+                                          .copy = copy,
+                                          .is_direct = request->is_direct,
+                                          .warnings = &warnings};
+    const int status = ask_program(&asking, &request->answer);
+    WORDS_EACH(warning, &warnings)
+        warn_once(request->program, warning);
+    strbuf_fini(&warnings);
+    return status;
+}
+
+/* The host's own file needs the libraries of the fitted copy in |entry|. */
+static void take_fitted(struct request *request, const char *entry)
+{
+    hold_copy(request->provision, fitted_program_in(entry, request->fitted));
+    if (can_load_in_place(request))
+        return;
+    warn_of_move(request, request->answer.path);
+    request->answer.path = request->fitted;
 }
 
 /* Asks the daemon which file to run instead of |own|, and notes its libraries. |copy| is the
@@ -290,9 +301,16 @@ static int provide_file(struct request *request, const char *own, const char *co
     struct workplace *place = request->place;
     struct provision *provision = request->provision;
     struct pvmi_program *answer = &request->answer;
+    char entry[PATH_BYTES];
     const int status = ask_daemon(request, own, copy);
     if (status < 0)
         return status;
+    if (copy && str_equal(copy, NO_COPY))
+        words_add(&place->loading.unjudged, answer->path);
+    else
+        job_loading_take(place, request->described.files->name, answer->libraries);
+    if (!program_is_copy(answer->path) && fitted_find_entry(answer->libraries, entry))
+        take_fitted(request, entry);
     if (program_is_copy(answer->path))
         hold_copy(provision, answer->path);
     else
@@ -400,7 +418,7 @@ static void provide_code(struct request *request, const struct named_code *code)
     const bool is_binary = *request->described.kind;
     const bool keeps_name = is_in_scratch(place, code->name);
     const bool may_travel = keeps_name || is_wanted || code->use == CODE_RUN;
-    const char *copy = may_travel ? NULL : "PVM_COPY=0";
+    const char *copy = may_travel ? NULL : NO_COPY;
     char own[PATH_BYTES];
     if (is_binary && (is_wanted || keeps_name || !place->setup.is_same_computer))
         warn_of_assignment(request->program);
@@ -460,6 +478,7 @@ static void take_code(struct request *request, const struct record *record)
 void job_program_init(struct job_program *program, struct workplace *place, const int *gateway)
 {
     *program = (struct job_program){place, .gateway = gateway};
+    place->loading.gateway = gateway;
     ARRAY_EACH(provision, program->provisions, ARRAY_LEN(program->provisions))
         provision->used_fd = -1;
 }
@@ -509,6 +528,11 @@ bool job_program_check(struct job_program *program)
 
 void job_program_review(struct job_program *program)
 {
+    struct strbuf notes = {0};
+    job_loading_read_notes(program->place, &notes);
+    WORDS_EACH(note, &notes)
+        warn_once(program, note);
+    strbuf_fini(&notes);
     if (has_changed(program))
         warn_of_change(program);
 }

@@ -2,8 +2,11 @@
 /* Tells `pvm check` what a task sees on this host. */
 #include "run/worker/probe.h"
 
+#include "base/mem.h"
+#include "base/program.h"
 #include "base/report.h"
 #include "base/vmname.h"
+#include "libpvm/private.h"
 #include "os/dir.h"
 #include "os/revalidate.h"
 #include "run/protocol/ask.h"
@@ -58,6 +61,23 @@ static void report_slurm(struct strbuf *report)
     report_and_free(report, "slurm", &answer);
 }
 
+static void report_libraries(int parent, struct strbuf *report)
+{
+    char *variables[] = {PROGRAM_CALLER_ASKS, PROGRAM_CALLER_STARTS, NULL};
+    struct strbuf lines = {0};
+    for (int length; pvm_upkint(&length, 1, 1) == 0 && length > 0;) {
+        char *description = allocate((size_t)length, 1);
+        struct pvmi_program program = {description, .length = (size_t)length};
+        if (pvm_upkbyte(description, length, 1) == 0)
+            pvmi_program(&program, "", parent, variables);
+        if (program.text && *program.text)
+            text_addf(&lines, "%s\n", program.text);
+        mem_free(description);
+    }
+    if (lines.length > 0)
+        report_and_free(report, "libraries", &lines);
+}
+
 static int send_answer(int parent, const struct strbuf *facts)
 {
     struct strbuf report = {0};
@@ -80,6 +100,7 @@ int probe_main(char **arguments)
     report_mounts(&facts);
     report_folder(arguments + PROBE_ARGUMENTS_MIN, &facts);
     while (pvm_bufinfo(pvm_recv(-1, -1), NULL, &tag, NULL) == 0 && tag == PROBE_TAG) {
+        report_libraries(parent, &facts);
         if (send_answer(parent, &facts) < 0)
             break;
     }

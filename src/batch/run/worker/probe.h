@@ -7,13 +7,15 @@
  * PRIVATE names the virtual machine of the check, USUAL that of the user, and HOST this host. The
  * rest is a list of run/util/folder.h.
  *
- * It answers each empty PROBE_TAG of its parent with a string, a record of base/report.h:
+ * The first PROBE_TAG of its parent has descriptions of programs (base/program.h), each behind its
+ * length. It answers each PROBE_TAG with a string, a record of base/report.h:
  *
  *     now       the time of day, in seconds
  *     direct    1 once a direct route to the parent is open; the probe invites
  *     taken     1 if a daemon of USUAL serves HOST here
  *     mounts    1 if the host allows --same-path, and else
  *     no_mount  the cause
+ *     libraries a line for each program that this host's loader refuses
  *     folder    the path of the folder, if it exists here,
  *     identity  and its probe_identity() */
 #ifndef RUN_WORKER_PROBE_H

@@ -9,6 +9,7 @@
 #include "os/spill.h"
 #include "run/files/in_place.h"
 #include "run/util/same_path.h"
+#include "run/worker/job_loading.h"
 #include "run/worker/way_out.h"
 #include "system/descriptors.h"
 #include "system/machine.h"
@@ -63,15 +64,6 @@ static void close_pipes(struct slot *slot)
     for (int i = 0; i < 4; i++)
         close_end(&slot->pipes[i / 2][i % 2]);
     stdin_pipe_close(&slot->stdin_pipe);
-}
-
-static bool is_text_file(const char *path)
-{
-    char start[64];
-    const int fd = open(path, O_RDONLY);
-    const ssize_t got = read(fd, start, sizeof(start));
-    close(fd);
-    return got >= 0 && !memchr(start, '\0', (size_t)got);
 }
 
 static void output_ready(void *context, int events)
@@ -134,12 +126,12 @@ static int execute_program(struct slot *slot, char *path, char **words)
         .dies_with_us = true,
         .noted_pid = &slot->place->guard->sessions[slot->job.slot - 1]};
     if (!failure)
-        failure = spawn_process(&plan, &slot->pid);
+        failure = job_loading_spawn(slot->place, &plan, &slot->pid);
     if (failure == ENOEXEC && is_text_file(path)) {
         words[1] = path;
         plan.path = words[0];
         plan.argv = words;
-        failure = spawn_process(&plan, &slot->pid);
+        failure = job_loading_spawn(slot->place, &plan, &slot->pid);
     }
     grants_leave(grants, slot->job.slot, slot->pid);
     if (moved.length > 0)

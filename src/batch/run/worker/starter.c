@@ -74,8 +74,7 @@ bool starter_lead(struct starter *starter, struct strbuf *shared)
 {
     char link[PATH_BYTES], name[PATH_BYTES];
     struct map named = {0};
-    bool needs_script = starter->is_fitted || starter_may_leave(starter) ||
-                        has_namesakes(&starter->place->copy);
+    bool needs_script = starter_may_leave(starter) || has_namesakes(&starter->place->copy);
     for (size_t i = 1; i < starter->described->count; i++) {
         const char *library = starter->described->files[i].name;
         const char *found = path_in_folder(starter, i);
@@ -109,7 +108,6 @@ void starter_write(const struct starter *starter, const char *word, const char *
     add_value(&script, " name=", starter->name);
     add_value(&script, " variable=", variable);
     add_value(&script, " cached=", starter->cached);
-    add_value(&script, " refusal=", starter->is_fitted ? "one of the system" : "");
     add_value(&script, " folder=", place->folders.text);
     add_value(&script, " trees=", scratch_trees(&place->scratch));
     text_addf(&script, "/" SLOT_TREE " links=$0" LINKS " sent=${cached%%/*}/../" PROGRAM_ORIGINALS

@@ -23,7 +23,6 @@ struct starter {
     const struct program *described;
     const char *name;      /* of the program in the copy */
     const char *cached;    /* the program's path in the cache */
-    bool is_fitted;        /* the loader refuses the user's bytes (base/loader.h) */
     char path[PATH_BYTES]; /* of the script, in the scratch folder */
 };
 

@@ -2,7 +2,7 @@
 # shellcheck shell=bash disable=SC2154,SC2030,SC2031
 # The fixed text of a starter (starter.h). starter.c puts two functions before it:
 #
-#   describe      sets word, name, variable, cached, refusal, sent, links, folder and trees
+#   describe      sets word, name, variable, cached, sent, links, folder and trees
 #   library KEY   sets source and index of the library with this name or index, or fails
 #
 # Only subshells set variables, so the program gets those of the job.
@@ -53,7 +53,7 @@ wrong_libraries() {
 # Prints the file to run, or tells why there is none.
 program() {
     find_copy
-    wrong=${refusal:-$(wrong_libraries)}
+    wrong=$(wrong_libraries)
     if [[ ! $wrong || ! -x $word ]] || differ "$word" "$sent/0"; then
         printf %s "$word"
         return

@@ -19,6 +19,14 @@
 /* The variables that differ from job to job. */
 enum { OWN_JOB, OWN_SEQ, OWN_SLOT, OWN_JOBSLOT, OWN_ATTEMPT, OWN_PWD, OWN_COUNT };
 
+/* The state of run/worker/job_loading.h. */
+struct job_loading {
+    const int *gateway;     /* its tid */
+    struct strbuf judged;   /* word list: the last names of the programs that were provided */
+    struct strbuf unjudged; /* word list: the paths of named programs that the job may build */
+    bool has_looked, is_on;
+};
+
 struct workplace {
     struct guard *guard;
     struct strbuf *batch;
@@ -33,6 +41,7 @@ struct workplace {
     struct scratch scratch;
     struct grants grants;
     struct named_paths named_paths;
+    struct job_loading loading;
     struct folder_copy copy;
     struct strbuf kept_paths; /* word list: may lead out of the copy, as to a compared program */
     unsigned outside_count;   /* of the places outside the copy that were named */

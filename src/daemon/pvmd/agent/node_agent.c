@@ -185,12 +185,13 @@ static enum child_result task_launch(struct agent_task *task, const struct wire_
     const struct bound_request request = {
         .child = {.file = file_to_run(start->file),
                   .directory = start->directory,
-                  .debugger = *start->debugger ? start->debugger : NULL,
+                  .debugger = *start->debugger ? file_to_run(start->debugger) : NULL,
                   .argv = argv,
                   .environment = environment,
                   .dies_with_us = true, /* the scheduler may kill the agent alone */
                   .errands = agent.errands,
-                  .is_from_afar = true},
+                  .is_from_afar = true,
+                  .is_on_node = true},
         .place = {.place = start->place, .together = start->together},
         .cpus_per_task = agent.cpus_per_task,
         .gpus_per_task = agent.gpus_per_task};

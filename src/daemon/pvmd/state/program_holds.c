@@ -84,13 +84,18 @@ static void take_again(struct path_errand *errand)
 }
 
 /* Other programs may have displaced the entry since the search for this one. */
-void program_holds_begin_task(struct daemon *daemon, uint64_t ticket, const char *path)
+void program_holds_begin_task(struct daemon *daemon, uint64_t ticket,
+                              const struct program_found *found)
 {
     char folder[PATH_MAX];
-    if (!path || !program_is_copy(path))
+    const char *path = found->path, *libraries = found->libraries ? found->libraries : "";
+    if (path && program_is_copy(path))
+        str_format(folder, sizeof(folder), "%.*s",
+                   (int)(program_last_name(path) - strlen("/bin/") - path), path);
+    else
+        str_format(folder, sizeof(folder), "%.*s", (int)program_entry_length(libraries), libraries);
+    if (!*folder)
         return;
-    str_format(folder, sizeof(folder), "%.*s",
-               (int)(program_last_name(path) - strlen("/bin/") - path), path);
     pthread_mutex_lock(&lock);
     struct hold *hold = hold_of(folder);
     if (hold && map_put(&tasks, ticket, hold) == 0)

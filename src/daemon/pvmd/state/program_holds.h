@@ -11,7 +11,8 @@
 void program_holds_take(const char *folder);
 
 /* In the loop. If |path| is a copy, its entry stays locked until the child |ticket| has ended. */
-void program_holds_begin_task(struct daemon *daemon, uint64_t ticket, const char *path);
+void program_holds_begin_task(struct daemon *daemon, uint64_t ticket,
+                              const struct program_found *found);
 void program_holds_end_task(uint64_t ticket);
 
 #endif

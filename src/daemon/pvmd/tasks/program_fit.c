@@ -189,16 +189,36 @@ static void tell_what_was_sent(const struct fitting *fitting, enum libc choice)
     struct strbuf *text = &fitting->answer->text;
     const uint64_t bytes = program_bytes(list) +
                            (choice == LIBC_OF_LENDER ? program_bytes(&fitting->libc.list) : 0);
+    const char *name = program_last_name(fitting->program->files->name);
+    if (bytes == 0 && choice == LIBC_OF_DAEMON)
+        strbuf_addf(text, "its C library does not suit %s, which gets the one that came with PVM",
+                    name);
     if (bytes == 0)
         return;
-    strbuf_addf(text, "its libraries do not suit %s, so yours were sent too (%.1f MB):",
-                program_last_name(fitting->program->files->name), (double)bytes / 1e6);
+    strbuf_addf(text, "its libraries do not suit %s, so yours %s sent too (%.1f MB):", name,
+                fitting->question->only_asks ? "will be" : "were", (double)bytes / 1e6);
     for (size_t i = 0; i < list->count && i < NAMES_TOLD; i++)
         strbuf_addf(text, "%s %s", i > 0 ? "," : "", program_last_name(list->files[i].name));
     if (list->count > NAMES_TOLD)
         strbuf_addf(text, ", %zu more", list->count - NAMES_TOLD);
     if (choice == LIBC_OF_LENDER)
         strbuf_addf(text, "%s the C library", list->count > 0 ? " and" : "");
+    if (choice == LIBC_OF_DAEMON)
+        strbuf_addf(text, "; it also gets the C library that came with PVM");
+}
+
+/* The least C library with which the program may load. */
+static enum libc first_choice(const struct fitting *fitting)
+{
+    if (fitting->report.verdict != LOADER_LACKS_LIBC)
+        return LIBC_OF_HOST;
+    return fitting->question->own_libc ? LIBC_OF_DAEMON : LIBC_OF_LENDER;
+}
+
+static void foretell(struct fitting *fitting)
+{
+    tell_what_was_sent(fitting, first_choice(fitting));
+    fitting->report.verdict = LOADER_ACCEPTS;
 }
 
 /* Unless the start is direct, a script may still load a module, or a compute node have more. A
@@ -250,9 +270,7 @@ static bool is_accepted(const struct fitting *fitting)
 /* Each of these returns true if the fitted copy can run. Otherwise it may set the |obstacle|. */
 static bool choose_libc(struct fitting *fitting, const char **obstacle)
 {
-    const bool needs_libc = fitting->report.verdict == LOADER_LACKS_LIBC;
-    for (enum libc choice = needs_libc ? LIBC_OF_DAEMON : LIBC_OF_HOST; choice < LIBC_CHOICES;
-         choice++) {
+    for (enum libc choice = first_choice(fitting); choice < LIBC_CHOICES; choice++) {
         if (choice == LIBC_OF_DAEMON && !fitting->question->own_libc)
             continue;
         if (choice == LIBC_OF_LENDER && !take_set(fitting, &fitting->libc))
@@ -280,17 +298,26 @@ static bool choose_libc(struct fitting *fitting, const char **obstacle)
 static bool borrow(struct fitting *fitting, const char **obstacle)
 {
     if (!program_question_may_copy(fitting->question, fitting->program))
-        *obstacle = "it is not copied (PVM_COPY=0, its size, or the job may build it)";
+        *obstacle = "PVM_COPY=0 or its size forbids a copy";
     else if (!fitting->question->query.has_asked_lenders)
         fitting->answer->status = PROGRAM_NEEDS_LENDER;
     else if (!take_offer(fitting))
         *obstacle = "no host of the virtual machine has all its libraries";
     else if (program_bytes(&fitting->offer) > PROGRAM_BYTES_MAX)
         *obstacle = "its libraries exceed 1 GiB";
+    else if (fitting->question->only_asks)
+        foretell(fitting);
     else if (!is_accepted(fitting))
         return take_entry(fitting, fitting->program, fitting->plain) &&
                take_set(fitting, &fitting->libraries) && choose_libc(fitting, obstacle);
     return false;
+}
+
+/* A worker forbids the copy of a file that the job may build. Its helper asks at the start. */
+static bool is_left_to_job(const struct program_question *question, const struct program *program)
+{
+    return question->query.is_for_task && !question->is_direct &&
+           question->copy == PROGRAM_COPY_OFF && program->copy != PROGRAM_COPY_OFF;
 }
 
 bool program_fit(const struct program_question *question, const struct program *program,
@@ -298,7 +325,7 @@ bool program_fit(const struct program_question *question, const struct program *
 {
     const enum loader_verdict verdict = MAX_OF(answer->report.verdict, question->of_node);
     const char *obstacle = "";
-    if (verdict == LOADER_ACCEPTS)
+    if (verdict == LOADER_ACCEPTS || is_left_to_job(question, program))
         return false;
     struct fitting *fitting = mem_calloc(1, sizeof(*fitting));
     if (!fitting) {

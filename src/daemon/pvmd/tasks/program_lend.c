@@ -68,7 +68,8 @@ static bool has_users_file(const struct program *program)
            memcmp(own.digest, program->files->digest, sizeof(own.digest)) == 0;
 }
 
-/* Leaves the loader's report in |answer|. |listed| is only room. */
+/* Leaves the loader's report in |answer|. |listed| is only room. A library of the user's that the
+ * description lacks is not lent, because a job may build it anew. */
 static bool loads_here(const struct program_question *question, const struct program *program,
                        struct program *listed, struct program_answer *answer)
 {
@@ -76,7 +77,7 @@ static bool loads_here(const struct program_question *question, const struct pro
     if (has_users_file(program) &&
         program_question_list(question, program->files->name, "", listed, answer) == 0 &&
         answer->report.verdict < LOADER_LACKS_LIBRARY)
-        return true;
+        return listed->count <= program->count || !program->is_complete;
     if (!program_cache_take(program, folder))
         return false;
     program_answer_with_copy(question, program, folder, answer);

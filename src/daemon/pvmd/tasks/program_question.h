@@ -25,6 +25,7 @@ struct program_question {
     bool has_directory;          /* wd= or PVM_WD */
     bool is_direct;              /* the program starts on this host, with just these variables */
     enum loader_verdict of_node; /* PROGRAM_CALLER_LACKS */
+    bool only_asks;              /* PROGRAM_CALLER_ASKS */
     uint64_t writer;             /* for a copy that the origin keeps */
 };
 

@@ -10,6 +10,7 @@
 #include "pvmd/tasks/program_cache.h"
 #include "pvmd/tasks/program_fit.h"
 #include "pvmd/tasks/program_lend.h"
+#include "system/load_hook.h"
 #include "wire/status.h"
 
 #include <errno.h>
@@ -133,7 +134,7 @@ static void describe_user_program(const struct program_question *question, const
             program_write(&program, &answer->description);
         if (question->query.is_for_others)
             program_lend_remember(question, &program);
-        if (question->query.is_for_task)
+        if (question->query.is_for_task && !question->only_asks)
             keep_copy(question, &program);
         /* A file that the loader refuses is provided as on another host. */
         if (question->query.is_for_task || !question->query.is_for_others ||
@@ -349,7 +350,8 @@ static void provide_copy(const struct program_question *question, const struct p
         answer->status = PROGRAM_MUST_BE_FETCHED;
 }
 
-/* The host's own build stays if it can start at all. */
+/* The host's own build stays if it can start at all. Its own file of the user's build runs in
+ * place, and only the libraries of the answer tell of the fitted copy. */
 static void heed_loader(const struct program_question *question, const struct program *program,
                         struct comparison *result, struct program_answer *answer)
 {
@@ -358,6 +360,12 @@ static void heed_loader(const struct program_question *question, const struct pr
         (result->match == PROGRAM_DIFFERS && answer->report.verdict < LOADER_LACKS_LIBRARY) ||
         !program_fit(question, program, folder, answer))
         return;
+    if (!program_is_copy(answer->found.path) && result->match == PROGRAM_SAME &&
+        load_hook_length > 0) {
+        program_answer_with_copy(question, program, folder, answer);
+        program_answer_with(answer, result->path, answer->found.libraries, &result->own);
+        return;
+    }
     struct strbuf note = answer->text;
     answer->text = (struct strbuf){0};
     if (!program_is_copy(answer->found.path))

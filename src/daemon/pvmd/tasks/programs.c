@@ -290,6 +290,7 @@ static void fill_question(struct job *job, const struct program_query *query)
         .kind = own_kind(),
         .copy = choose_copy(query),
         .is_direct = is_direct(query),
+        .only_asks = environment_value(given, PROGRAM_CALLER_ASKS) != NULL,
         .of_node = verdict_of_node(given),
         .has_directory = daemon->tasks.has_directory || owned_has_copies(&owner)};
     struct program_query *kept = &job->question.query;

@@ -442,7 +442,7 @@ void perform_child_start(struct daemon *daemon, struct effect *effect)
         .found = child->found ? *child->found : (struct program_found){0},
         .is_from_afar = effect->flag,
     };
-    program_holds_begin_task(daemon, effect->ticket, request.found.path);
+    program_holds_begin_task(daemon, effect->ticket, &request.found);
     if (folder_entry_prepare(daemon, &effect->child, &request) < 0)
         got_started(daemon, effect->ticket, CHILD_NO_RESOURCES, 0, "no memory for a task");
     else if (child->is_proxy)

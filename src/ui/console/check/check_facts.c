@@ -6,24 +6,32 @@
  * when the patience has run out. */
 #include "console/check/check_facts.h"
 
+#include "base/command_words.h"
 #include "base/each.h"
 #include "base/facts.h"
 #include "base/mem.h"
+#include "base/program.h"
 #include "console/common/console.h"
 #include "console/common/inquire.h"
+#include "libpvm/private.h"
 #include "run/util/folder.h"
+#include "run/util/folder_programs.h"
 #include "run/worker/probe.h"
 #include "run/protocol/protocol.h"
 #include "system/clock.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <sys/time.h>
+#include <unistd.h>
 
-/* The original's library has no such function. */
+/* The original's library has no such functions. */
 #pragma weak pvm_inquire
+#pragma weak pvmi_program
 
 /* The patience counts rounds, so that a slow host loses none of it. */
 enum { ROUND_MS = 100, ROUNDS_MIN = 3, ROUNDS_MAX = CHECK_FACTS_PATIENCE_S * 1000 / ROUND_MS };
+enum { PROGRAMS_MAX = 8, PROGRAMS_BYTES_MAX = 32 << 20 }; /* the hosts fetch them */
 
 struct subject {
     struct strbuf name;
@@ -78,6 +86,35 @@ static void spawn_probe(struct subject *subject, const char *private_name, const
     strbuf_fini(&words);
 }
 
+/* Packs the descriptions of this folder's programs. */
+static void pack_programs(void)
+{
+    char folder[PATH_BYTES];
+    const char *library_path = getenv("LD_LIBRARY_PATH");
+    struct folder_programs found = {0};
+    struct strbuf variable = {0};
+    struct program program;
+    uint64_t count = 0, total_bytes = 0;
+    text_addf(&variable, LOADER_PATH "%s", library_path ? library_path : "");
+    if (getcwd(folder, sizeof(folder)))
+        folder_programs_search(&found, folder);
+    WORDS_EACH(path, &found.paths) {
+        struct pvmi_program answer = {0};
+        if (count++ >= PROGRAMS_MAX ||
+            pvmi_program(&answer, path, 0, (char *[]){variable.text, PROGRAM_CALLER_ASKS, NULL}) <
+                0 ||
+            !program_read(&program, answer.description, answer.length) ||
+            total_bytes + program_bytes(&program) > PROGRAMS_BYTES_MAX)
+            continue;
+        total_bytes += program_bytes(&program);
+        pvm_pkint(&(int){(int)answer.length}, 1, 1);
+        pvm_pkbyte((char *)answer.description, (int)answer.length, 1);
+    }
+    strbuf_fini(&variable);
+    folder_programs_fini(&found);
+}
+
+/* Sends the present buffer, and leaves an empty one. */
 static int ask_probes(struct examination *examination)
 {
     int status = 0;
@@ -88,9 +125,9 @@ static int ask_probes(struct examination *examination)
         if (!subject->probe)
             continue;
         subject->asked_at = probe_time_of_day();
-        pvm_initsend(PvmDataDefault);
         status = pvm_send(subject->probe, PROBE_TAG);
     }
+    pvm_initsend(PvmDataDefault);
     return status;
 }
 
@@ -227,6 +264,8 @@ static int examine_subjects(struct examination *examination, const char *private
     int status = list_subjects(examination);
     ARRAY_EACH(subject, examination->subjects, examination->count)
         spawn_probe(subject, private_name, usual_name);
+    pvm_initsend(PvmDataDefault);
+    pack_programs();
     for (int left = examination->count; left > 0 && status >= 0;) {
         status = ask_probes(examination);
         if (status >= 0)

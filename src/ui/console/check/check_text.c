@@ -123,6 +123,15 @@ static bool judge_libc(const struct check_text *text)
                       "too, with their other libraries, if they need it");
 }
 
+static void judge_libraries(const struct check_text *text)
+{
+    for (const char *line = text_of(text, "libraries"); *line; line += strspn(line, "\n")) {
+        const int length = (int)strcspn(line, "\n");
+        print_step(text, "libs", RESULT_NOTE, "%.*s", length, line);
+        line += length;
+    }
+}
+
 static bool print_failed_link(const struct check_text *text)
 {
     print_stop(text, "udp");
@@ -250,5 +259,6 @@ bool check_text_print(const struct check_text *text)
         !judge_link(text))
         return false;
     judge_probe(text);
+    judge_libraries(text);
     return judge_slurm(text);
 }

@@ -1,0 +1,363 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The helper becomes the program, so it leaves signals and descriptors as they are. */
+#include "run/worker/load.h"
+
+#include "base/command_words.h"
+#include "base/hash.h"
+#include "base/mem.h"
+#include "os/cache.h"
+#include "os/fitted.h"
+#include "os/inventory.h"
+#include "os/spawn.h"
+#include "run/worker/ask_program.h"
+#include "settings/places.h"
+#include "settings/settings.h"
+#include "system/capture.h"
+#include "system/file.h"
+#include "system/self.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <pvm3.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { EXIT_CANNOT_RUN = 126, EXIT_NOT_FOUND };
+
+extern char **environ;
+
+struct load {
+    char *settings;
+    char parts[LOAD_PARTS][PATH_BYTES];
+    char real[PATH_BYTES]; /* the program's path */
+    char here[PATH_BYTES];
+    const char *library_path; /* as it was given, or "" */
+    char entry[PATH_BYTES];   /* of the fitted copy */
+    struct strbuf libraries;  /* the folders that the daemon has named with it */
+    struct strbuf variables;  /* word list of those that the program gets besides ours */
+};
+
+static const char *value_of(const char *name)
+{
+    const char *value = getenv(name);
+    return value ? value : "";
+}
+
+static void load_init(struct load *load, char **words)
+{
+    const char *at = words[0];
+    *load = (struct load){.settings = words[0], .library_path = value_of("LD_LIBRARY_PATH")};
+    for (size_t i = 0; i < LOAD_PARTS; i++) {
+        const size_t length = strcspn(at, "\t");
+        path_format(load->parts[i], "%.*s", (int)length, at);
+        at += at[length] ? length + 1 : length;
+    }
+    if (!realpath(words[1], load->real))
+        str_copy(load->real, PATH_BYTES, words[1]);
+    if (!getcwd(load->here, PATH_BYTES))
+        str_copy(load->here, PATH_BYTES, "/");
+}
+
+bool load_note(const char *memo, const char *name, const char *word)
+{
+    char path[PATH_BYTES];
+    path_format(path, "%s/%s", memo, name);
+    const int fd = *memo ? open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600) : -1;
+    if (fd < 0)
+        return false;
+    const bool is_written = write(fd, word, strlen(word) + 1) > 0;
+    return close(fd) == 0 && is_written;
+}
+
+static void tell_user(const struct load *load, const char *text)
+{
+    char host[256] = "";
+    gethostname(host, sizeof(host) - 1);
+    if (!load_note(load->parts[LOAD_MEMO], MEMO_NOTES, text))
+        fprintf(stderr, "pvm: %s: %s\n", host, text);
+}
+
+static bool have_same_bytes(const char *a, const char *b)
+{
+    struct stat of_a, of_b;
+    return stat(a, &of_a) == 0 && stat(b, &of_b) == 0 && of_a.st_size == of_b.st_size &&
+           inventory_digest(a, &of_a) == inventory_digest(b, &of_b);
+}
+
+/* ---- asking the daemon ---- */
+
+/* Writes and returns |path| with the folder |to| in place of |from|, if it lies there. */
+static char *move_path(const char *path, const char *from, const char *to, char moved[PATH_BYTES])
+{
+    return *from && path_lies_in(path, from) ? path_format(moved, "%s%s", to, path + strlen(from))
+                                             : path_format(moved, "%s", path);
+}
+
+/* With --same-path the job sees the program at the user's path, and the daemon does not. */
+static void take_daemons_view(struct load *load)
+{
+    char path[PATH_BYTES];
+    move_path(load->real, load->parts[LOAD_USERS_FOLDER], load->parts[LOAD_OWN_FOLDER], path);
+    if (have_same_bytes(path, load->real))
+        str_copy(load->real, PATH_BYTES, path);
+}
+
+/* A copy has its description beside it. Returns false after a failure. */
+static bool describe_file(const struct load *load, char **variables, struct strbuf *description)
+{
+    char path[PATH_BYTES];
+    struct pvmi_program answer = {0};
+    struct program program;
+    if (program_is_copy(load->real)) {
+        const int length = (int)(program_last_name(load->real) - load->real);
+        return read_file(path_format(path, "%.*s../description", length, load->real),
+                         description) == 0;
+    }
+    if (pvmi_program(&answer, load->real, 0, variables) < 0 ||
+        !program_read(&program, answer.description, answer.length))
+        return false;
+    program.files->name = move_path(load->real, load->parts[LOAD_OWN_FOLDER],
+                                    load->parts[LOAD_USERS_FOLDER], path);
+    program_write(&program, description);
+    return !description->failed;
+}
+
+/* Prints the path and the libraries of the answer, as a word list. Its status is 0 if it has told
+ * the user anything. */
+int borrow_main(char **words)
+{
+    struct load load;
+    struct strbuf given = {0}, description = {0}, warnings = {0};
+    load_init(&load, words);
+    take_daemons_view(&load);
+    unsetenv("PVMEPID"); /* it is for the program */
+    text_addf(&given, LOADER_PATH "%s%c" PROGRAM_CALLER_FOLDER "%s%c", load.library_path, 0,
+              load.here, 0);
+    if (settings_text(SETTING_PVM_COPY))
+        text_addf(&given, "PVM_COPY=%s%c", settings_text(SETTING_PVM_COPY), 0);
+    char **variables = words_array(&given);
+    const struct program_asking asking = {.own = program_is_copy(load.real) ? "" : load.real,
+                                          .origin = (int)strtol(load.parts[LOAD_ORIGIN], NULL, 10),
+                                          .folder = load.here,
+                                          .library_path = variables[0],
+                                          .preload = LOADER_PRELOAD,
+                                          .copy = variables[2],
+                                          .is_direct = true,
+                                          .warnings = &warnings};
+    if (pvm_mytid() > 0 && describe_file(&load, variables, &description)) {
+        struct pvmi_program answer = {description.text, .length = description.length};
+        if (ask_program(&asking, &answer) == 0)
+            printf("%s%c%s%c", answer.path, 0, answer.libraries, 0);
+        else if (answer.text)
+            words_add(&warnings, answer.text);
+    }
+    WORDS_EACH(warning, &warnings)
+        tell_user(&load, warning);
+    pvm_exit();
+    const int status = warnings.length > 0 ? 0 : 1;
+    mem_free((void *)variables);
+    strbuf_fini(&given);
+    strbuf_fini(&description);
+    strbuf_fini(&warnings);
+    return status;
+}
+
+/* ---- finding the libraries ---- */
+
+/* Takes the entry with which |folders| begin, if it is of this program. A compute node may need
+ * more than its login host. */
+static bool take_entry(struct load *load, const char *folders)
+{
+    char path[PATH_BYTES];
+    return fitted_find_entry(folders, load->entry) &&
+           have_same_bytes(load->real,
+                           path_format(path, "%s/" PROGRAM_ORIGINALS "/0", load->entry)) &&
+           (!settings_text(SETTING_PVMAGENT) ||
+            program_files_judge(fitted_program_in(load->entry, path), folders, load->here) <
+                LOADER_LACKS_LIBRARY);
+}
+
+static bool recall_entry(struct load *load)
+{
+    char path[PATH_BYTES];
+    struct strbuf known = {0};
+    for (const char *at = load->library_path; *(at += strspn(at, ":")); at += strcspn(at, ":"))
+        if (take_entry(load, at))
+            return true;
+    if (*load->parts[LOAD_MEMO])
+        read_file(path_format(path, "%s/" MEMO_LIBRARIES, load->parts[LOAD_MEMO]), &known);
+    WORDS_EACH(folders, &known)
+        if (load->libraries.length == 0 && take_entry(load, folders))
+            text_addf(&load->libraries, "%s", folders);
+    strbuf_fini(&known);
+    return load->libraries.length > 0;
+}
+
+/* A copy of the cache gives way to its fitted copy. */
+static bool borrow_entry(struct load *load, enum loader_verdict verdict)
+{
+    char *const argv[] = {load->parts[LOAD_HELPER], BORROW_OPTION, load->settings, load->real,
+                          NULL};
+    char text[PATH_BYTES];
+    struct strbuf answer = {0};
+    struct capture capture = {.argv = argv, .output = &answer};
+    const bool has_told = capture_run(&capture) == 0 && capture.wait_status == 0;
+    const char *folders = words_at(&answer, 1);
+    const bool is_found = folders && fitted_find_entry(folders, load->entry);
+    if (is_found) {
+        text_addf(&load->libraries, "%s", folders);
+        load_note(load->parts[LOAD_MEMO], MEMO_LIBRARIES, folders);
+        if (program_is_copy(load->real))
+            str_copy(load->real, PATH_BYTES, answer.text);
+    } else if (!has_told) {
+        tell_user(load, path_format(text, "%s cannot start: %s", program_last_name(load->real),
+                                    loader_explain(verdict)));
+    }
+    strbuf_fini(&answer);
+    return is_found;
+}
+
+/* ---- the start ---- */
+
+/* LD_PRELOAD cannot name a path with a blank or a colon. */
+static bool store_hook(char path[PATH_BYTES])
+{
+    char name[64], folder[PLACE_PATH_BYTES];
+    struct strbuf refusals = {0};
+    struct place place;
+    bool is_stored = false;
+    str_format(name, sizeof(name), PROGRAM_CACHE "/%016" PRIx64,
+               hash_bytes(HASH_BEGIN, load_hook_bytes, load_hook_length));
+    for (size_t next = 0; !is_stored && places_next(PLACE_COPIES, &next, &place);) {
+        if (strpbrk(place.path, " :"))
+            continue;
+        const bool has_folder = place_has(&place, name, folder);
+        path_format(path, "%s/%s/" PROGRAM_HOOK, place.path, name);
+        is_stored = (has_folder && access(path, X_OK) == 0) ||
+                    (place_make(&place, name, load_hook_length, folder, &refusals) &&
+                     fitted_store(path, load_hook_bytes, load_hook_length) == 0);
+    }
+    if (is_stored)
+        cache_hold(folder, false); /* notes the use, and ends with our exec */
+    else
+        fprintf(stderr,
+                "pvm: no folder can store " PROGRAM_HOOK " (%s); name one without blanks "
+                "with XDG_CACHE_HOME\n",
+                strbuf_text(&refusals));
+    strbuf_fini(&refusals);
+    return is_stored;
+}
+
+static bool add_hook(struct load *load)
+{
+    char path[PATH_BYTES];
+    const char *given = value_of("LD_PRELOAD");
+    text_addf(&load->variables, LOAD_SETTINGS "=%s%c", load->settings, 0);
+    if (strstr(given, "/" PROGRAM_HOOK))
+        return true;
+    if (!store_hook(path))
+        return false;
+    text_addf(&load->variables, LOADER_PRELOAD "%s%s%s%c", given, *given ? ":" : "", path, 0);
+    return true;
+}
+
+/* The word before |argv| is room for the shell of a script without #!. */
+static int execute_file(struct load *load, char *path, char **argv)
+{
+    const char **added = (const char **)words_array(&load->variables);
+    char **variables = spawn_environment(environ, (const char *const *[]){added}, 1, NULL);
+    need_memory(variables != NULL);
+    execve(path, argv, variables);
+    if (errno == ENOEXEC && is_text_file(path)) {
+        argv[-1] = access("/bin/bash", X_OK) == 0 ? "/bin/bash" : "/bin/sh";
+        argv[0] = path;
+        execve(argv[-1], argv - 1, variables);
+    }
+    const int failure = errno;
+    fprintf(stderr,
+            "pvm: %s cannot start: %s; check its mode and its #! line, or compile it for "
+            "this host\n",
+            load->real, strerror(failure));
+    _exit(failure == ENOENT ? EXIT_NOT_FOUND : EXIT_CANNOT_RUN);
+}
+
+static void add_folders(struct strbuf *list, const char *folders)
+{
+    text_addf(list, "%s%s", *folders && list->length > 0 ? ":" : "", folders);
+}
+
+/* With the host's C library, the libraries that the job has chosen go before those that were sent,
+ * as after `module load`; unless the loader refuses them. */
+static void set_library_path(struct load *load, bool has_libc)
+{
+    char sent[2 * PATH_BYTES];
+    struct strbuf given = {0}, all = {0};
+    str_format(sent, sizeof(sent), "%s/" PROGRAM_BORROWED ":%s/" LOADER_LIBC_FOLDER, load->entry,
+               load->entry);
+    add_folders(&given, strbuf_text(&load->libraries));
+    add_folders(&given, load->library_path);
+    add_folders(&all, strbuf_text(&given));
+    add_folders(&all, sent);
+    if (has_libc || program_files_judge(load->real, all.text, load->here) != LOADER_ACCEPTS) {
+        text_cut(&all, 0);
+        add_folders(&all, sent);
+        add_folders(&all, strbuf_text(&given));
+    }
+    text_addf(&load->variables, LOADER_PATH "%s%c" LOAD_LIBRARY_PATH "=%s%s%c", all.text, 0,
+              *load->library_path ? LOADER_PATH : "", load->library_path, 0);
+    strbuf_fini(&given);
+    strbuf_fini(&all);
+}
+
+/* |words| are FILE ARGV0 ARGUMENT... A loader takes $ORIGIN from the path as it gets it. */
+static int execute_with_libraries(struct load *load, char **words)
+{
+    char loader[PATH_BYTES];
+    path_format(loader, "%s/" LOADER_LIBC_FOLDER "/" LOADER_NAME, load->entry);
+    const bool has_libc = access(loader, F_OK) == 0;
+    set_library_path(load, has_libc);
+    if (program_is_copy(load->real))
+        return execute_file(load, load->real, words + 1);
+    if (!has_libc)
+        return execute_file(load, words[0], words + 1);
+    text_addf(&load->variables, LOAD_PROGRAM "=%s%c" LOAD_NAME "=%s%c", load->real, 0, words[1], 0);
+    words[0] = words[1];
+    words[1] = load->real;
+    return execute_file(load, loader, words);
+}
+
+int load_main(char **words)
+{
+    static struct load load;
+    load_init(&load, words);
+    need_memory(setenv(LOAD_SETTINGS, "", 1) == 0);
+    if (!add_hook(&load))
+        return EXIT_CANNOT_RUN;
+    const enum loader_verdict verdict = program_files_belong_to_user(load.real, getenv("HOME"))
+                                            ? program_files_judge(load.real, load.library_path,
+                                                                  load.here)
+                                            : LOADER_ACCEPTS;
+    if (verdict != LOADER_ACCEPTS &&
+        ((!program_is_copy(load.real) && recall_entry(&load)) || borrow_entry(&load, verdict)))
+        return execute_with_libraries(&load, words + 1);
+    return execute_file(&load, words[1], words + 2);
+}
+
+void load_execute_task(char **argv, const char *users_folder, const char *own_folder)
+{
+    char helper[PATH_BYTES];
+    struct strbuf words = {0};
+    const struct spawn_plan plan = {.path = *argv, .environment = environ, .directory = "."};
+    if (!fitted_needs_helper(&plan, settings_text(SETTING_PVMAGENT) != NULL) ||
+        !self_program(helper, sizeof(helper))) {
+        execv(*argv, argv);
+        return;
+    }
+    text_addf(&words, "%s\t\t\t%s\t%s%c%s%c", helper, users_folder, own_folder, 0, *argv, 0);
+    for (; *argv; argv++)
+        words_add(&words, *argv);
+    _exit(load_main(words_array(&words)));
+}

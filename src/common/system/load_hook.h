@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The hook: a small library for LD_PRELOAD, on a host whose loader refuses a program of the user's.
+ * It loads with any glibc and with musl, and does two things:
+ *
+ *   - A process that starts an ELF file outside the system's folders starts this instead:
+ *         HELPER --load SETTINGS FILE ARGV0 ARGUMENT...
+ *     SETTINGS is the value of LOAD_SETTINGS, which begins with HELPER and a tab. An empty value
+ *     turns this off. run/worker/load.h tells what the helper does.
+ *   - In a program that the helper has started with sent libraries, it hides the traces of that.
+ *     It reads and removes the other three variables.
+ *
+ * Only linux/ has a hook. */
+#ifndef SYSTEM_LOAD_HOOK_H
+#define SYSTEM_LOAD_HOOK_H
+
+#include <stddef.h>
+
+#define LOAD_OPTION "--load"
+#define LOAD_SETTINGS "PVMHOOK"
+#define LOAD_LIBRARY_PATH "PVMHOOKPATH" /* LD_LIBRARY_PATH=..., as the program's children get it */
+/* If the kernel has started a sent loader, and so takes that for the program: */
+#define LOAD_PROGRAM "PVMHOOKFILE" /* the program's real path */
+#define LOAD_NAME "PVMHOOKNAME"    /* its argv[0] */
+
+/* The file of the library. Its length is 0 where there is none. */
+extern const unsigned char load_hook_bytes[];
+extern const size_t load_hook_length;
+
+#endif
