@@ -85,26 +85,31 @@ static void forget_old_runs(void)
         forget_run(oldest);
 }
 
+static struct run_jobs copy_jobs(struct arena *arena, const struct run_jobs *jobs)
+{
+    struct run_job *copies = need(arena_calloc(arena, jobs->count + 1, sizeof(*copies)));
+    for (size_t i = 0; i < jobs->count; i++) {
+        const struct run_job *job = &jobs->items[i];
+        copies[i].count = job->count;
+        copies[i].host = need(arena_strdup(arena, job->host));
+        copies[i].status = need(arena_strdup(arena, job->status));
+        copies[i].last_lines = need(arena_strdup(arena, job->last_lines));
+    }
+    return (struct run_jobs){copies, jobs->count};
+}
+
 static void copy_for_rules(struct kept_run *kept, const struct seen_run *run)
 {
     const struct run_report *report = &run->report;
-    const size_t count = report->failures.count;
     arena_reset(&kept->arena);
-    struct run_job *failures = need(arena_calloc(&kept->arena, count + 1, sizeof(*failures)));
-    for (size_t i = 0; i < count; i++) {
-        const struct run_job *job = &report->failures.items[i];
-        failures[i].count = job->count;
-        failures[i].host = need(arena_strdup(&kept->arena, job->host));
-        failures[i].status = need(arena_strdup(&kept->arena, job->status));
-        failures[i].last_lines = need(arena_strdup(&kept->arena, job->last_lines));
-    }
     kept->report = (struct run_report){.id = kept->id,
                                        .phase = report->phase,
                                        .done = report->done,
                                        .failed = report->failed,
                                        .running = report->running,
                                        .total = report->total,
-                                       .failures = {failures, count}};
+                                       .failures = copy_jobs(&kept->arena, &report->failures),
+                                       .resting = copy_jobs(&kept->arena, &report->resting)};
     kept->surveyed = run_surveyed(run);
     kept->surveyed.name = need(arena_strdup(&kept->arena, run->name));
     kept->surveyed.report = &kept->report;
