@@ -68,6 +68,7 @@ enum loader_verdict loader_judge(const char *line)
                       {"' not found (required by ", LOADER_LACKS_LIBRARY},
                       {" => not found", LOADER_LACKS_LIBRARY},
                       {"error while loading shared libraries: ", LOADER_LACKS_LIBRARY},
+                      {": cannot open shared object file", LOADER_LACKS_LIBRARY},
                       {"Error loading shared library ", LOADER_LACKS_LIBRARY},
                       {"Error relocating ", LOADER_LACKS_LIBRARY},
                       {"undefined symbol: ", LOADER_LACKS_SYMBOL}};

@@ -65,7 +65,7 @@ BESIDE = r"""
         for (int i = 0; i < 3; i++)
             printf("%d", chdir(dirname(own[i])) == 0 && access("a.so", F_OK) == 0);
         printf("%d%d\n", !!dlopen("a.so", RTLD_NOW), !!dlopen("$ORIGIN/b.so", RTLD_NOW));
-        return !fopen("written", "w");
+        return dlopen("none.so", RTLD_NOW) || !fopen("written", "w") || !dlerror();
     }
 """
 THERE = "pvm run -S old --no-local -k"
@@ -148,6 +148,18 @@ def test_a_script_starts_a_program_at_the_users_path(vm, old):
     lack_libuv(old)
     vm.write("job", f"#!/bin/sh\n{vm.folder}/m $1 && ./m 1 true $(seq 600)")
     vm.sh(f"{THERE} --same-path ./job ::: 1", "ENOENT 1\n", err=SENT)
+
+
+@pytest.mark.full
+def test_own_libraries_and_run_paths_work_in_place_and_output_stays_clean(vm, old):
+    systems.older_libc(old, "GLIBC_2.35")
+    compile_beside(vm)
+    libc = systems.libraries_of("/bin/sh")["libc.so.6"].rpartition("/")[0]
+    vm.sh(f"""pvm add old; cd bin; cp a.so libown.so; cc beside.c -o beside -luv -L. \
+              -Wl,--no-as-needed -lown '-Wl,--disable-new-dtags,-rpath,$ORIGIN:{libc}'""")
+    vm.sh(f"{THERE} bin/beside ::: 1", "11111\n")
+    vm.write("job", "#!/bin/sh\n./m 1 2>&1; ./m 2 <&- 2>&-")
+    vm.sh("pvm -np 1 -S old --no-local --copy-folder ./job", "ENOENT 1\nENOENT 2\n")
 
 
 @pytest.mark.full

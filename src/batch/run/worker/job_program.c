@@ -207,10 +207,10 @@ static const char *put_program(struct request *request, const char *name, bool m
     request->starter = (struct starter){place, &request->described, name, path, ""};
     if ((place->copy.scratch && !is_alone && !may_build && starter_may_leave(&request->starter)) ||
         !folder_copy_put_program(&place->copy, starter_original(&request->starter, 0, original),
-                                 name, &place->problem))
-        return path;
-    if (is_fitted && !may_build && !can_load_in_place(request)) {
-        warn_of_move(request, name);
+                                 name, &place->problem) ||
+        (is_fitted && !may_build && !can_load_in_place(request))) {
+        if (is_fitted)
+            warn_of_move(request, name);
         return path;
     }
     return is_alone ? "" : lead_to_libraries(request);
@@ -335,14 +335,15 @@ static void rename_word(const struct request *request, const char *name)
 
 /* Makes the jobs start the file of the answer. In the scratch folder, a file without libraries or
  * in a shell command keeps the user's name, so that a script finds the files beside it. A program
- * with libraries runs from the cache, so that it can spawn itself with those libraries. */
+ * with libraries runs from the cache, so that it can spawn itself with those libraries, unless it is fitted. */
 static void use_as_first_word(struct request *request)
 {
     struct workplace *place = request->place;
     const char *name = place->setup.program.text, *path = request->answer.path;
     const bool is_copy = program_is_copy(path), is_shell = place->setup.template.is_shell;
-    if (is_in_scratch(place, name) ? is_shell || request->described.count == 1
-                                   : is_shell && !is_copy)
+    if (is_in_scratch(place, name)
+            ? is_shell || request->described.count == 1 || fitted_is_program(path)
+            : is_shell && !is_copy)
         path = is_copy ? put_program(request, name, false) : "";
     if (!is_shell)
         str_copy(place->program, PATH_BYTES, *path ? path : name);

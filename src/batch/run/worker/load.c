@@ -3,12 +3,15 @@
 #include "run/worker/load.h"
 
 #include "base/command_words.h"
+#include "base/each.h"
+#include "base/elf.h"
 #include "base/hash.h"
 #include "base/mem.h"
 #include "os/cache.h"
 #include "os/fitted.h"
 #include "os/inventory.h"
 #include "os/spawn.h"
+#include "run/util/folder_programs.h"
 #include "run/worker/ask_program.h"
 #include "settings/places.h"
 #include "settings/settings.h"
@@ -31,6 +34,7 @@ extern char **environ;
 
 struct load {
     char *settings;
+    bool is_nested; /* so its standard error may be a part of some result */
     char parts[LOAD_PARTS][PATH_BYTES];
     char real[PATH_BYTES]; /* the program's path */
     char here[PATH_BYTES];
@@ -125,8 +129,7 @@ static bool describe_file(const struct load *load, char **variables, struct strb
     return !description->failed;
 }
 
-/* Prints the path and the libraries of the answer, as a word list. Its status is 0 if it has told
- * the user anything. */
+/* Prints a word list: the path and the libraries of the answer, and then its texts. */
 int borrow_main(char **words)
 {
     struct load load;
@@ -149,20 +152,19 @@ int borrow_main(char **words)
                                           .warnings = &warnings};
     if (pvm_mytid() > 0 && describe_file(&load, variables, &description)) {
         struct pvmi_program answer = {description.text, .length = description.length};
-        if (ask_program(&asking, &answer) == 0)
-            printf("%s%c%s%c", answer.path, 0, answer.libraries, 0);
-        else if (answer.text)
+        const bool is_given = ask_program(&asking, &answer) == 0;
+        printf("%s%c%s%c", is_given ? answer.path : "", 0, is_given ? answer.libraries : "", 0);
+        if (!is_given && answer.text)
             words_add(&warnings, answer.text);
     }
     WORDS_EACH(warning, &warnings)
-        tell_user(&load, warning);
+        printf("%s%c", warning, 0);
     pvm_exit();
-    const int status = warnings.length > 0 ? 0 : 1;
     mem_free((void *)variables);
     strbuf_fini(&given);
     strbuf_fini(&description);
     strbuf_fini(&warnings);
-    return status;
+    return 0;
 }
 
 /* ---- finding the libraries ---- */
@@ -204,15 +206,18 @@ static bool borrow_entry(struct load *load, enum loader_verdict verdict)
     char text[PATH_BYTES];
     struct strbuf answer = {0};
     struct capture capture = {.argv = argv, .output = &answer};
-    const bool has_told = capture_run(&capture) == 0 && capture.wait_status == 0;
+    capture_run(&capture);
     const char *folders = words_at(&answer, 1);
     const bool is_found = folders && fitted_find_entry(folders, load->entry);
+    for (size_t i = 2; words_at(&answer, i); i++)
+        if (!is_found || !load->is_nested || *load->parts[LOAD_MEMO])
+            tell_user(load, words_at(&answer, i));
     if (is_found) {
         text_addf(&load->libraries, "%s", folders);
         load_note(load->parts[LOAD_MEMO], MEMO_LIBRARIES, folders);
         if (program_is_copy(load->real))
             str_copy(load->real, PATH_BYTES, answer.text);
-    } else if (!has_told) {
+    } else if (!words_at(&answer, 2)) {
         tell_user(load, path_format(text, "%s cannot start: %s", program_last_name(load->real),
                                     loader_explain(verdict)));
     }
@@ -312,6 +317,38 @@ static void set_library_path(struct load *load, bool has_libc)
     strbuf_fini(&all);
 }
 
+static bool leads_to_libc(const char *folders)
+{
+    char folder[PATH_BYTES];
+    for (const char *at = folders; *(at += strspn(at, ":")); at += strcspn(at, ":"))
+        if (file_exists_in(path_format(folder, "%.*s", (int)strcspn(at, ":"), at),
+                           libc_parts->name))
+            return true;
+    return false;
+}
+
+/* A DT_RPATH goes before LD_LIBRARY_PATH, and may lead to the host's C library. */
+static void preload_libc(const struct load *load, struct strbuf *command)
+{
+    char path[PATH_BYTES];
+    struct strbuf bytes = {0};
+    struct elf elf;
+    bool has_rpath = false;
+    if (file_read(load->real, SIZE_MAX, &bytes) == 0 && elf_open(&elf, bytes.text, bytes.length))
+        for (struct elf_name name = {0}; elf_next_name(&elf, &name);)
+            has_rpath |= name.tag == ELF_RPATH && leads_to_libc(name.text);
+    strbuf_fini(&bytes);
+    if (!has_rpath || strpbrk(load->entry, " :"))
+        return;
+    words_add(command, "--preload");
+    ARRAY_EACH(part, libc_parts, LIBC_PARTS) {
+        path_format(path, "%s/" LOADER_LIBC_FOLDER "/%s", load->entry, part->name);
+        if (part->is_linked && access(path, F_OK) == 0)
+            text_addf(command, "%s:", path);
+    }
+    words_add(command, "");
+}
+
 /* |words| are FILE ARGV0 ARGUMENT... A loader takes $ORIGIN from the path as it gets it. */
 static int execute_with_libraries(struct load *load, char **words)
 {
@@ -324,15 +361,23 @@ static int execute_with_libraries(struct load *load, char **words)
     if (!has_libc)
         return execute_file(load, words[0], words + 1);
     text_addf(&load->variables, LOAD_PROGRAM "=%s%c" LOAD_NAME "=%s%c", load->real, 0, words[1], 0);
-    words[0] = words[1];
-    words[1] = load->real;
-    return execute_file(load, loader, words);
+    struct strbuf command = {0};
+    text_addf(&command, "%c%s%c", 0, words[1], 0);
+    preload_libc(load, &command);
+    words_add(&command, load->real);
+    for (words += 2; *words; words++)
+        words_add(&command, *words);
+    return execute_file(load, loader, words_array(&command) + 1);
 }
 
 int load_main(char **words)
 {
     static struct load load;
     load_init(&load, words);
+    load.is_nested = getenv(LOAD_SETTINGS) != NULL;
+    for (int fd = 0; fd <= STDERR_FILENO; fd++) /* or our pipes would get these numbers */
+        if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", O_RDWR | O_CLOEXEC) < 0)
+            return EXIT_CANNOT_RUN;
     need_memory(setenv(LOAD_SETTINGS, "", 1) == 0);
     if (!add_hook(&load))
         return EXIT_CANNOT_RUN;
@@ -346,13 +391,29 @@ int load_main(char **words)
     return execute_file(&load, words[1], words + 2);
 }
 
+/* The loader was asked about the task's |own| program already. */
+static bool refuses_any_in(const char *folder, const char *own)
+{
+    struct folder_programs programs = {0};
+    bool is_refused = false;
+    folder_programs_search(&programs, folder);
+    WORDS_EACH(path, &programs.paths)
+        if (!is_refused && !str_equal(program_last_name(path), program_last_name(own)))
+            is_refused = program_files_judge(path, getenv("LD_LIBRARY_PATH"), ".") !=
+                         LOADER_ACCEPTS;
+    folder_programs_fini(&programs);
+    return is_refused;
+}
+
 void load_execute_task(char **argv, const char *users_folder, const char *own_folder)
 {
     char helper[PATH_BYTES];
     struct strbuf words = {0};
     const struct spawn_plan plan = {.path = *argv, .environment = environ, .directory = "."};
-    if (!fitted_needs_helper(&plan, settings_text(SETTING_PVMAGENT) != NULL) ||
-        !self_program(helper, sizeof(helper))) {
+    const bool is_needed = fitted_needs_helper(&plan, settings_text(SETTING_PVMAGENT) != NULL) ||
+                           (load_hook_length > 0 && !str_equal(users_folder, own_folder) &&
+                            refuses_any_in(own_folder, *argv));
+    if (!is_needed || !self_program(helper, sizeof(helper))) {
         execv(*argv, argv);
         return;
     }

@@ -21,8 +21,8 @@
 #include <unistd.h>
 
 #define AS(name) __asm__(name) __attribute__((visibility("default")))
-/* The function that |own| hides. */
-#define NEXT(own, name) (__extension__(__typeof__(&(own))) dlsym(RTLD_NEXT, name))
+/* The function that hook_|own| hides. */
+#define NEXT(own) (__extension__(__typeof__(&hook_##own)) find_next(NEXT_##own))
 
 typedef char *const words_t[];
 
@@ -55,9 +55,29 @@ enum { HELPER_WORDS = 4, STACK_WORDS = 512 };
 /* Copies, since a program may write over its first environment. */
 static char settings[4 * PATH_MAX], helper[PATH_MAX], program[PATH_MAX];
 static bool has_begun;
-/* dlsym() takes a lock, which is not safe after fork() or in the handler of a signal. */
-static __typeof__(&hook_execve) next_execve, next_execvpe;
-static __typeof__(&hook_open) next_open, next_open64;
+
+enum next {
+    NEXT_execve,
+    NEXT_execvpe,
+    NEXT_spawn,
+    NEXT_spawnp,
+    NEXT_realpath,
+    NEXT_open,
+    NEXT_open64,
+    NEXT_fopen,
+    NEXT_fopen64,
+    NEXT_COUNT
+};
+static void *nexts[NEXT_COUNT];
+
+/* All are looked up at the beginning, since dlsym() takes a lock and spoils dlerror(). */
+static void *find_next(enum next which)
+{
+    static const char *const names[NEXT_COUNT] = {"execve",       "execvpe",  "posix_spawn",
+                                                  "posix_spawnp", "realpath", "open",
+                                                  "open64",       "fopen",    "fopen64"};
+    return has_begun ? nexts[which] : dlsym(RTLD_NEXT, names[which]);
+}
 
 /* ---- the beginning ---- */
 
@@ -98,16 +118,15 @@ static void restore_library_path(void)
 /* The constructors of other libraries may call us before this. */
 __attribute__((constructor)) static void begin(int argc, char **argv)
 {
-    next_execve = NEXT(hook_execve, "execve");
-    next_execvpe = NEXT(hook_execvpe, "execvpe");
-    next_open = NEXT(hook_open, "open");
-    next_open64 = NEXT(hook_open64, "open64");
+    for (enum next which = 0; which < NEXT_COUNT; which++)
+        nexts[which] = find_next(which);
     keep_variable(LOAD_SETTINGS, settings, sizeof(settings));
     keep_variable(LOAD_PROGRAM, program, sizeof(program));
     snprintf(helper, sizeof(helper), "%.*s", (int)strcspn(settings, "\t"), settings);
     has_begun = true;
     restore_name(argv);
     restore_library_path();
+    dlerror(); /* forgets the names that this C library lacks */
 }
 
 /* AddressSanitizer would refuse to come second. */
@@ -162,13 +181,15 @@ ssize_t hook_readlink_checked(const char *path, char *target, size_t size, size_
 char *hook_realpath(const char *path, char *real)
 {
     char own[PATH_MAX];
-    char *found = NEXT(hook_realpath, "realpath")(meant_by(path), real ? real : own);
+    char *found = NEXT(realpath)(meant_by(path), real ? real : own);
     return found && !real ? strdup(found) : found;
 }
 
 char *hook_realpath_checked(const char *path, char *real, size_t room)
 {
-    return NEXT(hook_realpath_checked, "__realpath_chk")(meant_by(path), real, room);
+    if (room < PATH_MAX)
+        abort();
+    return hook_realpath(path, real);
 }
 
 char *hook_canonicalize(const char *path)
@@ -189,7 +210,7 @@ int hook_open(const char *path, int flags, ...)
 {
     va_list rest;
     va_start(rest, flags);
-    const int fd = open_meant(next_open, path, flags, rest);
+    const int fd = open_meant(has_begun ? NEXT(open) : NULL, path, flags, rest);
     va_end(rest);
     return fd;
 }
@@ -198,19 +219,19 @@ int hook_open64(const char *path, int flags, ...)
 {
     va_list rest;
     va_start(rest, flags);
-    const int fd = open_meant(next_open64, path, flags, rest);
+    const int fd = open_meant(has_begun ? NEXT(open64) : NULL, path, flags, rest);
     va_end(rest);
     return fd;
 }
 
 FILE *hook_fopen(const char *path, const char *mode)
 {
-    return NEXT(hook_fopen, "fopen")(meant_by(path), mode);
+    return NEXT(fopen)(meant_by(path), mode);
 }
 
 FILE *hook_fopen64(const char *path, const char *mode)
 {
-    __typeof__(&hook_fopen) next = NEXT(hook_fopen64, "fopen64");
+    __typeof__(&hook_fopen) next = NEXT(fopen64);
     return next ? next(meant_by(path), mode) : hook_fopen(path, mode);
 }
 
@@ -304,16 +325,14 @@ int hook_execve(const char *file, words_t argv, words_t variables)
 {
     struct start start = {file, .argv = argv};
     redirect(&start, false);
-    return end_start(&start, (has_begun ? next_execve : NEXT(hook_execve, "execve"))(
-                                 start.file, start.argv, variables));
+    return end_start(&start, NEXT(execve)(start.file, start.argv, variables));
 }
 
 int hook_execvpe(const char *file, words_t argv, words_t variables)
 {
     struct start start = {file, .argv = argv};
     redirect(&start, true);
-    return end_start(&start, (has_begun ? next_execvpe : NEXT(hook_execvpe, "execvpe"))(
-                                 start.file, start.argv, variables));
+    return end_start(&start, NEXT(execvpe)(start.file, start.argv, variables));
 }
 
 int hook_spawn(pid_t *pid, const char *file, const void *actions, const void *attributes,
@@ -321,8 +340,8 @@ int hook_spawn(pid_t *pid, const char *file, const void *actions, const void *at
 {
     struct start start = {file, .argv = argv};
     redirect(&start, false);
-    return end_start(&start, NEXT(hook_spawn, "posix_spawn")(pid, start.file, actions, attributes,
-                                                             start.argv, variables));
+    return end_start(&start,
+                     NEXT(spawn)(pid, start.file, actions, attributes, start.argv, variables));
 }
 
 int hook_spawnp(pid_t *pid, const char *file, const void *actions, const void *attributes,
@@ -330,8 +349,8 @@ int hook_spawnp(pid_t *pid, const char *file, const void *actions, const void *a
 {
     struct start start = {file, .argv = argv};
     redirect(&start, true);
-    return end_start(&start, NEXT(hook_spawnp, "posix_spawnp")(pid, start.file, actions, attributes,
-                                                               start.argv, variables));
+    return end_start(&start,
+                     NEXT(spawnp)(pid, start.file, actions, attributes, start.argv, variables));
 }
 
 int hook_execv(const char *file, words_t argv)
