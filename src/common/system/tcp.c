@@ -95,3 +95,17 @@ size_t tcp_unacked_bytes(int fd)
 #endif
     return bytes > 0 ? (size_t)bytes : 0;
 }
+
+size_t tcp_send_buffer_bytes(int fd)
+{
+    int bytes = 0;
+    getsockopt(fd, SOL_SOCKET, SO_SNDBUF, &bytes, &(socklen_t){sizeof(bytes)});
+    return bytes > 0 ? (size_t)bytes : 0;
+}
+
+void tcp_limit_unsent(int fd, int bytes)
+{
+#ifdef TCP_NOTSENT_LOWAT
+    setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &bytes, sizeof(bytes));
+#endif
+}

@@ -356,6 +356,11 @@ bool direct_out_copy_some(struct direct_out *out)
     return out->zero_copy && !direct_out_is_stuck(out);
 }
 
+size_t direct_out_left(const struct direct_out *out)
+{
+    return out->current ? out->current->desc.length - out->done : 0;
+}
+
 bool direct_out_is_stuck(const struct direct_out *out)
 {
     return unsent_bytes(out) > 0 || out->due & bit_of(RECORD_CANCEL);
@@ -412,14 +417,18 @@ static void cancel_rest(struct direct_out *out, const struct unacked *unacked)
     }
 }
 
-void direct_out_split(struct direct_out *out, direct_rest_f give, void *context)
+void direct_out_split(struct direct_out *out, size_t stranded_bytes, direct_rest_f give,
+                      void *context)
 {
-    if (list_is_empty(&out->unacked) || out->written <= HALF_BYTES_MIN)
+    if (stranded_bytes > 0)
+        stranded_bytes += RECORD_PAYLOAD_MAX; /* the receiver opens only whole records */
+    if (list_is_empty(&out->unacked) || out->written <= stranded_bytes + HALF_BYTES_MIN)
         return;
     struct unacked *newest = LIST_ENTRY(out->unacked.prev, struct unacked, link);
     if (!newest->has_begun || newest->was_diverted || is_sent(out, newest))
         return;
-    const size_t from = MIN_OF(out->written, newest->desc.length - HALF_BYTES_MIN);
+    const size_t from = MIN_OF(out->written - stranded_bytes,
+                               newest->desc.length - HALF_BYTES_MIN);
     drop_kept(out);
     replace_zero_copy(out, NULL);
     if (unacked_restore(newest) < 0 || !give(context, &newest->desc, from))

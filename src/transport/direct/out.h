@@ -69,6 +69,8 @@ void direct_out_sent(struct direct_out *out, size_t length);
 /* Copies a part of a long unsealed message that has been sent from the program's memory. Returns
  * true if more is left. An acknowledgement spares the rest, so the shell reads in between. */
 bool direct_out_copy_some(struct direct_out *out);
+/* The bytes of a long message that are not sealed yet. */
+size_t direct_out_left(const struct direct_out *out);
 /* True if sealed bytes are waiting for the socket. */
 bool direct_out_is_stuck(const struct direct_out *out);
 /* True if every message is sent or diverted, and only lent ones refer to the program's memory. */
@@ -84,9 +86,11 @@ void direct_out_clock(struct direct_out *out, int64_t wall_ns);
 void direct_out_control(struct direct_out *out, enum record_kind kind);
 
 /* Offers |give| the unsent rest of the newest message, if a part of that is sent. If it returns true,
- * the queue keeps only the front, which counts as sent. */
+ * the queue keeps only the front, which counts as sent. The rest includes the last |stranded_bytes|
+ * that were sent: the other host has no room for them, so they would end with this one. */
 typedef bool (*direct_rest_f)(void *context, const struct msg_desc *desc, size_t from);
-void direct_out_split(struct direct_out *out, direct_rest_f give, void *context);
+void direct_out_split(struct direct_out *out, size_t stranded_bytes, direct_rest_f give,
+                      void *context);
 /* Passes messages to |give|, oldest first: with |all| the unacknowledged ones, else those not fully
  * sent, whose rest is cancelled. Stops at an error of |give| and returns it; the call may be
  * repeated. */

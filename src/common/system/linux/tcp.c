@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Reads tcpi_delivery_rate, which the kernel's struct tcp_info has since Linux 4.9. The headers of
- * glibc and of older kernels lack it, so it is found by its place. An older kernel leaves it 0. */
+/* Reads the kernel's struct tcp_info. The headers of glibc and of older kernels lack
+ * tcpi_delivery_rate and tcpi_snd_wnd, so they are found by their places. An older kernel leaves
+ * them 0. */
 #include "system/tcp.h"
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
-enum { DELIVERY_RATE_OFFSET = 160 };
+enum { DELIVERY_RATE_OFFSET = 160, WINDOW_OFFSET = 228 };
 
 uint64_t tcp_bytes_per_s(int fd)
 {
@@ -18,6 +19,16 @@ uint64_t tcp_bytes_per_s(int fd)
     socklen_t length = sizeof(info);
     getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &length);
     return info.delivery_rate;
+}
+
+size_t tcp_window_bytes(int fd)
+{
+    struct {
+        uint8_t before[WINDOW_OFFSET];
+        uint32_t window;
+    } info = {0};
+    getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof(info)});
+    return info.window;
 }
 
 /* One probe of a closed window may still be on its way. */

@@ -11,3 +11,8 @@ enum tcp_wait tcp_waits_for(int fd)
 {
     return TCP_FOR_UNKNOWN;
 }
+
+size_t tcp_window_bytes(int fd)
+{
+    return 0;
+}

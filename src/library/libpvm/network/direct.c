@@ -29,6 +29,7 @@
 #include <string.h>
 
 enum {
+    AWAITED_BYTES_MAX = 2 * 1024 * 1024, /* a send waits for a full link to take so many */
     QUIET_NS = 200 * 1000 * 1000,
     PATIENCE_NS = 50 * 1000 * 1000 /* how long a send or an exit waits for a silent peer */
 };
@@ -533,11 +534,13 @@ static bool say_bye(void)
     return is_due;
 }
 
-/* Sends through the daemon what peers do not read. A full link would be no faster for it. */
+/* Sends through the daemon what peers do not read. A full link is no faster that way, and a record
+ * goes twice, so there it pays only to free the program from a long wait. */
 static int divert_unsent(void)
 {
     MAP_EACH(struct direct, route, &directs.by_tid) {
-        if (!route->is_unsent || stall_waits_for_link(route))
+        if (!route->is_unsent ||
+            (direct_out_left(&route->out) <= AWAITED_BYTES_MAX && stall_waits_for_link(route)))
             continue;
         const int status = route->carrier->resend(route, false);
         if (status != 0)

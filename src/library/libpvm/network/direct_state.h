@@ -76,6 +76,7 @@ struct carrier {
 struct write_progress {
     bool is_open;
     bool is_stalled;
+    bool is_limited; /* by tcp_limit_unsent() */
     uint64_t written_bytes;
     uint64_t acked_bytes; /* by the other host, at the last check */
     int64_t since_ns;     /* start of the wait for a TCP acknowledgement, or 0 */

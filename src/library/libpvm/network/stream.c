@@ -20,6 +20,7 @@ enum {
     UNACKED_BYTES_MAX = 256 * 1024 * 1024, /* beyond this, messages go through the daemons */
     UNACKED_LOOK_BYTES = 1024 * 1024, /* beyond this, a send polls for acknowledgements */
     UNACKED_LOOK_MESSAGES = 16384,    /* likewise: even an empty message is retained */
+    UNSENT_BYTES = 128 * 1024,        /* see limit_unsent() */
     ACK_MESSAGES = 64, /* acknowledge after this many messages or bytes */
     ACK_BYTES = 256 * 1024,
     READ_BYTES_MAX = 8 * 1024 * 1024 /* from one peer in one poll */
@@ -35,6 +36,17 @@ static void mark_out_lost(struct direct *route)
     route_set_busy(ROUTES_DIRECT, true);
 }
 
+/* A message that does not fit the socket may have to take the daemons, and the unsent bytes there
+ * would then cross the link twice. So they stay few until the rest fits. */
+static void limit_unsent(struct direct *route)
+{
+    const size_t left = direct_out_left(&route->out);
+    const bool is_limited = left > UNSENT_BYTES && left > tcp_send_buffer_bytes(route->writing.fd);
+    if (is_limited != route->progress.is_limited)
+        tcp_limit_unsent(route->writing.fd, is_limited ? UNSENT_BYTES : 0);
+    route->progress.is_limited = is_limited;
+}
+
 void stream_push(struct direct *route)
 {
     const uint8_t *bytes;
@@ -42,6 +54,7 @@ void stream_push(struct direct *route)
     while (!route->is_out_lost && (length = direct_out_bytes(&route->out, &bytes)) > 0) {
         const struct slice more = route->out.plain.data != bytes ? route->out.plain
                                                                  : (struct slice){0};
+        limit_unsent(route);
         const ssize_t sent = tcp_write(route->writing.fd, bytes, length, more);
         if (sent < 0)
             mark_out_lost(route);
@@ -117,12 +130,18 @@ static bool send_rest(void *route, const struct msg_desc *desc, size_t from)
     return client_send_rest(routes.client, ((const struct direct *)route)->tid, desc, from);
 }
 
+static size_t stranded_bytes(int fd)
+{
+    const size_t unacked = tcp_unacked_bytes(fd), window = tcp_window_bytes(fd);
+    return unacked - MIN_OF(unacked, window);
+}
+
 int stream_resend(struct direct *route, bool all)
 {
     if (!route->out.bytes)
         return 0;
     if (!all && route->base.is_current)
-        direct_out_split(&route->out, send_rest, route);
+        direct_out_split(&route->out, stranded_bytes(route->writing.fd), send_rest, route);
     const int status = direct_out_divert(&route->out, all, direct_send_again, route);
     direct_count_unsent(route, !direct_out_is_idle(&route->out));
     return status;

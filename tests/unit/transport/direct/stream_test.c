@@ -390,7 +390,7 @@ static int take_front(void *context, const struct msg_desc *desc)
     return 0;
 }
 
-static void split_after(enum seal_mode mode, size_t length, size_t carried)
+static void split_after(enum seal_mode mode, size_t length, size_t carried, size_t stranded)
 {
     struct ends ends;
     struct msg_desc front;
@@ -402,9 +402,12 @@ static void split_after(enum seal_mode mode, size_t length, size_t carried)
         while (direct_in_next(&ends.in) == DIRECT_IN_ACK)
             continue;
     }
-    direct_out_split(&ends.out, take_rest, &length);
+    direct_out_split(&ends.out, stranded, take_rest, &length);
     OK(direct_out_is_idle(&ends.out), "the sender is free");
-    OK(rest_from + RECORD_BYTES_MAX + HALF_BYTES_MIN > carried, "and repeats one record at most");
+    if (stranded)
+        OK(rest_from + RECORD_PAYLOAD_MAX + stranded <= carried, "and repeats what may not arrive");
+    else
+        OK(rest_from + RECORD_BYTES_MAX + HALF_BYTES_MIN > carried, "and repeats only a record");
     OK(direct_in_front(&ends.in, &front) == 0 && is_front(front), "the receiver has the front");
     direct_out_divert(&ends.out, true, take_front, &is_resent);
     OK(is_resent, "a break costs only the front");
@@ -414,9 +417,9 @@ static void split_after(enum seal_mode mode, size_t length, size_t carried)
 
 static void only_the_rest_is_diverted(void)
 {
-    split_after(SEAL_ENCRYPT, 2000000, 1300000);
-    split_after(SEAL_OFF, 2000000, 1300000);
-    split_after(SEAL_ENCRYPT, 3 * RECORD_PAYLOAD_MAX + 200, 3 * RECORD_BYTES_MAX + 100);
+    split_after(SEAL_ENCRYPT, 2000000, 1300000, 200000);
+    split_after(SEAL_OFF, 2000000, 1300000, 0);
+    split_after(SEAL_ENCRYPT, 3 * RECORD_PAYLOAD_MAX + 200, 3 * RECORD_BYTES_MAX + 100, 0);
 }
 
 /* A buffer of the library's own is held and not copied. */
