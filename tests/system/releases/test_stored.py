@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The files that the releases 4.1.0 and 4.2.0 have left serve this one; see docs/formats.md.
+"""The files that 4.1.0 and 4.2.0 have left serve this release; see docs/dev/formats.md.
 
 With PVM_TEST_RELEASE=PREFIX and `-k COMMIT` that installation writes them anew. A stored run knows
 its folder by the path. So Ada works on a host, in whose /tmp each test has the same paths."""
