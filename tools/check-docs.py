@@ -65,10 +65,9 @@ def missing_tests(path):
 
 
 def missing_answers(path):
-    """Names in the last column of a table that are no conformance programs."""
-    for row in re.findall(r"^\|.*\|$", path.read_text(), re.M):
-        cells = row.strip("|").split("|")
-        for name in re.findall(r"`(\w+)`", cells[-1]) if len(cells) == 3 else []:
+    """Names in a manual page's comments on tests that are no conformance programs."""
+    for comment in re.findall(r'(?m)^\.\\" tests: (.*)', path.read_text()):
+        for name in re.findall(r"`(\w+)`", comment):
             if not any((TESTS / "conformance").rglob(name + ".[cf]*")):
                 yield "%s: no program %s" % (path.relative_to(ROOT), name)
 
@@ -76,7 +75,7 @@ def missing_answers(path):
 def main():
     pages = sorted(ROOT.glob("*.md"))
     pages += sorted(page for folder in FOLDERS for page in (ROOT / folder).rglob("*.md"))
-    promises, differences = TESTS / "README.md", ROOT / "docs" / "compatibility.md"
+    promises, differences = TESTS / "README.md", ROOT / "docs" / "man" / "pvm-differences.7"
     points = Points()
     points.ok((w for page in pages for w in broken_links(page)), "links lead somewhere")
     points.ok(missing_tests(promises), "every promise names tests that exist")

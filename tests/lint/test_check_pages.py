@@ -50,12 +50,12 @@ def run(root, tool, *arguments):
 def root(tmp_path):
     shutil.copytree(TOOLS, tmp_path / "tools")
     write(tmp_path / "docs/man/one.1", PAGE)
-    for name in "docs/compatibility.md", "tests/README.md":
-        write(tmp_path / name, "")
+    write(tmp_path / "tests/README.md", "")
     return tmp_path
 
 
 def test_a_link_needs_its_file_and_its_heading(root):
+    write(root / "docs/man/pvm-differences.7", "")
     links = "".join(f"[a]({target})\n" for target in GOOD_LINKS + BAD_LINKS)
     write(root / "examples/page.md", HEADINGS + links)
     write(root / "build/page.md", links)

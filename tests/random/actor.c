@@ -3,7 +3,7 @@
  * One task of a random program. It makes the calls of its steps and writes down what they answer,
  * without the numbers that may differ between runs: tids, mids and contexts.
  *
- * "Known:" marks where it avoids a difference that docs/compatibility.md names.
+ * "Known:" marks where it avoids a difference that pvm-differences(7) names.
  */
 #include "stage.h"
 

@@ -4,7 +4,7 @@
 A program is a list of scenes, and a scene a list of steps: one call of calls.def by one task. Steps
 run one after the other, except those that must overlap, as in a barrier. When a scene ends, no
 message is on its way and no task waits. So there is one right outcome, and any scene can be left
-out. "Known:" marks where a difference is avoided that docs/compatibility.md names.
+out. "Known:" marks where a difference is avoided that pvm-differences(7) names.
 """
 import collections
 import pathlib
