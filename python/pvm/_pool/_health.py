@@ -235,9 +235,10 @@ class Health:
             return math.inf
         others = [other for other in sound if other != name]
         witnesses = [other for other in others if self._hosts[other].is_thriving()]
-        if host.is_pausing and not (others and now < host.due):
+        may_succeed = bool(witnesses) or any(not self._hosts[other].error for other in others)
+        if host.is_pausing and not (may_succeed and now < host.due):
             self._end_pause(name)
-        elif others and host.lacks_trial and host.is_suspect() and not host.is_pausing:
+        elif may_succeed and host.lacks_trial and host.is_suspect() and not host.is_pausing:
             self._judge_untried(name, now)
         if host.is_pausing:
             return host.due

@@ -122,3 +122,13 @@ def test_bad_inputs_beside_a_busy_host_raise_and_rest_no_host(vm, hosts, retries
         assert all(ex.submit(work, x).exception().args == (x,) for x in range(-12, 0))
         open("over", "w").close()
     """).err
+
+
+@pytest.mark.full
+def test_calls_that_raise_everywhere_cost_few_workers(vm, hosts):
+    hosts.make("north")
+    vm.python(POOL % 0 + """
+        def fail():
+            raise ValueError(__import__("os").getpid())
+        assert len({call.exception().args for call in [ex.submit(fail) for _ in range(300)]}) <= 6
+    """)

@@ -287,11 +287,16 @@ def test_compute_nodes_that_are_older_than_their_login_host(vm, old, hosts):
 
 
 @pytest.mark.full
-def test_a_library_that_the_job_chooses_goes_before_the_one_that_was_sent(vm, old):
+@pytest.mark.parametrize("lacks_libc", [False, True])
+def test_a_library_that_the_job_chooses_goes_before_the_one_that_was_sent(vm, old, lacks_libc):
+    if lacks_libc:
+        systems.older_libc(old, "GLIBC_2.35")
     lack_libuv(old)
     vm.write("own.c", 'const char *uv_err_name(int code) { return "chosen"; }')
     vm.sh(f"cc -shared -fPIC own.c -o {old.home}/libuv.so.1")
     vm.sh(f"{THERE} 'export LD_LIBRARY_PATH=$HOME; ./m {{}}' ::: 1", "chosen 1\n")
+    vm.sh("cc m.c -o m -luv '-Wl,--enable-new-dtags,-rpath,$ORIGIN'")
+    vm.sh(f"{THERE} './m 1; cp ~/libuv.so.1 .; ./m {{}}' ::: 2", "ENOENT 1\nchosen 2\n")
 
 
 @pytest.mark.full

@@ -38,6 +38,7 @@ struct load {
     char parts[LOAD_PARTS][PATH_BYTES];
     char real[PATH_BYTES]; /* the program's path */
     char here[PATH_BYTES];
+    struct strbuf rpath, runpath;
     const char *library_path; /* as it was given, or "" */
     char entry[PATH_BYTES];   /* of the fitted copy */
     struct strbuf libraries;  /* the folders that the daemon has named with it */
@@ -294,21 +295,48 @@ static void add_folders(struct strbuf *list, const char *folders)
     text_addf(list, "%s%s", *folders && list->length > 0 ? ":" : "", folders);
 }
 
-/* With the host's C library, the libraries that the job has chosen go before those that were sent,
- * as after `module load`; unless the loader refuses them. */
-static void set_library_path(struct load *load, bool has_libc)
+static void read_run_paths(struct load *load)
 {
-    char sent[2 * PATH_BYTES];
+    struct strbuf bytes = {0};
+    struct elf elf;
+    if (file_read(load->real, SIZE_MAX, &bytes) == 0 && elf_open(&elf, bytes.text, bytes.length))
+        for (struct elf_name name = {0}; elf_next_name(&elf, &name);)
+            if (name.tag == ELF_RPATH || name.tag == ELF_RUNPATH)
+                add_folders(name.tag == ELF_RPATH ? &load->rpath : &load->runpath, name.text);
+    strbuf_fini(&bytes);
+}
+
+/* |loader| is the one that was sent, or NULL. */
+static bool loads_with(struct load *load, char *loader, char *folders)
+{
+    char *const argv[] = {loader, "--library-path", folders, "--list", load->real, NULL};
+    struct strbuf output = {0}, errors = {0};
+    if (!loader)
+        return program_files_judge(load->real, folders, load->here) == LOADER_ACCEPTS;
+    capture_run(&(struct capture){.argv = argv, .output = &output, .errors = &errors});
+    const enum loader_verdict verdict = loader_judge(strbuf_text(&errors));
+    strbuf_fini(&output);
+    strbuf_fini(&errors);
+    return verdict == LOADER_ACCEPTS || verdict == LOADER_LACKS_LIBC; /* see preload_libc() */
+}
+
+/* The sent libraries stand for the system's. So those that the job or the program's run path has
+ * chosen go before them, unless the loader refuses that. Only a sent C library is always first. */
+static void set_library_path(struct load *load, char *loader)
+{
+    char borrowed[PATH_BYTES];
     struct strbuf given = {0}, all = {0};
-    str_format(sent, sizeof(sent), "%s/" PROGRAM_BORROWED ":%s/" LOADER_LIBC_FOLDER, load->entry,
-               load->entry);
+    path_format(borrowed, "%s/" PROGRAM_BORROWED, load->entry);
     add_folders(&given, strbuf_text(&load->libraries));
     add_folders(&given, load->library_path);
+    add_folders(&given, strbuf_text(&load->runpath));
+    text_addf(&all, "%s/" LOADER_LIBC_FOLDER, load->entry);
+    const size_t libc_length = all.length;
     add_folders(&all, strbuf_text(&given));
-    add_folders(&all, sent);
-    if (has_libc || program_files_judge(load->real, all.text, load->here) != LOADER_ACCEPTS) {
-        text_cut(&all, 0);
-        add_folders(&all, sent);
+    add_folders(&all, borrowed);
+    if (!loads_with(load, loader, all.text)) {
+        text_cut(&all, libc_length);
+        add_folders(&all, borrowed);
         add_folders(&all, strbuf_text(&given));
     }
     text_addf(&load->variables, LOADER_PATH "%s%c" LOAD_LIBRARY_PATH "=%s%s%c", all.text, 0,
@@ -331,14 +359,7 @@ static bool leads_to_libc(const char *folders)
 static void preload_libc(const struct load *load, struct strbuf *command)
 {
     char path[PATH_BYTES];
-    struct strbuf bytes = {0};
-    struct elf elf;
-    bool has_rpath = false;
-    if (file_read(load->real, SIZE_MAX, &bytes) == 0 && elf_open(&elf, bytes.text, bytes.length))
-        for (struct elf_name name = {0}; elf_next_name(&elf, &name);)
-            has_rpath |= name.tag == ELF_RPATH && leads_to_libc(name.text);
-    strbuf_fini(&bytes);
-    if (!has_rpath || strpbrk(load->entry, " :"))
+    if (!leads_to_libc(strbuf_text(&load->rpath)) || strpbrk(load->entry, " :"))
         return;
     words_add(command, "--preload");
     ARRAY_EACH(part, libc_parts, LIBC_PARTS) {
@@ -355,7 +376,8 @@ static int execute_with_libraries(struct load *load, char **words)
     char loader[PATH_BYTES];
     path_format(loader, "%s/" LOADER_LIBC_FOLDER "/" LOADER_NAME, load->entry);
     const bool has_libc = access(loader, F_OK) == 0;
-    set_library_path(load, has_libc);
+    read_run_paths(load);
+    set_library_path(load, has_libc ? loader : NULL);
     if (program_is_copy(load->real))
         return execute_file(load, load->real, words + 1);
     if (!has_libc)
