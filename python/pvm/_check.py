@@ -75,9 +75,7 @@ def _ask_cache(host: str, code: str, *args: str) -> Finding:
 
 
 def _own_daemon() -> str:
-    folder = os.path.dirname(os.path.realpath(_core.library_path()))
-    paths = (os.path.normpath(f"{folder}/{place}/pvmd") for place in ("../bin", "../../bin"))
-    return next(filter(os.path.isfile, paths), "pvmd")
+    return _launch.own_program("pvmd") or "pvmd"
 
 
 def _lacking_version(host: str, files: bytes) -> str:

@@ -1,10 +1,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """copy_folder=True and same_path=True. system/folders/test_python_folders.py has drawn programs."""
+import os
 import re
+import shlex
 import sys
 
 import pytest
 
+import fakeslurm
 import fakessh
 from computers import write
 
@@ -64,6 +67,10 @@ def test_a_path_to_the_hosts_own_disk_is_refused_however_it_comes(vm):
         assert there(str, text) == text
     assert there((HERE / "equal").read_text) == "1"
     assert here.submit((HERE / "factor").read_text).result() == "7"
+    EQUAL = HERE / "equal"
+    for text, is_refused in ("1", False), ("2", True), ("1", False):
+        EQUAL.write_text(text), ex.sync_folder()
+        assert bool(south.submit(lambda: EQUAL).exception()) == is_refused
     cut = south.submit(lambda path: ctypes.CDLL(None).truncate(path, 0), bytes(HERE / "equal"))
     assert "has written" in str(cut.exception())
     """)
@@ -147,6 +154,7 @@ def full(*values):
     full("there(sh, 'touch a'); here.submit(int); ex.sync_folder()", "a on south"),
     full("here.submit(id, south.submit(sh, 'touch a')); ex.sync_folder()", "a on south"),
     full("here.submit(sh, 'touch a').result(); there(int)", "a on this computer"),
+    full("held = open('factor', 'w'); there(int)", "factor on this computer"),
     full("[each.submit(sh, 'mktemp -p .') for each in [south, here] * 20]", None),
     full("south.map(sh, ['mktemp -p .'] * 200)", None),
     full("there(sh, 'touch a; rm a'); sh('touch summary')", None),
@@ -235,6 +243,29 @@ def test_map_takes_the_option(vm, option):
 
 
 # ---- losses ----
+
+@pytest.mark.full
+@pytest.mark.faults
+@pytest.mark.parametrize("left", ["59:00", "0:40"])
+def test_a_node_with_its_own_disk_returns_its_files_before_it_goes(vm, south, left):
+    """It is idle, or its time limit is near."""
+    fakeslurm.install(slurm := south.home / "slurm", 1)
+    south.at_login(f"export PATH={slurm}/bin:$PATH FAKE_SLURM={slurm} SLURM_CONF={slurm}/nodes")
+    own_disk = "mount --bind -o X-mount.mkdir ~/disk ~/.local/state"
+    (south.home / "disk").mkdir()
+    enter = south.write("enter", '#!/bin/sh\nexec %s "$@"' %
+                        shlex.join(fakessh.in_namespaces("m", own_disk)))
+    write(slurm / "hooks/task", f"enter={enter}")
+    write(slurm / "hooks/prolog", f"echo {left} >left.$$")
+    said = vm.python(EXECUTOR.replace('["south"]', '["south slurm=1"]') + f"""
+    pvm._pool._cluster.IDLE_S = {1 if left == "59:00" else 999}
+    there(sh, "cp factor out")
+    while not os.path.exists("out") or ({left == "59:00"} and os.listdir("{slurm}/jobs")):
+        time.sleep(0.05)
+    """).err
+    assert vm.read("out") == "7" and os.listdir(south.home / "disk")
+    assert re.findall(MISSED, said) == ["out on south"]
+
 
 @pytest.mark.full
 @pytest.mark.faults

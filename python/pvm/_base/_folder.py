@@ -87,11 +87,13 @@ def names_of(folder: str) -> tuple[str, ...]:
     return tuple(dict.fromkeys(names))
 
 
+def explain_old_host() -> str:
+    return (f"the PVM of {os.uname().nodename} is too old to give this task a copy of the folder; "
+            "upgrade it, or leave that host out")
+
+
 def adopt(names: Iterable[str]) -> None:
     """Takes the names_of() the folder in the process that has started this one."""
-    if not top():
-        sys.exit(f"the PVM of {os.uname().nodename} is too old to give this task a copy of the "
-                 "folder; upgrade it, or leave that host out")
     other_names[:] = [name for name in dict.fromkeys([*names, os.environ[ORIGIN]])
                       if not is_same(name, top())]
 
@@ -111,7 +113,7 @@ def is_in_copy(path: str) -> bool:
 def enter(folder: str) -> None:
     """Makes the client's current folder the current one, if that lies in the folder. It may be new
     in the client's own copy."""
-    if lies_in(folder := into_copy(folder), top()):
+    if lies_in(folder := into_copy(folder), top()) and top():
         os.makedirs(folder, exist_ok=True)
     with suppress(OSError):
         os.chdir(folder)

@@ -14,7 +14,7 @@ from collections.abc import Iterable
 from contextlib import suppress
 
 from .. import _core, errors, lib
-from . import _folder, _lifetime, _session
+from . import _folder, _launch, _lifetime, _session
 from ._locks import RLock
 
 FAILURE, VALUE, HOST, CHANGED, BACK, OPEN = list("EVHNBO")  # the codes of an answer
@@ -39,8 +39,9 @@ def check(answer: Answer, call: str) -> None:
 
 
 def _program() -> str:
+    """The daemon may be older than the library, and a package that has travelled has none."""
     daemon = _session.inquire("host", lib.tidtohost(lib.mytid()))[0]["program"]
-    return f"{os.path.dirname(daemon)}/pvm-run"
+    return _launch.own_program("pvm-run") or f"{os.path.dirname(daemon)}/pvm-run"
 
 
 class Service:
@@ -49,6 +50,7 @@ class Service:
         self.folder, self.same_path = os.getcwd(), same_path
         self.users = [user]
         self.changed: set[str] = set()  # the hosts whose loss would lose files
+        self.came_back: Files = []  # from nodes that go, and not by move()
         self.tasks: list[int] = []  # of pvm.spawn()
         self.paths: dict[str, str] = {}  # of the folder, by host
         self.lock = RLock()
@@ -82,12 +84,17 @@ class Service:
             self._socket.shutdown(socket.SHUT_WR)  # a forked child may have the socket too
         self._process.wait()
 
-    def ask(self, *words: str) -> Answer:
+    def _exchange(self, *words: str) -> Answer:
         """Ctrl-C must not end this call, or the next one would get its answer."""
         with self.lock:
             with suppress(OSError):  # it may have left a last answer
                 self._socket.sendall(os.fsencode(" ".join(words)) + b"\0")
             return self._read(_ENDED)
+
+    def ask(self, *words: str) -> Answer:
+        answer = self._exchange(*words)
+        self.came_back += pairs(answer, BACK)
+        return answer
 
     def prepare(self, hosts: Iterable[str], call: str) -> None:
         """Makes the copies of these hosts, and notes their `paths`."""
@@ -98,7 +105,7 @@ class Service:
 
     def move(self, verb: str) -> Answer:
         """For fetch, sync and end."""
-        return self.ask(verb, "+", *self.changed)
+        return self._exchange(verb, "+", *self.changed)
 
     def join(self, user: object) -> bool:
         """False if it has ended."""
@@ -124,6 +131,11 @@ class Service:
     def _bring_back(self, verb: str, user: object) -> None:
         if failures := self.move(verb)[FAILURE]:
             untold[user] = "not all files of the copies have come back: " + "\n".join(failures)
+
+    def abandon(self) -> None:
+        """Before any task has started. Another thread may still wait for an answer."""
+        _services.remove(self)
+        self._close()
 
     def end(self, user: object) -> None:
         _services.remove(self)

@@ -69,6 +69,13 @@ def home() -> str:
     return os.path.abspath(__file__).rsplit(os.sep, 3)[0]
 
 
+def own_program(name: str) -> str:
+    """Its path in the installation of the loaded library, or empty."""
+    folder = os.path.dirname(os.path.realpath(_core.library_path()))
+    paths = (os.path.normpath(f"{folder}/{place}/{name}") for place in ("../bin", "../../bin"))
+    return next(filter(os.path.isfile, paths), "")
+
+
 def _is_safe_elsewhere(folder: str) -> bool:
     """An archive outside of the home has a path that another user may own on another host."""
     return "/.cache/pvm/" in folder or not os.path.exists(folder + "/.pvm-digest")
@@ -189,7 +196,10 @@ def _enter_folder(folders: str) -> None:
     import json
     from ._stray_paths import Guard
     current, *names = json.loads(folders)
-    _folder.adopt(names)
+    if _folder.top():
+        _folder.adopt(names)
+    else:
+        print("pvm:", _folder.explain_old_host(), file=sys.stderr)
     _folder.enter(current)
     if _folder.other_names:
         Guard().screen("an argument", sys.argv[1:])

@@ -94,6 +94,7 @@ class Guard:
         self._within = re.compile(rf"(?:(?<![\w.~-])|(?<=-[A-Za-z]))(?:{names})"
                                   r"(?:/[^\s\0'\";:,|&<>()]*|(?![^\s'\";:,|&<>()]))")
         self._lent: dict[str, int] = {}  # the host's files that have passed, with their times
+        self._kept: dict[str, tuple[str, int]] = {}  # by path: its holder, and the copy's time
         self._refusal = ""  # the last one
         _folder.screen = self.screen
         sys.addaudithook(self._audit)
@@ -124,10 +125,21 @@ class Guard:
             f"not to its copy of the folder; {_folder.REMEDY}")
         raise errors.Error(self._refusal, "submit")
 
-    def screen(self, subject: str, value: object, enters_script: bool = True) -> None:
-        for path in self._paths_in(value, enters_script):
-            if not self._is_right(path, False):
-                self._refuse(subject + " has the path", path)
+    def _check(self, subject: str, path: str) -> None:
+        if not self._is_right(path, False):
+            self._refuse(subject + " has the path", path)
+
+    def _keep(self, subject: str, path: str) -> None:
+        change_ns = _change_ns(_folder.into_copy(path))
+        self._check(subject, path)
+        if path in self._lent:
+            self._kept[path] = subject, change_ns
+
+    def screen(self, subject: str, value: object) -> None:
+        """For a value that stays in this process. Each later call looks at its files again."""
+        self._kept = {path: kept for path, kept in self._kept.items() if kept[0] != subject}
+        for path in self._paths_in(value, enters_script=True):
+            self._keep(subject, path)
 
     def _audit(self, event: str, arguments: tuple[Any, ...]) -> None:
         if event not in _EVENTS:
@@ -145,7 +157,12 @@ class Guard:
     def begin_call(self, *parts: object) -> None:
         """The script's definitions have been screened as globals."""
         self._refusal = ""
-        self.screen("an argument or the function", parts, False)
+        for path, (subject, change_ns) in self._kept.items():
+            self._lent[path] = _change_ns(path)
+            if _change_ns(_folder.into_copy(path)) != change_ns:
+                self._keep(subject, path)
+        for path in self._paths_in(parts):
+            self._check("an argument or the function", path)
 
     def end_call(self) -> None:
         """Fails a call that has swallowed the error, or has written a file that has passed."""

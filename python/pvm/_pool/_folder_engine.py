@@ -10,7 +10,9 @@ A sync first *drains*: it waits for the calls of all those engines, and parks wh
 submit to the executor meanwhile. Once no engine has a call in its pool, it *moves* the files, and
 parks every call.
 """
+import math
 import threading
+import time
 from collections.abc import Callable, Iterable
 from contextlib import ExitStack, suppress
 from functools import partial
@@ -19,8 +21,8 @@ from weakref import WeakSet
 
 from .. import errors, machine
 from .._api import _protocol as p
-from .._base import _folder, _folder_service, _host_marks, _session
-from .._base._folder_service import BACK, OPEN, Service, pairs
+from .._base import _folder, _folder_service, _host_marks, _process, _session
+from .._base._folder_service import OPEN, Service, pairs
 from .._base._locks import Lock
 from .._deploy._installer import Place
 from .._serialize._patches import notebook_shell
@@ -32,6 +34,8 @@ from ._map import Map, Piece
 from ._missed_files import END_ACTOR, SYNC, MissedFiles, name_files, without_own
 from ._pending_calls import futures_of
 from ._placement import Claim
+
+REVIEW_S = 5  # the one warning waits so long for further files that it can name
 
 
 class _Observed(Condition):
@@ -129,6 +133,7 @@ class FolderEngine(Engine):
         self.copy_folder = self.same_path = False  # the user's options; set them before start()
         self.copies: Copies | None = None  # None if the folder is inherited
         self._names: tuple[str, ...] = ()
+        self._review_at = math.inf
         self._dependants = WeakSet[Call]()  # their arguments have futures
         self._parked: dict[Call, Callable[[], None]] = {}  # held, with what lets each go on
 
@@ -149,9 +154,8 @@ class FolderEngine(Engine):
         if not self.setup.is_actor:  # which needs only one host
             try:
                 copies.prepare((row.hi_name for row in _host_marks.usable()), "Executor")
-            except errors.Error:
-                copies.leave(self, False)
-                _folder_service.untold.pop(self, None)
+            except BaseException:
+                copies.abandon()
                 raise
             _folder.offered.append(copies)
             if shell := notebook_shell():
@@ -219,15 +223,22 @@ class FolderEngine(Engine):
     def before_time_limit(self, host: str) -> None:
         """A node that has a copy of its own would take the files along."""
         def fetch(_: object, copies: Copies) -> None:
-            copies.missed.note_fetch(pairs(copies.ask("fetch"), BACK))  # the end tells of failures
+            copies.ask("fetch")  # the end tells of failures
         if self.copies and host in self.copies.changed:
             self.request(fetch, self.copies)
 
     # ---- its calls ----
 
-    def _review(self, _: object) -> None:
-        assert self.copies
-        self.copies.missed.review()
+    def _plan_review(self) -> None:
+        if self._review_at == math.inf:
+            self._review_at = time.monotonic() + REVIEW_S * _process.patience()
+            self.wake()
+
+    def advance(self) -> float:
+        if self._review_at <= (now := time.monotonic()) and self.copies:
+            self._review_at = math.inf
+            self.request(lambda _, missed: missed.review(), self.copies.missed)
+        return min(super().advance(), max(self._review_at - now, 0))
 
     def _note_submit(self, call: Call) -> None:
         """The later pieces of a map belong to the submit of its first."""
@@ -236,7 +247,7 @@ class FolderEngine(Engine):
         call._condition.on_look = self.copies.missed.note_look
         call._condition.__class__ = _Observed
         if not (isinstance(call, Piece) and call.index) and self.copies.missed.note_submit():
-            self.request(self._review)
+            self._plan_review()
 
     def submit(self, call: Call, is_accepted: bool = False) -> None:
         with self.lock:
@@ -269,7 +280,7 @@ class FolderEngine(Engine):
 
     def assign(self, call: Call, tid: int) -> bool:
         if self.copies and self.copies.missed.note_call(self.pool.workers[tid].host.name):
-            self.request(self._review)
+            self._plan_review()
         return super().assign(call, tid)
 
     # ---- its part in a sync ----

@@ -11,13 +11,14 @@ Calls that run side by side cannot rely on each other's files, on one computer e
 A search of the user's folder takes a while. So it is made only at a step, and within a SHARE of the
 time. For the other submits, the times of the files decide later.
 """
+import glob
 import logging
 import os
 import time
 from contextlib import suppress
 
 from .._base import _folder
-from .._base._folder_service import CHANGED, Files, Service, pairs
+from .._base._folder_service import CHANGED, OPEN, Files, Service, pairs
 from .._serialize._modules import name_some
 from .._serialize._sources import imports
 
@@ -40,6 +41,10 @@ def without_own(folder: str, files: Files) -> Files:
     return [(host, name) for host, name in files if host or not is_own(f"{folder}/{name}")]
 
 
+def _is_open_here(path: str) -> bool:
+    return any(_folder.is_same(path, link) for link in glob.glob("/dev/fd/*"))
+
+
 def name_files(files: Files) -> str:
     hosts = sorted({host or "this computer" for host, _ in files})
     return f"{name_some(sorted({name for _, name in files}))} on {name_some(hosts)}"
@@ -58,7 +63,7 @@ class MissedFiles:
         self._has_used_copy = self._has_used_folder = False
         self._overtaken: set[str] = set()  # the hosts that had changes before a step
         self._edits: Files = []  # of the user's folder, before a step
-        self._fetched: Files = []  # from copies, unknown to the program and to the other copies
+        self._service.came_back = []
         self._step_ns = self._submit_ns = 0  # the last ones without a search
         self._search_at = 0.0
 
@@ -79,12 +84,18 @@ class MissedFiles:
         self._overtaken |= new
         return bool(new)
 
+    def _ask(self, verb: str) -> Files:
+        """An open file counts if this program has it, as a database; not if `tee` does."""
+        answer, folder = self._service.ask(verb), self._service.folder
+        return pairs(answer, CHANGED) + [(host, name) for host, name in pairs(answer, OPEN)
+                                         if not host and _is_open_here(f"{folder}/{name}")]
+
     def _search(self) -> None:
         service, began = self._service, time.monotonic()
         if self._edits or began < self._search_at or not service.lock.acquire(False):
             return
         try:
-            self._edits = without_own(service.folder, pairs(service.ask("edits"), CHANGED))
+            self._edits = without_own(service.folder, self._ask("edits"))
         finally:
             service.lock.release()
         self._step_ns = self._submit_ns = 0
@@ -96,10 +107,6 @@ class MissedFiles:
             return False
         self._has_used_copy = True
         return bool(self._edits) and not self.is_told
-
-    def note_fetch(self, files: Files) -> None:
-        """For one that the program has not asked for."""
-        self._fetched += files
 
     # ---- the verdict ----
 
@@ -116,9 +123,8 @@ class MissedFiles:
             if self.is_told or not service.users:
                 return
             is_due = is_end and (self._has_looked or bool(service.tasks))
-            changes = pairs(service.ask("changes" if is_due or self._overtaken else "edits"),
-                            CHANGED)
-            files = [(host, name) for host, name in changes + self._fetched
+            changes = self._ask("changes" if is_due or self._overtaken else "edits")
+            files = [(host, name) for host, name in changes + service.came_back
                      if host and (is_due or host in self._overtaken)]
             if self._has_used_copy:
                 files += self._edits + [(host, name) for host, name in changes

@@ -16,6 +16,8 @@ begun = 0  # calls of its methods
 def make(kind: type, /, *args: Any, **kwargs: Any) -> int:
     """Returns the worker's tid."""
     remote_main.keep_for(kind.__name__)
+    if _folder.screen:
+        _folder.screen("the actor", (args, kwargs))
     _objects.append(kind(*args, **kwargs))
     return lib.mytid()
 

@@ -115,7 +115,9 @@ def enter_allowance(origin: Origin) -> tuple[bytes, str]:
 
 
 def _enter_folder(origin: Origin) -> None:
-    if origin.top and not _folder.top():  # a daemon of 4.2.0 sets no variables
+    if not _folder.top():  # a daemon of 4.2.0 sets no variables
+        if not origin.top:
+            sys.exit(_folder.explain_old_host())
         os.environ.update({_folder.HERE: origin.top, _folder.ORIGIN: origin.folder_names[0]})
         if not _folder.is_same(origin.top, origin.folder_names[0]):
             os.environ[_folder.COPY] = origin.top

@@ -65,7 +65,7 @@ enum folder_answer {
     FOLDER_PLACE = 'H',   /* a pair: the directory of that host's tasks */
     FOLDER_CHANGED = 'N', /* a pair */
     FOLDER_BACK = 'B',    /* a pair: that change has come back */
-    FOLDER_OPEN = 'O'     /* a pair: a sync has left that file alone */
+    FOLDER_OPEN = 'O'     /* a pair: a sync leaves that file alone */
 };
 
 struct folder_address {

@@ -202,6 +202,21 @@ def test_a_host_and_a_launcher_without_the_folder_service_keep_their_copies(vm, 
     vm.halt()
 
 
+@for_releases(lambda release: release.name == "4.2.0")
+def test_an_executor_keeps_its_copies_on_daemons_without_the_folder_service(vm, hosts, sides):
+    hosts.make("old").at_login("unset LD_LIBRARY_PATH")
+    vm.sh(f"echo 7 >factor; env -u LD_LIBRARY_PATH PVM_DPATH={sides.old.pvmd} "
+          f"PATH={sides.old.bin}:$PATH {sides.old.pvm} add old")
+    vm.python(f"""
+        import shutil, pvm
+        with pvm.Executor(2, copy_folder=True) as ex:
+            for number, host in enumerate(pvm.hosts()):
+                assert "{sides.new.bin}" not in pvm.lib.inquire("host", host.tid, 0)
+                ex.options(host=host.name).submit(shutil.copy, "factor", "out.%d" % number).result()
+    """)
+    vm.sh("cat out.*; pvm halt >&2", "7\n7\n")
+
+
 @for_releases(lambda release: release.name == "4.0.0")
 def test_seventy_members_reduce(sides, own):
     """Static old programs, new ones, and both in one group. Those of 4.0.0 shared more memory."""

@@ -131,8 +131,8 @@ static void answer_edits(struct service *service)
     service->hides_edits = true;
     list_edits(service, &edits);
     WORDS_EACH(name, &edits)
-        if (!is_written(name) && count++ < LISTED_MAX)
-            hub_answer(&fleet->hub, FOLDER_CHANGED, "", name);
+        if (count++ < LISTED_MAX)
+            hub_answer(&fleet->hub, is_written(name) ? FOLDER_OPEN : FOLDER_CHANGED, "", name);
     strbuf_fini(&edits);
 }
 
