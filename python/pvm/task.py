@@ -7,6 +7,7 @@ from contextlib import suppress
 from typing import NamedTuple, TextIO
 
 from . import _core, errors, lib
+from ._api._protocol import COPY
 from ._base import _folder, _launch, _lifetime, _logs, _session
 
 
@@ -181,4 +182,8 @@ def spawn(program: str | os.PathLike[str], *args: object, count: int = 1, where:
     _lifetime.note_spawn(tids)
     if service:
         service.tasks += tids
+        service.changed.update(map(_session.host_name, tids))  # for all that we know
+    elif _folder.is_watched:
+        for host in set(map(_session.host_name, tids)):
+            _session.to_parent.tell(COPY, host, True)
     return list(map(Task, tids))

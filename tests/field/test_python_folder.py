@@ -42,6 +42,9 @@ def south(vm, hosts):
 # ---- paths ----
 
 def test_a_path_to_the_hosts_own_disk_is_refused_however_it_comes(vm):
+    vm.write(".pvmignore", "raw")
+    for top in vm.folder, fakessh.own_view(vm.home, "south", "project"):
+        write(top / "raw/data", "1")
     vm.python(EXECUTOR + """
     import ctypes, functools, numpy, types
     HERE, path = pathlib.Path(__file__).parent, os.path.abspath("factor")
@@ -59,12 +62,14 @@ def test_a_path_to_the_hosts_own_disk_is_refused_however_it_comes(vm):
                  (id, [types.SimpleNamespace(file=HERE / "factor")]), (id, f"wc <{path} | cat"),
                  (id, f"sqlite:///{path}"), (id, numpy.array([path])), (id, ex.put([path])),
                  (functools.partial(id, path),), (lambda: HERE,), (lambda: Settings,),
+                 (id, 'cat ~/project/factor'), (id, f'/other/slot0{path}'), (id, HERE),
                  (by_default,), (swallow,), (lambda: glob.glob("/".join([*parts, "*"])),),
                  (lambda: open("/".join([*parts, "equal"]), "w"),)]:
         error = south.submit(*call).exception()
         assert "same_path=True" in str(error) and not isinstance(error, OSError), (call, error)
     for text in f"{HERE}2/factor", f"/mnt{path}", "factor":
         assert there(str, text) == text
+    assert there(os.listdir, HERE / "raw") == ["data"]
     assert there((HERE / "equal").read_text) == "1"
     assert here.submit((HERE / "factor").read_text).result() == "7"
     EQUAL = HERE / "equal"

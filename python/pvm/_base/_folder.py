@@ -84,6 +84,7 @@ def names_of(folder: str) -> tuple[str, ...]:
             if is_same(path, folder):
                 names.append(os.path.normpath(path))
             path = os.path.dirname(path)
+    names += ["~" + name.removeprefix(home) for name in names if name.startswith(home + "/")]
     return tuple(dict.fromkeys(names))
 
 
@@ -94,8 +95,8 @@ def explain_old_host() -> str:
 
 def adopt(names: Iterable[str]) -> None:
     """Takes the names_of() the folder in the process that has started this one."""
-    other_names[:] = [name for name in dict.fromkeys([*names, os.environ[ORIGIN]])
-                      if not is_same(name, top())]
+    paths = dict.fromkeys([*map(os.path.expanduser, names), os.environ[ORIGIN]])
+    other_names[:] = [name for name in paths if not is_same(name, top())]
 
 
 def into_copy(path: str) -> str:

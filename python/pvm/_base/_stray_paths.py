@@ -11,11 +11,12 @@ bytes. The error is no OSError, which libraries take for a missing file.
 import filecmp
 import gc
 import os
+import pickle
 import re
 import sys
 from collections.abc import Callable, Iterator
 from contextlib import suppress
-from types import CodeType, FrameType, FunctionType, ModuleType
+from types import CodeType, FrameType, FunctionType, ModuleType, SimpleNamespace
 from typing import Any
 
 from .. import errors
@@ -34,6 +35,33 @@ _WRITING = {"os.mkdir": [0], "os.remove": [0], "os.rmdir": [0], "os.truncate": [
 _EVENTS = _READING | _WRITING
 _LEAVES = frozenset({int, float, complex, bool, type(None), str, ModuleType, FrameType})
 _PATH_BYTES = 4096
+_HOME = re.compile(r"(?<![\w/])(?:~|\$HOME|\$\{HOME\})(?=/)")
+_COPY_TOP = "/slot0"  # FOLDER_COPY_TOP of base/folder_service.h
+
+
+def _may_name_folder(data: bytes, encoding: str = "utf-8") -> bool:
+    return any(name[name.rindex("/"):].encode(encoding, "surrogatepass") in data
+               for name in _folder.other_names)
+
+
+class _Skim(pickle.Pickler):
+    """Searches plain data at the speed of C, and collects the other objects within them."""
+
+    def __init__(self, objects: list[Any]) -> None:
+        hits: list[bool] = []
+        self.others: list[Any] = []
+        super().__init__(SimpleNamespace(write=lambda data: hits.append(_may_name_folder(data))))
+        try:
+            self.dump(objects)
+        except (RecursionError, pickle.PicklingError):
+            hits.append(True)
+        self.is_suspect = any(hits)
+
+    def reducer_override(self, obj: Any) -> Any:
+        if obj is int:
+            return NotImplemented
+        self.others.append(obj)
+        return int, ()
 
 
 def _inside(obj: Any, enters_script: bool) -> list[Any]:
@@ -56,7 +84,10 @@ def _inside(obj: Any, enters_script: bool) -> list[Any]:
         with suppress(Exception):
             return [os.fspath(obj)]
     if is_ndarray(obj):
-        return [*obj.ravel().tolist()] if obj.dtype.kind in "OUST" else []
+        encoding = {"S": "utf-8", "U": f"utf-32-{sys.byteorder[0]}e"}.get(obj.dtype.kind)
+        if obj.dtype.kind in "OT" or (encoding and _may_name_folder(obj.tobytes(), encoding)):
+            return [*obj.ravel().tolist()]
+        return []
     package = top_of(str(kind.__module__))
     if package == "pyarrow" and hasattr(kind, "to_pylist"):  # such as the strings of pandas
         return [*obj.to_pylist()] if "string" in str(getattr(obj, "type", "")) else []
@@ -69,6 +100,8 @@ def _texts_in(root: object, enters_script: bool) -> Iterator[str]:
     seen: dict[int, object] = {}
     level: list[Any] = [root]
     while level:
+        if not (skim := _Skim(level)).is_suspect:
+            level = skim.others
         yield from [obj for obj in level if type(obj) is str and "/" in obj]
         new = {id(obj): obj for obj in level if type(obj) not in _LEAVES and id(obj) not in seen}
         seen |= new
@@ -87,10 +120,10 @@ class Guard:
     """A process has one, if it has _folder.other_names."""
 
     def __init__(self, equals_clients: Callable[[str], bool] = lambda _: False) -> None:
-        """`equals_clients` judges a file that the copy leaves out."""
+        """`equals_clients` judges a file or folder that the copy leaves out."""
         self._equals_clients = equals_clients
         names = "|".join(map(re.escape, _folder.other_names))
-        self._whole = re.compile(rf"(?:{names})(?:/[^\n\0]*)?")
+        self._whole = re.compile(rf"(?:/.*{_COPY_TOP})?(?:{names})(?:/[^\n\0]*)?")
         self._within = re.compile(rf"(?:(?<![\w.~-])|(?<=-[A-Za-z]))(?:{names})"
                                   r"(?:/[^\s\0'\";:,|&<>()]*|(?![^\s'\";:,|&<>()]))")
         self._lent: dict[str, int] = {}  # the host's files that have passed, with their times
@@ -102,15 +135,19 @@ class Guard:
     def _paths_in(self, value: object, enters_script: bool = False) -> Iterator[str]:
         """Also those within a command or a URL."""
         for text in _texts_in(value, enters_script):
+            text = _HOME.sub(lambda _: os.path.expanduser("~"), text)
             if any(name in text for name in _folder.other_names):
                 yield from [text] if self._whole.fullmatch(text) else self._within.findall(text)
 
     def _is_right(self, path: str, is_written: bool) -> bool:
         own = _folder.into_copy(os.path.normpath(path))
-        if (_folder.lies_in(path, _folder.top()) or is_installed(path) or
-                os.path.realpath(path) == os.path.realpath(own)):
+        if _folder.lies_in(path, _folder.top()) or is_installed(path):
             return True
-        if is_written or not os.path.isfile(path):
+        if not any(_folder.lies_in(path, name) for name in _folder.other_names):
+            return os.path.exists(path.partition(_COPY_TOP)[0])  # it is of another copy
+        if os.path.realpath(path) == os.path.realpath(own):
+            return True
+        if is_written or not os.path.exists(path):
             return False
         with suppress(OSError):
             if (filecmp.cmp(path, own, shallow=False) if os.path.exists(own) else

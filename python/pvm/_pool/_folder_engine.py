@@ -116,9 +116,9 @@ class Copies(Service):
         answer = self.move("sync")
         left = pairs(answer, OPEN)
         if new := without_own(self.folder, [file for file in left if file not in self._named]):
-            self._named.update(new)
             speaker.warn(f"sync_folder() has not moved {name_files(new)}, since it leaves open "
                          "files alone; close them first")
+        self._named = set(left)
         self.missed.begin()
         if not answer[_folder_service.FAILURE]:
             self.changed = {host for host, _ in left if host}
@@ -212,9 +212,7 @@ class FolderEngine(Engine):
             return super().handle_common(message)
         host, has_changed = message.obj
         if self.copies:
-            self.copies.missed.copy_hosts.add(host)
-            if has_changed:
-                self.copies.changed.add(host)
+            (self.copies.changed if has_changed else self.copies.missed.copy_hosts).add(host)
             if (worker := self.pool.workers.get(message.source)) and worker.host.name != host:
                 self.copies.missed.note_call(host)  # by an executor within a call
         elif _session.to_parent:

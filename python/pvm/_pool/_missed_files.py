@@ -13,7 +13,7 @@ time. For the other submits, the times of the files decide later.
 """
 import glob
 import logging
-import os
+import pathlib
 import time
 from contextlib import suppress
 
@@ -113,8 +113,10 @@ class MissedFiles:
     def _is_missed_edit(self, name: str) -> bool:
         """Calls in the user's folder write while their step is still being submitted."""
         before_ns = self._step_ns if self._has_used_folder else self._submit_ns
-        with suppress(OSError):
-            return os.lstat(f"{self._service.folder}/{name}").st_ctime_ns < before_ns
+        path = pathlib.Path(self._service.folder, name)
+        for existing in path, *path.parents:
+            with suppress(OSError):
+                return existing.lstat().st_ctime_ns < before_ns
         return bool(before_ns)
 
     def review(self, is_end: bool = False) -> None:

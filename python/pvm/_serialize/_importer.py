@@ -37,6 +37,7 @@ from .._api import _protocol as p
 from .._base import _folder, _logs
 from .._base._imported import find_on_host, is_installed, top_of
 from . import _compiled, _sources
+from ._data_watch import files_in
 from ._module_merge import note_import
 from ._modules import (FILES_MIB, Listing, folder_of, is_apart, may_read_neighbours, name_some,
                        other_neighbours)
@@ -203,6 +204,10 @@ class Importer:
         return answer
 
     def equals_clients(self, path: str) -> bool:
+        if os.path.isdir(path):
+            listing = self.ask_client("listing", path)
+            equal = listing.equal_files(path, False, partial(self.ask_client, "digests", path))
+            return bool(equal) and equal == listing.files.keys() == files_in(path).keys()
         return bool(digest_of_file(path) == self.ask_client("digests", "/", [path]).get(path))
 
     def changed_at(self, epoch: int) -> list[str]:

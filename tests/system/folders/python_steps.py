@@ -162,6 +162,8 @@ class Case:
     def work(self, ex):
         draw, hosts = self.draw, ["north", self.target]
         ways = draw.sample(WAYS, len(WAYS))
+        if self.hazard == "lost reader" and ways.index("task") % 2 == 0:
+            ways.reverse()  # a task tells of no changes, so the loss of its host always counts
         for number in range(3):
             places = [("call", draw.choice(["north", self.here]))]
             if number == 1 and self.hazard == "late":
@@ -169,25 +171,28 @@ class Case:
             if number:
                 places += [(ways.pop(), host) for host in hosts]
             self.step(ex, self.draw_lines(places))
-            if draw.random() < 0.5:  # the client's own edit comes after the files of the calls
-                self.sync(ex)
+            is_synced = self.sync(ex)
+            if draw.random() < 0.5:
                 self.step(ex, self.draw_lines([("client", self.here)]))
-            self.sync(ex)
+                if is_synced:  # no warning is promised for a read just before a sync
+                    self.sync(ex)
         if self.hazard in ("lost writer", "lost reader"):
             self.lose_target(ex)
 
     def sync(self, ex):
-        if self.hazard != "no sync" or self.draw.random() < 0.6:
-            print("sync")
-            ex.sync_folder()
-            self.compare()
+        if self.hazard == "no sync" and self.draw.random() < 0.4:
+            return False
+        print("sync")
+        ex.sync_folder()
+        self.compare()
+        return True
 
     def set_hosts(self):
         wanted = {self.here, "north"} | (set() if self.hazard == "late" else {self.target})
         for name in set(host_names()) - wanted:
             pvm.delete_hosts(name)
         for name in wanted - set(host_names()):
-            pvm.add_hosts(name + " slurm=2" * (name == "gate"))
+            pvm.add_hosts(name + " slurm=6" * (name == "gate"))
 
     def play(self, warnings):
         """Returns the kind of outcome."""

@@ -24,7 +24,7 @@ def test_steps(vm, hosts, first):
     vm.python("")  # skips the test without the package
     for name in "north", "south", "gate":
         hosts.make(name)
-    fakeslurm.install(slurm := hosts["gate"].home / "slurm", 2)
+    fakeslurm.install(slurm := hosts["gate"].home / "slurm", 6)
     hosts["gate"].at_login(f"export PATH={slurm}/bin:$PATH FAKE_SLURM={slurm} "
                            f"SLURM_CONF={slurm}/nodes")
     vm.start()
