@@ -148,6 +148,16 @@ def test_calls_of_other_threads_wait_for_a_sync_and_a_callback_is_refused(vm):
     """).err
 
 
+@pytest.mark.full
+def test_a_name_is_kept_first_as_a_file_and_then_as_a_folder(vm):
+    vm.python(EXECUTOR + """
+    there(sh, "rm factor"), ex.sync_folder()
+    sh("mkdir factor; printf 8 >factor/part"), ex.sync_folder()
+    there(sh, "rm -r factor")
+    """)
+    vm.sh("test ! -e factor && cd .pvm-replaced/*/removed && cat factor factor.*/part", "78")
+
+
 def full(*values):
     return pytest.param(*values, marks=pytest.mark.full)
 

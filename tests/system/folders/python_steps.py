@@ -134,7 +134,7 @@ class Case:
     def compare(self):
         tree = read_tree(self.folder)
         found = {(origin, entry.content) for name, entry in tree.items() for origin, _ in self.kept
-                 if origin in name}
+                 if origin in re.sub(r"\.earlier\d+", "", name)}
         assert self.kept <= found or self.hazard == "no sync", ("destroyed", self.kept - found)
         self.kept = set()
         if wrong := differences(users_part(tree), read_tree(self.twin)):

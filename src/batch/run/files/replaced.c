@@ -115,6 +115,22 @@ static const char *prepare_place(uint64_t run_us, enum replaced_kind kind, char 
     return path_format(prefix, "%s/%s/", folder, parts[kind]);
 }
 
+/* A name may have been a file first and a folder later. Numbers each folder of |kept| behind its
+ * first |start| bytes, if an earlier backup has its name. */
+static void avoid_kept_files(char kept[PATH_BYTES], size_t start)
+{
+    char rest[PATH_BYTES];
+    for (char *end = kept + start; *end && (end = strchr(end + 1, '/'));) {
+        str_copy(rest, sizeof(rest), end);
+        *end = '\0';
+        const size_t room = PATH_BYTES - (size_t)(end - kept);
+        for (unsigned turn = 1; file_mode(kept) && !S_ISDIR(file_mode(kept)); turn++)
+            str_format(end, room, ".earlier%u", turn);
+        end += strlen(end);
+        str_copy(end, PATH_BYTES - (size_t)(end - kept), rest);
+    }
+}
+
 /* Sets |kept| to a free name, and makes its folders. These are closed to other accounts, since the
  * file may come from such a folder. */
 static int choose_name(struct replacement *replacement, enum replaced_kind kind)
@@ -127,8 +143,9 @@ static int choose_name(struct replacement *replacement, enum replaced_kind kind)
         path_format(kept, "%.*s.", (int)(program_last_name(name) - name), name);
         if (strstr(name, "../") && realpath(kept, real))
             name = strrchr(name, '/');
-        path_format(kept, "%s%s%s", prepare_place(replacement->run_us, kind, prefix), real,
-                    name + (*name == '/' && !*real ? 1 : 0));
+        const char *place = prepare_place(replacement->run_us, kind, prefix);
+        path_format(kept, "%s%s%s", place, real, name + (*name == '/' && !*real ? 1 : 0));
+        avoid_kept_files(kept, strlen(place));
     }
     const size_t length = strlen(kept);
     const bool is_numbered = kind >= REPLACED_UNSEEN;
