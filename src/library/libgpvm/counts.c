@@ -40,7 +40,8 @@ int counts_check(const struct call *call, const struct circle *circle, const cha
 {
     const int own = circle_own_instance(circle), root = call->root;
     if (root < 0 || root >= circle->count || !circle->tids[root]) {
-        *reason = "no member has the number of the root; pass a member's number, and not its tid";
+        *reason = "no member has the number of the root; pass the root's number in this group, and "
+                  "not its tid or its number in another group";
         return PvmNoInst;
     }
     *reason = find_invalid_argument(call, circle->line.members, own == root);
