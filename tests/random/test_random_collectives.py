@@ -43,10 +43,11 @@ class Program:
     ours       It uses what pvm_group(7) adds: rounds without a barrier, calls with one tag and
                several roots, more orders, and pvm_allreduce()."""
 
-    def __init__(self, seed, hosts, members, is_frozen, dialect):
+    def __init__(self, seed, hosts, members, is_frozen, dialect, has_tree=False):
         self.name = f"seed {seed}, {'frozen' if is_frozen else 'open'}, {dialect}"
         self.hosts, self.members = hosts, members
         self.is_frozen, self.is_classic = is_frozen, dialect != "ours"
+        self.has_tree = has_tree or is_frozen
         self.has_older = dialect == "released"
         self.may_refuse_alone = not self.has_older
         self.rng = random.Random(self.name)
@@ -64,7 +65,7 @@ class Program:
     def children(self, root, member):
         """The members whose parts |member| combines into its own, in that order."""
         others = [other for other in range(self.members) if other != root]
-        if not self.is_frozen:
+        if not self.has_tree:
             return others if member == root else []
         by_host = collections.defaultdict(list)
         for other in [root, *others]:
@@ -219,14 +220,17 @@ def play(vm, program, counts):
     assert outcome.status == 0 and len(answers) == len(lines), program.name
 
 
-def play_all(side, hosts, members, dialects):
+def play_all(side, hosts, members, dialects, has_tree=False):
     side.build([pathlib.Path(__file__).with_name("member.c"), *sides.HELPERS])
     # With a high limit each spawn of the original costs many times as much.
     with sides.Harness(side, hosts=hosts, wrap=["prlimit", "--nofile=1024"]) as vm:
         vm.surround("groups")
+        if has_tree:
+            vm.env["PVM_REDUCE"] = "tree"
         for seed, is_frozen, dialect in itertools.product(pvmtest.seeds(1, 1, 2), (False, True),
                                                           dialects):
-            play(vm, Program(seed, hosts, members, is_frozen, dialect), counts_for(members))
+            program = Program(seed, hosts, members, is_frozen, dialect, has_tree)
+            play(vm, program, counts_for(members))
 
 
 @pytest.mark.parametrize("hosts, members", [(hosts, members) for hosts, sizes in layouts().items()
@@ -234,6 +238,13 @@ def play_all(side, hosts, members, dialects):
 def test_ours(ours, hosts, members):
     has_classic = pvmtest.FULL and members <= CLASSIC_MEMBERS_MAX
     play_all(ours, hosts, members, ["released"] if BESIDE else ["classic"] * has_classic + ["ours"])
+
+
+@pytest.mark.full
+@pytest.mark.skipif(bool(BESIDE), reason="all members need the setting")
+@pytest.mark.parametrize("hosts, members", [(3, 8)])
+def test_open_groups_have_the_waits_and_bits_of_frozen_ones_on_request(ours, hosts, members):
+    play_all(ours, hosts, members, ["classic", "ours"], has_tree=True)
 
 
 @pytest.mark.full

@@ -177,9 +177,13 @@ static void act_for_root(struct climb *climb, const struct reduction *reduction)
 static unsigned take_ticket(const struct climb *climb, int tid, int collector)
 {
     const struct label label = take_part(climb, tid);
-    if (label.collector != collector && label.collector != climb->root)
+    if (label.collector == collector || label.collector == climb->root)
+        return label.ticket;
+    if (label.collector && label.collector < collector) /* that one has gone with the part */
+        record_error(climb, PvmNoTask, label.collector);
+    else
         record_error(climb, ASTRAY, tid);
-    return label.ticket;
+    return 0;
 }
 
 /* Takes the members of the collector's host off the list. Their labels come first, since they show

@@ -97,6 +97,7 @@ static void lose_members(void)
     if (self == tids[collector + 1])
         await_departure(tids[collector]);
     count_off(PvmNoTask);
+    count_off(PvmNoTask);
     if (self == tids[collector + 2])
         WANT(pvm_psend(tids[collector], TAG_GO, &me, 1, PVM_INT), 0);
     await_departure(tids[collector]);
