@@ -35,9 +35,10 @@ async def use(ex: pvm.Executor) -> None:
 
 def test_examples(box):
     need("mypy")
-    pages = "docs/python.md", "docs/teams.md", "README.md", "python/README.md"
+    pages = ("docs/python.md", "README.md", "python/README.md", "docs/reference/pvm.team.3.md",
+             "docs/reference/pvm-python.7.md")
     texts = [block.text for page in pages for block in blocks_of(page)
-             if block.language == "python"]
+             if block.language == "python" or (block.file_name() or "").endswith(".py")]
     files = [box.write(f"example{number}.py", text) for number, text in enumerate([USES, *texts])]
     box.write("mypy.ini", "[mypy]\n[mypy-joblib]\nignore_missing_imports = True\n"
                           "[mypy-dask.*]\nignore_missing_imports = True\nfollow_imports = skip\n")

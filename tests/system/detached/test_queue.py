@@ -106,7 +106,8 @@ def test_the_guides_file_stops_at_a_failed_job_and_goes_on(desk, command, name, 
     if not shutil.which(tool := command.split()[0], path=desk.env["PATH"]):
         pytest.skip("install " + tool)
     command = "env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL " + command
-    (desk.tmp / name).write_text(transcripts.file_of("docs/run.md", name))
+    page = "docs/run.md" if tool == "make" else "docs/reference/pvm-run.1.md"
+    (desk.tmp / name).write_text(transcripts.file_of(page, name))
     desk.script("simulate", 'test -n "$PVM_WORKER" && test ! -e "bad$2" && echo "seed $2"')
     (desk.tmp / "bad2").touch()
     desk.sh(command, status=failure_status)

@@ -18,10 +18,12 @@ pytestmark = [pytest.mark.faults, pytest.mark.seconds(25)]
 
 ELSEWHERE = ["hosts.md"]  # hosts/test_check.py follows it, with real sshd and firewalls
 PAGES = ["README.md", "python/README.md", "docs/reference/pvm_fortran.3.md#EXAMPLES",
+         "docs/reference/pvm-run.1.md#Blocks of a large input",
+         "docs/reference/pvm-python.7.md#EXAMPLES", "docs/reference/pvm.team.3.md#A whole program",
          *("docs/" + path.name for path in sorted(SOURCE.glob("docs/*.md"))
            if path.name not in ELSEWHERE)]
 # `make check` has python/README.md, and the tutorial's program in hosts/test_separate_hosts.py.
-DEAR = ["docs/python.md", "docs/tutorial.md"]
+DEAR = ["docs/python.md", "docs/reference/pvm-python.7.md#EXAMPLES", "docs/tutorial.md"]
 HOSTS = ["north", "south", "east", "west"]
 SSH = """#!/bin/sh
 case " $* " in *" -l east "* | *" -l west "*) exec "$HOME/ssh-apart" "$@"; esac
@@ -91,7 +93,7 @@ def test_a_page_works_as_it_stands_and_leaves_nothing_running(vm, prefix, page):
         pytest.skip("its programs are compiled without sanitizers")
     furnish(vm, prefix)
     reader = transcripts.Reader(vm, vm.home / "work")
-    reader.follow(page, GIVENS.get(page))
+    reader.follow(page, GIVENS.get(page), test=__file__)
     reader.run(AFTERWARDS.get(page, ":"))
     reader.expect_nothing_left()
     reader.skip_if_incomplete()
