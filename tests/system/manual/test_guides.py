@@ -93,7 +93,7 @@ def test_a_page_works_as_it_stands_and_leaves_nothing_running(vm, prefix, page):
         pytest.skip("its programs are compiled without sanitizers")
     furnish(vm, prefix)
     reader = transcripts.Reader(vm, vm.home / "work")
-    reader.follow(page, GIVENS.get(page), test=__file__)
+    reader.follow(page, GIVENS.get(page))
     reader.run(AFTERWARDS.get(page, ":"))
     reader.expect_nothing_left()
     reader.skip_if_incomplete()
