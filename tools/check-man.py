@@ -15,8 +15,8 @@ import module  # noqa: E402
 from points import Points  # noqa: E402
 
 PAGES = sorted(p for p in (ROOT / "docs" / "man").glob("*.[13578]"))
-OTHERS = {"abort", "busctl", "editline", "fork", "gdb", "getrlimit", "make", "poll", "pthreads",
-          "ssh"}
+OTHERS = {"abort", "busctl", "editline", "fork", "fusermount", "gdb", "getrlimit", "make", "poll",
+          "pthreads", "ssh", "sudo"}
 
 
 def names_of(text):
