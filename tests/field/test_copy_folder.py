@@ -58,12 +58,13 @@ def test_jobs_run_in_a_copy_also_beside_an_own_folder(vm):
 
 @pytest.mark.parametrize("way", ["", pytest.param("--detach --name a", marks=pytest.mark.full)])
 def test_named_files_do_not_count_for_the_limit(vm, way):
-    vm.sh("truncate -s 201M old.out; truncate -s 101M index; echo c >code; echo a >a; echo b >b;"
-          "truncate -s 100M unused")
+    size = pvmtest.size(1, 100)
+    vm.sh(f"truncate -s 201M old.out; truncate -s {size + 1}M index; truncate -s {size}M unused;"
+          "echo c >code; echo a >a; echo b >b")
     done = vm.sh(f"{RUN} {way} --basefile index --transfer --return '*.out' "
                  "'echo $(ls) >{}.out; cat code {} >{}.new' ::: a b" +
                  " && pvm runs a wait && pvm runs a remove" * bool(way))
-    assert "(2 files, 100.0 MiB)" in done.err and "lacks" not in done.err
+    assert f"(2 files, {size}.0 MiB)" in done.err and "lacks" not in done.err
     assert vm.sh("cat a.out a.new b.new").out == "a code index unused\nc\na\nc\nb\n"
 
 
@@ -72,7 +73,7 @@ def test_the_line_on_a_large_folder_has_a_command_that_works(vm):
     job = "'cat code; wc -c <{}' ::: 'my data/raw'"
     said = vm.sh(f"{RUN} {job}", status=255).err
     command, = re.findall(r"north gets no jobs: .* write `(pvm run .*) \.\.\.`", said)
-    size = pvmtest.size(1, 201) << 20  # the test above sends more than the limit
+    size = pvmtest.size(1, 201) << 20
     os.truncate(vm.folder / "my data/raw", size)
     assert vm.sh(f"{command} --no-local -S north {job}").out == f"c\n{size}\n"
 
@@ -126,7 +127,8 @@ def test_a_descendant_works_in_a_copy_also_on_a_late_host(vm, hosts):
 
 
 def test_a_script_imports_from_the_copy_and_a_variable_leads_there(vm):
-    vm.sh("mkdir lib; echo 'import near, far' >main.py; echo 'print(7)' | tee near.py >lib/far.py;"
+    vm.sh("mkdir lib; echo 'import near, far' >main.py;"
+          "echo 'print(7)' | tee near.py >lib/far.py;"
           f"PYTHONPATH=$PWD/lib {TASKS} -np 2 python3 main.py", "7\n" * 4)
 
 

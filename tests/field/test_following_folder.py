@@ -75,6 +75,33 @@ def test_a_sync_moves_each_kind_of_change_both_ways_and_spares_open_files(vm):
     vm.halt()
 
 
+def test_a_sync_leaves_no_old_file_in_silence(vm):
+    vm.sh("mkdir v1 v2 out; echo 1 >v1/x; echo 2 >v2/x; echo out >.pvmignore; touch out/raw")
+    service = Service(vm)
+    service.on("north", "mkdir -p out o/e; echo old >out/r; touch o/e/z; chmod 555 o/e")
+    service.ask("sync")
+    vm.sh("echo new >out/r; rm -r v1; ln -s v2 v1; chmod -R u+w o; mv o o2; echo 8 >factor")
+    with open(service.places["north"] + "/factor"):
+        assert service.ask("sync") == ["Onorth:factor"]
+    for host in service.places:
+        assert service.on(host, "echo out/* o*/e/z; cat out/r v1/x") == "out/r o2/e/z\nnew\n2\n"
+    vm.end(service.child)
+    vm.halt()
+
+
+@pytest.mark.full
+def test_results_do_not_count_against_the_first_late_host(vm):
+    vm.sh("pvm --copy-folder -np 1 sh -c 'truncate -s 201M result; pvm add north;"
+          "pvm spawn -north /bin/cp factor out' >&2; cat out", "7\n")
+
+
+def test_a_console_in_a_copy_passes_the_folder_on(vm):
+    vm.write("sub/each", "cp ../factor $PVM_INDEX")
+    said = vm.sh("pvm --copy-folder -S north,south --no-local -np 1 sh -c "
+                 "'cd sub; pvm -np 3 sh each'; cat sub/?", "7\n" * 3).err
+    assert "give --copy-folder" not in said
+
+
 def test_of_a_growing_file_only_the_end_comes_unless_its_beginning_differs(vm):
     service = Service(vm)
 
@@ -101,6 +128,7 @@ def test_of_a_growing_file_only_the_end_comes_unless_its_beginning_differs(vm):
                                     pytest.param("--same-path", marks=pytest.mark.full)])
 def test_a_restart_and_a_second_command_continue_the_files_of_a_lost_host(vm, option):
     pvmtest.give(shutil.copy(vm.build.helpers / "command_team", vm.folder))
+    vm.write(".pvmignore", "series.0\n")
     vm.write("step", """
         [ $FIRST_STEP$STEP != 02 ] || exit 75
         echo $(($(cat factor) * STEP)) | tee new.$PVM_INDEX >at.$PVM_INDEX.$STEP

@@ -2,6 +2,7 @@
 /* The parsers of `pvm PROGRAM`: any variables and any program file are safe, and traits
  * read back as they were written. */
 #include "base/owner.h"
+#include "base/folder_service.h"
 #include "base/mem.h"
 #include "console/launch/linked.h"
 #include "system/traits.h"
@@ -43,6 +44,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     read_traits(owner_parse(&owner, text) ? owner.traits : text);
     for (const char *at = text, *variable; (variable = owner_login_next(&at, &length));)
         CHECK(variable > text && variable + length <= end);
+    const char *rest = folder_address_rest(text, text + strcspn(text, "/"));
+    CHECK(!rest || (rest >= text && rest <= end));
     read_program(data, size);
     mem_free(text);
     return 0;

@@ -23,6 +23,7 @@
  *
  *     prepare HOSTS  makes their copies now. A daemon of 4.2.0 gets its copy only in this way, and
  *                    its tasks must be spawned in that directory.
+ *     result NAME    an earlier start has written this file, so copies get it despite .pvmignore
  *     changes        names what a sync would move
  *     edits          the same only for the folder itself; both imply --no-edits
  *     fetch HOSTS    brings back what has changed in all copies, and puts it on the disk

@@ -40,6 +40,7 @@ struct listing {
     struct strbuf remedy;        /* the options that send the large parts */
     bool keeps_links, has_links; /* to the outside */
     struct map first_names;      /* inode_key() of a file with hard links -> a string */
+    bool has_ignored_folder;
     uint64_t left_out_count;
     struct size size, before_part; /* a part is an entry of the top folder */
     struct size rest;              /* without the large parts */
@@ -189,6 +190,19 @@ uint64_t inode_key(const struct stat *status)
     return hash_number(hash_number(HASH_BEGIN, status->st_dev), status->st_ino);
 }
 
+/* An ignored folder that is listed for its results has nothing else. */
+static bool is_ignored(struct listing *listing, const char *path, bool is_folder)
+{
+    const char *name = name_of(listing, path);
+    const struct map *results = listing->source->results;
+    const bool matches = ignore_matches(&listing->patterns, path, name, is_folder);
+    if (results && map_get_flags(results, hash_text(HASH_BEGIN, name))) {
+        listing->has_ignored_folder |= matches && is_folder;
+        return false;
+    }
+    return matches || (listing->has_ignored_folder && lies_in_ignored(listing, name));
+}
+
 /* No job misses Python's caches, or PVM's own files, so these are not named. */
 static bool is_listed(void *context, const char *path, const char *below, const struct stat *status)
 {
@@ -200,7 +214,7 @@ static bool is_listed(void *context, const char *path, const char *below, const 
                              ((is_folder || S_ISREG(status->st_mode)) && !access(path, R_OK));
     if (*name && source->apart && map_get_flags(source->apart, inode_key(status)))
         return false;
-    if (!*name || (is_readable && !ignore_matches(&listing->patterns, path, name, is_folder) &&
+    if (!*name || (is_readable && !is_ignored(listing, path, is_folder) &&
                    !(source->lacks && source->lacks(source->context, path, name, status))))
         return true;
     if (!str_equal(last, IGNORE_PYTHON_CACHE) && !str_has_prefix(last, ".pvm-") &&

@@ -50,6 +50,8 @@ struct inventory_source {
     const struct map *apart; /* may be NULL; the inode_key() of entries that travel otherwise */
     const char *part_option; /* may be NULL; sends a large part, as in "--basefile" */
     bool marks_links;
+    const struct map
+        *results;      /* may be NULL; the hash_text() of names that no pattern leaves out */
     bool has_any_size; /* the limits only decide about links to the outside */
 };
 

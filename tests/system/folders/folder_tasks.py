@@ -66,7 +66,7 @@ class TaskCase(Case):
     def witness(self, is_oracle=False):
         """A host is lost in its first work, or in its second if it gets one."""
         files = super().witness(is_oracle)
-        if self.hazard == "lost" and self.seed % 2 and not is_oracle:
+        if self.hazard == "lost" and self.seed % 2 and not self.turn and not is_oracle:
             again = f'[ $(grep -c "^begins .* {self.target}" "$WITNESS/events") -gt 1 ] && once;'
             files["end"] = Entry("file", files["end"].content.replace("once;", again))
         return files

@@ -185,6 +185,7 @@ def test_copy_folder_starts_no_task_beside_an_old_daemon(machine, own, hosts):
 
 @for_releases(lambda release: release.name == "4.2.0")
 def test_a_host_and_a_launcher_without_the_folder_service_keep_their_copies(vm, hosts, sides):
+    vm.ordinary.append(".*get no copy of your folder")
     hosts.make("new")
     hosts.make("old").at_login("unset LD_LIBRARY_PATH")
     with open(vm.env["PVMHOSTFILE"], "r+") as file:

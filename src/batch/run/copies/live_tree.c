@@ -227,25 +227,35 @@ void live_tree_take_inventory(struct live_tree *tree, const struct record *recor
     strbuf_fini(&wanted);
 }
 
-/* Removes the file or empty folder |path|, unless a task works on it. Returns true if it has. */
+static bool remove_entry(const struct live_tree *tree, const char *path);
+
+static void empty_folder(const struct live_tree *tree, struct known *folder, const char *path)
+{
+    char inner[PATH_BYTES];
+    chmod(path, (folder->mode & 07777) | S_IRWXU);
+    file_remove_tree(path_format(inner, "%s/" IGNORE_PYTHON_CACHE, path));
+    LIST_EACH_ENTRY(struct known, child, &folder->children, link)
+        remove_entry(tree, path_format(inner, "%s%s", tree->slot->baseline.top.text, child->name));
+    chmod(path, folder->mode & 07777);
+}
+
+/* Removes |path| and all below it, and names what a task works on. Returns true if it has gone. */
 static bool remove_entry(const struct live_tree *tree, const char *path)
 {
     struct baseline *baseline = &tree->slot->baseline;
     const char *below = path + baseline->top.length;
-    const struct known *known = baseline_find(baseline, below);
+    struct known *known = baseline_find(baseline, below);
     struct stat status;
     if (!known || lstat(path, &status) < 0)
         return false;
-    if (!baseline_is_unchanged(known, path, &status) || is_written(path, &status)) {
+    const bool is_idle = baseline_is_unchanged(known, path, &status) &&
+                         !(S_ISREG(status.st_mode) && open_file_is_used(path));
+    if (is_idle && known->is_folder)
+        empty_folder(tree, known, path);
+    if (!is_idle || remove(path) < 0) {
         tell_name(tree, FOLDER_OPEN, below);
         return false;
     }
-    if (known->is_folder) {
-        char cache[PATH_BYTES];
-        file_remove_tree(path_format(cache, "%s/" IGNORE_PYTHON_CACHE, path));
-    }
-    if (remove(path) < 0)
-        return false;
     baseline_forget(baseline, below);
     outward_links_remove(&tree->slot->links, below);
     return true;
@@ -289,18 +299,14 @@ static void set_folder_modes(const struct live_tree *tree, mode_t more)
     }
 }
 
-/* It repeats the removals, because a folder can go only after its content. */
 static void update_tree(struct live_tree *tree)
 {
     struct folder_copy *copy = &tree->place->copy;
     char path[PATH_BYTES];
     set_folder_modes(tree, S_IRWXU);
-    for (bool has_removed = true; has_removed;) {
-        has_removed = false;
-        WORDS_EACH(name, &tree->gone) {
-            locate(tree, name, path);
-            has_removed |= remove_entry(tree, path);
-        }
+    WORDS_EACH(name, &tree->gone) {
+        locate(tree, name, path);
+        remove_entry(tree, path);
     }
     INVENTORY_EACH(entry, &copy->inventory)
         update_entry(tree, &entry);

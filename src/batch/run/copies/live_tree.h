@@ -6,7 +6,7 @@
  * length that it had when it was found. If it still begins with all bytes of its last state, only
  * its new end needs to travel; the service checks the digest against its own file.
  *
- * A newer folder replaces or removes only what is unchanged, and not open for writing.
+ * A newer folder replaces or removes only what is unchanged, and not open.
  */
 #ifndef RUN_COPIES_LIVE_TREE_H
 #define RUN_COPIES_LIVE_TREE_H

@@ -10,6 +10,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 
 struct listing {
     struct inventory_source source;
@@ -48,6 +49,7 @@ static void begin_listing(struct listing *listing, const struct offer *offer)
                                            .context = listing,
                                            .apart = &listing->apart,
                                            .marks_links = true,
+                                           .results = &offer->name_keys,
                                            .has_any_size = offer->has_any_size}};
     failed_files_list_copies(offer->folder, &listing->failed_copies);
     if (!offer->left_out)
@@ -66,9 +68,33 @@ static void end_listing(struct listing *listing)
 /* A repository of the tasks is not stored beside the user's, and must stay in its copy. */
 void offer_note_name(struct offer *offer, const char *name)
 {
-    if (*name != '/' && !ignore_lies_in_version_control(name) &&
-        set_add(&offer->name_keys, path_key(name)))
-        words_add(&offer->names, name);
+    char folder[PATH_BYTES];
+    const char *slash = strrchr(name, '/');
+    if (*name == '/' || ignore_lies_in_version_control(name) ||
+        !set_add(&offer->name_keys, path_key(name)))
+        return;
+    if (slash)
+        offer_note_name(offer, path_format(folder, "%.*s", (int)(slash - name), name));
+    words_add(&offer->names, name);
+}
+
+void offer_measure(struct offer *offer)
+{
+    struct listing listing;
+    struct strbuf now = {0};
+    uint64_t count = 0, total_bytes = 0;
+    if (offer->has_any_size)
+        return;
+    begin_listing(&listing, offer);
+    inventory_make_part(&now, &listing.source, "");
+    end_listing(&listing);
+    INVENTORY_EACH(entry, &now) {
+        count++;
+        total_bytes += entry.kind == INVENTORY_FILE ? entry.size_bytes : 0;
+    }
+    offer->has_any_size = !now.failed && count <= INVENTORY_ENTRIES_MAX &&
+                          total_bytes <= (uint64_t)INVENTORY_MIB_MAX << 20;
+    strbuf_fini(&now);
 }
 
 static void note_inventory(struct offer *offer)

@@ -2,8 +2,8 @@
 /*
  * The user's folder, as the service gives it to the copies. It is the working directory.
  *
- * It is listed only when a host needs a copy, and anew for each later one. The limits of
- * os/inventory.h hold for the first listing, because all growth after that may be the tasks' results.
+ * It is read only when a host needs a copy, and anew for each later one. Once it has been within the
+ * limits of os/inventory.h they no longer hold, because all growth may be the tasks' results.
  */
 #ifndef RUN_COPIES_OFFER_H
 #define RUN_COPIES_OFFER_H
@@ -20,17 +20,19 @@ struct offer {
     bool is_fresh;           /* it may serve a further copy; the caller clears that */
     struct strbuf base;      /* the first since the last sync */
     struct map states;       /* of each file that was listed */
-    struct strbuf names;     /* word list: all that any copy may have */
+    struct strbuf names;     /* word list: all that any copy may have, folders first */
     struct map name_keys;
 };
 
+/* Call it before the first task starts. */
+void offer_measure(struct offer *offer);
 /* Makes |inventory| fresh. Returns NULL, or why the folder cannot be sent. */
 const char *offer_list(struct offer *offer);
 /* Gives |sender| the files of |inventory| whose |keys| an agent has asked for. */
 void offer_send(const struct strbuf *inventory, const struct strbuf *keys, struct sender *sender);
 /* True if the file |name| was listed in just this state. */
 bool offer_has_state(const struct offer *offer, const char *name, const struct stat *status);
-/* A copy has returned that |name|. */
+/* A task has written |name|. It goes out again, even if .pvmignore lists it. */
 void offer_note_name(struct offer *offer, const char *name);
 
 /* These append to word lists: the names that a copy may have and the folder lacks; */

@@ -296,6 +296,8 @@ static void obey_request(struct service *service, char *verb)
         prepare_hosts(fleet, hosts);
     } else if (str_equal(verb, "prepare")) {
         add_failure(fleet, "no copy can be made, because the daemon has ended; start again");
+    } else if (str_equal(verb, "result")) {
+        offer_note_name(&fleet->hub.depot.offer, hosts);
     } else if (str_equal(verb, "changes")) {
         answer_changes(fleet);
         answer_edits(service);
@@ -411,6 +413,8 @@ static void open_service(struct service *service, char **arguments)
     strbuf_fini(&value);
     depot->offer.folder = hub->address.source;
     depot->is_scratch = hub->address.is_copy;
+    depot->offer.has_any_size |= depot->is_scratch;
+    offer_measure(&depot->offer);
     depot->spools.may_overflow = true;
     display_init(&depot->display, &service->options);
     depot->display.say = warn_once;

@@ -228,6 +228,13 @@ bool saver_has_checkpoint(const struct saver *saver)
     return saver->stored != 0;
 }
 
+void saver_list_outputs(const struct saver *saver, struct strbuf *names)
+{
+    MAP_EACH(const struct output_file, file, &saver->files.resumed.files)
+        if (file->record.kind != WRITTEN_NEVER)
+            words_add(names, outputs_name_in(saver->files.folder, file->record.path));
+}
+
 bool saver_misses_end(const struct saver *saver)
 {
     return saver->request->restarts && saver->tids && saver->stored && !saver->last;

@@ -3,16 +3,31 @@
  * of release 4.2.0 the copy. */
 #include "console/launch/folder_copies.h"
 
+#include "base/hash.h"
 #include "console/commands/cmds.h"
 #include "console/common/inquire.h"
 #include "publish/host_table.h"
 #include "run/protocol/folder_client.h"
+#include "system/folder_mark.h"
 
 #include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
 
 enum { LEVEL_WITH_TABLE = 12 }; /* of the daemons: base/owner.h */
 
 static struct folder_client client;
+static struct strbuf results; /* word list: the names that have come back */
+static struct map result_keys;
+
+static void note_results(const struct strbuf *answer)
+{
+    WORDS_EACH(word, answer) {
+        const char *end = *word == FOLDER_BACK ? strchr(word, *FOLDER_SEPARATOR) : NULL;
+        if (end && set_add(&result_keys, hash_text(HASH_BEGIN, end + 1)))
+            words_add(&results, end + 1);
+    }
+}
 
 /* Frees |answer|. */
 static void explain_failures(struct strbuf *answer)
@@ -28,6 +43,7 @@ static void fetch_files(struct strbuf *error)
     struct strbuf answer = {0};
     if (!folder_client_ask(&client, "fetch *", &answer))
         text_fail(error, "%s", folder_answer_find(&answer, FOLDER_FAILURE));
+    note_results(&answer);
     strbuf_fini(&answer);
 }
 
@@ -42,9 +58,23 @@ static bool check_level(int level, const char *options, const char *release)
     return false;
 }
 
+/* True if this console is a task in such a folder, and its own tasks can follow it there. */
+static bool can_pass_folder_on(void)
+{
+    const char *value = getenv(FOLDER_VARIABLE);
+    char here[PATH_BYTES];
+    struct folder_address address;
+    const bool can = folder_address_parse(&address, value) && getcwd(here, sizeof(here)) &&
+                     folder_address_rest(value, here) && inquire_level() >= FOLDER_LEVEL &&
+                     pvm_pstat(address.tid) == PvmOk;
+    folder_address_fini(&address);
+    return can;
+}
+
 bool folder_copies_check(struct launch *launch)
 {
-    unsetenv(FOLDER_VARIABLE); /* this console may be a task of another */
+    if (launch->copies_folder || launch->checkpoint.folder || !can_pass_folder_on())
+        unsetenv(FOLDER_VARIABLE);
     if (!launch->copies_folder)
         return true;
     launch->checkpoint.fetch_files = fetch_files;
@@ -82,6 +112,22 @@ static bool start_service(const struct launch *launch, struct strbuf *answer)
     return is_started;
 }
 
+/* The members continue these files, on whichever host. */
+static bool tell_results(const struct launch *launch, struct strbuf *answer)
+{
+    struct strbuf names = {0};
+    char request[PATH_BYTES];
+    bool is_told = true;
+    text_append(&names, &results);
+    if (launch->saver)
+        saver_list_outputs(launch->saver, &names);
+    WORDS_EACH(name, &names)
+        is_told = is_told &&
+                  folder_client_ask(&client, path_format(request, "result %s", name), answer);
+    strbuf_fini(&names);
+    return is_told;
+}
+
 bool folder_copies_open(struct launch *launch)
 {
     struct strbuf request = {0}, answer = {0};
@@ -90,7 +136,7 @@ bool folder_copies_open(struct launch *launch)
     text_addf(&request, "prepare");
     HOST_TABLE_EACH(host)
         text_addf(&request, " %s", host->hi_name);
-    const bool is_ready = start_service(launch, &answer) &&
+    const bool is_ready = start_service(launch, &answer) && tell_results(launch, &answer) &&
                           folder_client_ask(&client, request.text, &answer);
     if (is_ready) {
         folder_answer_table(&answer, &launch->folders);
@@ -112,6 +158,7 @@ bool folder_copies_close(struct launch *launch, bool is_repeated)
                           folder_client_ask(&client, is_repeated ? "end" : "end *", &answer);
     if (!launch->is_cut_off)
         folder_client_close(&client);
+    note_results(&answer);
     explain_failures(&answer);
     if (!is_whole)
         out_explain("not all files of --copy-folder have come back");

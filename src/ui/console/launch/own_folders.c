@@ -8,6 +8,7 @@
 #include "run/util/text.h"
 #include "system/folder_mark.h"
 
+#include <stdlib.h>
 #include <unistd.h>
 
 /* Returns the sentence of |host|, or "". |topic| gets the inventory when a host first needs it. */
@@ -41,7 +42,7 @@ static const char *compare_host(const struct owned *owned, int host, struct strb
 void own_folders_compare(const struct owned *owned, struct launch *launch)
 {
     struct strbuf topic = {0}, line = {0}, last = {0};
-    if (launch->copies_folder)
+    if (getenv(FOLDER_VARIABLE))
         launch->compared_count = launch->used_hosts.count;
     while (launch->compared_count < launch->used_hosts.count && !owned->is_halted) {
         const int host = (int)launch->used_hosts.entries[launch->compared_count++].key;
