@@ -605,6 +605,8 @@ class Engine(Loop):
                 if worker.state is State.STARTING:
                     self.installer.note_failure(worker.host.name, output)
                     self.installer.doubt(worker.host.name, place)
+                elif worker.state is not State.ENDING and (call := self.pool.call_of(tid)):
+                    self.health.take_crash(call, tid, worker.host.name)
                 self.pool.ended(tid, _launch.explain_failure(worker.host.name, output))
                 del self._remotes[tid]
 

@@ -15,12 +15,14 @@ suspect gets calls again, and rests only if its streak goes on. The engine's rec
 import math
 import time
 from collections import defaultdict
+from contextlib import suppress
 from typing import TYPE_CHECKING
 
-from .. import _core
+from .. import _core, errors
 from .._api import _protocol as p
 from .._api._pickling import Parts
 from .._deploy._installer import is_local
+from ..task import how_ended
 from ._call import Call
 from ._placement import Claim
 
@@ -50,6 +52,7 @@ class Standing:
         self.held_since = 0.0  # of the oldest exception that is set aside
         self.newest = 0  # the number of its last failed call
         self.is_pausing = False
+        self.crashed: set[int] = set()  # the calls that have ended a worker since its last result
         self.witnessed = 0  # later calls that have succeeded elsewhere during its pauses
 
     def is_suspect(self) -> bool:
@@ -90,6 +93,7 @@ class Health:
         if len(self._pool.hosts) == 1 or self._engine.setup.is_actor:
             return outcomes
         for outcome in outcomes:
+            self._hosts[outcome[4]].crashed.clear()
             if (outcome[2] and not self._has_doubts and not outcome[0].flags & p.CHUNK and
                     self._hosts[outcome[4]].is_thriving()):
                 self._counted.append(outcome)
@@ -97,6 +101,22 @@ class Health:
                 self._take(outcome)
         counted, self._counted = self._counted, []
         return counted
+
+    def take_crash(self, call: Call, tid: int, name: str) -> None:
+        """The queue repeats such a call by itself, so the host is only named."""
+        def tell(_: p.Channel) -> None:
+            with suppress(errors.Error):
+                if (how := how_ended(tid).how) != "host lost":
+                    self._engine.post(self._engine.warn_once, ("crash", name), (
+                        f"{SUSPICIOUS_STREAK} calls in a row have ended their workers on {name} "
+                        f"({how}); if their arguments are right, check its memory, files and "
+                        "packages, or leave it out"))
+
+        crashed = self._hosts[name].crashed
+        if len(self._pool.hosts) > 1 and len(crashed) < SUSPICIOUS_STREAK:
+            crashed.add(call.number)
+            if len(crashed) == SUSPICIOUS_STREAK:
+                self._engine.request(tell)
 
     def _take(self, outcome: Outcome) -> None:
         call, parts, succeeded, run_us, name = outcome

@@ -80,6 +80,16 @@ def test_a_pool_without_retries_rests_that_host_too(vm, hosts):
     """)
 
 
+@pytest.mark.full
+def test_a_pool_names_the_host_on_which_every_call_crashes(vm, hosts):
+    hosts.make("north")
+    assert vm.python(POOL % 0 + """
+        import os
+        for _ in range(5):
+            assert ex.options(host="north").submit(os._exit, 7).exception()
+    """).err.count("ended their workers on north (exit 7)") == 1
+
+
 # It goes on when both hosts have had a success.
 HEALTHY = """
     import os, socket, time, pvm
