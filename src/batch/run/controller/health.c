@@ -27,7 +27,10 @@ struct standing {
     uint64_t tolerance;   /* the streak that makes it a suspect */
     uint64_t *aside;      /* jobs, the oldest first */
     size_t aside_count, aside_capacity;
-    uint64_t trial; /* job; 0 = none */
+    uint64_t trial;     /* job; 0 = none */
+    size_t tried_count; /* of the jobs that were aside when it began */
+    uint64_t counted;   /* failures since its last success or rest that can no longer run again */
+    uint64_t first_failure_us, last_failure_us; /* of its streak */
     unsigned failed_trials, rest_count;
     uint64_t due_us;         /* the end of its rest, or of the wait for more failures */
     char error[ERROR_BYTES]; /* its last */
@@ -35,7 +38,7 @@ struct standing {
 
 /* The workers as a whole, as far as a verdict depends on them. */
 struct jury {
-    size_t sound_count, awake_count;
+    size_t hopeful_count, awake_count;
     const struct standing *witness;
     bool is_idle; /* no further result will come */
 };
@@ -48,6 +51,14 @@ static bool is_suspect(const struct standing *worker)
 static bool is_sound(const struct standing *worker)
 {
     return worker->state == AWAKE && !is_suspect(worker);
+}
+
+/* A new suspect may only have met some bad inputs, and yet become a witness. */
+static bool is_hopeful(const struct standing *worker)
+{
+    return is_sound(worker) ||
+           (worker->state == AWAKE && !worker->has_just_rested && worker->streak < ASIDE_MAX &&
+            worker->last_failure_us - worker->first_failure_us < ASIDE_US);
 }
 
 static bool is_thriving(const struct standing *worker)
@@ -72,17 +83,26 @@ static void close_case(struct health *health, struct standing *worker)
         wake(health, worker);
 }
 
+static void settle_oldest(struct health *health, struct standing *worker, size_t count)
+{
+    const size_t before = worker->aside_count;
+    for (size_t i = 0; i < count; i++)
+        pvmjobs_settle(health->queue, worker->aside[i]);
+    worker->counted += count;
+    close_case(health, worker);
+    for (size_t i = count; i < before; i++)
+        worker->aside[worker->aside_count++] = worker->aside[i];
+}
+
 static void settle_all(struct health *health, struct standing *worker)
 {
-    for (size_t i = 0; i < worker->aside_count; i++)
-        pvmjobs_settle(health->queue, worker->aside[i]);
-    close_case(health, worker);
+    settle_oldest(health, worker, worker->aside_count);
 }
 
 static void repeat(struct health *health, struct standing *worker, uint64_t job, uint64_t witness)
 {
-    const struct health_event event = {witness ? HEALTH_TRIAL : HEALTH_REPEAT, worker->host, job,
-                                       worker->streak, 0};
+    const struct health_event event = {
+        witness ? HEALTH_TRIAL : HEALTH_REPEAT, worker->host, job, worker->streak, 0, 0};
     if (!pvmjobs_repeat(health->queue, job, witness))
         return;
     need_memory(map_put(&health->accusers, job, worker) == 0);
@@ -92,13 +112,14 @@ static void repeat(struct health *health, struct standing *worker, uint64_t job,
 static void convict(struct health *health, struct standing *worker, uint64_t now_us)
 {
     const uint64_t rest_us = (uint64_t)REST_US << MIN_OF(worker->rest_count, REST_DOUBLINGS_MAX);
-    health->tell(health->context, &(struct health_event){HEALTH_REST, worker->host, 0,
-                                                         worker->aside_count, rest_us});
+    health->tell(health->context,
+                 &(struct health_event){HEALTH_REST, worker->host, 0, worker->aside_count, rest_us,
+                                        worker->counted});
     for (size_t i = worker->aside_count; i-- > 0;)
         repeat(health, worker, worker->aside[i], 0);
     close_case(health, worker);
     worker->rest_count++;
-    worker->streak = 0;
+    worker->streak = worker->counted = 0;
     worker->has_just_rested = true;
     worker->due_us = now_us + rest_us;
     if (worker->state == GONE)
@@ -112,8 +133,8 @@ static void trial_failed(struct health *health, struct standing *worker)
     worker->trial = 0;
     if (++worker->failed_trials < TRIALS_MAX)
         return;
-    settle_all(health, worker);
-    worker->streak = 0;
+    settle_oldest(health, worker, MIN_OF(worker->tried_count, worker->aside_count));
+    worker->streak = worker->aside_count;
     worker->tolerance *= worker->has_just_rested ? 1 : 2;
 }
 
@@ -145,7 +166,7 @@ static void take_success(struct health *health, struct standing *worker, struct 
     settle_all(health, worker);
     worker->has_succeeded = worker->is_fresh = true;
     worker->has_just_rested = false;
-    worker->streak = 0;
+    worker->streak = worker->counted = 0;
     if (accuser && accuser->state != RESTING && is_suspect(accuser))
         convict(health, accuser, now_us);
 }
@@ -170,6 +191,9 @@ enum verdict health_take(struct health *health, const struct attempt *attempt, u
         return count(health, attempt);
     health->has_doubts = true;
     str_copy(worker->error, sizeof(worker->error), attempt->error ? attempt->error : "");
+    if (worker->streak == 0)
+        worker->first_failure_us = now_us;
+    worker->last_failure_us = now_us;
     if (worker->state != RESTING)
         worker->streak++;
     if (status->failures >= status->job.retries &&
@@ -219,8 +243,8 @@ static struct jury jury_of(struct health *health)
     MAP_EACH(struct standing, worker, &health->workers) {
         if (worker->state == AWAKE || worker->state == PAUSED)
             jury.awake_count++;
-        if (is_sound(worker))
-            jury.sound_count++;
+        if (is_hopeful(worker))
+            jury.hopeful_count++;
         if (is_sound(worker) && can_testify(health, worker, jury.is_idle) &&
             (!jury.witness || !is_thriving(jury.witness)))
             jury.witness = worker;
@@ -236,6 +260,7 @@ static void begin_trial(struct health *health, struct standing *worker, uint64_t
     worker->trial = worker->aside[index];
     for (worker->aside_count--; index < worker->aside_count; index++)
         worker->aside[index] = worker->aside[index + 1];
+    worker->tried_count = worker->aside_count;
     repeat(health, worker, worker->trial, witness);
 }
 
@@ -260,8 +285,8 @@ static void review_suspect(struct health *health, struct standing *worker, const
 static uint64_t review(struct health *health, struct standing *worker, const struct jury *jury,
                        uint64_t now_us)
 {
-    const size_t own_count = is_sound(worker) ? 1 : 0;
-    const bool has_others = health->expects_workers || jury->sound_count > own_count;
+    const size_t own_count = is_hopeful(worker) ? 1 : 0;
+    const bool has_others = health->expects_workers || jury->hopeful_count > own_count;
     if (worker->state == RESTING && (now_us >= worker->due_us || jury->awake_count == 0))
         wake(health, worker);
     if (worker->aside_count == 0)

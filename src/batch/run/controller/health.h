@@ -8,8 +8,10 @@
  *
  *   - If the job succeeds there, the suspect rests, and all its failed jobs run again. Each rest is
  *     twice as long as the last, and ends early if no other worker is left.
- *   - If two trials fail, the inputs are to blame. All failures count, and the next suspicion needs
- *     twice as many, so that few jobs ever run twice.
+ *   - If two trials fail, the inputs are to blame. The failures before the second count, and the
+ *     next suspicion needs twice as many, so that few jobs ever run twice.
+ *
+ * If all other workers are suspects too, the failures wait until those have failed for a while.
  *
  * A repetition by --retries serves as a trial too, unless it has got the files of the failure.
  */
@@ -25,6 +27,7 @@ struct health_event {
     uint64_t job;     /* that runs again */
     uint64_t count;   /* of failures in a row, or for a rest of jobs that run again */
     uint64_t rest_us; /* for a rest */
+    uint64_t counted; /* for a rest: failures since its last success that stay failures */
 };
 
 struct health {

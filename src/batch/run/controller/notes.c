@@ -54,6 +54,11 @@ void notes_tell_health(struct display *display, const struct health_event *event
                     "%s gets no jobs for %" PRIu64 " min: they fail there and succeed "
                     "elsewhere, so its failed jobs run again; check its files and programs",
                     event->host, event->rest_us / US_PER_S / 60);
+        if (event->counted > 0)
+            display_say(display,
+                        "%" PRIu64 " earlier failures on %s have already counted and do not run "
+                        "again, though the host may be to blame; repeat those jobs",
+                        event->counted, event->host);
         return;
     }
     const int length = last_output_complaint(job, &line);

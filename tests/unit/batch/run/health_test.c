@@ -16,7 +16,7 @@ struct story {
 
 struct outcome {
     unsigned done, failed, attempts, rests;
-    uint64_t end_us;
+    uint64_t counted, end_us;
 };
 
 static struct outcome outcome;
@@ -26,6 +26,7 @@ static uint64_t ends_us[HOSTS_MAX + 1];
 static void tell(void *context, const struct health_event *event)
 {
     outcome.rests += event->kind == HEALTH_REST;
+    outcome.counted += event->counted;
 }
 
 static void act(struct pvmjobs *queue, const struct story *story, uint64_t now_us)
@@ -87,6 +88,13 @@ static bool host_and_inputs(uint64_t host, uint64_t job, uint64_t now_us)
     return host == 2 || job % 100 == 2;
 }
 
+static uint64_t bad_count;
+
+static bool host_and_first_inputs(uint64_t host, uint64_t job, uint64_t now_us)
+{
+    return host == 2 || job <= bad_count;
+}
+
 static bool host_for_a_while(uint64_t host, uint64_t job, uint64_t now_us)
 {
     return host == 2 && now_us > (uint64_t)10 * US_PER_S && now_us < (uint64_t)30 * US_PER_S;
@@ -115,6 +123,18 @@ static void test_broken_hosts(void)
     EQUAL(outcome.failed, JOBS / 100, "beside a broken host the bad inputs alone fail");
 }
 
+static void test_broken_host_while_all_fail(void)
+{
+    for (bad_count = 1; bad_count < 30; bad_count += 3) {
+        play((struct story){2, host_and_first_inputs, 0, US_PER_S});
+        EQUAL(outcome.failed, bad_count, "the bad inputs alone fail");
+    }
+    bad_count = 600;
+    play((struct story){2, host_and_first_inputs, 0, US_PER_S / 10});
+    OK(outcome.counted > 0 && outcome.failed <= bad_count + outcome.counted,
+       "the rest tells of the failures that have counted before it");
+}
+
 static void test_mended_host(void)
 {
     play((struct story){2, host_for_a_while, 0, US_PER_S});
@@ -140,6 +160,7 @@ static void test_bad_inputs(void)
 int main(void)
 {
     TEST(test_broken_hosts);
+    TEST(test_broken_host_while_all_fail);
     TEST(test_mended_host);
     TEST(test_bad_inputs);
     return tap_done();
