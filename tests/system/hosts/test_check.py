@@ -127,7 +127,7 @@ def test_a_hostfile_json_and_a_folder_that_is_not_there(lab):
     check = Check(lab, hostfile, "--json", folder="/tmp/only-here")
     check.rows = [tuple(row.values()) for row in json.loads(check.out)["steps"]]
     check.expect("home", "-", name="this computer")
-    check.expect("north", "ok ok ok ok - ok ok note ok", folder="is not there")
+    check.expect("north", "ok ok ok ok - ok ok note ok", folder="sends a copy")
     check.expect("home-1", "- - ok ok - ok ok ok ok")
     assert check.status == 0 and len(check.rows) == 19
     expect_clean(lab)

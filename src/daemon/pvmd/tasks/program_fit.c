@@ -190,7 +190,9 @@ static void tell_what_was_sent(const struct fitting *fitting, enum libc choice)
     const uint64_t bytes = program_bytes(list) +
                            (choice == LIBC_OF_LENDER ? program_bytes(&fitting->libc.list) : 0);
     const char *name = program_last_name(fitting->program->files->name);
-    if (bytes == 0 && choice == LIBC_OF_DAEMON)
+    /* `pvm check` tells of the daemon's C library once, for all programs. */
+    const bool tells_libc = choice == LIBC_OF_DAEMON && !fitting->question->only_asks;
+    if (bytes == 0 && tells_libc)
         strbuf_addf(text, "its C library does not suit %s, which gets the one that came with PVM",
                     name);
     if (bytes == 0)
@@ -203,7 +205,7 @@ static void tell_what_was_sent(const struct fitting *fitting, enum libc choice)
         strbuf_addf(text, ", %zu more", list->count - NAMES_TOLD);
     if (choice == LIBC_OF_LENDER)
         strbuf_addf(text, "%s the C library", list->count > 0 ? " and" : "");
-    if (choice == LIBC_OF_DAEMON)
+    if (tells_libc)
         strbuf_addf(text, "; it also gets the C library that came with PVM");
 }
 

@@ -199,17 +199,17 @@ static void judge_folder(const struct check_text *text)
 {
     const char *folder = text_of(text, "folder");
     if (!*folder)
-        print_step(
-            text, "folder", RESULT_NOTE,
-            "the current folder is not there; `pvm run` sends files by --basefile and --transfer");
+        print_step(text, "folder", RESULT_NOTE,
+                   "the current folder is not there; `pvm run` sends a copy, unless it is a home "
+                   "or too large");
     else if (number_of(text, "shared") > 0)
         print_step(text, "folder", RESULT_OK, "%s is shared: it has the same inode and time",
                    folder);
     else
         print_step(
             text, "folder", RESULT_NOTE,
-            "%s is there, with another inode or time; if it is not shared, `pvm run` sends files "
-            "by --basefile and --transfer, and fetches them by --return",
+            "%s is there, with another inode or time; if it is not shared, --copy-folder makes "
+            "`pvm run` work in a copy of yours",
             folder);
 }
 
