@@ -14,8 +14,8 @@
 #define LOADER_NAME "ld.so"
 /* Follows the name of a program that belongs among the user's files, but cannot run in place. */
 #define LOADER_MOVED_WARNING                                                                       \
-    " needs your libraries, so it runs from PVM's cache; if it looks for files beside its own "    \
-    "path, also plugins, name them from the working folder instead"
+    " needs your libraries, so it runs from PVM's cache; if it looks for files beside itself, "    \
+    "also plugins, name them from the working folder instead"
 
 /* Of several complaints, the one that is later in this list counts. */
 enum loader_verdict {

@@ -68,6 +68,7 @@ BESIDE = r"""
         return dlopen("none.so", RTLD_NOW) || !fopen("written", "w") || !dlerror();
     }
 """
+OWN = "-Llib -Wl,--no-as-needed -lown"
 THERE = "pvm run -S old --no-local -k"
 SENT = "so yours were sent too"
 
@@ -96,10 +97,10 @@ def share_folder(vm, host):
     vm.write("../login", fakessh.script(shared=[vm.folder], has_own_name=True))
 
 
-def compile_task(vm):
+def compile_task(vm, flags=""):
     vm.write("task.c", TASK)
     vm.sh(f"cc task.c -o task -I{vm.build.source}/include -L{vm.build.lib} "
-          f"-Wl,-rpath,{vm.build.lib} -lpvm3 -luv")
+          f"-Wl,-rpath,{vm.build.lib} -lpvm3 -luv {flags}")
 
 
 def test_the_daemon_gets_the_c_library_once_and_check_tells_it(vm, old):
@@ -107,7 +108,9 @@ def test_the_daemon_gets_the_c_library_once_and_check_tells_it(vm, old):
     vm.sh(f"{THERE} echo ::: 1", "1\n", err="its C library does not suit PVM, so yours was sent")
     assert not list(old.home.glob(".cache/pvm/*/new.*"))
     lack_libuv(old)
-    told = vm.sh("pvm check old").out
+    vm.write("new.c", 'int sigabbrev_np(int); int main(void) { sigabbrev_np(1); }')
+    told = vm.sh("cc new.c -o new && pvm check old").out
+    assert told.count("libs    note") == 1 and "came with PVM" not in told
     assert "libc    note" in told and "will be sent too" in told and "libuv.so.1" in told
     assert not list(old.home.glob(".cache/pvm/programs/*/borrowed"))
     assert "pvm" in old.sh("~/.local/bin/pvm --version").out
@@ -141,6 +144,27 @@ def test_a_program_runs_among_its_files_however_it_is_started(vm, old, is_shared
         option = "" if is_shared else "--copy-folder"
         for words in "bin/beside", "nice bin/beside":
             vm.sh(f"rm bin/written && pvm -np 1 -S old --no-local {option} {words}", "11111\n")
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("run_path", ["'$ORIGIN/../lib'", "$PWD/lib"])
+def test_a_program_with_its_own_library_runs_among_its_files_or_warns(vm, old, run_path):
+    compile_beside(vm)
+    link = f"cc bin/beside.c -o bin/beside -luv {OWN} -Wl,-rpath,'$ORIGIN':{run_path}"
+    vm.sh(f"mkdir lib && cp bin/a.so lib/libown.so && {link} && pvm add old")
+    for option in "", "--copy-folder", "--same-path":
+        assert "cache" not in vm.sh(f"{THERE} {option} bin/beside ::: 1", "11111\n").err
+    vm.sh(f"cp lib/libown.so . && {THERE} bin/beside ::: 1", "11111\n")  # by a starter
+    vm.sh(f"{THERE} $PWD/bin/beside ::: 1", err="write ./bin/beside")
+    vm.sh(f"{link}:$HOME && mv lib/libown.so ~ && {THERE} bin/beside ::: 1", err="from PVM's cache")
+
+
+@pytest.mark.full
+def test_a_job_with_its_own_library_spawns_itself(vm, old):
+    vm.start().sh("mkdir lib && cc -shared -x c /dev/null -o lib/libown.so && pvm add old")
+    compile_task(vm, f"{OWN} -Wl,-rpath,$PWD/lib")
+    for option in "", "--copy-folder":
+        vm.sh(f"{THERE} {option} ./task old old ::: h0", "ENOENT\n")
 
 
 @pytest.mark.full

@@ -352,6 +352,7 @@ def test_a_run_path_to_the_hosts_own_folder_gives_no_stale_library(user, index, 
         "built.so": user.library.make("built"), "old.so": user.library.make("old")})
     status, got, said = user.run_in(folder, f"pvm run --copy --no-local '{change}; ./sim #' ::: 1")
     assert (status, got) == ((0, [(True, loaded)]) if loaded else (1, [])), said
+    assert ("runs from PVM's cache" in said) == (change == "true"), said
     assert loaded or re.search("(?s)has changed .*liba.so.*link the program", said), said
 
 

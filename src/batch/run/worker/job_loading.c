@@ -69,6 +69,6 @@ int job_loading_spawn(struct workplace *place, const struct spawn_plan *plan, pi
 void job_loading_read_notes(const struct workplace *place, struct strbuf *notes)
 {
     char path[PATH_BYTES];
-    if (place->loading.is_on)
+    if (place->loading.is_on || place->loading.has_starter)
         read_file(path_format(path, "%s/" MEMO_NOTES, place->scratch.path), notes);
 }

@@ -166,6 +166,7 @@ static const char *lead_to_libraries(struct request *request)
         return "";
     path_format(word, "%.*s", (int)provision->length, program->words.text + provision->offset);
     starter_write(starter, word, program->libraries.text);
+    place->loading.has_starter = true;
     return starter->path;
 }
 
@@ -190,6 +191,19 @@ static void warn_of_move(const struct request *request, const char *name)
     warn_once(request->program, path_format(warning, "%s" LOADER_MOVED_WARNING, name));
 }
 
+/* For a program of the copied folder that the command names by another than a relative path. */
+static void warn_of_name(const struct request *request)
+{
+    char name[PATH_BYTES], text[2 * PATH_BYTES];
+    if (!*request->described.kind || !request->place->copy.scratch ||
+        !way_out_name_in_copy(request->place, request->described.files->name, name))
+        return;
+    str_format(text, sizeof(text),
+               "%s runs from PVM's cache; if it looks for files beside itself, write %s",
+               request->described.files->name, name);
+    warn_once(request->program, text);
+}
+
 /* Makes the jobs find the cache's program of the answer under |name|. Returns the path by which
  * they start it, or "" for that name.
  *
@@ -209,8 +223,7 @@ static const char *put_program(struct request *request, const char *name, bool m
         !folder_copy_put_program(&place->copy, starter_original(&request->starter, 0, original),
                                  name, &place->problem) ||
         (is_fitted && !may_build && !can_load_in_place(request))) {
-        if (is_fitted)
-            warn_of_move(request, name);
+        warn_of_move(request, name);
         return path;
     }
     return is_alone ? "" : lead_to_libraries(request);
@@ -333,18 +346,36 @@ static void rename_word(const struct request *request, const char *name)
 
 /* ---- the first word ---- */
 
-/* Makes the jobs start the file of the answer. In the scratch folder, a file without libraries or
- * in a shell command keeps the user's name, so that a script finds the files beside it. A program
- * with libraries runs from the cache, so that it can spawn itself with those libraries, unless it is fitted. */
+/* A job that spawns itself must name the cache's |copy| to its daemon, which would not find the
+ * libraries of the file in the scratch folder. PVM_EXPORT does that with any release of libpvm. */
+static void export_copy(struct job_program *program, const char *copy)
+{
+    const char *names = workplace_variable(program->place, "PVM_EXPORT=");
+    if (program->exports.length > 0)
+        return;
+    text_addf(&program->exports, PROGRAM_CALLER_COPY "%s%cPVM_EXPORT=%s%s%.*s%c", copy, 0,
+              names ? names : "", names ? ":" : "", (int)strlen(PROGRAM_CALLER_COPY) - 1,
+              PROGRAM_CALLER_COPY, 0);
+    WORDS_EACH(variable, &program->exports)
+        workplace_set_variable(program->place, variable);
+}
+
+/* Makes the jobs start the file of the answer. In the scratch folder it keeps the user's name, so
+ * that it finds the files beside it. */
 static void use_as_first_word(struct request *request)
 {
     struct workplace *place = request->place;
     const char *name = place->setup.program.text, *path = request->answer.path;
     const bool is_copy = program_is_copy(path), is_shell = place->setup.template.is_shell;
-    if (is_in_scratch(place, name)
-            ? is_shell || request->described.count == 1 || fitted_is_program(path)
-            : is_shell && !is_copy)
-        path = is_copy ? put_program(request, name, false) : "";
+    const bool keeps_name = is_in_scratch(place, name);
+    if (is_copy && keeps_name && !is_shell && request->described.count > 1)
+        export_copy(request->program, path);
+    if (is_copy && keeps_name)
+        path = put_program(request, name, false);
+    else if (is_copy)
+        warn_of_name(request);
+    else if (is_shell || keeps_name)
+        path = "";
     if (!is_shell)
         str_copy(place->program, PATH_BYTES, *path ? path : name);
     rename_word(request, is_shell ? path : "");
@@ -434,6 +465,8 @@ static void provide_code(struct request *request, const struct named_code *code)
     }
     if (!program_is_copy(answer->path))
         return;
+    if (!keeps_name)
+        warn_of_name(request);
     const char *path = keeps_name ? put_program(request, code->name, code->use == CODE_RUN_LATER)
                                   : answer->path;
     rename_word(request, is_binary || !keeps_name ? path : "");

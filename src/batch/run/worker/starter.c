@@ -2,8 +2,10 @@
 /* A starter has two functions that describe its program, and then the text of starter.sh. */
 #include "run/worker/starter.h"
 
+#include "base/loader.h"
 #include "run/options/script.h"
 #include "run/starter_text.h"
+#include "run/worker/load.h"
 #include "system/file.h"
 
 #include <string.h>
@@ -108,6 +110,7 @@ void starter_write(const struct starter *starter, const char *word, const char *
     add_value(&script, " name=", starter->name);
     add_value(&script, " variable=", variable);
     add_value(&script, " cached=", starter->cached);
+    add_value(&script, " notes=${0%/*}/" MEMO_NOTES " warning=", LOADER_MOVED_WARNING);
     add_value(&script, " folder=", place->folders.text);
     add_value(&script, " trees=", scratch_trees(&place->scratch));
     text_addf(&script, "/" SLOT_TREE " links=$0" LINKS " sent=${cached%%/*}/../" PROGRAM_ORIGINALS

@@ -2,7 +2,7 @@
 # shellcheck shell=bash disable=SC2154,SC2030,SC2031
 # The fixed text of a starter (starter.h). starter.c puts two functions before it:
 #
-#   describe      sets word, name, variable, cached, sent, links, folder and trees
+#   describe      sets word, name, variable, cached, notes, warning, sent, links, folder and trees
 #   library KEY   sets source and index of the library with this name or index, or fails
 #
 # Only subshells set variables, so the program gets those of the job.
@@ -64,6 +64,7 @@ program() {
             "it finds another library ($wrong); link the program in the job too"
         return
     done
+    [[ -e $0.told ]] || { printf '%s\0' "$name$warning" >>"$notes" && : >"$0.told"; }
     printf %s "$cached"
 }
 

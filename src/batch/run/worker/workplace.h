@@ -25,6 +25,7 @@ struct job_loading {
     struct strbuf judged;   /* word list: the last names of the programs that were provided */
     struct strbuf unjudged; /* word list: the paths of named programs that the job may build */
     bool has_looked, is_on;
+    bool has_starter; /* run/worker/starter.h, which leaves notes too */
 };
 
 struct workplace {
@@ -37,7 +38,7 @@ struct workplace {
     struct strbuf folders; /* of the RECORD_PROBE */
     bool has_folder;
     bool mounts_folder; /* each job does, for --same-path */
-    bool has_program; /* run/worker/job_program.h has seen to it */
+    bool has_program;   /* run/worker/job_program.h has seen to it */
     struct scratch scratch;
     struct grants grants;
     struct named_paths named_paths;
@@ -45,11 +46,11 @@ struct workplace {
     struct folder_copy copy;
     struct strbuf kept_paths; /* word list: may lead out of the copy, as to a compared program */
     unsigned outside_count;   /* of the places outside the copy that were named */
-    bool awaits_check;          /* files of the copy may still come */
+    bool awaits_check;        /* files of the copy may still come */
     char mark[FOLDER_MARK_BYTES]; /* of this host's own folder */
-    char here[PATH_BYTES];    /* the worker's working directory */
-    char program[PATH_BYTES]; /* that every job executes; "" = each job names its own */
-    char shell[PATH_BYTES];   /* for scripts, also for files without #! */
+    char here[PATH_BYTES];        /* the worker's working directory */
+    char program[PATH_BYTES];     /* that every job executes; "" = each job names its own */
+    char shell[PATH_BYTES];       /* for scripts, also for files without #! */
     char **environment;
     struct strbuf variables;              /* word list that |environment| points into, */
     char own[OWN_COUNT][PATH_BYTES + 32]; /* as into these */
