@@ -64,7 +64,7 @@ def test_named_files_do_not_count_for_the_limit(vm, way):
     done = vm.sh(f"{RUN} {way} --basefile index --transfer --return '*.out' "
                  "'echo $(ls) >{}.out; cat code {} >{}.new' ::: a b" +
                  " && pvm runs a wait && pvm runs a remove" * bool(way))
-    assert f"(2 files, {size}.0 MiB)" in done.err and "lacks" not in done.err
+    assert f"(2 files, {size}.0 MiB)" in done.err and "copy lacks" not in done.err
     assert vm.sh("cat a.out a.new b.new").out == "a code index unused\nc\na\nc\nb\n"
 
 
@@ -107,7 +107,7 @@ def test_tasks_share_their_hosts_copy_and_their_files_come_back(vm, hosts):
     vm.sh(f"echo factor=7 >factor; mkdir out; echo x >todo; {TASKS} -K0 -np 4 bin/sim '{{2}}'",
           status=3)
     vm.sh("cat out/* done .pvm-replaced/*/removed/todo", "0\n7\n14\n21\nx\nx\n")
-    assert not [path for host in hosts.values() for path in host.home.glob(".local/state/pvm/copies/*")]
+    assert not any(os.listdir(host.home / ".local/state/pvm/copies") for host in hosts.values())
 
 
 def test_files_come_back_after_ctrl_c(vm):

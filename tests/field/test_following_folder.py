@@ -58,8 +58,8 @@ def test_a_sync_moves_each_kind_of_change_both_ways_and_spares_open_files(vm):
     service = Service(vm)
     service.on("north", "echo n >n; ln -s n link; rm old; mkdir old; echo o >old/o; echo 1 >both")
     service.on("south", "echo 2 >both")
-    vm.sh("echo 8 >factor; rm -r gone kind; echo k >kind; ln -sfn ../two data")
-    assert {"N:factor", "Nnorth:n"} <= set(service.ask("changes"))
+    vm.sh("echo 8 >factor; rm -r gone kind; echo k >kind; ln -sfn ../two data; mkdir new")
+    assert {"N:new", "N:factor", "Nnorth:n"} <= set(service.ask("changes"))
     with open(service.places["north"] + "/there", "w"), open(vm.folder / "here", "w"):
         assert [word for word in service.ask("sync") if word[0] != "B"] == ["O:here",
                                                                             "Onorth:there"]
@@ -95,6 +95,13 @@ def test_results_do_not_count_against_the_first_late_host(vm):
           "pvm spawn -north /bin/cp factor out' >&2; cat out", "7\n")
 
 
+def test_a_program_in_a_copy_gets_the_hosts_pvm_where_its_run_path_leads_nowhere(vm, north):
+    north.at_login("unset LD_LIBRARY_PATH")
+    vm.write("a.c", "int pvm_mytid(void); int main(void) { return pvm_mytid() < 0; }")
+    vm.sh(f"ln -s {vm.build.lib} ~/lib; cc a.c -L$HOME/lib -lpvm3 -Wl,-rpath,$HOME/lib;"
+          "unset LD_LIBRARY_PATH; pvm --copy-folder -S north -np 2 ./a.out")
+
+
 def test_a_console_in_a_copy_passes_the_folder_on(vm):
     vm.write("sub/each", "cp ../factor $PVM_INDEX")
     said = vm.sh("pvm --copy-folder -S north,south --no-local -np 1 sh -c "
@@ -115,7 +122,7 @@ def test_of_a_growing_file_only_the_end_comes_unless_its_beginning_differs(vm):
         assert follower.read() == "1\n2\n"
     fetch("seq 4 6 >log")
     vm.sh("cat log; ! ls .pvm-replaced", "4\n5\n6\n")
-    vm.sh("seq 3 >log")
+    vm.sh("touch -r log ../time; seq 3 >log; touch -r ../time log")
     fetch("echo 7 >>log")
     fetch("echo 8 >>log")
     vm.sh("echo $(cat log log.job*)", "1 2 3 4 5 6 7 8\n")
@@ -133,6 +140,7 @@ def test_a_restart_and_a_second_command_continue_the_files_of_a_lost_host(vm, op
         [ $FIRST_STEP$STEP != 02 ] || exit 75
         echo $(($(cat factor) * STEP)) | tee new.$PVM_INDEX >at.$PVM_INDEX.$STEP
         mv new.$PVM_INDEX last.$PVM_INDEX
+        echo >snap.$PVM_INDEX.$STEP; rm -f snap.$PVM_INDEX.$((STEP - 1))
     """)
     line = (f"pvm {option} --restart --checkpoint saved --checkpoint-every 0 --no-local "
             "-S north,south -np 2 ./command_team 5 '[ $STEP != \"$STOP\" ] && . ./step' series")
@@ -141,6 +149,7 @@ def test_a_restart_and_a_second_command_continue_the_files_of_a_lost_host(vm, op
     os.kill(vm.daemons()["north"], signal.SIGKILL)
     print(vm.end(job, status=1, err="restarts from commit 2").err)
     assert "warning: series" not in vm.sh(line, err="resumes from commit 4").err
+    vm.sh("echo snap*", "snap.0.4 snap.1.4\n")
     vm.sh("echo $(cat series* last* at.*)",
           "0 1 2 3 4 " * 2 + "28 28" + " 0 7 14 21 28" * 2 + "\n")
 

@@ -287,11 +287,11 @@ def test_launch(build, stage, programs, way, seed):
     play(*stage, tasks.TaskCase(way, seed, CHOSEN_STATES, programs))
 
 
-@pytest.mark.parametrize("door", ["run", "tasks"])
+@pytest.mark.parametrize("command", ["run", "tasks"])
 @pytest.mark.parametrize("seed", sorted(pvmtest.seeds(1, 40, 500),
                                         key=lambda seed: seed % len(turns.TURNS)))
-def test_turn(build, stage, programs, door, seed):
+def test_turn(build, stage, programs, command, seed):
     """The seeds come by their turns, so that the hosts get nodes only once."""
     drawn = seed, CHOSEN_STATES, programs
-    play(*stage, turns.RunTurn(*drawn) if door == "run"
+    play(*stage, turns.RunTurn(*drawn) if command == "run"
          else turns.TaskTurn(build.helpers / "command_team", *drawn))

@@ -15,6 +15,10 @@
 #include <stdio.h>
 #include <unistd.h>
 
+struct own_state {
+    uint64_t stamp, digest;
+};
+
 struct appending {
     struct arrivals *arrivals;
     struct file_note note;
@@ -42,33 +46,36 @@ static uint64_t state_key(const char *name)
     return hash_text(lstat(name, &status) == 0 ? file_stamp(&status) : 0, name);
 }
 
-bool depot_has_returned(const struct depot *depot, const char *name)
+bool origin_has_returned(const struct origin *origin, const char *name)
 {
-    return map_get_flags(&depot->returned, state_key(name)) != 0;
+    return map_get_flags(&origin->returned, state_key(name)) != 0;
 }
 
 static bool is_own(const struct arrivals *arrivals, const char *path, const struct stat *status)
 {
-    const struct stat *own = map_get(&arrivals->own, path_key(path));
-    return own && file_stamp(own) == file_stamp(status);
+    const struct own_state *own = map_get(&arrivals->own, path_key(path));
+    return own && own->stamp == file_stamp(status);
 }
 
 static void note_own(struct arrivals *arrivals, const char *path)
 {
-    lstat(path, entry_make(&arrivals->own, path_key(path), sizeof(struct stat)));
+    struct own_state *own = entry_make(&arrivals->own, path_key(path), sizeof(*own));
+    struct stat status;
+    if (lstat(path, &status) == 0)
+        *own = (struct own_state){file_stamp(&status), inventory_digest(path, &status)};
 }
 
 static enum kinship find_kinship(void *context, const struct file_note *note,
                                  const struct stat *ours)
 {
     const struct arrivals *arrivals = context;
-    const struct depot *depot = arrivals->depot;
+    const struct origin *origin = arrivals->origin;
     if (is_own(arrivals, note->name.text, ours))
         return KIN_OWN;
     if (note->sent_mtime_ns != file_mtime_ns(ours) ||
-        !offer_has_state(&depot->offer, note->name.text, ours))
+        !offer_has_state(&origin->offer, note->name.text, ours))
         return KIN_UNKNOWN;
-    return depot->is_scratch ? KIN_OWN : KIN_SENT;
+    return origin->is_scratch ? KIN_OWN : KIN_SENT;
 }
 
 static void set_alias(struct arrivals *arrivals, const char *name, const char *path)
@@ -90,7 +97,7 @@ static void note_stored(void *context, const struct returned_file *file)
         note_own(arrivals, file->path);
     if (!str_equal(file->path, file->name))
         set_alias(arrivals, file->name, file->path);
-    set_add(&arrivals->depot->returned, state_key(file->path));
+    set_add(&arrivals->origin->returned, state_key(file->path));
 }
 
 void arrivals_forget_aliases(struct arrivals *arrivals)
@@ -100,8 +107,9 @@ void arrivals_forget_aliases(struct arrivals *arrivals)
 
 /* ---- records ---- */
 
-/* The time of a link that was stored here is not that on its host. */
-static void adapt_note(const struct arrivals *arrivals, struct file_note *note)
+/* The time of a link that was stored here is not that on its host. And an edit here may leave
+ * size and time as they were. */
+static void adapt_note(struct arrivals *arrivals, struct file_note *note)
 {
     const char *alias = map_get(&arrivals->aliases, path_key(note->name.text));
     struct stat ours;
@@ -109,17 +117,23 @@ static void adapt_note(const struct arrivals *arrivals, struct file_note *note)
         text_cut(&note->name, 0);
         text_addf(&note->name, "%s", alias);
     }
-    if (lstat(note->name.text, &ours) == 0 && is_own(arrivals, note->name.text, &ours))
-        note->sent_mtime_ns = file_mtime_ns(&ours);
+    const char *path = note->name.text;
+    if (lstat(path, &ours) < 0 || !is_own(arrivals, path, &ours))
+        return;
+    const struct own_state *own = map_get(&arrivals->own, path_key(path));
+    const bool is_edited = own->digest != inventory_digest(path, &ours);
+    note->sent_mtime_ns = is_edited ? 0 : file_mtime_ns(&ours);
+    if (is_edited)
+        mem_free(map_remove(&arrivals->own, path_key(path)));
 }
 
 static void begin_file(struct arrivals *arrivals, struct rd body, struct strbuf *bytes)
 {
     struct file_note note = {0};
     if (file_note_read(body, &note)) {
-        offer_note_name(&arrivals->depot->offer, note.name.text);
+        offer_note_name(&arrivals->origin->offer, note.name.text);
         if (note.role == FILE_REMOVED)
-            set_add(&arrivals->depot->returned, hash_text(0, note.name.text));
+            set_add(&arrivals->origin->returned, hash_text(0, note.name.text));
         if (note.role == FILE_REMOVED || !S_ISDIR(note.mode))
             words_add(&arrivals->names, note.name.text);
         arrivals->is_in_end = note.start_digest != 0;
@@ -140,7 +154,7 @@ void arrivals_take(struct arrivals *arrivals, const struct record *record, struc
     struct spool *spool = arrivals->is_in_end ? &arrivals->ends
                                               : &arrivals->job.streams[STREAM_FILES].spool;
     if (!arrivals->has_gap &&
-        spool_add(&arrivals->depot->spools, spool, bytes.text, bytes.length) < 0)
+        spool_add(&arrivals->origin->spools, spool, bytes.text, bytes.length) < 0)
         arrivals->has_gap = fail_to_write(error, temporary_folder()) < 0;
     strbuf_fini(&bytes);
 }
@@ -164,15 +178,15 @@ static int open_to_append(const struct appending *appending)
 
 static int end_append(struct appending *appending)
 {
-    struct depot *depot = appending->arrivals->depot;
+    struct origin *origin = appending->arrivals->origin;
     const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT},
                                       timespec_of_ns(appending->note.mtime_ns)};
     futimens(appending->fd, times);
     const int status = close(appending->fd);
     appending->fd = -1;
     note_own(appending->arrivals, appending->path);
-    set_add(&depot->returned, state_key(appending->path));
-    words_add(&depot->syncs.paths, appending->path);
+    set_add(&origin->returned, state_key(appending->path));
+    words_add(&origin->syncs.paths, appending->path);
     return status;
 }
 
@@ -199,7 +213,8 @@ static int append_record(void *context, const struct record *record)
 static void append_ends(struct arrivals *arrivals, struct strbuf *error)
 {
     struct appending appending = {.arrivals = arrivals, .path = temporary_folder(), .fd = -1};
-    if (file_records_read(&arrivals->depot->spools, &arrivals->ends, append_record, &appending) < 0)
+    if (file_records_read(&arrivals->origin->spools, &arrivals->ends, append_record, &appending) <
+        0)
         fail_to_write(error, appending.path);
     fd_close(&appending.fd);
     note_fini(&appending.note);
@@ -207,11 +222,11 @@ static void append_ends(struct arrivals *arrivals, struct strbuf *error)
 
 void arrivals_store(struct arrivals *arrivals, bool is_damaged, struct strbuf *error)
 {
-    struct depot *depot = arrivals->depot;
+    struct origin *origin = arrivals->origin;
     struct strbuf failure = {0};
-    const struct destination to = {.spools = &depot->spools,
-                                   .syncs = &depot->syncs,
-                                   .display = &depot->display,
+    const struct destination to = {.spools = &origin->spools,
+                                   .syncs = &origin->syncs,
+                                   .display = &origin->display,
                                    .error = &failure,
                                    .fate = is_damaged ? FATE_SUPERSEDED : FATE_COUNTS,
                                    .note = note_stored,
@@ -221,10 +236,10 @@ void arrivals_store(struct arrivals *arrivals, bool is_damaged, struct strbuf *e
         returned_store(&to, &arrivals->job);
     if (!arrivals->has_gap && !is_damaged)
         append_ends(arrivals, &failure);
-    if (arrivals->names.length + depot->syncs.paths.length > 0)
-        sync_batch_commit(&depot->syncs, &failure);
-    spool_clear(&depot->spools, &arrivals->job.streams[STREAM_FILES].spool);
-    spool_clear(&depot->spools, &arrivals->ends);
+    if (arrivals->names.length + origin->syncs.paths.length > 0)
+        sync_batch_commit(&origin->syncs, &failure);
+    spool_clear(&origin->spools, &arrivals->job.streams[STREAM_FILES].spool);
+    spool_clear(&origin->spools, &arrivals->ends);
     text_fail(error, "%s", strbuf_text(&failure));
     strbuf_fini(&failure);
 }

@@ -14,8 +14,8 @@
 #include "run/copies/offer.h"
 #include "run/files/placement.h"
 
-/* What all copies share. */
-struct depot {
+/* The user's side, which all copies share. */
+struct origin {
     struct offer offer;
     struct display display;
     struct spool_file spools;
@@ -24,14 +24,14 @@ struct depot {
     bool is_scratch;     /* the folder is a job's copy, in which nothing needs a backup */
 };
 
-/* Begins as zeros, but for |depot|, and the number and host of |job|. */
+/* Begins as zeros, but for |origin|, and the number and host of |job|. */
 struct arrivals {
-    struct depot *depot;
+    struct origin *origin;
     struct job job;    /* holds the whole files */
     struct spool ends; /* the records of the others */
     bool is_in_end;    /* the present file is one of these */
     bool has_gap;      /* a spool lacks a part, so nothing more is stored */
-    struct map own;    /* path_key() of a path here -> struct stat of the file that it has stored */
+    struct map own;    /* path_key() of a path here -> the state that it has stored */
     struct map aliases;  /* path_key() of a name in the copy -> its other name here */
     struct strbuf names; /* word list: of this return; the caller empties it */
     struct map again;    /* the same for the |source| of the files that must come whole */
@@ -45,6 +45,6 @@ void arrivals_store(struct arrivals *arrivals, bool is_damaged, struct strbuf *e
 /* The copy gets the present folder. */
 void arrivals_forget_aliases(struct arrivals *arrivals);
 /* True if |name| is, or is missing, as a copy has brought it. */
-bool depot_has_returned(const struct depot *depot, const char *name);
+bool origin_has_returned(const struct origin *origin, const char *name);
 
 #endif

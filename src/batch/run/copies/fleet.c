@@ -40,7 +40,7 @@ static struct host_copy *add_copy(struct fleet *fleet, int host_tid, uint64_t co
     copy->computer = computer;
     str_copy(copy->host, sizeof(copy->host), host_table_name(host_tid));
     sender_init(&copy->sender);
-    copy->arrivals.depot = &fleet->hub.depot;
+    copy->arrivals.origin = &fleet->hub.origin;
     copy->arrivals.job = (struct job){.binding.number = number, .host = copy->host};
     return copy;
 }
@@ -173,7 +173,7 @@ static void describe_copies(const struct strbuf *inventory, struct strbuf *line)
 
 static void announce_copies(struct fleet *fleet)
 {
-    struct depot *depot = &fleet->hub.depot;
+    struct origin *origin = &fleet->hub.origin;
     struct strbuf line = {0}, owners = {0};
     FLEET_EACH(copy, fleet)
     {
@@ -185,14 +185,14 @@ static void announce_copies(struct fleet *fleet)
             text_addf(&owners, "%s%s", owners.length > 0 ? ", " : "", copy->host);
     }
     if (line.length > 0)
-        describe_copies(&depot->offer.inventory, &line);
+        describe_copies(&origin->offer.inventory, &line);
     if (owners.length > 0)
         text_addf(&line,
                   "; on %s absolute paths still lead to the host's own folder (`pip install -e` "
                   "writes such paths)",
                   owners.text);
     if (!fleet->hub.address.job)
-        display_remark(&depot->display, strbuf_text(&line));
+        display_remark(&origin->display, strbuf_text(&line));
     strbuf_fini(&line);
     strbuf_fini(&owners);
 }
@@ -208,7 +208,7 @@ void fleet_serve(struct fleet *fleet, int fd)
         }
         if (!is_busy) {
             announce_copies(fleet);
-            fleet->hub.depot.offer.is_fresh = false;
+            fleet->hub.origin.offer.is_fresh = false;
         }
         if (take_message(fleet))
             continue;

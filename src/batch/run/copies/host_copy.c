@@ -32,7 +32,7 @@ void host_copy_order(struct host_copy *copy, int type)
 
 void host_copy_send_folder(struct host_copy *copy)
 {
-    struct offer *offer = &copy->hub->depot.offer;
+    struct offer *offer = &copy->hub->origin.offer;
     const char *refusal = offer_list(offer);
     copy->is_busy = !refusal;
     if (refusal) {
@@ -125,7 +125,7 @@ static void take_text(struct host_copy *copy, const struct record *record,
         hub_answer(copy->hub, (enum folder_answer)record->number, copy->host, text);
         break;
     case RECORD_NOTE:
-        display_say(&copy->hub->depot.display, "%s: %s", copy->host, text);
+        display_say(&copy->hub->origin.display, "%s: %s", copy->host, text);
         break;
     default:
         break;
@@ -151,7 +151,7 @@ void host_copy_take(struct host_copy *copy, const struct record *record)
         copy->has_own_folder = true;
         break;
     case COPY_AGAIN:
-        copy->hub->depot.offer.is_fresh = false;
+        copy->hub->origin.offer.is_fresh = false;
         host_copy_send_folder(copy);
         break;
     case COPY_IDLE:

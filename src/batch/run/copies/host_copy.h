@@ -12,7 +12,7 @@ struct hub {
     int tid; /* of the service */
     struct folder_address address;
     struct strbuf greeting; /* body of COPY_BEGIN */
-    struct depot depot;
+    struct origin origin;
     struct strbuf answer; /* word list: for the launcher's present request */
     struct map answered;  /* path_key() of its words */
 };

@@ -2,7 +2,7 @@
 /*
  * A tree of run/files/folder_copy.h in which tasks keep working while files go back and come.
  *
- * What is sent back becomes part of the baseline, so each state goes once. A file goes with the
+ * A returned file becomes part of the baseline, so each state goes once. A file goes with the
  * length that it had when it was found. If it still begins with all bytes of its last state, only
  * its new end needs to travel; the service checks the digest against its own file.
  *

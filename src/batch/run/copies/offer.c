@@ -162,6 +162,15 @@ void offer_list_changed(const struct offer *offer, struct strbuf *names)
             words_add(names, entry.name);
 }
 
+/* A folder with content needs no mention beside that. */
+static bool is_new_empty_folder(const struct offer *offer, const struct strbuf *inventory,
+                                const struct inventory_entry *entry)
+{
+    struct inventory_entry next = *entry;
+    return !map_get_flags(&offer->name_keys, path_key(entry->name)) &&
+           !(inventory_next(inventory, &next) && path_lies_in(next.name, entry->name));
+}
+
 void offer_list_new(const struct offer *offer, struct strbuf *names)
 {
     struct listing listing;
@@ -174,7 +183,8 @@ void offer_list_new(const struct offer *offer, struct strbuf *names)
     end_listing(&listing);
     need_memory(!now.failed && inventory_index(&offer->base, &index) == 0);
     INVENTORY_EACH(entry, &now)
-        if (entry.kind != INVENTORY_FOLDER && !map_get_flags(&index, path_key(entry.name)) &&
+        if ((entry.kind != INVENTORY_FOLDER || is_new_empty_folder(offer, &now, &entry)) &&
+            !map_get_flags(&index, path_key(entry.name)) &&
             !inventory_is_outside(&offer->base, &index, entry.name))
             words_add(names, entry.name);
     map_fini(&index);

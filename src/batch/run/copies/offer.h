@@ -39,7 +39,7 @@ void offer_note_name(struct offer *offer, const char *name);
 void offer_list_gone(const struct offer *offer, struct strbuf *names);
 /* the files of |base| that are no longer as listed; */
 void offer_list_changed(const struct offer *offer, struct strbuf *names);
-/* and the files that |base| lacks. */
+/* and the files and empty folders that |base| lacks. */
 void offer_list_new(const struct offer *offer, struct strbuf *names);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What the processes of base/folder_service.h have in common. */
+/* The common code of the processes of base/folder_service.h. */
 #ifndef RUN_COPIES_PART_H
 #define RUN_COPIES_PART_H
 

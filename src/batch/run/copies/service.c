@@ -102,15 +102,15 @@ static bool is_log(const char *name)
 /* Appends what others than the copies have changed here since the last sync. */
 static void list_edits(const struct service *service, struct strbuf *edits)
 {
-    const struct depot *depot = &service->fleet.hub.depot;
+    const struct origin *origin = &service->fleet.hub.origin;
     struct strbuf names = {0};
-    offer_list_changed(&depot->offer, &names);
-    offer_list_new(&depot->offer, &names);
+    offer_list_changed(&origin->offer, &names);
+    offer_list_new(&origin->offer, &names);
     WORDS_EACH(name, &service->open_here)
         if (!words_have(&names, name))
             words_add(&names, name);
     WORDS_EACH(name, &names)
-        if (!depot_has_returned(depot, name) && !is_log(name))
+        if (!origin_has_returned(origin, name) && !is_log(name))
             words_add(edits, name);
     strbuf_fini(&names);
 }
@@ -195,7 +195,7 @@ static void find_open_files(struct service *service)
 static void renew_copies(struct service *service)
 {
     struct fleet *fleet = &service->fleet;
-    struct offer *offer = &fleet->hub.depot.offer;
+    struct offer *offer = &fleet->hub.origin.offer;
     struct strbuf gone = {0};
     find_open_files(service);
     offer_list_gone(offer, &gone);
@@ -226,19 +226,19 @@ static void sync_copies(struct service *service, const char *hosts)
 /* ---- end ---- */
 
 /* Tasks may write files for each other, so a change by a task on this computer counts too. */
-static void warn_of_edits(struct depot *depot)
+static void warn_of_edits(struct origin *origin)
 {
     struct strbuf names = {0}, line = {0};
     size_t count = 0;
-    offer_list_changed(&depot->offer, &names);
+    offer_list_changed(&origin->offer, &names);
     WORDS_EACH(name, &names)
-        if (file_mode(name) && !depot_has_returned(depot, name) && !is_written(name) &&
+        if (file_mode(name) && !origin_has_returned(origin, name) && !is_written(name) &&
             count++ < NAMED_MAX)
             text_addf(&line, "%s%.200s", count > 1 ? ", " : "", name);
     if (count > NAMED_MAX)
         text_addf(&line, " and %zu more", count - NAMED_MAX);
     if (count > 0)
-        display_say(&depot->display,
+        display_say(&origin->display,
                     "%s %s changed here during the run, but tasks in a copy had the old version; "
                     "if they read a file, write it before the run",
                     line.text, count == 1 ? "has" : "have");
@@ -260,8 +260,8 @@ static void remark_on_backups(struct display *display)
 static void end_copies(struct service *service, const char *hosts)
 {
     struct fleet *fleet = &service->fleet;
-    struct depot *depot = &fleet->hub.depot;
-    const char *user = depot->is_scratch ? part_await_users(depot->offer.folder) : NULL;
+    struct origin *origin = &fleet->hub.origin;
+    const char *user = origin->is_scratch ? part_await_users(origin->offer.folder) : NULL;
     if (user)
         add_failure(fleet, "its task %s still runs in its copy; let the job wait for it", user);
     fleet_serve(fleet, -1);
@@ -280,8 +280,8 @@ static void end_copies(struct service *service, const char *hosts)
     fleet_serve(fleet, -1);
     explain_failures(fleet, hosts);
     if (!service->hides_edits)
-        warn_of_edits(depot);
-    remark_on_backups(&depot->display);
+        warn_of_edits(origin);
+    remark_on_backups(&origin->display);
 }
 
 /* ---- requests ---- */
@@ -297,7 +297,7 @@ static void obey_request(struct service *service, char *verb)
     } else if (str_equal(verb, "prepare")) {
         add_failure(fleet, "no copy can be made, because the daemon has ended; start again");
     } else if (str_equal(verb, "result")) {
-        offer_note_name(&fleet->hub.depot.offer, hosts);
+        offer_note_name(&fleet->hub.origin.offer, hosts);
     } else if (str_equal(verb, "changes")) {
         answer_changes(fleet);
         answer_edits(service);
@@ -366,11 +366,11 @@ static char **take_options(struct service *service, char **words)
         if (str_equal(*words, "--same-path"))
             hub->address.has_same_path = true;
         else if (str_equal(*words, "--any-size"))
-            hub->depot.offer.has_any_size = true;
+            hub->origin.offer.has_any_size = true;
         else if (str_equal(*words, "--no-edits"))
             service->hides_edits = true;
         else if (str_equal(*words, "--leave-out") && words[1])
-            hub->depot.offer.left_out = *++words;
+            hub->origin.offer.left_out = *++words;
         else if (str_equal(*words, "--for-job") && words[1])
             service->job_address = *++words;
         else
@@ -399,7 +399,7 @@ static bool find_address(struct service *service)
 static void open_service(struct service *service, char **arguments)
 {
     struct hub *hub = &service->fleet.hub;
-    struct depot *depot = &hub->depot;
+    struct origin *origin = &hub->origin;
     struct folder_address own = hub->address;
     struct strbuf value = {0};
     folder_address_format(&hub->address, &hub->greeting);
@@ -411,15 +411,15 @@ static void open_service(struct service *service, char **arguments)
     need_memory(!value.failed);
     hub_answer(hub, FOLDER_VALUE, NULL, value.text);
     strbuf_fini(&value);
-    depot->offer.folder = hub->address.source;
-    depot->is_scratch = hub->address.is_copy;
-    depot->offer.has_any_size |= depot->is_scratch;
-    offer_measure(&depot->offer);
-    depot->spools.may_overflow = true;
-    display_init(&depot->display, &service->options);
-    depot->display.say = warn_once;
-    depot->display.context = service;
-    sync_batch_begin(&depot->syncs, NULL);
+    origin->offer.folder = hub->address.source;
+    origin->is_scratch = hub->address.is_copy;
+    origin->offer.has_any_size |= origin->is_scratch;
+    offer_measure(&origin->offer);
+    origin->spools.may_overflow = true;
+    display_init(&origin->display, &service->options);
+    origin->display.say = warn_once;
+    origin->display.context = service;
+    sync_batch_begin(&origin->syncs, NULL);
 }
 
 /* It has a session of its own, so that Ctrl-C does not keep the files from coming back. */

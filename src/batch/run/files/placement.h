@@ -20,7 +20,7 @@ struct returned_file {
     bool is_draft;    /* and no equal file that was there */
 };
 
-/* What a file here is to the one that comes for its name, from a copy that outlasts a return. */
+/* The relation of a file here to the one that comes for its name from a copy of tasks. */
 enum kinship {
     KIN_UNKNOWN,
     KIN_SENT, /* the copy has got this very state */

@@ -284,7 +284,10 @@ static void finish_rollback(struct rollback *work)
     }
     struct replacement backup = {
         .kind = REPLACED_CHANGED, .path = enter_folder(work, work->copy), .seen = &copy};
-    if (is_as_long && work->file.kind == WRITTEN_ANYWHERE && replaced_move(&backup) == 0)
+    if (!file_mode(work->file.path) && replaced_move(&backup) == 0)
+        text_addf(&work->words, "was removed; its content from before the restart is in %s",
+                  backup.kept);
+    else if (is_as_long && work->file.kind == WRITTEN_ANYWHERE && replaced_move(&backup) == 0)
         text_addf(&work->words, "was overwritten; its content from before the restart is in %s",
                   backup.kept);
     else

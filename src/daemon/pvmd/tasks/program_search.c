@@ -2,6 +2,8 @@
 /* Finds a program, compares it with a description, and writes the messages for the user. */
 #include "pvmd/tasks/program_search.h"
 
+#include "base/copies.h"
+#include "base/folder_service.h"
 #include "base/program.h"
 #include "os/child_find.h"
 #include "os/fitted.h"
@@ -11,6 +13,7 @@
 #include "pvmd/tasks/program_fit.h"
 #include "pvmd/tasks/program_lend.h"
 #include "system/load_hook.h"
+#include "system/file.h"
 #include "wire/status.h"
 
 #include <errno.h>
@@ -400,6 +403,23 @@ static void refuse_program(const struct program_question *question, const struct
         strbuf_addf(text, "; yours is not sent, because with its libraries it exceeds 1 GiB");
 }
 
+/* A program in a copy of the user's folder was built on another host, like one in the cache, so its
+ * run path may not lead to PVM. The links lie above that copy. NULL without memory. */
+static const char *libraries_of_own(const struct program_question *question,
+                                    const struct program *program, const char *path,
+                                    struct program_answer *answer)
+{
+    char folder[PLACE_PATH_BYTES], links[PLACE_PATH_BYTES];
+    const char *top = strstr(path, FOLDER_COPY_TOP "/");
+    if (!top || !*program->kind || !question->own_libraries)
+        return "";
+    str_format(folder, sizeof(folder), "%.*s", (int)(top - path), path);
+    if (!file_exists_in(folder, "../" COPY_MARK))
+        return "";
+    return arena_strdup(&answer->arena,
+                        program_cache_link_pvm(folder, question->own_libraries, links));
+}
+
 void program_search_provide(const struct program_question *question, struct program_answer *answer)
 {
     const struct wire_bytes description = question->query.description;
@@ -449,7 +469,8 @@ void program_search_provide(const struct program_question *question, struct prog
     if (verdict == PROGRAM_RUN_COPY)
         provide_copy(question, &program, &result, answer);
     else if (verdict == PROGRAM_RUN_OWN || verdict == PROGRAM_RUN_OWN_AND_WARN)
-        program_answer_with(answer, result.path, "", &result.own);
+        program_answer_with(answer, result.path,
+                            libraries_of_own(question, &program, result.path, answer), &result.own);
     else
         refuse_program(question, &program, verdict, &result, answer);
     if (answer->found.path)
