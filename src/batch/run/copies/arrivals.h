@@ -27,11 +27,11 @@ struct origin {
 /* Begins as zeros, but for |origin|, and the number and host of |job|. */
 struct arrivals {
     struct origin *origin;
-    struct job job;    /* holds the whole files */
-    struct spool ends; /* the records of the others */
-    bool is_in_end;    /* the present file is one of these */
-    bool has_gap;      /* a spool lacks a part, so nothing more is stored */
-    struct map own;    /* path_key() of a path here -> the state that it has stored */
+    struct job job;      /* holds the whole files */
+    struct spool ends;   /* the records of the others */
+    bool is_in_end;      /* the present file is one of these */
+    bool has_gap;        /* a spool lacks a part, so nothing more is stored */
+    struct map own;      /* path_key() of a path here -> the state that it has stored */
     struct map aliases;  /* path_key() of a name in the copy -> its other name here */
     struct strbuf names; /* word list: of this return; the caller empties it */
     struct map again;    /* the same for the |source| of the files that must come whole */
