@@ -118,6 +118,15 @@ static void complete_copy(struct agent *agent, bool may_ask)
 
 /* ---- changes go back ---- */
 
+/* look_at_users() must still find them, to tell of the last. */
+static uint64_t count_ended_users(const struct agent *agent)
+{
+    uint64_t count = agent->user_count;
+    for (size_t i = 0; i < agent->users.count; i++)
+        count -= proctable_runs((pid_t)agent->users.entries[i].key);
+    return count;
+}
+
 static void begin_return(struct agent *agent, unsigned flags)
 {
     const char *user = flags & RECALL_LAST ? part_await_users(agent->tree.path) : NULL;
@@ -127,6 +136,7 @@ static void begin_return(struct agent *agent, unsigned flags)
                         "your program wait for it",
                         user, agent->tree.path);
     agent->is_finished = flags & RECALL_LAST && !user;
+    copy_put(&agent->sender.batch, COPY_ENDED, count_ended_users(agent), "");
     live_tree_gather(&agent->tree, flags, &agent->sender, &agent->failure);
     agent->is_returning = agent->has_unstored = true;
 }

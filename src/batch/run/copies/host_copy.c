@@ -154,8 +154,12 @@ void host_copy_take(struct host_copy *copy, const struct record *record)
         copy->hub->origin.offer.is_fresh = false;
         host_copy_send_folder(copy);
         break;
+    case COPY_ENDED:
+        copy->ended_count = record->number;
+        break;
     case COPY_IDLE:
-        if (record->number == copy->user_count && !copy->is_busy && !copy->is_closing)
+        if (copy->computer && record->number == copy->user_count && !copy->is_busy &&
+            !copy->is_closing)
             host_copy_recall(copy, RECALL_LAST);
         break;
     default:
@@ -184,9 +188,10 @@ static void answer_waiter(struct host_copy *copy, const struct copy_waiter *wait
     }
     copy->is_entered = true;
     copy->has_unwatched |= !waiter->wish.is_watched;
-    if (copy->computer) {
+    if (copy->computer || !waiter->wish.is_watched) {
         copy->user_count++;
-        copy_put(&copy->sender.batch, COPY_USER, waiter->wish.pid, "");
+        if (copy->computer || !waiter->wish.is_on_node) /* else the agent cannot see its end */
+            copy_put(&copy->sender.batch, COPY_USER, waiter->wish.pid, "");
     }
     copy_wish_answer(waiter->tid, COPY_PLACE, 0, copy->place.text);
 }

@@ -35,7 +35,7 @@ struct host_copy {
     struct strbuf place;   /* of the copy, once it is made */
     struct strbuf failure; /* stays until the end */
     struct map waiters;    /* by tid: struct copy_waiter */
-    uint64_t user_count;
+    uint64_t user_count, ended_count; /* COPY_USER, COPY_ENDED */
     unsigned recall_flags;
     bool is_old; /* run/copies/old_worker.h */
     bool is_busy;

@@ -220,7 +220,11 @@ static void sync_copies(struct service *service, const char *hosts)
     renew_copies(service);
     explain_failures(&service->fleet, hosts);
     FLEET_EACH(copy, &service->fleet)
-    copy->is_home |= copy->has_ended;
+    {
+        copy->is_home |= copy->has_ended;
+        if (host_copy_is_open(copy) && !copy->is_old && copy->ended_count == copy->user_count)
+            copy->has_unwatched = false;
+    }
 }
 
 /* ---- end ---- */

@@ -11,6 +11,7 @@
 #include "run/protocol/copy_records.h"
 #include "run/protocol/machine.h"
 #include "run/util/tree.h"
+#include "settings/settings.h"
 #include "system/descriptors.h"
 
 #include <errno.h>
@@ -132,7 +133,8 @@ int visit_main(const char *pid)
         return EXIT_TROUBLE;
     struct copy_wish wish = {.address_key = path_key(value),
                              .pid = (uint32_t)strtoul(pid, NULL, 10),
-                             .is_watched = getenv(FOLDER_WATCHED) != NULL};
+                             .is_watched = getenv(FOLDER_WATCHED) != NULL,
+                             .is_on_node = settings_text(SETTING_PVMAGENT) != NULL};
     enum visit_outcome outcome = VISIT_REFUSED;
     pvmsettaskname(WORKER_PROGRAM);
     if (pvm_mytid() < 0)

@@ -24,6 +24,7 @@ int copy_wish_send(int tid, const struct copy_wish *wish)
     wr_u64(&body, wish->computer);
     wr_u32(&body, wish->pid);
     wr_u8(&body, wish->is_watched);
+    wr_u8(&body, wish->is_on_node);
     need_memory(!body.bad);
     batch_pack(body.bytes, body.length);
     wr_fini(&body);
@@ -40,6 +41,7 @@ struct copy_wish copy_wish_unpack(void)
     wish.computer = rd_u64(&body);
     wish.pid = rd_u32(&body);
     wish.is_watched = rd_u8(&body);
+    wish.is_on_node = rd_u8(&body);
     strbuf_fini(&bytes);
     return wish;
 }

@@ -35,7 +35,7 @@ enum {
     COPY_WHOLE,  /* the |source| in the note of a file whose new end was of no use */
     COPY_STORED, /* all that was recalled is on the user's disk */
     COPY_LIST,
-    COPY_USER, /* the pid of a task in a node's own copy */
+    COPY_USER, /* the pid of a task in a node's own copy, or of one that is not watched */
     COPY_QUIT,
     /* From an agent. */
     COPY_READY,    /* -; the path of the copy */
@@ -43,7 +43,8 @@ enum {
     COPY_AGAIN,    /* files have changed on their way */
     COPY_RECALLED, /* 1 if the copy is damaged; what has failed */
     COPY_NAME,     /* enum folder_answer; a name */
-    COPY_IDLE      /* so many COPY_USER have ended, and it knows no other */
+    COPY_IDLE,     /* so many COPY_USER have ended, and it knows no other */
+    COPY_ENDED     /* so many of them had ended when this recall began */
 };
 
 enum recall_flag {
@@ -57,6 +58,7 @@ struct copy_wish {
     uint64_t computer;    /* its identity, if it does not see its host's copy; else 0 */
     uint32_t pid;
     bool is_watched; /* FOLDER_WATCHED */
+    bool is_on_node;
 };
 
 /* Returns a PVM status. */
