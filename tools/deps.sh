@@ -153,6 +153,7 @@ cmd  octave-cli     octave              field?
 cmd  pdflatex       texlive-latex-base  field?
 cmd  gmx            gromacs             field?
 cmd  hg             mercurial           field?
+cmd  automake       automake            field?
 cmd  cargo          cargo               field?
 file /usr/lib/locale/de_DE.utf8 locales-all field?
 lib  blas           libblas-dev         field?

@@ -18,6 +18,7 @@ import tool_cases
 BASE = ["python=3.12", "cloudpickle"]
 RECIPES = {"conda", "uv"}  # for test_recipes.py
 DAILY = {"beartype", "typeguard", "ipykernel", "loguru"}  # for test_daily_python.py
+SAME_PATH = {"dask-core", "netcdf4", "pyarrow", "xarray", "zarr"}  # for test_same_path_tools.py
 LIMIT_S = 1800
 
 
@@ -53,7 +54,7 @@ def main():
     folder = folder_in(sys.argv[1])
     cases = [*package_cases.CASES, *tool_cases.CASES]
     wanted = sorted({package for case in cases for package in case.conda.split()} | RECIPES |
-                    DAILY | {"sysroot_linux-64=2.17"})
+                    DAILY | SAME_PATH | {"sysroot_linux-64=2.17"})
     absent = missing(folder, wanted)
     if absent and os.environ.get("OFFLINE") != "1" and shutil.which("micromamba"):
         print(f"field: installing {len(absent)} packages of conda-forge in {folder}", flush=True)

@@ -26,6 +26,11 @@ def own(vm, name=""):
     return fakessh.own_view(vm.home, "north", name)
 
 
+def lose_home(host):
+    host.write(".pvmprofile", "export HOME=/no-such-top/ann")
+    host.vm.ordinary.append('.*working directory "/no-such-top')
+
+
 def test_jobs_see_their_copies_under_all_names_and_the_hosts_folders_stay(vm, north):
     old = [write(own(vm, "project/factor"), "old\n"), north.write("project/factor", "old\n")]
     vm.write("job", f"""
@@ -62,7 +67,7 @@ def test_a_folder_without_room_for_the_path_keeps_its_entries_and_takes_no_file(
     write(own(vm, "project/folder/file"), "b\n")
     write(own(vm, "project/deep"), "in the way\n")
     own(vm, "project/link").symlink_to("file")
-    north.write(".pvmprofile", "export HOME=/no-such-top/ann")
+    lose_home(north)
     vm.write("deep/er/job", """
         #!/bin/sh
         cd ../.. && cat file folder/file link ~/project/deep/er/$1 && echo c >folder/new
@@ -138,7 +143,7 @@ def test_what_a_task_starts_is_the_copys_build_with_the_copys_library(vm, hosts,
 
 @pytest.mark.full
 def test_a_replica_of_the_root_leaves_the_systems_files_trusted(vm, north):
-    north.write(".pvmprofile", "export HOME=/no-such-top/ann")
+    lose_home(north)
     assert vm.python("""
         import os, pvm
         with pvm.Executor(2, hosts=["north"], same_path=True) as ex:
