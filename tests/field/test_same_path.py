@@ -22,7 +22,7 @@ def north(vm, hosts):
 
 
 def own(vm, name=""):
-    """What north has at that path in the user's home."""
+    """The file that north has at that path in the user's home."""
     return fakessh.own_view(vm.home, "north", name)
 
 

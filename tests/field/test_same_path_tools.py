@@ -48,7 +48,7 @@ TOOLS = [
          "./sim a && ./sim && gcov sim.c", "", "./sim", "", "gcov -t sim.c"),
 ]
 WAYS = {"run": "pvm run --same-path --no-local -S north --once %s",
-         "np": "pvm --same-path --no-local -S north -np 1 bash -c %s"}
+        "np": "pvm --same-path --no-local -S north -np 1 bash -c %s"}
 ACCEPTED = [*ALWAYS, judge.Accepted("files.md", "tasks run in a copy of this folder",
                                     said=r"pvm: north: tasks run in a copy of this folder \(.*"),
             judge.Accepted("reference/pvm-python.7.md", "One warning names the files that a "

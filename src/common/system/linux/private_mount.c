@@ -256,7 +256,7 @@ static int mount_replica(const struct gap *gap)
     return status == 0 && is_root ? chroot(replica) : status;
 }
 
-/* What a program wrote into a blank folder would vanish with it, so that becomes read-only. */
+/* A file in a blank folder would vanish with it, so the folder becomes read-only. */
 static int make_way(const char *path)
 {
     struct gap first, next;
