@@ -19,7 +19,6 @@ from types import ModuleType
 from typing import Any, TextIO
 
 from . import _check, errors
-from ._pool._folder_engine import FolderEngine
 from ._pool._map import AHEAD_PER_WORKER, Progress
 from ._serialize._code import Packer
 from ._serialize._to_client import summary_of
@@ -137,7 +136,7 @@ def run_map(options: argparse.Namespace) -> int:
                       retry_failed=options.retry_failed, ship=options.ship,
                       copy_folder=options.copy_folder, same_path=options.same_path)
         stack.callback(ex._abort)
-        if isinstance(ex._loop, FolderEngine) and ex._loop.copies:
+        if ex._loop.copies:
             ex._loop.copies.missed.is_told = True  # the items are one step
         if options.output:
             out = stack.enter_context(open(options.output, "w", encoding="utf-8"))

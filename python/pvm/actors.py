@@ -12,7 +12,7 @@ from typing import Any, Concatenate, Generic, TypeVar, overload
 from . import errors
 from ._base import _folder, _logs
 from ._pool import _loop
-from ._pool._actor import ActorEngine, FolderActorEngine, Life
+from ._pool._actor import ActorEngine, Life
 from ._pool._call import Call, Future, Options
 from ._pool._items import Args
 from ._pool._lending import BorrowedCall, Link, Owned
@@ -26,7 +26,7 @@ C = TypeVar("C")
 
 
 class _Executor(Executor):
-    _kind, _engine_class, _folder_engine_class = "actor", ActorEngine, FolderActorEngine
+    _kind, _engine_class = "actor", ActorEngine
     _folder_remedy = "give copy_folder=True to pvm.ActorOptions"
 
 

@@ -21,7 +21,6 @@ from ._deploy._installer import Installer
 from ._pool import _actor, _loop
 from ._pool._call import Call, Future, Options
 from ._pool._engine import Engine
-from ._pool._folder_engine import FolderEngine
 from ._pool._items import Args, Kwargs
 from ._pool._map import Map, Progress, Results
 from ._pool._status import check_name
@@ -232,6 +231,10 @@ class Submitter(concurrent.futures.Executor):
         is_dasks = caller.f_globals.get("__name__") == "dask.base"
         _dask.warn_of_ignored(self, graph, options,
                               caller.f_locals.get("collections", ()) if is_dasks else ())
+        if (copies := self._loop.copies) and copies.same_path:
+            self._loop.check_open()
+            with copies.around_graph():
+                return _dask.compute(self, graph, keys, options)
         return _dask.compute(self, graph, keys, options)
 
     @property
@@ -354,7 +357,7 @@ class Executor(Submitter):
     """
 
     _variables: Mapping[str, str] = {}  # for the workers, in place of this process's
-    _kind, _engine_class, _folder_engine_class = "executor", Engine, FolderEngine
+    _kind, _engine_class = "executor", Engine
     _folder_remedy = "give copy_folder=True"
 
     def __init__(self, max_workers: int | None = None, mp_context: Any = None,
@@ -402,8 +405,9 @@ class Executor(Submitter):
             loop = Client(job, store, max_workers, setup, origin, initializer, initargs, installer,
                           retry_failed)
         elif copy_folder or same_path or _folder.is_inherited():
-            loop = self._folder_engine_class(max_workers, setup, origin, installer, name,
-                                             kind=self._kind)
+            from ._pool._folder_engine import FolderActorEngine, FolderEngine
+            make = FolderActorEngine if setup.is_actor else FolderEngine
+            loop = make(max_workers, setup, origin, installer, name, kind=self._kind)
             loop.copy_folder, loop.same_path = bool(copy_folder or same_path), bool(same_path)
         else:
             loop = self._engine_class(max_workers, setup, origin, installer, name, kind=self._kind)
@@ -435,9 +439,9 @@ class Executor(Submitter):
         """Waits for the calls so far, also those of the actors that share the copies. Then it
         brings their changes back, and gives all hosts the present state of the folder.
 
-        It leaves files alone that are open for writing, and names them in a warning.
+        It leaves open files alone, and names them in a warning.
         """
-        if not (isinstance(self._loop, FolderEngine) and self._loop.copies):
+        if not self._loop.copies:
             remedy = _JOBS_FOLDER_REMEDY if self._is_job else "give copy_folder=True"
             raise errors.BadParam(f"this executor has made no copies of the folder; {remedy}",
                                   "sync_folder")

@@ -109,6 +109,25 @@ def test_with_the_same_path_absolute_paths_work(vm):
     assert vm.read("out") == "7"
 
 
+@pytest.mark.full
+def test_paths_that_leave_the_copy_are_named(vm):
+    said = vm.python(EXECUTOR + """
+    there(glob.glob, "../data/*"), there(pathlib.Path("factor").resolve)
+    """).err
+    assert "uses ../data, which lies outside" in said and "has returned a path in its copy" in said
+
+
+@pytest.mark.full
+def test_with_the_same_path_dask_needs_no_sync(vm):
+    pytest.importorskip("dask", reason="the Python module dask is not installed")
+    vm.python(EXECUTOR.replace("copy_folder", "same_path") + """
+    import dask
+    os.mkdir("parts")
+    dask.delayed(sh)("cp factor parts").compute(scheduler=south)
+    assert sh("cat parts/factor") == "7"
+    """)
+
+
 # ---- sync_folder() and the warning ----
 
 def test_a_sync_waits_for_calls_moves_both_ways_and_leaves_open_files(vm):
@@ -126,7 +145,7 @@ def test_a_sync_waits_for_calls_moves_both_ways_and_leaves_open_files(vm):
     ex.sync_folder()
     """)
     assert (done.out, vm.read("log")) == ("100 False\n8\n*.out\n", "1\n2\n")
-    assert done.err.count("has not moved log on south") == 1 and "missed" not in done.err
+    assert done.err.count("has not moved log on south") == 2 and "missed" not in done.err
 
 
 @pytest.mark.full
@@ -258,6 +277,18 @@ def test_map_takes_the_option(vm, option):
 
 
 # ---- losses ----
+
+@pytest.mark.full
+@pytest.mark.faults
+def test_a_write_through_an_open_map_counts_as_lost(vm):
+    assert "south is lost" in vm.python(EXECUTOR + """
+    import mmap
+    def write():
+        sys.kept = mmap.mmap(os.open("factor", os.O_RDWR), 0)
+        sys.kept[0] = 0
+    there(write)
+    """ + LOSE_SOUTH, status=1).err
+
 
 @pytest.mark.full
 @pytest.mark.faults

@@ -95,7 +95,7 @@ def explain_old_host() -> str:
 
 def adopt(names: Iterable[str]) -> None:
     """Takes the names_of() the folder in the process that has started this one."""
-    paths = dict.fromkeys([*map(os.path.expanduser, names), os.environ[ORIGIN]])
+    paths = dict.fromkeys(os.path.expanduser(name) for name in [*names, os.environ[ORIGIN]])
     other_names[:] = [name for name in paths if not is_same(name, top())]
 
 

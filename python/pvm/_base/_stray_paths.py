@@ -20,7 +20,7 @@ from types import CodeType, FrameType, FunctionType, ModuleType, SimpleNamespace
 from typing import Any
 
 from .. import errors
-from . import _folder
+from . import _folder, _logs
 from ._arrays import is_ndarray
 from ._imported import is_installed, top_of
 
@@ -128,6 +128,7 @@ class Guard:
                                   r"(?:/[^\s\0'\";:,|&<>()]*|(?![^\s'\";:,|&<>()]))")
         self._lent: dict[str, int] = {}  # the host's files that have passed, with their times
         self._kept: dict[str, tuple[str, int]] = {}  # by path: its holder, and the copy's time
+        self._looks_at_results = _folder.COPY in os.environ  # until it has warned of one
         self._refusal = ""  # the last one
         _folder.screen = self.screen
         sys.addaudithook(self._audit)
@@ -201,7 +202,7 @@ class Guard:
         for path in self._paths_in(parts):
             self._check("an argument or the function", path)
 
-    def end_call(self) -> None:
+    def end_call(self, result: object) -> None:
         """Fails a call that has swallowed the error, or has written a file that has passed."""
         if self._refusal:
             raise errors.Error(self._refusal, "submit")
@@ -209,3 +210,8 @@ class Guard:
         for path, change_ns in lent.items():
             if _change_ns(path) != change_ns:
                 self._refuse("the call has written", path)
+        if self._looks_at_results and any(text.startswith(os.environ[_folder.COPY])
+                                          for text in _texts_in(result, False)):
+            self._looks_at_results = False
+            _logs.warn_once("a call has returned a path in its copy of the folder, which leads "
+                            f"nowhere on other computers; {_folder.REMEDY}")

@@ -24,7 +24,6 @@ from ..task import Ended, how_ended
 from . import _loop
 from ._call import Call, are_done
 from ._engine import Engine
-from ._folder_engine import FolderEngine
 from ._loop import Broken, log
 from ._pending_calls import PendingCalls
 from ._pool import State, Worker
@@ -62,10 +61,6 @@ class ActorEngine(Engine):
     def ended(self) -> None:
         super().ended()
         self.life = None
-
-
-class FolderActorEngine(FolderEngine, ActorEngine):
-    pass
 
 
 class Life(PendingCalls):

@@ -13,8 +13,8 @@ parks every call.
 import math
 import threading
 import time
-from collections.abc import Callable, Iterable
-from contextlib import ExitStack, suppress
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import ExitStack, contextmanager, suppress
 from functools import partial
 from typing import Any
 from weakref import WeakSet
@@ -28,6 +28,7 @@ from .._deploy._installer import Place
 from .._serialize._patches import notebook_shell
 from .._worker._origin import Origin
 from ..messages import Message
+from ._actor import ActorEngine
 from ._call import Call, Condition, are_done
 from ._engine import Engine, Event
 from ._map import Map, Piece
@@ -68,7 +69,6 @@ class Copies(Service):
         super().__init__(maker, same_path)
         self.missed = MissedFiles(self, END_ACTOR if maker.setup.is_actor else SYNC)
         self.is_draining = self.is_moving = False
-        self._named: set[tuple[str, str]] = set()  # the open files of which the user knows
         self._draining, self._moving = Lock(), Lock()
 
     def _engines(self) -> list["FolderEngine"]:
@@ -91,6 +91,15 @@ class Copies(Service):
             finally:
                 self.is_draining = False
                 self._unpark()
+
+    @contextmanager
+    def around_graph(self) -> Iterator[None]:
+        """dask makes folders in the client and fills them in calls, and the program has no place
+        for a sync in between. This waits for no other call."""
+        _session.interruptibly(self._move_if_idle)
+        yield
+        if self.changed:
+            _session.interruptibly(self._move_if_idle)
 
     def _unpark(self) -> None:
         for engine in self._engines():
@@ -115,10 +124,9 @@ class Copies(Service):
         self.missed.review()
         answer = self.move("sync")
         left = pairs(answer, OPEN)
-        if new := without_own(self.folder, [file for file in left if file not in self._named]):
-            speaker.warn(f"sync_folder() has not moved {name_files(new)}, since it leaves open "
+        if named := without_own(self.folder, left):
+            speaker.warn(f"sync_folder() has not moved {name_files(named)}, since it leaves open "
                          "files alone; close them first")
-        self._named = set(left)
         self.missed.begin()
         if not answer[_folder_service.FAILURE]:
             self.changed = {host for host, _ in left if host}
@@ -131,7 +139,6 @@ class FolderEngine(Engine):
     def __init__(self, *arguments: Any, **named: Any) -> None:
         super().__init__(*arguments, **named)
         self.copy_folder = self.same_path = False  # the user's options; set them before start()
-        self.copies: Copies | None = None  # None if the folder is inherited
         self._names: tuple[str, ...] = ()
         self._review_at = math.inf
         self._dependants = WeakSet[Call]()  # their arguments have futures
@@ -227,15 +234,19 @@ class FolderEngine(Engine):
 
     # ---- its calls ----
 
+    def _review(self, _: object) -> None:
+        assert self.copies
+        self.copies.missed.review()
+
     def _plan_review(self) -> None:
         if self._review_at == math.inf:
             self._review_at = time.monotonic() + REVIEW_S * _process.patience()
             self.wake()
 
     def advance(self) -> float:
-        if self._review_at <= (now := time.monotonic()) and self.copies:
+        if self._review_at <= (now := time.monotonic()):
             self._review_at = math.inf
-            self.request(lambda _, missed: missed.review(), self.copies.missed)
+            self.request(self._review)
         return min(super().advance(), max(self._review_at - now, 0))
 
     def _note_submit(self, call: Call) -> None:
@@ -310,3 +321,7 @@ class FolderEngine(Engine):
         with self.lock, suppress(errors.NoDaemon):
             for tid in self.pool.workers:
                 self.channel.send(tid, p.SYNCED)
+
+
+class FolderActorEngine(FolderEngine, ActorEngine):
+    pass

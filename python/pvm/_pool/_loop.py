@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures.process import BrokenProcessPool
 from contextlib import suppress
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from .. import errors, lib, machine
 from .._api import _protocol as p
@@ -20,6 +20,9 @@ from .._deploy._installer import Installer
 from ..messages import Message
 from ..task import write_output
 from ._call import Call, Handle
+
+if TYPE_CHECKING:
+    from ._folder_engine import Copies
 
 log = logging.getLogger("pvm")
 running: set["Loop"] = set()
@@ -42,6 +45,7 @@ class Loop(ABC):
         self.failure: BaseException | None = None
         self.hosts: dict[int, str] = {}
         self.blobs: Sequence[object] = ()  # the initializer's, which each new worker needs
+        self.copies: Copies | None = None  # of the folder, if this process has made them
         self._host_lines: list[str] = []
         self._job: str | None = None
         self._told: set[object] = set()  # the topics of warnings

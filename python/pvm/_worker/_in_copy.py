@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Wraps each call of a worker whose folder follows it. The worker refuses stray paths, and tells
 the client before the result if its copy has changed."""
+import fcntl
 import os
 import stat
+import sys
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import partial
@@ -10,11 +12,12 @@ from typing import Any
 
 from .. import _core
 from .._api import _protocol as p
-from .._base import _folder
+from .._base import _folder, _logs
 from .._base._stray_paths import Guard
 from ._runner import Function, Runner
 
 _CACHE = b"__pycache__"  # it never comes back
+_WITH_PATH = {"open", "os.listdir", "os.scandir", "os.mkdir", "sqlite3.connect"}  # audit events
 
 
 def _facts(path: bytes) -> tuple[int, ...]:
@@ -61,16 +64,36 @@ class Watch:
                        else paths))
 
 
+def _is_writable_in_copy(descriptor: int) -> bool:
+    """Only a system with this link reports changes at all."""
+    return (fcntl.fcntl(descriptor, fcntl.F_GETFL) & os.O_ACCMODE == os.O_RDWR and
+            _folder.is_in_copy(os.readlink(f"/proc/self/fd/{descriptor}")))
+
+
 class InCopy:
     def __init__(self, runner: Runner, host: str) -> None:
         self._tell = partial(runner.channel.tell, p.COPY, host)
         self._importer = runner.importer
         self._guard = Guard(runner.importer.equals_clients) if _folder.other_names else None
         self._watch: Watch | None = None  # until it has told of a change
+        self._has_map = False  # the system reports no write through one
+        self._has_left = False
         runner.make_function = partial(_Function, self)
         if _folder.COPY in os.environ:
             self._tell(False)
+            sys.addaudithook(self._audit)
         self.watch_anew()
+
+    def _audit(self, event: str, arguments: tuple[Any, ...]) -> None:
+        if event == "mmap.__new__":
+            with suppress(OSError, ValueError):  # it has no file
+                self._has_map |= _is_writable_in_copy(arguments[0])
+        elif (event in _WITH_PATH and not self._has_left and str(arguments[0]).startswith("..") and
+              not _folder.is_in_copy(os.path.abspath(arguments[0]))):
+            self._has_left = True
+            _logs.warn_once(f"a call uses {arguments[0]}, which lies outside the copy of the "
+                            "folder, so it may miss your files, and its own may stay on that host; "
+                            "start the program in a folder that holds all of them", "outside")
 
     def watch_anew(self) -> None:
         if _folder.COPY in os.environ:
@@ -78,7 +101,7 @@ class InCopy:
             self._importer.is_written = self._watch.differs
 
     def look(self) -> None:
-        if self._watch and self._watch.has_changed():
+        if self._watch and (self._has_map or self._watch.has_changed()):
             self._tell(True)
             self._watch = None
 
@@ -88,7 +111,7 @@ class InCopy:
                 self._guard.begin_call(function, args, kwargs)
             value = function(*args, **kwargs)
             if self._guard:
-                self._guard.end_call()
+                self._guard.end_call(value)
             return value
         finally:
             self.look()

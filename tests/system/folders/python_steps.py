@@ -162,8 +162,6 @@ class Case:
     def work(self, ex):
         draw, hosts = self.draw, ["north", self.target]
         ways = draw.sample(WAYS, len(WAYS))
-        if self.hazard == "lost reader" and ways.index("task") % 2 == 0:
-            ways.reverse()  # a task tells of no changes, so the loss of its host always counts
         for number in range(3):
             places = [("call", draw.choice(["north", self.here]))]
             if number == 1 and self.hazard == "late":
