@@ -5,9 +5,9 @@
  *
  *   kernels FOLDER TASKS TASKS_OF_A_HOST
  *
- * A task reads orders "KERNEL ITEMS STEPS" from the pipe FOLDER/ordersRANK until that ends. It answers
- * "BEGIN_NS END_NS" in FOLDER/answersRANK, first for its start. So measuring sends no message, and
- * a program that is not being measured sleeps. steps.py gives the orders.
+ * A task reads orders "KERNEL ITEMS STEPS" from the pipe FOLDER/ordersRANK until that ends. It
+ * answers "BEGIN_NS END_NS" in FOLDER/answersRANK, first for its start. So measuring sends no
+ * message, and a program that is not being measured sleeps. steps.py gives the orders.
  */
 #include "team.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The floor of the kernels: team.h on the bare connections of world_tcp.c, without conversion. It
- * has no TEAM_ANY and no split, its number of tasks is a power of two, and a message must fit into a
- * socket.
+ * has no TEAM_ANY and no split, its number of tasks is a power of two, and a message must fit into
+ * a socket.
  */
 #include "team.h"
 

@@ -99,12 +99,13 @@ static void *prepare_slice(void *argument)
 static void *copy_slice(void *argument)
 {
     const struct slice *slice = argument;
-    memcpy(slice->bytes, slice->source, slice->length);
+    if (slice->source)
+        memcpy(slice->bytes, slice->source, slice->length);
     return NULL;
 }
 
-/* Clearing the new pages and copying are the cost of a put(), so threads share a long range. Returns
- * false if it cannot be mapped. */
+/* Clearing the new pages and copying are the cost of a put(), so threads share a long range.
+ * Returns false if it cannot be mapped. */
 static bool share_out(struct slice whole, int protection, void *(*work)(void *slice))
 {
     const size_t large = MEMFILE_LARGE_PAGE_BYTES, total = whole.length;

@@ -19,7 +19,8 @@
  * The ARGUMENTs are those of the tasks. They are only searched for paths that lead out of a copy.
  *
  * A request is a string with its NUL: a verb, and names of hosts behind blanks. An answer is a list
- * of such strings, each led by an enum folder_answer, and then an empty one. The first comes unasked.
+ * of such strings, each led by an enum folder_answer, and then an empty one. The first comes
+ * unasked.
  *
  *     prepare HOSTS  makes their copies now. A daemon of 4.2.0 gets its copy only in this way, and
  *                    its tasks must be spawned in that directory.

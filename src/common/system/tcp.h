@@ -25,14 +25,15 @@ int64_t tcp_round_trip_ns(int fd);
 uint64_t tcp_bytes_per_s(int fd);
 /* Written, and not yet acknowledged by the other host. */
 size_t tcp_unacked_bytes(int fd);
-/* The bytes that the other host has promised to take, with those in flight. Linux tells since 5.4. */
+/* The bytes that the other host has promised to take, with those in flight. Linux tells since
+ * 5.4. */
 size_t tcp_window_bytes(int fd);
 /* The most that the socket holds for sending, at present. */
 size_t tcp_send_buffer_bytes(int fd);
 /* Lets the socket hold only about so many bytes that are not in flight; 0 = no such limit. */
 void tcp_limit_unsent(int fd, int bytes);
 
-/* What unacknowledged bytes wait for: packets are in flight, or the other host has said that it is full. */
+/* Unacknowledged bytes wait for the link while some are in flight, else for a full receiver. */
 enum tcp_wait { TCP_FOR_UNKNOWN, TCP_FOR_LINK, TCP_FOR_READER };
 enum tcp_wait tcp_waits_for(int fd);
 

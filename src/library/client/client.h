@@ -223,7 +223,8 @@ bool client_is_lacking(const struct client *client);
 bool client_give_up_missing(struct client *client, uint64_t now_ns);
 /* Resends through the daemon a message that a route failed to deliver. Returns 0 or PvmNoMem. */
 int client_send_again(struct client *client, int tid, const struct msg_desc *desc);
-/* The same for the bytes of its pieces behind |from| (wire/halves.h). False if it has sent nothing. */
+/* The same for the bytes of its pieces behind |from| (wire/halves.h). False if it has sent
+ * nothing. */
 bool client_send_rest(struct client *client, int tid, const struct msg_desc *desc, size_t from);
 /* True if message |sequence| of |tid| lacks only a front, for which so many |bytes| would do. */
 bool client_wants_front(const struct client *client, int tid, uint64_t sequence, size_t bytes);

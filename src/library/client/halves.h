@@ -17,8 +17,8 @@ static inline bool half_is(const struct msg *msg, uint32_t encoding)
 
 /* The length of the front that |rest| needs. SIZE_MAX if it is NULL, incomplete or no rest. */
 size_t halves_front_bytes(struct msg *rest);
-/* Call whenever one of two neighbours has grown, so that joining needs no memory. Either may be NULL
- * or no half. Returns 0 or -1. */
+/* Call whenever one of two neighbours has grown, so that joining needs no memory. Either may be
+ * NULL or no half. Returns 0 or -1. */
 int halves_reserve(struct msg *front, const struct msg *rest);
 /* Makes |front| the whole message. False if |rest| does not complete it. */
 bool halves_join(const struct client *client, struct msg *front, struct msg *rest);

@@ -2,8 +2,8 @@
 /* This task as a member of a team (wire/team.h): the daemon's last word, the contexts of its eras,
  * and the count of the program's messages between members.
  *
- * Messages of a broken era are freed, also those that come later. They must pass the queue for that,
- * so only those of the running era may bypass it (client/bypass.h). */
+ * Messages of a broken era are freed, also those that come later. They must pass the queue for
+ * that, so only those of the running era may bypass it (client/bypass.h). */
 #ifndef CLIENT_MEMBERSHIP_H
 #define CLIENT_MEMBERSHIP_H
 

@@ -85,9 +85,10 @@ void direct_out_clock(struct direct_out *out, int64_t wall_ns);
 /* Queues a WELCOME, READY or BYE. */
 void direct_out_control(struct direct_out *out, enum record_kind kind);
 
-/* Offers |give| the unsent rest of the newest message, if a part of that is sent. If it returns true,
- * the queue keeps only the front, which counts as sent. The rest includes the last |stranded_bytes|
- * that were sent: the other host has no room for them, so they would end with this one. */
+/* Offers |give| the unsent rest of the newest message, if a part of that is sent. If it returns
+ * true, the queue keeps only the front, which counts as sent. The rest includes the last
+ * |stranded_bytes| that were sent: the other host has no room for them, so they would end with this
+ * one. */
 typedef bool (*direct_rest_f)(void *context, const struct msg_desc *desc, size_t from);
 void direct_out_split(struct direct_out *out, size_t stranded_bytes, direct_rest_f give,
                       void *context);

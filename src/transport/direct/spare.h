@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The large buffers of direct routes. A route has one only while it holds bytes, so a task with many
- * peers needs few, and the next record finds warm memory. One thread at a time may use a spare. */
+/* The large buffers of direct routes. A route has one only while it holds bytes, so a task with
+ * many peers needs few, and the next record finds warm memory. One thread at a time may use a
+ * spare. */
 #ifndef DIRECT_SPARE_H
 #define DIRECT_SPARE_H
 

@@ -66,8 +66,8 @@ struct shm_heap {
     size_t area_max;
 };
 
-/* The powers of four, and those of two with a page more: arrays often have such a length, and a head
- * comes on top. */
+/* The powers of four, and those of two with a page more: arrays often have such a length, and a
+ * head comes on top. */
 static inline uint32_t block_bytes(int size_index)
 {
     static const uint32_t sizes[SHM_BLOCK_SIZES] = {

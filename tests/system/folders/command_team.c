@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * command_team STEPS COMMAND [SERIES]: a team whose members run a shell command at each step, with
- * the variables STEP and FIRST_STEP, and then commit. A command that ends with status 75 is repeated.
- * Before it, each member appends a line to its open file SERIES.INDEX.
+ * the variables STEP and FIRST_STEP, and then commit. A command that ends with status 75 is
+ * repeated. Before it, each member appends a line to its open file SERIES.INDEX.
  */
 #include <poll.h>
 #include <pvmteam.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A long message fills the direct route of a receiver that reads nothing, so it comes in two halves.
+/* A long message fills the direct route of a receiver that reads nothing, so it comes in two
+ * halves.
  *
  *   direct_late computes|leaves|killed HOST
  *

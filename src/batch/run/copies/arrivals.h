@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Stores the files that come back from one copy, by the rules of run/files/returned.h. Unlike a job,
- * a copy returns a file again and again, which needs three more rules:
+ * Stores the files that come back from one copy, by the rules of run/files/returned.h. Unlike a
+ * job, a copy returns a file again and again, which needs three more rules:
  *
  *   - A file replaces its own earlier state without a backup. The tasks have overwritten that.
  *   - A file that was stored beside its name goes on under that other name, until a sync.

@@ -5,8 +5,8 @@
  *
  *     pvm-run --hold -S HOST,HOST,...
  *
- * It writes the table of base/owner.h and shuts its output; without a table it has failed. At the end
- * of its input the files come back. The status is 0 if all have come.
+ * It writes the table of base/owner.h and shuts its output; without a table it has failed. At the
+ * end of its input the files come back. The status is 0 if all have come.
  */
 #ifndef RUN_COPIES_HOLD_H
 #define RUN_COPIES_HOLD_H

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Each look searches the whole tree: its writers may be on other computers, or keep files mapped. */
+/* Each look searches the whole tree: its writers may be on other computers, or keep files
+ * mapped. */
 #include "run/copies/live_tree.h"
 
 #include "base/folder_service.h"

@@ -2,8 +2,8 @@
 /*
  * The user's folder, as the service gives it to the copies. It is the working directory.
  *
- * It is read only when a host needs a copy, and anew for each later one. Once it has been within the
- * limits of os/inventory.h they no longer hold, because all growth may be the tasks' results.
+ * It is read only when a host needs a copy, and anew for each later one. Once it has been within
+ * the limits of os/inventory.h they no longer hold, because all growth may be the tasks' results.
  */
 #ifndef RUN_COPIES_OFFER_H
 #define RUN_COPIES_OFFER_H

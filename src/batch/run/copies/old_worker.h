@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Serves a host of release 4.2.0, which has no agent. A worker of its `pvm run` makes the copy for
- * one job, which prints its folder and waits for the end of its input. So files come back only once. */
+ * one job, which prints its folder and waits for the end of its input. So files come back only
+ * once. */
 #ifndef RUN_COPIES_OLD_WORKER_H
 #define RUN_COPIES_OLD_WORKER_H
 

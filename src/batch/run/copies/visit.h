@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Asks the service for the copy on behalf of an entry, which cannot enrol without becoming the task.
- * The visitor is no process of that task, since it may have to stay as the agent of its node. */
+/* Asks the service for the copy on behalf of an entry, which cannot enrol without becoming the
+ * task. The visitor is no process of that task, since it may have to stay as the agent of its
+ * node. */
 #ifndef RUN_COPIES_VISIT_H
 #define RUN_COPIES_VISIT_H
 
@@ -17,7 +18,8 @@ enum visit_outcome {
 
 /* |self| is the path of pvm-run. */
 enum visit_outcome visit_service(const char *self, struct strbuf *text);
-/* |pid| is that of the entry. Writes outcome and text to standard output. Returns the exit status. */
+/* |pid| is that of the entry. Writes outcome and text to standard output. Returns the exit
+ * status. */
 int visit_main(const char *pid);
 
 #endif

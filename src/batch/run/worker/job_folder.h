@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Under --copy-folder, the tasks that a job spawns inherit the job's folder (base/folder_service.h).
- * On its computer they work in that very folder. Other hosts get a copy of it, whose changes return
- * into it when the job ends, and so go home with the job's own.
+ * Under --copy-folder, the tasks that a job spawns inherit the job's folder
+ * (base/folder_service.h). On its computer they work in that very folder. Other hosts get a copy of
+ * it, whose changes return into it when the job ends, and so go home with the job's own.
  *
  * Most jobs spawn nothing. So the address names the worker, which starts a service for the job only
  * when a task asks.

@@ -254,9 +254,8 @@ static bool is_for_helper(const char *path)
     for (size_t i = 0; i < sizeof(of_system) / sizeof(*of_system); i++)
         if (begins_with(path, of_system[i]))
             return false;
-    const int fd = access(path, X_OK) == 0
-                       ? openat(AT_FDCWD, path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_LARGEFILE)
-                       : -1;
+    const int flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK;
+    const int fd = access(path, X_OK) == 0 ? openat(AT_FDCWD, path, flags | O_LARGEFILE) : -1;
     if (fd < 0)
         return false;
     (void)!read(fd, magic, sizeof(magic));

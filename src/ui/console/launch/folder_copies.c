@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The tasks get the table of the present hosts too. By it daemons find a relative program, and those
- * of release 4.2.0 the copy. */
+/* The tasks get the table of the present hosts too. By it daemons find a relative program, and
+ * those of release 4.2.0 the copy. */
 #include "console/launch/folder_copies.h"
 
 #include "base/hash.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* --copy-folder: each start of the tasks has a service of its own (base/folder_service.h). So at a
- * restart the files come back, are taken back to the commit here, and go out again. The calls block,
- * do nothing without the option, and return false after printing the cause. */
+ * restart the files come back, are taken back to the commit here, and go out again. The calls
+ * block, do nothing without the option, and return false after printing the cause. */
 #ifndef CONSOLE_LAUNCH_FOLDER_COPIES_H
 #define CONSOLE_LAUNCH_FOLDER_COPIES_H
 

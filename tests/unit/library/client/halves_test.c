@@ -65,7 +65,8 @@ static bool receives(int length)
            memcmp(bytes, body.data, (size_t)length) == 0;
 }
 
-/* The digits of |order| are three arrivals. A connection that was cut short brings no other front. */
+/* The digits of |order| are three arrivals. A connection that was cut short brings no other
+ * front. */
 static bool is_right_after(int order)
 {
     bool has[ARRIVALS] = {0};
