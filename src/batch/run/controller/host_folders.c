@@ -321,7 +321,8 @@ static void add_program(const struct host_folders *folders, const char *path, st
 static void warn_of_stale(const struct host_folders *folders)
 {
     const struct plan *plan = folders->snapshot.plan;
-    struct stale_search search = search_of(folders, folders->has_jobs_in_copy);
+    struct stale_search search = search_of(folders, folders->has_jobs_in_copy &&
+                                                        folders->has_result_of_copy);
     struct strbuf warning = {0}, remark = {0};
     struct named_code code;
     text_append(&search.sent, &plan->basefiles);

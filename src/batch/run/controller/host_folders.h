@@ -30,6 +30,7 @@ struct host_folders {
     bool is_outdated;        /* set by a detached run: the inventory is to be read anew */
     bool is_late;            /* set by a detached run: the inventory cannot come just now */
     bool has_jobs_here, has_jobs_away, has_jobs_in_copy; /* so far */
+    bool has_result_of_copy; /* the caller sets it; a job that was sent may be taken back unrun */
     struct map opened;                                   /* for run/files/stale.h */
     struct map inputs;                                   /* the same */
     struct strbuf awaited; /* snapshot_list_unfinished(), while late hosts wait */
