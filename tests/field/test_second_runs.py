@@ -114,7 +114,7 @@ def test_the_state_of_a_folder_goes_a_month_after_it(vm):
     vm.sh(f"""pvm add north >&2; use() {{ mkdir $1; (cd $1; {RUN} true ::: 1); }}
         state=~/.local/state/pvm/folders
         use stays; use gone; touch -d 2001-01-01 $state/*; use recent; rmdir gone recent; use new
-        basename -a $(readlink $state/*/origin) | sort""", "new\nrecent\nstays\n")
+        basename -a $(grep -h . $state/*/origin) | sort""", "new\nrecent\nstays\n")
 
 
 def test_a_copy_goes_when_its_job_succeeds_under_another_number_and_command(vm):

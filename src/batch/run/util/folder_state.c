@@ -37,11 +37,24 @@ static void remove_if_orphan(void *context, const char *path, const char *name,
                              const struct stat *status)
 {
     char origin[PATH_BYTES], real[PATH_BYTES];
-    path_format(origin, "%s/" ORIGIN, path);
+    struct strbuf folder = {0};
     if (file_mtime_ns(status) / NS_PER_S + (uint64_t)CACHE_DAYS * S_PER_DAY <
             clock_wall_us() / US_PER_S &&
-        cache_is_marked(path) && key_of(origin, real) != strtoull(name, NULL, 16))
+        cache_is_marked(path) &&
+        read_file(path_format(origin, "%s/" ORIGIN, path), &folder) == 0 && folder.length > 0 &&
+        key_of(folder.text, real) != strtoull(name, NULL, 16))
         file_remove_tree(path);
+    strbuf_fini(&folder);
+}
+
+/* False if the file exists already. */
+static bool write_origin(const char *path, const char *real)
+{
+    const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
+    if (fd < 0)
+        return false;
+    const bool is_whole = write(fd, real, strlen(real)) == (ssize_t)strlen(real);
+    return close(fd) == 0 && is_whole;
 }
 
 /* |path| lies in the entry of |folder|. */
@@ -50,7 +63,7 @@ static void note_use(const char *folder, const char *path)
     char entry[PATH_BYTES], origin[PATH_BYTES], real[PATH_BYTES];
     path_format(entry, "%.*s", (int)(strrchr(path, '/') - path), path);
     utimensat(AT_FDCWD, entry, NULL, 0);
-    if (!realpath(folder, real) || symlink(real, path_format(origin, "%s/" ORIGIN, entry)) < 0)
+    if (!realpath(folder, real) || !write_origin(path_format(origin, "%s/" ORIGIN, entry), real))
         return;
     cache_mark(entry);
     *strrchr(entry, '/') = '\0';

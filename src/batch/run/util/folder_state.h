@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The facts about a folder that outlast a run, in a place for state (settings/places.h):
- * STATE/folders/KEY/NAME, where KEY is a hash of the folder's real path and inode. The link
- * KEY/origin leads to the folder. With each new entry those that are a month old are removed, if
+ * STATE/folders/KEY/NAME, where KEY is a hash of the folder's real path and inode. The file
+ * KEY/origin has that path. With each new entry those that are a month old are removed, if
  * their folders have gone. */
 #ifndef RUN_UTIL_FOLDER_STATE_H
 #define RUN_UTIL_FOLDER_STATE_H
