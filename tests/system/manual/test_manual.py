@@ -51,14 +51,15 @@ SPECIAL = [
     (r"run --pipepart", "run -a hosts --pipepart"), (r"run --tmpdir \{folder\}", "run --tmpdir ."),
     (r"run (--rec|--header \{lines)", r"run --pipe \1"), (r"-seq \{list\}", "-seq TERM,50,KILL"),
     (r"run --retry-failed", "run --log done --retry-failed"),
-    (r"^pvmd (-l|--label|-K0?|--kill-on-bad-exit.*|--copy.*|(-[HS]|--host|--checkpoint).*)$",
+    (r"^pvmd (-l|--label|-K0?|--kill-on-bad-exit.*|--copy.*|--same-path|"
+     r"(-[HS]|--host|--checkpoint).*)$",
      r"pvm \1 {program}"),
     (r"^pvmd (--no-?local)$", r"pvm -S local \1 -np 1 {program}"),
     (r"^(pvmd|pvm --checkpoint \S+) --restart.*", "pvm --checkpoint out --restart -np 1 {program}"),
     (r"local (partition|account|time|salloc)=", r"local slurm=1 \1="),
     # outside of a job
-    (r"^pvm (-l |--label |-K0? |--kill\S+ |--copy\S* |(?:-[HS]|--host\w+|--checkp\w+) \S+ )?"
-     r"\{program\}",
+    (r"^pvm (-l |--label |-K0? |--kill\S+ |--copy\S* |--same-path |"
+     r"(?:-[HS]|--host\w+|--checkp\w+) \S+ )?\{program\}",
      r"pvm \1-np 1 {program}"),
     (r"^(pvm -[dn].*) \{command\}", r"\1 spawn {program}"),  # it starts the daemon
     (r"daemon-option \{word\}", "daemon-option -d0"),
