@@ -43,7 +43,8 @@ CASES = {
 USUAL = list(CASES)
 CASES.update({measure.key: Case(measure.key, "us", {"kernel_ms": 2000},
                                 peer=FLOOR if measure.floor else OPEN_MPI[0])
-              for measure in (*kernels.TIMES.measures, *kernels.CORES.measures)})
+              for measure in (*kernels.TIMES.measures, *kernels.CORES.measures)
+              if "us" in measure.metrics})
 PROGRAMS = "floor_tasks,growth,kernels,network,pvmd,spawner,tcp"
 OUR_CODE = "our other code"
 # A sample "function (file)" counts for the first column that matches.
