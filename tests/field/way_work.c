@@ -12,6 +12,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#ifndef GATE /* for the linter */
+#define GATE "gate"
+#define FOLDER "folder"
+#endif
+
 enum { STEPS = 3, TAG = 1, TEXT_BYTES = 4096 };
 
 static void need(int has_worked, const char *what)

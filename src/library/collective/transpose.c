@@ -126,7 +126,7 @@ static void deal_down(struct planner *planner, struct matrix *matrix, const stru
 bool transpose_is_wasteful(const struct planner *planner)
 {
     const struct line *line = planner->task.line;
-    int largest = 0;
+    int largest = 1;
     for (int i = 0; i < line->sites; i++)
         largest = MAX_OF(largest, line->starts[i + 1] - line->starts[i]);
     return !is_power_of_two(line->sites) && 2 * largest > line->members &&

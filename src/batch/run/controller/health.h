@@ -43,8 +43,8 @@ struct health {
 struct attempt {
     uint64_t worker, job, run_us;
     bool has_succeeded;
-    const char *error; /* of a failure, in a line; may be NULL */
     bool has_built_on; /* the files of the attempt before */
+    const char *error; /* of a failure, in a line; may be NULL */
 };
 
 enum verdict { VERDICT_FINAL, VERDICT_RETRY, VERDICT_OPEN };

@@ -31,10 +31,10 @@ struct host_folders {
     bool is_late;            /* set by a detached run: the inventory cannot come just now */
     bool has_jobs_here, has_jobs_away, has_jobs_in_copy; /* so far */
     bool has_result_of_copy; /* the caller sets it; a job that was sent may be taken back unrun */
-    struct map opened;                                   /* for run/files/stale.h */
-    struct map inputs;                                   /* the same */
-    struct strbuf awaited; /* snapshot_list_unfinished(), while late hosts wait */
-    uint64_t awaited_us;   /* since 1970, of that list */
+    struct map opened;       /* for run/files/stale.h */
+    struct map inputs;       /* the same */
+    struct strbuf awaited;   /* snapshot_list_unfinished(), while late hosts wait */
+    uint64_t awaited_us;     /* since 1970, of that list */
     bool has_told_wait;
     bool has_first_hosts;       /* those with which the run has started are at work */
     struct strbuf newly_opened; /* word list of the same names; a detached run takes them away */

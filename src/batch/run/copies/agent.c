@@ -123,7 +123,8 @@ static uint64_t count_ended_users(const struct agent *agent)
 {
     uint64_t count = agent->user_count;
     for (size_t i = 0; i < agent->users.count; i++)
-        count -= proctable_runs((pid_t)agent->users.entries[i].key);
+        if (proctable_runs((pid_t)agent->users.entries[i].key))
+            count--;
     return count;
 }
 

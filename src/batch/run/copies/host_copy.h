@@ -31,10 +31,10 @@ struct host_copy {
     struct strbuf inventory; /* that is on its way */
     unsigned listing_count;  /* for that */
     struct arrivals arrivals;
-    struct strbuf shared;  /* the path at which its agent sees the user's very folder */
-    struct strbuf place;   /* of the copy, once it is made */
-    struct strbuf failure; /* stays until the end */
-    struct map waiters;    /* by tid: struct copy_waiter */
+    struct strbuf shared;             /* the path at which its agent sees the user's very folder */
+    struct strbuf place;              /* of the copy, once it is made */
+    struct strbuf failure;            /* stays until the end */
+    struct map waiters;               /* by tid: struct copy_waiter */
     uint64_t user_count, ended_count; /* COPY_USER, COPY_ENDED */
     unsigned recall_flags;
     bool is_old; /* run/copies/old_worker.h */

@@ -40,9 +40,8 @@ static void remove_if_orphan(void *context, const char *path, const char *name,
     struct strbuf folder = {0};
     if (file_mtime_ns(status) / NS_PER_S + (uint64_t)CACHE_DAYS * S_PER_DAY <
             clock_wall_us() / US_PER_S &&
-        cache_is_marked(path) &&
-        read_file(path_format(origin, "%s/" ORIGIN, path), &folder) == 0 && folder.length > 0 &&
-        key_of(folder.text, real) != strtoull(name, NULL, 16))
+        cache_is_marked(path) && read_file(path_format(origin, "%s/" ORIGIN, path), &folder) == 0 &&
+        folder.length > 0 && key_of(folder.text, real) != strtoull(name, NULL, 16))
         file_remove_tree(path);
     strbuf_fini(&folder);
 }
