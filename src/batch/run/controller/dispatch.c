@@ -21,11 +21,11 @@
 enum {
     BACKLOG_US = 50 * US_PER_MS,
     BACKLOG_MAX = 64,
-    BACKLOG_BLOCKS_MAX = 2,    /* each takes room in TMPDIR */
-    SKIPPED_ID = 0,            /* the number of a skipped job may come again: run/output/resume.h */
+    BACKLOG_BLOCKS_MAX = 2, /* each takes room in TMPDIR */
+    SKIPPED_ID = 0,         /* the number of a skipped job may come again: run/output/resume.h */
     TIMEOUT_US_MIN = US_PER_S, /* of one in percent; shorter times are mostly noise */
-    LOSS_RETRIES = 9,          /* then the job itself probably brings its hosts down */
-    HELD_JOBS_MAX = 100000     /* with -k, no input is read while so many wait behind a slow job */
+    LOSS_RETRIES = 9, /* then the job itself probably brings its hosts down */
+    HELD_JOBS_MAX = 100000 /* with -k, no input is read while so many wait behind a slow job */
 };
 
 /* ---- jobs ---- */
@@ -169,12 +169,9 @@ static void attempt_ended(struct dispatch *dispatch, struct remote *remote, stru
     }
     const bool has_built_on = job->is_continued &&
                               carry_over_has_files(&dispatch->handover.carry, job->binding.number);
-    const struct attempt attempt = {.worker = remote->id,
-                                    .job = job->binding.number,
-                                    .run_us = job->result.run_us,
-                                    .has_succeeded = result_is_success(&job->result),
-                                    .has_built_on = has_built_on,
-                                    .error = error.text};
+    const struct attempt attempt = {remote->id,         job->binding.number,
+                                    job->result.run_us, result_is_success(&job->result),
+                                    has_built_on,       error.text};
     if (attempt.has_succeeded && factor > 0) {
         const double timeout_us = factor * (double)median_add(&dispatch->median, attempt.run_us);
         dispatch->timeout_us = (uint64_t)MIN_OF(MAX_OF(timeout_us, TIMEOUT_US_MIN), 1e15);
@@ -271,9 +268,9 @@ static void job_done(struct dispatch *dispatch, const struct pvmjobs_status *sta
     struct job *job = status->job.data;
     if (status->state == PVMJOBS_LOST) {
         discard_attempt(dispatch, job);
-        job->result.exit_status = text_fail(&job->result.reason,
-                                            "lost with its host%s; see `pvm log`",
-                                            status->losses > 1 ? " in every attempt" : "");
+        job->result.exit_status =
+            text_fail(&job->result.reason, "lost with its host%s; see `pvm log`",
+                      status->losses > 1 ? " in every attempt" : "");
         halt_if_due(dispatch, &job->result);
     }
     if ((status->state != PVMJOBS_CANCELLED || job->is_given_up) && dispatch->error->length == 0) {
@@ -383,7 +380,7 @@ static void remote_remove(struct dispatch *dispatch, struct remote *remote, bool
         dispatch->adopting_count--;
     if (remote->state != UNFIT)
         host_states_went(&dispatch->host_states, remote->site.entry,
-                         !options_pin_jobs(dispatch->options));
+                      !options_pin_jobs(dispatch->options));
     health_remove(&dispatch->health, remote->id);
     pvmjobs_worker_remove(dispatch->queue, remote->id, is_loss);
     sender_fini(&remote->site.sender);
@@ -404,8 +401,8 @@ static void remote_lost(struct dispatch *dispatch, struct remote *remote)
         text_fail(dispatch->error, "%s was lost before the copies started; see `pvm log`",
                   remote->site.name);
     else if (jobs > 0 && !options_pin_jobs(dispatch->options) && !dispatch->is_stopping)
-        display_say(dispatch->display, "%s: lost; %zu job%s back in the queue", remote->site.name,
-                    jobs, jobs == 1 ? " is" : "s are");
+        display_say(dispatch->display, "%s: lost; %zu job%s back in the queue",
+                    remote->site.name, jobs, jobs == 1 ? " is" : "s are");
     remote_remove(dispatch, remote, true);
 }
 
@@ -434,7 +431,8 @@ static void remote_unfit(struct dispatch *dispatch, struct remote *remote, struc
     if (dispatch->options->copies)
         text_fail(dispatch->error, "%s: %s", remote->site.name, problem.text);
     else
-        display_say(dispatch->display, "%s gets no jobs: %s", remote->site.name, problem.text);
+        display_say(dispatch->display, "%s gets no jobs: %s", remote->site.name,
+                    problem.text);
     strbuf_fini(&problem);
 }
 
@@ -553,8 +551,8 @@ static void take_record(struct dispatch *dispatch, struct remote *remote,
         remote->site.abilities = record->number;
         str_format(remote->site.folder_mark, FOLDER_MARK_BYTES, "%.*s", (int)rd_left(&record->body),
                    (const char *)record->body.at);
-        remote->site.descriptions = remote->site.abilities & ABLE_PROGRAM ? dispatch->program.bytes
-                                                                          : NULL;
+        remote->site.descriptions =
+            remote->site.abilities & ABLE_PROGRAM ? dispatch->program.bytes : NULL;
         break;
     case RECORD_CLAIM:
         if (dispatch->store->adopt && remote->state == READY)
@@ -568,15 +566,9 @@ static void take_record(struct dispatch *dispatch, struct remote *remote,
         pacing_take_room(&dispatch->pacing, remote, record->number);
         remote->awaits_setup |= rd_left(&record->body) > 0;
         break;
-    case RECORD_KEPT:
-        remote_take_kept(remote, job, record->body);
-        break;
-    case RECORD_OPENED:
-        host_folders_take_opened(&dispatch->folders, record->body);
-        break;
-    case RECORD_READY:
-        take_room(dispatch, remote, record->number);
-        break;
+    case RECORD_KEPT: remote_take_kept(remote, job, record->body); break;
+    case RECORD_OPENED: host_folders_take_opened(&dispatch->folders, record->body); break;
+    case RECORD_READY: take_room(dispatch, remote, record->number); break;
     case RECORD_RESULT:
         if (job && result_read(record->body, &job->result)) {
             job->result_at_us = clock_now_ns() / 1000;
@@ -587,27 +579,13 @@ static void take_record(struct dispatch *dispatch, struct remote *remote,
                 block_release(job->block); /* with -k its result may wait long */
         }
         break;
-    case RECORD_UNFIT:
-        remote_unfit(dispatch, remote, record_text(record));
-        break;
-    case RECORD_MISFIT:
-        remote_misfit(dispatch, remote, record->body);
-        break;
-    case RECORD_OFFER:
-        remote->offer.count += (uint32_t)record->number;
-        break;
-    case RECORD_SLOTS:
-        offer_take_slots(&remote->offer, record);
-        break;
-    case RECORD_NOTE:
-        notes_tell(&dispatch->notes, display, remote->site.name, record);
-        break;
-    case RECORD_FOLDER:
-        host_folders_take(&dispatch->folders, &remote->site, record);
-        break;
-    case RECORD_OUTPUT:
-        take_output(dispatch, remote, job, record->body);
-        break;
+    case RECORD_UNFIT: remote_unfit(dispatch, remote, record_text(record)); break;
+    case RECORD_MISFIT: remote_misfit(dispatch, remote, record->body); break;
+    case RECORD_OFFER: remote->offer.count += (uint32_t)record->number; break;
+    case RECORD_SLOTS: offer_take_slots(&remote->offer, record); break;
+    case RECORD_NOTE: notes_tell(&dispatch->notes, display, remote->site.name, record); break;
+    case RECORD_FOLDER: host_folders_take(&dispatch->folders, &remote->site, record); break;
+    case RECORD_OUTPUT: take_output(dispatch, remote, job, record->body); break;
     case RECORD_WANT:
         if (job && job->block)
             block_answer(job->block, record, &remote->site.sender.batch, dispatch->error);
@@ -617,11 +595,8 @@ static void take_record(struct dispatch *dispatch, struct remote *remote,
             job->binding.attempt--;
         pvmjobs_returned(dispatch->queue, remote->id, record->number);
         break;
-    case RECORD_ACK:
-        remote->site.sender.unacknowledged_bytes -= record->number;
-        break;
-    default:
-        break;
+    case RECORD_ACK: remote->site.sender.unacknowledged_bytes -= record->number; break;
+    default: break;
     }
 }
 
@@ -764,7 +739,8 @@ void dispatch_drop_workers(struct dispatch *dispatch)
 /* ---- begin and end ---- */
 
 void dispatch_init(struct dispatch *dispatch, const struct plan *plan,
-                   const struct result_store *store, struct display *display, struct strbuf *error)
+                   const struct result_store *store, struct display *display,
+                   struct strbuf *error)
 {
     const struct options *options = plan->options;
     /* A backlog would start jobs after a halt or too soon, and fill disks with inputs. */
@@ -775,11 +751,11 @@ void dispatch_init(struct dispatch *dispatch, const struct plan *plan,
         .backlog_max = options_have_blocks(options) ? BACKLOG_BLOCKS_MAX : BACKLOG_MAX,
         .recall = true,
         .keep_order = store->keeps_order};
-    *dispatch = (struct dispatch){plan,    options, store,
-                                  display, error,   .queue = pvmjobs_create(&config)};
+    *dispatch = (struct dispatch){plan, options, store, display, error,
+                                  .queue = pvmjobs_create(&config)};
     need_memory(dispatch->queue != NULL);
-    dispatch->health = (struct health){
-        .queue = dispatch->queue, .tell = tell_health, .context = dispatch};
+    dispatch->health = (struct health){.queue = dispatch->queue, .tell = tell_health,
+                                       .context = dispatch};
     host_folders_init(&dispatch->folders, plan, display);
     dispatch->handover = (struct handover){
         {plan, store->spools, .copies = &dispatch->folders.copies},
