@@ -287,8 +287,8 @@ void hosts_discover(void)
             add_host(info);
 }
 
-/* A notice gives no reason, but every daemon logs one (core/hosts/member.c). */
-static bool was_deleted(const struct host *host)
+/* For the daemons of early releases, which lack the inquiry "absent". */
+static bool old_log_says_deleted(const struct host *host)
 {
     char subject[300], *log;
     bool is_deleted = false;
@@ -300,6 +300,21 @@ static bool was_deleted(const struct host *host)
         if (str_has_prefix(at, "deleted\n") || str_has_prefix(at, "failed\n") ||
             str_has_prefix(at, "left\n"))
             is_deleted = *at == 'd';
+    }
+    return is_deleted;
+}
+
+/* A notice gives no reason, so this asks the daemon that has sent it. */
+static bool was_deleted(const struct host *host)
+{
+    char *report;
+    bool is_deleted = false;
+    if (pvm_inquire("absent", pvm_tidtohost(model.tid), 0, &report) < 0)
+        return old_log_says_deleted(host);
+    FACTS_EACH(facts, report) {
+        const char *tids = facts_text(&facts, "deleted", "");
+        for (int tid; (tid = facts_next_tid(&tids));)
+            is_deleted |= tid == host->tid;
     }
     return is_deleted;
 }
