@@ -26,7 +26,7 @@ _BOOTSTRAP = """import os, sys
 _, module, folder, home, wanted = sys.argv[:5]
 del sys.argv[:5]
 if wanted not in ("", "%d.%d" % sys.version_info[:2]):
-    sys.exit("this is Python %d.%d" % sys.version_info[:2])
+    sys.exit("pvm-other-python %d.%d" % sys.version_info[:2])
 for path in [folder] + [word for word in sys.argv[:1] if word[:1] == "/"]:
     for resolve in str, os.path.realpath:
         names = resolve(path).split("/")
@@ -193,17 +193,24 @@ def require_version(version: str) -> None:
         sys.exit()
 
 
+def _released_dialect(output: str) -> str | None:
+    """Reads the sentence with which require_version() of any release refuses a client."""
+    found = re.search(r"this is pvm (\S+)", output)
+    return found[1] if found else None
+
+
 def lacks_package(output: str) -> bool:
     """A package of another release is as good as none."""
-    return "No module named 'pvm" in output or "this is pvm" in output
+    return "No module named 'pvm" in output or _released_dialect(output) is not None
 
 
 def explain_failure(host: str, output: str) -> str:
     """Why a Python process on `host` ended at its start, judging by its output."""
     remedy = f"install it there or leave {host} out"
-    if found := re.search(r"^this is (Python|pvm) (\S+)$", output, re.M):
-        own = DIALECT if found[1] == "pvm" else PYTHON
-        return f"{host} has {found[1]} {found[2]}, this is {own}; {remedy}"
+    if found := re.search(r"^pvm-other-python (\S+)$", output, re.M):
+        return f"{host} has Python {found[1]}, this is {PYTHON}; {remedy}"
+    if dialect := _released_dialect(output):
+        return f"{host} has pvm {dialect}, this is {DIALECT}; {remedy}"
     if found := re.search(r"version .(GLIBC_[\w.]+). not found", output):
         return (f"{host} has an older C library, which lacks {found[1]}; install the Python "
                 f"package pvm there or leave {host} out")

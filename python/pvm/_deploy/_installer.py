@@ -42,7 +42,7 @@ POLL_S = 0.1
 # Any Python can run this far. Another version is no failed task, since a seed may serve instead.
 _FIRST = """import os, sys
 if sys.argv.pop(1) != "%d.%d" % sys.version_info[:2]:
-    print("this is Python %d.%d" % sys.version_info[:2])
+    print("pvm-other-python %d.%d" % sys.version_info[:2])
     sys.exit()
 sys.path[:] = [entry for entry in sys.path if entry]
 exec(os.environ["PVM_SHIPMENT"])
