@@ -156,3 +156,7 @@ def test_the_table_names_every_measure_and_the_plot_has_curves(run):
     curves = [node for node in root.iter() if node.tag.endswith("polyline")]
     assert curves or not shutil.which("NPpvm"), "no curves"
     assert all(len(node.get("points").split()) >= 2 for node in curves), "a curve without points"
+
+
+def test_it_starts_with_the_standard_library_alone(build):
+    subprocess.run([sys.executable, "-ES", "-B", build.source / "bench/run", "--help"], check=True)

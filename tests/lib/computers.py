@@ -6,8 +6,6 @@ import shlex
 import sys
 import textwrap
 
-import pytest
-
 import fakessh
 import logs
 import pvmtest
@@ -88,6 +86,7 @@ class VirtualMachine(pvmtest.Machine):
         """Runs the text as the script main.py, which can import pvm."""
         __tracebackhide__ = True
         if not (self.build.folder / "python/pvm/_core.abi3.so").exists():
+            import pytest  # the benchmark does without
             pytest.skip("the Python package needs Python's headers and a build without sanitizers")
         self.write("main.py", text)
         return checked(self.run([interpreter, "main.py"], **options), status=status)

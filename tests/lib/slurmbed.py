@@ -12,7 +12,6 @@ import types
 
 import pvmtest
 import sshbed
-import systems
 from computers import write
 
 CONFIG = """
@@ -227,6 +226,7 @@ class StrictSite(Cluster):
 
     def make_older(self) -> None:
         """The mounts are made in one go, since the system's programs fail between them."""
+        import systems  # it needs pytest, and the benchmark does without
         programs = [sshbed.sshd_path(), "/usr/sbin/slurmstepd", "/usr/bin/srun", "/usr/bin/mount",
                     "/usr/bin/python3", "/usr/bin/sort", "/usr/bin/perl",
                     *glob.glob("/usr/lib/openssh/sshd-*")]
