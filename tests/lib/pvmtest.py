@@ -188,7 +188,8 @@ class Machine:
         self.children = []
         self.logs = logs.Logs(self.tmp)
         keep = {k: v for k, v in os.environ.items()
-                if not k.startswith(("PVM", "XDG_", "SLURM")) or k.startswith("PVM_TEST")}
+                if not k.startswith(("PVM", "XDG_", "SLURM", "PREFIX", "DESTDIR")) or
+                k.startswith("PVM_TEST")}
         keep.update(
             HOME=str(self.tmp), PVM_TMP=str(self.tmp), PVM_VMID=self.vmid, PVM_ALLOW_ROOT="1",
             PVM_DPATH=str(build.pvmd), LC_ALL="C", PVM_PATIENCE=str(PATIENCE),

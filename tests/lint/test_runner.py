@@ -302,8 +302,8 @@ def test_a_hang_and_a_process_that_is_left_fail_and_are_ended(build):
 
 def test_tests_get_the_signals_that_the_check_ignores(build):
     tests = [listed(name, "sh -c 'ulimit -c 0; kill -%s $$' || { %s; }" % (name, GOOD))
-             for name in ("HUP", "INT", "QUIT")]
-    check(build, tests, wrap=["sh", "-c", 'trap "" HUP INT QUIT; exec "$@"', "sh"])
+             for name in ("HUP", "INT", "QUIT", "USR2")]
+    check(build, tests, wrap=["sh", "-c", 'trap "" HUP INT QUIT USR2; exec "$@"', "sh"])
 
 
 def test_an_interrupt_ends_the_tests(build):

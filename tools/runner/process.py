@@ -90,8 +90,8 @@ class Family:
 
 
 def default_signals() -> None:
-    """A child would inherit the mask, and the signals that `nohup` and `&` ignore."""
-    for number in signal.SIGQUIT, *STOPS:
+    """A child would inherit the mask, and the signals that `nohup`, `&` or a profiler ignores."""
+    for number in signal.valid_signals() - {signal.SIGKILL, signal.SIGSTOP}:
         signal.signal(number, signal.SIG_DFL)
     signal.pthread_sigmask(signal.SIG_SETMASK, [])
 
