@@ -2,13 +2,12 @@
 """The same commands to this console and to PVM 3.4.6's, each through a pipe and with a daemon of
 its own: what they print must be the same, but for numbers of tasks and processes and for our
 explanations on standard error. Where we differ on purpose is tested in test_scripted.py."""
-import os
 import re
 import time
 
 import pytest
 
-from computers import SYSTEM_PATH, VirtualMachine
+from computers import VirtualMachine
 from consoles import HOST, PROMPT, Session, pvm
 from planting import planted
 from pvmtest import STEP_LIMIT_S
@@ -113,10 +112,11 @@ def test_explanations_go_to_standard_error_alone(vm):
     assert 'pvm: ' in seen.err and 'pvm: ' not in seen.out
 
 
-@pytest.mark.skipif(not os.access(ORIGINAL, os.X_OK), reason='the original PVM is not installed')
-def test_commands_are_answered_as_by_the_original(vm):
+def test_commands_are_answered_as_by_the_original(vm, original):
+    """The original must find its own daemon and library, also if ours are in /usr/local."""
     with VirtualMachine(vm.build) as other:
-        other.env = dict(vm.env, PATH=SYSTEM_PATH, HOME=str(other.home), PVM_TMP=str(other.tmp))
+        other.env = dict(vm.env, PATH='/usr/bin:/bin', LD_LIBRARY_PATH=str(original.lib),
+                         HOME=str(other.home), PVM_TMP=str(other.tmp))
         theirs, their_end = talk(other, ORIGINAL)
     ours, our_end = talk(vm, vm.build.pvm)
     assert ours == theirs
