@@ -7,6 +7,8 @@ python_modules = [
   'joblib.py', 'lib.py', 'machine.py', 'mailboxes.py', 'messages.py', 'py.typed', 'task.py',
   'teams.py', 'typed.py', 'worker.py']
 python_installs = is_variable('python_package_dir')
+# fs.copyfile() would start Meson once for each file.
+copied_module = {'command': ['cp', '-f', '@INPUT@', '@OUTPUT@'], 'build_by_default': true}
 # The complete wheel has libpvm3 there, and so has a copy that has travelled (_archive.py).
 own_runtime = declare_dependency(link_args: '-Wl,-rpath,' + origin / '_runtime/lib')
 
@@ -36,7 +38,7 @@ if python_installs
   install_data(python_modules, install_dir: python_package_dir)
 else
   foreach name : python_modules
-    python_targets += fs.copyfile(name)
+    python_targets += custom_target(input: name, output: name, kwargs: copied_module)
   endforeach
 endif
 foreach subpackage : ['_base', '_api', '_deploy', '_objects', '_serialize', '_worker', '_pool',

@@ -7,7 +7,7 @@ foreach name : ['__init__.py', '_accounts.py', '_arrays.py', '_blob.py', '_host_
   if python_installs
     install_data(name, install_dir: python_package_dir / subpackage)
   else
-    python_targets += fs.copyfile(name)
+    python_targets += custom_target(input: name, output: name, kwargs: copied_module)
   endif
 endforeach
 

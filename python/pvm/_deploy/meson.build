@@ -3,6 +3,6 @@ foreach name : ['__init__.py', '_archive.py', '_cache.py', '_installer.py',
   if python_installs
     install_data(name, install_dir: python_package_dir / subpackage)
   else
-    python_targets += fs.copyfile(name)
+    python_targets += custom_target(input: name, output: name, kwargs: copied_module)
   endif
 endforeach

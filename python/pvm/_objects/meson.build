@@ -3,6 +3,6 @@ foreach name : ['__init__.py', '_directory.py', '_fingerprint.py', '_object_cach
   if python_installs
     install_data(name, install_dir: python_package_dir / subpackage)
   else
-    python_targets += fs.copyfile(name)
+    python_targets += custom_target(input: name, output: name, kwargs: copied_module)
   endif
 endforeach

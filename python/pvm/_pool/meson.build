@@ -7,6 +7,6 @@ foreach name : ['__init__.py', '_actor.py', '_call.py', '_engine.py', '_folder_e
   if python_installs
     install_data(name, install_dir: python_package_dir / subpackage)
   else
-    python_targets += fs.copyfile(name)
+    python_targets += custom_target(input: name, output: name, kwargs: copied_module)
   endif
 endforeach

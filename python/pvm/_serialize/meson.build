@@ -6,6 +6,6 @@ foreach name : ['__init__.py', '_by_value.py', '_code.py', '_compiled.py', '_dat
   if python_installs
     install_data(name, install_dir: python_package_dir / subpackage)
   else
-    python_targets += fs.copyfile(name)
+    python_targets += custom_target(input: name, output: name, kwargs: copied_module)
   endif
 endforeach
