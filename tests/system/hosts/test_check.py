@@ -151,6 +151,7 @@ def expect_no_path(site, host, said, **variables):
     expect_clean(site)
 
 
+@pytest.mark.full  # test_walls.py has this refusal for `pvm add`
 def test_without_a_carrier_a_host_without_udp_fails(site):
     expect_no_path(site, "walled", "PVM_CARRY forbids", PVM_CARRY="0")
 

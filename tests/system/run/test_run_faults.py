@@ -243,11 +243,11 @@ def lose_this_computer(desk, bed):
     bed.await_empty("north")
 
 
+@pytest.mark.full  # test_remote.py and the kills above have this without sshd
 def test_files_travel_to_hosts_by_ssh_and_the_own_daemon_may_be_lost(desk):
     if sshbed.reason_not():
         pytest.skip(sshbed.reason_not())
-    # Each of its machines would prepare a copy of the daemon; test_separate_hosts.py does it once.
-    with sshbed.Bed(["north", "south", "east"], desk, shares_product=not pvmtest.FULL) as bed:
+    with sshbed.Bed(["north", "south", "east"], desk) as bed:
         desk.sh("""cd; echo south,east >hosts; pvm hosts; echo a-z A-Z >rule; mkdir in
             for n in 0 1 2 3; do yes ab$n | head -c ${n}000000 >"in/$n x.txt"; done
             echo 'tr `cat rule` <"$1" >"$2"' >shout; chmod +x shout""")

@@ -170,7 +170,8 @@ class Bed:
 
 
 @pytest.mark.parametrize("needs, may_reserve, victim", [
-    ({"first": Needs(0, 1), "second": Needs(1, 0), "executor": Needs(0, 1)}, False, "two"),
+    pytest.param({"first": Needs(0, 1), "second": Needs(1, 0), "executor": Needs(0, 1)}, False,
+                 "two", marks=pytest.mark.full),
     ({"first": Needs(0, 2), "second": Needs(1, fractions.Fraction(1, 2)), "executor": Needs(1, 0)},
      True, "four")], ids=["single units", "pairs and halves"])
 def test_nothing_is_given_twice_or_idles_and_all_runs_go_on(desk, needs, may_reserve, victim):
