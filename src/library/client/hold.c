@@ -102,12 +102,16 @@ static void take_closing(struct client *client, struct peer *peer, struct msg *h
 }
 
 /* The time of a sender's reports must not fall, whatever their routes. A report that has
- * waited for |opening| counts from then, and so is later than the holds before it. */
+ * waited for |opening| counts from then, and so is later than the holds before it.
+ *
+ * A fence from before the enrolment has no time. Its cause may assume the present, but its place in
+ * the queue may not, or the messages that have come since would pass it. */
 static void take_opening(struct client *client, struct peer *peer, struct msg *opening)
 {
+    const uint64_t arrived = opening->time ? opening->time : client->queue.latest_time;
+    peer->time = MAX_OF(peer->time, arrived);
     if (opening->time == 0)
         opening->time = chain_now(client);
-    peer->time = MAX_OF(peer->time, opening->time);
     peer->report_time = MAX_OF(peer->report_time, opening->time);
     chain_take_report(client, peer, peer->report_time);
     if (opening->length > 0 && client->identity.protocol >= PROTOCOL_TASK_FENCES)

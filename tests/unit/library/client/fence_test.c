@@ -378,6 +378,28 @@ static void test_result_dated_early(void)
     EQUAL(taken(), 12, "which comes first after a sweep");
 }
 
+/* The daemon dates nothing that it keeps for a task before its enrolment. */
+static void test_result_before_enrolment(void)
+{
+    const struct msg_desc opening = {.tag = TAG_CONTROL_FENCE,
+                                     .context = TID_CONTEXT_CONTROL,
+                                     .encoding = ENCODING_NAMES,
+                                     .sequence = 1};
+    for (uint64_t time = 0; time <= 5; time += 5) { /* the word comes before that, or after */
+        fresh();
+        client_set_routes(task, &(struct client_routes){.next_time = next_time});
+        client_input_desc(task, MASTER, &opening);
+        arrive(MASTER, 2, 1, 0);
+        client_input_desc(task, WORKER, &opening);
+        arrive(WORKER, 2, 2, 0);
+        arrive(WRITER, 1, 3, 0);
+        close_behind(WORKER, 2, 2, 0);
+        follow_report(1, 1);
+        arrive(NEAR, 2, 4, time);
+        EQUAL(taken(), 1234, "an opening fence without a time lets nothing pass its message");
+    }
+}
+
 static void test_handler_waits(void)
 {
     fresh();
@@ -444,6 +466,7 @@ int main(void)
     TEST(test_part_before_its_fences);
     TEST(test_result_for_handler);
     TEST(test_result_dated_early);
+    TEST(test_result_before_enrolment);
     TEST(test_handler_waits);
     TEST(test_lost_sender);
     TEST(test_answers);
