@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The stories' simulation. `series NAME FILE EVERY` appends a line to FILE every so many steps.
+/* The stories' simulation. `series NAME FILE EVERY` appends a line to FILE each EVERY steps.
  * With the variable HOLD, the members of a first attempt tell their pids half way, and wait. */
 #include <pvmteam.h>
 #include <stdbool.h>

@@ -10,7 +10,7 @@
  * Three more words may follow, which older daemons ignore.
  * With CAN_DRAIN the run ends the tasks that the answer lists in `drain`, as "t60003 t64003",
  * after their present jobs.
- * With TEST_TASKS, Slurm is only asked whether it would take a spawn of so many;
+ * With TEST_TASKS, Slurm is only asked whether it would take a spawn of that many tasks;
  * `queue` is set if it would.
  * DONE counts the jobs that have ended, by which the daemon limits a drain (pool/drain.h).
  *

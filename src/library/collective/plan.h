@@ -119,7 +119,7 @@ struct plan {
     bool receives;
     bool has_lean;     /* it is lean, or would be with |may_be_lean| */
     bool has_shortcut; /* it takes the shortcut, or would with |may_shortcut| */
-    size_t probe;      /* after so many steps a lean plan can take over; 0 = never */
+    size_t probe;      /* the count of steps after which a lean plan can take over; 0 = never */
     uint32_t balance;
     size_t capacity;
     struct plan_step few[PLAN_FEW_STEPS];

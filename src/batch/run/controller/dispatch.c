@@ -25,7 +25,7 @@ enum {
     BACKLOG_BLOCKS_MAX = 2,    /* each takes room in TMPDIR */
     SKIPPED_ID = 0,            /* the number of a skipped job may come again: run/output/resume.h */
     TIMEOUT_US_MIN = US_PER_S, /* of one in percent; shorter times are mostly noise */
-    HELD_JOBS_MAX = 100000     /* with -k, no input is read while so many wait behind a slow job */
+    HELD_JOBS_MAX = 100000     /* with -k, no input is read once this many jobs wait to print */
 };
 
 /* ---- jobs ---- */

@@ -72,7 +72,7 @@ struct site {
     bool is_refused;                /* they must, and it can get none */
     bool is_late;           /* it has come after the first hosts, and has got no inventory yet */
     unsigned recheck_count; /* of the inventories that it has asked for */
-    uint64_t room;          /* for so many copies; 0 = unknown */
+    uint64_t room;          /* the number of copies that fit; 0 = unknown */
     uint64_t disk;          /* of RECORD_DISK; 0 = that room is its own */
     uint64_t disk_room;     /* for the copies of all workers on that disk */
     struct strbuf remark;   /* for the user */

@@ -128,7 +128,7 @@ enum record_type {
      * list of the keys that it wants, or 0; its differences: run/controller/host_folders.h. */
     RECORD_FOLDER = RECORD_SLOTS + 3,
     /* Worker to controller, before RECORD_READY. */
-    RECORD_ROOM, /* for so many copies of the folder; a byte if it waits for a new inventory */
+    RECORD_ROOM, /* the number of copies that fit; a byte if it waits for a new inventory */
     /* To the controller: a recruiter; its host (4), whether workers fail to start there (1), the
      * host's name and its last answer as a word list. To the gateway: that recruiter; the words of
      * the next demand behind its key (wire/demand.h), or none to end it. */
