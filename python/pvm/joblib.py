@@ -127,6 +127,7 @@ class _Shared(Executor):
     """The executor for all who bring none. Other settings or surroundings bring a new one."""
 
     _latest: "_Shared | None" = None
+    _folder_remedy = "give the backend executor=pvm.Executor(copy_folder=True)"
 
     def __init__(self, settings: object, variables: dict[str, str], start: tuple[Any, Any]) -> None:
         self._settings, self._variables = settings, variables

@@ -13,6 +13,7 @@ import pytest
 
 import pvm
 import work
+from helpers import need
 from pvmtest import await_end, is_alive, wait_until, words_of
 
 pytestmark = pytest.mark.newer
@@ -195,6 +196,22 @@ def test_a_host_without_the_folder_is_named_once(box, caplog, monkeypatch):
                     "files, give copy_folder=True")
     note, = error.__notes__
     assert type(error) is FileNotFoundError and f"node1 lacks the folder {folder}, " in note
+
+
+def test_joblib_follows_the_remedy_for_a_host_without_the_folder(box, caplog, monkeypatch):
+    joblib = need("joblib")
+    __import__("pvm.joblib")
+    box.need_own_folders()
+    box.fake_nodes()
+    monkeypatch.chdir(box.write("attic/project/data", "").parent)
+    pvm.add_hosts("node1")
+    with pvm.joblib._Shared.get(None, {}) as shared:
+        shared.options(host="node1").submit(abs, -1).result()
+    told, = caplog.messages
+    assert told.endswith("give the backend executor=pvm.Executor(copy_folder=True)")
+    with pvm.Executor(2, copy_folder=True) as ex:
+        with joblib.parallel_backend("pvm", executor=ex.options(host="node1")):
+            assert joblib.Parallel()([joblib.delayed(os.listdir)()]) == [["data"]]
 
 
 def test_a_host_with_a_folder_of_its_own_is_named_with_its_stale_files(box, caplog, monkeypatch):
