@@ -149,6 +149,14 @@ static bool ends_with_hostfile(const char *hostfile, char **words)
     return true;
 }
 
+/* True if ::: has a meaning among the |words| of |command|, as in `runs NAME add ::: 1`. */
+static bool reads_inputs(const struct command *command, char **words)
+{
+    if (command->function == command_runs)
+        return words[1] && words[2] && str_equal(words[2], "add");
+    return command_is_helper(command) || command->function == command_complete;
+}
+
 /* Prints an error and returns false if the arguments are invalid. */
 static bool read_arguments(struct startup *startup, int argc, char **argv)
 {
@@ -178,7 +186,7 @@ static bool read_arguments(struct startup *startup, int argc, char **argv)
                 return may_precede_program(argv + i); /* refuses the hostfile, with the remedy */
             return ends_with_hostfile(argv[i], argv + i + 1);
         }
-        if (!command_is_helper(command) && command->function != command_complete)
+        if (!reads_inputs(command, argv + i))
             (void)launch_explain_inputs(argv + i); /* a warning: the words may be meant */
         startup->daemon_argc = i - 1;
         startup->command_argc = argc - i;

@@ -168,7 +168,8 @@ def test_output_beyond_the_window_is_whole_and_single_after_a_change_of_controll
 def test_pause_cancel_retry_and_add_outlast_the_controller_that_took_them(desk):
     desk.sh(THREE + "--no-local -j1 --log log ./mark ::: a b c d")
     desk.wait_for("a.on", "b.on")
-    desk.sh("pvm runs s pause && pvm runs s cancel 1 4 && pvm runs s add e")
+    assert ":::" not in desk.sh("pvm runs s pause && pvm runs s cancel 1 4 && "
+                                "pvm runs s add ::: e").err
     kill_controller(desk, "s")
     pvmtest.wait_until(lambda: len(lines(desk, "log")) == 3, "the cancelled jobs fail")
     kill_controller(desk, "s")
