@@ -369,6 +369,18 @@ def test_a_venv_does_not_travel_and_the_message_says_what_does(user):
     assert status == 1 and said.count("pvm.spawn(") == 1
 
 
+def test_a_module_that_only_other_hosts_lack_gets_one_remedy(user):
+    folder = user.new_folder()
+    (user.view(None, folder) / "rows.py").touch()
+    remedy = "--copy-folder for a module of this folder"
+    python = f"{os.path.realpath(sys.executable)} -SB -c"
+    status, _, said = user.run_in(folder, f"pvm -np 3 {python} 'import rows'")
+    assert status == 1 and said.count(remedy) == 1, said
+    assert user.run_in(folder, f"pvm -np 3 --copy-folder {python} 'import rows'")[0] == 0
+    status, _, said = user.run_in(folder, f"pvm -np 1 {python} 'import absent'")
+    assert status == 1 and remedy not in said, said
+
+
 def test_a_library_that_is_linked_by_its_path_travels(user):
     folder = user.place("library", "new")
     user.put("south", folder, "library", "old")

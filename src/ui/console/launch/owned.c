@@ -113,7 +113,7 @@ static const char *label_of(const struct owned *owned, const struct owned_task *
 
 static void got_output(struct owned *owned, struct owned_task *task, int length)
 {
-    static char bytes[OWNER_PIECE_BYTES];
+    static char bytes[OWNER_PIECE_BYTES + 1];
     char label[LABEL_BYTES];
     int number = 1;
     if (length > OWNER_PIECE_BYTES || pvm_upkbyte(bytes, length, 1) < 0) {
@@ -123,6 +123,8 @@ static void got_output(struct owned *owned, struct owned_task *task, int length)
     const bool is_error = pvm_upkint(&number, 1, 1) == 0 && number == 2;
     const int stream = is_error ? 1 : 0;
     struct held *held = &task->held[stream];
+    bytes[length] = '\0';
+    task->lacks_module |= is_error && strstr(bytes, "ModuleNotFoundError");
     await_task(owned, task);
     lines_add(&owned->lines[stream], held, label_of(owned, task, label), bytes, (size_t)length);
     const bool may_be_cut = owned->launch->saver && !is_error && !owned->lines[0].is_terminal;
@@ -285,6 +287,18 @@ static bool may_end_others(const struct owned *owned, const struct owned_task *t
     return task->index >= 0 || !is_by_signal(task->how, SIGTERM);
 }
 
+/* Programs and their libraries travel, so a user expects that of Python's modules too. */
+static void explain_missing_module(struct owned *owned, const struct owned_task *task)
+{
+    if (!task->lacks_module || owned->has_told_module ||
+        pvm_tidtohost(task->tid) == pvm_tidtohost(pvm_mytid()))
+        return;
+    owned->has_told_module = true;
+    out_explain("Python's modules do not travel with this command. Install the missing package on "
+                "each host, or give --copy-folder for a module of this folder. In a script, "
+                "pvm.spawn() sends both the package pvm and your own modules");
+}
+
 static void note_failure(struct owned *owned, const struct owned_task *task)
 {
     const bool is_ours = is_by_signal(task->how, owned->sent_signal);
@@ -307,6 +321,7 @@ static void note_failure(struct owned *owned, const struct owned_task *task)
         if (!task->is_candidate)
             owned_explain_losses(owned, 0);
         ends_explain(failure.name, task->how);
+        explain_missing_module(owned, task);
     }
     if (!task->is_candidate)
         owned->has_lost |= verdict_note(&owned->verdict, &failure) < 0;

@@ -25,8 +25,9 @@ struct owned_task {
     bool is_candidate; /* a replacement with which its team has not been whole yet */
     bool is_replaced;  /* or stopped; so its end, which is still to come, does not count */
     bool has_ended;
-    bool is_cut;  /* by Slurm */
-    int has_left; /* by pvm_exit() */
+    bool is_cut;       /* by Slurm */
+    bool lacks_module; /* of Python, as its error output says */
+    int has_left;      /* by pvm_exit() */
     int how;
     char *node; /* NULL = it runs on its host */
     struct held held[OWNED_STREAMS];
@@ -57,6 +58,7 @@ struct owned {
     bool has_lost;                        /* memory ran out */
     bool has_met_orphan;                  /* a group also has a task of a killed owner */
     bool has_seen_end;
+    bool has_told_module;
     bool has_told_plain;
     bool has_told_waits;
     bool is_halted; /* a halt of the virtual machine ends the tasks */
