@@ -23,6 +23,8 @@ static void protocol_holds(void)
     const uint32_t states_max = is_brief ? proof->brief_states_max : proof->states_max;
     struct scene scene;
     for (size_t i = 0; proof->set(i, 0, &scene); i++) {
+        if (is_brief && (proof->full_scenes >> i & 1))
+            continue;
         const char *wrong = play(&scene, states_max, stdout);
         if (!is_brief || wrong != EXPLORE_NOT_BOUNDED)
             OK(!wrong, scene.name);

@@ -27,6 +27,7 @@ struct proof {
     /* For a large model: `make check` leaves the scenes with more states, and the mutations, to
      * `make check-all`. */
     uint32_t brief_states_max;
+    uint32_t full_scenes; /* a bit for each scene that `make check` does not even begin */
     /* From now on the programs are those of scene |number|, with |mutation| (0 = none). False: no
      * scene has that number. */
     bool (*set)(size_t number, int mutation, struct scene *scene);

@@ -453,6 +453,8 @@ int main(void)
             .is_done = is_done,
         },
         .states_max = 6000000,
+        .brief_states_max = 120000,
+        .full_scenes = 1 << 1,
         .set = set,
         .mutation_words = mutation_words,
         .mutation_count = MUTATION_COUNT,

@@ -9,10 +9,13 @@ import subprocess
 
 import pytest
 
+import pvmtest
+
 pytestmark = pytest.mark.skipif(not shutil.which("spin"), reason="spin is not installed")
 
 MODEL = pathlib.Path(__file__).with_name("log.pml")
 IN_EACH_CHECK = "two become three", "votes twice in a term"
+OPTIMISATION = pvmtest.size("-O0", "-O1")  # small worlds take longer to compile than to explore
 # what it is, SET, TERMS, LENGTH, more
 WORLDS = [
     ("elections among three", 0, 3, 3, []),
@@ -44,8 +47,8 @@ def worlds(rows):
 def count_errors(folder, change, terms, length, more):
     subprocess.run(["spin", "-a", f"-DSET={change}", f"-DTERMS={terms}", f"-DLENGTH={length}",
                     *("-D" + name for name in more), MODEL], cwd=folder, check=True)
-    subprocess.run([os.environ.get("CC", "cc").split()[-1], "-O1", "-w", "-DSAFETY", "-DNOREDUCE",
-                    "-DMEMLIM=2000", "-o", "pan", "pan.c"], cwd=folder, check=True)
+    subprocess.run([os.environ.get("CC", "cc").split()[-1], OPTIMISATION, "-w", "-DSAFETY",
+                    "-DNOREDUCE", "-DMEMLIM=2000", "-o", "pan", "pan.c"], cwd=folder, check=True)
     told = subprocess.check_output(["./pan", "-m100000"], cwd=folder, text=True)
     assert "max search depth too small" not in told
     assert int(re.search(r"(\d+) states, stored", told)[1]) > 0

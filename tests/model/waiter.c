@@ -545,6 +545,7 @@ int main(void)
         },
         .states_max = 6000000,
         .brief_states_max = 120000,
+        .full_scenes = 1 << 0 | 1 << 2 | 1 << 3 | 1 << 5 | 1 << 7 | 1 << 8,
         .set = set,
         .mutation_words = mutation_words,
         .mutation_count = MUTATION_COUNT,

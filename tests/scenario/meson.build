@@ -7,9 +7,9 @@ if is_variable('pvmsim')
   endforeach
   # Each mix and each workload has its own line in the report. Its seeds end at the first number in
   # `make check`, at the second in `make check-all`, and at the third in `make night`.
-  mixes = {'calm': [6, 40, 120], 'wire': [6, 40, 120], 'crashes': [6, 50, 170],
-           'splits': [6, 50, 170], 'outages': [6, 30, 170], 'versions': [6, 60, 120],
-           'walls': [6, 50, 170]}
+  mixes = {'calm': [3, 40, 120], 'wire': [3, 40, 120], 'crashes': [3, 50, 170],
+           'splits': [3, 50, 170], 'outages': [3, 30, 170], 'versions': [3, 60, 120],
+           'walls': [3, 50, 170]}
   workloads = {'detached': [300, 5000, 10000], 'barriers': [35, 500, 3200],
                'tokens': [20, 300, 1040], 'teams': [40, 400, 1000], 'plans': [300, 6000, 22000]}
   foreach name, ends : mixes + workloads
@@ -21,8 +21,10 @@ if is_variable('pvmsim')
       done = ends[step[0]]
     endforeach
   endforeach
-  test('seeds_repeat', pvmsim, args: ['seeds', '1001', '4', '--twice'], suite: 'sim',
+  test('seeds_repeat', pvmsim, args: ['seeds', '1001', '2', '--twice'], suite: 'sim',
        protocol: 'tap', timeout: 60)
+  test('more_seeds_repeat', pvmsim, args: ['seeds', '1003', '2', '--twice'],
+       suite: ['sim', 'all'], protocol: 'tap', timeout: 60)
   test('most_seeds_repeat', pvmsim, args: ['seeds', '1005', '6', '--twice'],
        suite: ['sim', 'night'], protocol: 'tap')
   # A giver exits while its leave is queued (two), a root of two groups meets one loss (two),

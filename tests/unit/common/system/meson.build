@@ -18,7 +18,7 @@ endif
 # One contract for both folders, so that posix/ is compiled and run in every build.
 posix_args = ['-D_XOPEN_SOURCE=700', '-D_DEFAULT_SOURCE']
 posix_lib = static_library('system_posix', posix_sources, include_directories: src_inc,
-                           c_args: '-D_GNU_SOURCE')
+                           c_args: '-D_GNU_SOURCE', dependencies: o0)
 posix_dep = declare_dependency(link_with: posix_lib, compile_args: '-DIS_POSIX',
                                dependencies: [base_dep, dependency('threads'),
                                               dependency('dl'), o0])

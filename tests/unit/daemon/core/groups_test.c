@@ -661,7 +661,8 @@ static void play(struct drawn *drawn)
 
 static void test_random_machines(void)
 {
-    EQUAL(drawn_play(60, play), 0, "nobody who lives waits for ever, whoever is lost");
+    EQUAL(drawn_play((uint64_t)tap_size(30, 60), play), 0,
+          "nobody who lives waits for ever, whoever is lost");
 }
 
 static size_t waiting_seen(struct fake *fake, struct fake_task *task)

@@ -490,7 +490,7 @@ static void play(struct drawn *drawn)
 
 static void test_random_machines(void)
 {
-    EQUAL(drawn_play(40, play), 0,
+    EQUAL(drawn_play((uint64_t)tap_size(15, 40), play), 0,
           "each request acts once and is answered once, whoever is lost");
 }
 

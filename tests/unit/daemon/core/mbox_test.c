@@ -636,7 +636,7 @@ static int play(uint64_t seed, int steps)
 static void test_model(void)
 {
     int differences = 0;
-    for (uint64_t seed = 1; seed <= 200; seed++)
+    for (uint64_t seed = 1; seed <= (uint64_t)tap_size(50, 200); seed++)
         differences += play(seed, 400);
     EQUAL(differences, 0, "random commands do what the model does, through snapshots too");
 }

@@ -223,7 +223,7 @@ static void tell_with_failures(story_f story, uint64_t allocations, uint64_t str
             run(story, step, nth, 0, &wrong, &steps);
         EQUAL(wrong, 0, "with one allocation failing, in each step of it");
     }
-    for (uint64_t step = 1; step <= whole; step += stride)
+    for (uint64_t step = 1; step <= whole; step += (uint64_t)tap_size(3, 1) * stride)
         run(story, step, 1, 1, &wrong, &steps);
     EQUAL(wrong, 0, "with all of them failing");
 }

@@ -201,14 +201,15 @@ static void all_sizes(void)
 static void larger_than_everything(void)
 {
     const struct setting narrow = {1, 0, 1, 1};
+    const int count = tap_size(2, 3);
     begin(&narrow);
-    for (int i = 0; i < 3; i++) {
+    for (int i = 0; i < count; i++) {
         put(&a, 64 * 1000 * 1000, 1048576);
         settle(&a, &b);
         for (int turns = 0; turns < 10; turns++)
             take_in(&b);
     }
-    EQUAL(b.next, 4, "each comes");
+    EQUAL(b.next, count + 1, "each comes");
     OK(b.is_right, "whole");
     EQUAL(b.endpoint.most_places <= 66, 1, "with room for itself alone");
     end();

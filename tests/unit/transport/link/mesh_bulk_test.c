@@ -133,10 +133,12 @@ int main(void)
     const uint64_t gigabyte = 1000000000;
     const uint64_t share = (uint64_t)tap_size(5, 1); /* of the bytes, in that share of the time */
     const uint64_t bulk = gigabyte / share, bound_ns = 25 * SECOND / share;
-    bulk_case("40 MB/s, good network", bulk, 65507, 4 << 20, 0, 0, 0, bound_ns);
-    bulk_case("40 MB/s, 5 % loss, reordering 64 deep, 64 KiB datagrams", bulk, 65507, 4 << 20,
-              50000, 100000, 0, bound_ns);
-    bulk_case("the same with 16 KiB datagrams", bulk, 16384, 4 << 20, 50000, 100000, 0, bound_ns);
+    const uint64_t part = (uint64_t)tap_size(2, 1); /* likewise, for those far from their bound */
+    bulk_case("40 MB/s, good network", bulk / part, 65507, 4 << 20, 0, 0, 0, bound_ns / part);
+    bulk_case("40 MB/s, 5 % loss, reordering 64 deep, 64 KiB datagrams", bulk / part, 65507,
+              4 << 20, 50000, 100000, 0, bound_ns / part);
+    bulk_case("the same with 16 KiB datagrams", bulk / part, 16384, 4 << 20, 50000, 100000, 0,
+              bound_ns / part);
     bulk_case("the same with a socket buffer of 208 KiB", bulk, 65507, 212992, 50000, 100000, 0,
               bound_ns);
     bulk_case("100 MB, 10 % loss, reordering, repetition", gigabyte / 10, 65507, 4 << 20, 100000,

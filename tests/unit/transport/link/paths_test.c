@@ -49,7 +49,7 @@ static void one_side_moves(void)
 {
     uint64_t worst_ns = 0;
     bool all = true, up = true;
-    for (uint64_t seed = 0; seed < (uint64_t)tap_size(12, 40); seed++) {
+    for (uint64_t seed = 0; seed < (uint64_t)tap_size(6, 40); seed++) {
         start(2, 100 + seed);
         net.loss_ppm = seed % 4 == 3 ? 20000 : 0;
         both_write(FRAMES);
