@@ -58,7 +58,8 @@ def grown(baseline, found):
             any(a > b * (1 + GROWTH_PERCENT / 100) for a, b in zip(found[name], was))}
 
 
-@pytest.mark.parametrize("placement", ["together", "apart", "unbound"])
+@pytest.mark.parametrize("placement", [
+    "together", *(pytest.param(other, marks=pytest.mark.full) for other in ("apart", "unbound"))])
 def test_no_call_has_grown_wherever_the_peer_runs(build, placement):
     if pvmtest.setting("RECORD", 0) and placement == "together":
         renew(build)

@@ -29,7 +29,7 @@ pytestmark = pytest.mark.seconds(10)
 LIMIT_S = 1500
 KEYS = [measure.key for measure in measures.MEASURES]
 REPEATS = r"(?!oldcg@)\w+@(8|\d+slow|\d+far)"
-SAMPLE = pvmtest.size(["netpipe", "psend1", "true", "cg@host"],
+SAMPLE = pvmtest.size(["netpipe", "true"],
                       [key for key in KEYS if not re.fullmatch(REPEATS, key)], KEYS)
 PLAYERS = pvmtest.size(["--with", goals.OURS, goals.FLOOR, "Open MPI"], [])
 NEEDS_NETPIPE = ("netpipe", "across")

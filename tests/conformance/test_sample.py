@@ -5,6 +5,7 @@ from types import SimpleNamespace
 
 from comparing import at, each, part, story
 from planting import CRASH, planted
+from pvmtest import size
 from sides import Outcome
 
 ERROR = "libpvm [t40002]: pvm_send(): Bad parameter\n"
@@ -16,7 +17,7 @@ def runs_anywhere(program):
 
 
 @each([case for number, where in enumerate(["three_hosts", "local_nodes", "far_nodes"], 1)
-       for case in at(where, part(number, 24, runs_anywhere))])
+       for case in at(where, part(number, size(48, 24), runs_anywhere))])
 def test_program(compare, program):
     compare(program)
 

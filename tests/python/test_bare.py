@@ -59,6 +59,7 @@ def test_a_host_with_another_release_gets_this_one(box):
     with open(folder / "pvm/_base/_launch.py", "a") as file:  # as 4.1.0 answers
         file.write("def require_version(version): sys.exit('this is pvm 4.1.0+r5')\n")
     box.env.update(PYTHONPATH=f"{box.tmp}/site", LD_LIBRARY_PATH=str(box.build.lib))
+    box.env.pop("PYTHONDONTWRITEBYTECODE", None)  # as in bare()
     assert "/.cache/pvm/python/" in box.python("""
         import pvm
         with pvm.Executor(1, hosts="node1") as ex:

@@ -33,7 +33,7 @@ def test_programs_agree(box, kind):
     if compare.programs.hosts_of(kind) > 1:
         box.need_own_folders()
     bench = compare.Bench(box, recording=recording_of(kind))
-    for first, end in pvmtest.size([(0, RECORDED // 4)], [(0, RECORDED)],
+    for first, end in pvmtest.size([(0, RECORDED // 8)], [(0, RECORDED)],
                                    [(0, RECORDED), (RECORDED, 400)]):
         failure = next(bench.failures(range(first + kind, end, 4)), None)
         assert not failure, bench.explain(*failure)

@@ -325,7 +325,7 @@ def test_workers_are_replaced_once_although_old_and_new_calls_take_turns():
 
 @pytest.mark.parametrize("kind", [World, MixedWorld])
 def test_each_item_is_answered_once(kind):
-    for number in range(pvmtest.size(100, 3000, 10_000)):
+    for number in range(pvmtest.size(40, 3000, 10_000)):
         try:
             kind(number).run()
         except Exception as error:

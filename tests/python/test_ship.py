@@ -290,7 +290,7 @@ def test_an_image_whose_file_was_changed_is_not_the_environment(box, monkeypatch
 
 
 def test_memory_does_not_grow_with_the_size(box):
-    os.truncate(box.write("tree/zeros", ""), 48 << 20)
+    os.truncate(box.write("tree/zeros", ""), pvmtest.size(16, 48) << 20)
     with open("tree/noise", "wb") as file:
         file.write(os.urandom(8 << 20))
     tracemalloc.start()

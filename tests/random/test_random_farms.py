@@ -370,7 +370,7 @@ def test_the_order_holds_beside_the_last_library_without_causes(ours, network, b
 def test_others_go_on_while_a_link_or_a_neighbour_stands_still(side, network):
     slow_down(network, OTHER_HOSTS[:1])
     play(side, network, HeldFarm,
-         [(seed, order.Scale(bytes=SILENT_BYTES)) for seed in pvmtest.seeds(8, 100, 1000)])
+         [(seed, order.Scale(bytes=SILENT_BYTES)) for seed in pvmtest.seeds(4, 100, 1000)])
 
 
 @pytest.mark.parametrize("hosts, is_ordered", [([1, 0, 0], True), ([1, 2, 0], False)])

@@ -136,7 +136,7 @@ def their_player(original):
 @on_64_bits
 def test_programs_answer_as_recorded_from_the_original(player):
     recorded = RECORDED.read_text().split()
-    for seed in sorted({*range(pvmtest.size(150, BATCH)), *FINDERS}):
+    for seed in sorted({*range(pvmtest.size(50, BATCH)), *FINDERS}):
         assert digest(seed, player) == recorded[seed], f"try PVM_TEST_SEEDS={seed} -k beside"
 
 

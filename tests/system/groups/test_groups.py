@@ -32,8 +32,7 @@ def test_many_members_do_many_barriers(machine):
 
 
 @pytest.mark.parametrize("layout, members", [
-    (ONE, 2), *size([], [(ONE, 7)]), (ONE, 10),
-    *size([], [(EIGHT, 2), (EIGHT, 7)]), (EIGHT, 10)], ids=str)
+    (ONE, 2), *size([], [(ONE, 7), (ONE, 10), (EIGHT, 2), (EIGHT, 7)]), (EIGHT, 10)], ids=str)
 def test_members_settle_barriers_without_the_log_and_agree_on_views(machine, members):
     play(machine, "views", members)
 

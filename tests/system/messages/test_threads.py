@@ -10,6 +10,8 @@ from direct_cases import check
 
 pytestmark = [pytest.mark.newer, pytest.mark.threads, pytest.mark.generic]
 
+ROUNDS = pvmtest.size({"storm": [50], "signals": [20], "leaving": [20]}, {})  # else as in threads.c
+
 
 @pytest.mark.skipif(not shutil.which("readelf"), reason="no readelf")
 def test_library_may_be_loaded_late(vm):
@@ -36,7 +38,7 @@ def test_library_may_be_loaded_late(vm):
     "ends: what a thread leaves active is freed at its end"])
 def test_case(vm, case):
     name = case.split(":")[0]
-    outcome = vm.start().run([vm.build.helpers / "threads", name], 120)
+    outcome = vm.start().run([vm.build.helpers / "threads", name, *ROUNDS.get(name, [])], 120)
     if outcome.out.startswith("skip "):
         pytest.skip(outcome.out[5:].strip())
     check(outcome, {})

@@ -29,7 +29,7 @@ from run_lines import gnu_recording
 
 pytestmark = [pytest.mark.root, pytest.mark.seconds(15)]
 
-SEEDS = [seed for seed in pvmtest.seeds(51, 101, 501) if seed]  # the recording begins with 1
+SEEDS = [seed for seed in pvmtest.seeds(26, 101, 501) if seed]  # the recording begins with 1
 AGREEING_SHARE = 0.8  # of all lines; refusals and warnings must stay the exception
 VARYING = {"Host", "Starttime", "JobRuntime", "Send", "Receive"}  # columns of logs and tables
 MESSAGE = re.compile(r"^pvm run: (.*)", re.M)
