@@ -121,7 +121,8 @@ def test_tool(vm, hosts, name, way):
     compare(vm, hosts, BY_NAME[name], way, sites.drawn(f"{name} {way}"))
 
 
-@pytest.mark.parametrize("name, way", [("coreutils", "attached"), ("program", "detached"),
+@pytest.mark.parametrize("name, way", [("coreutils", "attached"),
+                                       pytest.param("program", "detached", marks=pytest.mark.full),
                                        pytest.param("gzip", "beside", marks=pytest.mark.full)])
 def test_on_a_host_with_all_traits(vm, hosts, name, way):
     compare(vm, hosts, BY_NAME[name], way, sites.TRAITS)

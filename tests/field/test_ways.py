@@ -37,7 +37,7 @@ WAITING = {"np-lost-detach"}
 REFUSED = {("job", "folder"): "job=", ("job", "same_path"): "job="}
 ADVICE = {"folder": "--copy-folder|copy_folder=", "same_path": "--same-path|same_path=",
           "restart": "--restart|restarts=|--retries", "detach": "--detach"}
-CHEAP = {"run-same_path-late", "np-folder-restart", "executor-folder-cluster", "job-folder-cluster"}
+CHEAP = {"run-same_path-late", "np-folder-restart", "job-folder-cluster"}
 
 OUTPUT = "14\n28\n42\n"
 FILES = {f"{who}.{step}": "7" for who in ("own", "child") for step in (1, 2, 3)}

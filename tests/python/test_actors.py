@@ -123,6 +123,7 @@ def test_the_end_does_not_hang_in_silence(box, vm, caplog, monkeypatch):
     assert outcome.status == 1 and "s for Solver.solve()" in outcome.err
 
 
+@pytest.mark.full  # in test_losses.py calls use an actor too
 def test_calls_and_actors_use_an_actor(ex, box):
     def add_all(diary, numbers):
         for number in numbers:

@@ -55,7 +55,7 @@ def test_generated_sessions(box, other, tool):
     if tool:
         need("IPython")
     outcome = box.run([sys.executable, HERE / "generated/sessions.py", "0",
-                       str(pvmtest.size(2, 20, 60)), "node1", other, *tool], 280)
+                       str(pvmtest.size(1, 20, 60)), "node1", other, *tool], 280)
     assert outcome.status == 0, outcome.err
 
 
@@ -192,6 +192,7 @@ def test_a_save_changes_nothing_until_the_program_asks(box):
         "4 False"]
 
 
+@pytest.mark.full  # test_pool.py has the turns of old and new calls
 def test_old_and_new_calls_keep_their_code_and_workers_change_once(box):
     box.write("project/model.py", "import os\ndef f(_): return 1, os.getpid()\n")
     assert box.python(HEAD + """
@@ -213,6 +214,7 @@ def test_old_and_new_calls_keep_their_code_and_workers_change_once(box):
     """) == "({1}, True) ({2}, True)\n({1}, True)\n"
 
 
+@pytest.mark.full  # the next case reads a sent module's file too
 def test_a_module_that_was_sent_is_a_real_file(box, other):
     text = "def f(): return 2\ndef own(): return open(__file__).read()\n"
     beside = "import os\ndef f(): return open(os.path.dirname(__file__) + '/../top').read()\n"

@@ -131,6 +131,7 @@ def pytest_generate_tests(metafunc):
         metafunc.parametrize("seed", range(count))
 
 
+@pytest.mark.full  # the next case draws graphs too
 def test_the_serial_result_or_a_loud_failure(vm, seed):
     def play():
         with (pvm.actor(work.Mixer) as one, pvm.actor(work.Mixer) as two,
@@ -154,7 +155,7 @@ def test_the_serial_result_or_a_loud_failure(vm, seed):
         print(before, now)
 
 
-@pytest.mark.parametrize("kind, count", [("graphs", pvmtest.size(4, 200, 2000)),
+@pytest.mark.parametrize("kind, count", [("graphs", pvmtest.size(2, 200, 2000)),
                                          *[("dask", pvmtest.size(0, 6, 60))] * pvmtest.FULL])
 def test_a_future_has_one_value_and_one_loss_is_survived(vm, kind, count):
     if kind == "dask":

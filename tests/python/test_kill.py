@@ -46,10 +46,11 @@ class Case(NamedTuple):
 
 
 JOB, STORED = dict(job="j", store=None), dict(job="j", store="store")
-SCRIPTED = [Case("worker", {}, 100), Case("host", {}, 100, True), Case("master", {}, 0),
+SCRIPTED = [Case("host", {}, 100, True), Case("master", {}, 0),
             Case("own daemon", {}, 100, True), Case("temporary master", dict(hosts=[]), 100),
             Case("leader's daemon", JOB, 100), Case("client and daemon", JOB, 100),
             *size([], [Case("temporary master", dict(hosts=["local:2"]), 100, True),
+                       Case("worker", {}, 100),  # as test_hosts.py
                        Case("leader", STORED, 100), Case("client", STORED, 0)])]  # as test_job.py
 VARIANTS = {"leader": ["leader", "leader", "leader's daemon"],
             "client": ["client", "client and daemon"]}

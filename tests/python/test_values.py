@@ -90,6 +90,7 @@ def test_a_value_goes_only_where_it_is_needed(vm, travels):
         unread.get()
 
 
+@pytest.mark.full  # test_losses.py keeps results too
 def test_kept_results_are_references(box):
     assert box.python("""
         import dataclasses, numpy, pvm
@@ -290,6 +291,7 @@ def test_values_outlive_their_host_and_the_order_to_drain(vm):
         assert ex.submit(operator.getitem, once, 0).result(60) == 1
 
 
+@pytest.mark.full  # in test_losses.py dask's values stay too
 def test_the_values_of_dask_stay_unless_it_looks_at_them(vm, travels):
     dask, callbacks = need("dask"), need("dask.callbacks")
 

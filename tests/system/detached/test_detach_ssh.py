@@ -182,6 +182,7 @@ def test_a_new_laptop_finds_and_fetches_a_run_and_then_cleans_its_hosts(user):
         assert not list(user.bed.folder.glob("home-*/" + pattern)), (pattern, said)
 
 
+@pytest.mark.full  # the next case resumes by force too
 def test_servers_that_only_the_laptop_connects_are_named_and_resumed_by_force(user):
     user.site.wall("north", HOSTS[::2])
     user.site.wall("south", HOSTS[:2])

@@ -126,8 +126,9 @@ def test_a_job_without_any_of_its_hosts_ends_the_machine_that_it_has_started(vm)
     pvmtest.eventually(vm.daemons, {}, "the daemons")
 
 
-@pytest.mark.parametrize("words", ["check north", "-np 1 -H hosts /bin/true",
-                                   "run -S north true ::: 1", "add north"])
+@pytest.mark.parametrize("words", [
+    "check north", pytest.param("-np 1 -H hosts /bin/true", marks=pytest.mark.full),
+    "run -S north true ::: 1", pytest.param("add north", marks=pytest.mark.full)])
 def test_what_a_login_says_is_shown_while_it_waits(vm, words):
     vm.write("north.env", NOTICE)
     os.mkfifo(vm.tmp / "gate")

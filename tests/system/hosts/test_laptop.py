@@ -130,11 +130,12 @@ def test_each_result_comes_once_after_a_closed_lid(site, kind, servers, words, v
     client.finish()
 
 
+@pytest.mark.full  # test_adding.py replaces a daemon that waits, and run/test_remote.py starts anew
 @pytest.mark.parametrize("kind, walled", [
     pytest.param("run --no-local", SERVERS, id="hosts that waited"),
-    pytest.param("run --no-local", [], id="hosts that went on", marks=pytest.mark.full),
-    pytest.param("run", SERVERS, id="hosts that it needs no more", marks=pytest.mark.full),
-    pytest.param("pool", SERVERS, id="hosts for which the pool waits", marks=pytest.mark.full)])
+    pytest.param("run --no-local", [], id="hosts that went on"),
+    pytest.param("run", SERVERS, id="hosts that it needs no more"),
+    pytest.param("pool", SERVERS, id="hosts for which the pool waits")])
 def test_after_an_outage_no_old_daemon_stays_on(site, kind, walled):
     for host in walled:
         site.run(host, "nft", WALL.replace("ct state established", "tcp dport 22"))

@@ -153,6 +153,7 @@ def test_pvm_run_with_a_hostfile_brings_the_file_of_each_job_back(user):
     user.bed.await_empty(*NUMBERS)
 
 
+@pytest.mark.full  # python/test_bare.py has hosts without PVM that cost less
 def test_the_executor_of_python_takes_its_hosts(build, user):
     # Without bytecode each process on a server would compile the package that has travelled.
     python = ["env", "-u", "PYTHONDONTWRITEBYTECODE", f"PYTHONPATH={build.folder}/python",

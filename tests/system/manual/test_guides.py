@@ -23,10 +23,10 @@ PAGES = ["README.md", "python/README.md", "docs/reference/pvm_fortran.3.md#EXAMP
          "docs/reference/pvm_state.3.md#EXAMPLES",
          *("docs/" + path.name for path in sorted(SOURCE.glob("docs/*.md"))
            if path.name not in ELSEWHERE)]
-# `make check` has python/README.md, the tutorial's program in hosts/test_separate_hosts.py, and
-# replacements in pvm_fortran(3).
+# `make check` has python/README.md, programs in README.md, replacements in pvm_fortran(3), and the
+# commands of the other pages in system/run and console/test_diagnosis.py.
 DEAR = ["docs/python.md", "docs/reference/pvm-python.7.md#EXAMPLES", "docs/replacements.md",
-        "docs/tutorial.md"]
+        "docs/tutorial.md", "docs/run.md", "docs/troubleshooting.md"]
 HOSTS = ["north", "south", "east", "west"]
 NO_OWN_DISKS = "" if fakessh.has_namespaces() else "the kernel allows no namespaces here"
 SSH = """#!/bin/sh

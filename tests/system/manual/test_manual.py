@@ -3,8 +3,9 @@
 
 Every form of a synopsis and every listed option, keyword and command is run from an installation,
 and must succeed. Each has a virtual machine of its own, but in `make check` those of SHARING take
-turns in one. An argument such as `Ar file` gets its value from VALUES. Options, commands and
-variables found in the source must be on a page.
+turns in one, and only the shortest and the longest spelling of a form run. An argument such as
+`Ar file` gets its value from VALUES. Options, commands and variables found in the source must be on
+a page.
 """
 import pathlib
 import re
@@ -114,16 +115,22 @@ def template_of(form):
 
 
 def command_lines():
-    """{command line: its form}."""
-    lines = {}
+    """{command line: its form}, and the lines that are the shortest or longest of a form."""
+    lines, outer = {}, set()
     for form in (form for page in PAGES for form in manual_forms.forms_of(page)):
         template, tokens = template_of(form)
-        for spelling in manual_forms.spellings(tokens):
+        spellings = manual_forms.spellings(tokens)
+        for spelling in spellings:
             line = (template % spelling).strip()
             for pattern, replacement in SPECIAL:
                 line = re.sub(pattern, replacement, line)
             lines.setdefault(line, form)
-    return lines
+            if spelling in (spellings[0], spellings[-1]):
+                outer.add(line)
+    return lines, outer
+
+
+LINES, OUTER_LINES = command_lines()
 
 
 class Stage(pvmtest.Machine):
@@ -231,8 +238,10 @@ def common_stage(build, prefix):
         yield stage
 
 
-@pytest.mark.parametrize("line, form", [pytest.param(line, form, id=f"{form.page}: {line}")
-                                        for line, form in command_lines().items()])
+@pytest.mark.parametrize("line, form", [
+    pytest.param(line, form, id=f"{form.page}: {line}",
+                 marks=[pytest.mark.full] * (line not in OUTER_LINES))
+    for line, form in LINES.items()])
 def test_a_form_succeeds(request, prefix, line, form):
     if form.page == "aimk.1" and not (prefix / "bin/aimk").exists():
         pytest.skip("built with -Dclassic=false")

@@ -234,6 +234,7 @@ def test_the_accessibility_tree_tells_the_state_of_each_task(web, page):
     pvmtest.wait_until(lambda: not untold(), "all states", step_s=0.3)
 
 
+@pytest.mark.full  # test_server.py has what pvmweb keeps of a failed task
 def test_output_of_a_failed_task_outlives_host_machine_and_pvmweb(web, page):
     web.add("local")
     host = web.host_names()[1]
