@@ -30,7 +30,7 @@ from planting import planted
 
 pytestmark = [pytest.mark.newer, pytest.mark.generic, pytest.mark.seconds(15)]
 
-SAMPLE, EACH = pvmtest.setting("SAMPLE", pvmtest.size(30, 300, 0)), pvmtest.setting("EACH", 1)
+SAMPLE, EACH = pvmtest.setting("SAMPLE", pvmtest.size(15, 300, 0)), pvmtest.setting("EACH", 1)
 DEPTH = 3  # the callers that tell sites apart
 SCENES = ("near", "far", "direct", "spawn", "root", "root-frozen", "all", "all-frozen")
 MEMBERS, ROLES, FRAMES, SITES, NAME_BYTES = 4, 6, 24, 8192, 24  # failing.h

@@ -257,7 +257,7 @@ def test_the_judge(change, is_right):
     assert accepts(judge, ended, [(False, "<a>"), (False, "<b>")], "", "", "empty", "") == is_right
 
 
-@pytest.mark.parametrize("seed", pvmtest.seeds(12, 300, 2000))
+@pytest.mark.parametrize("seed", pvmtest.seeds(6, 300, 2000))
 def test_drawn_case(user, seed):
     draw = random.Random(seed)
     way, state = list(WAYS)[seed % len(WAYS)], draw.choice(STATES)

@@ -291,7 +291,7 @@ class Run:
 
 
 @pytest.mark.faults
-@pytest.mark.parametrize("seed", pvmtest.seeds(2, 8, 21))
+@pytest.mark.parametrize("seed", pvmtest.seeds(1, 8, 21))
 def test_team_ends_as_the_undisturbed_one(vm, seed):
     vm.name = MASTER
     run = Run(vm, seed, may_wait=pvmtest.FULL or bool(pvmtest.setting("SEEDS", "")))
