@@ -4,6 +4,7 @@ import json
 import os
 import resource
 import shutil
+import signal
 
 import pytest
 
@@ -163,6 +164,30 @@ def test_output_beyond_the_window_is_whole_and_single_after_a_change_of_controll
     kill_controller(desk, "s")
     half = "".join("%d\n" % n for n in range(1, 400001))
     desk.sh("pvm runs s wait; pvm runs s fetch", half + "a\n" + half)
+
+
+def test_a_slow_standby_gets_the_run_and_one_that_hangs_is_passed_over(desk):
+    def stop_standby_and_kill_controller():
+        controller, standby = places(desk, "s")
+        pids = with_role(desk, *ROLES)
+        os.kill(pids[standby], signal.SIGSTOP)
+        pvmtest.end_pid(pids[controller])
+        pvmtest.await_end(pids[controller])
+        return standby, pids[standby]
+
+    desk.sh(THREE + "--no-local -j1 ./mark ::: a b")
+    desk.wait_for("a.on", "b.on")
+    host, slow = stop_standby_and_kill_controller()
+    pause = desk.begin("env PVM_PATIENCE=1 pvm runs s pause")
+    assert b"waiting for an answer about s" in pause.stderr.readline()
+    os.kill(slow, signal.SIGCONT)
+    assert pause.wait() == 0 and places(desk, "s")[0] == host
+    _, hung = stop_standby_and_kill_controller()
+    desk.sh("PVM_DEAD_AFTER=0.5 pvm runs s resume")
+    pvmtest.end_pid(hung)
+    desk.go()
+    desk.sh("pvm runs s wait && pvm runs s remove --force")
+    assert sorted(lines(desk, "starts")) == ["a", "b"]
 
 
 def test_pause_cancel_retry_and_add_outlast_the_controller_that_took_them(desk):

@@ -4,13 +4,16 @@
 
 #include "publish/host_table.h"
 
+#include "run/protocol/leader_lock.h"
 #include "run/protocol/machine.h"
+#include "run/util/system.h"
+#include "settings/settings.h"
 #include "wire/holders.h"
 
 #include <inttypes.h>
 #include <pvm3.h>
 
-enum { BOX_BYTES = 32 + LOCATOR_NAME_BYTES };
+enum { BOX_BYTES = 32 + LOCATOR_NAME_BYTES, STANDBY_DEAD_AFTERS = 3 };
 
 void live_run_list(struct strbuf *names)
 {
@@ -144,6 +147,31 @@ int live_run_spawn(const struct locator *locator, const char *role, const char *
     const int status = pvm_spawn(WORKER_PROGRAM, argv, PvmTaskHost | PvmMppFront, (char *)host, 1,
                                  &tid);
     return status < 0 ? status : tid;
+}
+
+uint64_t live_run_patience_us(void)
+{
+    return (uint64_t)(settings_get(SETTING_PVM_DEAD_AFTER).number * STANDBY_DEAD_AFTERS * US_PER_S);
+}
+
+static char *standbys_of(const struct locator *locator, char entry[ENTRY_BYTES])
+{
+    str_format(entry, ENTRY_BYTES, "pvm.run.%016" PRIx64 ".standbys", locator->id);
+    return entry;
+}
+
+void live_run_add_standby(const struct locator *locator)
+{
+    char entry[ENTRY_BYTES];
+    pvm_putinfo(standbys_of(locator, entry), pvm_initsend(PvmDataDefault), PvmMboxMultiInstance);
+}
+
+bool live_run_awaits_standby(const struct locator *locator, uint64_t lost_us)
+{
+    char entry[ENTRY_BYTES];
+    const int *standbys;
+    return now_us() < lost_us + live_run_patience_us() &&
+           leader_lock_owners(standbys_of(locator, entry), &standbys) > 0;
 }
 
 bool live_run_revive(const struct locator *locator)

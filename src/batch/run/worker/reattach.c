@@ -43,9 +43,15 @@ void reattach_retain(struct reattach *reattach, const struct strbuf *batch)
 }
 
 /* The workers look at different times, so that few of them start a controller. */
-void reattach_await(struct reattach *reattach)
+static void plan_look(struct reattach *reattach)
 {
     reattach->look_us = now_us() + LOOK_US / 2 + rand_u64() % LOOK_US;
+}
+
+void reattach_await(struct reattach *reattach)
+{
+    reattach->lost_us = now_us();
+    plan_look(reattach);
 }
 
 bool reattach_look(struct reattach *reattach)
@@ -54,10 +60,11 @@ bool reattach_look(struct reattach *reattach)
     struct locator locator;
     if (!live_run_get(reattach->locator.name, reattach->locator.id, &locator))
         return false;
-    if (leader_lock_holder(live_run_lock(&locator, entry)) == 0)
+    if (leader_lock_holder(live_run_lock(&locator, entry)) == 0 &&
+        !live_run_awaits_standby(&locator, reattach->lost_us))
         live_run_revive(&locator);
     locator_fini(&locator);
-    reattach_await(reattach);
+    plan_look(reattach);
     return true;
 }
 

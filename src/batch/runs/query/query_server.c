@@ -219,6 +219,7 @@ static void add_lost_holders(const struct query_server *server)
 static bool find_controller(struct query_server *server)
 {
     char leader_lock[ENTRY_BYTES];
+    const uint64_t lost_us = now_us();
     live_run_lock(&server->locator, leader_lock);
     for (int pauses = 1; pauses < PAUSES_A_REVIVAL * REVIVALS_MAX; pauses++) {
         const int holder = leader_lock_holder(leader_lock);
@@ -227,9 +228,14 @@ static bool find_controller(struct query_server *server)
             return pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &server->controller) == 0;
         }
         server->is_live = holder == 0 && reload_locator(server);
-        if (!server->is_live ||
-            (pauses % PAUSES_A_REVIVAL == 0 && !live_run_revive(&server->locator)))
+        if (!server->is_live)
             return false;
+        if (pauses % PAUSES_A_REVIVAL == 0) {
+            if (live_run_awaits_standby(&server->locator, lost_us))
+                pauses = 0;
+            else if (!live_run_revive(&server->locator))
+                return false;
+        }
         poll(NULL, 0, PAUSE_MS);
     }
     return false;

@@ -64,6 +64,7 @@ static int stand_by(struct primary *primary, int controller, struct strbuf *erro
     struct strbuf request = {0};
     uint64_t save_us = 0;
     int tag = TAG_BATCH, message;
+    live_run_add_standby(&primary->locator);
     pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &controller);
     while (tag == TAG_BATCH && error->length == 0) {
         text_cut(&request, 0);
