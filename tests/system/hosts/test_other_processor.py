@@ -17,6 +17,7 @@ PACKAGES = "dash", "bash", "coreutils", "libc-bin", "python3"
 BINFMT = "/proc/sys/fs/binfmt_misc"
 MOUNT = f"mount -t binfmt_misc none {BINFMT}"
 QUICKLY = "-Doptimization=0"
+EMULATED_LIMIT_S = 600  # the emulated Python compiles each module that it imports
 THERE = "-S pi --no-local"
 # The advised command must give char the sign that it has here.
 CODE = """
@@ -135,7 +136,7 @@ def test_the_refusal_names_the_command_after_which_jobs_and_calls_run(vm, pi):
     line = f"pvm run {THERE} uname ::: -m"
     vm.sh(remedy_in(vm.sh(line, status=255).err), cwd=vm.build.source)
     vm.sh(line, "aarch64\n")
-    assert vm.python(POOL).out == "aarch64\n"
+    assert vm.python(POOL, limit_s=EMULATED_LIMIT_S).out == "aarch64\n"
 
 
 def test_an_installation_on_the_host_serves_too_and_python_names_what_it_lacks(vm, pi):
@@ -143,7 +144,7 @@ def test_an_installation_on_the_host_serves_too_and_python_names_what_it_lacks(v
     vm.sh(line, status=255, err="install pvm in ~/.local there")
     vm.sh(f"cp -a $BUILD/agents/build/stage {pi.home}/.local && {line}", "aarch64\n")
     vm.sh(remedy_in(vm.python(POOL, status=1).err), cwd=vm.build.source)
-    assert vm.python(POOL).out == "aarch64\n"
+    assert vm.python(POOL, limit_s=EMULATED_LIMIT_S).out == "aarch64\n"
 
 
 def test_the_host_is_left_out_until_its_build_is_new_enough(vm, joined):
