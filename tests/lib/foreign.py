@@ -3,6 +3,7 @@
 Build.cache(), so the next run is incremental."""
 import fcntl
 import json
+import os
 import subprocess
 
 from pvmtest import Failure, size
@@ -23,6 +24,8 @@ LONG = {"core_mailbox", "core_memory", "detect_crowd", "link_mesh_bulk", "link_m
 SLOW = {"client_queue", "client_seq", "core_groups", "core_mbox", "link_far", "link_mesh",
         "shm_corrupt", "shm_memory"}
 LEFT_OUT = size(LONG | SLOW, LONG | SLOW, LONG)
+# Further seeds find no further fault of a processor, and client_chain's take ten minutes there.
+AT_FULL_SIZE = size("0", "0", "1")
 
 
 class Foreign:
@@ -76,7 +79,8 @@ class Foreign:
         self.make(list(tests.values()))
         done = subprocess.run(["meson", "test", "-C", str(self.tree), "--no-rebuild", "-t",
                                str(PATIENCE), "--print-errorlogs"] + list(tests), text=True,
-                              capture_output=True, check=False, timeout=TEST_LIMIT_S)
+                              capture_output=True, check=False, timeout=TEST_LIMIT_S,
+                              env=dict(os.environ, PVM_TEST_FULL=AT_FULL_SIZE))
         if done.returncode != 0:
             raise Failure(done.stdout[-3000:] + done.stderr[-500:])
 
