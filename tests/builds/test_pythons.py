@@ -57,6 +57,19 @@ def newest(package):
     return f"{package}={version[1]}"
 
 
+def with_libraries(python):
+    """|python| and those of LIBRARIES that are built for it. A new Python lacks some for months."""
+    def is_built(library):
+        return not subprocess.call(["micromamba", "create", "--dry-run", "-qy", "-n", "trial",
+                                    "--override-channels", "-c", "conda-forge", python, library],
+                                   stdin=subprocess.DEVNULL)
+
+    built = list(filter(is_built, LIBRARIES))
+    for library in sorted({*LIBRARIES} - {*built}):
+        warnings.warn(f"conda-forge has no {library} for {python}, so its cases are skipped")
+    return [python, *built]
+
+
 def users_of_the_package():
     """The titles of the tests that use it themselves, or through a module beside them."""
     for path in sorted(path for suite in SUITES
@@ -123,7 +136,7 @@ def pythons(build):
     old, new, free = (Python(build, name) for name in CASES)
     for python, requirements, tag in (
             (old, lambda: ["python=3.11", *LIBRARIES], r"cp311-abi3"),
-            (new, lambda: [newest("python"), *LIBRARIES], r"cp311-abi3"),
+            (new, lambda: with_libraries(newest("python")), r"cp311-abi3"),
             (free, lambda: [newest("python-freethreading")], r"cp(3\d+)-cp\1t")):
         python.create(requirements)
         assert re.fullmatch(tag, python.build_wheel())
