@@ -152,8 +152,9 @@ static bool ends_with_hostfile(const char *hostfile, char **words)
 /* True if ::: has a meaning among the |words| of |command|, as in `runs NAME add ::: 1`. */
 static bool reads_inputs(const struct command *command, char **words)
 {
-    if (command->function == command_runs)
-        return words[1] && words[2] && str_equal(words[2], "add");
+    for (; command->function == command_runs && *words; words++)
+        if (str_equal(*words, "add"))
+            return true;
     return command_is_helper(command) || command->function == command_complete;
 }
 

@@ -377,8 +377,11 @@ def test_a_module_that_only_other_hosts_lack_gets_one_remedy(user):
     status, _, said = user.run_in(folder, f"pvm -np 3 {python} 'import rows'")
     assert status == 1 and said.count(remedy) == 1, said
     assert user.run_in(folder, f"pvm -np 3 --copy-folder {python} 'import rows'")[0] == 0
-    status, _, said = user.run_in(folder, f"pvm -np 1 {python} 'import absent'")
-    assert status == 1 and remedy not in said, said
+    said = user.run_in(folder, f"pvm -np 3 --copy-folder {python} 'import absent'")[2]
+    assert "install the missing one" in said and remedy not in said, said
+    said = user.run_in(folder, f"pvm -np 1 {python} 'import absent'; pvm -np 3 sh -c "
+                               "'printf \"ModuleNotFoundError\\nOSError\" >&2; exit 1'")[2]
+    assert "OSError" in said and "install the missing one" not in said, said
 
 
 def test_a_library_that_is_linked_by_its_path_travels(user):

@@ -21,6 +21,7 @@
 #include "runs/journal/registry.h"
 #include "runs/journal/spec.h"
 #include "runs/journal/stage.h"
+#include "settings/settings.h"
 #include "system/file.h"
 #include "system/rand.h"
 
@@ -35,6 +36,7 @@ enum {
     DISK_US = US_PER_S,       /* between attempts to write to a full one */
     SAVE_US = 10 * US_PER_S,  /* the locator's file is this fresh */
     LINGER_US = US_PER_S,     /* the end waits for a user who has read so lately */
+    STANDBY_DEAD_AFTERS = 3,  /* then it is taken to hang */
     LAG_BYTES_MAX = 16 << 20, /* that are not safe, while jobs start */
     DISMISS_PAUSE_MS = 20
 };
@@ -592,14 +594,16 @@ void primary_begin(struct primary *primary)
 {
     static const struct leader_effects effects = {start_task, kill_standby, name_holders,
                                                   answer_append};
+    const double dead_after_s = settings_get(SETTING_PVM_DEAD_AFTER).number;
     struct store *store = &primary->store;
     struct wr term = {0};
     char note[2 * PATH_BYTES], entry[ENTRY_BYTES];
     primary->tid = pvm_mytid();
-    primary->leader = (struct leader){.effects = &effects,
-                                      .context = primary,
-                                      .burden = locator_burden(&primary->locator, primary->host),
-                                      .patience_us = live_run_patience_us()};
+    primary->leader = (struct leader){
+        .effects = &effects,
+        .context = primary,
+        .burden = locator_burden(&primary->locator, primary->host),
+        .patience_us = (uint64_t)(dead_after_s * STANDBY_DEAD_AFTERS * US_PER_S)};
     primary->staged_length = JOURNAL_HEADER_BYTES;
     primary->read_us = now_us();
     primary->locator.end = PREDECESSOR_WORKS;

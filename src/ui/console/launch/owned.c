@@ -111,6 +111,14 @@ static const char *label_of(const struct owned *owned, const struct owned_task *
     return label;
 }
 
+/* A script may report a missing module that it does not need, and fail later for another reason. */
+static void note_last_error(struct owned_task *task, const char *text)
+{
+    const size_t length = strlen("ModuleNotFound");
+    for (const char *at = text; (at = strstr(at, "Error")); at++)
+        task->lacks_module = at >= text + length && str_has_prefix(at - length, "ModuleNotFound");
+}
+
 static void got_output(struct owned *owned, struct owned_task *task, int length)
 {
     static char bytes[OWNER_PIECE_BYTES + 1];
@@ -124,7 +132,8 @@ static void got_output(struct owned *owned, struct owned_task *task, int length)
     const int stream = is_error ? 1 : 0;
     struct held *held = &task->held[stream];
     bytes[length] = '\0';
-    task->lacks_module |= is_error && strstr(bytes, "ModuleNotFoundError");
+    if (is_error)
+        note_last_error(task, bytes);
     await_task(owned, task);
     lines_add(&owned->lines[stream], held, label_of(owned, task, label), bytes, (size_t)length);
     const bool may_be_cut = owned->launch->saver && !is_error && !owned->lines[0].is_terminal;
@@ -294,9 +303,10 @@ static void explain_missing_module(struct owned *owned, const struct owned_task 
         pvm_tidtohost(task->tid) == pvm_tidtohost(pvm_mytid()))
         return;
     owned->has_told_module = true;
-    out_explain("Python's modules do not travel with this command. Install the missing package on "
-                "each host, or give --copy-folder for a module of this folder. In a script, "
-                "pvm.spawn() sends both the package pvm and your own modules");
+    out_explain(
+        "Python's packages do not travel with this command; install the missing one on "
+        "each host%s. In a script, pvm.spawn() sends the package pvm and your own modules",
+        owned->launch->copies_folder ? "" : ", or give --copy-folder for a module of this folder");
 }
 
 static void note_failure(struct owned *owned, const struct owned_task *task)

@@ -26,7 +26,7 @@ struct owned_task {
     bool is_replaced;  /* or stopped; so its end, which is still to come, does not count */
     bool has_ended;
     bool is_cut;       /* by Slurm */
-    bool lacks_module; /* of Python, as its error output says */
+    bool lacks_module; /* of Python, as its last error says */
     int has_left;      /* by pvm_exit() */
     int how;
     char *node; /* NULL = it runs on its host */
