@@ -5,6 +5,7 @@ import os
 import resource
 import shutil
 import signal
+import time
 
 import pytest
 
@@ -178,12 +179,13 @@ def test_a_slow_standby_gets_the_run_and_one_that_hangs_is_passed_over(desk):
     desk.sh(THREE + "--no-local -j1 ./mark ::: a b")
     desk.wait_for("a.on", "b.on")
     host, slow = stop_standby_and_kill_controller()
-    pause = desk.begin("env PVM_PATIENCE=1 pvm runs s pause")
-    assert b"waiting for an answer about s" in pause.stderr.readline()
+    pause = desk.begin("pvm runs s pause")
+    time.sleep(2)  # the fault: without a standby, they revive the run after a second
     os.kill(slow, signal.SIGCONT)
     assert pause.wait() == 0 and places(desk, "s")[0] == host
     _, hung = stop_standby_and_kill_controller()
-    desk.sh("PVM_DEAD_AFTER=0.5 pvm runs s resume")
+    desk.sh("PVM_PATIENCE=1000 timeout -s INT 0.5 pvm runs s wait", status=124)  # frees its pipes
+    desk.sh("PVM_PATIENCE=1 pvm runs s resume")
     pvmtest.end_pid(hung)
     desk.go()
     desk.sh("pvm runs s wait && pvm runs s remove --force")
@@ -194,7 +196,7 @@ def test_pause_cancel_retry_and_add_outlast_the_controller_that_took_them(desk):
     desk.sh(THREE + "--no-local -j1 --log log ./mark ::: a b c d")
     desk.wait_for("a.on", "b.on")
     assert ":::" not in desk.sh("pvm runs s pause && pvm runs s cancel 1 4 && "
-                                "pvm runs s add ::: e").err
+                                "pvm runs s --json add ::: e").err
     kill_controller(desk, "s")
     pvmtest.wait_until(lambda: len(lines(desk, "log")) == 3, "the cancelled jobs fail")
     kill_controller(desk, "s")

@@ -13,7 +13,7 @@
 #include <inttypes.h>
 #include <pvm3.h>
 
-enum { BOX_BYTES = 32 + LOCATOR_NAME_BYTES, STANDBY_DEAD_AFTERS = 3 };
+enum { BOX_BYTES = 32 + LOCATOR_NAME_BYTES, STANDBY_DOUBLINGS_MAX = 6 };
 
 void live_run_list(struct strbuf *names)
 {
@@ -149,11 +149,6 @@ int live_run_spawn(const struct locator *locator, const char *role, const char *
     return status < 0 ? status : tid;
 }
 
-uint64_t live_run_patience_us(void)
-{
-    return (uint64_t)(settings_get(SETTING_PVM_DEAD_AFTER).number * STANDBY_DEAD_AFTERS * US_PER_S);
-}
-
 static char *standbys_of(const struct locator *locator, char entry[ENTRY_BYTES])
 {
     str_format(entry, ENTRY_BYTES, "pvm.run.%016" PRIx64 ".standbys", locator->id);
@@ -170,7 +165,9 @@ bool live_run_awaits_standby(const struct locator *locator, uint64_t lost_us)
 {
     char entry[ENTRY_BYTES];
     const int *standbys;
-    return now_us() < lost_us + live_run_patience_us() &&
+    const uint64_t patience = (uint64_t)settings_number_or(SETTING_PVM_PATIENCE, 1);
+    const uint64_t wait_s = patience << MIN_OF(locator->term, (uint64_t)STANDBY_DOUBLINGS_MAX);
+    return now_us() < lost_us + wait_s * US_PER_S &&
            leader_lock_owners(standbys_of(locator, entry), &standbys) > 0;
 }
 

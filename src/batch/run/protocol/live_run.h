@@ -46,13 +46,12 @@ bool live_run_own_host(char name[LOCATOR_HOST_BYTES]);
 /* Starts pvm-run in |role| on |host|, with a last |word|. Its tid, or a PVM error. */
 int live_run_spawn(const struct locator *locator, const char *role, const char *host,
                    const char *word);
-/* A standby that does nothing for this time is taken to hang. */
-uint64_t live_run_patience_us(void);
 /* Tells live_run_awaits_standby() of the calling standby, until that task ends. */
 void live_run_add_standby(const struct locator *locator);
 /* True while a standby lives, and may yet take the place of a controller that the caller has missed
  * since |lost_us|. Nobody must revive the run then: on the old host a new controller would be
- * quicker than a slow standby, and would hand over to the next one, again and again. */
+ * quicker than a slow standby, and would hand over to the next one, again and again. The wait
+ * doubles with each term, so that it is short for a standby that hangs. */
 bool live_run_awaits_standby(const struct locator *locator, uint64_t lost_us);
 /* Starts a controller on each holder. False if none is in the virtual machine. */
 bool live_run_revive(const struct locator *locator);

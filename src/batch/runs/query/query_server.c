@@ -37,6 +37,7 @@ struct query_server {
     struct locator locator;
     bool is_live; /* the locator is in the machine of which we are a task */
     int controller;
+    int user_fd;        /* of the channel */
     struct store store; /* without |is_live|: the best journal of this computer, if it is open */
 };
 
@@ -215,7 +216,7 @@ static void add_lost_holders(const struct query_server *server)
     options_fini(&options);
 }
 
-/* False if the locator has gone, or if no controller starts. */
+/* False if the locator or the user has gone, or if no controller starts. */
 static bool find_controller(struct query_server *server)
 {
     char leader_lock[ENTRY_BYTES];
@@ -236,7 +237,8 @@ static bool find_controller(struct query_server *server)
             else if (!live_run_revive(&server->locator))
                 return false;
         }
-        poll(NULL, 0, PAUSE_MS);
+        if (poll(&(struct pollfd){server->user_fd, 0, 0}, 1, PAUSE_MS) > 0)
+            return false;
     }
     return false;
 }
@@ -479,6 +481,7 @@ void query_server_main(struct channel *channel, void *context)
     struct strbuf answer = {0};
     bool has_user = true;
     server.store.fd = -1;
+    server.user_fd = channel->fd;
     server.query = *(const struct query *)context;
     signal_ignore(SIGTERM); /* the machine may halt under us */
     pvmsettaskname(WORKER_PROGRAM);
