@@ -21,12 +21,14 @@ if ! command -v "$triple-gcc" >/dev/null; then
 fi
 [ -e "$root/complete" ] || echo "fetching libuv, OpenSSL, libedit and Python's headers for $arch"
 tools/sysroot.sh $arch "$dir" libuv1-dev libssl-dev libedit-dev libpython3-dev
-# The C library is the cross compiler's. Debian's scripts for the linker have absolute paths.
+# The C library is the cross compiler's, and so are its headers, since the root's may be newer.
+# Debian's scripts for the linker have absolute paths.
 rm -f "$root/usr/lib/$triple"/lib[cm].so "$root/usr/lib/$triple"/lib[cm].a
 
 [ -e "$build/build.ninja" ] || cat >"$dir/cross.ini" <<END
 [built-in options]
-c_args = ['-isystem$root/usr/include', '-idirafter$root/usr/include/$triple']
+c_args = ['-isystem/usr/$triple/include', '-isystem$root/usr/include',
+          '-idirafter$root/usr/include/$triple']
 [binaries]
 c = [$(! command -v ccache >/dev/null || echo "'ccache',") '$triple-gcc']
 ar = '$triple-ar'
