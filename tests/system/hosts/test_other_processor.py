@@ -5,6 +5,7 @@ import os
 import re
 import shutil
 import subprocess
+import sys
 
 import pytest
 
@@ -85,6 +86,8 @@ def run_or_skip(*command):
 def root(build):
     if os.uname().machine != "x86_64" or not shutil.which("qemu-aarch64-static"):
         pytest.skip("needs qemu-user-static on x86_64")
+    if sys.base_prefix != "/usr":
+        pytest.skip("the host has Debian's Python, so the client needs it too")
     if subprocess.call([*fakessh.in_namespaces("m", MOUNT), "true"]):
         pytest.skip("a namespace has emulators of its own since Linux 6.7")
     run_or_skip("env", f"MESON_OPTIONS={QUICKLY}", build.source / "tools/agents.sh",
