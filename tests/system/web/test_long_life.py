@@ -148,7 +148,7 @@ def await_rest(vm):
 @contextlib.contextmanager
 def traced(vm, path):
     """Lists the calls of all commands, of the daemons, and of whatever these start."""
-    strace = ["strace", "-f", "-A", "-o", str(path), "-e", "trace=!" + TIMED_CALLS]
+    strace = ["strace", "-fy", "-A", "-o", str(path), "-e", "trace=!" + TIMED_CALLS]
     daemons = vm.daemons().values()
     tracer = vm.popen([*strace, *(f"-p{pid}" for pid in daemons)])
     for _ in daemons:
@@ -166,7 +166,8 @@ def count_calls(vm, kind, number):
     await_rest(vm)
     with traced(vm, path):
         kind(vm, number)
-    count = len(re.findall(rb"(?m)^\d+ +\w+\(", path.read_bytes()))
+    # A search in /proc meets the processes of all other tests too.
+    count = len(re.findall(rb"(?m)^\d+ +\w+\((?!.*/proc[/>])", path.read_bytes()))
     path.unlink()
     assert count > 100
     return count
