@@ -39,6 +39,9 @@ if is_variable('pvmsim')
     test('seed_walls_' + seed, pvmsim, args: ['seeds', seed, '1', '--scenario', 'walls'],
          suite: 'sim', protocol: 'tap')
   endforeach
+  # The notice of a killed task overtakes a fragment of its first multicast.
+  test('seed_outages_20', pvmsim, args: ['seeds', '20', '1', '--scenario', 'outages'],
+       suite: 'sim', protocol: 'tap')
   test('pytest', python, args: pytest + meson.current_source_dir(), suite: 'sim',
        env: test_env, timeout: 1800, depends: pvmsim)
 endif

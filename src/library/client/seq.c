@@ -504,14 +504,16 @@ static void peer_begin(struct client *client, struct peer *peer)
     peer->is_over = peer->has_ended = peer->was_told = peer->may_lack = false;
 }
 
-/* Returns the record of a sender. Its message shows that its host is alive. */
-static struct peer *sender_get(struct client *client, int tid, uint64_t sequence)
+/* Returns the record of a sender. Its message shows that its host is alive. |is_start| is true for
+ * the beginning of sequence 1. A later fragment may be that of a multicast, which the notice of
+ * its killed sender has overtaken. */
+static struct peer *sender_get(struct client *client, int tid, bool is_start)
 {
     struct peer *peer = peer_get(client, tid);
     if (!peer)
         return NULL;
     peer->looked_ns = 0;
-    if (peer->is_over && sequence == 1)
+    if (peer->is_over && is_start)
         peer_begin(client, peer);
     if (client->lost_hosts.count > 0)
         map_remove(&client->lost_hosts, (uint32_t)tid & TID_HOST);
@@ -529,7 +531,8 @@ static void read_direct_first(struct client *client, const struct peer *peer, in
 
 static int input_data(struct client *client, const struct frame *frame)
 {
-    struct peer *peer = sender_get(client, (int)frame->source, frame->sequence);
+    const bool is_start = frame->sequence == 1 && (frame->flags & FRAME_FIRST);
+    struct peer *peer = sender_get(client, (int)frame->source, is_start);
     if (!peer)
         return CLIENT_PvmNoMem;
     if (frame->flags & FRAME_FIRST)
@@ -578,7 +581,7 @@ static bool replaces(const struct msg_desc *desc, const struct msg *pending)
 
 int client_input_desc(struct client *client, int source, const struct msg_desc *desc)
 {
-    struct peer *peer = sender_get(client, source, desc->sequence);
+    struct peer *peer = sender_get(client, source, desc->sequence == 1);
     if (!peer)
         return CLIENT_PvmNoMem;
     if (desc->length > MSG_BODY_BYTES_MAX || (desc->encoding == ENCODING_REST && !desc->other_tid))
