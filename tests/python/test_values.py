@@ -167,11 +167,14 @@ def test_a_host_gets_a_branch_of_a_tree_but_only_one_link_of_a_chain(vm):
         leaves += [ex.submit(work.noted_block, number) for number in range(1, 8)]
         ex.submit(work.note, "other", 0)
         total = ex.submit(len, join(ex, leaves))
-        del leaves
         ex._loop.wait_until(lambda: True)
+        reader = leaves[0].last_reader()
+        del leaves
         await_start(f"{name} first", f"{name} held")
         vm.write(f"{name} go", "")
-        wait_until(lambda: os.path.exists(f"{name} slow"), "the first leaf is made")
+        wait_until(lambda: os.path.exists(f"{name} slow") and reader.has_hurried,
+                   "the first leaf is made, and its reader knows")
+        ex._loop.wait_until(lambda: True)
         vm.write(f"{name} fast", "")
         assert total.result(60) == 300_000
         vm.write(f"{name} end", "")
