@@ -258,7 +258,7 @@ MUTANTS = [
     Mutant("entries that contradict the leader's are kept", "src/daemon/log/accept.c",
            "    if (entry_term(log, entry->index) == entry->term)\n        return 0;",
            "    if (entry->index <= log_last_index(log))\n        return 0;", "splits",
-           seed=608),
+           seed=468),
     Mutant("entries are taken wherever they begin", "src/daemon/log/accept.c",
            "           (index <= log_last_index(log) && entry_term(log, index) == term);",
            "           (index <= log_last_index(log) && term != UINT64_MAX);", "splits",
