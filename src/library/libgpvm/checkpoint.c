@@ -357,6 +357,16 @@ static int handle_done(int mid)
     return 0;
 }
 
+/* A call that a break refuses runs no handler, but a call in the saver's context does. */
+void checkpoint_look_for_done(void)
+{
+    if (!is_terminated || asides > 0)
+        return;
+    const struct aside aside = save_surroundings();
+    (void)pvm_probe(saver, CHECKPOINT_TAG_DONE);
+    restore_surroundings(aside);
+}
+
 /* An open question for a later version lets the member go on. */
 static bool must_stop(void)
 {

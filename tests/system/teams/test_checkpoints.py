@@ -116,6 +116,28 @@ def test_in_a_slurm_job_the_members_outlive_sigterm_until_it_is_stored(running, 
     assert "ended by signal 15" in ended.err
 
 
+def test_a_held_sigterm_also_ends_a_member_whose_calls_fail(running):
+    """The second member is in no call of PVM until the end of the first has broken the team."""
+    running.write("step", """
+        #!/bin/sh
+        trap '' TERM
+        touch at.$PVM_INDEX
+        until [ $PVM_INDEX = 0 ] || [ -e go ]; do sleep 0.05; done
+        exit 75
+    """)
+    job = running.begin(f"exec {STORE} -np 2 env SLURM_JOB_ID=false "
+                        f"{running.build.helpers}/command_team 1 'exec ./step'")
+    running.sh("until [ -e at.0 ] && [ -e at.1 ]; do sleep 0.05; done")
+
+    def has_ended_the_first():
+        job.terminate()  # a second signal gives up the checkpoint
+        return ": ended with " in running.sh("pvm log").out
+
+    pvmtest.wait_until(has_ended_the_first, "the first member has ended")
+    running.write("go", "")
+    running.end(job, status=-signal.SIGTERM)
+
+
 def test_disk_that_takes_nothing_is_named_and_the_job_goes_on(running, saved):
     job = at_gate(running, JOB)
     saved.with_suffix(".checkpoint.draft").mkdir()
