@@ -50,7 +50,8 @@ static bool go_on(void *context, const struct strbuf *line)
 
 static void begin(struct transfer *run)
 {
-    *run = (struct transfer){.download = {project, top, &run->problem}};
+    *run = (struct transfer){
+        .download = {.project = project, .fallback = top, .problem = &run->problem}};
     inventory_make(&run->inventory, &(struct inventory_source){.folder = project,
                                                                .text_bytes_max = SIZE_MAX,
                                                                .is_for_copy = true});
