@@ -14,7 +14,7 @@ warnings = cc.get_supported_arguments(
 add_project_arguments(warnings, language: 'c')
 # Functions and lines serve a backtrace. Variables would slow the build, and swell the programs that
 # travel to hosts. -Dc_args=-g2 and the build type `debug` have them.
-if get_option('buildtype') == 'debugoptimized'
+if get_option('buildtype') == 'debugoptimized' and get_option('debug')
   add_project_arguments('-g1', language: 'c')
 endif
 if get_option('fuzz') # so that libFuzzer sees which paths an input takes in the layers too
