@@ -382,6 +382,8 @@ def test_a_module_that_only_other_hosts_lack_gets_one_remedy(user):
     said = user.run_in(folder, f"pvm -np 1 {python} 'import absent'; pvm -np 3 sh -c "
                                "'printf \"ModuleNotFoundError\\nOSError\" >&2; exit 1'")[2]
     assert "OSError" in said and "install the missing one" not in said, said
+    wrapped = "try: import rows\nexcept ImportError as cause: raise ImportError('no') from cause"
+    assert remedy in user.run_in(folder, f'pvm -np 3 {python} "{wrapped}"')[2]
 
 
 def test_a_library_that_is_linked_by_its_path_travels(user):

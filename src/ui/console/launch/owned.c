@@ -111,12 +111,18 @@ static const char *label_of(const struct owned *owned, const struct owned_task *
     return label;
 }
 
-/* A script may report a missing module that it does not need, and fail later for another reason. */
+static bool is_behind(const char *text, const char *at, const char *word)
+{
+    return (size_t)(at - text) >= strlen(word) && str_has_prefix(at - strlen(word), word);
+}
+
+/* A script may report a missing module that it does not need, and fail later for another reason.
+ * An ImportError is no other reason: libraries wrap a missing module in it. */
 static void note_last_error(struct owned_task *task, const char *text)
 {
-    const size_t length = strlen("ModuleNotFound");
     for (const char *at = text; (at = strstr(at, "Error")); at++)
-        task->lacks_module = at >= text + length && str_has_prefix(at - length, "ModuleNotFound");
+        if (!is_behind(text, at, "Import"))
+            task->lacks_module = is_behind(text, at, "ModuleNotFound");
 }
 
 static void got_output(struct owned *owned, struct owned_task *task, int length)
