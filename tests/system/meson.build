@@ -80,7 +80,7 @@ if is_variable('pvm3_dep')
                   'groups/late_messages', 'hosts/separate_hosts', 'launch/launched',
                   'messages/descriptors', 'nodes/native', 'nodes/node', 'releases/mixed_groups',
                   'releases/old_members', 'releases/releases', 'teams/checked', 'teams/listed',
-                  'teams/seats']
+                  'teams/refused_threads', 'teams/seats']
     name = fs.name(path)
     system_programs += executable(name, path + '.c',
                                   dependencies: [gpvm3_dep, pvm3_dep, dependency('threads')] +

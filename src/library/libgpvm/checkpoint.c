@@ -357,14 +357,17 @@ static int handle_done(int mid)
     return 0;
 }
 
-/* A call that a break refuses runs no handler, but a call in the saver's context does. */
+/* A call that a break refuses runs no handler, but a call in the saver's context does. Any thread
+ * may come here, so PvmAutoErr stays as it is: all threads share that option. */
 void checkpoint_look_for_done(void)
 {
     if (!is_terminated || asides > 0)
         return;
-    const struct aside aside = save_surroundings();
+    asides++;
+    const int context = pvm_setcontext(saver_context);
     (void)pvm_probe(saver, CHECKPOINT_TAG_DONE);
-    restore_surroundings(aside);
+    pvm_setcontext(context);
+    asides--;
 }
 
 /* An open question for a later version lets the member go on. */

@@ -21,8 +21,8 @@ void checkpoint_record_files(void);
 void checkpoint_warn(const char *text);
 /* Call after each commit and recovery. */
 void checkpoint_offer(void);
-/* Call when a loss has failed a call of the program. A held SIGTERM ends the member if the saver is
- * done. */
+/* Call when a member's loss has failed a call of the program. A held SIGTERM ends the member if the
+ * saver is done. */
 void checkpoint_look_for_done(void);
 /* Call before the member ends. Waits until the saver has its last version. */
 void checkpoint_finish(void);

@@ -169,11 +169,9 @@ static void watch_task(int event)
 {
     if (event < 0 && checkpoint_restarts())
         stop_after_call();
-    if (event < 0) {
+    if (event < 0 && event != PvmSysErr)
         checkpoint_look_for_done();
-        return;
-    }
-    if (atomic_flag_test_and_set(&is_busy))
+    if (event < 0 || atomic_flag_test_and_set(&is_busy))
         return;
     checkpoint_finish();
     if (event == TEAM_TASK_LEAVES)

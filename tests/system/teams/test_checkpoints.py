@@ -138,6 +138,12 @@ def test_a_held_sigterm_also_ends_a_member_whose_calls_fail(running):
     running.end(job, status=-signal.SIGTERM)
 
 
+def test_a_held_sigterm_leaves_the_report_of_errors_to_all_threads(running):
+    ended = running.sh(f"{STORE} -np 1 env SLURM_JOB_ID=false "
+                       f"{running.build.helpers}/refused_threads", status=None)
+    assert ended.out == "0 changes\n", ended
+
+
 def test_disk_that_takes_nothing_is_named_and_the_job_goes_on(running, saved):
     job = at_gate(running, JOB)
     saved.with_suffix(".checkpoint.draft").mkdir()
