@@ -10,7 +10,7 @@
 #include "base/time_units.h"
 #include "system/capture.h"
 #include "system/clock.h"
-#include "system/paths.h"
+#include "system/machine.h"
 #include "system/self.h"
 #include "system/target.h"
 #include "system/walk.h"
@@ -212,7 +212,7 @@ const struct processor *program_file_foreign(const char *path)
 bool program_files_are_emulated(const struct processor *processor)
 {
     for (const char *const *name = processor->emulators; *name; name++)
-        if (file_exists_in(PATH_EMULATORS, *name))
+        if (machine_has_emulator(*name))
             return true;
     return false;
 }

@@ -6,6 +6,7 @@
 #define SYSTEM_MACHINE_H
 
 #include <sched.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <unistd.h>
 #ifdef PLATFORM_LINUX
@@ -49,6 +50,8 @@ static inline unsigned machine_cpus_online(void)
 int machine_processor(void);
 /* Moves the calling thread to another processor of its affinity, which stays as it was. */
 void machine_leave_processor(void);
+/* True if binfmt_misc has the emulator |name| for programs of another processor. */
+bool machine_has_emulator(const char *name);
 
 /* As sched_yield(). After a long yield the caller need not return through the C library, whose
  * page of code has left the TLB. */

@@ -7,7 +7,6 @@
 #define PATH_PROCESSES "/proc/"
 #define PATH_OWN_DESCRIPTORS "/proc/self/fd/"
 #define PATH_OWN_PROGRAM "/proc/self/exe"
-#define PATH_EMULATORS "/proc/sys/fs/binfmt_misc"
 #define PATH_DEBUGGER_RULE "/proc/sys/kernel/yama/ptrace_scope"
 
 #ifdef __APPLE__

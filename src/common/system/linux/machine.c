@@ -307,3 +307,10 @@ void machine_leave_processor(void)
         sched_getaffinity(0, sizeof(now), &now) == 0 && CPU_EQUAL(&now, &others))
         sched_setaffinity(0, sizeof(allowed), &allowed);
 }
+
+bool machine_has_emulator(const char *name)
+{
+    char path[PATH_BYTES];
+    str_format(path, sizeof(path), "/proc/sys/fs/binfmt_misc/%s", name);
+    return access(path, F_OK) == 0;
+}

@@ -60,3 +60,8 @@ int machine_processor(void)
 void machine_leave_processor(void)
 {
 }
+
+bool machine_has_emulator(const char *name)
+{
+    return false;
+}
