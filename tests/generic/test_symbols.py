@@ -12,6 +12,8 @@ COMMON = set("""dladdr dlinfo environ flock freeifaddrs getentropy getifaddrs ge
 strsep usleep wait4""".split())
 # Users type these paths, or are told of them: src/common/system/paths.h.
 TEXTS = {"/proc/", "/proc/self/fd/", "/proc/sys/kernel/yama/ptrace_scope"}
+# It looks for this text in users' programs, and warns of it.
+DAEMONS_TEXTS = {"/proc/self/exe"}
 
 
 def output(*command, **more):
@@ -31,4 +33,5 @@ def test_no_program_needs_anything_of_linux(build):
         names = re.findall(r" ([a-z]\w*)@GLIBC", output("nm", "-Du", path))
         texts = re.findall(r"(?<![\w.])/(?:proc|sys)\b[\w/]*",
                            output("readelf", "-p", ".rodata", path, errors="replace"))
-        assert sorted(set(names) - known | set(texts) - TEXTS) == [], path
+        allowed = TEXTS | DAEMONS_TEXTS if path.name == "pvmd" else TEXTS
+        assert sorted(set(names) - known | set(texts) - allowed) == [], path
