@@ -19,6 +19,9 @@ def test_two_hosts_with_only_sshd_and_python(box):
         for host in "south", "east":
             for folder in HIDDEN:
                 bed.run(host, "sh", "-c", 'test ! -d "$0" || mount -t tmpfs none "$0"', folder)
+            if sys.base_prefix != "/usr":  # the host needs the client's version
+                bed.run(host, "mount", "-t", "tmpfs", "none", "/usr/local/bin")
+                bed.run(host, "ln", "-s", sys.executable, "/usr/local/bin/python3")
         told = box.run([sys.executable, "-m", "pvm", "check", "south"]).out
         assert "ok     south: pvmd 4" in told and "cloudpickle were sent" in told
         assert "FAILED south has no numpy, this has numpy" in told and "ship=True" in told
