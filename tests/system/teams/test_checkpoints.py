@@ -140,7 +140,7 @@ def test_a_held_sigterm_also_ends_a_member_whose_calls_fail(running):
 
 def test_a_held_sigterm_leaves_the_report_of_errors_to_all_threads(running):
     ended = running.sh(f"{STORE} -np 1 env SLURM_JOB_ID=false "
-                       f"{running.build.helpers}/refused_threads", status=None)
+                       f"{running.build.helpers}/refused_threads")
     assert ended.out == "0 changes\n", ended
 
 
