@@ -19,7 +19,8 @@ RELEASES = {release.commit: release for release in (Release("7c5368b", "0.1.0", 
                                                     Release("f62fb806", "4.0.0", 10),
                                                     Release("a97ca6ee", "4.1.0", 11),
                                                     Release("e3ef5487", "4.2.0", 12),
-                                                    Release("d4f1ba1f", "4.3.0", 13))}
+                                                    Release("d4f1ba1f", "4.3.0", 13),
+                                                    Release("45414e0d", "4.4.0", 14))}
 # A release that makes its own stage, and one that does not.
 STAGED_TARGETS = ["examples/farm/farm", *(name + ".staged" for name in (
     "pvmd", "pvm", "tracer", "libpvm3", "libgpvm3", "libpvm3.a", "libgpvm3.a", "libpvm3seal"))]

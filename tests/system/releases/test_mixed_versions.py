@@ -25,7 +25,8 @@ HERE = pathlib.Path(__file__).resolve().parent
 MIB = 1 << 20
 NO_MEM = -10
 LIMIT_S = 90
-PROMISED = ("7c5368b", "ad275017", "cb905f9f", "f62fb806", "a97ca6ee", "e3ef5487", "d4f1ba1f")
+PROMISED = ("7c5368b", "ad275017", "cb905f9f", "f62fb806", "a97ca6ee", "e3ef5487", "d4f1ba1f",
+            "45414e0d")
 BETWEEN = ("94cf1c89", "22b44357", "7f6cdc14")  # the simulator has their levels, too
 USUAL = pvmtest.size(PROMISED, PROMISED, PROMISED + BETWEEN)
 CHOSEN = [releases.RELEASES[commit]
