@@ -9,6 +9,47 @@
 #include <stddef.h>
 
 struct attributes;
+struct contents;
+
+enum datatype_index {
+#define BASIC(name, ...) DATATYPE_##name,
+#define PAIR(name, ...) DATATYPE_##name,
+#define MARKER(name) DATATYPE_##name,
+#include "datatype/predefined.def"
+#undef BASIC
+#undef PAIR
+#undef MARKER
+    DATATYPES_PREDEFINED
+};
+
+enum { DATATYPE_NAME_BYTES = 64 };
+
+/* How the numbers of a basic datatype are represented. */
+enum family {
+    FAMILY_NONE, /* the datatype is not basic */
+    FAMILY_OPAQUE,
+    FAMILY_LOGICAL,
+    FAMILY_SIGNED,
+    FAMILY_UNSIGNED,
+    FAMILY_REAL,    /* IEEE 754 */
+    FAMILY_EXTENDED /* long double */
+};
+
+/* |length| consecutive items of |type|, which are a part of an item of a derived datatype. */
+struct block {
+    ptrdiff_t at;
+    size_t length;
+    struct datatype *type;
+    size_t offset; /* in the stream */
+};
+
+/* |count| runs of |bytes| contiguous bytes each. They begin at |at|, and are |stride| apart. */
+struct strip {
+    ptrdiff_t at;
+    size_t bytes, count;
+    ptrdiff_t stride;
+    size_t offset; /* in the stream of an item; only the strips of a datatype have it */
+};
 
 struct datatype {
     struct object object;
@@ -17,11 +58,39 @@ struct datatype {
     bool is_dense; /* any number of items are their own stream, from |true_lb| on */
     bool is_committed;
     struct attributes *attributes;
+    char name[DATATYPE_NAME_BYTES];
+
+    /* An item of a derived datatype or a pair is |repeats| copies of |blocks|, |stride| apart. */
+    struct block *blocks;
+    size_t block_count, repeats;
+    ptrdiff_t stride;
+    /* The bytes of an item in the order of the stream, or NULL if that takes too many strips. */
+    struct strip *strips;
+    size_t strip_count;
+
+    enum family family;
+    int numbers;            /* in a basic datatype: 2 if it is complex, else 1 */
+    struct datatype *alike; /* the predefined datatype of all elements, or NULL if they differ */
+    size_t elements;        /* the number of basic datatypes in an item */
+    size_t external_size;   /* of an item in external32 */
+    size_t alignment;
+    bool has_lb, has_ub;       /* the bound was set by a marker or by resizing, and is inherited */
+    struct contents *contents; /* the arguments of its constructor; NULL if it is predefined */
 };
 
-struct datatype *datatype_byte(void);
-struct datatype *datatype_int(void);
-/* Drops a reference, which object_hold() takes. */
+extern struct datatype datatype_predefined[DATATYPES_PREDEFINED];
+
+static inline struct datatype *datatype_byte(void)
+{
+    return &datatype_predefined[DATATYPE_BYTE];
+}
+
+static inline struct datatype *datatype_int(void)
+{
+    return &datatype_predefined[DATATYPE_INT];
+}
+
+/* Drops a reference, which object_hold() takes. |type| may be NULL. */
 void datatype_release(struct datatype *type);
 
 /* These copy the bytes [offset, offset + bytes) of the stream of the items at |items|. */

@@ -5,6 +5,13 @@
 
 #include "datatype/datatype.h"
 
+enum op_index {
+#define OP(name) OP_##name,
+#include "datatype/ops.def"
+#undef OP
+    OPS_PREDEFINED
+};
+
 struct op {
     struct object object;
     bool commutes;
@@ -13,9 +20,23 @@ struct op {
     void (*function)(void);
 };
 
-struct op *op_band(void);
-struct op *op_max(void);
-struct op *op_sum(void);
+extern struct op op_predefined[OPS_PREDEFINED];
+
+static inline struct op *op_band(void)
+{
+    return &op_predefined[OP_BAND];
+}
+
+static inline struct op *op_max(void)
+{
+    return &op_predefined[OP_MAX];
+}
+
+static inline struct op *op_sum(void)
+{
+    return &op_predefined[OP_SUM];
+}
+
 void op_release(struct op *op);
 /* False if a predefined |op| is not defined for |type|. */
 bool op_accepts(const struct op *op, const struct datatype *type);
