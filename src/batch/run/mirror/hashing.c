@@ -78,6 +78,15 @@ void hashing_begin(struct hashing *hashing, const char *folder, struct strbuf *i
         pair_table_load(&hashing->earlier, table_in(state, path));
 }
 
+/* Asks once for each file system in a row, since the question goes to the file server. */
+static bool has_ctime(struct hashing *hashing, const char *path, const struct stat *status)
+{
+    if (hashing->device != status->st_dev)
+        hashing->has_ctime = filesystem_has_ctime(path);
+    hashing->device = status->st_dev;
+    return hashing->has_ctime;
+}
+
 /* Sets the entry's digest, or else its stamp if the file has to be read. */
 static void begin_entry(struct hashing *hashing, const char *path)
 {
@@ -90,14 +99,14 @@ static void begin_entry(struct hashing *hashing, const char *path)
     const uint64_t known = pair_table_get(&hashing->earlier, stamp);
     if (entry->kind == INVENTORY_LINK) {
         inventory_set_digest(hashing->inventory, entry, inventory_digest(path, &status));
-    } else if (known) {
+    } else if (has_ctime(hashing, path, &status) && known) {
         inventory_set_digest(hashing->inventory, entry, known);
         pair_table_add(&hashing->present, stamp, known);
         hashing->count.done_bytes += entry->size_bytes;
     } else {
         hashing->stamp = stamp;
         hashing->digest = digest_begin(entry->size_bytes);
-        hashing->is_at_rest = is_at_rest(path, &status);
+        hashing->is_at_rest = hashing->has_ctime && is_at_rest(path, &status);
     }
 }
 

@@ -3,8 +3,8 @@
  * Adds the digests to an inventory on the user's computer, slice by slice.
  *
  * The folder's state (run/util/folder_state.h) remembers each digest by the file's name, inode,
- * size, mtime and ctime, so a later run reads no unchanged file. A file that changes before its
- * digest is whole gets none.
+ * size, mtime and ctime, so a later run reads no unchanged file. Where the ctime is not real,
+ * every run reads every file. A file that changes before its digest is whole gets none.
  */
 #ifndef RUN_MIRROR_HASHING_H
 #define RUN_MIRROR_HASHING_H
@@ -24,6 +24,8 @@ struct hashing {
     struct digest digest; /* of that entry */
     uint64_t stamp;       /* of its file, while that is being read; else 0 */
     bool is_at_rest;      /* the next write is sure to change that stamp */
+    dev_t device;         /* of the last file */
+    bool has_ctime;       /* filesystem_has_ctime() of that device */
     struct transfer_count count;
 };
 

@@ -16,6 +16,16 @@
 
 enum { POPULATE_READ = 22 }; /* MADV_POPULATE_READ of Linux 5.14, which old headers lack */
 
+static bool is_on_one_of(const char *path, const uint32_t *types, size_t count)
+{
+    struct statfs facts;
+    if (statfs(path, &facts) == 0)
+        ARRAY_EACH(type, types, count)
+            if ((uint32_t)facts.f_type == *type)
+                return true;
+    return false;
+}
+
 enum filesystem_kind filesystem_kind(const char *path)
 {
     static const uint32_t remote[] = {
@@ -41,18 +51,37 @@ enum filesystem_kind filesystem_kind(const char *path)
 
 bool filesystem_is_in_memory(const char *path)
 {
-    struct statfs facts;
-    return statfs(path, &facts) == 0 && ((uint32_t)facts.f_type == 0x01021994 || /* tmpfs */
-                                         (uint32_t)facts.f_type == 0x858458f6);  /* ramfs */
+    static const uint32_t types[] = {0x01021994 /* tmpfs */, 0x858458f6 /* ramfs */};
+    return is_on_one_of(path, types, ARRAY_LEN(types));
 }
 
 /* tmpfs does not, and so an overlay may not. */
 bool filesystem_stamps_mapped_writes(const char *path)
 {
-    struct statfs facts;
-    return statfs(path, &facts) == 0 && ((uint32_t)facts.f_type == 0x0000ef53 || /* ext4 */
-                                         (uint32_t)facts.f_type == 0x58465342 || /* XFS */
-                                         (uint32_t)facts.f_type == 0x9123683e);  /* Btrfs */
+    static const uint32_t types[] = {0x0000ef53 /* ext4 */, 0x58465342 /* XFS */,
+                                     0x9123683e /* Btrfs */};
+    return is_on_one_of(path, types, ARRAY_LEN(types));
+}
+
+/* FUSE is missing, because its drivers cannot be told apart and many of them copy the mtime. */
+bool filesystem_has_ctime(const char *path)
+{
+    static const uint32_t types[] = {
+        0x0000ef53, /* ext4 */
+        0x58465342, /* XFS */
+        0x9123683e, /* Btrfs */
+        0x2fc12fc1, /* ZFS */
+        0xf2f52010, /* F2FS */
+        0xca451a4e, /* bcachefs */
+        0x794c7630, /* overlayfs */
+        0x01021994, /* tmpfs */
+        0x00006969, /* NFS */
+        0x00c36400, /* Ceph */
+        0x0bd00bd0, /* Lustre */
+        0x47504653, /* GPFS */
+        0x19830326, /* BeeGFS */
+    };
+    return is_on_one_of(path, types, ARRAY_LEN(types));
 }
 
 bool filesystem_clone(int from_fd, int to_fd)
