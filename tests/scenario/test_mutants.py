@@ -13,6 +13,7 @@ the rare mutations, and prints which seed to record.
 import os
 import re
 import shutil
+import signal
 import subprocess
 
 import pytest
@@ -23,6 +24,7 @@ from mutants import MUTANTS
 pytestmark = pytest.mark.full
 
 BUILD, SOURCE = pvmtest.Build().folder, pvmtest.Build().source
+SOUND = BUILD / "sim/pvmsim"
 FIND = pvmtest.setting("FIND", 0)
 NEARBY = 400
 LAYERS = ["core", "pool", "log", "detect", "carry", "link", "client", "wire", "durable", "jobs",
@@ -33,11 +35,28 @@ LINKER = ["-fuse-ld=gold"] if shutil.which("ld.gold") else []  # it takes half t
 
 
 def run(command, seconds):
-    try:
-        return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True,
-                              check=False, timeout=seconds)
-    except subprocess.TimeoutExpired:
-        return None
+    """Returns the finished process, or None after |seconds|."""
+    with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                          stderr=subprocess.DEVNULL, text=True, start_new_session=True) as child:
+        try:
+            out, _ = child.communicate(timeout=seconds)
+        except subprocess.TimeoutExpired:
+            return None
+        finally:
+            if child.returncode is None:  # with its --jobs, which would slow down the next run
+                os.killpg(child.pid, signal.SIGKILL)
+    return subprocess.CompletedProcess(command, child.returncode, out)
+
+
+def simulate(program, words, seconds, run=run):
+    """Returns the finished process, or None if the mutation makes it hang. A timeout proves that
+    only if the unmodified simulator passes the same seeds within the same limit."""
+    done = run([program, *words], seconds)
+    if done is None:
+        control = run([SOUND, *words], seconds)
+        assert control and control.returncode == 0, (
+            f"the unmodified simulator does not pass `{' '.join(words)}` in {seconds} s either")
+    return done
 
 
 def build_mutant(work, mutant):
@@ -64,7 +83,7 @@ def search(program, mutant, first, count):
     words = ["seeds", first, count, "--scenario", mutant.mix, "--first", "--jobs", os.cpu_count()]
     if mutant.mix in ("detached", "barriers", "tokens", "plans", "teams"):
         words = [mutant.mix, first, count]
-    done = run([program, *map(str, words)], 60 + count)
+    done = simulate(program, list(map(str, words)), 60 + count)
     if done is None:  # a seed that never ends has found it too
         return first
     if done.returncode not in mutant.wanted and done.returncode >= 0:
@@ -77,7 +96,7 @@ def seed_to_record(program, mutant):
     """A seed that the program fails without the mutation, too, finds nothing."""
     seed = 0
     while seed < FIND and (seed := search(program, mutant, seed + 1, FIND - seed)):
-        if not search(BUILD / "sim/pvmsim", mutant, seed, 1):
+        if not search(SOUND, mutant, seed, 1):
             print(f"record seed={seed}")
             return seed
     return None
@@ -90,10 +109,21 @@ def test_the_simulator_finds(build, tmp_path, mutant):
         pytest.skip("an instrumented build")
     program = build_mutant(tmp_path, mutant)
     if mutant.story:
-        done = run([program, "scenario", SOURCE / "tests/scenario" / mutant.story], 60)
+        done = simulate(program, ["scenario", str(SOURCE / "tests/scenario" / mutant.story)], 60)
         assert done is None or done.returncode != 0
     elif FIND:
         assert seed_to_record(program, mutant)
     else:
         assert search(program, mutant, mutant.seed, 1) or search(program, mutant, 1, NEARBY)
     program.unlink()
+
+
+def test_a_timeout_counts_only_if_the_unmodified_simulator_passes_in_time():
+    def judge(control):
+        outcomes = {("mutant", "7", 5): None, (SOUND, "7", 5): control}
+        return simulate("mutant", ["7"], 5, lambda command, limit: outcomes[(*command, limit)])
+
+    assert judge(run(["true"], pvmtest.STEP_LIMIT_S)) is None
+    for control in run(["sh", "-c", "sleep 3600 & wait"], 0.1), run(["false"], None):
+        with pytest.raises(AssertionError, match="unmodified simulator"):
+            judge(control)
