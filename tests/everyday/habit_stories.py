@@ -20,7 +20,8 @@ SKIPPING = """
 STORIES = [
     # ---- skip an output that exists ----
     Story("skip_finished_outputs", ALL_WAYS, {"job": SKIPPING, "heading": "first\n"},
-          ["each ./job a b c", "echo second >heading; rm b.out; each ./job a b c d"]),
+          ["each ./job a b c", "echo second >heading; rm b.out; each ./job a b c d"],
+          quick="detached-copies"),
     Story("skip_begun_outputs", WAYS_WITH_FAILURES, {"job": SKIPPING, "heading": "first\n"},
           ["each ./job large1 a b c large2 large3 large4 bad{1..6} d e"]),
     Story("skip_where_a_host_lacks_the_tool", "run detached", {"job": """
@@ -45,7 +46,8 @@ STORIES = [
 
     # ---- append to a table of several runs ----
     Story("append_a_row_in_each_run", ALL_WAYS, {"job": "#!/bin/sh\necho $1 >>table\n"},
-          ["each ./job a", "echo remark >>table; each ./job b", "each ./job c"]),
+          ["each ./job a", "echo remark >>table; each ./job b", "each ./job c"],
+          quick="pool-copies"),
     Story("append_the_output", WAYS_WITH_FAILURES, {},
           ["each echo a b >>table", "each echo c d >>table"]),
     Story("append_between_a_kill_and_its_resume", "tasks", {},
@@ -58,7 +60,8 @@ STORIES = [
 
     # ---- watch a file ----
     Story("watch_a_log", ALL_WAYS, {"log": "begun\n", "job": "#!/bin/sh\necho $1 >>log\n"},
-          ["tail -F log >/dev/null 2>&1 & trap 'kill $!' EXIT; each ./job a && each ./job b"]),
+          ["tail -F log >/dev/null 2>&1 & trap 'kill $!' EXIT; each ./job a && each ./job b"],
+          quick="tasks-copies"),
     Story("watch_a_series_through_a_crash", "tasks", {"series": ""},
           [SERIES, """tail -F series >/dev/null 2>&1 & trap "kill $!" EXIT
                       simulate_with_crash a series 1"""], warnings=RESTARTED),
@@ -68,14 +71,15 @@ STORIES = [
               #!/bin/sh
               { echo "share of $1"; echo $((60 / $1)); } >$1.out 2>/dev/null
           """}, ["each ./job 0 1 2", "sed -i 's/60/90/' job; each ./job 0 1 2",
-                 "sed -i 's|/ $1|/ ($1 + 1)|' job; each ./job 0 1 2"]),
+                 "sed -i 's|/ $1|/ ($1 + 1)|' job; each ./job 0 1 2"], quick="run-beside"),
     Story("fail_edit_and_repeat_one_task", "tasks", {"job": "#!/bin/sh\nseq 2 >$1.out; exit 1\n"},
           ["each ./job a", "sed -i 's/2/3/; s/exit 1//' job; each ./job a"]),
 
     # ---- delete the project ----
     Story("delete_the_project_and_begin_anew", ALL_WAYS, {"job": SKIPPING, "heading": "first\n"},
           ["each ./job a b", "mv job ..; cd; rm -r project; mkdir project; mv job project",
-           "echo again >heading; each ./job b c"], places="alone copies beside"),
+           "echo again >heading; each ./job b c"], places="alone copies beside",
+          quick="run-copies"),
 
     # ---- keep settings in one place ----
     Story("settings_with_an_unused_path", "pool", {"rate": "4\n", "main.py": """
@@ -84,7 +88,8 @@ STORIES = [
                   return settings["factor"] * int(open("rate").read())
               with pool.executor() as ex:
                   print(ex.submit(work, {"factor": 3, "plot": os.path.abspath("a.png")}).result())
-          """}, ["python main.py"], warnings=[r"an argument has the path \S+/a\.png, .*"]),
+          """}, ["python main.py"], warnings=[r"an argument has the path \S+/a\.png, .*"],
+          quick="pool-copies"),
     Story("settings_in_a_module", "pool", {"setup.py": """
               import threading
               class Meter:

@@ -31,6 +31,19 @@ class Story(NamedTuple):
     quick: str = ""  # WAY-PLACE of the case that `make check` runs
 
 
+def quick_cases(stories):
+    """Returns the name, way and place of each case that `make check` runs of one file's stories.
+
+    These are the cases named in `quick`, and the first story for each other way. A story that may
+    fail is not chosen, because its judge would have to build the last release."""
+    cases = {(story.name, *story.quick.split("-")) for story in stories if story.quick}
+    for story in (story for story in stories if not story.error):
+        places = story.places.split()
+        ways = set(story.ways.split()) - {way for _, way, _ in cases}
+        cases |= {(story.name, way, "copies" if "copies" in places else places[-1]) for way in ways}
+    return cases
+
+
 def differences(wanted, got):
     return judge.differences(wanted._replace(err=""), got._replace(err=""), [BACKUPS])
 

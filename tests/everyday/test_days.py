@@ -9,14 +9,16 @@ import day
 import fakessh
 import releases
 from judge import Result
-from story import Story, faults
+from story import Story, faults, quick_cases
 
 pytestmark = pytest.mark.seconds(10)
 
-STORIES = {story.name: story for path in sorted(day.HERE.glob("*_stories.py"))
-           for story in importlib.import_module(path.stem).STORIES}
+TOPICS = [importlib.import_module(path.stem).STORIES
+          for path in sorted(day.HERE.glob("*_stories.py"))]
+STORIES = {story.name: story for topic in TOPICS for story in topic}
+QUICK = {case for topic in TOPICS for case in quick_cases(topic)}
 CASES = [pytest.param(name, way, place,
-                      marks=[] if story.quick == f"{way}-{place}" else [pytest.mark.full])
+                      marks=[] if (name, way, place) in QUICK else [pytest.mark.full])
          for name, story in STORIES.items()
          for way in story.ways.split() for place in story.places.split()]
 
@@ -47,6 +49,15 @@ def test_story(build, name, way, place):
                    lambda: day.results(last_release(build, way), story, way, place))
     if found:
         pytest.fail("\n".join(found), pytrace=False)
+
+
+def test_make_check_has_each_way_of_each_topic():
+    assert QUICK <= {case.values for case in CASES}, "`quick` names a case that does not exist"
+    topic = [Story("loud", "run tasks", {}, [], error="no room"),
+             Story("plain", "run pool", {}, [], places="alone shared"),
+             Story("named", "pool detached", {}, [], quick="pool-beside")]
+    assert quick_cases(topic) == {("named", "pool", "beside"), ("named", "detached", "copies"),
+                                  ("plain", "run", "shared")}
 
 
 GOOD = Result(0, "1\n", "", {"a.out": "1"})
