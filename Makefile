@@ -6,7 +6,7 @@
 #   make check-quick         the tests that need under a minute
 #   make check-changed       the tests that uncommitted changes can affect (SINCE=COMMIT for more)
 #   make check-all           also long repetitions, sanitizers, other builds and systems
-#                            (PARTS='tests asan' chooses, RESUME=1 goes on where it stopped)
+#                            (PARTS='tests asan' chooses, RESUME=1 keeps valid passes)
 #   make field               real tools and Python packages, with PVM and without; in check-all too
 #   make check-debian13      all of `make check` on a bare Debian 13; check-all has what differs
 #   make generic             the product's tests with POSIX alone; check-all has what differs
@@ -132,6 +132,7 @@ cross: deps-cross
 night: deps-check-all deps-fuzz
 	@$(SETUP)
 	@$(COMPILE)
+	@$(FIELD)
 	@$(RUN) tools/night.sh $(BUILD) $(HOURS)
 
 lint: deps-lint

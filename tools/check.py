@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Runs the tests of a build folder in one pool, longest first, and counts them and their points.
+"""Runs the tests of a build folder in one pool, and counts them and their points.
 
 The last line is `N passed, N failed, N skipped`, counted in cases of pytest and points of TAP.
 Logs and results.json are in BUILD/check. runner/__init__.py names the parts."""
@@ -12,9 +12,8 @@ import signal
 import subprocess
 import sys
 import time
-from collections.abc import Callable
 
-from runner import changes, listing, pool, process, result, skips, summary
+from runner import changes, listing, order, pool, process, result, skips, summary
 from runner.listing import Test
 from runner.progress import Progress
 from runner.result import Result
@@ -39,7 +38,7 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--part", action="append", default=[],
                         help="with --all: a part of `make check-all`; may be repeated")
     parser.add_argument("--resume", action="store_true",
-                        help="with --all: leave out what has passed on the same source")
+                        help="with --all: keep each pass that no later change can affect")
     parser.add_argument("--skips", type=pathlib.Path, metavar="FILE",
                         help="a skip that this file does not list is a failure")
     parser.add_argument("--jobs", type=int, default=len(pool.processors()),
@@ -125,7 +124,7 @@ class Check:
         self.starter = process.Starter(options.build, self.logs, environment, options.patience,
                                        ["-q", "-pno:cacheprovider", "-m", chosen_cases(options)])
         journal = self.logs / ("night.jsonl" if options.night else "all.jsonl")
-        self.progress = Progress(journal, process.SOURCE) if options.all else None
+        self.progress = Progress(journal, process.SOURCE, options.build) if options.all else None
         self.results = self.progress.passed(tests) if self.progress and options.resume else []
         self.told = time.monotonic()
 
@@ -144,9 +143,23 @@ class Check:
             print(f"{len(self.results)} of {len(self.tests)} tests are done")
         sys.stdout.flush()
 
-    def run_batch(self, tests: list[Test], width: int,
-                  has_room: Callable[[], bool] = lambda: False) -> None:
-        with contextlib.closing(pool.run(tests, self.starter.run, width, has_room)) as outcomes:
+    def batches(self, tests: list[Test]) -> list[list[Test]]:
+        known = self.progress.seconds() if self.progress else result.stored_seconds(self.stored)
+
+        def seconds(test: Test) -> float:
+            return known.get(test.title, test.usual_s)
+
+        if self.progress:
+            return order.failures_first(tests, seconds, self.progress.has_failed)
+        return order.longest_first(tests, seconds)
+
+    def run_batch(self, tests: list[Test]) -> None:
+        if tests[0].is_build:
+            running = pool.run(tests, self.starter.run, min(self.options.jobs, BUILDS_AT_ONCE),
+                               lambda: False)
+        else:
+            running = pool.run(tests, self.starter.run, self.options.jobs, pool.Load().has_room)
+        with contextlib.closing(running) as outcomes:
             for done in outcomes:
                 self.take(done)
         result.store(self.stored, self.results)  # the next test may want to read them
@@ -156,18 +169,17 @@ class Check:
         options, begin = self.options, time.monotonic()
         passed = {done.test.title for done in self.results}
         tests = [test for test in self.tests if test.title not in passed]
-        print(f"running {len(tests)} tests, the longest first" +
-              f"; {len(passed)} have passed on this source" * options.resume, flush=True)
-        seconds = self.progress.seconds() if self.progress else result.stored_seconds(self.stored)
-        longest = sorted(tests, key=lambda t: -seconds.get(t.title, t.usual_s))
-        self.run_batch([t for t in longest if not t.is_alone and not t.is_build], options.jobs,
-                       pool.Load().has_room)
-        for test in (t for t in tests if t.is_alone):
-            self.run_batch([test], 1)
-        self.run_batch([t for t in longest if t.is_build], min(options.jobs, BUILDS_AT_ONCE))
-        summary.tell_costs(self.results, has_budget=not (
-            options.all or options.quick or options.changed or options.tests or options.suite))
-        summary.tell_counts(self.results, self.logs, time.monotonic() - begin)
+        print(f"running {len(tests)} tests" +
+              f"; {len(passed)} earlier passes are still valid" * options.resume, flush=True)
+        for batch in self.batches(tests):
+            self.run_batch(batch)
+        seconds = time.monotonic() - begin
+        is_whole = not (options.quick or options.changed or options.tests or options.suite or
+                        options.part or options.night or passed)
+        summary.tell_costs(self.results, has_budget=is_whole and not options.all)
+        if is_whole and options.all:
+            summary.tell_minutes(seconds, len(pool.processors()))
+        summary.tell_counts(self.results, self.logs, seconds)
         return not any(done.failed for done in self.results)
 
 

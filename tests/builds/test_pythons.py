@@ -4,7 +4,8 @@
 Each builds a wheel, with the programs of the build folder. The oldest and the newest then swap
 theirs. With that wheel each runs the tests of the extension and of the public names; the oldest
 also those of today's libraries, and the free-threaded one those of objects' lifetimes. With the
-build's package, the oldest and the newest run each file of any suite that uses the package.
+build's package, the oldest and the newest run each file of any suite that uses the package: at
+the size of `make check`, and in `make night` at the full size.
 The environments stay in BUILD/pythons for a week.
 """
 import os
@@ -20,6 +21,8 @@ import zipfile
 import pytest
 
 import pvmtest
+
+pytestmark = pytest.mark.seconds(1000)
 
 TESTS = pathlib.Path(__file__).resolve().parents[1] / "python"
 OF_THE_EXTENSION = ["lib", "messages", "public_names"]
@@ -160,7 +163,8 @@ def test_each_user_of_the_package_passes(build, pythons, name):
     python = pythons[name]
     # The runner reads the list of tests from this folder, and writes its logs there.
     (python.work / "meson-info").symlink_to(build.folder / "meson-info")
-    output_of(build.source / "tools/check.py", python.work, "--all", *users_of_the_package(),
+    size = ["--all"] if pvmtest.NIGHT else []
+    output_of(build.source / "tools/check.py", python.work, *size, *users_of_the_package(),
               env=dict(os.environ, PVM_TEST_PYTHON=str(python.program)))
 
 

@@ -13,6 +13,8 @@ import pytest
 import pvmtest
 from computers import write
 from runner import changes, listing, pool
+from runner.progress import Progress
+from runner.result import Result
 
 pytestmark = pytest.mark.seconds(5)
 
@@ -217,6 +219,8 @@ def test_the_whole_check_tells_its_budget(build):
         lines = check(build, [listed("one", GOOD)], *options)
         total, = (line for line in lines if "CPU s in all" in line)
         assert ("the budget is" in total) == has_budget
+        assert any("the budget is 100 on two cores" in line for line in lines) == (
+            options == ["--all"])
 
 
 def test_the_full_check_runs_in_parts_and_resumes(build):
@@ -241,11 +245,75 @@ def test_the_full_check_runs_in_parts_and_resumes(build):
     check(build, tests, "--all", "--part=moon", status=1)
 
 
-def test_other_builds_run_last_and_two_at_a_time(build):
+def test_a_pass_is_kept_until_a_change_can_affect_its_test(tmp_path):
+    source, build = tmp_path, tmp_path / "build"
+    write(source / changes.TABLE, "docs/*: system/manual\nsrc/*: system/run\ntests/*:\n")
+    write(source / ".gitignore", "build\n")
+    write(build / "build.ninja", "rule ld\n command = true\nbuild one: ld ../src/one.c\n")
+    write(build / "cases/test_long.py", "pytestmark = pytest.mark.full")
+    for name in "docs/page.1", "src/one.c", "src/two.c":
+        write(source / name, "old")
+    command(build, [listed("one", "", cmd=["one"]), listed("style", "", suite=["lint"]),
+                    listed("manual", "", suite=["system"]), listed("run", "", suite=["system"]),
+                    listed("asan", "", suite=["builds", "all"]),
+                    listed("", "", cmd=["python", "-m", "pytest", str(build / "cases")])])
+    tests = listing.read(build)
+
+    def git(*words):
+        subprocess.run(["git", "-c", "user.name=a", "-c", "user.email=a@a.invalid", *words],
+                       cwd=source, check=True, capture_output=True)
+
+    def resume():
+        """Returns the names of the tests that run again, and lets them pass."""
+        progress = Progress(build / "all.jsonl", source, build)
+        kept = [done.test for done in progress.passed(tests)]
+        again = [test for test in tests if test not in kept]
+        for test in again:
+            progress.add(Result(test, build / "log", passed=["good"]))
+        return " ".join(test.name for test in again)
+
+    everything = "one style manual run asan long"
+    git("init")
+    assert resume() == everything
+    git("add", ".")
+    git("commit", "-m", "Change no file")
+    assert resume() == ""
+    for name, again in (("docs/page.1", "style manual"), ("src/one.c", "one style run asan long"),
+                        ("tests/new.py", "style asan"), ("unknown", everything)):
+        write(source / name, "new")
+        assert (resume(), resume()) == (again, "")
+    git("checkout", "docs")
+    assert resume() == "style manual"
+    (source / "src/two.c").unlink()
+    assert resume() == "style run asan long"
+    (source / "docs/page.1").chmod(0o700 ^ (source / "docs/page.1").stat().st_mode & 0o100)
+    assert resume() == "style manual"
+
+
+def test_the_full_check_begins_with_earlier_failures_and_cheap_parts(build):
+    """The pool runs one test of each stage, so the order is fixed."""
+    tests = [listed(name, f"echo {name} >>ran; [ ! -e {name}-fails ] && {GOOD}", priority=seconds,
+                    suite=[suite, "all", "caller"], is_parallel=name != "lone")
+             for name, suite, seconds in (("asan", "builds", 1000), ("lone", "surface", 0),
+                                          ("slow", "system", 50), ("clang", "builds", 200),
+                                          ("quick", "unit", 0))]
+
+    def ran():
+        (build / "ran").write_text("")
+        check(build, tests, "--all", "--jobs", 1, status=1)
+        return (build / "ran").read_text().split()
+
+    for name in "asan", "lone", "slow":
+        (build / f"{name}-fails").touch()
+    assert ran() == ["quick", "clang", "slow", "lone", "asan"]
+    assert ran() == ["slow", "asan", "quick", "clang", "lone"]
+
+
+def test_long_builds_run_last_and_two_at_a_time(build):
     """Each build waits for the other one."""
     tests = [listed(name, f"touch {name}; [ -e lone ] || exit 1; "
                     f"until [ -e {other} ]; do sleep 0.05; done; {GOOD}",
-                    suite=["builds", "all", "caller"], priority=100)
+                    suite=["builds", "all", "caller"], priority=1000)
              for name, other in (("asan", "tsan"), ("tsan", "asan"))]
     tests.append(listed("lone", "touch lone; " + GOOD, is_parallel=False))
     assert check(build, tests, "--all", "--jobs", 2)[-1] == "3 passed, 0 failed, 0 skipped"

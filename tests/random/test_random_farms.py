@@ -349,7 +349,7 @@ def test_a_held_word_outlasts_its_sender(ours, network):
     play(ours, network, LastWordFarm, [(0, order.Scale(bytes=SILENT_BYTES))])
 
 
-@pytest.mark.full
+@pytest.mark.night
 def test_the_order_holds_beside_the_last_library_without_causes(ours, network, build):
     def mixed(seed, scale):
         farm = (SilentFarm(order.BY_REDUCE, seed, scale) if seed % 3 == 2

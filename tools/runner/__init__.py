@@ -3,6 +3,7 @@
 
     listing   which tests a build has, and which of them a check runs
     changes   which of them a change can affect
+    order     which of them run first
     pool      when each test starts
     process   one test from its start to the end of all its processes, and their CPU seconds
     account   the ordinary user who runs a test that root has started

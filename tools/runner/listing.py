@@ -19,7 +19,7 @@ These arguments of test() in a meson.build mean something to the runner:
     priority     The seconds that a slow test takes. Slow tests start first, and `make check-quick`
                  leaves them out.
     timeout      The seconds after which the test is taken to hang, but at least DEADLINE_S_MIN.
-    is_parallel  With false the test runs alone, after the others. Only the suite `builds` is later.
+    is_parallel  With false the test runs alone, after the others. Only the long builds are later.
     depends      The programs of the tests that it needs besides its own. The builds with
                  sanitizers make no others.
 

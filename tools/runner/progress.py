@@ -1,10 +1,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Keeps the results of the tests that have passed in `make check-all`, so that it can be resumed.
+"""Records the results of `make check-all`, so that a later run can resume it.
 
-They count only for the source that they were run on. The file has one line of JSON for each."""
+The journal has one line of JSON for each result. A pass names a snapshot of the source, and stays
+valid until a file changes that can affect the test. Snapshots are files in a directory beside the
+journal. They describe contents and not commits, so a commit or a rebase discards no pass."""
 import contextlib
 import hashlib
 import json
+import os
 import pathlib
 import subprocess
 from typing import Any
@@ -14,41 +17,79 @@ from runner.listing import Test
 from runner.result import Result
 
 KEPT = "seconds", "cpu_seconds", "lacked_account", "passed", "skipped"
+FAILED = ""  # in place of a snapshot's name
+
+Snapshot = dict[str, str]  # the digest of each file
 
 
-def state_of(source: pathlib.Path) -> str:
-    """A digest of the commit and of all changes to it; "" without git."""
+def digest_of(path: pathlib.Path) -> str:
+    content = os.fsencode(os.readlink(path)) if path.is_symlink() else path.read_bytes()
+    return hashlib.sha256(content).hexdigest() + "x" * os.access(path, os.X_OK)
+
+
+def take_snapshot(source: pathlib.Path) -> Snapshot:
+    """Describes all files that git does not ignore. The result is empty without git."""
     try:
-        head = changes.output(source, "git", "-c", f"safe.directory={source}", "rev-parse", "HEAD")
-        state = hashlib.sha256(head.encode())
-        for path in (source / name for name in changes.changed_files(source, "HEAD")):
-            state.update(bytes(path) + (path.read_bytes() if path.is_file() else b""))
+        paths = {name: source / name for name in changes.all_files(source)}
+        return {name: digest_of(path) for name, path in paths.items()
+                if path.is_file() or path.is_symlink()}
     except (OSError, subprocess.CalledProcessError):
-        return ""
-    return state.hexdigest()
+        return {}
 
 
 class Progress:
-    def __init__(self, path: pathlib.Path, source: pathlib.Path) -> None:
-        self.path = path
-        self.state = state_of(source)
-        self.last: dict[str, tuple[str, str, dict[str, Any]]] = {}  # state, log and result
-        for line in path.read_text().splitlines() if path.exists() else []:
+    def __init__(self, journal: pathlib.Path, source: pathlib.Path, build: pathlib.Path) -> None:
+        self.journal, self.source, self.build = journal, source, build
+        self.snapshots = journal.with_suffix(".snapshots")
+        self.last: dict[str, tuple[str, str, dict[str, Any]]] = {}  # snapshot, log and result
+        for line in journal.read_text().splitlines() if journal.exists() else []:
             with contextlib.suppress(ValueError):  # an interrupted check may write half a line
-                title, state, log, entry = json.loads(line)
-                self.last[title] = state, log, entry
+                title, snapshot, log, entry = json.loads(line)
+                self.last[title] = snapshot, log, entry
+        self.files = take_snapshot(source)
+        self.snapshot = self._store_snapshot()
+
+    def _store_snapshot(self) -> str:
+        """Stores self.files, and returns the name of that snapshot."""
+        text = json.dumps(self.files, sort_keys=True)
+        name = hashlib.sha256(text.encode()).hexdigest()
+        self.snapshots.mkdir(exist_ok=True)
+        (self.snapshots / name).write_text(text)
+        return name
+
+    def _unaffected(self, tests: list[Test], snapshot: str) -> list[Test]:
+        """Returns those of |tests| that no change since |snapshot| can affect."""
+        try:
+            before: Snapshot = json.loads((self.snapshots / snapshot).read_text())
+        except (OSError, ValueError):
+            return []
+        if not before or not self.files:
+            return []
+        names = sorted({name for name, _ in before.items() ^ self.files.items()})
+        affected = changes.choose(tests, names, self.source, self.build) if names else []
+        titles = {test.title for test in affected}
+        return [test for test in tests if test.title not in titles]
 
     def add(self, done: Result) -> None:
-        """A failure voids an earlier pass."""
+        """Records a result, which replaces the earlier ones of its test."""
         entry = {name: getattr(done, name) for name in KEPT}
-        with self.path.open("a") as file:
-            state = "" if done.failed else self.state
-            print("\n" + json.dumps([done.test.title, state, str(done.log), entry]), file=file)
+        snapshot = FAILED if done.failed else self.snapshot
+        with self.journal.open("a") as file:
+            print("\n" + json.dumps([done.test.title, snapshot, str(done.log), entry]), file=file)
 
     def passed(self, tests: list[Test]) -> list[Result]:
-        known = ((test, *self.last[test.title]) for test in tests if test.title in self.last)
-        return [Result(test, pathlib.Path(log), **entry) for test, state, log, entry in known
-                if state and state == self.state]
+        """Returns the passes of |tests| that are still valid."""
+        by_snapshot: dict[str, list[Test]] = {}
+        for test in tests:
+            if test.title in self.last and not self.has_failed(test):
+                by_snapshot.setdefault(self.last[test.title][0], []).append(test)
+        return [Result(test, pathlib.Path(self.last[test.title][1]), **self.last[test.title][2])
+                for snapshot, its_tests in by_snapshot.items()
+                for test in self._unaffected(its_tests, snapshot)]
+
+    def has_failed(self, test: Test) -> bool:
+        """Whether the last run of |test| failed, on whatever source."""
+        return test.title in self.last and self.last[test.title][0] == FAILED
 
     def seconds(self) -> dict[str, float]:
         """The last time of each test at its full size, on whatever source."""

@@ -10,6 +10,7 @@ from runner.result import Result
 # What `make check` may cost on a built tree. Whoever goes over it makes room; no test fails by it.
 BUDGET_CPU_S = 720
 BUDGET_PROCESSOR = "an AMD EPYC"
+ALL_BUDGET_MINUTES = 100  # likewise for `make check-all`, on two cores
 DEAREST = 10
 DEAR_CPU_S = 20
 TAIL_LINES = 40
@@ -52,6 +53,11 @@ def tell_costs(results: list[Result], has_budget: bool) -> None:
             print(f"{dear.cpu_seconds:7.1f} CPU s {dear.seconds:7.1f} s  {dear.test.title}")
     print(f"{sum(r.cpu_seconds for r in results):7.0f} CPU s in all on {processor()}" +
           f"; the budget is {BUDGET_CPU_S} on {BUDGET_PROCESSOR}" * has_budget)
+
+
+def tell_minutes(seconds: float, cores: int) -> None:
+    print(f"{seconds / 60:7.0f} minutes on {cores} cores; "
+          f"the budget is {ALL_BUDGET_MINUTES} on two cores")
 
 
 def tell_counts(results: list[Result], logs: pathlib.Path, seconds: float) -> None:

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """This release and the unchanged daemons, consoles and libraries of an earlier one.
 
+`make check-all` tries the oldest and the last release, and `make night` all of them.
 PVM_TEST_RELEASES chooses other commits of lib/releases.py.
 """
 import functools
@@ -122,12 +123,19 @@ class MixedMachine(pvmtest.Machine):
         self.expect_nothing_left(LIMIT_S)
 
 
+def cases(condition=lambda release: True):
+    ends = PROMISED[0], PROMISED[-1]
+    is_named = bool(pvmtest.setting("RELEASES", ""))
+    return [pytest.param(release, id=release.commit,
+                         marks=[] if is_named or release.commit in ends else [pytest.mark.night])
+            for release in CHOSEN if condition(release)]
+
+
 def for_releases(condition):
-    return pytest.mark.parametrize("release", [pytest.param(release, id=release.commit)
-                                               for release in CHOSEN if condition(release)])
+    return pytest.mark.parametrize("release", cases(condition))
 
 
-@pytest.fixture(params=CHOSEN, ids=lambda release: release.commit)
+@pytest.fixture(params=cases())
 def release(request):
     return request.param
 
