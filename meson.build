@@ -121,7 +121,7 @@ if have_python
   staged_libraries = declare_dependency(
     link_args: ['-Lstage/lib', '-lgpvm3', '-lpvm3', '-Wl,-rpath,' + origin / '../../stage/lib'])
   python_core_deps = [python_dep.partial_dependency(compile_args: true), publish_dep, system_dep,
-                      accounting_dep, leader_lock_dep, staged_libraries]
+                      accounting_dep, leader_lock_dep, pool_dep, staged_libraries]
   if platform == 'linux'
     python_core_deps += declare_dependency(
       sources: files('src/common/system/linux/old_libc/fallbacks.c'))

@@ -71,7 +71,7 @@ foreach name : ['common/base/arena', 'common/base/elf', 'common/base/program',
                 'compute/accounting/admission', 'compute/accounting/headroom',
                 'compute/resources/gpu_health', 'common/base/thresholds',
                 'compute/accounting/account_client', 'batch/durable/succession',
-                'batch/jobs/tenure', 'batch/run/protocol/leader_lock']
+                'compute/pool/demand', 'batch/jobs/tenure', 'batch/run/protocol/leader_lock']
   system_sources += meson.current_source_dir() / pvm_source / 'src' / name + '.c'
 endforeach
 system_lib = static_library('system_layer', system_sources, include_directories: system_inc,

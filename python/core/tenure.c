@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The class Tenure: src/batch/jobs/tenure.h. Its times are seconds. Also os/node_notice.h. */
+/* The class Tenure: src/batch/jobs/tenure.h. Its times are seconds. Also os/node_notice.h
+ * and pool/demand.h. */
 #include "core.h"
 
 #include "base/time_units.h"
 #include "jobs/tenure.h"
 #include "os/node_notice.h"
+#include "pool/demand.h"
 
 struct object {
     PyObject ob_base;
@@ -74,6 +76,20 @@ static PyObject *core_node_notice(PyObject *module, PyObject *args)
     return Py_BuildValue("ii", notice.count, notice.signal);
 }
 
+static PyObject *core_demand_words(PyObject *module, PyObject *args, PyObject *named)
+{
+    static char *names[] = {"jobs", "most", "cpus", "gpu_parts", "mib", "can_drain", "done", NULL};
+    struct demand_size size = {0};
+    char words[DEMAND_WORDS_BYTES];
+    int can_drain;
+    if (!PyArg_ParseTupleAndKeywords(args, named, "IIIIIpI", names, &size.jobs, &size.most,
+                                     &size.cpus, &size.gpu_parts, &size.mib, &can_drain,
+                                     &size.done))
+        return NULL;
+    size.can_drain = can_drain != 0;
+    return PyUnicode_FromString(demand_size_write(&size, words));
+}
+
 int tenure_init(PyObject *module)
 {
     static PyMethodDef methods[] = {{"note", method_note, METH_VARARGS, NULL},
@@ -81,7 +97,10 @@ int tenure_init(PyObject *module)
                                     {"limit", method_limit, METH_NOARGS, NULL},
                                     {"judge", method_judge, METH_VARARGS, NULL},
                                     {0}};
-    static PyMethodDef functions[] = {{"node_notice", core_node_notice, METH_VARARGS, NULL}, {0}};
+    static PyMethodDef functions[] = {
+        {"node_notice", core_node_notice, METH_VARARGS, NULL},
+        {"demand_words", METHOD(core_demand_words), METH_VARARGS | METH_KEYWORDS, NULL},
+        {0}};
     /* NOLINTNEXTLINE(performance-no-int-to-ptr): ISO C casts no function to void * directly */
     PyType_Slot slots[] = {{Py_tp_methods, methods}, {Py_tp_init, SLOT(method_init)}, {0}};
     PyType_Spec spec = {"pvm._core.Tenure", sizeof(struct object), 0, Py_TPFLAGS_DEFAULT, slots};

@@ -174,6 +174,10 @@ class Tenure:
 def node_notice(task_socket: bytes, /) -> tuple[int, int]:
     """How many signals Slurm has sent to this compute node, and the last of them."""
 
+def demand_words(jobs: int, most: int, cpus: int, gpu_parts: int, mib: int, can_drain: bool,
+                 done: int) -> str:
+    """The words of a demand for compute nodes; src/compute/pool/demand.h explains the fields."""
+
 class Queue:
     """libpvmjobs; pvmjobs.h is the manual. Jobs and workers count from 1; 0 is none."""
     def __init__(self, backlog_us: int, backlog_max: int, /) -> None: ...

@@ -112,13 +112,13 @@ class Cluster:
             jobs = self._count_jobs()
         cpus, gpus, memory_bytes = (self._needs or self._engine.origin.needs or (0, 0, 0))[:3]
         setup = self._engine.setup
-        can_drain = not (setup.is_actor or setup.initializer)
+        words = _core.demand_words(
+            jobs=jobs, most=CALLS_MAX, cpus=cpus or 1, gpu_parts=int(gpus * 1e6),
+            mib=math.ceil(memory_bytes / 2**20),
+            can_drain=not (setup.is_actor or setup.initializer), done=self._results)
         facts = {"places": self.places if self._needs else self._host.cpus}
         with suppress(errors.Error):
-            facts = _session.inquire(
-                f"demand {self.key} {jobs} {CALLS_MAX} {cpus or 1} {int(gpus * 1e6)} "
-                f"{math.ceil(memory_bytes / 2**20)} 0 0 {can_drain:d} 0 {self._results}",
-                self._tid, lapse_s)[0]
+            facts = _session.inquire(f"demand {self.key} {words}", self._tid, lapse_s)[0]
         return partial(self._take_answer, **facts)
 
     def _take_answer(self, places: int = 0, life: int = 0, queue: str = "", refusal: str = "",

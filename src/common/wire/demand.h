@@ -5,7 +5,7 @@
  * positive number that tells it from other runs. JOBS counts the jobs that wait and those that run
  * on that host, or is 0 if none waits. At MOST so many share a node. Each job needs CPUS, and the
  * next three unless they are 0. With IS_SHARED one task runs all jobs of a node, else each job has
- * a task.
+ * a task. pool/demand.h writes and reads these words.
  *
  * Three more words may follow, which older daemons ignore.
  * With CAN_DRAIN the run ends the tasks that the answer lists in `drain`, as "t60003 t64003",

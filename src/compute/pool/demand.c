@@ -1,8 +1,18 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Reads a demand. */
+/* Writes and reads a demand. */
 #include "pool/demand.h"
 
+#include "base/str.h"
+
 #include <inttypes.h>
+
+const char *demand_size_write(const struct demand_size *size, char words[DEMAND_WORDS_BYTES])
+{
+    str_format(words, DEMAND_WORDS_BYTES, "%u %u %u %u %u %u %d %d %u %u", size->jobs, size->most,
+               size->cpus, size->gpu_parts, size->mib, size->minutes, size->is_shared,
+               size->can_drain, size->test_tasks, size->done);
+    return words;
+}
 
 static uint32_t take_number(const char **at)
 {

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { DEMAND_GPU_PARTS = 1000000 /* of one GPU */ };
+enum { DEMAND_GPU_PARTS = 1000000 /* of one GPU */, DEMAND_WORDS_BYTES = 128 };
 
 struct demand_size {
     uint32_t jobs;
@@ -21,6 +21,8 @@ struct demand_size {
     uint64_t run;                     /* the daemon's number for the demand, which never recurs */
 };
 
+/* Writes the words after KEY, and returns |words|. */
+const char *demand_size_write(const struct demand_size *size, char words[DEMAND_WORDS_BYTES]);
 /* Reads the words after KEY, of which missing ones are 0. Returns what follows them. */
 const char *demand_size_read(struct demand_size *size, const char *words);
 

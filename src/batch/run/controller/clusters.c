@@ -5,6 +5,7 @@
 #include "base/facts.h"
 #include "jobs/steering.h"
 #include "os/clock.h"
+#include "pool/demand.h"
 #include "pool/slurm_retry.h"
 #include "run/controller/cuts.h"
 #include "run/files/slurm_script.h"
@@ -131,10 +132,17 @@ static void write_demand(struct dispatch *dispatch, struct cluster *cluster, siz
     const struct needs *needs = &options->needs;
     const struct pvmjobs_counts counts = pvmjobs_count(dispatch->queue);
     const uint64_t needed_s = options->needed_us ? options->needed_us / US_PER_S + START_S : 0;
-    text_addf(words, "%zu %u %u %u %u %u 1 1 0 %u", jobs, jobs_of_node_max(dispatch, cluster),
-              MAX_OF(needs->cpus, 1), needs->gpu_parts,
-              (unsigned)((needs->memory_bytes + 0xfffff) >> 20), (unsigned)((needed_s + 59) / 60),
-              (unsigned)(counts.succeeded + counts.failed));
+    const struct demand_size size = {.jobs = (uint32_t)jobs,
+                                     .most = jobs_of_node_max(dispatch, cluster),
+                                     .cpus = MAX_OF(needs->cpus, 1),
+                                     .gpu_parts = needs->gpu_parts,
+                                     .mib = (uint32_t)((needs->memory_bytes + 0xfffff) >> 20),
+                                     .minutes = (uint32_t)((needed_s + 59) / 60),
+                                     .is_shared = true,
+                                     .can_drain = true,
+                                     .done = (uint32_t)(counts.succeeded + counts.failed)};
+    char text[DEMAND_WORDS_BYTES];
+    text_addf(words, "%s", demand_size_write(&size, text));
 }
 
 static void tell_end(const struct dispatch *dispatch, struct cluster *cluster, const char *name,

@@ -6,6 +6,7 @@
 #include "base/facts.h"
 #include "base/program.h"
 #include "libpvm/private.h"
+#include "pool/demand.h"
 #include "pool/slurm_retry.h"
 #include "publish/host_table.h"
 #include "run/util/file.h"
@@ -51,12 +52,15 @@ static bool ask_host(int host, const char *topic, struct facts *facts)
            facts_next(facts, &(const char *){answer});
 }
 
-/* An older daemon really asks for one processor. */
-static bool state_test(int host, int jobs, unsigned long tasks, struct facts *facts)
+/* Asks whether Slurm would accept |tasks| tasks, without submitting a job. An older daemon ignores
+ * test_tasks, and requests one processor instead. With 0 |jobs| it ends the test. */
+static bool state_test(int host, uint32_t jobs, unsigned long tasks, struct facts *facts)
 {
-    char topic[96];
-    str_format(topic, sizeof(topic), DEMAND_TOPIC "%d %d 1 1 0 0 0 1 0 %lu", pvm_mytid(), jobs,
-               tasks);
+    const struct demand_size size = {
+        .jobs = jobs, .most = 1, .cpus = 1, .is_shared = true, .test_tasks = (uint32_t)tasks};
+    char words[DEMAND_WORDS_BYTES], topic[2 * DEMAND_WORDS_BYTES];
+    str_format(topic, sizeof(topic), DEMAND_TOPIC "%d %s", pvm_mytid(),
+               demand_size_write(&size, words));
     return ask_host(host, topic, facts);
 }
 

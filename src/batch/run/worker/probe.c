@@ -10,6 +10,7 @@
 #include "libpvm/private.h"
 #include "os/dir.h"
 #include "os/revalidate.h"
+#include "pool/demand.h"
 #include "run/protocol/ask.h"
 #include "run/util/folder.h"
 #include "run/util/same_path.h"
@@ -60,10 +61,12 @@ static void report_mounts(struct strbuf *report)
 }
 
 /* States a demand of so many plain jobs, and reads the answer into |facts|. */
-static void state_demand(int jobs, struct facts *facts)
+static void state_demand(uint32_t jobs, struct facts *facts)
 {
-    char topic[64], *answer;
-    str_format(topic, sizeof(topic), DEMAND_TOPIC "%d %d 1 1 0 0 0 1", pvm_mytid(), jobs);
+    const struct demand_size size = {.jobs = jobs, .most = 1, .cpus = 1, .is_shared = true};
+    char words[DEMAND_WORDS_BYTES], topic[2 * DEMAND_WORDS_BYTES], *answer;
+    str_format(topic, sizeof(topic), DEMAND_TOPIC "%d %s", pvm_mytid(),
+               demand_size_write(&size, words));
     if (pvm_inquire(topic, pvm_tidtohost(pvm_mytid()), 0, &answer) >= 0)
         facts_next(facts, &(const char *){answer});
 }

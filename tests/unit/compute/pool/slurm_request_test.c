@@ -75,6 +75,16 @@ static void test_sizes(void)
     OK(strstr(of_many.memory_note, "only 5 at a time instead of 16"), "many jobs do");
 }
 
+static void test_words_of_a_demand(void)
+{
+    static const char released[] = "9 8 7 6 5 4 1 0 3 2";
+    struct demand_size size = {0};
+    char words[DEMAND_WORDS_BYTES];
+    demand_size_read(&size, released);
+    OK(size.jobs == 9 && size.mib == 5 && size.test_tasks == 3, "fields keep their positions");
+    SAME_TEXT(demand_size_write(&size, words), released, "the writer has the order of the reader");
+}
+
 static void test_warnings(void)
 {
     static const struct {
@@ -322,6 +332,7 @@ static void test_ends(void)
 int main(void)
 {
     TEST(test_sizes);
+    TEST(test_words_of_a_demand);
     TEST(test_warnings);
     TEST(test_refusals);
     TEST(test_held_demands);
