@@ -5,7 +5,7 @@ can_lto = (get_option('optimization') in ['2', '3'] and get_option('b_sanitize')
 lto_args = can_lto ? lto_args : []
 
 # Each group is an include root, and its meson.build names the other roots that it may use.
-groups = ['common', 'transport', 'compute', 'daemon', 'library', 'batch', 'ui']
+groups = ['common', 'transport', 'compute', 'daemon', 'library', 'mpi', 'batch', 'ui']
 foreach group : groups
   subdir(group)
 endforeach

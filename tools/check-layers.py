@@ -21,6 +21,7 @@ ISO_C_PURE = {"assert.h", "ctype.h", "errno.h", "float.h", "inttypes.h", "limits
               "stdlib.h", "string.h"}
 # These format with vsnprintf, which is declared in stdio.h; the symbol check holds them to that.
 STDIO_ALLOWED = {"src/common/base/str.c", "src/common/base/arena.c"}
+GENERATED = {"calls/api.h"}
 PROGRAM_HEADERS = {"stdio.h", "time.h", "signal.h", "unistd.h", "sys/resource.h",
                    "sys/types.h", "sys/wait.h"}
 
@@ -47,7 +48,8 @@ def problem_of(layer, path, quote, target, allowed, pure, public):
         return "unknown layer in \"%s\"" % target
     if not {other, target} & allowed[layer]:
         return "%s may not use %s" % (layer, other)
-    if not any((folder_of(other).parent / (target + end)).exists() for end in ("", ".in")):
+    is_there = any((folder_of(other).parent / (target + end)).exists() for end in ("", ".in"))
+    if not is_there and target not in GENERATED:
         return "no such header: %s" % target
     return None
 
@@ -69,7 +71,7 @@ def check_layer(layer, allowed, pure, public):
 
 def main():
     allowed, pure = layers.read()
-    public = {p.name for p in (ROOT / "include").glob("*.h")}
+    public = {p.name for p in (ROOT / "include").glob("*.h")} | {"mpi.h"}
     points = Points()
     points.ok(("%s is in no line" % name for name in sorted(set(FOLDERS) - set(allowed))),
               "every folder of src/ is in tools/layers.txt")

@@ -47,6 +47,12 @@ static inline void object_hold(struct object *object)
     object->references++;
 }
 
+/* Returns the object's number, and assigns one if necessary. Returns -1 without memory. */
+int object_number(struct object *object);
+/* Gives a predefined object its fixed number. Returns false without memory. */
+bool object_set_number(struct object *object, int number);
+/* Returns the object that has |number|, or NULL. */
+void *object_by_number(enum object_kind kind, int number);
 /* Frees the number of an object that is about to be destroyed. */
 void object_drop_number(struct object *object);
 

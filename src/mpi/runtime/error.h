@@ -5,7 +5,15 @@
 
 #include "object/object.h"
 
-struct errhandler;
+struct errhandler {
+    struct object object;
+    /* Only the program's handlers have these. |invoke| calls |function| in its language. */
+    enum object_kind serves;
+    void (*invoke)(const struct errhandler *handler, struct object *culprit, int code);
+    void (*function)(void);
+};
+
+extern struct errhandler errors_are_fatal, errors_return;
 
 /* Describes the calling thread's error, without the name of the call. */
 __attribute__((format(printf, 1, 2))) void error_describe(const char *format, ...);
@@ -14,12 +22,21 @@ __attribute__((format(printf, 1, 2))) void error_describe(const char *format, ..
 #define FAIL_NO_MEMORY() FAIL(MPI_ERR_NO_MEM, "there is not enough memory")
 
 /* Directs the error to the handler of this communicator or file, for a call that has neither among
- * its arguments. The object is held until the call ends. */
+ * its arguments. The call must then fail; the object is held until it ends. */
 void error_blame(struct object *object);
+
+/* These return what the thread has noted, and forget it. The description may be empty, and is valid
+ * until the next error. The caller releases the object, which may be NULL. */
+const char *error_take_description(void);
+struct object *error_take_culprit(void);
+
+/* The text for a predefined error class, or NULL if there is no such class. */
+const char *error_class_text(int class);
 
 struct errhandler *errhandler_fatal(void);
 struct errhandler *errhandler_return(void);
 void errhandler_hold(struct errhandler *handler);
+/* |handler| may be NULL. */
 void errhandler_release(struct errhandler *handler);
 
 #endif

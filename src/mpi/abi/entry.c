@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "abi/entry.h"
+
+#include "base/str.h"
+#include "fileio/file.h"
+#include "runtime/comm.h"
+#include "runtime/error.h"
+#include "runtime/launcher.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+int entry_wrong_phase(void)
+{
+    if (library.phase == LIBRARY_NEW)
+        return FAIL(MPI_ERR_OTHER, "it was called before MPI_Init");
+    return FAIL(MPI_ERR_OTHER, "it was called after MPI_Finalize");
+}
+
+int entry_invalid(int class, const char *parameter)
+{
+    return FAIL(class, "the argument '%s' is null or invalid", parameter);
+}
+
+void *entry_allocate(size_t element_bytes, int length, const void *array, const char *parameter,
+                     int *error)
+{
+    if (!array) {
+        *error = entry_invalid(MPI_ERR_ARG, parameter);
+        return NULL;
+    }
+    void *memory = malloc((size_t)length * element_bytes);
+    if (!memory)
+        *error = FAIL_NO_MEMORY();
+    return memory;
+}
+
+static _Noreturn void end_run(int code, const char *call, const char *description)
+{
+    const char *text = error_class_text(code);
+    char cause[1024];
+    if (!text)
+        str_format(cause, sizeof(cause), "%s failed with the error code %d", call, code);
+    else if (description[0] == '\0')
+        str_format(cause, sizeof(cause), "%s failed (%s)", call, text);
+    else
+        str_format(cause, sizeof(cause), "%s failed: %s (%.*s)", call, description,
+                   (int)strcspn(text, ":"), text);
+    launcher_abort(text ? code : MPI_ERR_OTHER, cause);
+}
+
+static void invoke_handler(int code, const char *call, enum object_kind kind, void *culprit)
+{
+    const char *description = error_take_description();
+    if (library.phase != LIBRARY_RUNNING)
+        end_run(code, call, description);
+    if (kind == OBJECT_COMM && !culprit)
+        culprit = &comm_world;
+    struct errhandler *handler = kind == OBJECT_FILE ? *file_errhandler(culprit)
+                                                     : ((struct comm *)culprit)->errhandler;
+    if (handler == &errors_are_fatal)
+        end_run(code, call, description);
+    if (handler->invoke)
+        handler->invoke(handler, culprit, code);
+}
+
+void entry_fail(int code, const char *call, enum object_kind kind, void *culprit)
+{
+    library_lock();
+    struct object *blamed = error_take_culprit();
+    if (blamed && !culprit)
+        invoke_handler(code, call, blamed->kind, blamed);
+    else
+        invoke_handler(code, call, kind, culprit);
+    if (blamed && blamed->kind == OBJECT_FILE)
+        file_release((struct file *)blamed);
+    else if (blamed)
+        comm_release((struct comm *)blamed);
+    library_unlock();
+}
+
+int entry_refuse(const char *call, const char *feature, struct comm *comm)
+{
+    error_describe("PVM does not support %s. Run this program with another MPI; pvm-mpi(7) lists "
+                   "what is missing",
+                   feature);
+    entry_fail(MPI_ERR_UNSUPPORTED_OPERATION, call, OBJECT_COMM, comm);
+    return MPI_ERR_UNSUPPORTED_OPERATION;
+}

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The steps of the generated entry points. Those of a successful call are inline. */
+#ifndef ABI_ENTRY_H
+#define ABI_ENTRY_H
+
+#include "abi/handle.h"
+#include "runtime/library.h"
+
+#define COLD __attribute__((cold, noinline))
+
+/* Arrays up to this length are translated on the stack. */
+enum { ENTRY_FEW = 64 };
+
+struct comm;
+
+/* These describe an error, and return its class. */
+COLD int entry_wrong_phase(void);
+COLD int entry_invalid(int class, const char *parameter);
+
+/* Invokes the error handler of |culprit|, a communicator or file of |kind|. If that is NULL, the
+ * error goes to what error_blame() has named, else to MPI_COMM_WORLD or MPI_FILE_NULL. */
+COLD void entry_fail(int code, const char *call, enum object_kind kind, void *culprit);
+/* Is the whole of a call that needs the missing |feature|. */
+COLD int entry_refuse(const char *call, const char *feature, struct comm *comm);
+
+void *entry_allocate(size_t element_bytes, int length, const void *array, const char *parameter,
+                     int *error);
+
+static inline void entry_lock(const char *call)
+{
+    library_lock();
+    library.call = call;
+}
+
+static inline int entry_check(void)
+{
+    return library.phase == LIBRARY_RUNNING ? MPI_SUCCESS : entry_wrong_phase();
+}
+
+/* Returns room for the translation of |array|: |few|, or memory that the caller frees. */
+static inline void *entry_array(void *few, size_t element_bytes, int length, const void *array,
+                                const char *parameter, int *error)
+{
+    if (length <= 0 || (length <= ENTRY_FEW && array))
+        return few;
+    return entry_allocate(element_bytes, length, array, parameter, error);
+}
+
+#endif

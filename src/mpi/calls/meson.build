@@ -1,0 +1,2 @@
+api_h = custom_target(output: 'api.h', command: generate, depend_files: generator_files)
+mpi_calls_sources = files()

@@ -1,0 +1,1 @@
+mpi_datatype_sources = files('predefined.c')

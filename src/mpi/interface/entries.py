@@ -1,0 +1,259 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Writes the entry points for C and Fortran, which translate the arguments for the api_ functions.
+
+In the generated code, NAME_ is the translation of the parameter NAME.
+"""
+import table
+from table import Call, Parameter
+
+# The lengths of arrays that are not parameters of their calls.
+LENGTHS = {
+    "peers": "comm_peer_count(comm_)",
+    "receivers": "SENDBUF == MPI_IN_PLACE ? 0 : comm_peer_count(comm_)",
+    "sources": "comm_source_count(comm_)",
+    "destinations": "comm_destination_count(comm_)",
+}
+
+
+class Entry:
+    """The body of an entry point for C."""
+    sendbuf = "sendbuf"
+
+    def __init__(self, call: Call):
+        self.call = call
+        self.checks: list[str] = []  # these run in order until one sets |error|
+        self.locals: list[str] = []
+        self.arrays: list[str] = []  # are translated after the checks
+        self.results: list[str] = []  # run only if the call was made
+        self.cleanup: list[str] = []
+        self.arguments = [] if call.missing else [self.translate(p) for p in call.parameters]
+
+    def value(self, name: str) -> str:
+        """The value of a parameter that is only an input."""
+        return name
+
+    def to_object(self, kind: str, handle: str) -> str:
+        return f"handle_object({handle})"
+
+    def to_handle(self, kind: str, pointer: str) -> str:
+        return f"handle_of({pointer}, MPI_{kind.upper()}_NULL)"
+
+    def is_invalid(self, kind: str, handle: str) -> str:
+        """The condition for a handle that is neither null nor an object."""
+        return f"!{handle}"
+
+    def require(self, failure: str, error: str, p: Parameter) -> None:
+        self.checks.append(f'if ({failure}) error = entry_invalid(MPI_ERR_{error}, "{p.name}");')
+
+    def translate(self, p: Parameter) -> str:
+        """Adds what |p| needs to the body, and returns the argument for the api_ function."""
+        if p.is_handle:
+            return self.handles(p) if p.is_array else self.handle(p)
+        is_pointer = p.is_output or p.is_function or p.type in ("string", "Status")
+        may_be_null = (p.is_optional or p.is_array or p.type == "buffer" or
+                       (p.type == "Status" and not p.is_input))
+        if is_pointer and not may_be_null:
+            self.require(f"!{p.name}", "ARG", p)
+        return p.name
+
+    def handle(self, p: Parameter) -> str:
+        handle = f"*{p.name}" if p.is_output else self.value(p.name)
+        error = table.KINDS[p.type].error
+        self.locals.append(f"struct {p.type.lower()} *{p.name}_ = NULL;")
+        if p.is_output:
+            self.require(f"!{p.name}", error if p.type == "Request" else "ARG", p)
+            self.results.append(f"{handle} = {self.to_handle(p.type, p.name + '_')};")
+        if p.is_input:
+            assignment = f"{p.name}_ = {self.to_object(p.type, handle)}"
+            # The communicator or file is needed also if an earlier argument is invalid.
+            if p.type in ("Comm", "File") and not p.is_output:
+                self.locals.append(assignment + ";")
+                assignment = p.name + "_"
+            if not p.is_optional:
+                self.require(f"!({assignment})", error, p)
+            elif p.type == "Request":
+                self.require(f"!({assignment}) && {self.is_invalid(p.type, handle)}", error, p)
+            elif "=" in assignment:
+                self.locals.append(assignment + ";")
+        return f"&{p.name}_" if p.is_output else f"{p.name}_"
+
+    def array(self, p: Parameter, element: str, condition: str = "") -> str:
+        """Provides the array NAME_, and returns the head of a loop over it."""
+        assert p.length
+        length = LENGTHS.get(p.length) or self.value(p.length)
+        name = p.name
+        self.locals += [f"{element}{name}_few[ENTRY_FEW];", f"{element}*{name}_ = {name}_few;",
+                        f"int {name}_length = 0;"]
+        self.arrays += [
+            f"{name}_length = {condition}{length.replace('SENDBUF', self.sendbuf)};",
+            f'{name}_ = entry_array({name}_few, sizeof({name}_few[0]), {name}_length, {name}, '
+            f'"{name}", &error);']
+        self.cleanup.append(f"if ({name}_ != {name}_few) free({name}_);")
+        return f"for (int i = 0; i < {name}_length; i++)"
+
+    def handles(self, p: Parameter) -> str:
+        loop = self.array(p, f"struct {p.type.lower()} *")
+        handle, pointer = f"{p.name}[i]", f"{p.name}_[i]"
+        step = f"{pointer} = {self.to_object(p.type, handle) if p.is_input else 'NULL'};"
+        if p.type == "Request":
+            step += (f" if (!{pointer} && {self.is_invalid(p.type, handle)})"
+                     f' error = entry_invalid(MPI_ERR_REQUEST, "{p.name}");')
+        self.arrays.append(f"{loop} {{ {step} }}")
+        if p.is_output:
+            guard = "" if p.is_input else f"if ({pointer}) "
+            self.results.append(f"{loop} {guard}{handle} = {self.to_handle(p.type, pointer)};")
+        return p.name + "_"
+
+    def culprit(self) -> str:
+        """The kind of object whose handler gets an error, and the object if the call has one."""
+        for p in self.call.parameters:
+            if p.type == "File":
+                return f"OBJECT_FILE, {p.name}_"
+        if self.call.name == "File_delete":
+            return "OBJECT_FILE, NULL"
+        for p in self.call.parameters:
+            if p.type == "Comm" and p.is_input:
+                return f"OBJECT_COMM, {p.name}_"
+        return "OBJECT_COMM, NULL"
+
+    def refusal(self) -> str:
+        comms = [self.to_object(p.type, self.value(p.name)) for p in self.call.parameters
+                 if p.type == "Comm" and not p.is_output]
+        comm = comms[0] if comms else "NULL"
+        return f'int error = entry_refuse("MPI_{self.call.name}", "{self.call.missing}", {comm});'
+
+    def body(self) -> list[str]:
+        """Statements that leave the result in |error|."""
+        call = self.call
+        if call.missing:
+            return [self.refusal()]
+        name = f'"MPI_{call.name}"'
+        is_locked = "unlocked" not in call.properties
+        return [
+            *([f"entry_lock({name});"] if is_locked else []),
+            f"int error = {'MPI_SUCCESS' if 'anytime' in call.properties else 'entry_check()'};",
+            *self.locals,
+            *(f"if (!error) {{ {step} }}" for step in self.checks + self.arrays),
+            "if (!error) {",
+            f"    error = {call.function}({', '.join(self.arguments)});",
+            *("    " + result for result in self.results),
+            "}",
+            *self.cleanup,
+            f"if (error) entry_fail(error, {name}, {self.culprit()});",
+            *(["library_unlock();"] if is_locked else [])]
+
+
+class FortranEntry(Entry):
+    """Fortran passes everything by reference, and the lengths of strings at the end."""
+    sendbuf = "fortran_buffer(sendbuf)"
+
+    def value(self, name: str) -> str:
+        return "*" + name
+
+    def to_object(self, kind: str, handle: str) -> str:
+        return f"object_by_number(OBJECT_{kind.upper()}, {handle})"
+
+    def to_handle(self, kind: str, pointer: str) -> str:
+        return f"handle_number({pointer}, OBJECT_{kind.upper()})"
+
+    def is_invalid(self, kind: str, handle: str) -> str:
+        return f"{handle} != handle_number(NULL, OBJECT_{kind.upper()})"
+
+    def translate(self, p: Parameter) -> str:
+        if p.is_handle:
+            return super().translate(p)
+        if p.type == "string":
+            return self.string(p)
+        if p.type == "Status":
+            return self.status(p)
+        if p.type in ("buffer", "weight"):
+            return f"fortran_{p.type}({p.name})"
+        if p.type == "index":
+            self.index(p)
+        elif p.type == "bool" and p.is_output and not p.is_array:
+            self.results.append(f"if (!error) *{p.name} = *{p.name} != 0;")
+        if is_by_value(p):
+            return f"*{p.name} != 0" if p.type == "bool" else f"*{p.name}"
+        return p.name
+
+    def index(self, p: Parameter) -> None:
+        self.locals.append(f"*{p.length or p.name} = MPI_UNDEFINED;")
+        self.results.append(f"for (int i = 0; i < *{p.length}; i++) {p.name}[i]++;" if p.length
+                            else f"if (*{p.name} != MPI_UNDEFINED) ++*{p.name};")
+
+    def string(self, p: Parameter) -> str:
+        name = p.name
+        if p.is_input:
+            self.locals.append(f"char *{name}_ = NULL;")
+            self.checks.append(f"error = fortran_read_string({name}, {name}_length, &{name}_);")
+            self.cleanup.append(f"free({name}_);")
+        else:
+            found = " && *flag" if self.call.parameters[-1].name == "flag" else ""
+            self.locals.append(f'char {name}_[{p.length} + 1] = "";')
+            self.results.append(
+                f"if (!error{found}) fortran_write_string({name}, {name}_length, {name}_);")
+        return name + "_"
+
+    def status(self, p: Parameter) -> str:
+        """Fortran's array may lack the alignment of MPI_Status, so the call works on a copy."""
+        name = p.name
+        ignored = f"fortran_ignores({name})"
+        if p.is_array:
+            self.array(p, "MPI_Status ", f"{ignored} ? 0 : ")
+            count = f"{name}_length"
+        else:
+            self.locals.append(f"MPI_Status {name}_[1];")
+            count = f"{ignored} ? 0 : 1"
+        if p.is_input:
+            self.require(ignored, "ARG", p)
+        self.arrays.append(f"fortran_copy_statuses({name}_, {name}, {count});")
+        if p.is_output:
+            self.results.append(f"fortran_copy_statuses({name}, {name}_, {count});")
+        return f"{ignored} ? MPI_STATUS_IGNORE : {name}_"
+
+
+def is_by_value(p: Parameter) -> bool:
+    return not any(sign in p.declaration("") for sign in "*[")
+
+
+def fortran_declaration(p: Parameter) -> str:
+    if p.is_handle or p.type == "Status":
+        return f"MPI_Fint *{p.name}"
+    return p.declaration("*" + p.name if is_by_value(p) else p.name)
+
+
+def function(head: str, statements: list[str]) -> str:
+    return "\n".join([head, "{", *("    " + statement for statement in statements), "}"])
+
+
+def c_entry(call: Call) -> str:
+    parameters = ", ".join(p.declaration(p.name) for p in call.parameters) or "void"
+    head = f"int PMPI_{call.name}({parameters})"
+    declaration = f"EXPORTED {head};\n" if "hidden" in call.properties else ""
+    return (declaration + function(head, Entry(call).body() + ["return error;"]) +
+            f"\nPROFILED({call.name});\n")
+
+
+def fortran_entry(call: Call) -> str:
+    parameters = [*map(fortran_declaration, call.parameters), "MPI_Fint *ierror",
+                  *(f"int {p.name}_length" for p in call.parameters if p.type == "string")]
+    name = call.name.lower()
+    return (function(f"static void fortran_{name}({', '.join(parameters)})",
+                     FortranEntry(call).body() + ["if (ierror) *ierror = error;"]) +
+            f"\nFORTRAN_NAMES(fortran_{name}, {name}, {name.upper()}, {call.name});\n")
+
+
+def source(header: str, entries: list[str]) -> str:
+    return "\n".join(["/* Generated from interface/calls.txt. */", f'#include "abi/{header}"',
+                      '#include "calls/api.h"',
+                      *(f"int comm_{name}_count(const struct comm *);"
+                        for name in ("peer", "source", "destination")),
+                      "#include <stdlib.h>", "", *entries])
+
+
+def c_entries() -> str:
+    return source("entry.h", [c_entry(call) for call in table.calls() if call.in_c])
+
+
+def fortran_entries() -> str:
+    return source("fortran.h", [fortran_entry(call) for call in table.calls() if call.in_fortran])

@@ -1,0 +1,176 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Reads calls.txt and constants.txt, which describe their own formats."""
+import dataclasses
+import pathlib
+import re
+from collections.abc import Iterator
+
+HERE = pathlib.Path(__file__).parent
+
+
+@dataclasses.dataclass(frozen=True)
+class Kind:
+    """A kind of handle."""
+    tag: str  # of the structure that a handle points to; C++ puts it into the names of functions
+    size: int  # of a predefined object, which executables copy
+    error: str  # the class of the error for a null handle
+
+
+KINDS = {
+    "Comm": Kind("ompi_communicator_t", 512, "COMM"),
+    "Datatype": Kind("ompi_datatype_t", 512, "TYPE"),
+    "Errhandler": Kind("ompi_errhandler_t", 1024, "ARG"),
+    "File": Kind("ompi_file_t", 1536, "FILE"),
+    "Group": Kind("ompi_group_t", 256, "GROUP"),
+    "Info": Kind("ompi_info_t", 256, "INFO"),
+    "Message": Kind("ompi_message_t", 256, "REQUEST"),
+    "Op": Kind("ompi_op_t", 2048, "OP"),
+    "Request": Kind("ompi_request_t", 256, "REQUEST"),
+    "Win": Kind("ompi_win_t", 512, "WIN"),
+}
+
+# These types are declared in the same way for input and output.
+FIXED_TYPES = {
+    "arguments": "char ***{}",
+    "pointer": "void *{}",  # is never Fortran's MPI_BOTTOM or MPI_IN_PLACE, unlike a buffer
+    "procedure": "void (*{})(void)",
+    "ranges": "int {}[][3]",
+    "strings": "char *{}[]",
+}
+# These are ints in C. In Fortran a bool is LOGICAL, an index counts from 1, and an array of weights
+# may be MPI_UNWEIGHTED or MPI_WEIGHTS_EMPTY.
+INT_TYPES = {"int", "bool", "index", "weight"}
+POINTED_TYPES = {"buffer": "void", "string": "char", "Status": "MPI_Status"}
+PARAMETER = re.compile(r"(?:(?P<type>\w+) |(?P<alone>[A-Z]\w*|buffer|ranges|string)$)?"
+                       r"(?P<mode>[*&]?)(?P<name>\w*)(?:\[(?P<length>\w*)\])?(?P<optional>\??)")
+
+
+@dataclasses.dataclass(frozen=True)
+class Parameter:
+    type: str
+    name: str
+    is_input: bool
+    is_output: bool
+    length: str | None  # None unless it is an array, and "" if the length is not given
+    is_optional: bool
+
+    @property
+    def is_handle(self) -> bool:
+        return self.type in KINDS
+
+    @property
+    def is_function(self) -> bool:
+        return self.type == "procedure" or self.type.endswith("_function")
+
+    @property
+    def is_array(self) -> bool:
+        return self.length is not None and self.type != "string"
+
+    def declaration(self, name: str) -> str:
+        """In C, as mpi.h has it."""
+        if self.type in FIXED_TYPES:
+            return FIXED_TYPES[self.type].format(name)
+        base = "int" if self.type in INT_TYPES else POINTED_TYPES.get(self.type, "MPI_" + self.type)
+        const = "" if self.is_output or self.is_function else "const "
+        if self.is_array and self.type != "weight":  # compilers warn of MPI_UNWEIGHTED as an array
+            return f"{const}{base} {'*' + name if self.type == 'Status' else name + '[]'}"
+        if self.is_array or self.is_output or self.is_function or self.type in POINTED_TYPES:
+            return f"{const}{base} *{name}"
+        return f"{base} {name}"
+
+    def inner_type(self) -> str:
+        """As an api_ function has it."""
+        if not self.is_handle:
+            return self.declaration("").strip()
+        return f"struct {self.type.lower()} {'**' if self.is_output or self.is_array else '*'}"
+
+
+@dataclasses.dataclass(frozen=True)
+class Call:
+    name: str
+    parameters: tuple[Parameter, ...]
+    properties: frozenset[str]
+    missing: str  # the feature for whose lack it is refused, or ""
+    function: str  # which implements it
+
+    @property
+    def in_c(self) -> bool:
+        return "fortran" not in self.properties
+
+    @property
+    def in_fortran(self) -> bool:
+        return "c" not in self.properties
+
+
+@dataclasses.dataclass(frozen=True)
+class Handle:
+    """A predefined handle."""
+    kind: str
+    name: str  # "" if mpi.h does not have it
+    number: int  # -1 if Fortran does not have it
+    symbol: str
+    address: str  # of the object, in C; "" for a null handle
+
+
+def sections(file: str) -> Iterator[tuple[str, str]]:
+    """Each entry of a table, with the heading above it."""
+    heading = ""
+    for line in re.sub(r"\n +", " ", (HERE / file).read_text()).splitlines():
+        if line.startswith("["):
+            heading = line.strip("[]")
+        elif line and not line.startswith("#"):
+            yield heading, line
+
+
+def parse_parameter(text: str) -> Parameter:
+    found = PARAMETER.fullmatch(text)
+    if not found:
+        raise ValueError(f"calls.txt: cannot parse the parameter '{text}'")
+    type_ = found["type"] or found["alone"] or "int"
+    return Parameter(type_, found["name"] or type_.lower(), found["mode"] != "*",
+                     found["mode"] != "", found["length"], found["optional"] != "")
+
+
+def calls() -> list[Call]:
+    found: list[Call] = []
+    for heading, line in sections("calls.txt"):
+        words, _, missing = heading.partition(": ")
+        properties = frozenset(words.split())
+        name, _, rest = line.partition(" ")
+        if rest.startswith("= "):
+            model = next(call for call in reversed(found) if call.name == rest[2:])
+            found.append(dataclasses.replace(model, name=name, properties=properties))
+        else:
+            prefix = "api_fortran_" if "fortran" in properties else "api_"
+            parameters = tuple(parse_parameter(text) for text in rest.split(", ") if text)
+            found.append(Call(name, parameters, properties, missing, prefix + name.lower()))
+    return found
+
+
+def integers() -> dict[str, int]:
+    entries = (entry.split("=") for heading, line in sections("constants.txt") if heading == "int"
+               for entry in line.split())
+    return {name: int(value) for name, value in entries}
+
+
+def handles() -> list[Handle]:
+    found = []
+    for kind, line in sections("constants.txt"):
+        if kind not in KINDS:
+            continue
+        name, number, symbol, address = (*line.split(), "")[:4]
+        if name == "-":
+            found.append(Handle(kind, "", -1, symbol, address))
+            continue
+        if not address and not name.endswith("_NULL"):
+            address = f"&{kind.lower()}_predefined[{kind.upper()}_{name}]"
+        found.append(Handle(kind, name, int(number), symbol, address))
+    return found
+
+
+def symbols() -> list[Handle]:
+    """The predefined handles without their second names."""
+    first: dict[str, Handle] = {}
+    for handle in handles():
+        first.setdefault(handle.symbol, handle)
+    return list(first.values())

@@ -1,0 +1,1 @@
+mpi_matching_sources = files()

@@ -1,0 +1,1 @@
+mpi_object_sources = files('object.c')

@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "object/object.h"
+
+#include <limits.h>
+#include <stdlib.h>
+
+/* Numbers below this one are reserved for predefined objects and null handles. */
+enum { FIRST_NUMBER = 128 };
+
+struct slot {
+    struct object *object;
+    int next_free; /* 0 ends the list */
+};
+
+static struct numbers {
+    struct slot *slots;
+    int capacity, first_free;
+} numbers[OBJECT_KINDS];
+
+static bool grow(struct numbers *table)
+{
+    if (table->capacity > INT_MAX / 2)
+        return false;
+    int capacity = table->capacity > 0 ? 2 * table->capacity : FIRST_NUMBER;
+    struct slot *slots = realloc(table->slots, (size_t)capacity * sizeof(*slots));
+    if (!slots)
+        return false;
+    for (int number = capacity - 1; number >= table->capacity; number--) {
+        slots[number] = (struct slot){.next_free = table->first_free};
+        if (number >= FIRST_NUMBER)
+            table->first_free = number;
+    }
+    table->slots = slots;
+    table->capacity = capacity;
+    return true;
+}
+
+bool object_set_number(struct object *object, int number)
+{
+    struct numbers *table = &numbers[object->kind];
+    if (!table->slots && !grow(table))
+        return false;
+    table->slots[number].object = object;
+    object->number = number;
+    return true;
+}
+
+int object_number(struct object *object)
+{
+    if (object->number >= 0)
+        return object->number;
+    struct numbers *table = &numbers[object->kind];
+    while (table->first_free == 0) {
+        if (!grow(table))
+            return -1;
+    }
+    object->number = table->first_free;
+    table->first_free = table->slots[object->number].next_free;
+    table->slots[object->number].object = object;
+    return object->number;
+}
+
+void *object_by_number(enum object_kind kind, int number)
+{
+    const struct numbers *table = &numbers[kind];
+    return number >= 0 && number < table->capacity ? table->slots[number].object : NULL;
+}
+
+void object_drop_number(struct object *object)
+{
+    struct numbers *table = &numbers[object->kind];
+    table->slots[object->number] = (struct slot){.next_free = table->first_free};
+    table->first_free = object->number;
+    object->number = -1;
+}

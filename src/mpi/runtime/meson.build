@@ -1,0 +1,1 @@
+mpi_runtime_sources = files('error.c')

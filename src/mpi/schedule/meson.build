@@ -1,0 +1,1 @@
+mpi_schedule_sources = files()
