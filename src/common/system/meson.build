@@ -4,7 +4,8 @@ system_needs = ['affinity', 'alarm', 'allocator', 'allowance', 'caches', 'captur
   'datagrams', 'descriptors', 'disk', 'doorbell', 'gpus', 'library', 'logout', 'machine', 'memfile',
   'passing', 'peer', 'proctable', 'rand', 'scheduling', 'self', 'signals', 'start', 'tcp', 'traits',
   'waitset', 'wakeup', 'word', 'freed', 'netif', 'step', 'mapped_file',
-  'changes', 'file', 'filesystem', 'folder_mark', 'open_file', 'own_files', 'private_mount', 'walk']
+  'changes', 'file', 'filesystem', 'folder_mark', 'open_file', 'own_files', 'private_mount', 'walk',
+  'peer_memory']
 
 is_on_linux = host_machine.system() == 'linux'
 system_sources = []

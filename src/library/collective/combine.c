@@ -54,8 +54,8 @@ static void double_round(struct planner *planner, const struct round *round)
     const struct plan_place result = place_at(PLAN_RESULT, 0);
     const bool has_pairs = planner->task.is_ordered && round->radix == 4;
     for (int turn = 1; turn < round->radix; turn++)
-        planner_send(planner, planner_partner(planner, round, number_in_turn(round, turn)), result,
-                     count);
+        planner_send_reused(planner, planner_partner(planner, round, number_in_turn(round, turn)),
+                            result, count);
     if (round->own > 0) {
         planner_copy(planner, place_at(PLAN_WORK, 0), result, count);
         planner_receive(planner, planner_partner(planner, round, 0), result, count);

@@ -179,7 +179,7 @@ static void exchange_by_bruck(struct planner *planner)
                      count);
     for (int bit = 1; bit < members; bit *= 2) {
         const size_t items = copy_slots(planner, bit, false);
-        planner_send(planner, position_behind(planner, bit), bundle, items);
+        planner_send_reused(planner, position_behind(planner, bit), bundle, items);
         planner_receive(planner, position_behind(planner, -bit), bundle, items);
         copy_slots(planner, bit, true);
     }

@@ -11,7 +11,7 @@
  * Members that disagree about a size must notice it and not wait for ever. So all plans first wait
  * in the same exchanges, the *meeting*, in which each member hears of all; a plan of PLAN_NOTHING
  * has just these. Only an alltoall of at most PLAN_FEW_MEMBERS may do without, because there each
- * member hears from all.
+ * member hears from all. MPI's rules make such a program erroneous, so its plans skip the meeting.
  *
  * The program's operator may fail in the last step of one member alone. Such a plan *closes* with
  * a second meeting, so that all fail.
@@ -70,6 +70,7 @@ struct plan_task {
     bool is_ordered, closes; /* for an allreduce; earlier builds know neither */
     bool may_be_lean;        /* all members are known to have those plans */
     bool may_shortcut;       /* all members are known to have the shortcut */
+    bool skips_meeting;     /* members are trusted to agree, so no empty message is sent */
     int root;                /* instance, or 0 */
     /* By instance, for a buffer with an uneven part of each member; else NULL. */
     const int *counts;      /* of the parts in PLAN_RESULT */
@@ -98,6 +99,7 @@ struct plan_step {
     int peer;      /* instance */
     bool combines; /* to = to op from, where it is otherwise to = from */
     bool reclaims; /* |to| may have been sent since the last such step */
+    bool is_reused; /* a later step may change |from| before the peer has received it */
     int rest;      /* if pairwise: the items of this part from here on */
     enum plan_audit audit;
     struct plan_place to, from;

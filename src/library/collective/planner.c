@@ -66,6 +66,8 @@ void planner_add(struct planner *planner, struct plan_step step)
     struct plan *plan = planner->plan;
     const size_t most = step.kind == PLAN_COPY ? SIZE_MAX
                                                : MESSAGE_BYTES / planner->task.item_bytes;
+    if (planner->task.skips_meeting && step.count == 0 && planner->task.operation != PLAN_NOTHING)
+        return;
     if (step.to.buffer == PLAN_WORK)
         plan->work_items = MAX_OF(plan->work_items, step.to.first + step.count);
     step.reclaims = must_reclaim(planner, &step);
@@ -126,6 +128,16 @@ void planner_message(struct planner *planner, enum plan_kind kind, int position,
 void planner_send(struct planner *planner, int position, struct plan_place from, size_t count)
 {
     planner_message(planner, PLAN_SEND, position, from, count);
+}
+
+void planner_send_reused(struct planner *planner, int position, struct plan_place from,
+                         size_t count)
+{
+    planner_add(planner, (struct plan_step){.kind = PLAN_SEND,
+                                            .peer = planner_instance(planner, position),
+                                            .is_reused = true,
+                                            .from = from,
+                                            .count = count});
 }
 
 void planner_receive(struct planner *planner, int position, struct plan_place to, size_t count)

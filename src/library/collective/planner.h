@@ -103,6 +103,9 @@ void planner_add(struct planner *planner, struct plan_step step);
 void planner_message(struct planner *planner, enum plan_kind kind, int position,
                      struct plan_place place, size_t count);
 void planner_send(struct planner *planner, int position, struct plan_place from, size_t count);
+/* The same for items that later steps change without waiting for an answer to this message. */
+void planner_send_reused(struct planner *planner, int position, struct plan_place from,
+                         size_t count);
 void planner_receive(struct planner *planner, int position, struct plan_place to, size_t count);
 void planner_copy(struct planner *planner, struct plan_place to, struct plan_place from,
                   size_t count);

@@ -6,6 +6,7 @@
 #include "client/bypass.h"
 #include "libpvm/common/lock.h"
 #include "libpvm/memory/pairs_in.h"
+#include "libpvm/packet.h"
 #include "libpvm/task.h"
 #include "libpvm/wait/budget.h"
 #include "libpvm/wait/wait.h"
@@ -201,6 +202,23 @@ FLATTEN size_t fast_take_part(int tid, int tag, int group, void *memory, size_t 
     const size_t length = pair->desc.length;
     finish_receive(pair, is_unsignalled);
     return length;
+}
+
+FLATTEN bool fast_packet(int tid, int context, struct pvmi_packet *packet)
+{
+    bool is_unsignalled = false;
+    struct pair *pair = expected_pair(tid);
+    if (!pair || !await_match(pair, tid, -1, context, &is_unsignalled) ||
+        pair->desc.length > sizeof(packet->bytes))
+        return false;
+    packet->tid = pair->tid;
+    packet->tag = pair->desc.tag;
+    packet->mark = pair->desc.wait_id;
+    packet->length = pair->desc.length;
+    packet->held = NULL;
+    client_bypass_copy(routes.client, &pair->desc, packet->bytes, sizeof(packet->bytes));
+    finish_receive(pair, is_unsignalled);
+    return true;
 }
 
 /* One flat function, because each return that follows a switch of processes is mispredicted. */

@@ -14,6 +14,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+struct pvmi_packet;
+
 #pragma GCC visibility push(hidden)
 
 /* As pvm_recv(). Returns the buffer's id, or 0. */
@@ -25,6 +27,8 @@ bool fast_precv(int tid, int tag, void *memory, size_t room, int *source, int *f
 size_t fast_take(int tid, int tag, int context, void *memory, size_t room);
 /* As parts_take_near(). Returns the length, or 0. */
 size_t fast_take_part(int tid, int tag, int group, void *memory, size_t room, uint32_t *stamp);
+/* As pvmi_packet_receive(), for a short packet. Returns false if it received nothing. */
+bool fast_packet(int tid, int context, struct pvmi_packet *packet);
 
 /* Follows a call that received nothing. If the task has nothing else to do and the sender needs its
  * processor, it yields once. Returns true if a second call is worth it. */

@@ -4,6 +4,7 @@ libpvm_sources = files('control.c', 'daemon_route.c', 'handler.c', 'output.c', '
   'api/api.c', 'api/api_buf.c', 'api/api_context.c',
   'api/api_group.c', 'api/api_handler.c', 'api/api_host.c',
   'api/api_info.c', 'api/api_mbox.c', 'api/api_msg.c', 'api/api_opt.c', 'api/api_proc.c',
+  'api/api_packet.c',
   'api/api_service.c', 'api/api_team.c',
   'api/environment.c', 'api/error.c', 'api/helpers.c', 'api/hold.c',
   'api/start.c', 'api/traced.c', 'common/clock.c', 'common/moment.c',

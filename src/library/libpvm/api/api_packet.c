@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Sends and receives the packets of the MPI library. */
+#include "libpvm/packet.h"
+
+#include "client/bufs.h"
+#include "client/match.h"
+#include "libpvm/api/api.h"
+#include "libpvm/approach.h"
+#include "libpvm/fast_path.h"
+#include "libpvm/route.h"
+#include "wire/packet.h"
+
+#include "pvm3.h"
+
+static int send_packet(int tid, int context, int tag, uint32_t mark, const void *bytes,
+                       size_t length)
+{
+    if (approach_applies(tid))
+        approach_with_bytes(tid, length);
+    struct client *client = task_client();
+    if (!client)
+        return PvmSysErr;
+    struct client_thread *thread = client->thread;
+    const int former_context = thread->context;
+    const bool skipped_fences = thread->skips_fences;
+    thread->context = context;
+    thread->skips_fences = true;
+    const int status = client_psend_marked(client, tid, tag, bytes, length, mark);
+    thread->context = former_context;
+    thread->skips_fences = skipped_fences;
+    return status < 0 ? status : task_flush();
+}
+
+FLATTEN int pvmi_packet_send(int tid, int channel, int tag, uint32_t mark, const void *bytes,
+                             size_t length)
+{
+    lock_enter();
+    return api_unlock(send_packet(tid, PACKET_CONTEXT_FIRST + channel, tag, mark, bytes, length));
+}
+
+/* Returns 1 if the queue had a packet, else 0 or an error. */
+static int take_queued(int tid, int context, struct pvmi_packet *packet)
+{
+    struct client *client = task_client();
+    struct msg *msg = queue_find(&client->queue, tid, -1, context);
+    if (!msg)
+        return 0;
+    if (msg->encoding != client->config.signature)
+        return PvmBadMsg;
+    match_found(client, msg);
+    queue_take(&client->queue, msg);
+    msg_rewind(msg);
+    packet->tid = msg->source;
+    packet->tag = msg->tag;
+    packet->mark = (uint32_t)msg->wait_id;
+    packet->length = msg->length;
+    packet->held = msg;
+    if (msg->length <= sizeof(packet->bytes)) {
+        msg_read(msg, packet->bytes, msg->length);
+        bufs_release(client, msg);
+        packet->held = NULL;
+    }
+    return 1;
+}
+
+/* The number under which `pvm why` knows |call|. */
+static int wait_context(const char *call)
+{
+    static const char *last_call;
+    static uint32_t last_index;
+    if (call != last_call) {
+        last_call = call;
+        last_index = 0;
+        for (uint32_t i = 1; call && !last_index && packet_call_name(i); i++) {
+            if (strcmp(call, packet_call_name(i)) == 0)
+                last_index = i;
+        }
+    }
+    return PACKET_WAIT_FIRST + (int)last_index;
+}
+
+/* Looks in the queue, in shared memory and on all routes, in this order, and then waits. */
+static NOINLINE int search_and_wait(int tid, int context, const struct pvmi_packet_wait *wait,
+                                    struct pvmi_packet *packet)
+{
+    int status = take_queued(tid, context, packet);
+    if (status == 0 && (status = task_poll_next(wait ? wait->tid : tid)) == 0)
+        status = take_queued(tid, context, packet);
+    if (status == 0 && (status = wait ? task_pump_before_wait() : task_pump()) >= 0)
+        status = take_queued(tid, context, packet);
+    if (status != 0 || !wait)
+        return status;
+    const struct want want = {
+        .tid = wait->tid, .tag = wait->tag, .context = wait_context(wait->call)};
+    while (status == 0 && (status = task_wait_for(&want, TASK_FOREVER)) >= 0)
+        status = take_queued(tid, context, packet);
+    want_end();
+    return status;
+}
+
+/* Routes fill the memory only with a message of the thread's context. */
+static NOINLINE int receive_posted(int tid, int context, const struct pvmi_packet_wait *wait,
+                                   struct pvmi_packet *packet)
+{
+    const struct want posted = {.tid = wait->memory_tid,
+                                .tag = wait->memory_tag,
+                                .memory = wait->memory,
+                                .memory_bytes = wait->memory_bytes,
+                                .context = context};
+    const int former = task_set_context(context);
+    routes_post(&posted);
+    const int status = search_and_wait(tid, context, wait, packet);
+    routes_reclaim();
+    task_set_context(former);
+    return status;
+}
+
+static int receive_packet(int tid, int context, const struct pvmi_packet_wait *wait,
+                          struct pvmi_packet *packet)
+{
+    if (!task_tid())
+        return PvmSysErr;
+    if (wait && wait->memory && routes_can_fill(wait->memory_bytes))
+        return receive_posted(tid, context, wait, packet);
+    if (wait && (tid == -1 || tid == wait->tid) &&
+        (fast_packet(wait->tid, context, packet) ||
+         (fast_yield(wait->tid) && fast_packet(wait->tid, context, packet))))
+        return 1;
+    return search_and_wait(tid, context, wait, packet);
+}
+
+int pvmi_packet_receive(int tid, int channel, const struct pvmi_packet_wait *wait,
+                        struct pvmi_packet *packet)
+{
+    lock_enter();
+    return api_unlock(receive_packet(tid, PACKET_CONTEXT_FIRST + channel, wait, packet));
+}
+
+/* It needs no lock, because only the caller has the message. */
+const void *pvmi_packet_piece(struct pvmi_packet *packet, size_t *length)
+{
+    const uint8_t *piece = msg_peek(packet->held, length);
+    msg_skip(packet->held, *length);
+    return piece;
+}
+
+void pvmi_packet_free(struct pvmi_packet *packet)
+{
+    lock_enter();
+    msg_destroy(packet->held);
+    packet->held = NULL;
+    lock_leave();
+}

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The exports of libpvm3 for the MPI library.
+ *
+ * A packet is a raw message in a context of wire/packet.h. It takes the same routes as any other,
+ * but keeps no order among different senders or receivers, and leaves the program's buffers and
+ * context alone. The caller must be enrolled. Errors are PVM codes, and are not printed. */
+#ifndef LIBPVM_PACKET_H
+#define LIBPVM_PACKET_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+enum { PVMI_PACKET_SHORT_BYTES = 552 };
+
+struct pvmi_packet {
+    int tid;
+    int tag;
+    uint32_t mark;
+    size_t length;
+    void *held; /* the body, unless it is in |bytes| */
+    _Alignas(8) uint8_t bytes[PVMI_PACKET_SHORT_BYTES];
+};
+
+/* The purpose of a wait. */
+struct pvmi_packet_wait {
+    int tid;          /* the likely sender, or -1 */
+    int tag;          /* for `pvm why`, like |call| */
+    const char *call; /* a string constant, or NULL */
+    /* Unless |memory| is NULL, the next packet of |memory_tid| with |memory_tag| may arrive there. */
+    int memory_tid, memory_tag;
+    void *memory;
+    size_t memory_bytes;
+};
+
+/* |tag| is not negative. Returns 0 or an error. */
+int pvmi_packet_send(int tid, int channel, int tag, uint32_t mark, const void *bytes,
+                     size_t length);
+/* Takes the next packet of |tid|, or with -1 of any task. With a NULL |wait| it only polls. Returns
+ * 1, 0 if the poll found none, or an error. */
+int pvmi_packet_receive(int tid, int channel, const struct pvmi_packet_wait *wait,
+                        struct pvmi_packet *packet);
+/* Returns the next piece of a held body, and its length, which is 0 at the end. */
+const void *pvmi_packet_piece(struct pvmi_packet *packet, size_t *length);
+/* Frees a held body. */
+void pvmi_packet_free(struct pvmi_packet *packet);
+
+#endif
