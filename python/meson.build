@@ -70,6 +70,7 @@ foreach name : ['common/base/arena', 'common/base/elf', 'common/base/program',
                 'compute/accounting/measure', 'compute/accounting/gpu_watch',
                 'compute/accounting/admission', 'compute/accounting/headroom',
                 'compute/resources/gpu_health', 'common/base/thresholds',
+                'common/base/size',
                 'compute/accounting/account_client', 'batch/durable/succession',
                 'compute/pool/demand', 'batch/jobs/tenure', 'batch/run/protocol/leader_lock']
   system_sources += meson.current_source_dir() / pvm_source / 'src' / name + '.c'

@@ -3,6 +3,7 @@
  * grant to its end. Also the calls of src/common/system/allowance.h. */
 #include "core.h"
 
+#include "base/size.h"
 #include "resources/job_environment.h"
 #include "system/affinity.h"
 #include "accounting/measure.h"
@@ -80,6 +81,17 @@ static PyObject *core_describe_needs(PyObject *module, PyObject *tuple)
         return NULL;
     needs_describe(&needs, &text);
     return string_of(&text);
+}
+
+static PyObject *core_parse_size(PyObject *module, PyObject *args)
+{
+    const char *text;
+    double bytes;
+    if (!PyArg_ParseTuple(args, "s", &text))
+        return NULL;
+    if (!size_parse(text, SIZE_BINARY, &bytes))
+        return PyErr_Format(PyExc_ValueError, "%s is no size", text);
+    return PyFloat_FromDouble(bytes);
 }
 
 static PyObject *core_allowance(PyObject *module, PyObject *may_be_joined)
@@ -245,6 +257,7 @@ int account_client_init(PyObject *module)
 {
     static PyMethodDef functions[] = {
         {"describe_needs", core_describe_needs, METH_O, NULL},
+        {"parse_size", core_parse_size, METH_VARARGS, NULL},
         {"divide_slurm", core_divide_slurm, METH_O, NULL},
         {"thread_variables", core_thread_variables, METH_NOARGS, NULL},
         {"allowance", core_allowance, METH_O, NULL},

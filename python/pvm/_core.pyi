@@ -112,6 +112,10 @@ def thread_variables() -> list[bytes]:
     """The names of the variables that give libraries their number of threads."""
 
 
+def parse_size(text: str, /) -> float:
+    """The bytes of a size such as "8G", in powers of 1024. ValueError if it is no size."""
+
+
 def describe_needs(needs: tuple[int, float, int, str | None, int], /) -> str:
     """Processors, GPUs and bytes in words. ValueError if they are invalid."""
 

@@ -84,7 +84,7 @@ def test_a_call_names_its_own_needs(gpus, caplog):
         return os.getpid(), pvm.seen, sum(map(len, values))
 
     with pvm.Executor(1, initializer=note) as ex:
-        large = ex.options(cpus=2, gpus=2, memory="2M")
+        large = ex.options(cpus=2, gpus=2, memory=".2e1 MiB")
         kept, held = ex.options(keep=True).submit(bytes, 10**6), ex.submit(work.hold, "a", "go")
         error = ex.options(gpus=3).submit(look).exception(60)  # while the only worker is busy
         gpus.write("go", "")

@@ -12,7 +12,6 @@ be bound to one of them. So a waiting worker sends DENIED, and the pool ends an 
 import math
 import numbers
 import os
-import re
 import select
 import sys
 import time
@@ -53,9 +52,9 @@ def _bytes_of(name: str, memory: Size) -> int:
     if memory is None:
         return 0
     size = memory
-    if isinstance(memory, str) and (found := re.fullmatch(r"(\d+\.?\d*) *([kmgt])(?:i?b)?",
-                                                          memory.strip().lower())):
-        size = float(found[1]) * 1024**("kmgt".index(found[2]) + 1)
+    if isinstance(memory, str):
+        with suppress(ValueError):
+            size = _core.parse_size(memory)
     if not isinstance(size, numbers.Real) or not 2**20 <= float(size) <= 2**60:
         raise errors.BadParam(f'{name} must be a size such as "500M" or "8G", or bytes from 2**20, '
                               f"not {memory!r}", "Executor")

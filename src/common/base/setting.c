@@ -2,6 +2,7 @@
 /* Parses the values of settings, spells them, and words what is wrong with one. */
 #include "base/setting.h"
 
+#include "base/size.h"
 #include "base/str.h"
 #include "base/vmname.h"
 
@@ -62,17 +63,10 @@ static const struct row {
 #include "base/settings.def"
 };
 
-static const struct unit {
-    enum type type;
-    char names[12];
-    double factor;
-} units[] = {
-    {TYPE_DURATION, "ms", 1e-3},     {TYPE_DURATION, "s", 1},
-    {TYPE_DURATION, "m min", 60},    {TYPE_DURATION, "h", 3600},
-    {TYPE_DURATION, "d", 86400},     {TYPE_SIZE, "k kb kib", 0x1p10},
-    {TYPE_SIZE, "m mb mib", 0x1p20}, {TYPE_SIZE, "g gb gib", 0x1p30},
-    {TYPE_SIZE, "t tb tib", 0x1p40},
-};
+static const struct time_unit {
+    char names[8];
+    double seconds;
+} time_units[] = {{"ms", 1e-3}, {"s", 1}, {"m min", 60}, {"h", 3600}, {"d", 86400}};
 
 const char *setting_name(enum setting setting)
 {
@@ -143,33 +137,28 @@ static bool read_choice(const struct row *row, const char *word, double *place)
 
 /* ---- numbers ---- */
 
-/* Reads the number at the start of |word|, and returns its length. The locale of a program may
- * make strtod() expect a decimal comma. */
+/* Reads the number at the start of |word|, and returns its length. */
 static size_t read_leading(const struct row *row, const char *word, double *number)
 {
-    char copy[SETTING_WORD_BYTES], *end, *whole_end;
-    str_copy(copy, sizeof(copy), word);
-    *number = strtod(copy, &end);
-    char *point = strchr(copy, '.');
-    if (point && point >= end) {
-        *point = ',';
-        *number = strtod(copy, &end);
-    }
+    const size_t length = size_read_number(word, number);
     if (row->flags & OCTAL) {
-        const long long whole = strtoll(copy, &whole_end, 0);
-        if (whole_end == end)
+        char *end;
+        const long long whole = strtoll(word, &end, 0);
+        if (end == word + length)
             *number = (double)whole;
     }
-    return (size_t)(end - copy);
+    return length;
 }
 
 /* Returns 0 if the type has no such unit. */
 static double factor_of(enum type type, const char *name)
 {
+    if (type == TYPE_SIZE)
+        return size_of_unit(name, SIZE_BINARY);
     name += strspn(name, " ");
-    for (size_t i = 0; *name && i < ARRAY_LEN(units); i++)
-        if (units[i].type == type && place_of(name, units[i].names) >= 0)
-            return units[i].factor;
+    for (size_t i = 0; type == TYPE_DURATION && *name && i < ARRAY_LEN(time_units); i++)
+        if (place_of(name, time_units[i].names) >= 0)
+            return time_units[i].seconds;
     return *name ? 0 : 1;
 }
 

@@ -2,7 +2,7 @@
 /* Reads loads and sizes. */
 #include "base/thresholds.h"
 
-#include "base/names.h"
+#include "base/size.h"
 #include "base/str.h"
 
 #include <string.h>
@@ -54,23 +54,11 @@ bool thresholds_set_load(struct thresholds *thresholds, const char *text)
     return true;
 }
 
-/* K and ki are 1024, and k is 1000. */
 bool thresholds_set_memfree(struct thresholds *thresholds, const char *text)
 {
-    static const char units[] = "kKmMgGtTpP";
     double bytes;
-    const char *rest = read_decimal(text, &bytes);
-    if (!rest)
-        return false;
-    if (*rest) {
-        const char *unit = strchr(units, *rest);
-        if (!unit || !is_one_of(rest + 1, NAMES("", "i", "B", "b", "iB", "ib")))
-            return false;
-        const bool is_binary = (unit - units) % 2 == 1 || rest[1] == 'i';
-        for (const char *at = units; at <= unit; at += 2)
-            bytes *= is_binary ? 1024 : 1000;
-    }
-    if (bytes > 0x1p60)
+    if (strlen(text) >= THRESHOLD_TEXT_BYTES - 1 || !size_parse(text, SIZE_OF_PARALLEL, &bytes) ||
+        bytes < 0)
         return false;
     thresholds->memfree_bytes = (uint64_t)bytes;
     return true;

@@ -40,7 +40,7 @@ LINES = [
     ("RUN --pipe wc ::: n", "", 255, "--pipe reads standard input"),
     ("RUN --pipepart wc <n", "", 255, "needs a file"),
     ("RUN --pipepart -a n -N2 wc", "", 255, "does not count records"),
-    ("RUN --pipe --block 1MB wc <n", "", 255, "takes a size"),
+    ("RUN --pipe --block 1MX wc <n", "", 255, "takes a size"),
     ("RUN --pipe --rrs wc <n", "", 255, "--rrs"),
 ]
 RECORDED = 5  # of the drawn cases; none has --csv, for which GNU parallel needs a further package

@@ -5,6 +5,7 @@
 #include "base/each.h"
 #include "base/mem.h"
 #include "base/names.h"
+#include "base/size.h"
 #include "jobs/run_report.h"
 #include "run/options/unsupported.h"
 #include "run/util/quantity.h"
@@ -130,19 +131,10 @@ static const char *parse_header(void *member, const char *value)
     return parse_number(member, value) ? "a colon, or with --pipe a number of lines" : NULL;
 }
 
-/* As in GNU parallel, K and ki are 1024 and k is 1000. */
 static const char *parse_block(void *member, const char *value)
 {
-    static const char units[] = "kmgt";
-    char *end;
-    double bytes = strtod(value, &end);
-    const char *unit = *end ? strchr(units, tolower((unsigned char)*end)) : NULL;
-    const bool has_i = unit && tolower((unsigned char)end[1]) == 'i';
-    for (const char *at = units; unit && at <= unit; at++)
-        bytes *= has_i || *end != *unit ? 1024 : 1000;
-    if (unit)
-        end += has_i ? 2 : 1;
-    if (*end || !(bytes >= 1 || bytes <= -1) || bytes * bytes > 0x1p120)
+    double bytes;
+    if (!size_parse(value, SIZE_OF_PARALLEL, &bytes) || (bytes > -1 && bytes < 1))
         return "a size such as 500k, 10M or 1.5G";
     *(int64_t *)member = (int64_t)bytes;
     return NULL;
@@ -150,16 +142,9 @@ static const char *parse_block(void *member, const char *value)
 
 static const char *parse_limit(void *member, const char *value)
 {
-    static const char units[] = "kKmM";
-    static const double factors[] = {1e3, 0x1p10, 1e6, 0x1p20};
-    char *end;
-    double count = (double)strtol(value, &end, 10);
-    const char *unit = end > value && *end ? strchr(units, *end) : NULL;
-    if (unit) {
-        count *= factors[unit - units];
-        end++;
-    }
-    if (end == value || *end || count < 0 || count > LIMIT_MAX)
+    double count;
+    if (!size_parse(value, SIZE_OF_PARALLEL, &count) || count < 0 || count > LIMIT_MAX ||
+        count != (uint32_t)count)
         return "a number such as 2 or 100k";
     *(struct limit *)member = (struct limit){true, (uint32_t)count};
     return NULL;
@@ -228,8 +213,8 @@ static const char *parse_timeout(void *member, const char *value)
 
 static const char *parse_size(void *member, const char *value)
 {
-    const double bytes = quantity_bytes(&value);
-    if (value[strspn(value, "iBb")] || bytes < 0x1p20 || bytes > 0x1p60)
+    double bytes;
+    if (!size_parse(value, SIZE_BINARY, &bytes) || bytes < 0x1p20)
         return "a size of 1M or more, such as 500M or 2G";
     *(uint64_t *)member = (uint64_t)bytes;
     return NULL;

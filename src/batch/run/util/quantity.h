@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Numbers with units, as options have them. */
+/* Times with units, as options have them. base/size.h reads sizes. */
 #ifndef RUN_UTIL_QUANTITY_H
 #define RUN_UTIL_QUANTITY_H
 
@@ -7,7 +7,5 @@
 
 /* Reads such a time, of at most 1e9 seconds. -1 if |text| is anything else. */
 double quantity_seconds(const char *text);
-/* Reads a size such as 10k at *|at|, which moves on. -1 if there is none. */
-double quantity_bytes(const char **at);
 
 #endif
