@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * pvm-run, the program behind `pvm run`: as the controller of a run, or spawned as a worker.
+ * pvm-run, the program behind `pvm run`: as the controller of a run, or in one of the internal
+ * roles of the table below.
  * Reading order, in run: protocol.h, controller.h, result_store.h, attached.h, dispatch.h,
  * gateway.h, worker.h. For --detach then: README.md, launch.h, replica.h, primary.h,
  * journal_store.h, reattach.h, run_client.h, fetch.h.
@@ -39,10 +40,12 @@
 
 #include <fcntl.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <poll.h>
 #include <pvm3.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 static void print_command(const struct options *options, const struct binding *job)
@@ -216,41 +219,6 @@ static int obey_options(char **argv, struct options *options, struct strbuf *err
     return 0;
 }
 
-/* The tasks of a detached run get its name, its id and one more word. -1 for another |role|. */
-static int play_role(const char *role, const char *name, uint64_t id, const char *word)
-{
-    struct locator locator = {.id = id};
-    str_copy(locator.name, sizeof(locator.name), name);
-    if (!is_one_of(role, NAMES(ROLE_WORKER, ROLE_CONTROLLER, ROLE_STANDBY, ROLE_FETCHER,
-                               ROLE_PACKER, ROLE_QUERY_TASK)))
-        return -1;
-    ignore_write_signals();
-    if (str_equal(role, ROLE_WORKER))
-        return worker_main((int)strtol(word, NULL, 10), false, &locator);
-    if (str_equal(role, ROLE_FETCHER))
-        return fetcher_main(name, id);
-    if (str_equal(role, ROLE_PACKER))
-        return packer_main(name, id, wait_for_run);
-    if (str_equal(role, ROLE_QUERY_TASK))
-        return query_task_main(name, id, word);
-    return replica_main(name, id, str_equal(role, ROLE_STANDBY), word);
-}
-
-/* The parts of base/folder_service.h. -1 for other arguments. */
-static int play_folder_part(int argc, char **argv)
-{
-    if (argc == 3 && str_equal(argv[1], VISIT_OPTION))
-        return visit_main(argv[2]);
-    if (argc > 3 && str_equal(argv[1], MOUNTED_OPTION))
-        return same_path_execute(argv[2], argv + 3);
-    unsetenv(FOLDER_VARIABLE); /* our own tasks are no children of the user's program */
-    if (argc == 2 && str_equal(argv[1], AGENT_OPTION))
-        return agent_main();
-    if (argc > 1 && str_equal(argv[1], FOLDER_SERVICE_OPTION))
-        return service_main(argv + 2);
-    return argc == 4 && str_equal(argv[1], HOLD_OPTION) ? hold_main(argv[3]) : -1;
-}
-
 /* The parser has not seen the options behind a wrong one. */
 static bool asks_json(char **argv)
 {
@@ -269,66 +237,228 @@ static void tell_error(const char *error, bool is_json)
     strbuf_fini(&event);
 }
 
-/* The user has a --load too. The loader's settings are this program's path, or have tabs. */
-static bool asks_for_loader(const char *option, const char *value)
+/* Ends a command of the user. A negative |status| is the signal by which the process is to die. */
+static int finish(int status, struct strbuf *error, bool is_json)
 {
-    if (!str_equal(option, LOAD_OPTION))
-        return is_one_of(option, NAMES(LOAD_PLAN_OPTION, LOAD_LIBRARY_OPTION));
-    return strchr(value, '\t') || (strchr(value, '/') && access(value, X_OK) == 0);
-}
-
-int main(int argc, char **argv)
-{
-    struct options options = {0};
-    struct strbuf error = {0};
-    sigset_t none;
-    int64_t gateway;
-    if (argc > 1 && getenv(FOLDER_ENTRY))
-        return entry_main(argv);
-    if (argc >= 5 && asks_for_loader(argv[1], argv[2]))
-        return load_main(argv[1], argv + 2);
-    /* Some parents leave standard streams closed or signals blocked. */
-    for (int fd = 0; fd <= STDERR_FILENO; fd++)
-        if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", O_RDWR) < 0)
-            return EXIT_TROUBLE;
-    sigemptyset(&none);
-    sigprocmask(SIG_SETMASK, &none, NULL);
-    pvm_setopt(PvmAutoErr, 0);
-    pvm_setopt(PvmRoute, PvmDontRoute);
-    int status = play_folder_part(argc, argv);
-    if (status >= 0)
-        return status;
-    if (argc == 3 && str_has_prefix(argv[1], "--worker") && str_to_i64(argv[2], &gateway) == 0) {
-        ignore_write_signals();
-        return worker_main((int)gateway, str_equal(argv[1], "--worker-of-copy"), NULL);
-    }
-    if (argc == 2 && str_equal(argv[1], ROLLBACK_OPTION)) {
-        ignore_write_signals();
-        return rollback_main();
-    }
-    if (argc == 4 && str_equal(argv[1], BORROW_OPTION))
-        return borrow_main(argv + 2);
-    if (argc >= 2 + PROBE_ARGUMENTS_MIN && str_equal(argv[1], PROBE_OPTION))
-        return probe_main(argv + 2);
-    status = argc == 5 ? play_role(argv[1], argv[2], strtoull(argv[3], NULL, 16), argv[4]) : -1;
-    if (status >= 0 || (argc > 1 && (status = survey_main(argv + 1)) >= 0))
-        return status;
-    status = 0;
-    if (argc > 1 && str_equal(argv[1], VERBS_OPTION))
-        status = verbs_main(argv + 2, &error);
-    else if (options_parse(&options, argv + 1, &error) == 0)
-        status = obey_options(argv + 1, &options, &error);
-    else
-        options.is_json |= asks_json(argv + 1);
     if (status < 0) {
         sigaction(-status, &(struct sigaction){.sa_handler = SIG_DFL}, NULL);
         raise(-status);
     }
-    if (error.length > 0) {
-        tell_error(error.text, options.is_json);
+    if (error->length > 0) {
+        tell_error(error->text, is_json);
         status = EXIT_TROUBLE;
     }
-    options_fini(&options);
-    strbuf_fini(&error);
+    strbuf_fini(error);
     return status;
+}
+
+/* ---- roles ---- */
+
+/* Each of these gets the arguments of pvm-run from the role's option on. */
+
+static int as_user(char **words)
+{
+    struct options options = {0};
+    struct strbuf error = {0};
+    int status = 0;
+    if (options_parse(&options, words + 1, &error) == 0)
+        status = obey_options(words + 1, &options, &error);
+    else
+        options.is_json |= asks_json(words + 1);
+    status = finish(status, &error, options.is_json);
+    options_fini(&options);
+    return status;
+}
+
+static int as_verb(char **words)
+{
+    struct strbuf error = {0};
+    const int status = verbs_main(words + 1, &error);
+    return finish(status, &error, false);
+}
+
+static int as_loader(char **words)
+{
+    return load_main(words[0], words + 1);
+}
+
+static int as_borrower(char **words)
+{
+    return borrow_main(words + 1);
+}
+
+static int as_visitor(char **words)
+{
+    return visit_main(words[1]);
+}
+
+static int as_mounter(char **words)
+{
+    return same_path_execute(words[1], words + 2);
+}
+
+static int as_folder_agent(char **words)
+{
+    return agent_main();
+}
+
+static int as_folder_service(char **words)
+{
+    return service_main(words + 1);
+}
+
+static int as_folder_holder(char **words)
+{
+    return hold_main(words[2]);
+}
+
+static int as_rollback(char **words)
+{
+    return rollback_main();
+}
+
+static int as_probe(char **words)
+{
+    return probe_main(words + 1);
+}
+
+static int as_worker(char **words)
+{
+    return worker_main((int)strtol(words[1], NULL, 10), false, NULL);
+}
+
+static int as_worker_of_copy(char **words)
+{
+    return worker_main((int)strtol(words[1], NULL, 10), true, NULL);
+}
+
+/* The tasks of a detached run get its name, its id and one more word. */
+static uint64_t id_of_run(char **words)
+{
+    return strtoull(words[2], NULL, 16);
+}
+
+static int as_worker_of_run(char **words)
+{
+    struct locator locator = {.id = id_of_run(words)};
+    str_copy(locator.name, sizeof(locator.name), words[1]);
+    return worker_main((int)strtol(words[3], NULL, 10), false, &locator);
+}
+
+static int as_replica(char **words)
+{
+    return replica_main(words[1], id_of_run(words), str_equal(words[0], ROLE_STANDBY), words[3]);
+}
+
+static int as_fetcher(char **words)
+{
+    return fetcher_main(words[1], id_of_run(words));
+}
+
+static int as_packer(char **words)
+{
+    return packer_main(words[1], id_of_run(words), wait_for_run);
+}
+
+static int as_query_task(char **words)
+{
+    return query_task_main(words[1], id_of_run(words), words[3]);
+}
+
+/* How far the process is prepared for a role. Each level includes those before it. */
+enum preparation {
+    SETUP_NONE,    /* the user's program inherits the process as it is */
+    SETUP_PROCESS, /* standard streams are open, and no signal is blocked */
+    SETUP_COMMAND, /* its tasks do not enter the directory of an enclosing --copy-folder */
+    SETUP_TASK     /* a failed write is an error, and not a signal */
+};
+
+enum { ANY = INT_MAX };
+
+/* Released controllers, daemons and Python packages use these spellings, so they never change. */
+static const struct role {
+    const char *option; /* the first argument; a value is attached to one that ends with '=' */
+    int least, most;    /* further arguments */
+    enum preparation setup;
+    int (*main)(char **words);
+} roles[] = {
+    {USER_WORDS_OPTION, 0, ANY, SETUP_COMMAND, as_user},
+    {VERBS_OPTION, 0, ANY, SETUP_COMMAND, as_verb},
+    {SURVEY_FIND, 0, ANY, SETUP_COMMAND, survey_main},
+    {SURVEY_CLEAN, 0, ANY, SETUP_COMMAND, survey_main},
+    {PROBE_OPTION, PROBE_ARGUMENTS_MIN, ANY, SETUP_COMMAND, as_probe},
+
+    {LOAD_OPTION, 3, ANY, SETUP_NONE, as_loader},
+    {LOAD_PLAN_OPTION, 3, ANY, SETUP_NONE, as_loader},
+    {LOAD_LIBRARY_OPTION, 3, ANY, SETUP_NONE, as_loader},
+    {BORROW_OPTION, 2, 2, SETUP_COMMAND, as_borrower},
+
+    {VISIT_OPTION, 1, 1, SETUP_PROCESS, as_visitor},
+    {MOUNTED_OPTION, 2, ANY, SETUP_PROCESS, as_mounter},
+    {AGENT_OPTION, 0, 0, SETUP_COMMAND, as_folder_agent},
+    {FOLDER_SERVICE_OPTION, 0, ANY, SETUP_COMMAND, as_folder_service},
+    {HOLD_OPTION, 2, 2, SETUP_COMMAND, as_folder_holder},
+    {ROLLBACK_OPTION, 0, 0, SETUP_TASK, as_rollback},
+
+    {"--worker", 1, 1, SETUP_TASK, as_worker},
+    {"--worker-of-copy", 1, 1, SETUP_TASK, as_worker_of_copy},
+
+    {ROLE_WORKER, 3, 3, SETUP_TASK, as_worker_of_run},
+    {ROLE_CONTROLLER, 3, 3, SETUP_TASK, as_replica},
+    {ROLE_STANDBY, 3, 3, SETUP_TASK, as_replica},
+    {ROLE_FETCHER, 3, 3, SETUP_TASK, as_fetcher},
+    {ROLE_PACKER, 3, 3, SETUP_TASK, as_packer},
+    {ROLE_QUERY_TASK, 3, 3, SETUP_TASK, as_query_task},
+};
+
+/* A released console does not mark the user's words, and the user has a --load too. The loader's
+ * settings are this program's path, or contain tabs. */
+static bool is_users_load(char **words)
+{
+    return str_equal(words[0], LOAD_OPTION) && !strchr(words[1], '\t') &&
+           !(strchr(words[1], '/') && access(words[1], X_OK) == 0);
+}
+
+/* Returns the role that the |count| |words| select, or NULL. */
+static const struct role *find_role(int count, char **words)
+{
+    for (size_t i = 0; count > 0 && i < ARRAY_LEN(roles); i++) {
+        const struct role *role = &roles[i];
+        const bool is_named = strchr(role->option, '=') ? str_has_prefix(words[0], role->option)
+                                                        : str_equal(words[0], role->option);
+        if (is_named && count - 1 >= role->least && count - 1 <= role->most)
+            return is_users_load(words) ? NULL : role;
+    }
+    return NULL;
+}
+
+static int prepare_process(enum preparation setup)
+{
+    sigset_t none;
+    if (setup == SETUP_NONE)
+        return 0;
+    /* Some parents leave standard streams closed or signals blocked. */
+    for (int fd = 0; fd <= STDERR_FILENO; fd++)
+        if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", O_RDWR) < 0)
+            return -1;
+    sigemptyset(&none);
+    sigprocmask(SIG_SETMASK, &none, NULL);
+    pvm_setopt(PvmAutoErr, 0);
+    pvm_setopt(PvmRoute, PvmDontRoute);
+    if (setup >= SETUP_COMMAND)
+        unsetenv(FOLDER_VARIABLE);
+    if (setup >= SETUP_TASK)
+        ignore_write_signals();
+    return 0;
+}
+
+int main(int argc, char **argv)
+{
+    /* A daemon selects this role by a variable, because the arguments are the task's command. */
+    if (argc > 1 && getenv(FOLDER_ENTRY) && !str_equal(argv[1], USER_WORDS_OPTION))
+        return entry_main(argv);
+    const struct role *role = find_role(argc - 1, argv + 1);
+    if (prepare_process(role ? role->setup : SETUP_COMMAND) < 0)
+        return EXIT_TROUBLE;
+    return role ? role->main(argv + 1) : as_user(argv);
 }

@@ -108,6 +108,33 @@ def test_own_line(corner, line, out, status, err):
     ours(corner, line, out, status, err)
 
 
+@pytest.mark.parametrize("words", [
+    "--worker 5", "--worker-of-copy 5", "--rollback", "--folder-agent", "--folder-service",
+    "--folder-visit 1", "--with-view a b", "--hold -S a", "--borrow a b", "--probe a b c",
+    "--load-plan a b c", "--load /bin/sh a b", "--controller a 1 b", "--courier a 1 b", "--runs a",
+    "--find-runs", "--clean=0", "--user-words echo ::: a"])
+def test_no_command_line_selects_an_internal_role(corner, words):
+    option = re.split("[ =]", words)[0]
+    complaint = "--load takes" if option == "--load" else f"unknown option {option};"
+    ours(corner, f"pvm run {words}", "", 255, complaint)
+
+
+def test_pvm_run_takes_unmarked_words_as_from_a_released_console(corner):
+    ours(corner, "pvm-run --load 10000 echo ::: a", "a\n", 0, "")
+    ours(corner, "PVMFOLDERENTRY= pvm run --dry-run echo ::: a", "echo a\n", 0, "")
+
+
+def test_all_options_take_the_same_spellings_of_sizes(corner):
+    for size in ".5G", "8GB", "'8 gib'", "1e7":
+        options = " ".join(f"--{name} {size}" for name in
+                           ("memfree", "memory", "needs-memory", "gpu-memory"))
+        ours(corner, f"pvm run --dry-run {options} echo ::: a", "echo a\n", 0, "")
+        ours(corner, f"echo a | RUN --pipe --block {size} cat", "a\n", 0, "")
+    ours(corner, "for n in 1k 1K .5kB; do seq 1100 | RUN --max-args $n echo | sed 1q | wc -w; "
+         "done 2>/dev/null", "1000\n1024\n500\n", 0, "")
+    ours(corner, "RUN --max-args 1.5 echo ::: a", "", 255, "a number such as 2")
+
+
 def test_a_log_is_resumed_after_a_failure_a_new_order_and_a_cut(corner):
     ours(corner, "echo mine >m; RUN --log m echo ::: 1; cat m", "mine\n", 0, "not from a job log")
     ours(corner, "RUN --log l ls ::: m z; >z; RUN --log l --resume ls ::: m z", "m\n", 0,

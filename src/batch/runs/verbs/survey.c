@@ -229,9 +229,7 @@ static void clean_hosts(struct survey *survey, uint64_t flags)
 
 int survey_main(char **argv)
 {
-    const bool cleans = *argv && str_has_prefix(*argv, SURVEY_CLEAN);
-    if (!cleans && !(*argv && str_equal(*argv, SURVEY_FIND)))
-        return -1;
+    const bool cleans = str_has_prefix(*argv, SURVEY_CLEAN);
     struct hostfiles files = {0};
     struct survey survey = {.command = cleans ? "pvm clean" : "pvm runs", .client.name = ""};
     struct options *options = &survey.options;

@@ -15,8 +15,7 @@
 
 /* |argv| is one of these, followed by pairs "-H FILE" and "-S A,B". The second prints the reports
  * of runs/clean/sweep.h. Before each thing stand its host, "" for this computer, and the login.
- * Returns 1 if a host
- * was not reached, else 0; or -1 if argv[0] is another word. */
+ * Returns 1 if a host was not reached, else 0. */
 int survey_main(char **argv);
 
 #endif

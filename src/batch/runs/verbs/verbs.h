@@ -6,6 +6,8 @@
 #include "base/str.h"
 
 #define VERBS_OPTION "--runs"
+/* The console puts this before the user's words of `pvm run`, so that none selects a role. */
+#define USER_WORDS_OPTION "--user-words"
 #define VERBS_JSON "--answer" /* with the descriptor of the user's output: runs/results/answer.h */
 /* For the page: a word instead of the name, and a verb. */
 #define VERBS_STORED "--stored" /* lists the runs without a look into virtual machines */

@@ -20,7 +20,9 @@
 /* True for the commands that another program carries out. */
 bool command_is_helper(const struct command *command);
 /* Replaces this process by that program for the command |argv|, with options for a daemon that it
- * starts. Returns only after printing why it cannot. */
+ * starts. Returns only after printing why it cannot. The words are the user's, unless argv[0] is
+ * HELPER_ROLE: then argv[1] selects one of pvm-run's internal roles. */
+#define HELPER_ROLE "pvm-run"
 void helper_exec(int daemon_argc, char **daemon_argv, int argc, char **argv);
 /* The same in a child. Returns its exit status. |output| gets what it prints, unless it is NULL. */
 int helper_run(const struct console *console, int argc, char **argv, struct strbuf *output);

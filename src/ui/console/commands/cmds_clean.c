@@ -36,7 +36,7 @@ int survey_run(const struct console *console, const char *mode, int *argc, char 
                struct strbuf *report)
 {
     struct word_list words = {0};
-    int kept = 1, status = word_list_add_all(&words, (char *[]){"run", (char *)mode}, 2);
+    int kept = 1, status = word_list_add_all(&words, (char *[]){HELPER_ROLE, (char *)mode}, 2);
     for (int i = 1; i < *argc; i++) {
         const char *letter = hosts_letter(argv[i]);
         if (!letter || (kept > 2 && str_equal(argv[2], "add"))) { /* inputs may look like options */

@@ -3,6 +3,7 @@
 #include "console/commands/cmds.h"
 
 #include "base/mem.h"
+#include "runs/verbs/verbs.h"
 #include "system/descriptors.h"
 #include "system/self.h"
 
@@ -37,10 +38,12 @@ bool command_is_helper(const struct command *command)
 void helper_exec(int daemon_argc, char **daemon_argv, int argc, char **argv)
 {
     const bool is_web = str_equal(argv[0], "web");
-    char **words = mem_calloc((size_t)(2 * daemon_argc + argc + 1), sizeof(*words));
+    char **words = mem_calloc((size_t)(2 * daemon_argc + argc + 2), sizeof(*words));
     if (words) {
         char **next = words;
         *next++ = is_web ? "pvmweb" : "pvm-run";
+        if (!is_web && !str_equal(argv[0], HELPER_ROLE))
+            *next++ = USER_WORDS_OPTION;
         for (int i = 0; i < daemon_argc && !is_web; i++) {
             *next++ = "--daemon-option";
             *next++ = daemon_argv[i];

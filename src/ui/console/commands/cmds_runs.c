@@ -87,7 +87,7 @@ static int call_helper(const struct runs_call *call, struct strbuf *reports)
     char number[16];
     const bool has_answer = call->name && out_is_json();
     const int user_fd = has_answer ? dup(STDOUT_FILENO) : -1;
-    char *first[] = {"run", VERBS_OPTION, VERBS_JSON, number};
+    char *first[] = {HELPER_ROLE, VERBS_OPTION, VERBS_JSON, number};
     int status = 1;
     str_format(number, sizeof(number), "%d", user_fd);
     fflush(stdout);
