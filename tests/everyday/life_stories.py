@@ -12,6 +12,12 @@ STORIES = [
            "each ./job a b"], places="alone"),
     Story("sweep_with_thresholds_that_are_met", "run detached", JOB,
           ["OPTIONS='--load 10000 --memfree 1M' each ./job a b c"]),
+    Story("fetch_deleted_results_again", "detached",
+          {"job": "#!/bin/sh\necho $1 | tee $1.out\n"},
+          ["""[ $WAY != plain ] || { each ./job a b; exit; }
+              OPTIONS='--detach --name sweep --return {}.out' each_run ./job a b >/dev/null &&
+              pvm runs sweep wait >/dev/null && rm a.out b.out && pvm runs sweep fetch --all &&
+              pvm runs sweep remove >/dev/null"""], quick="detached-alone"),
     Story("remove_a_python_job_and_run_it_again", "pool", {"factor": "2", "main.py": """
               import pool
               def scaled(x):

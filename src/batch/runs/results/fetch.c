@@ -121,6 +121,11 @@ static bool cursor_lock(const struct cursor *cursor)
     return fcntl(cursor->fd, F_SETLK, &lock) == 0 || (errno != EAGAIN && errno != EACCES);
 }
 
+static void cursor_unlock(const struct cursor *cursor)
+{
+    fcntl(cursor->fd, F_SETLK, &(struct flock){.l_type = F_UNLCK, .l_whence = SEEK_SET});
+}
+
 /* ---- warnings ---- */
 
 struct message_files {
@@ -288,31 +293,54 @@ static void report_stored(const struct locator *locator, uint64_t count)
     strbuf_fini(&request);
 }
 
-/* The fetcher's loop. At the end of the run it confirms that the user has all, unless the jobs have
- * printed output, which only a verb can show. */
-static void deliver_continually(struct replay *replay, struct renderer *renderer,
+/* The fetcher's loop, which stores results until the run is over. It then confirms that the user
+ * has all. Returns true instead if the jobs have printed output, which only a verb can show. */
+static bool deliver_continually(struct replay *replay, struct renderer *renderer,
                                 struct cursor *cursor)
 {
     const struct catalog *catalog = &replay->catalog;
     uint64_t reported_end = 0; /* a new controller lengthens the journal, and so is told again */
     while (run_client_is_live(replay->client)) {
-        const bool is_confirmed = catalog->fetched_count == catalog->result_count;
-        if (catalog_is_over(catalog) &&
-            (is_confirmed || renderer->spec.options.results || catalog->printed_bytes == 0)) {
+        if (catalog_is_over(catalog)) {
+            const bool is_confirmed = catalog->fetched_count == catalog->result_count;
+            if (!is_confirmed && !renderer->spec.options.results && catalog->printed_bytes > 0)
+                return true;
             /* The locator will be saved, and the run may have moved since the fetcher began. */
             if (run_client_refresh(replay->client, renderer->error) == 0 && !is_confirmed)
                 fetch_confirm(replay->client, catalog->result_count, renderer->error);
-            return;
+            return false;
         }
-        const bool is_awaited = catalog_is_over(catalog) || renderer->spec.options.tries > 1;
-        if (is_awaited && reported_end != replay->end) {
+        if (renderer->spec.options.tries > 1 && reported_end != replay->end) {
             report_stored(&replay->client->found.locator, catalog->result_count);
             reported_end = replay->end;
         }
         replay_pause(replay);
         if (render_records(replay, renderer, cursor) < 0)
-            return;
+            return false;
     }
+    return false;
+}
+
+/* Waits until the user has fetched the printed output of a run whose files are all stored. Returns
+ * true if the run goes on before that, as after `retry` or `add`. */
+static bool await_reader(struct replay *replay, struct strbuf *error)
+{
+    const struct catalog *catalog = &replay->catalog;
+    const uint64_t stored_count = catalog->result_count;
+    uint64_t reported_end = 0;
+    while (run_client_is_live(replay->client)) {
+        const bool goes_on = !catalog_is_over(catalog) || catalog->result_count > stored_count;
+        if (goes_on || catalog->fetched_count == stored_count)
+            return run_client_refresh(replay->client, error) == 0 && goes_on;
+        if (reported_end != replay->end) {
+            report_stored(&replay->client->found.locator, stored_count);
+            reported_end = replay->end;
+        }
+        replay_pause(replay);
+        if (replay_catch_up(replay, error) < 0)
+            return false;
+    }
+    return false;
 }
 
 static int store_files(struct run_client *client, const struct spec *spec,
@@ -345,9 +373,10 @@ static int store_files(struct run_client *client, const struct spec *spec,
                                 .is_own_folder = is_own_folder(locator, spec, cursor->folder),
                                 .say = keep_warning,
                                 .context = &messages};
+    bool has_unread_output = false;
     if (render_records(&replay, &renderer, cursor) == 0 && mode == FETCH_CONTINUALLY) {
         output_cut_rest(&renderer.output);
-        deliver_continually(&replay, &renderer, cursor);
+        has_unread_output = deliver_continually(&replay, &renderer, cursor);
     }
     render_flush(&renderer);
     cursor->has_moved = true;
@@ -355,8 +384,10 @@ static int store_files(struct run_client *client, const struct spec *spec,
     if (error->length == 0)
         output_cut_rest(&renderer.output);
     render_close(&renderer);
+    cursor_unlock(cursor); /* the wait may last for days, and `fetch --all` needs the lock */
+    const bool goes_on = has_unread_output && error->length == 0 && await_reader(&replay, error);
     replay_fini(&replay, error->length > 0);
-    return text_status(error);
+    return goes_on ? FETCH_AGAIN : text_status(error);
 }
 
 static void tell_holder(const struct run_client *client, const struct cursor *cursor)
@@ -371,6 +402,32 @@ static void tell_holder(const struct run_client *client, const struct cursor *cu
                 : "; if it hangs, kill it");
 }
 
+/* Locks the cursor, and returns true if the caller is to store results. While another process has
+ * the lock, FETCH_NEW waits until the known results are there. FETCH_ALL waits only if the run is
+ * over, since the fetcher then is about to let go. */
+static bool take_cursor(const struct run_client *client, struct cursor *cursor,
+                        const struct catalog *known, enum fetch_mode mode)
+{
+    const uint64_t quiet_us = QUIET_US * (uint64_t)settings_number_or(SETTING_PVM_PATIENCE, 1);
+    uint64_t tell_us = now_us() + quiet_us;
+    uint64_t give_up_us = tell_us;
+    while (!cursor_lock(cursor)) {
+        cursor_read(cursor);
+        const bool is_behind = cursor->count < known->result_count;
+        if (is_behind)
+            give_up_us = now_us() + quiet_us;
+        if ((mode == FETCH_NEW && !is_behind) ||
+            (mode == FETCH_ALL && (!catalog_is_over(known) || now_us() >= give_up_us)))
+            return false;
+        if (mode != FETCH_CONTINUALLY && now_us() >= tell_us) {
+            tell_holder(client, cursor);
+            tell_us = NEVER;
+        }
+        poll(NULL, 0, LOCK_PAUSE_MS);
+    }
+    return true;
+}
+
 int fetch_files(struct run_client *client, const struct spec *spec, const struct catalog *known,
                 const char *folder, enum fetch_mode mode, struct strbuf *error)
 {
@@ -379,8 +436,7 @@ int fetch_files(struct run_client *client, const struct spec *spec, const struct
     if (cursor.fd < 0)
         return fail_to_write(error, cursor_path(&client->found.locator, folder, path));
     manifest_path(&client->found.locator, folder, cursor.manifest);
-    uint64_t tell_us = now_us() + QUIET_US * (uint64_t)settings_number_or(SETTING_PVM_PATIENCE, 1);
-    bool is_ours = false;
+    int status = 0;
     cursor_read(&cursor);
     /* Log and table are written whole, and would replace those of a later run. With -k the rows of
      * a table may lag behind the cursor. */
@@ -388,25 +444,13 @@ int fetch_files(struct run_client *client, const struct spec *spec, const struct
     const bool has_all = mode == FETCH_NEW && cursor.count >= MAX_OF(known->result_count, 1) &&
                          (confirmed >= known->result_count ||
                           !results_table_is_named(&spec->options));
-    while (!has_all && !(is_ours = cursor_lock(&cursor)) && mode != FETCH_ALL) {
-        cursor_read(&cursor);
-        if (mode == FETCH_NEW && cursor.count >= known->result_count)
-            break;
-        if (mode == FETCH_NEW && now_us() >= tell_us) {
-            tell_holder(client, &cursor);
-            tell_us = NEVER;
-        }
-        poll(NULL, 0, LOCK_PAUSE_MS);
-    }
-    if (is_ours)
-        store_files(client, spec, known, &cursor, mode, error);
+    if (!has_all && take_cursor(client, &cursor, known, mode))
+        status = store_files(client, spec, known, &cursor, mode, error);
     else if (mode == FETCH_ALL)
-        text_fail(error,
-                  "results are being fetched to %s just now; name another folder, or wait until "
-                  "the run has ended",
-                  folder);
+        text_fail(error, "another process is storing results in %s; name another directory, or %s",
+                  folder, catalog_is_over(known) ? "try again" : "wait until the run has ended");
     close(cursor.fd);
-    return text_status(error);
+    return error->length > 0 ? -1 : status;
 }
 
 /* ---- results that have gone ---- */
@@ -588,8 +632,9 @@ int fetcher_main(const char *name, uint64_t id)
         const char *folder = spec.plan.folders.text;
         if (chdir(folder) < 0)
             text_fail(&error, "%s: %s", folder, strerror(errno));
-        else
-            fetch_files(&client, &spec, &replay.catalog, folder, FETCH_CONTINUALLY, &error);
+        while (error.length == 0 && fetch_files(&client, &spec, &replay.catalog, folder,
+                                                FETCH_CONTINUALLY, &error) == FETCH_AGAIN)
+            replay_catch_up(&replay, &error);
         if (error.length > 0 && client.found.finding == FOUND_LIVE)
             note_failure(&client, error.text);
     }

@@ -23,6 +23,8 @@ enum fetch_mode {
     FETCH_CONTINUALLY /* the new ones until the run is over, whatever the count */
 };
 
+enum { FETCH_AGAIN = 1 };
+
 /* Notes that |folder| is the run's own on this computer. 0, or -1 with errno. */
 int fetch_prepare(const struct locator *locator, const char *folder);
 /* True if |folder| is the run's own, or if results were fetched there. */
@@ -35,7 +37,7 @@ void fetch_warnings(const struct locator *locator, const char *folder, struct st
 /* Adds the path_key() of each returned file that was stored in |folder| to the set |names|. */
 void fetch_list_returned(const struct locator *locator, const char *folder, struct map *names);
 /* Stores at least the known results in the working directory, which has the name |folder|, or waits
- * until the fetcher has. */
+ * until the fetcher has. FETCH_CONTINUALLY returns FETCH_AGAIN if an ended run gets more jobs. */
 int fetch_files(struct run_client *client, const struct spec *spec, const struct catalog *known,
                 const char *folder, enum fetch_mode mode, struct strbuf *error);
 /* Warns of results that had arrived there and are gone. They are not stored again, since the user
