@@ -17,6 +17,10 @@ from points import Points  # noqa: E402
 PAGES = sorted(p for p in (ROOT / "docs" / "man").glob("*.[13578]"))
 OTHERS = {"abort", "busctl", "editline", "fork", "fusermount", "gdb", "getrlimit", "make", "poll",
           "pthreads", "ssh", "sudo"}
+# English words that are also callable macros of mdoc. The pages use only these two as macros:
+# In before a header file, and No to end the style of an earlier macro.
+WORD_AS_MACRO = re.compile(r"^\.[A-Z]\w+(?: .*)? (?:Ad|An|At|Do|Ms|So|In(?! \S+\.h\b))(?= |$)|"
+                           r"^\.(?:(?:It|Sh|Ss|D1|Dl)|.* Ta) No(?= |$)")
 
 
 def names_of(text):
@@ -44,6 +48,14 @@ def fortran_differences(texts):
         yield from ("%s has %s" % (page, line) for line in called if page != "pvm_fortran.3")
 
 
+def words_taken_for_macros(texts):
+    """Macro lines on which mandoc would drop or restyle an ordinary word. Nd takes no macros."""
+    for page, text in texts.items():
+        for number, line in enumerate(text.splitlines(), 1):
+            if not line.startswith(".Nd") and WORD_AS_MACRO.match(re.sub(r'".*?"', "x", line)):
+                yield "%s:%d: put \\& before the word that is a macro: %s" % (page, number, line)
+
+
 def exported():
     """pvm_ functions of the built libraries, or None when they are not built."""
     build = pathlib.Path(os.environ.get("PVM_TEST_BUILD", "build"), "stage", "lib")
@@ -65,6 +77,7 @@ def main():
         run = subprocess.run(["mandoc", "-T", "lint", "-W", "warning", str(page)],
                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         points.ok(run.stdout.splitlines(), page.name + " is in order")
+    points.ok(words_taken_for_macros(texts), "no ordinary word is taken for a macro")
     pages = {}
     for name, text in texts.items():
         for function in names_of(text):

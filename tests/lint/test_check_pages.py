@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Runs tools/check-reference.py and the check of links on a small tree."""
+"""Runs the checks of links, manual pages and their copies on a small tree."""
 import pathlib
 import re
+import runpy
 import shutil
 import subprocess
 import sys
@@ -60,6 +61,16 @@ def test_a_link_needs_its_file_and_its_heading(root):
     write(root / "examples/page.md", HEADINGS + links)
     write(root / "build/page.md", links)
     assert [line.split(": ")[1] for line in run(root, "check-docs.py")] == BAD_LINKS
+
+
+def test_an_ordinary_word_must_not_be_taken_for_a_macro(monkeypatch):
+    monkeypatch.syspath_prepend(TOOLS)
+    find = runpy.run_path(str(TOOLS / "check-man.py"))["words_taken_for_macros"]
+    bad = [".It In a copy", ".Ss At the end", ".It a Ta An error", ".It No host", ".It a Ta No",
+           ".Dq Do not", ".Ss So far"]
+    good = [r".It \&In a copy", ".In pvm3.h", ".It In pvm3.h", "In a copy", ".It Fl n No or Fl m",
+            '.It "In a copy"', ".Nd An overview", ".Ss Inputs", ".No a"]
+    assert [line for line in bad + good if list(find({"one.1": line}))] == bad
 
 
 @pytest.mark.skipif(not shutil.which("mandoc"), reason="mandoc is not installed")

@@ -32,6 +32,26 @@ def as_json(desk, name=""):
     return run
 
 
+def test_files_arrive_when_a_run_goes_on_whose_output_was_not_fetched(desk):
+    desk.script("job", 'echo "$1"; echo "$1" >"$1.out"')
+    desk.sh(DETACH + "--log log ./job ::: a && pvm runs s wait")
+    for count, name in (3, "b"), (4, "c"):
+        desk.sh(f"pvm runs s add {name}")
+        pvmtest.wait_until(lambda: len(lines(desk, "log")) == count, "the fetcher stores the log")
+    desk.sh("rm log; pvm runs s fetch --all", "a\nb\nc\n")
+    assert len(lines(desk, "log")) == 4
+    expect_no_process(desk)
+
+
+def test_more_jobs_than_any_memory_holds_are_refused_at_once(desk):
+    many = "::: {1..1000} ::: {1..1000} ::: {1..1000} ::: {1..1000}"
+    desk.sh(DETACH + f"echo {many}", "", 255, "1000000000000 jobs are too many")
+    assert not journals(desk)
+    desk.sh(DETACH + "echo ::: a ::: b ::: c ::: d && pvm runs s wait")
+    desk.sh(f"pvm runs s add {many}", "", 255, "too many")
+    desk.sh("pvm runs s fetch", "a b c d\n")
+
+
 def test_on_one_host_the_run_outlives_its_terminal_delivers_and_is_listed_until_removed(desk):
     desk.sh(DETACH + "-j2 --results out --log log ./mark ::: a b c", err="not this computer")
     desk.wait_for("a.on", "b.on")

@@ -25,6 +25,7 @@
 #include "runs/results/answer.h"
 #include "runs/results/fetch.h"
 #include "settings/settings.h"
+#include "system/machine.h"
 #include "system/rand.h"
 
 #include <inttypes.h>
@@ -382,6 +383,24 @@ void launch_settle(struct run_client *client, const struct options *options, str
 
 /* ---- a new run ---- */
 
+/* Refuses at once a number of jobs that would only exhaust the memory after a long time. Each
+ * process of a detached run holds a table of all jobs. Several of them run on this computer, so a
+ * single table of SWAP_FACTOR times its memory is beyond any swap space. */
+static bool has_memory_for_jobs(const struct feed *feed, struct strbuf *error)
+{
+    enum { SWAP_FACTOR = 4 };
+    const uint64_t most = machine_memory_use("").total_bytes / sizeof(struct catalog_job) *
+                          SWAP_FACTOR;
+    const bool is_counted = feed_descriptor(feed) < 0; /* else the total is an estimate */
+    if (most == 0 || !is_counted || feed_total(feed) <= most)
+        return true;
+    text_fail(error,
+              "%" PRIu64 " jobs are too many for a detached run, which keeps them all in memory. "
+              "Split the inputs into several runs, or run without --detach.",
+              feed_total(feed));
+    return false;
+}
+
 uint64_t launch_pack_jobs(const struct plan *plan, struct feed *feed, struct packing *packing)
 {
     struct wr jobs = {0}, body = {0};
@@ -389,7 +408,8 @@ uint64_t launch_pack_jobs(const struct plan *plan, struct feed *feed, struct pac
     struct binding job;
     struct block *block;
     enum input_result result;
-    while (!signal_to_end() && (result = feed_next(feed, &job, &block)) <= INPUT_WAIT) {
+    const bool fits = has_memory_for_jobs(feed, packing->error);
+    while (fits && !signal_to_end() && (result = feed_next(feed, &job, &block)) <= INPUT_WAIT) {
         if (result == INPUT_WAIT) {
             if (poll(&(struct pollfd){feed_descriptor(feed), POLLIN, 0}, 1, -1) > 0)
                 feed_read(feed);
