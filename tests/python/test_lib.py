@@ -85,6 +85,19 @@ def test_a_matcher_is_not_asked_about_the_output_of_tasks(vm):
     """)
 
 
+def test_a_group_name_has_at_most_4096_bytes(vm):
+    assert vm.python("""
+        import pvm
+        from pvm import lib
+        for name in "g" * 257, "g" * 4096:
+            print(lib.joingroup(name), lib.gsize(name), lib.barrier(name, 1), lib.lvgroup(name))
+        try:
+            lib.joingroup("g" * 4097)
+        except pvm.errors.BadParam:
+            print("refused")
+    """).split() == "0 1 0 0 0 1 0 0 refused".split()
+
+
 def test_calls_that_give_all_a_result(vm):
     assert vm.python("""
         import numpy as np, pvm
