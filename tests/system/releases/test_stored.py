@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The files that 4.1.0 to 4.3.0 have left serve this release; see docs/dev/formats.md.
+"""The files that 4.1.0 to 4.4.0 have left serve this release; see docs/dev/formats.md.
 
 With PVM_TEST_RELEASE=PREFIX and `-k COMMIT` that installation writes them anew. A stored run knows
 its folder by the path. So Ada works on a host, in whose /tmp each test has the same paths."""
@@ -76,7 +76,7 @@ def ada(vm, hosts, request):
     ada, sample = Ada(vm, hosts), STORED / f"{request.param}.tar.gz"
     if RELEASE:
         recorders = {"": record, "cancelled": record_cancelled, "links": record_links,
-                     "state": record_state}
+                     "state": record_state, "mirror": record_mirror}
         recorders[request.param.partition("-")[2]](vm, ada, sample)
         pytest.exit("the sample is written", 0)
     subprocess.run(["tar", "xf", sample, "-C", ada.tmp], check=True)
@@ -130,10 +130,16 @@ def record_state(vm, ada, sample):
     pack(vm, ada, sample)
 
 
-def pack(vm, ada, sample, *more):
+def record_mirror(vm, ada, sample):
+    ada.sh("work", f"yes sent | head -n 400000 >data; {AWAY} --copy-folder uniq ::: data")
+    pack(vm, ada, sample, has_caches=True)
+
+
+def pack(vm, ada, sample, *more, has_caches=False):
     vm.end_all()
     subprocess.run(["tar", "czf", sample, "-C", ada.tmp, "--format=posix", "--numeric-owner",
-                    "--owner=0", "--group=0", "--exclude=.cache", "--exclude=*.files",
+                    "--owner=0", "--group=0", "--exclude=*.files",
+                    *([] if has_caches else ["--exclude=.cache"]),
                     "ada", "south", *more], check=True)
 
 
@@ -231,6 +237,15 @@ def test_a_run_knows_its_remarks_and_the_first_names_of_its_folder(ada, removed)
 def test_clean_frees_old_backups(ada):
     assert "/tmp/ada/kept\n" in ada.sh("kept", "pvm clean -n").out
     assert ada.sh("kept", "pvm clean --backups >&2; ls .pvm-replaced; find ~ -name b").out == ""
+
+
+@pytest.mark.parametrize("ada", ["45414e0d-mirror"], indirect=True)
+def test_a_mirror_names_its_project_and_serves_the_next_run(ada):
+    """By .pvm-record."""
+    ada.sh("", "touch /tmp/south/.cache/pvm/folders/*/used")  # or it expires with the sample's age
+    assert "/tmp/ada/work" in ada.sh("", "pvm clean -n -S south").out
+    done = ada.sh("work", f"echo more >>data; {AWAY} --copy-folder uniq ::: data")
+    assert done.out == "sent\nmore\n"
 
 
 def test_returned_files_are_known(ada):
