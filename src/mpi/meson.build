@@ -17,7 +17,7 @@ mpi_pure_sources = (mpi_object_sources + mpi_datatype_sources + mpi_matching_sou
                     mpi_schedule_sources)
 # For the unit tests and the check of purity.
 mpi_pure_lib = static_library('mpi_pure', mpi_pure_sources, mpi_h, include_directories: mpi_inc,
-                              build_by_default: get_option('tests'))
+                              link_whole: mpi_op_lib, build_by_default: get_option('tests'))
 object_lib = mpi_pure_lib # tests/lint looks for an archive by the name of a pure layer
 mpi_pure_dep = declare_dependency(link_with: mpi_pure_lib, sources: mpi_h,
                                   include_directories: mpi_inc, dependencies: base_dep)
@@ -26,7 +26,7 @@ mpi_pure_dep = declare_dependency(link_with: mpi_pure_lib, sources: mpi_h,
 # handles.
 mpi_rpaths = {'build_rpath': '$ORIGIN:$ORIGIN/../..', 'install_rpath': '$ORIGIN:$ORIGIN/../..'}
 libmpi = shared_library('mpi', mpi_pure_sources, mpi_runtime_sources, mpi_fileio_sources,
-  mpi_calls_sources, mpi_abi_sources, mpi_h, api_h,
+  mpi_calls_sources, mpi_abi_sources, mpi_h, api_h, link_whole: mpi_op_lib,
   include_directories: mpi_inc, dependencies: [pvm3_dep, settings_dep, system_dep, wire_dep],
   c_args: os_args + lto_args + load_args, gnu_symbol_visibility: 'hidden',
   link_args: lto_args + ['-Wl,--exclude-libs,ALL'], override_options: ['b_lundef=false'],

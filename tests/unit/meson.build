@@ -4,7 +4,7 @@ foreach layer : ['common/base', 'common/settings', 'common/wire', 'common/system
                  'transport/carry', 'transport/crypto', 'transport/shm', 'transport/share',
                  'transport/direct', 'transport/fabric', 'compute/resources', 'compute/pool',
                  'daemon/log', 'daemon/detect', 'daemon/core', 'daemon/deploy', 'daemon/pvmd',
-                 'library/client', 'library/libpvm', 'library/team',
+                 'library/client', 'library/libpvm', 'library/team', 'mpi/datatype',
                  'batch/jobs', 'batch/durable', 'batch/run', 'batch/runs',
                  'ui/health', 'ui/trc', 'ui/console', 'sim']
   subdir(layer)

@@ -38,7 +38,7 @@ static inline struct op *op_sum(void)
 }
 
 void op_release(struct op *op);
-/* False if a predefined |op| is not defined for |type|. */
+/* False if a predefined |op| is not defined for the elements of |type|, or if they differ. */
 bool op_accepts(const struct op *op, const struct datatype *type);
 /* inout = in op inout, for |count| items in their layout in memory. */
 void op_apply(const struct op *op, const void *in, void *inout, size_t count,

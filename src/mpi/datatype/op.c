@@ -1,0 +1,206 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The loops of the predefined operations have no branches, so the compiler vectorises them. */
+#include "datatype/op.h"
+
+#include "datatype/elements.h"
+#include "datatype/numbers.h"
+#include "datatype/strips.h"
+
+#include <limits.h>
+#include <stdint.h>
+#include <stdlib.h>
+
+struct op op_predefined[OPS_PREDEFINED] = {
+#define OP(name)                                                                                   \
+    [OP_##name] = {.object = OBJECT_STATIC(op_predefined[OP_##name], OBJECT_OP),                   \
+                   .commutes = OP_##name != OP_REPLACE && OP_##name != OP_NO_OP},
+#include "datatype/ops.def"
+#undef OP
+};
+
+typedef void (*loop_f)(const void *restrict in, void *restrict inout, size_t count);
+
+/* The members are packed, since a derived datatype may put an element at any address. */
+#define LOOP(name, members, statement)                                                             \
+    static void name(const void *restrict in, void *restrict inout, size_t count)                  \
+    {                                                                                              \
+        struct __attribute__((packed, may_alias)) item {                                           \
+            members;                                                                               \
+        };                                                                                         \
+        const struct item *a = in;                                                                 \
+        for (struct item *b = inout; count > 0; count--, a++, b++) {                               \
+            statement;                                                                             \
+        }                                                                                          \
+    }
+#define SIMPLE(name, type, result) LOOP(name, type x, b->x = (type)(result))
+
+#define ORDER_LOOPS(name, type)                                                                    \
+    SIMPLE(max_##name, type, b->x > a->x ? b->x : a->x)                                            \
+    SIMPLE(min_##name, type, b->x < a->x ? b->x : a->x)
+
+/* Sums and products wrap around, and so are the same with and without a sign. */
+#define INTEGER_LOOPS(name, signed_type, type)                                                     \
+    ORDER_LOOPS(signed_##name, signed_type)                                                        \
+    ORDER_LOOPS(unsigned_##name, type)                                                             \
+    SIMPLE(sum_##name, type, a->x + b->x)                                                          \
+    SIMPLE(prod_##name, type, 1U * a->x * b->x)                                                    \
+    SIMPLE(land_##name, type, (a->x != 0) & (b->x != 0))                                           \
+    SIMPLE(lor_##name, type, (a->x | b->x) != 0)                                                   \
+    SIMPLE(lxor_##name, type, (a->x != 0) ^ (b->x != 0))                                           \
+    SIMPLE(band_##name, type, a->x & b->x)                                                         \
+    SIMPLE(bor_##name, type, a->x | b->x)                                                          \
+    SIMPLE(bxor_##name, type, a->x ^ b->x)
+
+#define REAL_LOOPS(name, type)                                                                     \
+    ORDER_LOOPS(name, type)                                                                        \
+    SIMPLE(sum_##name, type, a->x + b->x)                                                          \
+    SIMPLE(prod_##name, type, a->x * b->x)                                                         \
+    LOOP(sum_complex_##name, type x; type y, b->x += a->x; b->y += a->y)                           \
+    LOOP(prod_complex_##name, type x; type y, const type x = a->x * b->x - a->y * b->y;            \
+         b->y = a->x * b->y + a->y * b->x; b->x = x)
+
+/* Of equal values, the one with the lower index wins. The padding of a pair is left alone. */
+#define LOCATION_LOOP(name, value_type, index_type, beats)                                         \
+    static void name(const void *restrict in, void *restrict inout, size_t count)                  \
+    {                                                                                              \
+        struct pair {                                                                              \
+            value_type value;                                                                      \
+            index_type index;                                                                      \
+        };                                                                                         \
+        typedef struct pair __attribute__((aligned(1))) item;                                      \
+        const item *a = in;                                                                        \
+        for (item *b = inout; count > 0; count--, a++, b++) {                                      \
+            if (a->value beats b->value || (a->value == b->value && a->index < b->index)) {        \
+                b->value = a->value;                                                               \
+                b->index = a->index;                                                               \
+            }                                                                                      \
+        }                                                                                          \
+    }
+#define LOCATION_LOOPS(name, value_type, index_type)                                               \
+    LOCATION_LOOP(maxloc_##name, value_type, index_type, >)                                        \
+    LOCATION_LOOP(minloc_##name, value_type, index_type, <)
+
+INTEGER_LOOPS(8, int8_t, uint8_t)
+INTEGER_LOOPS(16, int16_t, uint16_t)
+INTEGER_LOOPS(32, int32_t, uint32_t)
+INTEGER_LOOPS(64, int64_t, uint64_t)
+INTEGER_LOOPS(128, widest_int, widest_unsigned)
+REAL_LOOPS(float, float)
+REAL_LOOPS(double, double)
+REAL_LOOPS(extended, long double)
+REAL_LOOPS(quad, quad)
+LOCATION_LOOPS(float_int, float, int)
+LOCATION_LOOPS(double_int, double, int)
+LOCATION_LOOPS(extended_int, long double, int)
+LOCATION_LOOPS(long_int, long, int)
+LOCATION_LOOPS(short_int, short, int)
+LOCATION_LOOPS(ints, int, int)
+LOCATION_LOOPS(floats, float, float)
+LOCATION_LOOPS(doubles, double, double)
+
+/* The loops for the basic datatypes that have this representation. */
+struct arithmetic {
+    enum family family;
+    int numbers;
+    size_t number_bytes;
+    loop_f loops[OPS_PREDEFINED];
+};
+
+/* clang-format off */
+#define LOGICAL_ENTRIES(name) [OP_LAND] = land_##name, [OP_LOR] = lor_##name, [OP_LXOR] = lxor_##name
+#define INTEGER_ENTRIES(name, sign)                                                                \
+    [OP_MAX] = max_##sign##_##name, [OP_MIN] = min_##sign##_##name, [OP_SUM] = sum_##name,         \
+    [OP_PROD] = prod_##name, [OP_BAND] = band_##name, [OP_BOR] = bor_##name,                       \
+    [OP_BXOR] = bxor_##name, LOGICAL_ENTRIES(name)
+#define INTEGER_ROWS(name, bytes)                                                                  \
+    {FAMILY_SIGNED, 1, bytes, {INTEGER_ENTRIES(name, signed)}},                                    \
+    {FAMILY_UNSIGNED, 1, bytes, {INTEGER_ENTRIES(name, unsigned)}},                                \
+    {FAMILY_LOGICAL, 1, bytes, {LOGICAL_ENTRIES(name)}}
+#define REAL_ROWS(name, family, bytes)                                                             \
+    {family, 1, bytes, {[OP_MAX] = max_##name, [OP_MIN] = min_##name, [OP_SUM] = sum_##name,       \
+                        [OP_PROD] = prod_##name}},                                                 \
+    {family, 2, bytes, {[OP_SUM] = sum_complex_##name, [OP_PROD] = prod_complex_##name}}
+#define LOCATION_ROW(name) {maxloc_##name, minloc_##name}
+/* clang-format on */
+
+/* The most common come first. */
+static const struct arithmetic arithmetics[] = {
+    REAL_ROWS(double, FAMILY_REAL, sizeof(double)),
+    INTEGER_ROWS(32, 4),
+    INTEGER_ROWS(64, 8),
+    REAL_ROWS(float, FAMILY_REAL, sizeof(float)),
+    INTEGER_ROWS(8, 1),
+    INTEGER_ROWS(16, 2),
+    INTEGER_ROWS(128, sizeof(widest_int)),
+    REAL_ROWS(extended, FAMILY_EXTENDED, sizeof(long double)),
+    REAL_ROWS(quad, FAMILY_REAL, sizeof(quad)),
+};
+
+static const struct {
+    loop_f maxloc, minloc;
+} locations[DATATYPES_PREDEFINED] = {
+    [DATATYPE_FLOAT_INT] = LOCATION_ROW(float_int),
+    [DATATYPE_DOUBLE_INT] = LOCATION_ROW(double_int),
+    [DATATYPE_LONG_DOUBLE_INT] = LOCATION_ROW(extended_int),
+    [DATATYPE_LONG_INT] = LOCATION_ROW(long_int),
+    [DATATYPE_SHORT_INT] = LOCATION_ROW(short_int),
+    [DATATYPE_2INT] = LOCATION_ROW(ints),
+    [DATATYPE_2INTEGER] = LOCATION_ROW(ints),
+    [DATATYPE_2REAL] = LOCATION_ROW(floats),
+    [DATATYPE_2DOUBLE_PRECISION] = LOCATION_ROW(doubles),
+};
+
+/* Returns NULL if the predefined |op| is not defined for the predefined |type|. */
+static loop_f find_loop(const struct op *op, const struct datatype *type)
+{
+    const ptrdiff_t index = op - op_predefined;
+    if (index == OP_MAXLOC)
+        return locations[type - datatype_predefined].maxloc;
+    if (index == OP_MINLOC)
+        return locations[type - datatype_predefined].minloc;
+    for (size_t i = 0; i < sizeof(arithmetics) / sizeof(*arithmetics); i++) {
+        const struct arithmetic *row = &arithmetics[i];
+        if (row->family == type->family && row->numbers == type->numbers &&
+            row->number_bytes * (size_t)row->numbers == type->size)
+            return row->loops[index];
+    }
+    return NULL;
+}
+
+void op_release(struct op *op)
+{
+    if (object_release(&op->object))
+        free(op);
+}
+
+bool op_accepts(const struct op *op, const struct datatype *type)
+{
+    return op->invoke || (type->alike && find_loop(op, type->alike));
+}
+
+struct operands {
+    loop_f loop;
+    const void *in;
+    void *inout;
+};
+
+static bool apply_to_row(void *context, struct datatype *predefined, ptrdiff_t at, size_t count)
+{
+    const struct operands *operands = context;
+    operands->loop(address_at(operands->in, at), address_at(operands->inout, at), count);
+    return true;
+}
+
+void op_apply(const struct op *op, const void *in, void *inout, size_t count, struct datatype *type)
+{
+    if (!op->invoke) {
+        struct operands operands = {find_loop(op, type->alike), in, inout};
+        elements_walk(type, count, apply_to_row, &operands);
+        return;
+    }
+    for (size_t done = 0; done < count; done += INT_MAX) {
+        const ptrdiff_t at = (ptrdiff_t)done * type->extent;
+        op->invoke(op, address_at(in, at), address_at(inout, at),
+                   count - done < INT_MAX ? (int)(count - done) : INT_MAX, type);
+    }
+}
