@@ -7,6 +7,8 @@ endif
 mpi_dir = get_option('libdir') / 'pvm3/mpi'
 mpi_inc = [include_directories('.', 'interface', '../common', '../transport', '../library'),
            pub_inc]
+# The target NAME.staged puts each file into its subdirectory of BUILD/stage/lib/pvm3/mpi.
+mpi_staged = {}
 
 foreach layer : ['interface', 'object', 'datatype', 'matching', 'schedule', 'runtime', 'fileio',
                  'calls', 'abi']
@@ -22,18 +24,47 @@ object_lib = mpi_pure_lib # tests/lint looks for an archive by the name of a pur
 mpi_pure_dep = declare_dependency(link_with: mpi_pure_lib, sources: mpi_h,
                                   include_directories: mpi_inc, dependencies: base_dep)
 
+# Optimising the many entry points for Fortran any further would only slow the build.
+fortran_entries_lib = static_library('fortran_entries', fortran_entries, mpi_h, api_h,
+  include_directories: mpi_inc, c_args: os_args, pic: true, gnu_symbol_visibility: 'hidden',
+  override_options: ['optimization=1', 'debug=false'], build_by_default: false)
+
 # The library is not linked with -Bsymbolic, because executables hold copies of its predefined
 # handles.
 mpi_rpaths = {'build_rpath': '$ORIGIN:$ORIGIN/../..', 'install_rpath': '$ORIGIN:$ORIGIN/../..'}
 libmpi = shared_library('mpi', mpi_pure_sources, mpi_runtime_sources, mpi_fileio_sources,
   mpi_calls_sources, mpi_abi_sources, mpi_h, api_h, link_whole: mpi_op_lib,
+  objects: fortran_entries_lib.extract_all_objects(recursive: false),
   include_directories: mpi_inc, dependencies: [pvm3_dep, settings_dep, system_dep, wire_dep],
   c_args: os_args + lto_args + load_args, gnu_symbol_visibility: 'hidden',
   link_args: lto_args + ['-Wl,--exclude-libs,ALL'], override_options: ['b_lundef=false'],
   soversion: '40', install: true, install_dir: mpi_dir, kwargs: mpi_rpaths)
+mpi_staged += {'libmpi': [libmpi, '.']}
 
-# The target NAME.staged puts a file into this subdirectory of BUILD/stage/lib/pvm3/mpi.
-mpi_staged = {'libmpi': [libmpi, '.'], 'mpi.h': [mpi_h, 'include']}
+# Programs built with Open MPI also ask for these libraries. Most are empty and lead to another one:
+# libmpi itself has the bindings for Fortran.
+companions = {'mpi': libmpi}
+foreach name, parts : {
+    'mpi_cxx': [files('abi/cxx.c'), 'mpi'],
+    'mpi_mpifh': [files('abi/empty.c'), 'mpi'],
+    'mpi_mpifh-gfortran': [files('abi/empty.c'), 'mpi'],
+    'mpi_usempi_ignore_tkr': [files('abi/empty.c'), 'mpi'],
+    'mpi_usempi_ignore_tkr-gfortran': [files('abi/empty.c'), 'mpi'],
+    'mpi_usempif08': [f08_refusals, 'mpi'],
+    'mpi_usempif08-gfortran': [files('abi/empty.c'), 'mpi_usempif08']}
+  companions += {name: shared_library(name, parts[0], mpi_h, link_with: companions[parts[1]],
+    include_directories: mpi_inc, c_args: os_args, gnu_symbol_visibility: 'hidden',
+    override_options: ['b_asneeded=false', 'optimization=0', 'debug=false'],
+    soversion: '40', install: true, install_dir: mpi_dir, kwargs: mpi_rpaths)}
+  mpi_staged += {'lib' + name: [companions[name], '.']}
+endforeach
+# These would break Open MPI's own tools, so only hosts that lack the real ones search for them.
+foreach name : ['open-rte', 'open-pal']
+  stub = shared_library(name, 'abi/empty.c', soversion: '40', install: true,
+                        install_dir: mpi_dir / 'stubs')
+  mpi_staged += {'lib' + name: [stub, 'stubs']}
+endforeach
+
 mpi_stamps = []
 foreach name, file : mpi_staged
   mpi_stamps += custom_target(input: file[0], output: name + '.staged', build_by_default: true,

@@ -5,6 +5,7 @@
 #include "fileio/file.h"
 #include "runtime/comm.h"
 #include "runtime/error.h"
+#include "runtime/error_codes.h"
 #include "runtime/launcher.h"
 
 #include <stdlib.h>
@@ -37,16 +38,18 @@ void *entry_allocate(size_t element_bytes, int length, const void *array, const 
 
 static _Noreturn void end_run(int code, const char *call, const char *description)
 {
-    const char *text = error_class_text(code);
+    const char *text = error_code_text(code);
+    const bool is_predefined = code > MPI_SUCCESS && code <= MPI_ERR_LASTCODE;
     char cause[1024];
-    if (!text)
-        str_format(cause, sizeof(cause), "%s failed with the error code %d", call, code);
+    if (!text || text[0] == '\0')
+        str_format(cause, sizeof(cause), "%s failed with the error code %d%s%s", call, code,
+                   description[0] != '\0' ? ": " : "", description);
     else if (description[0] == '\0')
         str_format(cause, sizeof(cause), "%s failed (%s)", call, text);
     else
-        str_format(cause, sizeof(cause), "%s failed: %s (%.*s)", call, description,
-                   (int)strcspn(text, ":"), text);
-    launcher_abort(text ? code : MPI_ERR_OTHER, cause);
+        str_format(cause, sizeof(cause), "%s failed (%.*s): %s", call,
+                   (int)strcspn(text, is_predefined ? ":" : ""), text, description);
+    launcher_abort(is_predefined ? code : MPI_ERR_OTHER, cause);
 }
 
 static void invoke_handler(int code, const char *call, enum object_kind kind, void *culprit)
@@ -86,4 +89,9 @@ int entry_refuse(const char *call, const char *feature, struct comm *comm)
                    feature);
     entry_fail(MPI_ERR_UNSUPPORTED_OPERATION, call, OBJECT_COMM, comm);
     return MPI_ERR_UNSUPPORTED_OPERATION;
+}
+
+int pvm_mpi_refuse(const char *call, const char *feature)
+{
+    return entry_refuse(call, feature, NULL);
 }

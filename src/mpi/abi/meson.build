@@ -1,3 +1,8 @@
-mpi_abi_sources = files('entry.c', 'handle.c')
+mpi_abi_sources = files('direct.c', 'entry.c', 'fortran.c', 'handle.c', 'keyvals.c')
 mpi_abi_sources += custom_target(output: ['c_entries.c', 'predefined.c'], command: generate,
                                  depend_files: generator_files)
+fortran_entries = custom_target(output: 'fortran_entries.c', command: generate,
+                                depend_files: generator_files)
+f08_refusals = custom_target(output: 'f08_refusals.c', command: generate,
+                             depend_files: generator_files)
+mpi_abi_sources += files('../runtime/attributes.c', '../runtime/error_codes.c', '../runtime/info.c')

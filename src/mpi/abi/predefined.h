@@ -7,8 +7,8 @@
 #include "datatype/op.h"
 #include "runtime/comm.h"
 #include "runtime/error.h"
+#include "runtime/info.h"
 
-extern struct info info_env;
 extern struct message message_no_proc;
 
 struct predefined {

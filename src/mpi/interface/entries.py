@@ -229,9 +229,24 @@ def function(head: str, statements: list[str]) -> str:
 def c_entry(call: Call) -> str:
     parameters = ", ".join(p.declaration(p.name) for p in call.parameters) or "void"
     head = f"int PMPI_{call.name}({parameters})"
-    declaration = f"EXPORTED {head};\n" if "hidden" in call.properties else ""
-    return (declaration + function(head, Entry(call).body() + ["return error;"]) +
-            f"\nPROFILED({call.name});\n")
+    return function(head, Entry(call).body() + ["return error;"]) + f"\nPROFILED({call.name});\n"
+
+
+def refused_symbol(symbol: str, feature: str) -> str:
+    name = symbol.lower()
+    return (function(f"static int {name}(void)",
+                     [f'return entry_refuse("{symbol}", "{feature}", NULL);']) +
+            f'\nALIAS({name}, "{symbol}");\nALIAS({name}, "P{symbol}");\n')
+
+
+def sizeof_entry(name: str, size: int) -> str:
+    """Open MPI has a procedure for each type and rank. None of them needs to look at |x|."""
+    ranks = ["scalar", *(f"r{rank}" for rank in range(1, 16))]
+    return "\n".join([
+        function(f"static void sizeof_{name}(void *x, MPI_Fint *size, MPI_Fint *ierror)",
+                 [f"*size = {size};", "if (ierror) *ierror = MPI_SUCCESS;"]),
+        *(f'ALIAS(sizeof_{name}, "{prefix}_sizeof_{name}_{rank}_");'
+          for prefix in ("mpi", "pmpi") for rank in ranks)])
 
 
 def fortran_entry(call: Call) -> str:
@@ -243,8 +258,8 @@ def fortran_entry(call: Call) -> str:
             f"\nFORTRAN_NAMES(fortran_{name}, {name}, {name.upper()}, {call.name});\n")
 
 
-def source(header: str, entries: list[str]) -> str:
-    return "\n".join(["/* Generated from interface/calls.txt. */", f'#include "abi/{header}"',
+def source(entries: list[str]) -> str:
+    return "\n".join(["/* Generated from interface/calls.txt. */", '#include "abi/fortran.h"',
                       '#include "calls/api.h"',
                       *(f"int comm_{name}_count(const struct comm *);"
                         for name in ("peer", "source", "destination")),
@@ -252,8 +267,10 @@ def source(header: str, entries: list[str]) -> str:
 
 
 def c_entries() -> str:
-    return source("entry.h", [c_entry(call) for call in table.calls() if call.in_c])
+    return source([*(c_entry(call) for call in table.calls() if call.in_c),
+                   *(refused_symbol(*entry) for entry in table.refused_symbols().items())])
 
 
 def fortran_entries() -> str:
-    return source("fortran.h", [fortran_entry(call) for call in table.calls() if call.in_fortran])
+    return source([*(fortran_entry(call) for call in table.calls() if call.in_fortran),
+                   *(sizeof_entry(name, size) for name, (_, size) in table.SIZEOF_TYPES.items())])

@@ -8,6 +8,7 @@ import pathlib
 import sys
 
 import entries
+import fortran
 import headers
 
 WRITERS = {
@@ -16,6 +17,9 @@ WRITERS = {
     "predefined.c": headers.predefined_c,
     "c_entries.c": entries.c_entries,
     "fortran_entries.c": entries.fortran_entries,
+    "mpif.h": fortran.mpif_h,
+    "mpi.f90": fortran.module,
+    "f08_refusals.c": fortran.f08_refusals,
 }
 
 

@@ -25,8 +25,7 @@ def mpi_h() -> str:
                     for handle in table.symbols() if handle.name),
         "HANDLES": (f"#define MPI_{handle.name} PVM_MPI_CAST(MPI_{handle.kind}, &{handle.symbol})"
                     for handle in table.handles() if handle.name),
-        "CALLS": (prototypes(call) for call in table.calls()
-                  if call.in_c and "hidden" not in call.properties),
+        "CALLS": (prototypes(call) for call in table.calls() if call.in_c),
         "CONVERSIONS": (conversions(kind) for kind in table.KINDS),
     }
     text = (table.HERE / "mpi.h.in").read_text()

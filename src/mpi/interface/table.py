@@ -29,6 +29,16 @@ KINDS = {
     "Win": Kind("ompi_win_t", 512, "WIN"),
 }
 
+# The types for MPI_SIZEOF: the names that Open MPI's symbols give them, their declarations in
+# Fortran, and their sizes.
+SIZEOF_TYPES = {
+    "character": ("character", 1),
+    "logical": ("logical", 4),
+    **{f"int{8 * size}": (f"integer({size})", size) for size in (1, 2, 4, 8)},
+    **{f"real{8 * size}": (f"real({size})", size) for size in (4, 8, 16)},
+    **{f"complex{8 * size}": (f"complex({size})", 2 * size) for size in (4, 8, 16)},
+}
+
 # These types are declared in the same way for input and output.
 FIXED_TYPES = {
     "arguments": "char ***{}",
@@ -137,6 +147,8 @@ def calls() -> list[Call]:
         words, _, missing = heading.partition(": ")
         properties = frozenset(words.split())
         name, _, rest = line.partition(" ")
+        if "symbols" in properties:
+            continue
         if rest.startswith("= "):
             model = next(call for call in reversed(found) if call.name == rest[2:])
             found.append(dataclasses.replace(model, name=name, properties=properties))
@@ -145,6 +157,12 @@ def calls() -> list[Call]:
             parameters = tuple(parse_parameter(text) for text in rest.split(", ") if text)
             found.append(Call(name, parameters, properties, missing, prefix + name.lower()))
     return found
+
+
+def refused_symbols() -> dict[str, str]:
+    """The functions beyond MPI 3.1 that Open MPI exports, each with its feature."""
+    return {symbol: heading.partition(": ")[2] for heading, line in sections("calls.txt")
+            if heading.startswith("symbols") for symbol in line.split()}
 
 
 def integers() -> dict[str, int]:

@@ -30,9 +30,6 @@ void error_blame(struct object *object);
 const char *error_take_description(void);
 struct object *error_take_culprit(void);
 
-/* The text for a predefined error class, or NULL if there is no such class. */
-const char *error_class_text(int class);
-
 struct errhandler *errhandler_fatal(void);
 struct errhandler *errhandler_return(void);
 void errhandler_hold(struct errhandler *handler);

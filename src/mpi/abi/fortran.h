@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Translates the arguments of Fortran, as gfortran passes them. */
+#ifndef ABI_FORTRAN_H
+#define ABI_FORTRAN_H
+
+#include "abi/entry.h"
+
+#include <string.h>
+
+#define ALIAS_IDENTIFIER(number) alias_##number
+#define ALIAS_NUMBERED(function, symbol, number)                                                   \
+    EXPORTED extern __typeof__(function) ALIAS_IDENTIFIER(number) __asm__(symbol)                  \
+        __attribute__((weak, alias(#function)))
+/* Exports |function| under the string |symbol|, which may be the name of a macro in mpi.h. */
+#define ALIAS(function, symbol) ALIAS_NUMBERED(function, symbol, __COUNTER__)
+
+/* Exports |function| under each spelling that Fortran compilers give to a name. */
+#define FORTRAN_SPELLINGS(function, lower, upper)                                                  \
+    ALIAS(function, lower);                                                                        \
+    ALIAS(function, lower "_");                                                                    \
+    ALIAS(function, lower "__");                                                                   \
+    ALIAS(function, upper)
+
+#define FORTRAN_PREFIXED(function, prefix, PREFIX, lower, upper, mixed)                            \
+    FORTRAN_SPELLINGS(function, prefix lower, PREFIX upper);                                       \
+    ALIAS(function, PREFIX mixed "_f");                                                            \
+    ALIAS(function, PREFIX mixed "_f08")
+/* Exports |function| as a call of MPI and of the profiling interface. */
+#define FORTRAN_NAMES(function, lower, upper, mixed)                                               \
+    FORTRAN_PREFIXED(function, "mpi_", "MPI_", #lower, #upper, #mixed);                            \
+    FORTRAN_PREFIXED(function, "pmpi_", "PMPI_", #lower, #upper, #mixed)
+
+enum { FORTRAN_STATUS_SIZE = sizeof(MPI_Status) / sizeof(MPI_Fint) };
+
+/* Fortran's special arguments are common blocks, which are known by their addresses. An executable
+ * has its own, and they take the place of these. */
+EXPORTED extern MPI_Fint mpi_fortran_bottom_, mpi_fortran_in_place_, mpi_fortran_unweighted_,
+    mpi_fortran_weights_empty_, mpi_fortran_errcodes_ignore_,
+    mpi_fortran_status_ignore_[FORTRAN_STATUS_SIZE],
+    mpi_fortran_statuses_ignore_[FORTRAN_STATUS_SIZE];
+EXPORTED extern char mpi_fortran_argv_null_, mpi_fortran_argvs_null_;
+
+static inline void *fortran_buffer(const void *buffer)
+{
+    if (buffer == &mpi_fortran_in_place_)
+        return MPI_IN_PLACE;
+    return buffer == &mpi_fortran_bottom_ ? MPI_BOTTOM : (void *)buffer;
+}
+
+static inline int *fortran_weight(const int *weights)
+{
+    if (weights == &mpi_fortran_unweighted_)
+        return MPI_UNWEIGHTED;
+    return weights == &mpi_fortran_weights_empty_ ? MPI_WEIGHTS_EMPTY : (int *)weights;
+}
+
+static inline bool fortran_ignores(const MPI_Fint *status)
+{
+    return status == mpi_fortran_status_ignore_ || status == mpi_fortran_statuses_ignore_;
+}
+
+/* A status has the same bytes in both languages. */
+static inline void fortran_copy_statuses(void *to, const void *from, int count)
+{
+    if (count > 0)
+        memcpy(to, from, (size_t)count * sizeof(MPI_Status));
+}
+
+/* Sets |text| to a copy without the blanks at both ends, which the caller frees. Returns an error
+ * class. */
+int fortran_read_string(const char *string, int length, char **text);
+/* Fills |string| with |text| and blanks. */
+void fortran_write_string(char *string, int length, const char *text);
+
+#endif
