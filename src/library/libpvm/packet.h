@@ -26,7 +26,7 @@ struct pvmi_packet_wait {
     int tid;          /* the likely sender, or -1 */
     int tag;          /* for `pvm why`, like |call| */
     const char *call; /* a string constant, or NULL */
-    /* Unless |memory| is NULL, the next packet of |memory_tid| with |memory_tag| may arrive there. */
+    /* The next packet of |memory_tid| with |memory_tag| may arrive in |memory|, unless NULL. */
     int memory_tid, memory_tag;
     void *memory;
     size_t memory_bytes;

@@ -1,3 +1,11 @@
 api_h = custom_target(output: 'api.h', command: generate, depend_files: generator_files)
 mpi_calls_sources = files()
 mpi_calls_sources += files('environment.c', 'errors.c', 'info.c')
+mpi_calls_sources += files(
+  'attributes.c', 'blocks.c', 'collectives.c', 'comm_create.c', 'comms.c', 'generalized.c',
+  'graphs.c', 'grids.c', 'groups.c', 'init.c', 'neighbours.c', 'probe.c', 'reductions.c', 'send.c',
+  'wait.c')
+foreach name : ['buffered', 'collective', 'comm', 'group', 'library', 'message', 'port', 'progress',
+                'request', 'topology', 'world']
+  mpi_runtime_sources += files('../runtime' / name + '.c')
+endforeach

@@ -1,1 +1,2 @@
-mpi_matching_sources = files()
+mpi_matching_sources = files(
+  'queue.c')

@@ -10,16 +10,19 @@ struct group {
     int size;
     int rank; /* of this process, or MPI_UNDEFINED */
     int *members;
+    int *ranks; /* by process, once group_rank_of() has needed them */
 };
 
 extern struct group group_empty;
 
-/* Returns a group with a copy of |members|, or NULL without memory. */
-struct group *group_new(const int *members, int size);
+/* Takes over the array |members|. */
+struct group *group_new(int *members, int size);
 struct group *group_hold(struct group *group);
 /* |group| may be NULL. */
 void group_release(struct group *group);
-/* Returns the rank in |group| of each process, or MPI_UNDEFINED. The caller frees the array. */
-int *group_ranks(const struct group *group);
+/* Returns MPI_UNDEFINED if |process| is not a member. */
+int group_rank_of(struct group *group, int process);
+/* Returns MPI_IDENT, MPI_SIMILAR or MPI_UNEQUAL. */
+int group_compare(struct group *a, const struct group *b);
 
 #endif

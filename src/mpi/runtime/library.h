@@ -18,6 +18,19 @@ extern struct library library;
 void library_take_lock(void);
 void library_drop_lock(void);
 
+/* The state that a thread sets aside while it does not have the lock. */
+struct library_pause {
+    unsigned depth;
+    const char *call;
+};
+
+/* These let other threads in, however often the caller has taken the lock. They need |has_lock|. */
+struct library_pause library_pause(void);
+void library_resume(struct library_pause pause);
+/* Pauses until another thread calls library_notify(), or for no reason. */
+void library_wait(void);
+void library_notify(void);
+
 /* The lock is recursive, since the program's callbacks may make calls. */
 static inline void library_lock(void)
 {

@@ -6,29 +6,50 @@
 #ifndef RUNTIME_PORT_H
 #define RUNTIME_PORT_H
 
+#include "libpvm/packet.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 
 enum port_channel { PORT_MESSAGES, PORT_FILE_REQUESTS, PORT_FILE_REPLIES };
 enum { PORT_ANY = -1, PORT_HEAD_BYTES_MAX = 128, PORT_BODY_BYTES_MAX = 16 << 20 };
 
+/* Call it first, after launcher_join(). */
+void port_open(void);
+int port_tid(int process);
 /* The lowest rank on the computer of |process|. */
 int port_computer(int process);
+/* True if the ranks on this computer outnumber its processors. */
+bool port_is_crowded(void);
 
-/* Sends |head| and |body| as one packet, without waiting for the receiver. A process may send to
+/* Sends a packet without waiting for the receiver. |tag| is not negative. A process may send to
  * itself, unless it runs without a daemon. */
+void port_send_marked(int process, enum port_channel channel, int tag, uint32_t mark,
+                      const void *bytes, size_t length);
+/* The same for a packet that consists of |head| and |body|. */
 void port_send(int process, enum port_channel channel, const void *head, size_t head_bytes,
                const void *body, size_t body_bytes);
 
 struct packet {
     int process; /* the sender */
     size_t left; /* bytes that have not been read */
+    const uint8_t *piece;
+    size_t piece_bytes;
+    struct pvmi_packet raw;
 };
 
-/* Waits for the next packet of |process|, which may be PORT_ANY. It is valid until the thread's
- * next receive. */
+/* Takes the next packet of |process|, which may be PORT_ANY. With a NULL |wait| it only polls, and
+ * returns false if there is none. The caller reads the packet to its end, or calls port_drop(). */
+bool port_take(int process, enum port_channel channel, const struct pvmi_packet_wait *wait,
+               struct packet *packet);
+/* The same, and it always waits. */
 void port_receive(int process, enum port_channel channel, struct packet *packet);
+/* Returns the next bytes of the packet that are in one piece, and their number. Something must be
+ * left. They stay valid until port_skip() passes them. */
+const void *port_peek(struct packet *packet, size_t *bytes);
+void port_skip(struct packet *packet, size_t bytes);
 /* Copies the next |bytes| of the packet. */
 void port_read(struct packet *packet, void *to, size_t bytes);
+void port_drop(struct packet *packet);
 
 #endif

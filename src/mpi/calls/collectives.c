@@ -1,0 +1,278 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The collective calls that only move data. A blocking call is the nonblocking one without a
+ * request. */
+#include "calls/api.h"
+#include "calls/arguments.h"
+#include "calls/blocks.h"
+#include "runtime/collective.h"
+
+int api_ibarrier(struct comm *comm, struct request **request)
+{
+    struct schedule *schedule = collective_begin(comm, NULL);
+    schedule_barrier(schedule);
+    return collective_run(schedule, request);
+}
+
+int api_barrier(struct comm *comm)
+{
+    return api_ibarrier(comm, NULL);
+}
+
+int api_ibcast(void *items, int count, struct datatype *type, int root, struct comm *comm,
+               struct request **request)
+{
+    TRY(check_root(root, comm));
+    if (root != MPI_PROC_NULL)
+        TRY(check_items(items, count, type));
+    const struct region region = {items, (size_t)count, type};
+    struct schedule *schedule = collective_begin(comm, NULL);
+    if (!comm_is_inter(comm)) {
+        schedule_broadcast(schedule, region, root);
+    } else if (root == MPI_ROOT) {
+        schedule_send(schedule, schedule_side_first(schedule), region);
+    } else if (root != MPI_PROC_NULL) {
+        if (schedule->rank == 0)
+            schedule_receive(schedule, schedule_side_first(schedule) + root, region);
+        schedule_broadcast(schedule, region, 0);
+    }
+    return collective_run(schedule, request);
+}
+
+int api_bcast(void *items, int count, struct datatype *type, int root, struct comm *comm)
+{
+    return api_ibcast(items, count, type, root, comm, NULL);
+}
+
+/* ---- gather and scatter ---- */
+
+/* A rank's part in a gather or a scatter. */
+struct rooted {
+    bool is_root;
+    bool has_own; /* it gives or gets a block of its own, which is not in place */
+    struct region own;
+};
+
+/* |all| is the root's buffer, and |own| that of each rank. */
+static int check_rooted(const struct blocks *all, const struct blocks *own, int root,
+                        const struct comm *comm, struct rooted *part)
+{
+    TRY(check_root(root, comm));
+    part->is_root = is_root(root, comm);
+    part->has_own = root >= 0 && !(part->is_root && own->items == MPI_IN_PLACE);
+    if (part->is_root)
+        TRY(check_blocks(all, comm->peers->size));
+    if (part->has_own) {
+        TRY(check_blocks(own, 1));
+        part->own = blocks_at(own, 0);
+    }
+    return MPI_SUCCESS;
+}
+
+static int gather(const struct blocks *from, const struct blocks *to, int root, struct comm *comm,
+                  struct request **request)
+{
+    struct rooted part;
+    TRY(check_rooted(to, from, root, comm, &part));
+    struct schedule *schedule = collective_begin(comm, NULL);
+    if (part.is_root)
+        schedule_gather(schedule, part.has_own ? &part.own : NULL, to);
+    else if (part.has_own)
+        schedule_send(schedule, schedule_side_first(schedule) + root, part.own);
+    return collective_run(schedule, request);
+}
+
+static int scatter(const struct blocks *from, const struct blocks *to, int root, struct comm *comm,
+                   struct request **request)
+{
+    struct rooted part;
+    TRY(check_rooted(from, to, root, comm, &part));
+    struct schedule *schedule = collective_begin(comm, NULL);
+    if (part.is_root)
+        schedule_scatter(schedule, from, part.has_own ? &part.own : NULL);
+    else if (part.has_own)
+        schedule_receive(schedule, schedule_side_first(schedule) + root, part.own);
+    return collective_run(schedule, request);
+}
+
+int api_igather(const void *from, int from_count, struct datatype *from_type, void *to,
+                int to_count, struct datatype *to_type, int root, struct comm *comm,
+                struct request **request)
+{
+    const struct blocks out = even_blocks(from, from_count, from_type);
+    const struct blocks in = even_blocks(to, to_count, to_type);
+    return gather(&out, &in, root, comm, request);
+}
+
+int api_gather(const void *from, int from_count, struct datatype *from_type, void *to, int to_count,
+               struct datatype *to_type, int root, struct comm *comm)
+{
+    return api_igather(from, from_count, from_type, to, to_count, to_type, root, comm, NULL);
+}
+
+int api_igatherv(const void *from, int from_count, struct datatype *from_type, void *to,
+                 const int to_counts[], const int to_offsets[], struct datatype *to_type, int root,
+                 struct comm *comm, struct request **request)
+{
+    const struct blocks out = even_blocks(from, from_count, from_type);
+    const struct blocks in = uneven_blocks(to, to_counts, to_offsets, to_type);
+    return gather(&out, &in, root, comm, request);
+}
+
+int api_gatherv(const void *from, int from_count, struct datatype *from_type, void *to,
+                const int to_counts[], const int to_offsets[], struct datatype *to_type, int root,
+                struct comm *comm)
+{
+    return api_igatherv(from, from_count, from_type, to, to_counts, to_offsets, to_type, root, comm,
+                        NULL);
+}
+
+int api_iscatter(const void *from, int from_count, struct datatype *from_type, void *to,
+                 int to_count, struct datatype *to_type, int root, struct comm *comm,
+                 struct request **request)
+{
+    const struct blocks out = even_blocks(from, from_count, from_type);
+    const struct blocks in = even_blocks(to, to_count, to_type);
+    return scatter(&out, &in, root, comm, request);
+}
+
+int api_scatter(const void *from, int from_count, struct datatype *from_type, void *to,
+                int to_count, struct datatype *to_type, int root, struct comm *comm)
+{
+    return api_iscatter(from, from_count, from_type, to, to_count, to_type, root, comm, NULL);
+}
+
+int api_iscatterv(const void *from, const int from_counts[], const int from_offsets[],
+                  struct datatype *from_type, void *to, int to_count, struct datatype *to_type,
+                  int root, struct comm *comm, struct request **request)
+{
+    const struct blocks out = uneven_blocks(from, from_counts, from_offsets, from_type);
+    const struct blocks in = even_blocks(to, to_count, to_type);
+    return scatter(&out, &in, root, comm, request);
+}
+
+int api_scatterv(const void *from, const int from_counts[], const int from_offsets[],
+                 struct datatype *from_type, void *to, int to_count, struct datatype *to_type,
+                 int root, struct comm *comm)
+{
+    return api_iscatterv(from, from_counts, from_offsets, from_type, to, to_count, to_type, root,
+                         comm, NULL);
+}
+
+/* ---- from all to all ---- */
+
+static bool is_in_place(const struct blocks *from, const struct comm *comm)
+{
+    return from->items == MPI_IN_PLACE && !comm_is_inter(comm);
+}
+
+static int allgather(const struct blocks *from, const struct blocks *to, struct comm *comm,
+                     struct request **request)
+{
+    const bool has_own = !is_in_place(from, comm);
+    if (has_own)
+        TRY(check_blocks(from, 1));
+    TRY(check_blocks(to, comm->peers->size));
+    const struct region own = has_own ? blocks_at(from, 0) : blocks_at(to, comm->group->rank);
+    struct schedule *schedule = collective_begin(comm, NULL);
+    if (comm_is_inter(comm))
+        schedule_trade(schedule, own, to);
+    else
+        schedule_allgather(schedule, own, to);
+    return collective_run(schedule, request);
+}
+
+static int alltoall(const struct blocks *from, const struct blocks *to, struct comm *comm,
+                    struct request **request)
+{
+    if (is_in_place(from, comm))
+        from = NULL;
+    else
+        TRY(check_blocks(from, comm->peers->size));
+    TRY(check_blocks(to, comm->peers->size));
+    struct schedule *schedule = collective_begin(comm, NULL);
+    schedule_alltoall(schedule, from, to);
+    return collective_run(schedule, request);
+}
+
+int api_iallgather(const void *from, int from_count, struct datatype *from_type, void *to,
+                   int to_count, struct datatype *to_type, struct comm *comm,
+                   struct request **request)
+{
+    const struct blocks out = even_blocks(from, from_count, from_type);
+    const struct blocks in = even_blocks(to, to_count, to_type);
+    return allgather(&out, &in, comm, request);
+}
+
+int api_allgather(const void *from, int from_count, struct datatype *from_type, void *to,
+                  int to_count, struct datatype *to_type, struct comm *comm)
+{
+    return api_iallgather(from, from_count, from_type, to, to_count, to_type, comm, NULL);
+}
+
+int api_iallgatherv(const void *from, int from_count, struct datatype *from_type, void *to,
+                    const int to_counts[], const int to_offsets[], struct datatype *to_type,
+                    struct comm *comm, struct request **request)
+{
+    const struct blocks out = even_blocks(from, from_count, from_type);
+    const struct blocks in = uneven_blocks(to, to_counts, to_offsets, to_type);
+    return allgather(&out, &in, comm, request);
+}
+
+int api_allgatherv(const void *from, int from_count, struct datatype *from_type, void *to,
+                   const int to_counts[], const int to_offsets[], struct datatype *to_type,
+                   struct comm *comm)
+{
+    return api_iallgatherv(from, from_count, from_type, to, to_counts, to_offsets, to_type, comm,
+                           NULL);
+}
+
+int api_ialltoall(const void *from, int from_count, struct datatype *from_type, void *to,
+                  int to_count, struct datatype *to_type, struct comm *comm,
+                  struct request **request)
+{
+    const struct blocks out = even_blocks(from, from_count, from_type);
+    const struct blocks in = even_blocks(to, to_count, to_type);
+    return alltoall(&out, &in, comm, request);
+}
+
+int api_alltoall(const void *from, int from_count, struct datatype *from_type, void *to,
+                 int to_count, struct datatype *to_type, struct comm *comm)
+{
+    return api_ialltoall(from, from_count, from_type, to, to_count, to_type, comm, NULL);
+}
+
+int api_ialltoallv(const void *from, const int from_counts[], const int from_offsets[],
+                   struct datatype *from_type, void *to, const int to_counts[],
+                   const int to_offsets[], struct datatype *to_type, struct comm *comm,
+                   struct request **request)
+{
+    const struct blocks out = uneven_blocks(from, from_counts, from_offsets, from_type);
+    const struct blocks in = uneven_blocks(to, to_counts, to_offsets, to_type);
+    return alltoall(&out, &in, comm, request);
+}
+
+int api_alltoallv(const void *from, const int from_counts[], const int from_offsets[],
+                  struct datatype *from_type, void *to, const int to_counts[],
+                  const int to_offsets[], struct datatype *to_type, struct comm *comm)
+{
+    return api_ialltoallv(from, from_counts, from_offsets, from_type, to, to_counts, to_offsets,
+                          to_type, comm, NULL);
+}
+
+int api_ialltoallw(const void *from, const int from_counts[], const int from_offsets[],
+                   struct datatype **from_types, void *to, const int to_counts[],
+                   const int to_offsets[], struct datatype **to_types, struct comm *comm,
+                   struct request **request)
+{
+    const struct blocks out = typed_blocks(from, from_counts, from_offsets, NULL, from_types);
+    const struct blocks in = typed_blocks(to, to_counts, to_offsets, NULL, to_types);
+    return alltoall(&out, &in, comm, request);
+}
+
+int api_alltoallw(const void *from, const int from_counts[], const int from_offsets[],
+                  struct datatype **from_types, void *to, const int to_counts[],
+                  const int to_offsets[], struct datatype **to_types, struct comm *comm)
+{
+    return api_ialltoallw(from, from_counts, from_offsets, from_types, to, to_counts, to_offsets,
+                          to_types, comm, NULL);
+}

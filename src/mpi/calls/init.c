@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The beginning and the end of MPI. */
+#include "calls/api.h"
+#include "calls/arguments.h"
+#include "fileio/file.h"
+#include "runtime/attributes.h"
+#include "runtime/library.h"
+#include "runtime/message.h"
+#include "runtime/world.h"
+
+#include <pthread.h>
+
+static int thread_level;
+static pthread_t main_thread;
+
+int api_init_thread(int *argc, char ***argv, int required, int *provided)
+{
+    if (library.phase != LIBRARY_NEW)
+        return FAIL(MPI_ERR_OTHER, "MPI can be initialised only once");
+    if (required < MPI_THREAD_SINGLE || required > MPI_THREAD_MULTIPLE)
+        return FAIL(MPI_ERR_ARG, "there is no thread level %d", required);
+    launcher_join(&world);
+    port_open();
+    messages_open();
+    comms_open();
+    main_thread = pthread_self();
+    *provided = thread_level = required;
+    library.has_lock = required == MPI_THREAD_MULTIPLE;
+    library.phase = LIBRARY_RUNNING;
+    return MPI_SUCCESS;
+}
+
+int api_init(int *argc, char ***argv)
+{
+    int provided;
+    return api_init_thread(argc, argv, MPI_THREAD_SINGLE, &provided);
+}
+
+/* The barrier keeps this rank until the others have received all that it has only offered. */
+int api_finalize(void)
+{
+    TRY(attributes_delete(&comm_self.object, &comm_self.attributes));
+    TRY(attributes_delete(&comm_world.object, &comm_world.attributes));
+    library.call = "MPI_Finalize";
+    TRY(api_barrier(&comm_world));
+    fileio_finalize();
+    library.phase = LIBRARY_FINALIZED;
+    launcher_leave();
+    return MPI_SUCCESS;
+}
+
+int api_abort(struct comm *comm, int code)
+{
+    launcher_abort(code, NULL);
+}
+
+int api_initialized(int *flag)
+{
+    *flag = library.phase != LIBRARY_NEW;
+    return MPI_SUCCESS;
+}
+
+int api_finalized(int *flag)
+{
+    *flag = library.phase == LIBRARY_FINALIZED;
+    return MPI_SUCCESS;
+}
+
+int api_query_thread(int *provided)
+{
+    *provided = thread_level;
+    return MPI_SUCCESS;
+}
+
+int api_is_thread_main(int *flag)
+{
+    *flag = pthread_equal(pthread_self(), main_thread) != 0;
+    return MPI_SUCCESS;
+}

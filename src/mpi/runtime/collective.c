@@ -1,0 +1,247 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* All messages of a call have one tag, and keep their order between two ranks. */
+#include "runtime/collective.h"
+
+#include "base/check.h"
+#include "base/each.h"
+#include "base/mem.h"
+#include "runtime/buffered.h"
+#include "runtime/error.h"
+#include "runtime/progress.h"
+#include "runtime/world.h"
+
+struct collective;
+
+struct step_transfer {
+    struct transfer transfer;
+    struct collective *owner;
+};
+
+struct collective {
+    struct schedule schedule;
+    struct chore chore;
+    struct comm *comm, *kept;
+    int tag;
+    struct request *request;         /* NULL while a blocking call waits */
+    struct step_transfer *transfers; /* by step */
+    size_t capacity;
+    size_t next;            /* the first step that has not begun */
+    size_t oldest;          /* no earlier step is unfinished */
+    size_t sends, receives; /* under way */
+    bool is_advancing;
+    struct transfer mismatch; /* has the sizes of a block that was too long */
+};
+
+/* Most programs have one call at a time, which then allocates nothing. */
+static struct collective *spare;
+
+static void resume(struct chore *chore);
+
+struct schedule *collective_begin(struct comm *comm, struct op *op)
+{
+    struct collective *call = spare ? spare : world_calloc(1, sizeof(*call));
+    spare = NULL;
+    if (!comm->line.members)
+        comm_line_up(comm);
+    list_init(&call->chore.link);
+    call->chore.run = resume;
+    call->comm = comm;
+    call->kept = NULL;
+    call->tag = (int)(comm->collectives++ & MESSAGE_TAG_MAX);
+    call->request = NULL;
+    call->next = call->oldest = call->sends = call->receives = 0;
+    call->mismatch.length = call->mismatch.bytes = 0;
+
+    struct schedule *schedule = &call->schedule;
+    schedule->line = &comm->line;
+    schedule->position = comm->position;
+    schedule->rank = comm->group->rank;
+    schedule->size = comm->group->size;
+    schedule->remote_size = comm_remote_size(comm);
+    schedule->op = op;
+    return schedule;
+}
+
+void collective_keep(struct schedule *schedule, struct comm *comm)
+{
+    object_hold(&comm->object);
+    CONTAINER_OF(schedule, struct collective, schedule)->kept = comm;
+}
+
+/* The program may free the objects of a nonblocking call before it has ended. */
+static void hold_objects(const struct collective *call)
+{
+    ARRAY_EACH(step, call->schedule.steps, call->schedule.count) {
+        object_hold(&step->to.type->object);
+        object_hold(&step->from.type->object);
+    }
+    if (call->schedule.op)
+        object_hold(&call->schedule.op->object);
+}
+
+static void release_objects(const struct collective *call)
+{
+    ARRAY_EACH(step, call->schedule.steps, call->schedule.count) {
+        datatype_release(step->to.type);
+        datatype_release(step->from.type);
+    }
+    if (call->schedule.op)
+        op_release(call->schedule.op);
+}
+
+static void free_call(struct collective *call)
+{
+    if (call->kept)
+        comm_release(call->kept);
+    list_remove(&call->chore.link);
+    schedule_clear(&call->schedule);
+    if (!spare) {
+        spare = call;
+        return;
+    }
+    mem_free(call->schedule.steps);
+    mem_free(call->transfers);
+    mem_free(call);
+}
+
+/* ---- steps ---- */
+
+static void note_sizes(struct collective *call, size_t length, size_t room)
+{
+    if (length > room) {
+        call->mismatch.length = length;
+        call->mismatch.bytes = room;
+    }
+}
+
+static struct collective *owner_of(struct transfer *transfer)
+{
+    return CONTAINER_OF(transfer, struct step_transfer, transfer)->owner;
+}
+
+static void on_sent(struct transfer *send)
+{
+    struct collective *call = owner_of(send);
+    if (--call->sends == 0 && !call->is_advancing)
+        progress_defer(&call->chore);
+}
+
+static void on_received(struct transfer *receive)
+{
+    struct collective *call = owner_of(receive);
+    note_sizes(call, receive->length, receive->bytes);
+    if (--call->receives == 0 && !call->is_advancing)
+        progress_defer(&call->chore);
+}
+
+static void begin_transfer(struct collective *call, const struct step *step,
+                           struct transfer *transfer)
+{
+    const struct comm *comm = call->comm;
+    const int size = comm->group->size, peer = step->peer;
+    const int process = peer < size ? comm->group->members[peer]
+                                    : comm->peers->members[peer - size];
+    const int context = step->kind == STEP_RECEIVE ? comm->context : comm->contexts[peer];
+    transfer_init(transfer, (struct envelope){context + CONTEXT_COLLECTIVE, process, call->tag},
+                  step->to.items, step->to.count, step->to.type);
+    if (step->kind == STEP_RECEIVE) {
+        call->receives++;
+        transfer->on_done = on_received;
+        message_receive(transfer);
+    } else if (step->kind == STEP_SEND) {
+        call->sends++;
+        transfer->on_done = on_sent;
+        message_send(transfer);
+    } else {
+        buffered_send(transfer);
+        transfer->is_done = true;
+    }
+}
+
+static void begin_step(struct collective *call, size_t index)
+{
+    const struct step *step = &call->schedule.steps[index];
+    const struct region to = step->to, from = step->from;
+    struct step_transfer *own = &call->transfers[index];
+    own->owner = call;
+    own->transfer.is_done = true;
+    if (step->kind == STEP_COPY) {
+        note_sizes(call, region_bytes(from), region_bytes(to));
+        datatype_copy(to.type, to.items, from.type, from.items,
+                      MIN_OF(region_bytes(from), region_bytes(to)));
+    } else if (step->kind == STEP_REDUCE) {
+        op_apply(call->schedule.op, from.items, to.items, to.count, to.type);
+    } else {
+        begin_transfer(call, step, &own->transfer);
+    }
+}
+
+static bool is_finished(const struct collective *call)
+{
+    return call->next == call->schedule.count && call->sends == 0 && call->receives == 0;
+}
+
+static void advance(struct collective *call)
+{
+    const struct schedule *schedule = &call->schedule;
+    call->is_advancing = true;
+    while (call->next < schedule->count &&
+           (call->receives == 0 || schedule->steps[call->next].kind == STEP_RECEIVE))
+        begin_step(call, call->next++);
+    call->is_advancing = false;
+    struct request *request = call->request;
+    if (!request || !is_finished(call))
+        return;
+    request->transfer.length = call->mismatch.length;
+    request->transfer.bytes = call->mismatch.bytes;
+    release_objects(call);
+    free_call(call);
+    request_complete(request);
+}
+
+static void resume(struct chore *chore)
+{
+    advance(CONTAINER_OF(chore, struct collective, chore));
+}
+
+/* The oldest unfinished receive, or else the oldest unfinished send. */
+static const struct envelope *find_awaited(struct collective *call)
+{
+    while (call->transfers[call->oldest].transfer.is_done)
+        call->oldest++;
+    size_t index = call->oldest;
+    while (call->receives > 0 && (call->transfers[index].transfer.is_done ||
+                                  call->schedule.steps[index].kind != STEP_RECEIVE))
+        index++;
+    return &call->transfers[index].transfer.entry.envelope;
+}
+
+int collective_outcome(const struct transfer *transfer)
+{
+    if (transfer->length <= transfer->bytes)
+        return MPI_SUCCESS;
+    return FAIL(MPI_ERR_TRUNCATE,
+                "the ranks disagree about a count: %zu bytes were sent where this rank expects %zu",
+                transfer->length, transfer->bytes);
+}
+
+int collective_run(struct schedule *schedule, struct request **request)
+{
+    struct collective *call = CONTAINER_OF(schedule, struct collective, schedule);
+    if (schedule->has_failed || (schedule->count > call->capacity &&
+                                 MEM_GROW(&call->transfers, &call->capacity, schedule->count) < 0))
+        world_fail_for_memory();
+    if (request) {
+        *request = request_new(&(struct posting){.kind = REQUEST_COLLECTIVE, .comm = call->comm});
+        call->request = *request;
+        request_begin(*request);
+        hold_objects(call);
+        advance(call);
+        return MPI_SUCCESS;
+    }
+    for (advance(call); !is_finished(call);)
+        progress_wait(find_awaited(call));
+    const int status = collective_outcome(&call->mismatch);
+    free_call(call);
+    return status;
+}

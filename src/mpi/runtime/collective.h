@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Runs the schedules of collective calls. Blocking and nonblocking calls take the same way. */
+#ifndef RUNTIME_COLLECTIVE_H
+#define RUNTIME_COLLECTIVE_H
+
+#include "runtime/request.h"
+#include "schedule/schedule.h"
+
+/* Returns an empty schedule for the next collective call on |comm|. |op| may be NULL. */
+struct schedule *collective_begin(struct comm *comm, struct op *op);
+/* Keeps |comm| until the schedule has ended, because it writes there. */
+void collective_keep(struct schedule *schedule, struct comm *comm);
+/* Runs the schedule and frees it. If |request| is NULL, it waits for the end. Returns MPI_SUCCESS
+ * or an error class. */
+int collective_run(struct schedule *schedule, struct request **request);
+/* The result of a nonblocking call, from its request's transfer. */
+int collective_outcome(const struct transfer *transfer);
+
+#endif

@@ -1,0 +1,492 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The protocol between ranks. PVM's tag of a packet has its kind and context, and its mark has the
+ * MPI tag, so an eager message needs no header. Messages to the own process use no packets. */
+#include "runtime/message.h"
+
+#include "base/check.h"
+#include "base/hints.h"
+#include "base/mem.h"
+#include "runtime/world.h"
+#include "system/peer_memory.h"
+#include "system/rand.h"
+
+#include <unistd.h>
+
+enum packet_kind {
+    PACKET_EAGER,
+    PACKET_OFFER,
+    PACKET_GRANT,
+    PACKET_DATA,   /* the next bytes of the oldest grant */
+    PACKET_CREDIT, /* its mark is the amount */
+    PACKET_RECALL, /* has the address of an offered send that is to be cancelled */
+    PACKET_WAKE
+};
+
+enum {
+    KIND_BITS = 3,
+    DATA_BYTES = 256 * 1024,
+    GRANT_BYTES = 8 * DATA_BYTES,
+    WINDOW_BYTES = 4 * GRANT_BYTES,    /* granted to one sender, and not yet received */
+    CREDIT_RETURN_BYTES = 1024 * 1024, /* credit returns in such amounts */
+    CREDIT_BYTES_MIN = 128             /* even an empty message takes memory */
+};
+
+enum grant_end { GRANT_CONTINUES, GRANT_IS_LAST, GRANT_CANCELS };
+
+struct grant {
+    struct transfer *sender;
+    size_t offset, bytes;
+};
+
+enum readability { UNTRIED, READABLE, UNREADABLE };
+
+struct peer {
+    size_t spent; /* credit that this process has used for the peer */
+    size_t owed;  /* credit that it has to return */
+    /* The receives that are granted bytes, in the order in which these arrive. */
+    struct list granting;
+    struct list waiting; /* for room in the window; the first may be partly granted */
+    size_t in_flight;
+    enum readability readability;
+};
+
+struct message message_no_proc = {.object = OBJECT_STATIC(message_no_proc, OBJECT_MESSAGE)};
+
+static struct match_queue posted = MATCH_QUEUE_INIT(posted, true);
+static struct match_queue unexpected = MATCH_QUEUE_INIT(unexpected, false);
+static struct peer *peers;
+static struct offer own_proof;
+static char packed[DATA_BYTES];
+
+void messages_open(void)
+{
+    peers = world_calloc((size_t)world.size, sizeof(*peers));
+    for (int process = 0; process < world.size; process++) {
+        list_init(&peers[process].granting);
+        list_init(&peers[process].waiting);
+    }
+    own_proof = (struct offer){
+        .proof_address = &own_proof.proof, .proof = rand_u64(), .pid = getpid()};
+}
+
+static void finish(struct transfer *transfer)
+{
+    transfer->is_done = true;
+    if (transfer->on_done)
+        transfer->on_done(transfer);
+}
+
+static void send_packet(int process, enum packet_kind kind, uint32_t mark, const void *bytes,
+                        size_t length)
+{
+    port_send_marked(process, PORT_MESSAGES, (int)kind, mark, bytes, length);
+}
+
+static void send_enveloped(const struct envelope *envelope, enum packet_kind kind,
+                           const void *bytes, size_t length)
+{
+    port_send_marked(envelope->process, PORT_MESSAGES, envelope->context << KIND_BITS | (int)kind,
+                     (uint32_t)envelope->tag, bytes, length);
+}
+
+/* Returns at most DATA_BYTES of the stream of |send|. They are valid until the next call. */
+static const void *stream_at(const struct transfer *send, size_t offset, size_t bytes)
+{
+    if (send->type->is_dense)
+        return send->items + send->type->true_lb + offset;
+    datatype_pack(send->type, send->items, offset, packed, bytes);
+    return packed;
+}
+
+/* Reads |packet| to its end, and stores as much as |receive| has room for. */
+static void unpack_packet(const struct transfer *receive, size_t offset, struct packet *packet)
+{
+    const size_t end = MIN_OF(offset + packet->left, receive->bytes);
+    if (receive->type->is_dense) {
+        port_read(packet, receive->items + receive->type->true_lb + offset, end - offset);
+    } else {
+        for (size_t length; offset < end; offset += length) {
+            const void *piece = port_peek(packet, &length);
+            length = MIN_OF(length, end - offset);
+            datatype_unpack(receive->type, receive->items, offset, piece, length);
+            port_skip(packet, length);
+        }
+    }
+    port_drop(packet);
+}
+
+/* ---- credit ---- */
+
+static size_t price_of(size_t bytes)
+{
+    return MAX_OF(bytes, (size_t)CREDIT_BYTES_MIN);
+}
+
+static void return_credit(int process, size_t bytes)
+{
+    struct peer *peer = &peers[process];
+    peer->owed += price_of(bytes);
+    if (peer->owed < CREDIT_RETURN_BYTES)
+        return;
+    if (process == world.rank)
+        peer->spent -= peer->owed;
+    else
+        send_packet(process, PACKET_CREDIT, (uint32_t)peer->owed, NULL, 0);
+    peer->owed = 0;
+}
+
+/* ---- offers, at the receiver ---- */
+
+static size_t wanted_bytes(const struct transfer *receive)
+{
+    return MIN_OF(receive->length, receive->bytes);
+}
+
+static void send_grant(int process, enum grant_end end, struct grant grant)
+{
+    send_packet(process, PACKET_GRANT, end, &grant, sizeof(grant));
+}
+
+static void fill_window(int process)
+{
+    struct peer *peer = &peers[process];
+    while (!list_is_empty(&peer->waiting) && peer->in_flight + GRANT_BYTES <= WINDOW_BYTES) {
+        struct transfer *receive = LIST_ENTRY(peer->waiting.next, struct transfer, entry.link);
+        const size_t left = wanted_bytes(receive) - receive->granted;
+        const struct grant grant = {receive->sender, receive->granted,
+                                    MIN_OF(left, (size_t)GRANT_BYTES)};
+        receive->granted += grant.bytes;
+        peer->in_flight += grant.bytes;
+        if (grant.bytes == left)
+            list_move_back(&peer->granting, &receive->entry.link);
+        send_grant(process, grant.bytes == left ? GRANT_IS_LAST : GRANT_CONTINUES, grant);
+    }
+}
+
+/* The receive to which the next data of |peer| belong, or NULL. */
+static struct transfer *next_filled(const struct peer *peer)
+{
+    const struct list *list = list_is_empty(&peer->granting) ? &peer->waiting : &peer->granting;
+    return LIST_FIRST_ENTRY(struct transfer, list, entry.link);
+}
+
+static void take_data(struct packet *packet)
+{
+    struct peer *peer = &peers[packet->process];
+    struct transfer *receive = next_filled(peer);
+    const size_t bytes = packet->left;
+    CHECK(receive && bytes <= receive->granted - receive->received);
+    unpack_packet(receive, receive->received, packet);
+    receive->received += bytes;
+    peer->in_flight -= bytes;
+    fill_window(packet->process);
+    if (receive->received == wanted_bytes(receive)) {
+        list_remove(&receive->entry.link);
+        finish(receive);
+    }
+}
+
+void messages_aim(int process, struct pvmi_packet_wait *wait)
+{
+    const struct transfer *receive = next_filled(&peers[process]);
+    if (!receive || !receive->type->is_dense)
+        return;
+    wait->memory_tid = port_tid(process);
+    wait->memory_tag = PACKET_DATA;
+    wait->memory = receive->items + receive->type->true_lb + receive->received;
+    wait->memory_bytes = MIN_OF(receive->granted - receive->received, (size_t)DATA_BYTES);
+}
+
+/* Returns false if the bytes have to be sent. */
+static bool copy_from_sender(const struct transfer *receive, const struct offer *offer)
+{
+    struct peer *peer = &peers[receive->entry.envelope.process];
+    if (!offer->bytes || !receive->type->is_dense)
+        return false;
+    if (peer->readability == UNTRIED) {
+        uint64_t proof = 0;
+        const bool is_read = peer_memory_read((int)offer->pid, offer->proof_address, &proof,
+                                              sizeof(proof));
+        peer->readability = is_read && proof == offer->proof ? READABLE : UNREADABLE;
+    }
+    return peer->readability == READABLE &&
+           peer_memory_read((int)offer->pid, offer->bytes, receive->items + receive->type->true_lb,
+                            wanted_bytes(receive));
+}
+
+static void accept_offer(struct transfer *receive, const struct offer *offer)
+{
+    const int process = receive->entry.envelope.process;
+    struct transfer *sender = offer->sender;
+    receive->length = offer->length;
+    if (process == world.rank) {
+        datatype_copy(receive->type, receive->items, sender->type, sender->items,
+                      wanted_bytes(receive));
+        finish(sender);
+        finish(receive);
+    } else if (wanted_bytes(receive) == 0 || copy_from_sender(receive, offer)) {
+        send_grant(process, GRANT_IS_LAST, (struct grant){.sender = sender});
+        finish(receive);
+    } else {
+        receive->sender = sender;
+        receive->granted = receive->received = 0;
+        list_push_back(&peers[process].waiting, &receive->entry.link);
+        fill_window(process);
+    }
+}
+
+/* ---- matching ---- */
+
+/* Returns the oldest posted receive that matches, or NULL. It gets the envelope. */
+static struct transfer *take_posted(const struct envelope *envelope)
+{
+    struct match_entry *entry = match_find(&posted, envelope);
+    if (!entry)
+        return NULL;
+    match_remove(&posted, entry);
+    entry->envelope = *envelope;
+    struct transfer *receive = CONTAINER_OF(entry, struct transfer, entry);
+    receive->is_posted = false;
+    return receive;
+}
+
+/* Returns the place for the |bytes| of an eager message. */
+static void *keep_unexpected(const struct envelope *envelope, const struct offer *offer,
+                             size_t bytes)
+{
+    struct message *message = world_alloc(sizeof(*message) + bytes);
+    object_init(&message->object, OBJECT_MESSAGE);
+    message->comm = NULL;
+    message->entry.envelope = *envelope;
+    message->offer = *offer;
+    match_add(&unexpected, &message->entry);
+    return message + 1;
+}
+
+static void free_message(struct message *message)
+{
+    object_release(&message->object);
+    mem_free(message);
+}
+
+static void finish_eager(struct transfer *receive, size_t length)
+{
+    receive->length = length;
+    return_credit(receive->entry.envelope.process, length);
+    finish(receive);
+}
+
+static void take_eager(const struct envelope *envelope, struct packet *packet)
+{
+    const size_t length = packet->left;
+    struct transfer *receive = take_posted(envelope);
+    if (receive) {
+        unpack_packet(receive, 0, packet);
+        finish_eager(receive, length);
+    } else {
+        port_read(packet, keep_unexpected(envelope, &(struct offer){.length = length}, length),
+                  length);
+    }
+}
+
+static void take_own_eager(const struct transfer *send)
+{
+    const struct envelope *envelope = &send->entry.envelope;
+    struct transfer *receive = take_posted(envelope);
+    if (receive) {
+        datatype_copy(receive->type, receive->items, send->type, send->items,
+                      MIN_OF(send->bytes, receive->bytes));
+        finish_eager(receive, send->bytes);
+    } else {
+        void *bytes = keep_unexpected(envelope, &(struct offer){.length = send->bytes},
+                                      send->bytes);
+        datatype_pack(send->type, send->items, 0, bytes, send->bytes);
+    }
+}
+
+static void take_offer(const struct envelope *envelope, const struct offer *offer)
+{
+    struct transfer *receive = take_posted(envelope);
+    if (receive)
+        accept_offer(receive, offer);
+    else
+        keep_unexpected(envelope, offer, 0);
+}
+
+struct message *message_probe(const struct envelope *envelope)
+{
+    struct match_entry *entry = match_find(&unexpected, envelope);
+    return entry ? CONTAINER_OF(entry, struct message, entry) : NULL;
+}
+
+void message_claim(struct message *message)
+{
+    match_remove(&unexpected, &message->entry);
+}
+
+void message_receive_claimed(struct transfer *receive, struct message *message)
+{
+    const size_t length = message->offer.length;
+    receive->entry.envelope = message->entry.envelope;
+    if (message->offer.sender) {
+        accept_offer(receive, &message->offer);
+    } else {
+        datatype_unpack(receive->type, receive->items, 0, message + 1,
+                        MIN_OF(length, receive->bytes));
+        finish_eager(receive, length);
+    }
+    free_message(message);
+}
+
+void message_receive(struct transfer *receive)
+{
+    struct message *message = message_probe(&receive->entry.envelope);
+    if (message) {
+        message_claim(message);
+        message_receive_claimed(receive, message);
+    } else {
+        receive->is_posted = true;
+        match_add(&posted, &receive->entry);
+    }
+}
+
+/* ---- sending ---- */
+
+/* The credit that is on its way back counts too, so that a sender really gets as far ahead. */
+bool message_try_send(const struct transfer *send)
+{
+    const struct envelope *envelope = &send->entry.envelope;
+    struct peer *peer = &peers[envelope->process];
+    if (send->bytes > MESSAGE_EAGER_BYTES ||
+        peer->spent >= MESSAGE_CREDIT_BYTES + CREDIT_RETURN_BYTES)
+        return false;
+    peer->spent += price_of(send->bytes);
+    if (envelope->process == world.rank)
+        take_own_eager(send);
+    else
+        send_enveloped(envelope, PACKET_EAGER, stream_at(send, 0, send->bytes), send->bytes);
+    return true;
+}
+
+void message_offer(struct transfer *send)
+{
+    const struct envelope *envelope = &send->entry.envelope;
+    struct offer offer = {0};
+    if (send->type->is_dense && port_computer(envelope->process) == port_computer(world.rank)) {
+        offer = own_proof;
+        offer.bytes = send->items + send->type->true_lb;
+    }
+    offer.sender = send;
+    offer.length = send->bytes;
+    if (envelope->process == world.rank)
+        take_offer(envelope, &offer);
+    else
+        send_enveloped(envelope, PACKET_OFFER, &offer, sizeof(offer));
+}
+
+void message_send(struct transfer *send)
+{
+    if (message_try_send(send))
+        finish(send);
+    else
+        message_offer(send);
+}
+
+static void take_grant(struct packet *packet)
+{
+    struct grant grant;
+    port_read(packet, &grant, sizeof(grant));
+    struct transfer *send = grant.sender;
+    for (size_t done = 0, bytes; done < grant.bytes; done += bytes) {
+        bytes = MIN_OF(grant.bytes - done, (size_t)DATA_BYTES);
+        send_packet(packet->process, PACKET_DATA, 0, stream_at(send, grant.offset + done, bytes),
+                    bytes);
+    }
+    send->is_cancelled = packet->raw.mark == GRANT_CANCELS;
+    if (packet->raw.mark != GRANT_CONTINUES)
+        finish(send);
+}
+
+/* ---- cancelling ---- */
+
+/* Returns false if a receive has matched the offer already. */
+static bool drop_offer(int process, const struct transfer *sender)
+{
+    LIST_EACH_ENTRY(struct message, message, &unexpected.entries, entry.link) {
+        if (message->offer.sender == sender && message->entry.envelope.process == process) {
+            message_claim(message);
+            free_message(message);
+            return true;
+        }
+    }
+    return false;
+}
+
+static void take_recall(struct packet *packet)
+{
+    struct grant grant;
+    port_read(packet, &grant, sizeof(grant));
+    if (drop_offer(packet->process, grant.sender))
+        send_grant(packet->process, GRANT_CANCELS, grant);
+}
+
+void message_cancel_send(struct transfer *send)
+{
+    const int process = send->entry.envelope.process;
+    if (send->is_done)
+        return;
+    if (process != world.rank) {
+        send_packet(process, PACKET_RECALL, 0, &(struct grant){.sender = send},
+                    sizeof(struct grant));
+    } else if (drop_offer(process, send)) {
+        send->is_cancelled = true;
+        finish(send);
+    }
+}
+
+void message_cancel_receive(struct transfer *receive)
+{
+    if (!receive->is_posted)
+        return;
+    match_remove(&posted, &receive->entry);
+    receive->is_posted = false;
+    receive->is_cancelled = true;
+    finish(receive);
+}
+
+/* ---- packets ---- */
+
+void messages_input(struct packet *packet)
+{
+    const struct envelope envelope = {packet->raw.tag >> KIND_BITS, packet->process,
+                                      (int)packet->raw.mark};
+    struct offer offer;
+    switch ((enum packet_kind)(packet->raw.tag & ((1 << KIND_BITS) - 1))) {
+    case PACKET_EAGER:
+        take_eager(&envelope, packet);
+        break;
+    case PACKET_OFFER:
+        port_read(packet, &offer, sizeof(offer));
+        take_offer(&envelope, &offer);
+        break;
+    case PACKET_GRANT:
+        take_grant(packet);
+        break;
+    case PACKET_DATA:
+        take_data(packet);
+        break;
+    case PACKET_CREDIT:
+        peers[packet->process].spent -= packet->raw.mark;
+        break;
+    case PACKET_RECALL:
+        take_recall(packet);
+        break;
+    case PACKET_WAKE:
+        break;
+    }
+}
+
+void messages_wake(void)
+{
+    send_packet(world.rank, PACKET_WAKE, 0, NULL, 0);
+}

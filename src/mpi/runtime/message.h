@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Moves messages between ranks, and matches them with receives.
+ *
+ * A message of up to MESSAGE_EAGER_BYTES is sent at once, and waits at its receiver. It uses up
+ * *credit*, which returns when it has been received. A longer message, a synchronous one, and one
+ * for which the sender has no credit is only *offered*. Offers keep their place in the order of
+ * matching, so a message that is held back blocks no other. The receiver then copies the bytes from
+ * the sender's memory, or *grants* them part by part.
+ *
+ * Nothing here waits. runtime/progress.h brings the packets. */
+#ifndef RUNTIME_MESSAGE_H
+#define RUNTIME_MESSAGE_H
+
+#include "datatype/datatype.h"
+#include "matching/queue.h"
+#include "runtime/port.h"
+
+#include <limits.h>
+
+enum {
+    MESSAGE_TAG_MAX = INT_MAX,
+    MESSAGE_CONTEXTS = 1 << 28,
+    MESSAGE_EAGER_BYTES = 64 * 1024,
+    MESSAGE_CREDIT_BYTES = 128 * 1024 * 1024 /* of each sender with each receiver */
+};
+
+/* A send or a receive. The caller fills the first members by transfer_init(), and keeps the struct,
+ * the items and the type until the transfer is done. */
+struct transfer {
+    struct match_entry entry; /* the envelope names the other process, and the receiver's context */
+    char *items;
+    struct datatype *type;
+    size_t bytes;                          /* of the items */
+    void (*on_done)(struct transfer *own); /* or NULL; it may free the transfer, but start none */
+
+    bool is_done, is_cancelled;
+    bool is_posted; /* a receive that has no message yet */
+    /* A receive's message. If it is longer than |bytes|, the rest is lost. The envelope is then
+     * that of the message too. */
+    size_t length;
+    struct transfer *sender; /* an address in the other process */
+    size_t granted, received;
+};
+
+static inline void transfer_init(struct transfer *transfer, struct envelope envelope,
+                                 const void *items, size_t count, struct datatype *type)
+{
+    transfer->entry.envelope = envelope;
+    transfer->items = (char *)items;
+    transfer->type = type;
+    transfer->bytes = count * type->size;
+    transfer->on_done = NULL;
+    transfer->is_done = transfer->is_cancelled = transfer->is_posted = false;
+    transfer->length = 0;
+}
+
+/* Tells a receiver where the bytes are. All addresses are in the sender's process. */
+struct offer {
+    struct transfer *sender; /* NULL: no offer */
+    size_t length;
+    const void *bytes; /* NULL unless they are in one piece on the receiver's computer */
+    /* The processes may be in different namespaces, so a receiver first checks that |pid| has the
+     * number |proof| at |proof_address|. */
+    const void *proof_address;
+    uint64_t proof;
+    int64_t pid;
+};
+
+struct comm;
+
+/* A message that has arrived before its receive. */
+struct message {
+    struct object object;
+    struct comm *comm; /* once a matched probe has taken it */
+    struct match_entry entry;
+    struct offer offer; /* has the length of an eager message too, whose bytes follow the struct */
+};
+
+extern struct message message_no_proc;
+
+void messages_open(void);
+
+/* Sends at once if that is possible, and returns true then. It does not touch |send|. */
+bool message_try_send(const struct transfer *send);
+void message_send(struct transfer *send);
+/* The send is done only when a receive has matched it. */
+void message_offer(struct transfer *send);
+void message_receive(struct transfer *receive);
+/* Cancels a transfer if it has not been matched. A send learns the outcome from its receiver. */
+void message_cancel_send(struct transfer *send);
+void message_cancel_receive(struct transfer *receive);
+
+/* Returns the message that a receive would get now, or NULL. */
+struct message *message_probe(const struct envelope *envelope);
+/* Hides that message from all other receives. The second call receives it, and frees it. */
+void message_claim(struct message *message);
+void message_receive_claimed(struct transfer *receive, struct message *message);
+
+/* Handles a packet of PORT_MESSAGES. */
+void messages_input(struct packet *packet);
+/* Tells |wait| where the next bytes of |process| belong, if that is known. */
+void messages_aim(int process, struct pvmi_packet_wait *wait);
+/* Sends this process a packet without effect, which ends another thread's wait. */
+void messages_wake(void);
+
+#endif

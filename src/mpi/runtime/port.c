@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Translates between ranks and tids, and turns PVM's errors into the end of the run. */
+#include "runtime/port.h"
+
+#include "base/bulk_copy.h"
+#include "base/check.h"
+#include "base/map.h"
+#include "base/mem.h"
+#include "libpvm/private.h"
+#include "runtime/world.h"
+
+#include "pvm3.h"
+
+/* These do not change after port_open(). */
+static struct map rank_by_tid;
+static bool is_crowded;
+
+void port_open(void)
+{
+    int neighbours = 0;
+    for (int process = 0; process < world.size; process++) {
+        struct launched_rank *rank = &world.ranks[process];
+        if (map_put(&rank_by_tid, (uint32_t)rank->tid, rank) < 0)
+            world_fail_for_memory();
+        if (rank->computer == port_computer(world.rank))
+            neighbours++;
+    }
+    is_crowded = neighbours > 1 && pvmi_group_expect(neighbours);
+}
+
+int port_tid(int process)
+{
+    return world.ranks[process].tid;
+}
+
+int port_computer(int process)
+{
+    return world.ranks[process].computer;
+}
+
+bool port_is_crowded(void)
+{
+    return is_crowded;
+}
+
+static COLD _Noreturn void fail(int error)
+{
+    if (error == PvmBadMsg)
+        world_fail("the hosts differ in byte order or word size, and MPI's messages are not "
+                   "converted. Use hosts of one kind.");
+    if (error == PvmNoMem)
+        world_fail("there is not enough memory for the messages that are under way");
+    world_fail("this rank has lost its connection to PVM (error %d)", error);
+}
+
+void port_send_marked(int process, enum port_channel channel, int tag, uint32_t mark,
+                      const void *bytes, size_t length)
+{
+    const int status = pvmi_packet_send(port_tid(process), (int)channel, tag, mark, bytes, length);
+    if (status < 0)
+        fail(status);
+}
+
+void port_send(int process, enum port_channel channel, const void *head, size_t head_bytes,
+               const void *body, size_t body_bytes)
+{
+    char *bytes = world_alloc(head_bytes + body_bytes);
+    memcpy(bytes, head, head_bytes);
+    if (body_bytes > 0)
+        memcpy(bytes + head_bytes, body, body_bytes);
+    port_send_marked(process, channel, 0, 0, bytes, head_bytes + body_bytes);
+    mem_free(bytes);
+}
+
+bool port_take(int process, enum port_channel channel, const struct pvmi_packet_wait *wait,
+               struct packet *packet)
+{
+    const int tid = process == PORT_ANY ? -1 : port_tid(process);
+    const int status = pvmi_packet_receive(tid, (int)channel, wait, &packet->raw);
+    if (status < 0)
+        fail(status);
+    if (status == 0)
+        return false;
+    const struct launched_rank *sender = map_get(&rank_by_tid, (uint32_t)packet->raw.tid);
+    if (!sender)
+        world_fail("the task t%x, which is not a rank of this run, has sent it a packet",
+                   (unsigned)packet->raw.tid);
+    packet->process = (int)(sender - world.ranks);
+    packet->left = packet->raw.length;
+    packet->piece = packet->raw.bytes;
+    packet->piece_bytes = packet->raw.held ? 0 : packet->left;
+    return true;
+}
+
+void port_receive(int process, enum port_channel channel, struct packet *packet)
+{
+    const struct pvmi_packet_wait wait = {.tid = process == PORT_ANY ? -1 : port_tid(process),
+                                          .tag = -1};
+    port_take(process, channel, &wait, packet);
+}
+
+const void *port_peek(struct packet *packet, size_t *bytes)
+{
+    if (packet->piece_bytes == 0)
+        packet->piece = pvmi_packet_piece(&packet->raw, &packet->piece_bytes);
+    *bytes = packet->piece_bytes;
+    return packet->piece;
+}
+
+void port_skip(struct packet *packet, size_t bytes)
+{
+    packet->piece += bytes;
+    packet->piece_bytes -= bytes;
+    packet->left -= bytes;
+    if (packet->left == 0)
+        port_drop(packet);
+}
+
+void port_read(struct packet *packet, void *to, size_t bytes)
+{
+    CHECK(bytes <= packet->left);
+    for (size_t done = 0, length; done < bytes; done += length) {
+        const void *piece = port_peek(packet, &length);
+        length = MIN_OF(length, bytes - done);
+        if (piece != (char *)to + done) /* else it has arrived in its place */
+            bulk_copy((char *)to + done, piece, length);
+        port_skip(packet, length);
+    }
+}
+
+void port_drop(struct packet *packet)
+{
+    if (packet->raw.held)
+        pvmi_packet_free(&packet->raw);
+    packet->left = 0;
+}

@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Takes packets from the port, without the library's lock while it waits for one. */
+#include "runtime/progress.h"
+
+#include "base/hints.h"
+#include "runtime/comm.h"
+#include "runtime/library.h"
+#include "runtime/world.h"
+
+#include <sched.h>
+
+/* Hosts may share processors without knowing it, so even a rank that seems to have its own yields
+ * now and then. */
+enum { POLLS_PER_YIELD = 16 };
+
+static struct list chores = {&chores, &chores};
+static bool is_listening; /* a thread waits at the port */
+static bool is_woken;     /* and a packet is on its way to end that */
+
+void progress_defer(struct chore *chore)
+{
+    if (list_is_empty(&chore->link))
+        list_push_back(&chores, &chore->link);
+}
+
+static void handle(struct packet *packet)
+{
+    messages_input(packet);
+    while (!list_is_empty(&chores)) {
+        struct chore *chore = LIST_ENTRY(chores.next, struct chore, link);
+        list_remove(&chore->link);
+        chore->run(chore);
+    }
+    if (library.has_lock)
+        library_notify();
+}
+
+static NOINLINE void wait_among_threads(const struct pvmi_packet_wait *wait)
+{
+    if (is_listening || world.size == 1) {
+        library_wait();
+        return;
+    }
+    struct packet packet;
+    is_listening = true;
+    const struct library_pause pause = library_pause();
+    port_take(PORT_ANY, PORT_MESSAGES, wait, &packet);
+    library_resume(pause);
+    is_listening = is_woken = false;
+    handle(&packet);
+}
+
+void progress_wait(const struct envelope *awaited)
+{
+    struct pvmi_packet_wait wait = {.tid = -1, .tag = -1, .call = library.call};
+    if (awaited && context_is_plain(awaited->context))
+        wait.tag = awaited->tag;
+    if (awaited && awaited->process != MATCH_ANY) {
+        wait.tid = port_tid(awaited->process);
+        messages_aim(awaited->process, &wait);
+    }
+    if (library.has_lock) {
+        wait_among_threads(&wait);
+        return;
+    }
+    if (world.size == 1)
+        world_fail("the program has only one rank, so this call would wait for ever. Start more "
+                   "ranks with `pvm mpirun -n N`.");
+    struct packet packet;
+    port_take(PORT_ANY, PORT_MESSAGES, &wait, &packet);
+    handle(&packet);
+}
+
+void progress_finish(const struct transfer *transfer)
+{
+    while (!transfer->is_done)
+        progress_wait(&transfer->entry.envelope);
+}
+
+void progress_poll(void)
+{
+    struct packet packet;
+    while (!is_listening && world.size > 1 && port_take(PORT_ANY, PORT_MESSAGES, NULL, &packet))
+        handle(&packet);
+}
+
+void progress_relax(void)
+{
+    static unsigned polls;
+    if (!port_is_crowded() && !is_listening && ++polls % POLLS_PER_YIELD != 0)
+        return;
+    if (!library.has_lock) {
+        sched_yield();
+        return;
+    }
+    const struct library_pause pause = library_pause();
+    sched_yield();
+    library_resume(pause);
+}
+
+void progress_announce(void)
+{
+    if (!library.has_lock)
+        return;
+    library_notify();
+    if (is_listening && !is_woken) {
+        is_woken = true;
+        messages_wake();
+    }
+}

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Drives everything that is under way. A call that waits does so in a loop:
+ *
+ *     while (!transfer.is_done)
+ *         progress_wait(&transfer.entry.envelope);
+ *
+ * Of the threads that wait, one takes the packets for all, and the others sleep until it has
+ * handled one. */
+#ifndef RUNTIME_PROGRESS_H
+#define RUNTIME_PROGRESS_H
+
+#include "runtime/message.h"
+
+/* Work that has to follow the packet that is being handled. */
+struct chore {
+    struct list link; /* an empty list while the chore is not due */
+    void (*run)(struct chore *own);
+};
+
+void progress_defer(struct chore *chore);
+/* Waits until something may have changed. |awaited| says what is expected, and may be NULL. */
+void progress_wait(const struct envelope *awaited);
+/* Waits until |transfer| is done. */
+void progress_finish(const struct transfer *transfer);
+/* Handles all packets that have arrived. */
+void progress_poll(void);
+/* Follows a poll that has not brought what the program asks for, and lets other ranks run. */
+void progress_relax(void);
+/* Follows a change that no packet has caused, and for which another thread may be waiting. */
+void progress_announce(void);
+
+#endif
