@@ -114,12 +114,6 @@ int api_buffer_detach(void *address, int *size)
     return address ? buffered_detach(address, size) : FAIL(MPI_ERR_ARG, "the address is NULL");
 }
 
-int api_fortran_buffer_detach(void *unused, int *size)
-{
-    void *buffer;
-    return buffered_detach(&buffer, size);
-}
-
 /* ---- nonblocking ---- */
 
 static int start_request(struct request *request)
