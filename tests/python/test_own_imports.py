@@ -159,7 +159,7 @@ def test_such_an_object_gets_the_changes_of_the_script(vm):
     assert "the import gives own.settings.pid another value" in vm.python(HEAD + """
     import own, threading
     from own import settings
-    def load(): settings.model = threading.Lock()
+    def load(): settings.model = own.Slim()
     settings.shape = lambda x: x * settings.scale
     with pvm.Executor(1, initializer=own.start) as ex:
         for value in 1, 2, 1:
@@ -172,7 +172,7 @@ def test_such_an_object_gets_the_changes_of_the_script(vm):
         load()
         assert "changed own.settings.model" in str(ex.submit(lambda: settings.scale).exception())
     with pvm.Executor(1, initializer=load) as ex:
-        assert ex.submit(lambda: settings.model.locked()).result() is False
+        assert ex.submit(lambda: settings.model.size).result() == 1
     """)
 
 
@@ -228,7 +228,7 @@ def test_its_private_parts_are_right_or_refused(vm):
 
 
 @pytest.mark.full
-def test_a_flag_never_comes_without_its_connection(vm):
+def test_a_flag_does_not_keep_the_initializer_from_connecting(vm):
     vm.write("own.py", """
         import sqlite3, threading
         class Base:
@@ -241,7 +241,7 @@ def test_a_flag_never_comes_without_its_connection(vm):
                 return self.link.execute("select ?", [self.is_exact]).fetchone()[0]
         base = Base()
     """)
-    vm.python(HEAD + """
+    told = vm.python(HEAD + """
     from own import base
     def ask(): return base.ask()
     def outcome(initializer):
@@ -251,12 +251,48 @@ def test_a_flag_never_comes_without_its_connection(vm):
         except Exception as error:
             return str(error)
     ask()
-    assert "own.base.is_open together with own.base.link" in outcome(None)
+    assert "'NoneType' object has no attribute 'execute'" in outcome(None)
     assert outcome(ask) == "0"
     base.is_exact = True
-    assert "own.base.is_exact together with" in outcome(ask)
     assert outcome(lambda: setattr(base, "is_exact", True) or ask()) == "1"
+    print("then")
+    assert outcome(ask) == "1"
+    """).splitlines()
+    assert len(told) == 3 and told[0].startswith("own.base cannot be pickled, so each worker")
+    assert told[1] == "then" and "without the script's value of own.base.is_exact" in told[2]
+
+
+def test_a_connection_of_the_script_is_left_for_the_worker_to_open(vm):
+    vm.write("own.py", """
+        import functools, sqlite3
+        class Client:
+            def __init__(self): self.link = sqlite3.connect(":memory:")
+        class Store:
+            def __init__(self):
+                self.link = self._link = self.client = None
+                self.links, self.is_open, self._is_open, self._count = {}, False, False, 0
+                self.is_exact, self.output = False, "memory"
+            @functools.cached_property
+            def cached(self): return Client().link
+            def ask(self):
+                if self.link is None:
+                    self.link = self._link = self.links["main"] = Client().link
+                    self.client, self.is_open, self._is_open = Client(), True, True
+                self._count += 1
+                return [link.execute("select ?", [self._count + 10 * self.is_exact]).fetchone()[0]
+                        for link in (self.links["main"], self.client.link, self.cached)]
+        store = Store()
     """)
+    told = vm.python(HEAD + """
+    from own import Client, store
+    store.ask()
+    store.is_exact = True
+    with pvm.Executor(1) as ex:
+        assert ex.submit(lambda: store.ask()).result() == [12] * 3
+        store.output = Client().link
+        assert "changed own.store.output" in str(ex.submit(lambda: store.ask()).exception())
+    """)
+    assert told.startswith("own.store cannot be pickled") and told.count("\n") == 1
 
 
 @pytest.mark.full

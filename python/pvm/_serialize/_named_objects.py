@@ -117,7 +117,7 @@ class _Reader:
     def __init__(self, pickler_class: Callable[..., Any]) -> None:
         self._pickler_class = _source_finder(pickler_class)
         self._has_source = False  # in any part so far
-        self._seen: set[int] = set()
+        self._seen: dict[int, bool] = {}  # by an object's id: whether it is opaque
 
     def _can_pickle(self, value: object) -> bool:
         if type(value) in ATOMS:
@@ -135,9 +135,9 @@ class _Reader:
         kind = type(obj)
         if id(obj) in self._seen or (kind.__module__ in ("_thread", "threading") and
                                      kind.__name__ in _LOCKS):
-            return _Content(kind.__name__)
-        self._seen.add(id(obj))
-        if index.is_installed(obj):
+            return _Content(kind.__name__, is_opaque=self._seen.get(id(obj), False))
+        self._seen[id(obj)] = index.is_installed(obj)
+        if self._seen[id(obj)]:
             return _Content(kind.__name__, is_opaque=True)
         is_users = kind.__module__ in imports.history
         is_container = isinstance(obj, (SimpleNamespace, *_MAPPINGS, *_SEQUENCES))
@@ -155,8 +155,8 @@ class _Reader:
                   for name, part in parts.items() if is_sent(name, part))
             for parts in (_attributes_of(obj), _items_of(obj)))
         sent = *attributes, *items
-        is_opaque = (not is_whole or self._has_source or
-                     any(type(it) is _Content and it.is_opaque for _, it in sent))
+        is_opaque = self._seen[id(obj)] = (not is_whole or self._has_source or any(
+            type(it) is _Content and it.is_opaque for _, it in sent))
         return _Content(kind.__name__, attributes, items, is_whole, is_opaque,
                         tuple(name for name, part in sent if is_first((*trail, name), part)),
                         tuple((name, _checksum_in_class(obj, name))
@@ -235,31 +235,24 @@ def _store(own: Any, is_item: bool, name: Any, part: object) -> None:
 
 
 def _may_come_on_demand(part: _Content, mine: object, place: str) -> bool:
-    """For a part that the worker lacks. A lock has no data, and an opaque part gets the warning."""
-    if "._" in place:
-        return part.is_opaque or part.kind in _LOCKS
-    return mine is None and part.is_opaque and not part.is_whole
+    """Whether a part that the worker lacks is left for it to make, as a connection is. That would
+    lose the data of the user's own object, or keep a public value that the script has replaced."""
+    return ((part.is_opaque or part.kind in _LOCKS) and
+            (mine is None or mine is _ABSENT or "._" in place))
 
 
 def _store_flags(own: object, is_item: bool, lacking: dict[Any, _Content],
-                 flags: dict[Any, object]) -> None:
-    """After the initializer, which a flag could have kept from making the `lacking` parts."""
+                 flags: dict[Any, object], place_of: Callable[[object], str]) -> None:
+    """Runs after the initializer, which a flag such as `is_open` could have kept from making the
+    `lacking` parts. A private flag is stored only if it has made them."""
     mine = _items_of(own) if is_item else _attributes_of(own)
-    if all(type(mine.get(name)).__name__ == part.kind for name, part in lacking.items()):
-        for name, flag in flags.items():
-            _store(own, is_item, name, flag)
-
-
-def _require_flags(own: object, is_item: bool, flags: dict[Any, object], part: object,
-                   place_of: Callable[[object], str]) -> None:
-    """Each of `flags` may say that the lacking `part` is there, or may be a setting for making it.
-    So it can be neither repeated nor left out, and the worker must have set it itself."""
-    mine = _items_of(own) if is_item else _attributes_of(own)
+    is_made = all(type(mine.get(name)).__name__ == part.kind for name, part in lacking.items())
     for name, flag in flags.items():
         if mine.get(name) is not flag:
-            raise errors.BadType(f"the script has changed {place_of(name)} together with "
-                                 f"{place_of(part)}, which cannot be pickled; make both changes in "
-                                 "the initializer", "submit")
+            _logs.warn_once(f"the initializer has run without the script's value of "
+                            f"{place_of(name)}; if that is a setting, set it in the initializer")
+            if is_made or not str(name).startswith("_"):
+                _store(own, is_item, name, flag)
 
 
 def _repeat_parts(own: object, content: _Content, is_item: bool, before: object,
@@ -289,24 +282,16 @@ def _repeat_parts(own: object, content: _Content, is_item: bool, before: object,
             marks[name] = _repeat(mine[name], part, known.get(name), place)
         else:
             lacking[name] = part
-    private = [name for name in changes if str(name).startswith("_")]
-    public_flags = {name: changes.pop(name) for name in list(changes)
-                    if lacking and name not in private and type(changes[name]) is bool}
-    require_flags = partial(_require_flags, own, is_item, public_flags, next(iter(lacking), None),
-                            place_of)
-    _changed.update(map(place_of, public_flags))
     if lacking and remote_main.is_initializing:
-        flags = {name: changes.pop(name) for name in private if type(changes[name]) is bool}
+        flags = {name: changes.pop(name) for name in list(changes) if type(changes[name]) is bool}
         _changed.update(map(place_of, flags))
-        remote_main.after_initializer.append(partial(_store_flags, own, is_item, lacking, flags))
-        remote_main.after_initializer.append(require_flags)
+        remote_main.after_initializer.append(
+            partial(_store_flags, own, is_item, lacking, flags, place_of))
     else:
         for name, part in lacking.items():
-            # A private flag may say that the part is there.
-            if private or not _may_come_on_demand(part, mine.get(name, _ABSENT), place_of(name)):
+            if not _may_come_on_demand(part, mine.get(name, _ABSENT), place_of(name)):
                 raise errors.BadType(f"the script has changed {place_of(name)}, which cannot be "
                                      "pickled; make that change in the initializer", "submit")
-        require_flags()
     if content.is_whole:
         changes |= {name: _ABSENT for name in reversed(mine) if name in known and name not in parts}
     for name, part in changes.items():
@@ -344,7 +329,7 @@ def own_object(key: str, kind: str, content: _Content | None = None) -> object:
             set_mark(own, _repeat(own, content, last_mark(own), name))
         except errors.Error:
             raise
-        except TypeError as error:  # a part is read-only, such as a tuple
+        except (TypeError, IndexError) as error:  # a tuple, or a list that would get a gap
             raise errors.BadType(f"the script has changed {name}, which cannot be pickled; make "
                                  "that change in the initializer", "submit") from error
     if not content or content.is_opaque:
