@@ -85,7 +85,7 @@ def write_line(out: TextIO, item: object, future: Future[Any], null: bool = Fals
     """True if the item has failed."""
     error = future.exception()
     record = {"item": item}
-    if error:
+    if error is not None:
         record["error"] = summary_of(error)
         print(f"pvm: item {item!r} failed: {error.__cause__ or error}", file=sys.stderr)
     else:
@@ -144,7 +144,7 @@ def run_map(options: argparse.Namespace) -> int:
         shows = sys.stderr.isatty() and not out.isatty()
         progress = Progress("work", None, ex._loop)
         for done, (item, future) in enumerate(futures_of(ex, script.work, items), 1):
-            if future.exception():
+            if future.exception() is not None:
                 ex._loop.check_open()
             if write_line(out, item, future, options.null):
                 failed += 1

@@ -132,3 +132,22 @@ def test_a_result_that_exits_when_it_is_unpickled_fails_only_its_future(ex):
     with pytest.raises(Exception, match="unpickling has raised SystemExit"):
         list(ex.map(lambda n: Exits() if n == 700 else n, range(900), timeout=60))
     assert ex.submit(abs, -1).result(60) == 1
+
+
+def test_an_exception_that_is_falsy_is_raised(ex):
+    class Problems(Exception):
+        def __len__(self):
+            return 0
+
+    def check(number):
+        if number == 500:
+            raise Problems
+        return number
+
+    with pytest.raises(Problems):
+        ex.submit(check, 500).result()
+    for numbers in range(499, 502), range(1000):  # single calls, and chunks
+        taken = []
+        with pytest.raises(Problems):
+            taken += ex.map(check, numbers)
+        assert taken == list(range(numbers.start, 500))

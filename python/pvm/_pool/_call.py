@@ -159,7 +159,10 @@ class Call(Future[Any]):
         if self.collect and self._state == RUNNING and timeout != 0 and not self._done_callbacks:
             _core.uninterrupted(self.collect, self)
         try:
-            return super().result(timeout)
+            result = super().result(timeout)
+            if self._exception is not None:  # some Pythons overlook an exception that is falsy
+                raise self._exception
+            return result
         finally:
             if self._unread:
                 self._unread.detach()

@@ -203,7 +203,8 @@ class Chunk(Piece):
         values, failure = result
         self.failure = failure
         self.owner.measure(max(len(values), 1), self._cost_us)
-        error = self._add(values) or failure and exception_of(failure)
+        if (error := self._add(values)) is None and failure:
+            error = exception_of(failure)
         self._spread_items(len(values) + 1 if failure else len(values), self.options.retries)
         if error is not None:
             self.rest.insert(0, self.owner.failed(error))
@@ -381,7 +382,7 @@ class Map(Results):
         if not call.values:
             call.result(0)
         values = [call.values.popleft() for _ in range(len(call.values))]
-        if is_done and not call.exception():
+        if is_done and call.exception() is None:
             with self._lock:
                 self.calls.popleft()
                 self.calls.extendleft(reversed(call.rest))

@@ -172,12 +172,12 @@ class Value(Blob):
     add_cancelled = add_exception
 
     def holder(self) -> Blob | None:
-        if self.error:
+        if self.error is not None:
             raise self.error
         return self.blob
 
     def is_lost(self) -> bool:
-        return not self.error and _object_server.is_lost(self.blob)
+        return self.error is None and _object_server.is_lost(self.blob)
 
 
 def awaiting_value(future: Any) -> Value | None:
