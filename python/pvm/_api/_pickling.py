@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Pickles with plain pickle where that works in another process, and else with cloudpickle."""
+import builtins
 import io
 import pickle
 import sys
+import types
 from collections import ChainMap
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from functools import cache, partial
 from operator import attrgetter
@@ -26,6 +28,9 @@ PROTOCOL = 5
 HUGE_BYTES = 4 << 20
 ATOMS = frozenset({int, float, complex, bool, str, bytes, type(None)})  # a copy is as good
 CACHED: Any = type(cache(abs))
+# Types of Python 3.15; None before it.
+LAZY_IMPORT: Any = getattr(types, "LazyImportType", None)
+SENTINEL: Any = getattr(builtins, "sentinel", None)
 
 # Classes that came in a message from the sender's __main__, or in an old job's store, with their
 # names there. A worker returns them by name: a copy would be another class in a job's second run.
@@ -101,6 +106,14 @@ def contents_of(function: FunctionType) -> Iterator[Any]:
     for cell in function.__closure__ or ():
         with suppress(ValueError):  # it is empty
             yield cell.cell_contents
+
+
+def resolve_imports(scope: Namespace, names: Iterable[str]) -> None:
+    """Performs the lazy imports behind these globals, as their first use would."""
+    for name in names:
+        if type(scope.get(name)) is LAZY_IMPORT:
+            with suppress(Exception):  # it stays lazy, and fails only in a call that uses it
+                eval(name, scope)
 
 
 def script_name(obj: Any) -> str:

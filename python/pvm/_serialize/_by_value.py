@@ -14,6 +14,7 @@ from collections import ChainMap
 from collections.abc import Iterable, Iterator
 from concurrent.futures import Executor, Future
 from contextlib import suppress
+from operator import attrgetter
 from types import CellType, CodeType, CoroutineType, FunctionType, ModuleType, SimpleNamespace
 from typing import Any, NamedTuple
 
@@ -21,8 +22,8 @@ import cloudpickle  # type: ignore[import]
 
 from .. import errors
 from .._api import _pickling
-from .._api._pickling import (CACHED, Lendable, Names, Namespace, Reduced, Reduction, contents_of,
-                              script_name)
+from .._api._pickling import (CACHED, SENTINEL, Lendable, Names, Namespace, Reduced, Reduction,
+                              contents_of, script_name)
 from .._base._arrays import is_ndarray
 from . import _remote_main, _reducers
 from ._module_merge import is_source
@@ -65,8 +66,12 @@ def _submodules(values: Iterable[object], names: Names) -> Iterator[ModuleType]:
     """Code that says `xml.dom` needs more than `import xml`."""
     for value in values:
         if isinstance(value, ModuleType) and "__path__" in vars(value):
-            found = [module for name in names
-                     if (module := sys.modules.get(f"{value.__name__}.{name}"))]
+            titles = [f"{value.__name__}.{name}" for name in names]
+            for lazy in list(getattr(sys, "lazy_modules", ())):
+                if lazy.startswith(tuple(titles)):
+                    with suppress(Exception):
+                        __import__(lazy)
+            found = [*filter(None, map(sys.modules.get, titles))]
             yield from found
             yield from _submodules([m for m in found if m.__name__.startswith(
                 value.__name__ + ".")], names)
@@ -100,6 +105,8 @@ class Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
         kind = type(obj)
         if kind is object:
             return self._reduce_marker(obj)
+        if kind is SENTINEL:
+            return self._reduce_sentinel(obj)
         if issubclass(kind, ModuleType):  # cloudpickle knows no module with a class of its own
             return self.dispatch_table[ModuleType](obj)
         if kind is not FunctionType and kind is not CACHED and not issubclass(kind, type):
@@ -125,6 +132,17 @@ class Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
                 return _pickling._from_main, (name,)
         return NotImplemented
 
+    def _reduce_sentinel(self, it: Any) -> Any:
+        """pickle would send only its name, which a worker's copy of the script lacks at first."""
+        module, name = it.__module__, it.__name__
+        with suppress(AttributeError):
+            if attrgetter(name)(sys.modules.get(module)) is it and (
+                    module != "__main__" or self.goes_by_name(name.partition(".")[0])):
+                return NotImplemented
+        if (reduced := self._reduce_marker(it)) is not NotImplemented:
+            return reduced
+        return functools.partial(SENTINEL, repr=repr(it)), (name,), (None, {"__module__": module})
+
     def reduce_class(self, kind: type) -> Any:
         reduced = super().reducer_override(kind)
         if reduced is NotImplemented or len(reduced) < 6:
@@ -135,12 +153,15 @@ class Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
 
     def _reduce_plain(self, function: FunctionType) -> Reduction:
         names, scope = names_in(function.__code__), function.__globals__
+        _pickling.resolve_imports(scope, names.used)
         values = {name: scope[name] for name in names.used if name in scope}
         if "__file__" in values and (module := _own_module(scope)):
             values["__file__"] = Reduced(getattr, module, "__file__")  # its files may lie elsewhere
         modules = list(_submodules([*values.values(), *contents_of(function)], names.all))
         attributes = {name: getattr(function, name) for name in _ATTRIBUTES}
         attributes.update(vars(function), __annotations__=_reducers.annotations_of(function))
+        if parameters := getattr(function, "__type_params__", ()):
+            attributes["__type_params__"] = parameters
         if self.leaves_globals(function):
             namespace, values = None, {}
         else:

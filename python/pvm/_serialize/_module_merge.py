@@ -18,7 +18,7 @@ from functools import lru_cache
 from types import FunctionType, ModuleType, SimpleNamespace
 from typing import Any
 
-from .._api._pickling import ATOMS, PROTOCOL, contents_of
+from .._api._pickling import ATOMS, PROTOCOL, contents_of, resolve_imports
 from .._base import _logs
 from .._base._arrays import is_array
 from .._base._imported import top_of
@@ -149,6 +149,7 @@ def find(key: str) -> object:
         module = importlib.import_module(title)
     except Exception:  # so there is no module from which a copy could be cut off
         return _MISSING
+    resolve_imports(vars(module), [name])
     return _imported.get(key, vars(module).get(name, _MISSING))
 
 

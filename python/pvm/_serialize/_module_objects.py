@@ -7,11 +7,11 @@ own module's object for it (_module_merge.py).
 import sys
 from types import BuiltinFunctionType, FunctionType, MethodType, ModuleType
 
-from .._api._pickling import ATOMS, is_importable
+from .._api._pickling import ATOMS, LAZY_IMPORT, is_importable
 from .._base._imported import top_of
 from ._sources import imports
 
-_NO_STATE = ATOMS | {tuple, frozenset, FunctionType, BuiltinFunctionType, MethodType}
+_NO_STATE = ATOMS | {tuple, frozenset, FunctionType, BuiltinFunctionType, MethodType, LAZY_IMPORT}
 _NO_OWNERS = "__main__", "__mp_main__", "builtins", "pvm"
 
 

@@ -99,7 +99,7 @@ class Text:
         steps = list(dis.get_instructions(code)) if code else []
         self.constants = {store.argval: load.argval for load, store in zip(steps, steps[1:])
                           if store.opname == "STORE_NAME" and type(load.argval) is not tuple and
-                          load.opname in ("LOAD_CONST", "LOAD_SMALL_INT")}
+                          load.opname in ("LOAD_CONST", "LOAD_SMALL_INT", "LOAD_COMMON_CONSTANT")}
 
     def differs(self, slot: str, function: FunctionType) -> bool:
         """True if the text defines the function with other code. A wrapper has its own name."""

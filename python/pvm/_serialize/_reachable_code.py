@@ -17,7 +17,7 @@ from types import CodeType, FrameType, FunctionType, ModuleType
 from typing import Any, NamedTuple
 
 from .._api._digest import digest
-from .._api._pickling import ATOMS, CACHED, Names, Namespace, contents_of
+from .._api._pickling import ATOMS, CACHED, Names, Namespace, contents_of, resolve_imports
 from .._base._imported import top_of
 from . import _sources
 from ._by_value import names_in
@@ -133,6 +133,7 @@ class _Search:
 
     def _enter_scope(self, module: str, scope: Namespace, names: Names,
                      attributes: Names, entered: set[str]) -> None:
+        resolve_imports(scope, names)
         for name in filter(scope.__contains__, names):
             self._add(value := scope[name])
             self._note_value(module, name, value, True)

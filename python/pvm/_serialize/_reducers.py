@@ -134,25 +134,50 @@ def cell(it: CellType, held: Callable[[object], object] = lambda value: value) -
     return _remote_main.make_cell, ()
 
 
+def _late_part(it: Any, name: str) -> Any:
+    """A part of an alias or a type variable, which is evaluated late and may name what does not
+    exist."""
+    try:
+        return getattr(it, name)
+    except NameError:
+        return () if name == "__constraints__" else Any
+
+
 def _leads_to(alias: object, value: Any, seen: list[object]) -> bool:
-    """True if the type `value` contains the alias, also through other aliases."""
+    """True if the type `value` contains the alias or type variable, also through other aliases."""
     parts = value if type(value) is list else [typing.get_origin(value), *typing.get_args(value)]
-    if type(value) is type(alias) and value not in seen:
+    if isinstance(value, type) and type(own := getattr(value, "__type_params__", ())) is tuple:
+        parts = list(own)
+    elif hasattr(type(value), "__value__") and value not in seen:
         seen.append(value)
-        parts = [value.__value__]
+        parts = [_late_part(value, "__value__")]
     return value is alias or any(_leads_to(alias, part, seen) for part in parts if part is not None)
 
 
 def _typing_name(it: Any) -> Any:
     """A type variable, NewType or alias. pickle would send only its name, which a worker's copy of
     the script does not have yet. So it is made again, unless a module other than that has it."""
-    if getattr(sys.modules.get(it.__module__), it.__name__, None) is it and (
-            it.__module__ != "__main__"):
-        return it.__name__
-    if hasattr(it, "__value__"):  # an alias, which may contain itself
-        value = it.__value__
-        return type(it), (it.__name__, repr(value) if _leads_to(it, value, []) else value)
-    return type(it), (it.__name__, *([it.__supertype__] if type(it) is typing.NewType else ()))
+    kind, name = type(it), it.__name__
+    if getattr(sys.modules.get(it.__module__), name, None) is it and it.__module__ != "__main__":
+        return name
+    if hasattr(kind, "__value__"):  # an alias, which may contain itself
+        value = _late_part(it, "__value__")
+        return (functools.partial(kind, type_params=it.__type_params__),
+                (name, repr(value) if _leads_to(it, value, []) else value))
+    options = {"default": _late_part(it, "__default__")} if hasattr(it, "has_default") else {}
+    args = [it.__supertype__] if kind is typing.NewType else []
+    if kind is typing.TypeVar:
+        args, bound = _late_part(it, "__constraints__"), _late_part(it, "__bound__")
+        options.update(bound=Any if _leads_to(it, bound, []) else bound, covariant=it.__covariant__,
+                       contravariant=it.__contravariant__, infer_variance=it.__infer_variance__)
+    return functools.partial(kind, **options), (name, *args)
+
+
+def _type_variable(it: Any) -> Any:
+    """cloudpickle keeps the identity of a plain one, but knows no default and no late bound."""
+    if getattr(it, "__infer_variance__", False) or getattr(it, "has_default", bool)():
+        return _typing_name(it)
+    return sys.modules["cloudpickle"].CloudPickler.dispatch_table[typing.TypeVar](it)
 
 
 def _dataclass_marker(marker: object) -> Reduction:
@@ -163,6 +188,8 @@ TABLE: dict[type, Callable[[Any], Any]] = {
     io.TextIOWrapper: _pickling.reduce_file,
     CodeType: lambda code: (marshal.loads, (marshal.dumps(code),)),
     CellType: cell,
+    _pickling.LAZY_IMPORT: lambda it: (_remote_main.make_lazy_import, (repr(it).split("'")[1],)),
+    typing.TypeVar: _type_variable,
     typing.ParamSpecArgs: lambda it: (getattr, (it.__origin__, "args")),
     typing.ParamSpecKwargs: lambda it: (getattr, (it.__origin__, "kwargs")),
     **{getattr(typing, name): _typing_name for name in

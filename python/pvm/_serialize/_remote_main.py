@@ -225,6 +225,14 @@ def fill_function(function: FunctionType, state: tuple[Any, ...]) -> None:
     set_attributes(function, attributes)
 
 
+def make_lazy_import(dotted: str) -> object:
+    """For an import that fails in the client, but perhaps not here."""
+    module, _, name = dotted.rpartition(".")
+    scope: Namespace = {}
+    exec(f"lazy from {module} import {name}" if module else f"lazy import {name}", scope)
+    return scope[name]
+
+
 def make_cell() -> CellType:
     return CellType()
 
