@@ -228,9 +228,9 @@ class Client(Loop):
     def _warn_of_values(self, changed: set[str]) -> None:
         if names := changed - self._changed_values:
             self._changed_values |= names
-            log.warning("job %r was started with other values of %s, and its results are the "
-                        "stored ones, from those values; if that matters, %s", self._store.job,
-                        ", ".join(sorted(names)), self._store.remedy())
+            _logs.warn("job %r was started with other values of %s, and its results are the "
+                       "stored ones, from those values; if that matters, %s", self._store.job,
+                       ", ".join(sorted(names)), self._store.remedy())
 
     def _deliver(self, number: int) -> None:
         if number in self._indices and number in self._early_results:

@@ -175,3 +175,49 @@ if sys.version_info >= (3, 12):
             with pvm.Executor(1) as ex:
                 print(*ex.submit(lambda: (Row.__value__ == list[Rows], Tree.__value__)).result())
         """).replace("__main__.", "") == "True list[Forest | int]\n"  # 3.15 prints the module
+
+
+if sys.version_info >= (3, 15):
+    def test_the_newest_syntax_works_as_in_the_standard_pool(box):
+        box.write("tables.py", "TABLE = {'a': 1}")
+        box.write("own.py", """
+            lazy from tables import TABLE
+            UNSET, OPTIONS = sentinel("UNSET"), frozendict(size=1)
+            def table(): return TABLE
+        """)
+        script = box.write("newest.py", """
+            import concurrent.futures, multiprocessing, sys, typing, pvm
+            lazy import xml.dom.minidom, absent, own
+            lazy from statistics import mean
+            lazy from own import OPTIONS, TABLE, UNSET
+            MISSING, OTHER = sentinel("MISSING"), sentinel("another name")
+            type Pair[T = int] = tuple[T, T]
+            type Late = list[Undefined]
+            class Node[T: Node, U = int]:
+                NONE = sentinel("Node.NONE")
+                def first[V: Undefined](self, value: V = NONE): return value is Node.NONE
+            def imports():
+                try:
+                    absent.run()
+                except ImportError:
+                    return mean([1, 3]), xml.dom.minidom.parseString("<a/>").firstChild.tagName
+            def objects(): return TABLE is own.table(), OPTIONS is own.OPTIONS, UNSET is own.UNSET
+            def sentinels(given, other=OTHER): return given is MISSING, other is OTHER, Node.NONE
+            def generics():
+                return (Node().first(), typing.get_args(Node[str]), typing.get_args(Pair[str]),
+                        Late.__name__, len(Node.first.__type_params__))
+            def template(x): return t"{x}".values, [*row for row in ([1], [2])]
+            if __name__ == "__main__":
+                spawn = multiprocessing.get_context("spawn")
+                with eval(sys.argv[1]) as ex:
+                    for call in ([imports], [objects], [sentinels, MISSING], [generics],
+                                 [template, frozendict(a=MISSING)]):
+                        print(ex.submit(*call).result())
+                    print(ex.submit(sentinels, 0).result()[2] is Node.NONE)
+        """)
+        wanted, *ours = (box.run([sys.executable, script, pool]) for pool in (
+            "concurrent.futures.ProcessPoolExecutor(1, spawn)", "pvm.Executor(1)",
+            "pvm.Executor(1, job='j', store='store')"))
+        assert wanted.status == 0, wanted
+        for got in ours:
+            assert (got.status, got.out, got.err) == (0, wanted.out, ""), got

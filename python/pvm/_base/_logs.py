@@ -5,6 +5,9 @@ too, unless they would write it to the same place again.
 The worker wraps Logger.callHandlers, since a handler on the root logger would turn basicConfig()
 off. It creates no logger, since a library may choose the class of its own. So the client's levels
 count by Logger.getEffectiveLevel.
+
+warn() is for anything that may affect results, so its text also reaches stderr if the program logs
+to a file. Mere notices go straight to the logger "pvm".
 """
 import os
 import sys
@@ -21,6 +24,7 @@ TAIL_BYTES = 512
 Content = tuple[dict[str, Any], list[object]]  # a record's attributes, and where it has gone
 
 told: set[str] = set()  # in the client: the topics of warn_once()
+_is_worker = False
 
 
 class _Written(NamedTuple):
@@ -84,9 +88,11 @@ def _reaches_root(logger: "Logger") -> bool:
     return logger.parent is None or (logger.propagate and _reaches_root(logger.parent))
 
 
-def warn(text: str, **extra: str) -> None:
+def warn(text: str, *args: object, **extra: object) -> None:
     import logging  # late, so that a worker which logs nothing starts faster
-    logging.getLogger("pvm").warning("%s", text, extra=extra)
+    logger = logging.getLogger("pvm")
+    _emit(logger, logger.makeRecord("pvm", logging.WARNING, "", 0, text, args, None, extra=extra),
+          [])
 
 
 def warn_once(text: str, topic: str = "") -> None:
@@ -98,6 +104,8 @@ def warn_once(text: str, topic: str = "") -> None:
 def forward(levels: dict[str, int], shows_output: bool, process_name: str,
             send: Callable[[Content], bool], logging: Any) -> None:
     """Adapts the module `logging`. send() returns False in a process that has no client."""
+    global _is_worker
+    _is_worker = True
     call_handlers, configure = logging.Logger.callHandlers, logging.basicConfig
     unseen = set() if shows_output else {"stdout", "stderr"}
 
@@ -150,18 +158,30 @@ def levels() -> dict[str, int]:
 
 def handle(content: Content) -> None:
     import logging
-    record, places = logging.makeLogRecord(content[0]), content[1]
-    logger = logging.getLogger(record.name)
-    if not logger.isEnabledFor(record.levelno):
-        return
+    record = logging.makeLogRecord(content[0])
     if topic := getattr(record, "pvm_once", ""):
         if topic in told:
             return
         told.add(topic)
-    if not places:
-        logger.handle(record)
-    elif logger.filter(record):
+    _emit(logging.getLogger(record.name), record, content[1])
+
+
+def _emit(logger: "Logger", record: "LogRecord", places: list[object]) -> None:
+    """Passes the record to the handlers, except to those for the `places` that already have it."""
+    import logging
+    is_seen = False  # dictConfig() disables existing loggers without being asked to
+    if not logger.disabled:
+        if not (logger.isEnabledFor(record.levelno) and (kept := logger.filter(record))):
+            return
+        record = kept if isinstance(kept, logging.LogRecord) else record
+        handlers = list(_handlers(logger, record))
+        is_seen = (_is_worker or not (places or logger.hasHandlers()) or
+                   not {"stdout", "stderr"}.isdisjoint([*places, *map(_place, handlers)]))
+        if not places:
+            logger.callHandlers(record)
         others = {it.path for it in places if isinstance(it, _Written) and not it.is_here()}
-        for handler in _handlers(logger, record):
+        for handler in handlers if places else ():
             if _place(handler) not in places or getattr(handler, "baseFilename", "") in others:
                 handler.handle(record)
+    if record.name == "pvm" and not is_seen and logging.lastResort:
+        logging.lastResort.handle(record)

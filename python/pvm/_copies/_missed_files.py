@@ -21,7 +21,7 @@ import time
 from collections.abc import Callable
 from contextlib import suppress
 
-from .._base import _folder
+from .._base import _folder, _logs
 from .._base._folder_service import CHANGED, HOST, OPEN, Files, Service, pairs
 from .._base._used_files import UsedFiles
 from .._serialize._modules import name_some
@@ -183,7 +183,7 @@ class MissedFiles:
             self._named |= (names := {name for _, name in files})
         if files:
             self._is_told = True
-            logging.getLogger("pvm").warning(
+            _logs.warn(
                 "this program or its later calls may have missed the changes of %s, since hosts "
                 "work in copies of the folder; %s", name_files(files), self._remedy,
-                extra={"pvm_files": sorted(names)})
+                pvm_files=sorted(names))

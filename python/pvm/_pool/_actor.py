@@ -18,6 +18,7 @@ from functools import partial
 from typing import Any
 
 from .. import _core, errors
+from .._base import _logs
 from .._base._process import is_failure
 from .._worker import _needs
 from ..task import Ended, how_ended
@@ -95,9 +96,9 @@ class Life(PendingCalls):
     def begin(self) -> None:
         """Returns when the object is made."""
         self.engine.post(self._start_birth)
-        self.engine.wait_until(lambda: bool(self.worker or self._birth_error or
+        self.engine.wait_until(lambda: bool(self.worker or self._birth_error is not None or
                                             self.engine.failure))
-        if error := self.engine.failure or self._birth_error:
+        if (error := self.engine.failure or self._birth_error) is not None:
             raise error
 
     def kill(self, reason: str = "was killed") -> None:
@@ -229,8 +230,8 @@ class Life(PendingCalls):
         # One birth looks for a host that has just come back; more would only spend restarts.
         if self._restarts and not self.engine.failure and (has_host or self.worker):
             self._restarts -= 1
-            log.warning("the actor %s %s; it restarts as a new object, without its state "
-                        "(restarts left: %d)", self.name, self._describe_loss(), self._restarts)
+            _logs.warn("the actor %s %s; it restarts as a new object, without its state "
+                       "(restarts left: %d)", self.name, self._describe_loss(), self._restarts)
             self._start_birth()
             return False
         if self.failure is None:

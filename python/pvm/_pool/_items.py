@@ -17,10 +17,10 @@ from types import FunctionType, GeneratorType, ModuleType
 from typing import Any
 
 from .._api._pickling import ATOMS, CACHED, PROTOCOL
+from .._base import _logs
 from .._base._arrays import is_ndarray
 from .._base._locks import RLock
 from .._serialize._code import Arguments, Packer, name_of
-from ._loop import log
 
 AT_CALL_BYTES = 64 << 20
 AT_CALL_S = 5  # for an iterator, which may be a stream without an end
@@ -169,7 +169,7 @@ class Input:
             elif not is_bounded and not self.is_read and (
                     self._bytes > AT_CALL_BYTES or
                     self.total is None and time.monotonic() > deadline):
-                return log.warning(
+                return _logs.warn(
                     "map(%s) has read %s items, and reads the others as results are taken, so "
                     "later changes reach them; give it a list, or buffersize=",
                     name_of(self.packer.fn), f"{self._count:,}")

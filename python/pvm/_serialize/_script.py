@@ -19,6 +19,7 @@ from typing import Any
 from .._api._digest import Hasher
 from .._api._pickling import ATOMS, is_definition, is_importable, script_name
 from .._api._tables import SlowGlobals, Table, table_of
+from .._base import _logs
 from .._base._blob import Blob
 from .._base._locks import RLock
 from ._module_merge import checksum_of, is_source, mark_of
@@ -41,7 +42,8 @@ def _has_identity(obj: Any) -> bool:
     kind: Any = type(obj)
     if is_definition(obj):
         return not is_importable(obj) and obj.__module__ != "builtins"
-    if kind.__module__ == "__main__" or kind.__hash__ is None:
+    if kind.__module__ == "__main__" or kind.__hash__ is None or (
+            kind.__name__ in ("sentinel", "frozendict")):
         return True
     return kind.__hash__ is object.__hash__ and not (
         issubclass(kind, logging.Logger) or kind.__name__ == "ufunc" or
@@ -214,7 +216,7 @@ class Snapshot:
     def warn_of_generator(self, name: str) -> None:
         if name not in self._script.generators | self._script.initialized:
             self._script.generators.add(name)
-            logging.getLogger("pvm").warning(
+            _logs.warn(
                 "each worker gets a copy of the generator in %r, so all draw the same numbers "
                 "unless the calls seed it; make one in each call, or in the initializer", name)
 
