@@ -396,6 +396,7 @@ class Executor(Submitter):
     """
 
     _variables: Mapping[str, str] = {}  # for the workers, in place of this process's
+    _thread_variables: tuple[str, ...] = ()  # that workers limit besides OpenMP's
     _kind, _engine_class = "executor", Engine
     _folder_remedy = "give copy_folder=True"
 
@@ -437,7 +438,7 @@ class Executor(Submitter):
         start, blobs = (functions.initializer(partial(initializer, *initargs)) if initializer
                         else (None, []))
         setup = Setup(_imported.own_path(), _logs.levels(), output, start, max_tasks_per_child,
-                      _versions.installed(), self._kind == "actor")
+                      _versions.installed(), self._kind == "actor", self._thread_variables)
         origin = _origin.of_this_process(self._variables, needs, job is not None)._replace(
             folder_remedy=self._folder_remedy if job is None else _JOBS_FOLDER_REMEDY)
         wanted = _hostfile.read(hosts)

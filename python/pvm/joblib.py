@@ -28,6 +28,7 @@ from joblib._parallel_backends import (AutoBatchingMixin, FallbackToBackend,  # 
 
 from . import _core, _memmap, errors
 from ._api._digest import digest
+from ._base import _logs
 from ._base._blob import Blob
 from ._pool import _loop
 from ._pool._call import Call
@@ -127,6 +128,7 @@ class _Shared(Executor):
     """The executor for all who bring none. Other settings or surroundings bring a new one."""
 
     _latest: "_Shared | None" = None
+    _thread_variables = "NUMBA_NUM_THREADS",
     _folder_remedy = "give the backend executor=pvm.Executor(copy_folder=True)"
 
     def __init__(self, settings: object, variables: dict[str, str], start: tuple[Any, Any]) -> None:
@@ -145,7 +147,7 @@ class _Shared(Executor):
         settings = variables, start[0], digest(start)
         if cls._latest is None or cls._latest.is_outdated() or cls._latest._settings != settings:
             if start[0] and cls._latest and cls._latest._settings == settings:
-                _loop.log.warning("%s", _loop.explain_new_workers(
+                _logs.warn(_loop.explain_new_workers(
                     "a failure, or a change of the folder or the environment"))
             cls._latest = cls(settings, variables, start)
         return cls._latest

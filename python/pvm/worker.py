@@ -148,7 +148,8 @@ class Worker:
         self.tenancy = origin.needs and Tenancy(origin.needs, channel, origin.pid, allowance,
                                                 self.setup.is_actor, _origin.this_computer())
         change_variables(*_core.divide_slurm(origin.needs or None))
-        os.environ.setdefault("OMP_NUM_THREADS", str(threads))
+        for name in "OMP_NUM_THREADS", *self.setup.thread_variables:
+            os.environ.setdefault(name, str(threads))
         _origin.adopt_settings(origin)
         self.runner = HostRunner(channel, self.setup, host)
         self.runner.importer.is_with_client = _origin.is_here(origin)

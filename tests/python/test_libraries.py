@@ -123,6 +123,22 @@ def test_the_shared_executor_follows_the_options(joblib, box):
     """) == "True 3\nTrue 3\nFalse 5\n"
 
 
+def test_the_shared_executor_limits_the_threads_of_numba(joblib, vm):
+    assert vm.python("""
+        import os, joblib, pvm.joblib
+        def look(): return os.getenv("NUMBA_NUM_THREADS"), os.getenv("OMP_NUM_THREADS")
+        def through_joblib():
+            with joblib.parallel_backend("pvm"):
+                return joblib.Parallel()([joblib.delayed(look)()])[0]
+        numba, openmp = through_joblib()
+        os.environ["NUMBA_NUM_THREADS"] = "7"
+        print(numba == openmp, through_joblib()[0])
+        del os.environ["NUMBA_NUM_THREADS"]
+        with pvm.Executor(1) as ex:
+            print(ex.submit(look).result()[0])
+    """) == "True 7\nNone\n"
+
+
 @only_in_full
 def test_the_shared_executor_follows_folder_and_environment(joblib, vm):
     assert vm.python("""

@@ -123,6 +123,7 @@ class Setup(NamedTuple):
     max_tasks: int | None = None  # for each worker
     versions: dict[str, str] = {}  # of the client's installed packages
     is_actor: bool = False
+    thread_variables: tuple[str, ...] = ()  # default to the worker's share of the processors
 
 
 class Channel:
