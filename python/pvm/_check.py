@@ -15,8 +15,9 @@ from ._deploy import _cache, _hostfile
 from ._deploy._archive import Environment
 from ._deploy._installer import Installer, NoPython
 
-Finding = tuple[bool, str]  # whether a step has passed, and its line
+Finding = tuple[str, str]  # a step's outcome, and its line
 
+OK, NOTE, FAILED = "ok", "note", "FAILED"  # a note is a difference that stops no pool
 HOSTS_AT_ONCE_MAX = 16
 
 
@@ -43,21 +44,21 @@ def _probe(host: str, size: int) -> tuple[dict[str, str], str]:
 
 def _compare_numpy(host: str, there: str, remedy: str) -> Iterator[Finding]:
     if (own := _version("numpy")) not in (there, "no numpy"):
-        yield False, (f"{host} has {there}, this has {own}; if calls need it, install the same "
-                      f"there, or {remedy}")
+        yield NOTE, (f"{host} has {there}, this has {own}; if calls need it, install the same "
+                     f"there, or {remedy}")
 
 
 def _try_python(host: str) -> Iterator[Finding]:
     facts, home = _probe(host, 0)
     if home:
-        yield True, f"{host}: Python {_launch.PYTHON}; pvm and cloudpickle were sent to {home}"
+        yield OK, f"{host}: Python {_launch.PYTHON}; pvm and cloudpickle were sent to {home}"
         yield from _compare_numpy(host, facts["numpy"], "send your environment by ship=True")
         return
-    yield True, f"{host}: Python {_launch.PYTHON}, pvm {_launch.VERSION}"
+    yield OK, f"{host}: Python {_launch.PYTHON}, pvm {_launch.VERSION}"
     there = f"{facts['cloudpickle']} and {facts['numpy']}"
     here = f"{_version('cloudpickle')} and {_version('numpy')}"
-    yield there == here, (f"{host}: {here}" if there == here else
-                          f"{host} has {there}, this has {here}; install the same there")
+    yield ((OK, f"{host}: {here}") if there == here else
+           (NOTE, f"{host} has {there}, this has {here}; install the same there if calls need it"))
 
 
 def _try_shipping(host: str, environment: Environment) -> Iterator[Finding]:
@@ -71,10 +72,10 @@ def _try_shipping(host: str, environment: Environment) -> Iterator[Finding]:
             raise
         installer.try_interpreter(host)
         facts = {"numpy": "no numpy"}
-        yield True, f"{host}: {load}, with the interpreter"
+        yield OK, f"{host}: {load}, with the interpreter"
     else:
-        yield ((True, f"{host}: Python {_launch.PYTHON}; {load} to {facts['folder']}")
-               if "folder" in facts else (False, f"{host} {facts['problem']}"))
+        yield ((OK, f"{host}: Python {_launch.PYTHON}; {load} to {facts['folder']}")
+               if "folder" in facts else (FAILED, f"{host} {facts['problem']}"))
     if (spec := find_spec("numpy")) and not str(spec.origin).startswith(sys.prefix + "/"):
         yield from _compare_numpy(host, facts["numpy"],
                                   "into the environment itself, since ship=True sends only that")
@@ -85,11 +86,11 @@ def _steps(wanted: _hostfile.Wanted, environment: Environment | None) -> Iterato
         added, table = machine.add_hosts(wanted.line), machine.hosts()
         # A name that adds no host, and is not in the table, means this computer.
         host = [*added, *(row for row in table if row.name == wanted.name), *table][0]
-        yield True, f"{wanted.name}: ssh"
-        yield True, f"{wanted.name}: pvmd {_session.inquire('host', host.tid)[0]['version']}"
+        yield OK, f"{wanted.name}: ssh"
+        yield OK, f"{wanted.name}: pvmd {_session.inquire('host', host.tid)[0]['version']}"
         yield from _try_shipping(host.name, environment) if environment else _try_python(host.name)
     except errors.Error as error:
-        yield False, str(error)
+        yield FAILED, str(error)
 
 
 def check_hosts(names: list[str], ships: bool = False) -> int:
@@ -107,9 +108,9 @@ def check_hosts(names: list[str], ships: bool = False) -> int:
     with ThreadPoolExecutor(HOSTS_AT_ONCE_MAX) as threads:
         try:
             for findings in threads.map(lambda host: [*_steps(host, environment)], hosts.values()):
-                for works, line in findings:
-                    print("ok    " if works else "FAILED", line, flush=True)
-                    has_failed |= not works
+                for outcome, line in findings:
+                    print(f"{outcome:6}", line, flush=True)
+                    has_failed |= outcome == FAILED
         finally:
             threads.shutdown(wait=False, cancel_futures=True)
             _lifetime.release()  # the halt ends the waits of the threads
