@@ -47,7 +47,8 @@ system_folder = meson.current_source_dir() / pvm_source / 'src/common/system' / 
 system_inc = include_directories(pvm_source / 'src/common', pvm_source / 'src/compute',
                                  pvm_source / 'src/library', pvm_source / 'src/batch')
 system_sources = []
-foreach name : ['affinity', 'changes', 'gpus', 'machine', 'memfile', 'peer', 'proctable', 'self']
+foreach name : ['affinity', 'changes', 'filesystem', 'gpus', 'machine', 'memfile', 'peer',
+                'proctable', 'self']
   own = system_folder / name + '.c'
   system_sources += fs.exists(own) ? own : fs.parent(system_folder) / 'posix' / name + '.c'
 endforeach

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The variables of this process, PVM's settings, and the places for copies. */
+/* The variables of this process, PVM's settings, the places for copies, and file systems. */
 #include "core.h"
+
+#include "system/filesystem.h"
 
 #include <unistd.h>
 
@@ -53,9 +55,16 @@ static PyObject *core_places(PyObject *module, PyObject *unused)
     return list;
 }
 
+static PyObject *core_has_ctime(PyObject *module, PyObject *args)
+{
+    const char *path;
+    return PyArg_ParseTuple(args, "y", &path) ? PyBool_FromLong(filesystem_has_ctime(path)) : NULL;
+}
+
 int environment_init(PyObject *module)
 {
     static PyMethodDef methods[] = {{"environment", core_environment, METH_NOARGS, NULL},
+                                    {"has_ctime", core_has_ctime, METH_VARARGS, NULL},
                                     {"places", core_places, METH_NOARGS, NULL},
                                     {"setting", core_setting, METH_VARARGS, NULL},
                                     {0}};

@@ -20,6 +20,8 @@ def setting(name: str, /) -> str:
     """The value in force in its standard spelling, or "": src/common/base/settings.def."""
 def places() -> list[tuple[str, str, str]]:
     """The rows COPIES of src/common/base/places.def."""
+def has_ctime(path: bytes, /) -> bool:
+    """Whether a digest of the file may be cached: src/common/system/filesystem.h."""
 def environment() -> list[bytes]: ...
 def watch_folder(folder: bytes, is_offered: bool, /) -> None: ...
 def watched_paths(is_offered: bool, /) -> tuple[list[bytes] | None, list[bytes] | None]:

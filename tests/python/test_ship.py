@@ -82,7 +82,8 @@ def test_a_venv_travels_once_for_each_content(box):
         assert ship(box) == "1\n" and not (first / "kept").exists()
     box.write(f"{SITE}/extra.py", "VALUE = 2")
     assert ship(box) == "2\n" and len(environments(cache)) == 2
-    assert os.path.samefile(*(copy / "libown.so" for copy in environments(cache)))
+    for name in "libown.so", SITE[4:] + "/cloudpickle/cloudpickle.py":
+        assert os.path.samefile(*(copy / name for copy in environments(cache)))
     assert not list(box.tmp.glob(f"node1/home/pvm-work/**/{_cache.LISTING}"))
 
 
@@ -95,7 +96,8 @@ def test_a_package_beside_the_venv_does_not_travel(box):
     box.write(f"{SITE}/system.pth", f"{box.tmp}/site-packages\n")
     bare(box, "node1")
     told = box.run(["env/bin/python", "-m", "pvm", "check", "--ship", "node1"])
-    assert told.status == 1 and "this has numpy 2; " in told.out and "only that" in told.out
+    assert told.status == 0 and "note   node1 has" in told.out
+    assert "this has numpy 2; " in told.out and "only that" in told.out
     script = """
         import logging, sys, pvm
         logging.basicConfig(stream=sys.stdout, format="%(message)s")
@@ -289,6 +291,56 @@ def test_an_image_whose_file_was_changed_is_not_the_environment(box, monkeypatch
     assert not mark.is_here()
 
 
+def test_an_unchanged_tree_is_not_read_again(box, monkeypatch):
+    def is_read():
+        checks = []
+        digests.append(shipment_of("tree").digest(lambda: checks.append(1)))
+        return bool(checks)
+
+    digests, file = [], box.write("tree/a", "1")
+    monkeypatch.setattr(_core, "has_ctime", lambda _: True)
+    monkeypatch.setattr(_archive, "TICK_NS", 10**15)
+    assert is_read() and is_read(), "a file that has just been written may change unnoticed"
+    monkeypatch.setattr(_archive, "TICK_NS", 0)
+    assert is_read() and not is_read() and len(set(digests)) == 1
+    before = file.stat()
+    wait_until(lambda: file.write_text("2") and file.stat().st_ctime_ns != before.st_ctime_ns,
+               "the clock has moved")
+    os.utime(file, ns=(before.st_atime_ns, before.st_mtime_ns))
+    assert is_read() and not is_read() and len(set(digests)) == 2
+    monkeypatch.setattr(_core, "has_ctime", lambda _: False)
+    assert is_read() and is_read()
+
+
+def test_the_font_cache_is_no_part_of_a_conda_environment(box):
+    box.write("env/var/cache/fontconfig/.leave", "")
+    before = list(_archive._environment_at("env"))
+    box.write("env/var/cache/fontconfig/new.cache-9", "")
+    assert list(_archive._environment_at("env")) == before
+
+
+@pytest.mark.parametrize("record", [SITE + "/extra-%d.dist-info/METADATA",
+                                    "env/conda-meta/libextra-%d.json"])
+def test_only_a_change_of_packages_gets_a_warning_and_only_one(box, monkeypatch, caplog, record):
+    def change(name):
+        before = [os.stat(folder).st_ctime_ns for folder in (SITE, "env/conda-meta")]
+        box.write(name, "")
+        for folder, old_ns in zip((SITE, "env/conda-meta"), before):
+            wait_until(lambda: os.utime(folder) or os.stat(folder).st_ctime_ns != old_ns,
+                       "the clock has moved")
+        environment.watch()
+        return caplog.text.count("create a new executor")
+
+    for folder in SITE, "env/conda-meta":
+        os.makedirs(folder)
+    monkeypatch.setattr(sys, "prefix", str(box.tmp / "env"))
+    monkeypatch.setattr(_archive.sysconfig, "get_path", lambda _: str(box.tmp / SITE))
+    box.write(record % 1, "")
+    environment = _archive.Environment()
+    names = SITE + "/__pycache__/extra.pyc", record % 2, record % 3
+    assert list(map(change, names)) == [0, 1, 1]
+
+
 def test_memory_does_not_grow_with_the_size(box):
     os.truncate(box.write("tree/zeros", ""), pvmtest.size(16, 48) << 20)
     with open("tree/noise", "wb") as file:
@@ -324,6 +376,14 @@ def test_only_compiled_and_large_files_stay_those_of_the_mirror(box):
     for name, mode in ("template.txt", 0o600), ("env.py", 0o600), ("libz.so.1", 0o444):
         _cache._take(name, 0o600, str(source), 4, None)
         assert os.stat(name).st_mode & 0o777 == mode
+
+
+def test_only_an_intact_file_is_shared_with_an_earlier_copy(box):
+    source = box.write("mirror/file", "text", 0o444)
+    for number, (text, mode) in enumerate([("text", 0o600), ("edit", 0o600), ("text", 0o700)]):
+        twin = box.write(f"earlier/{number}", text, mode)
+        _cache._take(str(number), 0o600, str(source), 4, None, str(twin))
+        assert open(str(number)).read() == "text" and twin.samefile(str(number)) == (number == 0)
 
 
 def test_expiry(box):

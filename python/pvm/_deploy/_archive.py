@@ -4,6 +4,9 @@
 An archive is a zlib stream. Each entry is a line of JSON, [kind, path, size or target], and then
 a file's bytes. Its digest is the SHA-256 of the inflated stream, so times and owners do not count.
 Only one folder's names at each depth are in memory. _cache.py is the other side.
+
+The client caches a digest under the metadata of all files, by the rule for the files of a project
+(src/batch/run/mirror/hashing.c), so that it need not read an unchanged environment again.
 """
 import hashlib
 import json
@@ -13,19 +16,22 @@ import stat
 import struct
 import sys
 import sysconfig
+import time
 import zlib
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from importlib.machinery import PathFinder
 from itertools import chain
-from typing import NamedTuple
+from typing import NamedTuple, TextIO
 
 from .. import _core, errors
+from .._base import _logs
 from .._base._locks import Lock
-from . import _processors
+from . import _cache, _processors
 from ._cache import DIGEST, END, FILE, FOLDER, LINK, PIECE_BYTES, PROGRAM
 
 BYTES_MAX = 16 * 10**9
+TICK_NS = 2 * 10**9  # of the coarsest file times; a second write within it may not move them
 HERE = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 LIBRARIES, MODULES = "_runtime/lib", "_runtime/site-packages"  # of a copy that has travelled
 # With the modules that they require. Not every installation has the metadata that would tell.
@@ -40,7 +46,7 @@ class Entry(NamedTuple):
     path: str
     value: int | str = 0
     source: str | bytes = b""  # a file, or the content
-    changed_ns: int = 0
+    facts: os.stat_result | None = None  # of that file
 
 
 class Archive:
@@ -54,7 +60,7 @@ class Archive:
         for entry in entries():
             self.size += entry.value if isinstance(entry.value, int) else 0
             if entry.path.startswith(("bin/", "lib")):
-                facts = entry.path, entry.value, entry.changed_ns
+                facts = entry.path, entry.value, entry.facts.st_mtime_ns if entry.facts else 0
                 self.stamp = zlib.crc32(ascii(facts).encode(), self.stamp)
 
     def is_unchanged(self) -> bool:
@@ -75,15 +81,46 @@ class Archive:
                 if file.tell() != entry.value:
                     raise self._error_of_change()
 
+    def _metadata(self) -> str:
+        """A hash that every later change of the archive alters. Empty if there can be none."""
+        hashed, devices, settled_ns = hashlib.sha256(), set(), time.time_ns() - TICK_NS
+        for *head, source, facts in self.entries():
+            if facts:
+                if facts.st_ctime_ns > settled_ns or not (facts.st_dev in devices or
+                                                          _core.has_ctime(os.fsencode(source))):
+                    return ""
+                devices.add(facts.st_dev)
+                head += facts.st_ino, facts.st_mtime_ns, facts.st_ctime_ns
+            elif source:  # the small package, whose binaries are in memory anyway
+                return ""
+            hashed.update(ascii(head).encode())
+        return hashed.hexdigest()
+
+    def _open_cache(self) -> TextIO:
+        """The file marks its directory as a copy, so that `pvm clean` removes it."""
+        name = _cache.name_in_mirror(os.uname().nodename + self.title)[:_cache.NAME_DIGITS]
+        folder = f"{_cache.choose(_cache.places(_core.places()), 0)}/{name}"
+        os.makedirs(folder, 0o700, exist_ok=True)
+        return open(f"{folder}/{_cache.USED}", "a+", encoding="latin-1")
+
     def digest(self, check: Callable[[], None] = lambda: None) -> str:
-        """Reads all files, once. An exception of `check` ends that."""
+        """Reads all files, unless the digest is cached. An exception of `check` ends that."""
         with self._lock:
+            if not self._digest and (metadata := self._metadata()):
+                with suppress(OSError, _cache.Unfit), self._open_cache() as file:
+                    file.seek(0)
+                    if found := re.match(metadata + r" (\w{64})", file.read()):
+                        self._digest = found[1]
             if not self._digest:
                 digest = hashlib.sha256()
                 for data in self._stream():
                     check()
                     digest.update(data)
                 self._digest = digest.hexdigest()
+                if metadata and metadata == self._metadata():
+                    with suppress(OSError, _cache.Unfit), self._open_cache() as file:
+                        file.truncate(0)
+                        file.write(f"{metadata} {self._digest}")
             return self._digest
 
     def pieces(self) -> Iterator[bytes]:
@@ -119,8 +156,7 @@ def tree(root: str, base: str, is_left_out: Callable[[str], object], name: str =
             return
         facts = os.stat(real)
     if stat.S_ISREG(facts.st_mode):
-        yield Entry(PROGRAM if facts.st_mode & 0o100 else FILE, path, facts.st_size, source,
-                    facts.st_mtime_ns)
+        yield Entry(PROGRAM if facts.st_mode & 0o100 else FILE, path, facts.st_size, source, facts)
     elif stat.S_ISDIR(facts.st_mode):
         if path:
             yield Entry(FOLDER, path)
@@ -210,7 +246,8 @@ def digest_of_copy(folder: str) -> str:
 def _environment_at(prefix: str) -> Iterator[Entry]:
     is_venv = os.path.isfile(prefix + "/pyvenv.cfg")
     interpreters = r"bin/(python[\d.]*t?|\U0001d70bthon)"  # Python 3.14 also spells it with pi
-    left_out = rf"pyvenv\.cfg|{interpreters}" if is_venv else r"(pkgs|envs|conda-bld)(/.*)?"
+    left_out = rf"pyvenv\.cfg|{interpreters}" if is_venv else (
+        r"(pkgs|envs|conda-bld)(/.*)?|var/cache/fontconfig/.*")
     yield Entry(FILE, ".pvm-format2")  # so no copy of an earlier release has the same digest
     if not is_venv:
         yield Entry(FILE, interpreter_mark())
@@ -261,3 +298,20 @@ class Environment(Archive):
                 f"{BYTES_MAX // 10**9}; make a smaller one, or install it on the hosts", "Executor")
         packages = sysconfig.get_path("purelib")
         self.mark = mark or Mark(sys.prefix, packages, _identity(packages), self.stamp)
+        self._watched = [*filter(os.path.isdir, (packages, sys.prefix + "/conda-meta"))]
+        self._identities, self._installed = [*map(_identity, self._watched)], self._records()
+
+    def _records(self) -> set[tuple[str, int]]:
+        """The installers' records of the packages, with their times."""
+        return {(name, os.lstat(f"{folder}/{name}").st_mtime_ns) for folder in self._watched
+                for name in os.listdir(folder) if name.endswith(("-info", ".json"))}
+
+    def watch(self) -> None:
+        """Warns once if packages were installed or removed, since the copies stay as they are."""
+        with suppress(OSError):  # an installer is at work, and the next look tells
+            if self._identities != (identities := [*map(_identity, self._watched)]):
+                if self._records() != self._installed:
+                    self._watched, identities = [], []
+                    _logs.warn(f"the packages of {self.title} have changed, so hosts may compute "
+                               "with different versions; create a new executor")
+                self._identities = identities

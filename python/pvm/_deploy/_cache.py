@@ -12,6 +12,7 @@ import atexit
 import base64
 import errno
 import fcntl
+import filecmp
 import glob
 import hashlib
 import io
@@ -204,10 +205,14 @@ def _remove_unused(folder: str, used_before: float) -> bool:
     return True
 
 
+def _copies_in(cache: str) -> list[str]:
+    return glob.glob(glob.escape(cache) + "/" + "[0-9a-f]" * NAME_DIGITS)
+
+
 def _make_room(cache: str, needed: int) -> None:
     """Removes the least recently used archives, until they take no more than stays free."""
     kept = []
-    for folder in glob.glob(glob.escape(cache) + "/" + "[0-9a-f]" * NAME_DIGITS):
+    for folder in _copies_in(cache):
         with suppress(OSError, ValueError), open(f"{folder}/{RECORD}", "rb") as record:
             kept.append((os.stat(f"{folder}/{USED}").st_mtime, int(record.readline()), folder))
     disk, total = os.statvfs(cache), sum(size for _, size, _ in kept)
@@ -357,9 +362,10 @@ def name_in_mirror(path: str) -> str:
     return hashlib.sha256(os.fsencode(path)).hexdigest()[:24]
 
 
-def _take(path: str, mode: int, source: str, size: int, move: _Move | None) -> int:
-    """As _write(), from a file. A mirror's file, which nobody writes, only gets a further name if
-    it is compiled or large. Any other may be a template, whose copies must be writable."""
+def _take(path: str, mode: int, source: str, size: int, move: _Move | None, twin: str = "") -> int:
+    """As _write(), from a mirror's file. That is read-only, so it only gets a further name if it is
+    compiled or large; any other may be a template, whose copies must be writable. These are linked
+    to their `twin` in an earlier copy instead, if that has the same bytes."""
     may_link = size >= LINKED_BYTES_MIN or re.search(r"\.(pyc|a|dylib|so[.\d]*)$", path)
     with open(source, "rb") as file:
         if (facts := os.fstat(file.fileno())).st_size != size:
@@ -368,12 +374,27 @@ def _take(path: str, mode: int, source: str, size: int, move: _Move | None) -> i
             if may_link and not (facts.st_mode & 0o222 or move and data.find(move.old) >= 0):
                 os.link(os.path.realpath(source), path)
                 return size
+        with suppress(OSError):
+            if os.lstat(twin).st_mode == stat.S_IFREG | mode and filecmp.cmp(source, twin, False):
+                os.link(twin, path)
+                return size
         return _write(path, mode, file, size, move)
 
 
-def _unpack(stream: BinaryIO, mirror: str, draft: str, move: _Move | None, movable: str) -> None:
+def _latest_copy(cache: str, prefix: str) -> str:
+    """The last one that was made of the sender's folder `prefix`, or ""."""
+    copies = [(0.0, "")]
+    for folder in _copies_in(cache):
+        with suppress(OSError), open(f"{folder}/{RECORD}", "rb") as record:
+            if record.read().partition(b"\n")[2] == os.fsencode(prefix):
+                copies.append((os.fstat(record.fileno()).st_mtime, folder))
+    return max(copies)[1]
+
+
+def _unpack(stream: BinaryIO, mirror: str, draft: str, move: _Move | None, movable: str,
+            earlier: str) -> None:
     """The contents are in the folder `mirror`, or else in the stream. `move` is for the paths that
-    begin with `movable`."""
+    begin with `movable`. Unchanged files are shared with the copy `earlier`, if there is one."""
     with open(f"{draft}/{FILES}", "w", encoding="ascii") as files:
         for sort, path, value in map(json.loads, stream):
             if sort == END:
@@ -385,7 +406,8 @@ def _unpack(stream: BinaryIO, mirror: str, draft: str, move: _Move | None, movab
             else:
                 target, mode = f"{draft}/{path}", 0o700 if sort == PROGRAM else 0o600
                 its_move = move if path.startswith(movable) else None
-                size = (_take(target, mode, f"{mirror}/{name_in_mirror(path)}", value, its_move)
+                size = (_take(target, mode, f"{mirror}/{name_in_mirror(path)}", value, its_move,
+                              earlier and f"{earlier}/{path}")
                         if mirror and value else _write(target, mode, stream, value, its_move))
                 print(json.dumps([path, size]), file=files)
         print(json.dumps(["", 0]), file=files)
@@ -474,7 +496,8 @@ class Wanted:
         try:
             _write_text(f"{draft}/{USED}", "")  # first, since it marks the folder as PVM's
             move = _Move(self._prefix, self.folder) if self._prefix else None
-            _unpack(stream, mirror, draft, move, "bin/" if self._venv else "")
+            _unpack(stream, mirror, draft, move, "bin/" if self._venv else "",
+                    _latest_copy(os.path.dirname(self.folder), self._prefix))
             _write_text(f"{draft}/{RECORD}", f"{self._size}\n{self._prefix}")
             _write_text(f"{draft}/{DIGEST}", self._digest)
             for folder in glob.glob(glob.escape(draft) + "/lib/python*/site-packages"):

@@ -106,7 +106,7 @@ class Loop(ABC):
             self._thread = None
 
     def warn(self, text: str) -> None:
-        log.warning("%s", text)
+        _logs.warn(text)
 
     def warn_once(self, topic: object, text: str) -> None:
         if topic not in self._told:
@@ -231,6 +231,8 @@ class Loop(ABC):
         while True:
             while self._posted:
                 self._posted.popleft()()
+            if self.installer.environment:
+                self.installer.environment.watch()
             sleep_s = min(self.advance(), _process.SLEEP_S)
             for wait in self._waits and [wait for wait in self._waits if wait[0]()]:
                 self._waits.remove(wait)
