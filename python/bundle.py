@@ -24,6 +24,7 @@ FILES = {"pvmd": "bin/pvmd", "pvm": "bin/pvm", "pvm-run": "bin/pvm-run",
          "libpvm3": "lib/libpvm3" + SHARED, "libgpvm3": "lib/libgpvm3" + SHARED,
          "libpvm3seal": "lib/pvm3/libpvm3seal.so", "libpvmjobs.a": "lib/libpvmjobs.a"}
 WEB = {"pvmweb": "bin/pvmweb"}  # only with libmicrohttpd
+MPI = "lib/pvm3/mpi"  # only on 64-bit Linux
 AGENTS = "lib/pvm3/agent"
 INSTALLED_BY = "Python wheel; update it with pip"  # for `pvm version`
 COMMON_LICENCES = Path("/usr/share/common-licenses")
@@ -42,19 +43,23 @@ def copy_source(source: Path) -> None:
             shutil.copy(source / name, target / name)
 
 
-def files_of(build: Path) -> dict[str, str]:
+def targets_of(build: Path) -> set[str]:
     targets = json.loads((build / "meson-info/intro-targets.json").read_text())
-    return FILES | WEB if any(target["name"] in WEB for target in targets) else FILES
+    return {target["name"] for target in targets}
+
+
+def files_of(build: Path) -> dict[str, str]:
+    return FILES | WEB if targets_of(build) & set(WEB) else FILES
 
 
 def compile_pvm(source: Path, build: Path) -> None:
-    options = ("-Ddebug=false", "-Dtests=false", "-Ddaemon=enabled", "-Dfabric=disabled",
-               "-Dfortran=disabled")
+    options = ("-Ddebug=false", "-Dtests=false", "-Ddaemon=enabled", "-Dfabric=disabled")
     if subprocess.call(["meson", "setup", build, source, *options]):
         sys.exit("PVM needs a C compiler, pkg-config, libuv and OpenSSL 3; on Debian and Ubuntu: "
                  "apt-get install gcc pkg-config libuv1-dev libssl-dev libedit-dev "
                  "libmicrohttpd-dev")
-    subprocess.check_call(["ninja", "-C", build, *(name + ".staged" for name in files_of(build))])
+    subprocess.check_call(["ninja", "-C", build, *(name + ".staged" for name in files_of(build)),
+                           *(targets_of(build) & {"mpi-staged"})])
 
 
 def copy_licence(library: str, folder: Path) -> None:
@@ -91,6 +96,15 @@ def make_self_contained(file: Path, target: Path) -> None:
     output_of("patchelf", "--set-rpath", "$ORIGIN/../lib", file)
 
 
+def copy_mpi(staged: Path, target: Path) -> None:
+    """A wheel has no symbolic links, so a linker script takes the place of libmpi.so."""
+    shutil.copytree(staged, target, ignore=lambda folder, names: [
+        name for name in names if Path(folder, name).is_symlink()])
+    (target / "libmpi.so").write_text("INPUT(libmpi.so.40)\n")
+    for library in set(target.rglob("lib*.so*")) - {target / "libmpi.so"}:
+        output_of("strip", "--strip-unneeded", library)
+
+
 def make_runtime(build: Path, target: Path, files: dict[str, str] = FILES) -> None:
     shutil.rmtree(target, ignore_errors=True)
     for folder in "bin", "lib/pvm3", "licenses":
@@ -104,6 +118,8 @@ def make_runtime(build: Path, target: Path, files: dict[str, str] = FILES) -> No
         output_of("strip", "--strip-unneeded", target / name)
         if not name.endswith(".a"):
             make_self_contained(target / name, target)
+    if (build / "stage" / MPI).is_dir():
+        copy_mpi(build / "stage" / MPI, target / MPI)
 
 
 def add_agents(archive: Path, target: Path) -> None:

@@ -52,7 +52,7 @@ tools/setup.sh "$build" ${MESON_OPTIONS:-} --cross-file "$dir/cross.ini" -Dstati
 echo "compiling for $processor; the linker's warnings about static programs do no harm"
 extension=python/pvm/_core.abi3.so
 tools/compile.py "$build" pvmd.staged pvm.staged pvm-run.staged libpvm3.staged libgpvm3.staged \
-    libfpvm3.staged libpvm3seal.staged $extension
+    libfpvm3.staged libpvm3seal.staged mpi-staged $extension
 rm -rf "$dir/agent"
 packaging/agent.sh $processor "$(sed -n "1s/.* version: '\([^']*\)'.*/\1/p" meson.build)" \
     "$build/stage" "$build/$extension" "$dir/agent"

@@ -190,7 +190,7 @@ cmd  mpirun.openmpi openmpi-bin         ci? bench?  | the test and the benchmark
 cmd  mpirun.mpich   mpich               ci? bench?
 cmd  NPopenmpi      netpipe-openmpi     all? bench? | the columns of other systems in the benchmark
 cmd  NPmpich2       netpipe-mpich2      bench?
-lib  ompi           libopenmpi-dev      all? bench?
+lib  ompi           libopenmpi-dev      ci? bench?
 lib  mpich          libmpich-dev        all? bench?
 cmd  ucx_perftest   ucx-utils           bench?
 cmd  fi_pingpong    libfabric-bin       bench?

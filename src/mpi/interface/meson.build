@@ -17,3 +17,9 @@ if fortran.found()
                           install: true, install_dir: mpi_dir / 'include')
   mpi_staged += {'mpi.mod': [mpi_mod, 'include']}
 endif
+
+foreach name : ['mpicc', 'mpicxx', 'mpic++', 'mpifort', 'mpif77', 'mpif90', 'mpiexec', 'mpirun']
+  wrapper = custom_target(input: 'wrapper.sh', output: name, command: ['cp', '@INPUT@', '@OUTPUT@'],
+                          install: true, install_dir: mpi_dir / 'bin')
+  mpi_staged += {name: [wrapper, 'bin']}
+endforeach

@@ -1,0 +1,111 @@
+#!/bin/sh
+# SPDX-License-Identifier: BSD-3-Clause
+# Is installed as mpicc, mpicxx, mpifort and mpiexec, and under their other usual names, in a
+# directory that is in nobody's PATH by default. See pvm-mpicc(1).
+set -euf
+name=${0##*/}
+bindir=$(dirname "$(readlink -f "$0")")
+libdir=${bindir%/*}
+
+start_ranks() {
+    for pvm in "$libdir/../../../bin/pvm" "$libdir/../../../../bin/pvm"; do
+        [ ! -x "$pvm" ] || exec "$pvm" mpirun "$@"
+    done
+    exec pvm mpirun "$@"
+}
+
+print_usage() {
+    cat <<END
+usage: pvm $name [ compiler options ] file ...
+Compiles and links an MPI program with $compiler; set $variable to use another compiler.
+
+  --showme           print the compiler's command line instead of running it
+  --showme:compile   print the options for compiling
+  --showme:link      print the options for linking
+  --showme:bindir    print the directory to put first in PATH for CMake or ./configure
+
+See pvm-mpicc(1).
+Example:  pvm $name -O2 -o ring ring.$extension
+END
+}
+
+# Prints the arguments on one line, quoted for the shell and for CMake.
+show() {
+    line=
+    for word; do
+        case $word in
+        *[!-[:alnum:]_+=/.,:@%]* | '') word=\"$(printf '%s' "$word" | sed 's/["$`\\]/\\&/g')\" ;;
+        esac
+        line="$line${line:+ }$word"
+    done
+    printf '%s\n' "$line"
+}
+
+# Answers a question of a build system.
+answer() {
+    case $1 in
+    compile) show "-I$libdir/include" ;;
+    link) show "-L$libdir" "-Wl,-rpath,$libdir" -lmpi ;;
+    incdirs) show "$libdir/include" ;;
+    libdirs) show "$libdir" ;;
+    libs) echo mpi ;;
+    command) printf '%s\n' "$compiler" ;;
+    bindir) printf '%s\n' "$bindir" ;;
+    version) echo "$name: MPI 3.1.0 of PVM" ;;
+    *)
+        echo "$name: --showme:$1 is unknown. Use compile, link, incdirs, libdirs, libs," \
+            "command, bindir or version." >&2
+        return 1
+        ;;
+    esac
+}
+
+# An installation that was built without gfortran has only the source of the module.
+compile_module() {
+    if [ ! -e "$libdir/include/mpi.mod" ] && [ -w "$libdir/include" ]; then
+        # shellcheck disable=SC2086 # as below
+        (cd "$libdir/include" && $compiler -fsyntax-only mpi.f90) >/dev/null 2>&1 || true
+    fi
+}
+
+case $name in
+mpiexec | mpirun) start_ranks "$@" ;;
+mpicxx | mpic++) variable=OMPI_CXX compiler=${OMPI_CXX:-c++} extension=cpp ;;
+mpifort | mpif77 | mpif90) variable=OMPI_FC compiler=${OMPI_FC:-gfortran} extension=f90 ;;
+*) variable=OMPI_CC compiler=${OMPI_CC:-cc} extension=c ;;
+esac
+if [ "$*" = --help ]; then
+    print_usage
+    exit
+fi
+[ "$variable" != OMPI_FC ] || compile_module
+
+action=exec links=true has_input=false
+for word; do
+    shift
+    case $word in
+    --showme:* | -showme:*)
+        answer "${word#*:}"
+        exit
+        ;;
+    --showme | -showme | -show)
+        action=show has_input=true
+        continue
+        ;;
+    -c | -E | -M | -MM | -S | -fsyntax-only) links=false ;;
+    - | [!-]*) has_input=true ;;
+    esac
+    set -- "$@" "$word"
+done
+
+# A library would turn a question such as -v into an attempt to link.
+if $has_input && $links; then
+    set -- "$@" "-L$libdir" "-Wl,-rpath,$libdir" -lmpi
+fi
+if [ $action = exec ] && ! command -v "${compiler%% *}" >/dev/null; then
+    echo "$name: the compiler ${compiler%% *} is missing. Install it, or set $variable to" \
+        "another one." >&2
+    exit 127
+fi
+# shellcheck disable=SC2086 # the compiler may have several words, as in "ccache gcc"
+$action $compiler "-I$libdir/include" "$@"
