@@ -183,9 +183,3 @@ static void dup_address(MPI_Fint *owner, MPI_Fint *keyval, void *state, void *in
 FORTRAN_SPELLINGS(dup_address, "mpi_comm_dup_fn", "MPI_COMM_DUP_FN");
 FORTRAN_SPELLINGS(dup_address, "mpi_type_dup_fn", "MPI_TYPE_DUP_FN");
 FORTRAN_SPELLINGS(dup_address, "mpi_win_dup_fn", "MPI_WIN_DUP_FN");
-
-/* Programs only pass its address, to a call that is refused. */
-static void null_conversion(void)
-{
-}
-FORTRAN_SPELLINGS(null_conversion, "mpi_conversion_fn_null", "MPI_CONVERSION_FN_NULL");

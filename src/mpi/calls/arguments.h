@@ -5,17 +5,9 @@
 
 #include "base/check.h"
 #include "base/hints.h"
-#include "datatype/datatype.h"
+#include "datatype/op.h"
 #include "runtime/comm.h"
 #include "runtime/error.h"
-
-/* Returns from the calling function if |call| fails. */
-#define TRY(call)                                                                                  \
-    do {                                                                                           \
-        const int try_status = (call);                                                             \
-        if (UNLIKELY(try_status != MPI_SUCCESS))                                                   \
-            return try_status;                                                                     \
-    } while (0)
 
 static inline int check_items(const void *items, int count, const struct datatype *type)
 {
@@ -29,6 +21,17 @@ static inline int check_items(const void *items, int count, const struct datatyp
         return FAIL(MPI_ERR_BUFFER, "MPI_IN_PLACE is not allowed for this buffer");
     if (!items && count > 0 && type->size > 0 && type->true_lb == 0)
         return FAIL(MPI_ERR_BUFFER, "the buffer is NULL");
+    return MPI_SUCCESS;
+}
+
+static inline int check_operand(const void *items, int count, const struct datatype *type,
+                                const struct op *op)
+{
+    TRY(check_items(items, count, type));
+    if (!op)
+        return FAIL(MPI_ERR_OP, "the operation is null");
+    if (!op_accepts(op, type))
+        return FAIL(MPI_ERR_OP, "the operation is not defined for this datatype");
     return MPI_SUCCESS;
 }
 

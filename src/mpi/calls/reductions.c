@@ -7,17 +7,6 @@
 #include "runtime/collective.h"
 #include "schedule/reduction.h"
 
-static int check_operand(const void *items, int count, const struct datatype *type,
-                         const struct op *op)
-{
-    TRY(check_items(items, count, type));
-    if (!op)
-        return FAIL(MPI_ERR_OP, "the operation is null");
-    if (!op_accepts(op, type))
-        return FAIL(MPI_ERR_OP, "the operation is not defined for this datatype");
-    return MPI_SUCCESS;
-}
-
 /* The buffer that has this rank's items. */
 static const void *source_of(const void *from, const void *to, const struct comm *comm)
 {

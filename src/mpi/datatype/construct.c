@@ -245,20 +245,21 @@ enum derive_result construct_twins(struct datatype *const types[], int count,
     return DERIVE_DONE;
 }
 
-enum derive_result construct_scaled(struct datatype *type, size_of_f size_of,
+enum derive_result construct_scaled(struct datatype *type, size_of_f size_of, void *context,
                                     struct datatype **made)
 {
     if (!type->contents && type->size == 0)
         return make_same(type, made);
     if (!type->contents)
-        return make_vector(datatype_byte(), 0, 1, size_of(type), 0, made);
+        return make_vector(datatype_byte(), 0, 1, size_of(context, type), 0, made);
     struct contents *scaled = copy_contents(type->contents);
     if (!scaled)
         return DERIVE_NO_MEMORY;
     enum derive_result result = DERIVE_DONE;
     int count = 0;
     for (; count < scaled->type_count; count++) {
-        result = construct_scaled(type->contents->types[count], size_of, &scaled->types[count]);
+        result = construct_scaled(type->contents->types[count], size_of, context,
+                                  &scaled->types[count]);
         if (result != DERIVE_DONE)
             break;
     }

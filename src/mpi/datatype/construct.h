@@ -18,8 +18,8 @@ enum derive_result construct_twins(struct datatype *const types[], int count,
                                    struct datatype *twins[]);
 
 /* Makes the datatype that |type| would be if each predefined one were size_of() plain bytes. */
-typedef size_t (*size_of_f)(struct datatype *predefined);
-enum derive_result construct_scaled(struct datatype *type, size_of_f size_of,
+typedef size_t (*size_of_f)(void *context, struct datatype *predefined);
+enum derive_result construct_scaled(struct datatype *type, size_of_f size_of, void *context,
                                     struct datatype **made);
 
 #endif

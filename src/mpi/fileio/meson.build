@@ -1,1 +1,1 @@
-mpi_fileio_sources = files()
+mpi_fileio_sources = files('datarep.c', 'file.c', 'server.c', 'store.c', 'transfer.c', 'view.c')

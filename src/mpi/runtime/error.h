@@ -21,6 +21,14 @@ __attribute__((format(printf, 1, 2))) void error_describe(const char *format, ..
 #define FAIL(class, ...) (error_describe(__VA_ARGS__), (class))
 #define FAIL_NO_MEMORY() FAIL(MPI_ERR_NO_MEM, "there is not enough memory")
 
+/* Returns from the calling function if |call| fails. */
+#define TRY(call)                                                                                  \
+    do {                                                                                           \
+        const int try_status = (call);                                                             \
+        if (try_status != MPI_SUCCESS)                                                             \
+            return try_status;                                                                     \
+    } while (0)
+
 /* Directs the error to the handler of this communicator or file, for a call that has neither among
  * its arguments. The call must then fail; the object is held until it ends. */
 void error_blame(struct object *object);

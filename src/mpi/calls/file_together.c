@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "calls/file_together.h"
+
+#include "calls/api.h"
+#include "datatype/op.h"
+#include "fileio/server.h"
+#include "runtime/comm.h"
+#include "runtime/error.h"
+
+int together_agree(struct comm *comm, int error, int64_t value, const char *what)
+{
+    /* The largest complement is that of the smallest value. */
+    const int64_t own[] = {error, error ? comm->group->rank : 0, value, ~value};
+    int64_t largest[4];
+    const int failure = api_allreduce(own, largest, 4, &datatype_predefined[DATATYPE_INT64_T],
+                                      op_max(), comm);
+    if (error || failure)
+        return error ? error : failure;
+    if (largest[0])
+        return FAIL((int)largest[0], "the call has failed in rank %d", (int)largest[1]);
+    if (largest[2] != ~largest[3])
+        return FAIL(MPI_ERR_NOT_SAME, "%s is not the same in all ranks", what);
+    return MPI_SUCCESS;
+}
+
+int together_check(struct comm *comm, int error)
+{
+    return together_agree(comm, error, 0, "");
+}
+
+int together_reply(struct file *file, struct store_reply *reply)
+{
+    TRY(api_bcast(reply, sizeof(*reply), datatype_byte(), 0, file->comm));
+    return file_error(file->name, reply->error);
+}
+
+int together_ask(struct file *file, enum store_verb verb, int64_t number, int64_t *result)
+{
+    const struct store_request request = {.verb = verb, .fd = file->fd, .number = number};
+    struct store_reply reply = {0};
+    if (file->comm->group->rank == 0)
+        reply = server_call(file->server, &request, NULL, NULL);
+    const int error = together_reply(file, &reply);
+    if (result)
+        *result = reply.number;
+    return error;
+}

@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Cuts an access into requests. Each has the strips of its part of the view, so a regular access
+ * takes a few bytes to describe however many runs it has. */
+#include "fileio/transfer.h"
+
+#include "datatype/strips.h"
+#include "fileio/server.h"
+#include "runtime/error.h"
+
+#include <stdlib.h>
+
+struct batch {
+    struct file *file;
+    const struct datatype *type;
+    const void *items;
+    size_t total, done; /* bytes of the whole access */
+    struct store_request request;
+    struct strip *strips;
+    char *packed; /* NULL if the items are dense */
+    bool has_ended;
+    int64_t error;
+};
+
+static void flush(struct batch *batch)
+{
+    struct store_request *request = &batch->request;
+    const size_t bytes = (size_t)request->number;
+    char *data = batch->packed;
+    if (!data)
+        data = address_at(batch->items, batch->type->true_lb + (ptrdiff_t)batch->done);
+    else if (request->verb == STORE_WRITE)
+        datatype_pack(batch->type, batch->items, batch->done, data, bytes);
+    request->continues = batch->file->is_atomic && batch->done + bytes < batch->total;
+    const struct store_reply reply = server_call(batch->file->server, request, batch->strips, data);
+    if (batch->packed && request->verb == STORE_READ)
+        datatype_unpack(batch->type, (void *)batch->items, batch->done, data, (size_t)reply.number);
+    batch->done += (size_t)reply.number;
+    batch->error = reply.error;
+    batch->has_ended = reply.error || reply.number < request->number;
+    request->number = 0;
+    request->strip_count = 0;
+}
+
+static void add_strip(struct batch *batch, struct strip strip, ptrdiff_t base)
+{
+    struct store_request *request = &batch->request;
+    strip.at += base + batch->file->view.displacement;
+    if (request->strip_count == 0 ||
+        !strip_extend(&batch->strips[request->strip_count - 1], &strip))
+        batch->strips[request->strip_count++] = strip;
+    request->number += (int64_t)(strip.bytes * strip.count);
+    if (request->strip_count == STORE_STRIPS_MAX)
+        flush(batch);
+}
+
+static void add_pattern(void *context, const struct pattern *pattern)
+{
+    struct batch *batch = context;
+    for (size_t repeat = 0; repeat < pattern->repeats; repeat++)
+        for (size_t i = 0; i < pattern->count && !batch->has_ended; i++)
+            add_strip(batch, pattern->strips[i], pattern->base + (ptrdiff_t)repeat * pattern->step);
+}
+
+static size_t at_most(size_t number, size_t limit)
+{
+    return number < limit ? number : limit;
+}
+
+static int run_native(struct file *file, int64_t position, const struct file_io *io, size_t *moved)
+{
+    const size_t total = io->count * io->type->size;
+    const size_t strip_bytes = at_most(total, STORE_STRIPS_MAX) * sizeof(struct strip);
+    const size_t packed_bytes = io->type->is_dense ? 0 : at_most(total, STORE_BYTES_MAX);
+    char *memory = malloc(strip_bytes + packed_bytes);
+    if (!memory)
+        return FAIL_NO_MEMORY();
+    struct batch batch = {
+        .file = file,
+        .type = io->type,
+        .items = io->items,
+        .total = total,
+        .request = {.verb = io->writes ? STORE_WRITE : STORE_READ, .fd = file->fd},
+        .strips = (struct strip *)memory,
+        .packed = packed_bytes > 0 ? memory + strip_bytes : NULL};
+    while (batch.done < total && !batch.has_ended) {
+        strips_walk(file->view.layout, (size_t)position + batch.done,
+                    at_most(total - batch.done, STORE_BYTES_MAX), add_pattern, &batch);
+        if (batch.request.number > 0)
+            flush(&batch);
+    }
+    free(memory);
+    *moved = batch.done;
+    return file_error(file->name, batch.error);
+}
+
+/* Converts all items at once, so that a write that cannot be converted leaves the file alone. */
+static int run_converted(struct file *file, int64_t position, const struct file_io *io,
+                         const struct file_io *stored, size_t *moved)
+{
+    const struct datarep *datarep = file->view.datarep;
+    size_t bytes = stored->count, converted = 0;
+    if (io->writes)
+        TRY(datarep_convert(datarep, io, (void *)stored->items, bytes, &converted));
+    TRY(run_native(file, position, stored, &bytes));
+    if (!io->writes)
+        TRY(datarep_convert(datarep, io, (void *)stored->items, bytes, &converted));
+    *moved = converted;
+    return MPI_SUCCESS;
+}
+
+int transfer_run(struct file *file, int64_t position, size_t bytes, const struct file_io *io,
+                 size_t *moved)
+{
+    *moved = 0;
+    TRY(view_check(&file->view, position, (int64_t)bytes));
+    if (bytes == 0)
+        return MPI_SUCCESS;
+    if (!datarep_converts(file->view.datarep, io)) {
+        if (bytes != io->count * io->type->size)
+            return FAIL(MPI_ERR_CONVERSION,
+                        "the representation \"%s\" changes sizes, but has no conversion function",
+                        file->view.datarep->name);
+        return run_native(file, position, io, moved);
+    }
+    char *memory = malloc(bytes);
+    if (!memory)
+        return FAIL_NO_MEMORY();
+    const struct file_io stored = {io->writes, memory, bytes, datatype_byte()};
+    const int error = run_converted(file, position, io, &stored, moved);
+    free(memory);
+    return error;
+}

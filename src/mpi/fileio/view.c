@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "fileio/view.h"
+
+#include "datatype/strips.h"
+#include "runtime/error.h"
+
+static int check_types(int64_t displacement, const struct datatype *etype,
+                       const struct datatype *filetype)
+{
+    if (displacement < 0)
+        return FAIL(MPI_ERR_ARG, "the displacement is %lld, and must not be negative",
+                    (long long)displacement);
+    if (!etype->is_committed || !filetype->is_committed)
+        return FAIL(MPI_ERR_TYPE, "the etype or the filetype has not been committed");
+    if (filetype->size == 0)
+        return MPI_SUCCESS;
+    if (etype->size == 0 || filetype->size % etype->size != 0)
+        return FAIL(MPI_ERR_ARG, "the filetype has %zu bytes, which are not whole etypes of %zu",
+                    filetype->size, etype->size);
+    if (filetype->true_lb < -displacement)
+        return FAIL(MPI_ERR_TYPE, "the filetype begins before the start of the file");
+    return MPI_SUCCESS;
+}
+
+int view_init(struct view *view, int64_t displacement, struct datatype *etype,
+              struct datatype *filetype, const char *datarep)
+{
+    *view = (struct view){.displacement = displacement};
+    size_t etype_bytes;
+    TRY(check_types(displacement, etype, filetype));
+    TRY(datarep_find(datarep, &view->datarep));
+    TRY(datarep_measure(view->datarep, etype, &etype_bytes));
+    TRY(datarep_scale(view->datarep, filetype, &view->layout));
+    view->etype_bytes = etype_bytes > 0 ? (int64_t)etype_bytes : 1;
+    view->etype = etype;
+    view->filetype = filetype;
+    object_hold(&etype->object);
+    object_hold(&filetype->object);
+    return MPI_SUCCESS;
+}
+
+void view_fini(struct view *view)
+{
+    datatype_release(view->etype);
+    datatype_release(view->filetype);
+    datatype_release(view->layout);
+    *view = (struct view){0};
+}
+
+/* True if the filetype that holds |position| ends at a place that a file can have. */
+static bool is_in_range(const struct view *view, int64_t position)
+{
+    const struct datatype *layout = view->layout;
+    int64_t end;
+    return !__builtin_mul_overflow(position / (int64_t)layout->size, layout->extent, &end) &&
+           !__builtin_add_overflow(end, layout->true_lb + layout->true_extent, &end) &&
+           !__builtin_add_overflow(end, view->displacement, &end);
+}
+
+int view_check(const struct view *view, int64_t position, int64_t bytes)
+{
+    if (bytes == 0)
+        return MPI_SUCCESS;
+    if (view->layout->size == 0)
+        return FAIL(MPI_ERR_IO, "the filetype of the view is empty");
+    if (position > INT64_MAX - bytes || !is_in_range(view, position + bytes - 1))
+        return FAIL(MPI_ERR_ARG, "the access ends beyond the largest MPI_Offset");
+    return MPI_SUCCESS;
+}
+
+int view_position(const struct view *view, int64_t base, int64_t offset, int64_t *position)
+{
+    int64_t sum;
+    if (__builtin_mul_overflow(offset, view->etype_bytes, &sum) ||
+        __builtin_add_overflow(sum, base, &sum) || sum < 0)
+        return FAIL(MPI_ERR_ARG, "the offset %lld is outside the view", (long long)offset);
+    *position = sum;
+    return MPI_SUCCESS;
+}
+
+static void note_place(void *place, const struct pattern *pattern)
+{
+    *(int64_t *)place = pattern->base + pattern->strips->at;
+}
+
+int64_t view_place(const struct view *view, int64_t position)
+{
+    int64_t place = 0;
+    if (view->layout->size > 0)
+        strips_walk(view->layout, (size_t)position, 1, note_place, &place);
+    return view->displacement + place;
+}
+
+/* The places of a view never decrease, so bisection finds the end. */
+int64_t view_end(const struct view *view, int64_t size)
+{
+    int64_t low = 0, high = view->layout->size > 0 ? INT64_MAX / view->etype_bytes : 0;
+    while (low < high) {
+        const int64_t middle = low + (high - low) / 2, position = middle * view->etype_bytes;
+        if (is_in_range(view, position) && view_place(view, position) < size)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low * view->etype_bytes;
+}
