@@ -2,13 +2,13 @@
 /* The layout of a bundle and the rules of its cache. */
 #include "deploy/bundle.h"
 
+#include "base/ranks.h"
 #include "base/str.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define MAGIC "pvm-bundle-1 "
-#define MAGIC_WITH_CONSOLE "pvm-bundle-2 "
+#define MAGIC "pvm-bundle-"
 #define DIGITS "0123456789"
 #define PROCESSOR_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_-" DIGITS
 #define NAME_CHARACTERS PROCESSOR_CHARACTERS ".+"
@@ -16,6 +16,11 @@
 #define NONE "none "
 #define LIBC "libc "
 #define AGENTS "agents "
+
+#define FOR_RANKS(name)                                                                            \
+    {                                                                                              \
+        "lib-", "/" RANKS_LIBRARIES "/" name, "lib/" RANKS_LIBRARIES "/" name                      \
+    }
 
 const struct bundle_member bundle_members[BUNDLE_MEMBERS] = {
     {"pvmd-", "", "pvmd"},
@@ -25,7 +30,33 @@ const struct bundle_member bundle_members[BUNDLE_MEMBERS] = {
     {"lib-", "/libfpvm3.so.3", "lib/libfpvm3.so.3"},
     {"lib-", "/pvm3/libpvm3seal.so", "lib/pvm3/libpvm3seal.so"},
     {"pvm-", "", "pvm"},
+    FOR_RANKS("libmpi.so.40"),
+    FOR_RANKS("libmpi_cxx.so.40"),
+    FOR_RANKS("libmpi_mpifh.so.40"),
+    FOR_RANKS("libmpi_mpifh-gfortran.so.40"),
+    FOR_RANKS("libmpi_usempi_ignore_tkr.so.40"),
+    FOR_RANKS("libmpi_usempi_ignore_tkr-gfortran.so.40"),
+    FOR_RANKS("libmpi_usempif08.so.40"),
+    FOR_RANKS("libmpi_usempif08-gfortran.so.40"),
+    FOR_RANKS("libpvm-rank.so"),
+    FOR_RANKS(RANKS_STUBS "/libopen-pal.so.40"),
+    FOR_RANKS(RANKS_STUBS "/libopen-rte.so.40"),
 };
+
+/* By the version of an index, the number of its members. */
+static const size_t member_counts[] = {0, BUNDLE_CONSOLE, BUNDLE_FIRST_MPI, BUNDLE_MEMBERS};
+
+/* The static daemon of an earlier release comes without the later members, and reads only its own
+ * version. So a bundle has the first version that can list it. */
+static size_t version_of(const struct bundle *bundle)
+{
+    size_t version = 1;
+    for (size_t i = 0; i < BUNDLE_MEMBERS; i++) {
+        while (bundle->member_bytes[i] > 0 && i >= member_counts[version])
+            version++;
+    }
+    return version;
+}
 
 bool bundle_name_processor(char name[BUNDLE_PROCESSOR_BYTES], const char *system,
                            const char *machine)
@@ -71,7 +102,9 @@ bool bundle_next_part(const struct bundle *bundle, struct bundle_part *part)
         bundle_make_private(part->path + strlen("lib/"));
     }
     const char *slash = strchr(part->path, '/');
-    if (!slash)
+    if (i >= BUNDLE_FIRST_MPI && i < BUNDLE_MEMBERS)
+        part->run_path = "$ORIGIN:$ORIGIN/../..";
+    else if (!slash)
         part->run_path = "$ORIGIN/lib";
     else
         part->run_path = strchr(slash + 1, '/') ? "$ORIGIN/.." : "$ORIGIN";
@@ -80,7 +113,8 @@ bool bundle_next_part(const struct bundle *bundle, struct bundle_part *part)
 
 static size_t index_bytes(const struct bundle *bundle)
 {
-    return bundle->need_count ? BUNDLE_INDEX_BYTES_MAX : BUNDLE_INDEX_BYTES;
+    const bool is_long = bundle->need_count || member_counts[version_of(bundle)] > BUNDLE_FIRST_MPI;
+    return is_long ? BUNDLE_INDEX_BYTES_MAX : BUNDLE_INDEX_BYTES;
 }
 
 size_t bundle_bytes(const struct bundle *bundle)
@@ -104,11 +138,9 @@ size_t bundle_index_write(const struct bundle *bundle, char index[BUNDLE_INDEX_B
 {
     const size_t size = index_bytes(bundle);
     memset(index, 0, size);
-    /* The static daemon of an earlier release comes without a console, and reads only version 1. */
-    const bool has_console = bundle->member_bytes[BUNDLE_CONSOLE] > 0;
-    size_t at = str_format(index, size, "%s%s", has_console ? MAGIC_WITH_CONSOLE : MAGIC,
-                           bundle->processor);
-    for (size_t i = 0; i < (has_console ? BUNDLE_MEMBERS : BUNDLE_CONSOLE); i++)
+    const size_t version = version_of(bundle);
+    size_t at = str_format(index, size, MAGIC "%zu %s", version, bundle->processor);
+    for (size_t i = 0; i < member_counts[version]; i++)
         at += str_format(index + at, size - at, " %zu", bundle->member_bytes[i]);
     for (const struct bundle_need *need = bundle->needs; need < bundle->needs + bundle->need_count;
          need++)
@@ -130,16 +162,19 @@ static const char *parse_size(const struct bundle *bundle, const char *text, siz
 static int parse_index(struct bundle *bundle, const char *text)
 {
     *bundle = (struct bundle){0};
-    const bool has_console = str_has_prefix(text, MAGIC_WITH_CONSOLE);
-    if (!has_console && !str_has_prefix(text, MAGIC))
+    if (!str_has_prefix(text, MAGIC))
         return -1;
     text += strlen(MAGIC);
+    const size_t version = (size_t)(*text - '0');
+    if (version == 0 || version >= ARRAY_LEN(member_counts) || text[1] != ' ')
+        return -1;
+    text += 2;
     size_t length = strspn(text, PROCESSOR_CHARACTERS);
     if (length == 0 || length >= sizeof(bundle->processor))
         return -1;
     memcpy(bundle->processor, text, length);
     text += length;
-    for (size_t i = 0; text && i < (has_console ? BUNDLE_MEMBERS : BUNDLE_CONSOLE); i++)
+    for (size_t i = 0; text && i < member_counts[version]; i++)
         text = parse_size(bundle, text, &bundle->member_bytes[i]);
     while (text && *text == ' ') {
         length = strcspn(++text, " ");

@@ -15,13 +15,14 @@
 #include <stddef.h>
 
 enum {
-    BUNDLE_MEMBERS = 7,
-    BUNDLE_CONSOLE = 6, /* the last member; an index of version 1 lacks it */
+    BUNDLE_MEMBERS = 18,
+    BUNDLE_CONSOLE = 6,   /* an index of version 1 ends before this member, */
+    BUNDLE_FIRST_MPI = 7, /* and one of version 2 before the libraries for ranks (base/ranks.h) */
     BUNDLE_BYTES_MAX = 1 << 30,
     BUNDLE_NEEDS_MAX = 24,
     BUNDLE_NAME_BYTES = 48,
     BUNDLE_BLOCK_BYTES = 4096,
-    BUNDLE_INDEX_BYTES = 128, /* without needs */
+    BUNDLE_INDEX_BYTES = 128, /* without needs and libraries for ranks */
     BUNDLE_INDEX_BYTES_MAX = 2048,
     BUNDLE_HASH_DIGITS = 16,
     BUNDLE_PROCESSOR_BYTES = 32,

@@ -82,12 +82,14 @@ static bool find_own(const struct making *making, size_t member, char path[PATH_
     /* Where an installation or a wheel has the members, from the folder of this program. */
     static const char *const folders[] = {"", PVM_LIBDIR_FROM_BIN "/pvm3/", PVM_LIBDIR_FROM_BIN "/",
                                           "../lib/"};
-    const char *unpacked = bundle_members[member].unpacked;
+    const struct bundle_member *wanted = &bundle_members[member];
+    const char *file = member >= BUNDLE_FIRST_MPI ? wanted->suffix + 1
+                                                  : program_last_name(wanted->unpacked);
     char name[PATH_MAX];
     if (member == 0)
         return str_copy(path, PATH_MAX, making->own_path) == 0;
     for (size_t i = 0; i < ARRAY_LEN(folders); i++) {
-        str_format(name, sizeof(name), "%s%s", folders[i], program_last_name(unpacked));
+        str_format(name, sizeof(name), "%s%s", folders[i], file);
         if (access(bundle_beside(making->own_path, name, path), F_OK) == 0)
             return true;
     }
@@ -135,9 +137,11 @@ static bool add_console(struct making *making)
 static bool add_needs(struct making *making)
 {
     struct bundle *bundle = &making->bundle;
-    const size_t console_bytes = bundle->member_bytes[BUNDLE_CONSOLE];
+    size_t console_offset = 0;
+    for (size_t i = 0; i < BUNDLE_CONSOLE; i++)
+        console_offset += bundle->member_bytes[i];
     if (!note_needs(making, 0, bundle->member_bytes[0]) ||
-        !note_needs(making, making->content->length - console_bytes, console_bytes))
+        !note_needs(making, console_offset, bundle->member_bytes[BUNDLE_CONSOLE]))
         return false;
     for (struct bundle_need *need = bundle->needs; need < bundle->needs + bundle->need_count;
          need++) {
@@ -165,18 +169,26 @@ static bool rewrite_parts(struct making *making)
     return true;
 }
 
+static bool add_members(struct making *making, size_t first, size_t end)
+{
+    char path[PATH_MAX];
+    for (size_t i = first; i < end; i++)
+        if (find_own(making, i, path) && !add_blocks(making, path, &making->bundle.member_bytes[i]))
+            return false;
+    return true;
+}
+
 static bool add_own(struct making *making)
 {
     struct elf elf;
-    char path[PATH_MAX];
-    for (size_t i = 0; i < BUNDLE_CONSOLE; i++)
-        if (find_own(making, i, path) && !add_blocks(making, path, &making->bundle.member_bytes[i]))
-            return false;
+    if (!add_members(making, 0, BUNDLE_CONSOLE))
+        return false;
     if (!elf_open(&elf, making->content->text, making->bundle.member_bytes[0])) {
         strbuf_addf(making->problem, "the daemon of this system cannot take its libraries along");
         return false;
     }
-    return add_console(making) && add_needs(making) && rewrite_parts(making);
+    return add_console(making) && add_members(making, BUNDLE_FIRST_MPI, BUNDLE_MEMBERS) &&
+           add_needs(making) && rewrite_parts(making);
 }
 
 /* ---- entry points ---- */
