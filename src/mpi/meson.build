@@ -64,6 +64,12 @@ foreach name : ['open-rte', 'open-pal']
                         install_dir: mpi_dir / 'stubs')
   mpi_staged += {'lib' + name: [stub, 'stubs']}
 endforeach
+# The library of system/rank_hook.h.
+if platform == 'linux'
+  rank_hook = shared_module('pvm-rank', '../common/system/linux/rank_hook.c', '../common/base/elf.c',
+    gnu_symbol_visibility: 'hidden', install: true, install_dir: mpi_dir, kwargs: hook_options)
+  mpi_staged += {'libpvm-rank': [rank_hook, '.']}
+endif
 
 mpi_stamps = []
 foreach name, file : mpi_staged

@@ -122,14 +122,21 @@ static bool is_named_by(const char *folders, const char *path)
     return false;
 }
 
+static bool is_library_at(const char *path, const char *wanted)
+{
+    if (*wanted == '/')
+        return str_equal(path, wanted);
+    return *path == '/' && str_equal(program_last_name(path), wanted) && access(path, F_OK) == 0;
+}
+
 /* glibc's cache has each path as a string. */
-static bool is_in_loader_cache(const char *path)
+bool program_files_loader_has(const char *name)
 {
     struct strbuf cache = {0};
     bool is_listed = false;
     file_read(LOADER_CACHE, SIZE_MAX, &cache);
     for (size_t at = 0; !is_listed && at < cache.length; at += strlen(cache.text + at) + 1)
-        is_listed = str_equal(cache.text + at, path);
+        is_listed = is_library_at(cache.text + at, name);
     strbuf_fini(&cache);
     return is_listed;
 }
@@ -137,7 +144,7 @@ static bool is_in_loader_cache(const char *path)
 bool program_files_are_of_host(const char *path)
 {
     return program_files_are_trusted(path) || is_named_by(getenv("PATH"), path) ||
-           is_named_by(getenv("LD_LIBRARY_PATH"), path) || is_in_loader_cache(path);
+           is_named_by(getenv("LD_LIBRARY_PATH"), path) || program_files_loader_has(path);
 }
 
 /* Writes and returns the path of |name| beside the folder of |path|, or "" unless that is a bin. */

@@ -48,6 +48,8 @@ bool program_files_are_trusted_with(const char *path, uid_t installer);
  * LD_LIBRARY_PATH of this process names, it belongs to the owner of such a folder, or the loader's
  * cache lists it. That account chooses the user's code here in any case. */
 bool program_files_are_of_host(const char *path);
+/* True if the loader's cache lists the library |name|, which may be an absolute path. */
+bool program_files_loader_has(const char *name);
 /* False if each host has its own of the program at the absolute |path|: it is root's, PVM's, an
  * installed interpreter, or part of a conda environment or a venv. */
 bool program_files_belong_to_user(const char *path, const char *home);

@@ -34,13 +34,13 @@ endif
 # The libraries of load_hook.h. Before glibc 2.34, dlsym() is in libdl. dlopen() needs a tail call.
 hook_libraries = []
 if platform == 'linux'
-  hook_libraries += shared_module('hook', 'linux/hook_library.c', include_directories: common_inc,
-    implicit_include_directories: false,
-    c_args: ['-D_GNU_SOURCE', '-fno-stack-protector', '-fno-sanitize=all', '-fno-builtin', '-O2',
-             '-foptimize-sibling-calls'],
-    link_args: ['-nostdlib', '-s', '-Wl,-Bsymbolic'] +
-               (glibc_minor == '' ? [] : ['-Wl,--no-as-needed', '-l:libdl.so.2']),
-    override_options: ['b_sanitize=none', 'b_coverage=false', 'b_lto=false'])
+  hook_options = {'include_directories': common_inc, 'implicit_include_directories': false,
+    'c_args': ['-D_GNU_SOURCE', '-fno-stack-protector', '-fno-sanitize=all', '-fno-builtin', '-O2',
+               '-foptimize-sibling-calls'],
+    'link_args': ['-nostdlib', '-s', '-Wl,-Bsymbolic'] +
+                 (glibc_minor == '' ? [] : ['-Wl,--no-as-needed', '-l:libdl.so.2']),
+    'override_options': ['b_sanitize=none', 'b_coverage=false', 'b_lto=false']}
+  hook_libraries += shared_module('hook', 'linux/hook_library.c', kwargs: hook_options)
   hook_libraries += shared_module('stub', 'linux/stub_library.c', c_args: '-fno-sanitize=all',
     link_args: ['-nostdlib', '-s', '-Wl,--build-id,-z,norelro'], # elf_fit() replaces the note
     override_options: ['b_sanitize=none', 'b_coverage=false', 'b_lto=false'])

@@ -1,1 +1,1 @@
-mpi_runtime_sources = files('error.c')
+mpi_runtime_sources = files('error.c', 'launcher.c')

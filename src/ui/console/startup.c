@@ -11,6 +11,7 @@
 #include "console/common/shared_hosts.h"
 #include "console/common/usage.h"
 #include "console/launch/detach.h"
+#include "console/launch/mpirun.h"
 #include "console/launch/options.h"
 #include "console/status/own_job.h"
 #include "console/tasks/record.h"
@@ -43,15 +44,15 @@ static bool is_script(const char *path)
     static const char code[] =
         "^[ \t]*[[:alnum:]_.]+(\\(|[ \t]+[^=#,;[:space:]][^=[:space:]]*([[:space:]]|$))";
     const char *ending = strrchr(path, '.');
-    const bool is_named_so =
-        ending && is_one_of(ending, NAMES(".py", ".sh", ".R", ".jl", ".pl", ".rb", ".js", ".m"));
+    const bool is_named_so = ending && is_one_of(ending, NAMES(".py", ".sh", ".R", ".jl", ".pl",
+                                                               ".rb", ".js", ".m"));
     regex_t pattern;
     struct strbuf text = {0};
     if (!(is_named_so || file_is_program(path)) ||
         regcomp(&pattern, code, REG_EXTENDED | REG_NEWLINE | REG_NOSUB) != 0)
         return false;
-    const bool has_code =
-        read_file(path, &text) == 0 && regexec(&pattern, strbuf_text(&text), 0, NULL, 0) == 0;
+    const bool has_code = read_file(path, &text) == 0 &&
+                          regexec(&pattern, strbuf_text(&text), 0, NULL, 0) == 0;
     regfree(&pattern);
     strbuf_fini(&text);
     return has_code;
@@ -140,7 +141,8 @@ static bool ends_with_hostfile(const char *hostfile, char **words)
             continue;
         if (command_find(*words))
             out_explain("a command cannot follow the hostfile; write `pvm %s </dev/null` first, "
-                        "and then `pvm %s`", hostfile, *words);
+                        "and then `pvm %s`",
+                        hostfile, *words);
         else
             out_explain("\"%s\" is a word too many; pvm takes only one hostfile, which is %s",
                         *words, hostfile);
@@ -158,6 +160,14 @@ static bool reads_inputs(const struct command *command, char **words)
     return command_is_helper(command) || command->function == command_complete;
 }
 
+/* Returns false if nothing is to be started. */
+static bool read_mpirun(struct startup *startup, char **words)
+{
+    const enum mpirun_outcome outcome = mpirun_read(&startup->launch, words);
+    startup->is_answered = outcome == MPIRUN_ANSWERED;
+    return outcome == MPIRUN_READ && launch_prepare(&startup->launch);
+}
+
 /* Prints an error and returns false if the arguments are invalid. */
 static bool read_arguments(struct startup *startup, int argc, char **argv)
 {
@@ -166,6 +176,10 @@ static bool read_arguments(struct startup *startup, int argc, char **argv)
         if (launch_parse(&startup->launch, argv + i)) {
             startup->daemon_argc = i - 1;
             return all_may_precede_program(i - 1, argv + 1) && launch_prepare(&startup->launch);
+        }
+        if (command_is_mpirun(argv[i])) {
+            startup->daemon_argc = i - 1;
+            return all_may_precede_program(i - 1, argv + 1) && read_mpirun(startup, argv + i);
         }
         const struct command *command = command_find(argv[i]);
         if (!command && argv[i][0] == '-') {
@@ -203,7 +217,8 @@ static void warn_of_count(const struct startup *startup)
     for (int i = 0; i < startup->daemon_argc; i++) {
         if (launch_looks_like_count(startup->daemon_argv + i))
             out_explain("without a program, %s gives this host its name; if you mean tasks, type "
-                        "`pvm halt` and then `pvm -np N PROGRAM`", startup->daemon_argv[i]);
+                        "`pvm halt` and then `pvm -np N PROGRAM`",
+                        startup->daemon_argv[i]);
     }
 }
 
@@ -231,8 +246,8 @@ static bool options_are_used(const struct command *command, const struct startup
     if (startup->daemon_argc == 0 || needs_daemon || command->words == WORDS_RUN)
         return true;
     out_explain("%s cannot take effect, because `%s` takes no options for a daemon; start one with "
-                "it first, or set the variable of pvm-settings(7)", startup->daemon_argv[0],
-                command->name);
+                "it first, or set the variable of pvm-settings(7)",
+                startup->daemon_argv[0], command->name);
     return false;
 }
 
@@ -430,9 +445,9 @@ static bool is_daemon_there(void)
 static enum startup_result start_for_command(struct startup *startup, struct console *console)
 {
     const struct command *command = command_find(startup->command_argv[0]);
-    const enum command_need need =
-        record_is_command(startup->command_argc, startup->command_argv) ? COMMAND_START
-                                                                      : command->need;
+    const enum command_need need = record_is_command(startup->command_argc, startup->command_argv)
+                                       ? COMMAND_START
+                                       : command->need;
     if (!options_are_used(command, startup))
         return STARTUP_FAILED;
     if (command_is_helper(command)) {
@@ -501,7 +516,7 @@ enum startup_result startup_run(struct startup *startup, struct console *console
     if (argc == 2 && usage_answer(argv[1]))
         return STARTUP_DONE;
     if (!read_arguments(startup, argc, argv))
-        return STARTUP_FAILED;
+        return startup->is_answered ? STARTUP_DONE : STARTUP_FAILED;
     if (startup->launch.detaches) {
         detach_execute(&startup->launch, startup->daemon_argc, startup->daemon_argv);
         return STARTUP_FAILED;

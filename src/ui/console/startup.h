@@ -10,10 +10,11 @@ struct startup {
     int daemon_argc; /* for a daemon that is started */
     char **daemon_argv;
     const char *hostfile; /* among these words; NULL = none */
-    int command_argc; /* 0: commands are read from standard input */
+    int command_argc;     /* 0: commands are read from standard input */
     char **command_argv;
     struct launch launch;
-    int hold; /* of a launch: libpvm/private.h */
+    bool is_answered; /* the arguments have only asked for help or the version */
+    int hold;         /* of a launch: libpvm/private.h */
 };
 
 enum startup_result {

@@ -5,6 +5,7 @@
 #include "base/checkpoint.h"
 #include "base/hash.h"
 #include "base/owner.h"
+#include "base/ranks.h"
 #include "base/report.h"
 #include "core/messages/rescue.h"
 #include "core/tasks/child.h"
@@ -44,6 +45,9 @@ void owner_adopt(struct node *node, struct child *child, const struct wire_dm_sp
         return;
     const char *first = start_find_variable(&spawn->environment, OWNER_FIRST "=");
     const bool is_first = owner_is_spawning(spawn->flags, &spawn->environment);
+    struct rank_place place;
+    if (ranks_locate(start_find_variable(&spawn->environment, RANKS_PLAN), index, &place))
+        index = place.rank;
     child->owned = (struct owned){.owner = owner.tid,
                                   .index = index,
                                   .checkpoint = hash_mark(&spawn->environment),

@@ -5,6 +5,7 @@
 #include "base/command_words.h"
 #include "base/locales.h"
 #include "base/owner.h"
+#include "base/ranks.h"
 #include "core/state/lenders.h"
 #include "core/state/reason.h"
 #include "core/tables/place.h"
@@ -193,7 +194,9 @@ bool programs_describe(struct node *node, struct wait *spawn, bool has_other_hos
     if (!node->config.has_files || spawn->program.description.length > 0 ||
         (spawn->program.state == PROGRAM_KNOWN && !is_for_others))
         return false;
+    const bool has_ranks = start_find_variable(&request->environment, RANKS_PLAN) != NULL;
     const bool needs_look = (is_compared(spawn, is_for_others) && script_of(spawn)) ||
+                            (is_for_others && has_ranks) ||
                             program_needs_look(request->file, has_caller, is_for_others,
                                                (uint32_t)spawn->tid_count);
 

@@ -5,6 +5,7 @@
 #include "base/each.h"
 #include "base/folder_service.h"
 #include "base/owner.h"
+#include "base/ranks.h"
 #include "core/messages/route.h"
 #include "core/state/reason.h"
 #include "core/tasks/child.h"
@@ -32,7 +33,9 @@ static const char *const defaults[] = {("PVMTMASK=" TRACE_MASK_NONE), "PVMTRCBUF
  * and then posts that message's buffer to it again (1.17 to 2.4; libfabric's issue 11828). */
 static const char *const node_defaults[] = {"FI_OFI_RXM_EAGER_LIMIT=131072",
                                             "FI_OFI_RXM_ENABLE_PASSTHRU=1", "FI_OFI_RXM_USE_SRX=1"};
-enum { OWN_VARIABLES_MAX = ARRAY_LEN(defaults) + ARRAY_LEN(node_defaults) + 12 };
+enum {
+    OWN_VARIABLES_MAX = ARRAY_LEN(defaults) + ARRAY_LEN(node_defaults) + RANKS_VARIABLES_MAX + 12
+};
 
 const char *start_find_variable(const struct wire_texts *environment, const char *prefix)
 {
@@ -77,6 +80,32 @@ const char *start_find_command(struct node *node, const struct wire_dm_spawn *sp
     return name && !is_own ? node_text(node, name) : NULL;
 }
 
+/* Writes the variables that number the first tasks of an owner. Returns how many. */
+static size_t add_numbers(struct node *node, const struct wire_dm_spawn *spawn,
+                          const struct child *child, const char **items)
+{
+    const char *plan = start_find_variable(&spawn->environment, RANKS_PLAN);
+    struct strbuf variables = {0};
+    struct rank_place place;
+    size_t count = 0;
+    const bool is_rank = ranks_locate(plan, 0, &place) &&
+                         ranks_locate(plan, child->owned.index - place.rank, &place);
+    strbuf_addf(&variables, "PVM_INDEX=%u%cPVM_COUNT=%u%c", child->owned.index, 0,
+                is_rank ? place.size : spawn->total, 0);
+    if (is_rank && place.local_size == 0) {
+        place.local_rank = child->place.place;
+        place.local_size = MAX_OF(child->place.together, place.local_rank + 1);
+    }
+    if (is_rank)
+        ranks_add_variables(&place, &variables);
+    for (size_t at = 0; at < variables.length; at += strlen(variables.text + at) + 1)
+        items[count++] = arena_strdup(&node->effects->arena, variables.text + at);
+    if (variables.failed)
+        node_fatal(node, "no memory for an environment");
+    strbuf_fini(&variables);
+    return count;
+}
+
 static const char *const *make_environment(struct node *node, const struct wire_dm_spawn *spawn,
                                            const struct child *child)
 {
@@ -100,10 +129,8 @@ static const char *const *make_environment(struct node *node, const struct wire_
                  !str_has_prefix(variable, PROGRAM_CALLER))
             items[count++] = node_text(node, variable);
     }
-    if (child->owned.is_first) {
-        items[count++] = arena_format(arena, "PVM_INDEX=%u", child->owned.index);
-        items[count++] = arena_format(arena, "PVM_COUNT=%u", spawn->total);
-    }
+    if (child->owned.is_first)
+        count += add_numbers(node, spawn, child, items + count);
     for (size_t i = 0; i < ARRAY_LEN(defaults); i++) {
         if (!is_given(&spawn->environment, defaults[i]))
             items[count++] = defaults[i];
@@ -275,8 +302,7 @@ static int32_t start_one(struct node *node, struct wait *wait, uint32_t instance
 {
     int32_t status = STATUS_OUT_OF_RES;
     const uint32_t tid = seat ? mpp_tid(node, seat->place) : 0;
-    struct task *task = seat && !tid ? NULL
-                                     : begin_task(node, tid, spawn->file, &status);
+    struct task *task = seat && !tid ? NULL : begin_task(node, tid, spawn->file, &status);
     if (!task && status == STATUS_OUT_OF_RES && node->retiring.is_short)
         reason_tell_wait(node, wait->number,
                          "host \"%s\" has no free tid: %zu tasks run, and %zu that have ended are "

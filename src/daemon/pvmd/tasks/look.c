@@ -16,6 +16,7 @@
 #include "pvmd/state/own_scope.h"
 #include "pvmd/state/path_errand.h"
 #include "pvmd/tasks/kept_file.h"
+#include "pvmd/tasks/rank_libraries.h"
 #include "pvmd/tasks/samples.h"
 #include "settings/settings.h"
 #include "system/folder_mark.h"
@@ -81,11 +82,32 @@ static int32_t size_in_force(const char *variable, enum setting setting)
                      : settings_number_or(setting, -1);
 }
 
+struct chips {
+    uint32_t sockets, cores; /* 0 = unknown */
+};
+
+/* The list of processors has those of one socket, and of one core, together. */
+static struct chips count_chips(const struct hardware *hardware)
+{
+    struct chips chips = {0};
+    uint16_t socket = 0, core = 0;
+    for (uint32_t i = 0; i < hardware->cpu_count; i++) {
+        const uint16_t last_socket = socket, last_core = core;
+        affinity_locate(hardware->cpus[i], &socket, &core);
+        if (i == 0 || socket != last_socket)
+            chips.sockets++;
+        if (i == 0 || core != last_core)
+            chips.cores++;
+    }
+    return chips;
+}
+
 /* `pvm web` asks every second, so the hardware is measured only once. GPUs are left out until their
  * driver has answered. */
 static void report_capacity(const struct host_size *size, struct strbuf *text)
 {
     static struct hardware hardware;
+    static struct chips chips;
     static struct allowance allowance;
     static struct gpus_search search;
     struct capacity capacity;
@@ -94,6 +116,7 @@ static void report_capacity(const struct host_size *size, struct strbuf *text)
                                         size_in_force(size->gpus, SETTING_PVM_HOST_GPUS)};
     if (!hardware.online_count) {
         measure_hardware(&hardware);
+        chips = count_chips(&hardware);
         allowance_read("", &allowance);
         *allowance.cgroup = '\0';
     }
@@ -105,6 +128,8 @@ static void report_capacity(const struct host_size *size, struct strbuf *text)
     report_number(text, "slots", capacity.slots);
     if (overrides.slots > 0)
         report_number(text, "slots_given", overrides.slots);
+    report_number(text, "sockets", MAX_OF(chips.sockets, 1u));
+    report_number(text, "cores", MIN_OF(chips.cores ? chips.cores : UINT32_MAX, capacity.slots));
     report_number(text, "memory_bytes", (int64_t)capacity.memory_bytes);
     if (has_gpus)
         report_number(text, "gpus", capacity.gpus.count);
@@ -150,6 +175,8 @@ static void look_at_host(struct daemon *daemon, uint64_t ticket)
     report_text(&text, "socket", daemon->dir->sock_path);
     if (daemon->config->python)
         report_text(&text, "python", daemon->config->python);
+    if (rank_libraries_exist())
+        report_number(&text, "mpi", 1);
     report_settings(daemon->config, &text);
     report_logout(&text);
     paths_report_unreached(daemon, &text);
@@ -298,9 +325,9 @@ static void compare_folder(struct path_errand *errand)
                     "tasks run in the host's own folder of this name, and the files that they "
                     "write stay there%s",
                     start < given.length ? "" : "; the folder is not compared with yours");
-        inventory_compare(&(struct strbuf){.text = given.text + start,
-                                           .length = given.length - start},
-                          errand->path, &errand->text);
+        inventory_compare(
+            &(struct strbuf){.text = given.text + start, .length = given.length - start},
+            errand->path, &errand->text);
     }
     strbuf_fini(&given);
 }
@@ -510,12 +537,19 @@ void perform_look(struct daemon *daemon, struct effect *effect)
     static const struct {
         const char *topic;
         void (*look)(struct daemon *daemon, const struct effect *effect);
-    } looks[] = {{"host", begin_host}, {"log", look_at_log}, {"stack", look_at_stack},
-                 {"tasks", look_at_tasks}, {"changes", look_at_tasks},
-                 {"paths", look_at_paths}, {"addresses", look_at_paths},
-                 {"folder ", look_at_folder}, {"folder-code ", look_at_folder_code},
-                 {"inventory ", look_at_inventory}, {"kept ", look_at_kept},
-                 {"settings", look_at_settings}, {"marked ", look_at_marked}};
+    } looks[] = {{"host", begin_host},
+                 {"log", look_at_log},
+                 {"stack", look_at_stack},
+                 {"tasks", look_at_tasks},
+                 {"changes", look_at_tasks},
+                 {"paths", look_at_paths},
+                 {"addresses", look_at_paths},
+                 {"folder ", look_at_folder},
+                 {"folder-code ", look_at_folder_code},
+                 {"inventory ", look_at_inventory},
+                 {"kept ", look_at_kept},
+                 {"settings", look_at_settings},
+                 {"marked ", look_at_marked}};
     ARRAY_EACH(row, looks, ARRAY_LEN(looks)) {
         if (str_has_prefix(effect->text, row->topic)) {
             row->look(daemon, effect);

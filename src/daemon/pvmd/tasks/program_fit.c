@@ -5,6 +5,7 @@
 #include "base/each.h"
 #include "base/hash.h"
 #include "base/mem.h"
+#include "base/ranks.h"
 #include "os/fitted.h"
 #include "pvmd/state/program_holds.h"
 #include "pvmd/tasks/program_cache.h"
@@ -53,6 +54,17 @@ static const char *path_in(const char *folder, const char *name, char path[PLACE
 
 /* ---- getting the files ---- */
 
+/* A lender that has not described the program does not know that it is for ranks. */
+static void drop_open_mpi(struct program *offer)
+{
+    size_t kept = 0;
+    ARRAY_EACH(file, offer->files, offer->count) {
+        if (!ranks_replace_library(file->name))
+            offer->files[kept++] = *file;
+    }
+    offer->count = kept;
+}
+
 /* The first name of a description is a path. */
 static bool take_offer(struct fitting *fitting)
 {
@@ -64,6 +76,8 @@ static bool take_offer(struct fitting *fitting)
         program_lend_offer(fitting->question, fitting->program, true, text);
     if (!program_read(&fitting->offer, text->text, text->length))
         return false;
+    if (fitting->question->is_for_rank)
+        drop_open_mpi(&fitting->offer);
     ARRAY_EACH(file, fitting->offer.files, fitting->offer.count) {
         const bool is_of_libc = file == fitting->offer.files || loader_is_of_libc(file->name);
         struct program *list = is_of_libc ? &fitting->libc.list : &fitting->libraries.list;

@@ -18,6 +18,7 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct spawner {
     uint64_t id; /* of its program */
     struct strbuf library_path, folder;
+    bool has_ranks;
 } spawners[PATHS_KEPT];
 static size_t spawners_next; /* entries added so far; the table is a ring */
 
@@ -43,6 +44,7 @@ void program_lend_remember(const struct program_question *question, const struct
     if (!spawner)
         spawner = &spawners[spawners_next++ % PATHS_KEPT];
     spawner->id = id;
+    spawner->has_ranks = question->is_for_rank;
     set_text(&spawner->library_path, question->library_path);
     set_text(&spawner->folder,
              question->caller_folder ? question->caller_folder : question->owner_folder);
@@ -54,6 +56,7 @@ static void recall_spawner(struct program_question *question, uint64_t id, struc
     pthread_mutex_lock(&lock);
     const struct spawner *spawner = find_spawner(id);
     if (spawner) {
+        question->is_for_rank = spawner->has_ranks;
         question->library_path = arena_strdup(arena, strbuf_text(&spawner->library_path));
         question->caller_folder = arena_strdup(arena, strbuf_text(&spawner->folder));
     }

@@ -3,6 +3,7 @@
 #include "pvmd/tasks/program_question.h"
 
 #include "pvmd/tasks/program_cache.h"
+#include "pvmd/tasks/rank_libraries.h"
 #include "system/file.h"
 #include "wire/status.h"
 
@@ -31,6 +32,8 @@ int program_question_list(const struct program_question *question, const char *p
         .view = question->view,
         .report = &answer->report};
     program->kind = question->kind;
+    if (question->is_for_rank)
+        return rank_libraries_list(program, &answer->arena, path, &search, &answer->uses_mpi);
     return program_files_list(program, &answer->arena, path, &search);
 }
 

@@ -27,6 +27,7 @@ struct program_question {
     bool is_direct;              /* the program starts on this host, with just these variables */
     enum loader_verdict of_node; /* PROGRAM_CALLER_LACKS */
     bool only_asks;              /* PROGRAM_CALLER_ASKS */
+    bool is_for_rank;            /* of `pvm mpirun` */
     uint64_t writer;             /* for a copy that the origin keeps */
 };
 
@@ -36,6 +37,7 @@ struct program_answer {
     struct program_found found; /* |path| NULL = none */
     struct strbuf description, text, files;
     struct loader_report report; /* about the file that was listed last */
+    bool uses_mpi;               /* that file does, if it is for a rank */
     struct arena arena;
 };
 

@@ -2,6 +2,7 @@
 /* Finds a program, compares it with a description, and writes the messages for the user. */
 #include "pvmd/tasks/program_search.h"
 
+#include "base/command_words.h"
 #include "base/copies.h"
 #include "base/folder_service.h"
 #include "base/program.h"
@@ -147,6 +148,26 @@ static void describe_user_program(const struct program_question *question, const
     }
 }
 
+/* Ranks also get an installed program, if it is compiled and no interpreter. One that uses MPI must
+ * be the same build on all hosts. Any other is sent only to a host that lacks it. Returns false if
+ * each host must have its own. */
+static bool describe_installed(const struct program_question *question, const char *path,
+                               struct program_answer *answer)
+{
+    struct program_question adapted = *question;
+    struct program program;
+    if (!question->is_for_rank || !question->query.is_for_others || program_is_of_pvm(path) ||
+        program_interpreter_folder(path) ||
+        command_read(&(struct command_reader){0}, path) == WORD_RUNNER ||
+        program_question_list(question, path, "", &program, answer) != 0 || !*program.kind ||
+        (!answer->uses_mpi && question->copy == PROGRAM_COPY_OFF))
+        return false;
+    if (!answer->uses_mpi)
+        adapted.copy = PROGRAM_COPY_ON;
+    describe_user_program(&adapted, path, answer);
+    return true;
+}
+
 static void describe_program(const struct program_question *question, struct program_answer *answer)
 {
     char path[CHILD_PATH_BYTES], error[CHILD_ERROR_BYTES];
@@ -157,7 +178,7 @@ static void describe_program(const struct program_question *question, struct pro
         return;
     if (program_files_belong_to_user(path, question->home))
         describe_user_program(question, path, answer);
-    else
+    else if (!describe_installed(question, path, answer))
         describe_system_program(question, path, answer);
 }
 
@@ -165,10 +186,12 @@ static void describe_program(const struct program_question *question, struct pro
 static void describe_script(const struct program_question *question, struct program_answer *answer)
 {
     char path[CHILD_PATH_BYTES];
-    if (!find_script(question->owner_folder, question->script, path) || access(path, R_OK) < 0 ||
-        !program_files_belong_to_user(path, question->home))
+    if (!find_script(question->owner_folder, question->script, path) || access(path, R_OK) < 0)
         return;
-    describe_user_program(question, path, answer);
+    if (program_files_belong_to_user(path, question->home))
+        describe_user_program(question, path, answer);
+    else if (!describe_installed(question, path, answer))
+        return;
     answer->found = (struct program_found){0};
 }
 
@@ -436,8 +459,10 @@ static void provide_described(const struct program_question *question, struct pr
 {
     const bool may_copy = question->copy != PROGRAM_COPY_OFF;
     struct comparison result = {0};
+    const bool may_differ = question->is_for_rank && !question->query.is_for_task &&
+                            program->copy == PROGRAM_COPY_ON; /* describe_installed() */
     if ((question->copy == PROGRAM_COPY_ALWAYS || question->query.is_for_team) &&
-        program->copy == PROGRAM_COPY_ON)
+        program->copy == PROGRAM_COPY_ON && !may_differ)
         program->copy = PROGRAM_COPY_ALWAYS;
     compare_with_own(question, program, &result, answer);
     if (result.match != PROGRAM_SAME) {
@@ -456,7 +481,7 @@ static void provide_described(const struct program_question *question, struct pr
                     result.ours->source);
         return;
     }
-    if (verdict == PROGRAM_RUN_OWN_AND_WARN && result.ours)
+    if (verdict == PROGRAM_RUN_OWN_AND_WARN && result.ours && !may_differ)
         warn_of_difference(&result,
                            program_decide(program, PROGRAM_ABSENT, question->kind, may_copy) ==
                                    PROGRAM_RUN_COPY

@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "base/mounted.h"
 #include "base/owner.h"
+#include "base/ranks.h"
 #include "deploy/bundle.h"
 #include "pvmd/hosts/bundle_cache.h"
 #include "pvmd/root.h"
@@ -18,6 +19,7 @@
 #include "pvmd/tasks/program_cache.h"
 #include "pvmd/tasks/program_lend.h"
 #include "pvmd/tasks/program_search.h"
+#include "pvmd/tasks/rank_libraries.h"
 #include "pvmd/tasks/sent_locales.h"
 #include "settings/settings.h"
 #include "wire/status.h"
@@ -260,6 +262,16 @@ static bool is_direct(const struct program_query *query)
     return !query->is_for_nodes && !environment_value(query->environment, PROGRAM_CALLER_SCRIPT);
 }
 
+/* A rank itself asks about the programs that its script starts, with its own LD_LIBRARY_PATH. */
+static bool is_for_rank(const struct program_query *query)
+{
+    const char *path = environment_value(query->environment, LOADER_PATH);
+    if (!rank_libraries_exist())
+        return false;
+    return query->is_for_task ? path && strstr(path, "/" RANKS_LIBRARIES)
+                              : environment_value(query->environment, RANKS_PLAN) != NULL;
+}
+
 static enum loader_verdict verdict_of_node(const char *const *environment)
 {
     const char *text = environment_value(environment, PROGRAM_CALLER_LACKS);
@@ -309,6 +321,7 @@ static void fill_question(struct job *job, const struct program_query *query)
         .copy = choose_copy(query),
         .is_direct = is_direct(query),
         .only_asks = environment_value(given, PROGRAM_CALLER_ASKS) != NULL,
+        .is_for_rank = is_for_rank(query),
         .of_node = verdict_of_node(given),
         .has_directory = daemon->tasks.has_directory || owned_has_copies(&owner)};
     struct program_query *kept = &job->question.query;

@@ -8,7 +8,9 @@
 #include "pvmd/tasks/tasks.h"
 
 #include "base/command_words.h"
+#include "base/environment.h"
 #include "base/mem.h"
+#include "base/ranks.h"
 #include "base/str.h"
 #include "os/expand.h"
 #include "os/spawn.h"
@@ -26,6 +28,7 @@
 #include "pvmd/state/supervise.h"
 #include "pvmd/tasks/folder_entry.h"
 #include "pvmd/tasks/owned.h"
+#include "pvmd/tasks/rank_libraries.h"
 #include "settings/settings.h"
 #include "wire/status.h"
 
@@ -260,6 +263,7 @@ int tasks_start(struct daemon *daemon)
     if (children_open(daemon) < 0)
         return -1;
     find_default_root(daemon->own_path);
+    rank_libraries_locate(daemon->own_path);
     apply_settings(daemon, NULL, NULL, NULL);
     return 0;
 }
@@ -400,15 +404,57 @@ static const char *prepend_libraries(struct arena *arena, const struct child_sta
                         others ? others : "");
 }
 
+/* Of two variables with one name the later counts. Returns NULL if there is none. */
+static const char *find_variable(const struct child_start *child, const char *prefix)
+{
+    const char *found = NULL;
+    for (const char *const *at = child->environment; *at; at++)
+        if (str_has_prefix(*at, prefix))
+            found = *at;
+    return found;
+}
+
+static bool is_rank(const struct child_start *child)
+{
+    return child->owned.is_first && rank_libraries_exist() &&
+           environment_value(child->environment, RANKS_VARIABLE "=");
+}
+
+/* Returns |variable|, which sets LD_LIBRARY_PATH, with the libraries of a bundle and those for MPI.
+ * Returns NULL without memory. */
+static const char *extend_for_rank(struct arena *arena, const char *variable)
+{
+    struct strbuf text = {0};
+    const char *whole = bundle_cache_library_path((const char *const[]){variable, NULL}, &text);
+    const char *path = rank_libraries_path(arena, (whole ? whole : variable) + strlen(LOADER_PATH));
+    strbuf_fini(&text);
+    return path ? arena_format(arena, LOADER_PATH "%s", path) : NULL;
+}
+
+/* Returns 0, or -1 without memory. */
+static int add_mpi_libraries(struct arena *arena, struct child_start *child)
+{
+    if (!is_rank(child))
+        return 0;
+    const char *path = find_variable(child, LOADER_PATH);
+    const char *preload = find_variable(child, LOADER_PRELOAD);
+    const char *hooked = rank_libraries_preload(arena,
+                                                preload ? preload + strlen(LOADER_PRELOAD) : NULL);
+    const char *const *list = replace_word(arena, child->environment, path,
+                                           extend_for_rank(arena, path ? path : LOADER_PATH));
+    if (!list || !hooked)
+        return -1;
+    child->environment = replace_word(arena, list, preload,
+                                      arena_format(arena, LOADER_PRELOAD "%s", hooked));
+    return child->environment ? 0 : -1;
+}
+
 /* Puts the libraries of a copy before the task's others. Returns 0, or -1 without memory. */
 static int add_libraries(struct arena *arena, struct child_start *child)
 {
     if (!child->found || !*child->found->libraries || child->is_proxy)
         return 0;
-    const char *old = NULL;
-    for (const char *const *at = child->environment; *at; at++)
-        if (str_has_prefix(*at, LOADER_PATH))
-            old = *at;
+    const char *old = find_variable(child, LOADER_PATH);
     const char *others = old ? old + strlen(LOADER_PATH) : getenv("LD_LIBRARY_PATH");
     child->environment = replace_word(arena, child->environment, old,
                                       prepend_libraries(arena, child, others));
@@ -426,7 +472,8 @@ static int extend_assignment(struct arena *arena, struct child_start *child)
                                                     str_list_length(child->argv), LOADER_PATH);
     if (!old)
         return 0;
-    const char *word = prepend_libraries(arena, child, old + strlen(LOADER_PATH));
+    const char *given = is_rank(child) ? extend_for_rank(arena, old) : old;
+    const char *word = given ? prepend_libraries(arena, child, given + strlen(LOADER_PATH)) : NULL;
     if (bundle_cache_library_path((const char *const[]){word, NULL}, &text))
         word = arena_strdup(arena, text.text);
     strbuf_fini(&text);
@@ -438,8 +485,8 @@ void perform_child_start(struct daemon *daemon, struct effect *effect)
 {
     const struct child_start *child = &effect->child;
     struct arena *arena = &daemon->effects.arena;
-    if (owned_prepare(daemon, &effect->child) < 0 || add_libraries(arena, &effect->child) < 0 ||
-        extend_assignment(arena, &effect->child) < 0) {
+    if (owned_prepare(daemon, &effect->child) < 0 || add_mpi_libraries(arena, &effect->child) < 0 ||
+        add_libraries(arena, &effect->child) < 0 || extend_assignment(arena, &effect->child) < 0) {
         got_started(daemon, effect->ticket, CHILD_NO_RESOURCES, 0, "no memory for a task");
         return;
     }

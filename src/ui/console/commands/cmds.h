@@ -17,6 +17,8 @@
 #include "console/commands/cmds.def"
 #undef COMMAND
 
+/* True for mpirun and mpiexec, whose words console/launch/mpirun.h reads. */
+bool command_is_mpirun(const char *name);
 /* True for the commands that another program carries out. */
 bool command_is_helper(const struct command *command);
 /* Replaces this process by that program for the command |argv|, with options for a daemon that it

@@ -30,6 +30,19 @@ static void exec_helper(char **words, bool needs_own_path)
     execvp(name, words);
 }
 
+bool command_is_mpirun(const char *name)
+{
+    const struct command *command = command_find(name);
+    return command && command->function == command_mpirun;
+}
+
+/* Only the prompt gets here. The launcher needs the process, its input and its signals. */
+int command_mpirun(struct console *console, int argc, char **argv)
+{
+    out_refuse("%s does not run at this prompt; type `pvm %s` in a shell", argv[0], argv[0]);
+    return 1;
+}
+
 bool command_is_helper(const struct command *command)
 {
     return command->function == command_helper;
@@ -53,7 +66,8 @@ void helper_exec(int daemon_argc, char **daemon_argv, int argc, char **argv)
     }
     if (is_web)
         out_explain("pvmweb cannot be started: %s; it is built only with libmicrohttpd, so install "
-                    "that (Debian: libmicrohttpd-dev) and build PVM again", strerror(errno));
+                    "that (Debian: libmicrohttpd-dev) and build PVM again",
+                    strerror(errno));
     else
         out_explain("pvm-run cannot be started: %s; install it beside pvm", strerror(errno));
     mem_free(words);

@@ -7,6 +7,7 @@
 #include "console/commands/cmds.h"
 #include "console/common/inquire.h"
 #include "console/launch/detach.h"
+#include "console/launch/mpirun.h"
 #include "run/protocol/host_marks.h"
 #include "run/protocol/folder_client.h"
 #include "system/folder_mark.h"
@@ -147,7 +148,10 @@ bool folder_copies_open(struct launch *launch)
     detach_tell_backups();
     detach_lock_folder(false);
     text_addf(&request, "prepare");
-    host_marks_list_usable(&launch->hosts.list, launch->hosts.users_host, &request);
+    if (launch->mpirun)
+        mpirun_list_hosts(launch->mpirun, &request);
+    else
+        host_marks_list_usable(&launch->hosts.list, launch->hosts.users_host, &request);
     const bool is_ready = start_service(launch, &answer) && tell_results(launch, &answer) &&
                           folder_client_ask(&client, request.text, &answer);
     if (is_ready) {

@@ -18,6 +18,7 @@
 #include "console/common/out.h"
 #include "console/launch/own_folders.h"
 #include "console/launch/owned.h"
+#include "console/launch/ranks.h"
 #include "console/launch/stuck.h"
 #include "libpvm/private.h"
 #include "run/util/text.h"
@@ -57,6 +58,7 @@ struct stream {
 
 struct follower {
     struct owned owned;
+    struct ranks *ranks;
     struct launch *launch;
     struct stream streams[OWNED_STREAMS];
     size_t input_sent; /* of launch->input */
@@ -261,7 +263,7 @@ static void read_input(struct follower *follower)
 static void take_message(struct follower *follower, int mid)
 {
     int tag, source;
-    if (pvm_bufinfo(mid, NULL, &tag, &source) >= 0)
+    if (pvm_bufinfo(mid, NULL, &tag, &source) >= 0 && !ranks_handle(follower->ranks, tag, source))
         owned_handle(&follower->owned, tag, source);
     pvm_freebuf(mid);
 }
@@ -316,7 +318,8 @@ static bool is_hopeless(struct follower *follower)
     if (owned->has_met_orphan)
         return true;
     if (owned->verdict.culprit_status && ending == LAUNCH_END_AT_ONCE) {
-        out_explain("%s has failed, so all other tasks are ended", owned->verdict.culprit);
+        out_explain("%s has failed, so all other %s are ended", owned->verdict.culprit,
+                    follower->ranks ? "ranks" : "tasks");
         return true;
     }
     if (clock_monotonic_ms() < next_ask_ms(follower))
@@ -396,7 +399,8 @@ static int take_last_messages(struct follower *follower)
 /* Returns -1 if the daemon is gone. */
 static int run_loop(struct follower *follower)
 {
-    while (!is_over(&follower->owned) && !abandon_paused_tasks(follower)) {
+    while ((!is_over(&follower->owned) || !ranks_are_settled(follower->ranks)) &&
+           !abandon_paused_tasks(follower)) {
         allocations_watch(follower->launch);
         saver_tick(follower->launch->saver);
         serve_signals(follower);
@@ -404,6 +408,7 @@ static int run_loop(struct follower *follower)
         const int count = take_messages(follower);
         if (count > 0)
             own_folders_compare(&follower->owned, follower->launch);
+        ranks_check(follower->ranks);
         send_input(follower);
         if (count < 0 || poll_sources(follower, count == 0) < 0)
             return take_last_messages(follower);
@@ -417,12 +422,14 @@ int follow(struct console *console, struct launch *launch, int *tids, int count)
         .launch = launch, .has_input = true, .heard_ms = clock_monotonic_ms()};
     struct owned *owned = &follower.owned;
     owned_init(owned, console, launch, tids, count);
+    follower.ranks = ranks_create(owned);
     streams_open(&follower);
     catch_begin();
     const bool is_lost = run_loop(&follower) < 0;
     const bool had_team = owned->teams.count > 0 && !launch->checkpoint.restarts;
     launch->has_lost_daemon = is_lost;
     serve_signals(&follower);
+    ranks_destroy(follower.ranks);
     owned_fini(owned);
     if (!launch->has_loss) /* else the next tasks get the signals that come meanwhile */
         catch_end();

@@ -18,6 +18,7 @@
 #include "console/common/inquire.h"
 #include "console/common/usage.h"
 #include "console/launch/linked.h"
+#include "console/launch/mpirun.h"
 #include "console/launch/options.h"
 #include "libpvm/private.h"
 #include "run/util/text.h"
@@ -47,8 +48,10 @@ bool launch_parse(struct launch *launch, char **words)
         return false;
     /* A file here that is no program is a hostfile, whatever PATH holds. */
     const bool is_found = *words && paths_find(*words, read.program);
-    if (!is_certain && (!is_found || command_find(*words) ||
-                        (access(*words, F_OK) == 0 && !file_is_program(*words))))
+    const bool is_command = is_found && command_find(*words) &&
+                            !(read.count && command_is_mpirun(*words));
+    if (!is_certain &&
+        (!is_found || is_command || (access(*words, F_OK) == 0 && !file_is_program(*words))))
         return false;
     read.argv = *words ? words + 1 : words;
     *launch = read;
@@ -141,46 +144,73 @@ static void explain_late_command(const char *name)
     out_explain("the options of a command go after its name; begin with `pvm %s`", name);
 }
 
-bool launch_prepare(struct launch *launch)
+static bool check_program(const struct launch *launch, const char *program)
 {
-    const char *program = launch->program;
     const bool has_path = strchr(program, '/');
-    fill_closed_streams();
-    /* With a count the words are the program's, and the explanation is a warning. */
-    if (!request_check(&launch->checkpoint) ||
-        (launch_explain_inputs(launch->argv) && !launch->count && !getenv("SLURM_JOB_ID")))
-        return false;
     if (!*program)
         out_explain("the program is missing; name it after the options");
     else if (*program == '-')
         launch_explain_option(program);
-    else if (!launch->count && command_find(program))
+    else if (!launch->count && !launch->mpirun && command_find(program))
         explain_late_command(program);
     else if (has_path && *program != '/' && access(program, F_OK) != 0)
         out_explain("there is no such program: %s; check the path", program);
     else if (has_path && access(program, F_OK) == 0 && !file_is_executable(program))
         explain_unfit(program);
-    else if (has_path && is_mpi_program(program))
-        out_explain("%s is an MPI program, and each copy would run alone; start it with mpirun or "
-                    "srun",
+    else if (has_path && !launch->mpirun && is_mpi_program(program))
+        out_explain("%s is an MPI program, and each copy would run alone; start it with `pvm "
+                    "mpirun`",
                     program);
-    else if (!open_input(launch))
+    else
+        return true;
+    return false;
+}
+
+static bool check_programs(const struct launch *launch)
+{
+    char path[SPAWN_WHERE_BYTES_MAX];
+    for (size_t i = 1; launch->mpirun && i < launch->mpirun->command.count; i++) {
+        mpirun_find_program(launch->mpirun, i, path);
+        if (!check_program(launch, path))
+            return false;
+    }
+    return check_program(launch, launch->program);
+}
+
+static bool open_hosts(struct launch *launch)
+{
+    if (!job_hosts_open(&launch->hosts))
+        return false;
+    if (launch->mpirun)
+        rank_hosts_link(&launch->mpirun->hosts, &launch->hosts.list);
+    return true;
+}
+
+bool launch_prepare(struct launch *launch)
+{
+    const bool has_count = launch->count || launch->mpirun || getenv("SLURM_JOB_ID");
+    fill_closed_streams();
+    /* With a count the words are the program's, and the explanation is a warning. */
+    if (!request_check(&launch->checkpoint) ||
+        (launch_explain_inputs(launch->argv) && !has_count) || !check_programs(launch))
+        return false;
+    if (!open_input(launch))
         out_explain("--input \"%s\": %s; check the path", launch->input_path, strerror(errno));
     else if (launch->name && !launch->detaches)
         out_explain("only a detached program has a name; add --detach, or leave out --name");
     else if (launch->check_commits && !launch->checks_restart)
         out_explain("--check-commits belongs to a test; add --check-restart");
-    else if ((job_hosts_are_named(&launch->hosts) || launch->checkpoint.folder) && !launch->count &&
-             !getenv("SLURM_JOB_ID"))
-        out_explain("the number of tasks is unknown; write `-np N` before %s", program);
+    else if ((job_hosts_are_named(&launch->hosts) || launch->checkpoint.folder) && !has_count)
+        out_explain("the number of tasks is unknown; write `-np N` before %s", launch->program);
     else
-        return job_hosts_open(&launch->hosts);
+        return open_hosts(launch);
     return false;
 }
 
 /* ---- the start ---- */
 
-#pragma weak pvmi_keep_arrived /* the original's library lacks it */
+#pragma weak pvmi_keep_arrived /* the original's library lacks these */
+#pragma weak pvmi_spawn_with
 
 static void keep_arrived(bool is_on)
 {
@@ -189,8 +219,12 @@ static void keep_arrived(bool is_on)
 }
 
 /* Returns 0 after printing why there is no count. */
-static int count_tasks(const struct console *console, const struct launch *launch)
+static int count_tasks(const struct console *console, struct launch *launch)
 {
+    if (launch->mpirun)
+        return launch->hosts.is_refused ? 0 : mpirun_place(launch);
+    if (!job_hosts_check(&launch->hosts))
+        return 0;
     const int host = pvm_tidtohost(console->tid);
     const char *report = launch->count ? NULL : inquire("pvm", "host", host, 0, "");
     int64_t count = 0;
@@ -232,48 +266,111 @@ static void lead_into_copy(char *program, const char *folder)
     }
 }
 
-static int spawn_tasks(const struct console *console, struct launch *launch, int count, int *tids)
+static void explain_python(const struct launch *launch, const char *program)
 {
-    char where[SPAWN_WHERE_BYTES_MAX], path[2 * SPAWN_WHERE_BYTES_MAX];
-    const char *left_out = job_hosts_left_out(&launch->hosts);
-    char *folder = where + str_format(where, sizeof(where), "%s:", left_out ? left_out : ".");
-    /* With copies, each daemon knows the folder, and looks there for a relative program. */
-    if (!getcwd(folder, sizeof(where) - strlen(where)))
-        *folder = '\0';
-    if (launch->copies_folder) {
-        lead_into_copy(launch->program, folder);
-        *folder = '\0';
-    }
-    const bool is_relative = program_is_relative_path(launch->program) && !launch->copies_folder;
-    str_format(path, sizeof(path), "%s/%s", folder, launch->program);
-    const bool is_restart = launch->has_loss;
-    launch->has_loss = false;
-    if (!is_restart && ((launch->always_copies && paths_copy_always() < 0) || inherit_export() < 0))
-        return PvmNoMem;
-    inherit_set_owner(console->tid, launch->copies_folder ? strbuf_text(&launch->folders) : folder);
-    job_hosts_export_slots(&launch->hosts);
-    pvm_setopt(PvmOutputTid, console->tid);
-    pvm_setopt(PvmOutputContext, 0);
-    pvm_setopt(PvmOutputCode, OWNER_TAG);
-    /* A program may have the name of a command, and only the daemons can find that out. */
-    const bool is_command = command_find(launch->program);
-    pvm_setopt(PvmAutoErr, is_command ? 0 : 1);
-    const int others = left_out ? PvmTaskHost | PvmHostCompl : 0;
-    const int started = pvm_spawn(is_relative ? path : launch->program, launch->argv,
-                                  PvmNoSpawnParent | others, where, count, tids);
-    if (is_command && started == 0 && *tids == PvmNoFile)
-        explain_late_command(launch->program);
-    else if (is_command)
-        reasons_explain();
-    return started;
-}
-
-static void explain_python(const char *program)
-{
-    if (program_interpreter_folder(program) && str_has_prefix(program_last_name(program), "python"))
+    if (!program_interpreter_folder(program) ||
+        !str_has_prefix(program_last_name(program), "python"))
+        return;
+    if (launch->mpirun)
+        out_explain("PVM does not send Python and its packages; install them on each host");
+    else
         out_explain("PVM does not send Python and its venv; make that venv on each host, or start "
                     "the tasks from Python by pvm.spawn(\"script.py\", count=N), which brings the "
                     "script and the package pvm; pvm.Executor(ship=True) sends a whole venv");
+}
+
+static void explain_unstarted(const struct launch *launch, const struct launch_part *part,
+                              int started, int error)
+{
+    out_explain("%s: %d of %d %s did not start, so none runs: %s", part->program,
+                part->count - started, part->count, launch->mpirun ? "ranks" : "tasks",
+                pvm_text(error));
+    if (error == PvmNoFile && file_is_executable(part->program))
+        explain_python(launch, part->program);
+    if (started == 0 && !strchr(part->program, '/') && access(part->program, F_OK) == 0)
+        explain_unfit(part->program);
+}
+
+/* As pvm_spawn(). |folder| is the console's, or "" if each daemon knows the folder. */
+static int request_spawn(const struct launch *launch, struct launch_part *part, const char *folder,
+                         int *tids)
+{
+    char where[2 * SPAWN_WHERE_BYTES_MAX], path[2 * SPAWN_WHERE_BYTES_MAX];
+    const char *left_out = launch->mpirun ? NULL : job_hosts_left_out(&launch->hosts);
+    const int flags = PvmNoSpawnParent | (left_out ? PvmTaskHost | PvmHostCompl : 0);
+    const char *base = *part->directory == '/' ? "" : folder;
+    str_format(where, sizeof(where), "%s:%s%s%s", left_out ? left_out : ".", base,
+               *base && *part->directory ? "/" : "", part->directory);
+    const bool is_relative = program_is_relative_path(part->program) && !launch->copies_folder;
+    str_format(path, sizeof(path), "%s/%s", folder, part->program);
+    char *file = is_relative ? path : part->program;
+    if (part->variables.length == 0)
+        return pvm_spawn(file, part->argv, flags, where, part->count, tids);
+    char **variables = words_array(&part->variables);
+    const int started = pvmi_spawn_with(file, part->argv, flags, where, part->count, tids,
+                                        variables);
+    mem_free((void *)variables);
+    return started;
+}
+
+/* Returns how many tasks have started. If some have not, their first error follows in |tids|. */
+static int spawn_part(const struct launch *launch, struct launch_part *part, const char *folder,
+                      int *tids)
+{
+    if (launch->copies_folder)
+        lead_into_copy(part->program, folder);
+    /* A program may have the name of a command, and only the daemons can find that out. */
+    const bool is_command = !launch->mpirun && command_find(part->program);
+    pvm_setopt(PvmAutoErr, is_command ? 0 : 1);
+    int started = request_spawn(launch, part, launch->copies_folder ? "" : folder, tids);
+    if (started < 0) {
+        *tids = started;
+        started = 0;
+    }
+    if (is_command && started == 0 && *tids == PvmNoFile)
+        explain_late_command(part->program);
+    else if (is_command)
+        reasons_explain();
+    if (started < part->count)
+        explain_unstarted(launch, part, started, tids[started]);
+    return started;
+}
+
+/* As spawn_part(), for each program in turn. */
+static int spawn_ranks(struct launch *launch, const char *folder, int *tids)
+{
+    struct launch_part part;
+    int started = 0, wanted = 0;
+    for (size_t i = 0; i < launch->mpirun->command.count && started == wanted; i++) {
+        mpirun_begin_part(launch, i, &part);
+        wanted += part.count;
+        started += spawn_part(launch, &part, folder, tids + started);
+        mpirun_end_part(launch->mpirun, &part);
+    }
+    return started;
+}
+
+/* As spawn_part(), for the whole launch. */
+static int spawn_tasks(const struct console *console, struct launch *launch, int count, int *tids)
+{
+    char folder[SPAWN_WHERE_BYTES_MAX];
+    struct launch_part part = {.argv = launch->argv, .directory = "", .count = count};
+    if (!getcwd(folder, sizeof(folder)))
+        *folder = '\0';
+    if (launch->copies_folder)
+        lead_into_copy(launch->program, folder);
+    if (!launch->has_loss) /* a restart finds the variables set */
+        need_memory((!launch->always_copies || paths_copy_always() == 0) && inherit_export() == 0);
+    launch->has_loss = false;
+    inherit_set_owner(console->tid, launch->copies_folder ? strbuf_text(&launch->folders) : folder);
+    pvm_setopt(PvmOutputTid, console->tid);
+    pvm_setopt(PvmOutputContext, 0);
+    pvm_setopt(PvmOutputCode, OWNER_TAG);
+    if (launch->mpirun)
+        return spawn_ranks(launch, folder, tids);
+    job_hosts_export_slots(&launch->hosts);
+    str_copy(part.program, sizeof(part.program), launch->program);
+    return spawn_part(launch, &part, folder, tids);
 }
 
 static void ask_for_digests(int until)
@@ -310,15 +407,9 @@ static int run_tasks(struct console *console, struct launch *launch, int count, 
     pvm_setopt(PvmAutoErr, 0); /* the daemon may get the same signal as we */
     if (started == count && launch->checkpoint.restarts)
         job_hosts_note_lost(&launch->hosts);
-    if (started == count)
+    if (started == count && (!launch->mpirun || mpirun_check_places(launch->mpirun, tids)))
         return follow(console, launch, tids, count);
-    const int error = started < 0 ? started : tids[started];
-    out_explain("%s: %d of %d tasks did not start, so none runs: %s", launch->program,
-                count - MAX_OF(started, 0), count, pvm_text(error));
-    if (error == PvmNoFile && file_is_executable(launch->program))
-        explain_python(launch->program);
-    if (started == 0 && !strchr(launch->program, '/') && access(launch->program, F_OK) == 0)
-        explain_unfit(launch->program);
+    const int error = started == count ? PvmHostFail : tids[started];
     launch->has_loss = launch->checkpoint.restarts && error == PvmHostFail;
     if (launch->has_loss && started > 0) /* or their messages would come to the next start */
         return follow(console, launch, tids, started);
@@ -348,6 +439,9 @@ static int run_until_done(struct console *console, struct launch *launch, int co
             return status;
         job_hosts_readd(&launch->hosts);
         saver_roll_back(launch->saver);
+        if (launch->mpirun &&
+            !rank_hosts_place_again(&launch->mpirun->hosts, &launch->mpirun->command.policy))
+            return 1;
     }
     return 1;
 }
@@ -355,13 +449,15 @@ static int run_until_done(struct console *console, struct launch *launch, int co
 int launch_run(struct console *console, struct launch *launch)
 {
     detach_enter(launch);
-    const int count = job_hosts_check(&launch->hosts) ? count_tasks(console, launch) : 0;
+    const int count = count_tasks(console, launch);
     if (!count || !folder_copies_check(launch) || !open_saver(launch, count))
         return 1;
-    warn_of_colon(launch);
     warn_of_cgroup(console);
-    paths_warn_of_hidden(launch->argv[-1]);
-    need_memory(paths_export_name(launch->argv[-1], launch->program) == 0);
+    if (!launch->mpirun) {
+        warn_of_colon(launch);
+        paths_warn_of_hidden(launch->argv[-1]);
+        need_memory(paths_export_name(launch->argv[-1], launch->program) == 0);
+    }
     int *tids = allocate((size_t)count, sizeof(*tids));
     keep_arrived(true);
     const int status = run_until_done(console, launch, count, tids);
@@ -376,4 +472,5 @@ void launch_fini(struct launch *launch)
 {
     strbuf_fini(&launch->input);
     map_fini(&launch->used_hosts);
+    mpirun_destroy(launch->mpirun);
 }

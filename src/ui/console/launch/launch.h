@@ -4,7 +4,8 @@
  * The console is the owner of the tasks (base/owner.h). Reading order: launch.c starts them,
  * inherit.c describes their process, follow.c waits, owned.c keeps track of them, lines.c orders
  * their output, verdict.c counts their failures and recoveries, stuck.c finds out whether they wait
- * for ever. console/checkpoint/saver.h stores their team's state. */
+ * for ever. console/checkpoint/saver.h stores their team's state.
+ * mpirun.h is a second front end. */
 #ifndef CONSOLE_LAUNCH_LAUNCH_H
 #define CONSOLE_LAUNCH_LAUNCH_H
 
@@ -30,8 +31,9 @@ struct launch_trial {
 
 struct launch {
     char program[SPAWN_WHERE_BYTES_MAX];
-    char **argv;       /* after the program; NULL = this form was not used */
-    const char *count; /* NULL = as many as the Slurm job has */
+    char **argv;           /* after the program; NULL = this form was not used */
+    const char *count;     /* NULL = as many as the Slurm job has */
+    struct mpirun *mpirun; /* NULL = the command is not `pvm mpirun` */
     struct job_hosts hosts;
     struct checkpoint_request checkpoint;
     const char *input_path; /* NULL = standard input */
@@ -41,11 +43,12 @@ struct launch {
     bool checks_restart;
     const char *check_commits; /* NULL = the default */
     struct launch_trial trial;
-    struct saver *saver; /* while the tasks run; NULL without --checkpoint */
+    struct saver *saver;   /* while the tasks run; NULL without --checkpoint */
     struct map used_hosts; /* the tids of the daemons that have had a task */
     size_t compared_count; /* the first so many: console/launch/own_folders.h */
-    bool always_copies;  /* --copy */
+    bool always_copies;    /* --copy */
     bool copies_folder, has_same_path;
+    bool is_copy_implied;    /* by `pvm mpirun`, so the limit of `pvm run` applies */
     struct strbuf read_only; /* word list */
     struct strbuf folders;   /* then the table of base/owner.h */
     bool has_labels;

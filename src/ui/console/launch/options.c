@@ -124,7 +124,7 @@ static bool is_for_run(const struct launch *launch, const void *member)
            member == &launch->hosts.paths || member == &launch->hosts.names;
 }
 
-static int take_option(struct launch *launch, char **words)
+int launch_take_option(struct launch *launch, char **words)
 {
     ARRAY_EACH(option, options, ARRAY_LEN(options)) {
         for (size_t i = 0; i < ARRAY_LEN(option->names); i++) {
@@ -133,6 +133,7 @@ static int take_option(struct launch *launch, char **words)
             const int taken = *name ? option->parse(name, member, words) : 0;
             for (int k = 0; k < taken && !is_for_run(launch, member); k++)
                 words_add(&launch->job_options, words[k]);
+            launch->copies_folder |= launch->has_same_path || launch->read_only.length > 0;
             if (taken > 0)
                 return taken;
         }
@@ -142,10 +143,9 @@ static int take_option(struct launch *launch, char **words)
 
 char **launch_take_options(struct launch *launch, char **words, bool *is_certain)
 {
-    for (int taken; *words && (taken = take_option(launch, words)) > 0; words += taken) {
+    for (int taken; *words && (taken = launch_take_option(launch, words)) > 0; words += taken) {
         const bool may_name_host = launch_count_in(words) && !str_equal(*words, "-np");
         *is_certain |= !may_name_host;
     }
-    launch->copies_folder |= launch->has_same_path || launch->read_only.length > 0;
     return words;
 }

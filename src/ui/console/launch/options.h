@@ -6,6 +6,8 @@
 
 #include "console/launch/launch.h"
 
+/* Takes one option from the start of |words|. Returns the number of its words, or 0. */
+int launch_take_option(struct launch *launch, char **words);
 /* Takes the options at the start of |words|, and returns the rest. Sets |is_certain| if one of them
  * cannot be meant for a daemon. */
 char **launch_take_options(struct launch *launch, char **words, bool *is_certain);

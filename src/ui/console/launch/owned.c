@@ -9,6 +9,7 @@
 #include "console/tasks/ends.h"
 #include "console/launch/allocations.h"
 #include "console/launch/inherit.h"
+#include "console/launch/mpirun.h"
 #include "console/launch/recoveries.h"
 #include "console/common/inquire.h"
 #include "console/common/out.h"
@@ -80,6 +81,10 @@ const char *owned_name(const struct owned *owned, const struct owned_task *task,
                        char name[OWNED_NAME_BYTES])
 {
     const char *place = task->node ? task->node : notice_host_name(owned->console, task->tid);
+    if (owned->launch->mpirun && task->index >= 0) {
+        str_format(name, OWNED_NAME_BYTES, "rank %d%s%s", task->index, *place ? " on " : "", place);
+        return name;
+    }
     const size_t used = str_format(name, OWNED_NAME_BYTES, "task t%x%s%s", (unsigned)task->tid,
                                    *place ? " on " : "", place);
     if (task->index >= 0 && owned->count > 1)
@@ -98,11 +103,16 @@ void owned_name_member(const struct owned *owned, struct owned_task task,
 /* ---- output ---- */
 
 /* The prefix of the task's lines with --label. Numbers are aligned, as srun does. */
-static const char *label_of(const struct owned *owned, const struct owned_task *task,
+static const char *label_of(const struct owned *owned, const struct owned_task *task, bool is_error,
                             char label[LABEL_BYTES])
 {
+    const struct mpirun *mpirun = owned->launch->mpirun;
     if (!owned->launch->has_labels)
         return "";
+    if (mpirun && mpirun->command.tags_output && task->index >= 0) {
+        str_format(label, LABEL_BYTES, "[1,%d]<%s>:", task->index, is_error ? "stderr" : "stdout");
+        return label;
+    }
     const int width = (int)str_format(label, LABEL_BYTES, "%d", owned->count - 1);
     if (task->index >= 0)
         str_format(label, LABEL_BYTES, "%*d: ", width, task->index);
@@ -141,7 +151,8 @@ static void got_output(struct owned *owned, struct owned_task *task, int length)
     if (is_error)
         note_last_error(task, bytes);
     await_task(owned, task);
-    lines_add(&owned->lines[stream], held, label_of(owned, task, label), bytes, (size_t)length);
+    lines_add(&owned->lines[stream], held, label_of(owned, task, is_error, label), bytes,
+              (size_t)length);
     const bool may_be_cut = owned->launch->saver && !is_error && !owned->lines[0].is_terminal;
     if (owned->awaited == 1 && !owned->launch->has_labels && !may_be_cut &&
         (owned->is_live[stream] || held_bytes(held) >= LINES_MEMORY_BYTES))
@@ -345,8 +356,9 @@ static void note_failure(struct owned *owned, const struct owned_task *task)
 
 static bool has_failed(const struct owned *owned, const struct owned_task *task)
 {
+    const bool is_effect = owned->launch->mpirun && owned->verdict.culprit_status != 0;
     return task->has_ended && job_exit_status(task->how) != 0 && !task->is_replaced &&
-           !owned->is_ending;
+           !owned->is_ending && !is_effect;
 }
 
 static void note_end(struct owned *owned, struct owned_task *task, int how)

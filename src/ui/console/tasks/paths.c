@@ -53,7 +53,7 @@ void paths_resolve(struct paths *paths, const char *program, const struct spawn_
 }
 
 /* As in a shell, an empty part of |search| is the current folder. */
-static bool find_along(const char *search, const char *program, char path[SPAWN_WHERE_BYTES_MAX])
+bool paths_find_along(const char *search, const char *program, char path[SPAWN_WHERE_BYTES_MAX])
 {
     while (search) {
         const int length = (int)strcspn(search, ":");
@@ -69,7 +69,7 @@ static bool find_along(const char *search, const char *program, char path[SPAWN_
 bool paths_find(const char *program, char path[SPAWN_WHERE_BYTES_MAX])
 {
     if (!strchr(program, '/') &&
-        (find_along(".", program, path) || find_along(getenv("PATH"), program, path)))
+        (paths_find_along(".", program, path) || paths_find_along(getenv("PATH"), program, path)))
         return true;
     str_copy(path, SPAWN_WHERE_BYTES_MAX, program);
     return file_is_executable(path);
@@ -79,7 +79,7 @@ void paths_warn_of_hidden(const char *program)
 {
     char path[SPAWN_WHERE_BYTES_MAX];
     if (!strchr(program, '/') && file_is_executable(program) &&
-        find_along(getenv("PATH"), program, path) && !is_same_file(program, path))
+        paths_find_along(getenv("PATH"), program, path) && !is_same_file(program, path))
         out_explain("./%s is started, not %s; write the path of the program that you mean", program,
                     path);
 }

@@ -17,6 +17,8 @@ struct paths {
  * found so runs here unless a directory is given. Nothing changes if the console is in the default
  * directory of daemons, whose name may differ from host to host. */
 void paths_resolve(struct paths *paths, const char *program, const struct spawn_options *options);
+/* Looks for |program| in the directories of |search|, between colons. |search| may be NULL. */
+bool paths_find_along(const char *search, const char *program, char path[SPAWN_WHERE_BYTES_MAX]);
 /* Looks for |program| here and in PATH. If it returns false, |path| is |program| itself. */
 bool paths_find(const char *program, char path[SPAWN_WHERE_BYTES_MAX]);
 /* Prints a warning if paths_find() takes |program| from here, and a shell would take another. */

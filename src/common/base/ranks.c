@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Reads the plan of a run, and writes and reads the variables by which launchers mark a rank. */
+#include "base/ranks.h"
+
+#include "base/names.h"
+#include "base/owner.h"
+#include "base/setting.h"
+
+#include <inttypes.h>
+
+/* MPICH and its relatives talk to their launcher through this descriptor, which no process has. */
+#define UNUSABLE_PMI_FD "2147483647"
+
+typedef char *lookup_f(const char *name);
+
+/* Returns 0 at the end of the text. */
+static uint32_t take_number(const char **at)
+{
+    char *end;
+    const uintmax_t number = strtoumax(*at, &end, 10);
+    *at = end;
+    return (uint32_t)MIN_OF(number, INT32_MAX);
+}
+
+struct run {
+    uint32_t computer, count;
+};
+
+static bool take_run(const char **at, struct run *run)
+{
+    run->computer = take_number(at);
+    run->count = take_number(at);
+    return run->count > 0;
+}
+
+static void count_neighbours(const char *runs, uint32_t computer, struct rank_place *place)
+{
+    uint64_t first = 0;
+    for (struct run run; take_run(&runs, &run); first += run.count) {
+        if (run.computer != computer)
+            continue;
+        place->local_size += run.count;
+        if (first < place->rank)
+            place->local_rank += (uint32_t)MIN_OF(run.count, place->rank - first);
+    }
+}
+
+bool ranks_locate(const char *plan, uint32_t index, struct rank_place *place)
+{
+    if (!plan)
+        return false;
+    *place = (struct rank_place){.rank = take_number(&plan) + index};
+    place->size = take_number(&plan);
+    place->program = take_number(&plan);
+    struct run run = {0};
+    uint64_t end = 0;
+    for (const char *at = plan; end <= place->rank && take_run(&at, &run);)
+        end += run.count;
+    if (place->rank >= end || place->rank >= place->size)
+        return false;
+    if (run.computer)
+        count_neighbours(plan, run.computer, place);
+    return true;
+}
+
+void ranks_add_variables(const struct rank_place *place, struct strbuf *variables)
+{
+    const struct {
+        const char *name;
+        uint32_t value;
+    } numbers[] = {{"OMPI_COMM_WORLD_RANK", place->rank},
+                   {"OMPI_COMM_WORLD_SIZE", place->size},
+                   {"OMPI_COMM_WORLD_LOCAL_RANK", place->local_rank},
+                   {"OMPI_COMM_WORLD_LOCAL_SIZE", place->local_size},
+                   {"OMPI_COMM_WORLD_NODE_RANK", place->local_rank},
+                   {"OMPI_UNIVERSE_SIZE", place->size}};
+    for (size_t i = 0; i < ARRAY_LEN(numbers); i++)
+        strbuf_addf(variables, "%s=%u%c", numbers[i].name, numbers[i].value, 0);
+    strbuf_addf(variables, RANKS_VARIABLE "=%u %u%c", place->rank, place->program, 0);
+    if (place->size == 1)
+        return;
+    /* Another MPI would run alone as rank 0 in each process. With these its MPI_Init() fails. Open
+     * MPI prints the name of the component that it cannot find. */
+    strbuf_addf(variables, "PMI_FD=" UNUSABLE_PMI_FD "%cPMI_RANK=%u%cPMI_SIZE=%u%c", 0, place->rank,
+                0, place->size, 0);
+    strbuf_addf(variables, "OMPI_MCA_pml=pvm_mpirun_cannot_start_this_mpi%c", 0);
+}
+
+/* ---- other launchers ---- */
+
+static int64_t number_in(lookup_f *variable, const char *name)
+{
+    int64_t number;
+    const char *text = variable(name);
+    return text && str_to_i64(text, &number) == 0 ? number : 0;
+}
+
+/* A batch script has no step. Neither a shell of `srun --pty` nor a node agent, of which each node
+ * has one, makes ranks of its children. */
+static bool is_task_of_srun(lookup_f *variable)
+{
+    const int64_t tasks = number_in(variable, "SLURM_STEP_NUM_TASKS");
+    if (tasks < 2 || variable("SLURM_PTY_PORT"))
+        return false;
+    return !variable(setting_name(SETTING_PVMAGENT)) ||
+           tasks != number_in(variable, "SLURM_STEP_NUM_NODES");
+}
+
+/* The first two may also run inside one of our ranks, and then leave our variable in place. */
+const char *ranks_other_launcher(lookup_f *variable)
+{
+    const char *pmi_fd = variable("PMI_FD");
+    const bool is_under_agent = variable(setting_name(SETTING_PVMAGENT)) != NULL;
+    if (variable("OMPI_COMMAND") && number_in(variable, "OMPI_COMM_WORLD_SIZE") > 1)
+        return "Open MPI's mpirun";
+    if (number_in(variable, "PMI_SIZE") > 1 && !is_under_agent &&
+        !(pmi_fd && str_equal(pmi_fd, UNUSABLE_PMI_FD)))
+        return variable("SLURM_STEP_NUM_TASKS") ? "srun" : "another MPI's mpiexec";
+    if (variable(RANKS_VARIABLE))
+        return NULL;
+    if (owner_is_one_of_several(variable) && variable(OWNER_VARIABLE) &&
+        !variable(setting_name(SETTING_PVM_JOB)))
+        return "`pvm -np`";
+    return is_task_of_srun(variable) ? "srun" : NULL;
+}
+
+bool ranks_replace_library(const char *name)
+{
+    return is_one_of(
+        name, NAMES("libmpi.so.40", "libmpi_cxx.so.40", "libmpi_mpifh.so.40",
+                    "libmpi_usempi_ignore_tkr.so.40", "libmpi_usempif08.so.40",
+                    "libmpi_mpifh-gfortran.so.40", "libmpi_usempi_ignore_tkr-gfortran.so.40",
+                    "libmpi_usempif08-gfortran.so.40", "libopen-rte.so.40", "libopen-pal.so.40"));
+}

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Follows the ranks of `pvm mpirun` from MPI_Init() to MPI_Finalize(), by the protocol of
+ * base/ranks.h. A rank that breaks off in between becomes a failure in the verdict of the run. The
+ * calls do nothing for `pvm -np`. */
+#ifndef CONSOLE_LAUNCH_RANKS_H
+#define CONSOLE_LAUNCH_RANKS_H
+
+#include "console/launch/owned.h"
+
+struct ranks;
+
+/* Returns NULL for `pvm -np`. |owned| must outlive the result. */
+struct ranks *ranks_create(struct owned *owned);
+void ranks_destroy(struct ranks *ranks);
+/* Handles the message in the active receive buffer. Returns false if it is not about ranks. */
+bool ranks_handle(struct ranks *ranks, int tag, int source);
+/* Call in each turn of the loop, after its messages. */
+void ranks_check(struct ranks *ranks);
+/* False while it is open whether a rank has finished MPI_Finalize(). */
+bool ranks_are_settled(const struct ranks *ranks);
+
+#endif

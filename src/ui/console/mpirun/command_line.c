@@ -1,0 +1,308 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Expands the table of options into a parser. */
+#include "console/mpirun/command_line.h"
+
+#include "base/each.h"
+#include "base/mem.h"
+#include "base/names.h"
+
+#include <stddef.h>
+
+#define PARAMETER_PREFIX "OMPI_MCA_"
+
+enum { VALUES_MAX = 2, NAME_BYTES = 128 };
+
+struct parser {
+    struct mpirun_command *command;
+    struct mpirun_program *program;
+    mpirun_other_option *other;
+    void *context;
+    struct strbuf *error;
+    /* The option that is being read: */
+    const struct option *option;
+    const char *word;
+    const char *values[VALUES_MAX];
+};
+
+struct option {
+    const char *names; /* between blanks */
+    int value_count;
+    void (*take)(struct parser *parser);
+    const char *detail;
+    size_t flag; /* its offset in struct mpirun_command */
+};
+
+/* ---- options of one program ---- */
+
+static void take_count(struct parser *parser)
+{
+    if (!count_parse(parser->values[0], &parser->program->count))
+        text_fail(parser->error, "%s needs a number of ranks up to %d, not \"%s\"", parser->word,
+                  RANK_COUNT_MAX, parser->values[0]);
+}
+
+static void take_hosts(struct parser *parser)
+{
+    words_add(&parser->program->hosts, parser->values[0]);
+}
+
+static void take_hostfile(struct parser *parser)
+{
+    words_add(&parser->program->hostfiles, parser->values[0]);
+}
+
+static void take_lines(struct parser *parser)
+{
+    words_add(&parser->program->lines, parser->values[0]);
+}
+
+static void take_variable(struct parser *parser)
+{
+    const char *variable = parser->values[0];
+    if (*variable == '=' || !*variable || strcspn(variable, ":") < strcspn(variable, "="))
+        text_fail(parser->error, "-x needs NAME or NAME=VALUE, not \"%s\"", variable);
+    words_add(&parser->program->variables, variable);
+}
+
+static void take_directory(struct parser *parser)
+{
+    parser->program->directory = parser->values[0];
+}
+
+static void take_search_path(struct parser *parser)
+{
+    parser->program->search_path = parser->values[0];
+}
+
+/* ---- options of the whole run ---- */
+
+/* The detail is the value of --map-by that the option stands for, with % for its own value. */
+static void take_mapping(struct parser *parser)
+{
+    struct strbuf text = {0};
+    const char *form = parser->option->detail;
+    const size_t length = strcspn(form, "%");
+    text_add(&text, form, length);
+    if (form[length])
+        text_addf(&text, "%s%s", parser->values[0], form + length + 1);
+    map_policy_read_mapping(&parser->command->policy, strbuf_text(&text), parser->error);
+    strbuf_fini(&text);
+}
+
+static void take_ranking(struct parser *parser)
+{
+    map_policy_read_ranking(&parser->command->policy, parser->values[0], parser->error);
+}
+
+static void take_default_hostfile(struct parser *parser)
+{
+    parser->command->default_hostfile = parser->values[0];
+}
+
+static void take_binding(struct parser *parser)
+{
+    parser->command->binds_nothing = str_has_prefix(parser->values[0], "none");
+    parser->command->policy.counts_threads |= str_has_prefix(parser->values[0], "hwthread");
+}
+
+static void take_input(struct parser *parser)
+{
+    parser->command->has_no_input = str_equal(parser->values[0], "none");
+    if (!is_one_of(parser->values[0], NAMES("0", "none")))
+        text_fail(parser->error,
+                  "--stdin %s is not supported, because only rank 0 can read standard input. Let "
+                  "the other ranks read a file",
+                  parser->values[0]);
+}
+
+static void take_flag(struct parser *parser)
+{
+    *(bool *)((char *)parser->command + parser->option->flag) = true;
+}
+
+static void take_nothing(struct parser *parser)
+{
+}
+
+/* The detail is the remedy. */
+static void take_refusal(struct parser *parser)
+{
+    text_fail(parser->error, "%s is not supported; %s", parser->word, parser->option->detail);
+}
+
+/* ---- MCA parameters ---- */
+
+static void add_variable_list(struct mpirun_command *command, const char *list)
+{
+    for (size_t length; *(list += strspn(list, ";")); list += length) {
+        length = strcspn(list, ";");
+        text_addf(&command->variables, "%.*s%c", (int)length, list, 0);
+    }
+}
+
+/* Most parameters tune Open MPI's transports. These few decide where ranks run, or their
+ * environment. */
+static void apply_parameter(struct parser *parser, const char *name, const char *value)
+{
+    struct mpirun_command *command = parser->command;
+    if (str_equal(name, "rmaps_base_mapping_policy"))
+        map_policy_read_mapping(&command->policy, value, parser->error);
+    else if (str_equal(name, "rmaps_base_ranking_policy"))
+        map_policy_read_ranking(&command->policy, value, parser->error);
+    else if (str_equal(name, "rmaps_base_no_schedule_local"))
+        command->policy.skips_local = !is_one_of(value, NAMES("0", "false"));
+    else if (str_equal(name, "hwloc_base_use_hwthreads_as_cpus"))
+        command->policy.counts_threads = !is_one_of(value, NAMES("0", "false"));
+    else if (str_equal(name, "orte_default_hostfile"))
+        command->default_hostfile = value;
+    else if (str_equal(name, "orte_set_default_slots"))
+        (void)count_parse(value, &command->policy.default_slots);
+    else if (str_equal(name, "mca_base_env_list"))
+        add_variable_list(command, value);
+    else if (str_equal(name, "rmaps") && is_one_of(value, NAMES("seq", "rank_file", "mindist")))
+        text_fail(parser->error,
+                  "the mapper %s is not supported; place the ranks with --host and --map-by",
+                  value);
+}
+
+/* Open MPI passes each parameter on to the ranks as a variable. */
+static void take_parameter(struct parser *parser)
+{
+    apply_parameter(parser, parser->values[0], parser->values[1]);
+    text_addf(&parser->command->variables, PARAMETER_PREFIX "%s=%s%c", parser->values[0],
+              parser->values[1], 0);
+}
+
+static void apply_environment(struct parser *parser, char *const *environment)
+{
+    for (char name[NAME_BYTES]; *environment; environment++) {
+        const char *equals = strchr(*environment, '=');
+        if (!equals || !str_has_prefix(*environment, PARAMETER_PREFIX))
+            continue;
+        const char *start = *environment + strlen(PARAMETER_PREFIX);
+        str_format(name, sizeof(name), "%.*s", (int)(equals - start), start);
+        apply_parameter(parser, name, equals + 1);
+    }
+}
+
+/* ---- the table ---- */
+
+static const struct option options[] = {
+#define OPTION(names, value_count, function, detail)                                               \
+    {names, value_count, take_##function, detail, 0},
+#define FLAG(names, member) {names, 0, take_flag, NULL, offsetof(struct mpirun_command, member)},
+#include "console/mpirun/mpirun_options.def"
+#undef OPTION
+#undef FLAG
+};
+
+static const struct option *find_option(const char *name)
+{
+    ARRAY_EACH(option, options, ARRAY_LEN(options)) {
+        if (*name && !strchr(name, ' ') && text_is_listed(name, option->names))
+            return option;
+    }
+    return NULL;
+}
+
+/* Finds the option in |word|, and the value in -n4, -np4, -Shost or --NAME=VALUE. */
+static void split_word(struct parser *parser, const char *word)
+{
+    char name[NAME_BYTES];
+    const char *start = word + (word[1] == '-' ? 2 : 1);
+    size_t length = strcspn(start, "=");
+    const char *value = start[length] ? start + length + 1 : NULL;
+    const size_t letters = strcspn(start, "0123456789");
+    const bool has_count = start[letters] && *start == 'n' && letters <= strlen("np");
+    if (has_count && !value) {
+        length = letters;
+        value = start + length;
+    } else if (word[1] == 'S' && word[2]) {
+        length = 1;
+        value = start + length;
+    }
+    str_format(name, sizeof(name), "%.*s", (int)length, start);
+    parser->word = word;
+    parser->option = find_option(name);
+    parser->values[0] = value;
+}
+
+/* Returns the words after the option. */
+static char **take_option(struct parser *parser, char **words)
+{
+    split_word(parser, *words);
+    const struct option *option = parser->option;
+    if (!option) {
+        const int taken = parser->other(parser->context, words);
+        if (taken == 0)
+            text_fail(parser->error, "unknown option %s; `man pvm-mpirun` lists the options",
+                      *words);
+        return words + taken;
+    }
+    int found = parser->values[0] ? 1 : 0;
+    for (words++; found < option->value_count && *words; words++)
+        parser->values[found++] = *words;
+    if (found < option->value_count)
+        text_fail(parser->error, "%s needs %s", parser->word,
+                  option->value_count == 1 ? "a value" : "a name and a value");
+    else if (found > option->value_count && option->take != take_refusal)
+        text_fail(parser->error, "%s takes no value", parser->word);
+    else
+        option->take(parser);
+    return words;
+}
+
+/* Returns the words from the next colon on. */
+static char **take_program(struct parser *parser, char **words)
+{
+    struct mpirun_command *command = parser->command;
+    need_memory(MEM_GROW(&command->programs, &command->capacity, command->count + 1) == 0);
+    parser->program = &command->programs[command->count++];
+    *parser->program = (struct mpirun_program){0};
+    while (*words && **words == '-' && !str_equal(*words, "--") && parser->error->length == 0)
+        words = take_option(parser, words);
+    if (*words && str_equal(*words, "--"))
+        words++;
+    if (command->count == 1)
+        command->first_argv = words;
+    for (; *words && !str_equal(*words, ":"); words++)
+        need_memory(word_list_add(&parser->program->argv, *words) == 0);
+    return words;
+}
+
+static void check_programs(const struct mpirun_command *command, struct strbuf *error)
+{
+    ARRAY_EACH(program, command->programs, command->count) {
+        if (program->argv.count == 0)
+            text_fail(error, "the program is missing; name it after the options");
+        else if (command->count > 1 && program->count == 0)
+            text_fail(error, "with several programs each needs a count; write -n N before %s",
+                      *program->argv.words);
+    }
+}
+
+int mpirun_parse(struct mpirun_command *command, char **words, char *const *environment,
+                 mpirun_other_option *other, void *context, struct strbuf *error)
+{
+    struct parser parser = {.command = command, .other = other, .context = context, .error = error};
+    apply_environment(&parser, environment);
+    words = take_program(&parser, words);
+    while (*words && words[1] && error->length == 0)
+        words = take_program(&parser, words + 1);
+    if (!command->wants_help && !command->wants_version)
+        check_programs(command, error);
+    return text_status(error);
+}
+
+void mpirun_command_fini(struct mpirun_command *command)
+{
+    ARRAY_EACH(program, command->programs, command->count) {
+        word_list_fini(&program->argv);
+        strbuf_fini(&program->hosts);
+        strbuf_fini(&program->hostfiles);
+        strbuf_fini(&program->lines);
+        strbuf_fini(&program->variables);
+    }
+    mem_free(command->programs);
+    strbuf_fini(&command->variables);
+}

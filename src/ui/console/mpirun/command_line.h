@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Parses the command line of Open MPI 4.1's mpirun. The options are listed in mpirun_options.def.
+ * This file does no I/O. */
+#ifndef CONSOLE_MPIRUN_COMMAND_LINE_H
+#define CONSOLE_MPIRUN_COMMAND_LINE_H
+
+#include "base/word_list.h"
+#include "console/mpirun/map_policy.h"
+
+/* One of the parts that colons separate. The strbufs are word lists. */
+struct mpirun_program {
+    struct word_list argv;
+    uint32_t count;          /* 0 = one for each slot */
+    struct strbuf hosts;     /* the values of --host */
+    struct strbuf hostfiles; /* paths */
+    struct strbuf lines;     /* the values of -S, which have the syntax of a hostfile */
+    struct strbuf variables; /* NAME or NAME=VALUE */
+    const char *directory;   /* may be NULL, like the next */
+    const char *search_path;
+};
+
+/* It begins as zeros, and points into the words of the command line. */
+struct mpirun_command {
+    struct mpirun_program *programs;
+    size_t count, capacity;
+    char **first_argv; /* the first program's word, and all that follows it */
+    struct map_policy policy;
+    struct strbuf variables; /* word list, for all programs */
+    const char *default_hostfile;
+    bool allows_root, binds_nothing, tags_output, merges_errors, has_no_input, shows_map;
+    bool wants_help, wants_version;
+};
+
+/* Takes an option of `pvm -np` from the start of |words|. Returns the number of its words, or 0. */
+typedef int mpirun_other_option(void *context, char **words);
+
+/* Applies the OMPI_MCA_ variables in |environment|, and then parses |words|. Both end with NULL.
+ * Returns 0, or -1 with |error|. */
+int mpirun_parse(struct mpirun_command *command, char **words, char *const *environment,
+                 mpirun_other_option *other, void *context, struct strbuf *error);
+void mpirun_command_fini(struct mpirun_command *command);
+
+#endif

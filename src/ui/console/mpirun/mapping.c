@@ -1,0 +1,346 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Each program is placed in two steps: how many of its ranks each computer gets, and then which. */
+#include "console/mpirun/mapping.h"
+
+#include "base/each.h"
+#include "base/mem.h"
+
+#include <string.h>
+
+/* A computer that the present program may use. */
+struct target {
+    size_t computer;
+    uint32_t slots;
+    uint32_t count; /* of the program's ranks */
+};
+
+struct targets {
+    struct target *items; /* room for all computers */
+    size_t count;
+};
+
+struct mapper {
+    const struct map_policy *policy;
+    const struct computer *computers;
+    size_t computer_count;
+    struct targets all; /* their |count| is of the programs so far */
+    struct mapping *mapping;
+    struct strbuf *error;
+};
+
+static struct targets targets_create(const struct mapper *mapper)
+{
+    return (struct targets){allocate(mapper->computer_count + 1, sizeof(struct target)), 0};
+}
+
+static struct target *find_target(const struct targets *targets, size_t computer)
+{
+    ARRAY_EACH(target, targets->items, targets->count) {
+        if (target->computer == computer)
+            return target;
+    }
+    return NULL;
+}
+
+/* The user's own computer comes first, wherever it is named. */
+static struct target *make_target(const struct mapper *mapper, struct targets *targets,
+                                  size_t computer)
+{
+    struct target *target = find_target(targets, computer);
+    if (target)
+        return target;
+    target = targets->items + targets->count;
+    if (mapper->computers[computer].is_local && !mapper->computers[computer].is_node) {
+        memmove(targets->items + 1, targets->items, targets->count * sizeof(*target));
+        target = targets->items;
+    }
+    targets->count++;
+    *target = (struct target){.computer = computer};
+    return target;
+}
+
+/* ---- slots ---- */
+
+static uint32_t default_slots(const struct mapper *mapper, size_t index)
+{
+    const struct map_policy *policy = mapper->policy;
+    const struct computer *computer = &mapper->computers[index];
+    if (computer->slots > 0)
+        return computer->slots;
+    if (computer->is_cluster)
+        return RANK_COUNT_MAX;
+    if (policy->default_slots > 0)
+        return policy->default_slots;
+    const uint32_t cpus = policy->counts_threads ? computer->threads : computer->cores;
+    return MAX_OF(cpus / MAX_OF(policy->cpus, 1U), 1U);
+}
+
+static bool is_skipped(const struct mapper *mapper, size_t computer)
+{
+    return mapper->computers[computer].is_lost ||
+           (mapper->policy->skips_local && mapper->computers[computer].is_local);
+}
+
+/* A host that is named again gets those slots too, or one more. So only a host that is named once,
+ * and without a number, has its default. */
+static void add_entries(const struct mapper *mapper, struct targets *targets,
+                        const struct host_entries *entries)
+{
+    ARRAY_EACH(entry, entries->items, entries->count) {
+        if (is_skipped(mapper, entry->computer))
+            continue;
+        const bool is_known = find_target(targets, entry->computer) != NULL;
+        struct target *target = make_target(mapper, targets, entry->computer);
+        const uint32_t more = is_known ? MAX_OF(entry->slots, 1U) : entry->slots;
+        if (is_known)
+            target->slots = MAX_OF(target->slots, 1U);
+        target->slots = MIN_OF(target->slots + more, (uint32_t)RANK_COUNT_MAX);
+    }
+    ARRAY_EACH(target, targets->items, targets->count) {
+        if (target->slots == 0)
+            target->slots = default_slots(mapper, target->computer);
+    }
+}
+
+static bool names_hosts(const struct map_request *request)
+{
+    return request->listed.count > 0 || request->of_files.count > 0;
+}
+
+static void list_named(const struct mapper *mapper, const struct map_request *request,
+                       struct targets *targets)
+{
+    add_entries(mapper, targets, request->listed.count > 0 ? &request->listed : &request->of_files);
+}
+
+static void list_all(struct mapper *mapper, const struct map_request *requests, size_t count)
+{
+    bool is_any_named = false;
+    struct targets named = targets_create(mapper);
+    ARRAY_EACH(request, requests, count) {
+        is_any_named |= names_hosts(request);
+        named.count = 0;
+        list_named(mapper, request, &named);
+        ARRAY_EACH(own, named.items, named.count) {
+            struct target *target = make_target(mapper, &mapper->all, own->computer);
+            target->slots = MAX_OF(target->slots, own->slots);
+        }
+    }
+    for (size_t i = 0; !is_any_named && i < mapper->computer_count; i++) {
+        if (!is_skipped(mapper, i))
+            make_target(mapper, &mapper->all, i)->slots = default_slots(mapper, i);
+    }
+    mem_free(named.items);
+}
+
+/* Lists the computers of a program, with the slots that earlier programs have left. */
+static void list_targets(const struct mapper *mapper, const struct map_request *request,
+                         struct targets *targets)
+{
+    if (names_hosts(request)) {
+        list_named(mapper, request, targets);
+    } else {
+        ARRAY_EACH(whole, mapper->all.items, mapper->all.count)
+            make_target(mapper, targets, whole->computer)->slots = whole->slots;
+    }
+    ARRAY_EACH(target, targets->items, targets->count) {
+        const struct target *whole = find_target(&mapper->all, target->computer);
+        target->slots = MIN_OF(target->slots, whole->slots - MIN_OF(whole->count, whole->slots));
+    }
+}
+
+static uint64_t sum_slots(const struct targets *targets)
+{
+    uint64_t sum = 0;
+    ARRAY_EACH(target, targets->items, targets->count)
+        sum += target->slots;
+    return sum;
+}
+
+/* ---- how many ranks each computer gets ---- */
+
+/* Returns 0 after setting the error. */
+static uint32_t count_objects(const struct mapper *mapper, const struct target *target)
+{
+    const struct computer *computer = &mapper->computers[target->computer];
+    const uint32_t counts[] = {[MAP_SOCKET] = computer->sockets,
+                               [MAP_CORE] = computer->cores,
+                               [MAP_THREAD] = computer->threads};
+    const enum map_object object = mapper->policy->mapping;
+    const uint32_t count = object >= MAP_SOCKET && object <= MAP_THREAD ? counts[object] : 1;
+    if (count == 0)
+        text_fail(mapper->error,
+                  "the sockets and cores of %s are unknown here; use --map-by ppr:N:node",
+                  computer->name);
+    return count;
+}
+
+static void spread_evenly(struct targets *targets, uint32_t count)
+{
+    for (size_t i = 0; i < targets->count; i++)
+        targets->items[i].count += count / targets->count + (i < count % targets->count ? 1 : 0);
+}
+
+static void fill_in_turn(struct targets *targets, uint32_t count)
+{
+    ARRAY_EACH(target, targets->items, targets->count) {
+        target->count = MIN_OF(target->slots, count);
+        count -= target->count;
+    }
+    spread_evenly(targets, count);
+}
+
+/* If the slots do not suffice, they are ignored. */
+static void deal_to_nodes(struct targets *targets, uint32_t count)
+{
+    if (count > sum_slots(targets)) {
+        spread_evenly(targets, count);
+        return;
+    }
+    while (count > 0) {
+        ARRAY_EACH(target, targets->items, targets->count) {
+            if (count > 0 && target->count < target->slots) {
+                target->count++;
+                count--;
+            }
+        }
+    }
+}
+
+/* Gives all sockets or cores equal shares, whatever the slots. */
+static void span_objects(const struct mapper *mapper, struct targets *targets, uint32_t count)
+{
+    uint32_t total = 0;
+    ARRAY_EACH(target, targets->items, targets->count)
+        total += count_objects(mapper, target);
+    if (total == 0)
+        return;
+    uint32_t extra = count % total;
+    ARRAY_EACH(target, targets->items, targets->count) {
+        const uint32_t objects = count_objects(mapper, target);
+        target->count = objects * (count / total) + MIN_OF(objects, extra);
+        extra -= MIN_OF(objects, extra);
+    }
+}
+
+/* Turns the slots into the limits of ppr. */
+static void apply_ppr(const struct mapper *mapper, struct targets *targets, uint32_t count)
+{
+    ARRAY_EACH(target, targets->items, targets->count) {
+        const uint64_t limit = (uint64_t)count_objects(mapper, target) * mapper->policy->per_object;
+        target->slots = (uint32_t)MIN_OF(limit, RANK_COUNT_MAX + 1U);
+    }
+    if (count > sum_slots(targets))
+        text_fail(mapper->error,
+                  "the hosts take only %u of the %u ranks with this ppr or -N; raise that number, "
+                  "or name more hosts",
+                  (unsigned)sum_slots(targets), count);
+}
+
+static void distribute(const struct mapper *mapper, struct targets *targets, uint32_t count)
+{
+    const struct map_policy *policy = mapper->policy;
+    if (policy->per_object == 0 && policy->mapping == MAP_NODE)
+        deal_to_nodes(targets, count);
+    else if (policy->per_object == 0 && policy->spans && policy->mapping > MAP_NODE)
+        span_objects(mapper, targets, count);
+    else
+        fill_in_turn(targets, count);
+}
+
+/* ---- which ranks ---- */
+
+static bool ranks_by_node(const struct map_policy *policy)
+{
+    if (policy->ranking != MAP_DEFAULT)
+        return policy->ranking == MAP_NODE;
+    return policy->mapping == MAP_NODE && policy->per_object == 0;
+}
+
+static void number_ranks(struct mapper *mapper, struct targets *targets, uint32_t count)
+{
+    struct mapping *mapping = mapper->mapping;
+    const uint32_t end = mapping->size + count;
+    const uint32_t at_once = ranks_by_node(mapper->policy) ? 1 : count;
+    mapping->computers = mem_realloc(mapping->computers, end * sizeof(*mapping->computers));
+    need_memory(mapping->computers != NULL);
+    while (mapping->size < end) {
+        ARRAY_EACH(target, targets->items, targets->count) {
+            for (uint32_t i = 0; i < at_once && target->count > 0; i++, target->count--)
+                mapping->computers[mapping->size++] = target->computer;
+        }
+    }
+}
+
+/* ---- programs ---- */
+
+/* Nothing is known about the nodes of a cluster before the ranks start. */
+static void check_clusters(const struct mapper *mapper, const struct targets *targets,
+                           uint32_t count)
+{
+    const struct map_policy *policy = mapper->policy;
+    ARRAY_EACH(target, targets->items, targets->count) {
+        const struct computer *computer = &mapper->computers[target->computer];
+        if (!computer->is_cluster)
+            continue;
+        if (policy->per_object > 0 || policy->cpus > 1)
+            text_fail(mapper->error,
+                      "Slurm chooses the nodes of %s, so ppr, -N and PE= cannot apply; use -n, and "
+                      "ask for their shape with the host option salloc=",
+                      computer->name);
+        if (count == 0 && target->slots == RANK_COUNT_MAX)
+            text_fail(mapper->error, "%s has no fixed number of slots; use -n", computer->name);
+    }
+}
+
+static void note_use(struct mapper *mapper, const struct targets *targets)
+{
+    ARRAY_EACH(target, targets->items, targets->count) {
+        struct target *whole = find_target(&mapper->all, target->computer);
+        whole->count += target->count;
+        if (mapper->policy->forbids_oversubscription && whole->count > whole->slots)
+            text_fail(mapper->error,
+                      "%s would get %u ranks, but has only %u slots; start fewer ranks, or allow "
+                      "oversubscription",
+                      mapper->computers[target->computer].name, whole->count, whole->slots);
+    }
+}
+
+static void map_program(struct mapper *mapper, struct map_request *request, struct targets *targets)
+{
+    list_targets(mapper, request, targets);
+    if (targets->count == 0)
+        text_fail(mapper->error, "%s; name another with --host",
+                  mapper->policy->skips_local ? "--nolocal leaves no host" : "all hosts are lost");
+    check_clusters(mapper, targets, request->count);
+    if (mapper->policy->per_object > 0)
+        apply_ppr(mapper, targets, request->count);
+    const uint64_t count = request->count > 0 ? request->count : sum_slots(targets);
+    if (mapper->mapping->size + count > RANK_COUNT_MAX)
+        text_fail(mapper->error, "a run may have at most %d ranks; start fewer", RANK_COUNT_MAX);
+    if (mapper->error->length > 0)
+        return;
+    request->count = (uint32_t)count;
+    distribute(mapper, targets, request->count);
+    note_use(mapper, targets);
+    if (mapper->error->length == 0)
+        number_ranks(mapper, targets, request->count);
+}
+
+int mapping_make(struct mapping *mapping, const struct map_policy *policy,
+                 struct map_request *requests, size_t request_count,
+                 const struct computer *computers, size_t computer_count, struct strbuf *error)
+{
+    struct mapper mapper = {policy, computers, computer_count, {0}, mapping, error};
+    struct targets targets = targets_create(&mapper);
+    mapper.all = targets_create(&mapper);
+    *mapping = (struct mapping){0};
+    list_all(&mapper, requests, request_count);
+    for (size_t i = 0; i < request_count && error->length == 0; i++) {
+        targets.count = 0;
+        map_program(&mapper, &requests[i], &targets);
+    }
+    mem_free(targets.items);
+    mem_free(mapper.all.items);
+    return text_status(error);
+}
