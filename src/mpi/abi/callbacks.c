@@ -2,6 +2,7 @@
 /* Creates operations, error handlers and generalized requests, and calls their functions in C and
  * Fortran. */
 #include "abi/fortran.h"
+#include "base/mem.h"
 #include "calls/api.h"
 #include "calls/generalized.h"
 #include "datatype/op.h"
@@ -27,7 +28,7 @@ static void reduce_in_fortran(const struct op *op, void *in, void *inout, int co
 
 static int create_op(struct op model, struct op **op)
 {
-    *op = malloc(sizeof(**op));
+    *op = mem_alloc(sizeof(**op));
     if (!*op)
         return FAIL_NO_MEMORY();
     **op = model;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Describes the errors that entry points find, and hands all errors to their handlers. */
 #include "abi/entry.h"
 
 #include "base/str.h"

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Fortran's common blocks, strings and statuses, and the calls that only adapt those of C. */
 #include "abi/fortran.h"
 
 #include "calls/api.h"

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Binds the predefined handles to their objects, and converts handles between C and Fortran. */
 #include "abi/handle.h"
 
 #include "abi/predefined.h"

@@ -260,9 +260,7 @@ def fortran_entry(call: Call) -> str:
 
 def source(entries: list[str]) -> str:
     return "\n".join(["/* Generated from interface/calls.txt. */", '#include "abi/fortran.h"',
-                      '#include "calls/api.h"',
-                      *(f"int comm_{name}_count(const struct comm *);"
-                        for name in ("peer", "source", "destination")),
+                      '#include "calls/api.h"', '#include "calls/collective_lengths.h"',
                       "#include <stdlib.h>", "", *entries])
 
 

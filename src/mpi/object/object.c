@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* The tables that number objects for Fortran, one for each kind. */
 #include "object/object.h"
 
+#include "base/mem.h"
+
 #include <limits.h>
-#include <stdlib.h>
 
 /* Numbers below this one are reserved for predefined objects and null handles. */
 enum { FIRST_NUMBER = 128 };
@@ -22,7 +24,7 @@ static bool grow(struct numbers *table)
     if (table->capacity > INT_MAX / 2)
         return false;
     int capacity = table->capacity > 0 ? 2 * table->capacity : FIRST_NUMBER;
-    struct slot *slots = realloc(table->slots, (size_t)capacity * sizeof(*slots));
+    struct slot *slots = mem_realloc(table->slots, (size_t)capacity * sizeof(*slots));
     if (!slots)
         return false;
     for (int number = capacity - 1; number >= table->capacity; number--) {

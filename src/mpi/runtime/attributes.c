@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* The table of keys, and the lists of attributes. */
 #include "runtime/attributes.h"
 
 #include "runtime/error.h"

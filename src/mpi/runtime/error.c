@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Each thread's pending error, and the lifetime of error handlers. */
 #include "runtime/error.h"
 
 #include "base/str.h"

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* The texts of the predefined error classes, and the codes that the program adds. */
 #include "runtime/error_codes.h"
 
 #include "base/str.h"

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Info objects. They have few keys, so a search is linear. */
 #include "runtime/info.h"
 
 #include "base/str.h"
