@@ -61,5 +61,6 @@ void channel_say(struct channel *channel, enum record_type type, const char *for
     const size_t length = str_format_args(text, sizeof(text), format, args);
     va_end(args);
     record_put(&channel->out, type, 0, text, length);
+    channel->has_failed |= type == RECORD_FATAL;
     channel_flush(channel);
 }

@@ -12,6 +12,7 @@ struct channel {
     struct strbuf out; /* records are put here */
     struct strbuf in;
     size_t in_offset;
+    bool has_failed; /* channel_say() has sent a RECORD_FATAL */
 };
 
 /* Writes as much as the socket takes, and returns the events to wait for. */

@@ -168,6 +168,10 @@ static void launch_main(struct channel *channel, void *context)
         machine_take_private_name(&machine);
     if (machine_join(&machine, MACHINE_FIRST) < 0)
         return;
+    if (channel->has_failed) { /* a host was refused, and the command reports that as the end */
+        machine_leave(&machine);
+        return;
+    }
     if (launch->options->launch)
         launch_test_clusters(launch->options->launch, &launch->options->host_list, channel, &error);
     while (leader_lock_claim("pvm.run.launch", pvm_initsend(PvmDataDefault)) == 0)
