@@ -103,6 +103,16 @@ enum predecessor_state locator_end(const struct locator *locator)
     return locator_is_over(locator) ? locator->end : PREDECESSOR_WORKS;
 }
 
+/* The hosts are texts between binary numbers. */
+bool locator_has_cluster(const struct locator *locator)
+{
+    const char *hosts = strbuf_text(&locator->hosts);
+    for (size_t at = 0; at < locator->hosts.length; at += strlen(hosts + at) + 1)
+        if (strstr(hosts + at, "slurm="))
+            return true;
+    return false;
+}
+
 bool locator_is_holder(const struct locator *locator, const char *host)
 {
     return str_equal(locator->holders[0], host) || str_equal(locator->holders[1], host);

@@ -38,6 +38,8 @@ void locator_update(struct locator *locator, const struct catalog *catalog);
 bool locator_is_over(const struct locator *locator);
 /* The run's state, as a run that waits for it by --after is to see it. */
 enum predecessor_state locator_end(const struct locator *locator);
+/* True if a host of the run has slurm=. */
+bool locator_has_cluster(const struct locator *locator);
 bool locator_is_holder(const struct locator *locator, const char *host);
 /* How likely |host| is to go away with the user: 2 for the user's own, 1 for others on that
  * computer, else 0. */

@@ -264,6 +264,20 @@ bool registry_has_rebooted(const struct locator *locator, const char *host)
     return has_rebooted;
 }
 
+bool registry_ran_elsewhere(const struct locator *locator, const char *host,
+                            char computer[LOCATOR_HOST_BYTES])
+{
+    char path[PATH_BYTES];
+    struct strbuf then = {0}, now = {0};
+    describe_boot(&now);
+    read_file(registry_path(locator, host, ".boot", path), &then);
+    const bool is_other = words_count(&then) == 2 && !str_equal(then.text, now.text);
+    str_copy(computer, LOCATOR_HOST_BYTES, strbuf_text(&then));
+    strbuf_fini(&then);
+    strbuf_fini(&now);
+    return is_other;
+}
+
 /* ---- virtual machines ---- */
 
 void registry_list_machines(struct strbuf *machines)

@@ -44,6 +44,9 @@ void registry_load_logins(const struct locator *locator, struct strbuf *hosts);
 /* Notes the present boot of this computer for its |host|; tells if another has begun since. */
 void registry_save_boot(const struct locator *locator, const char *host);
 bool registry_has_rebooted(const struct locator *locator, const char *host);
+/* True if that note is from another computer, whose own name is then written to |computer|. */
+bool registry_ran_elsewhere(const struct locator *locator, const char *host,
+                            char computer[LOCATOR_HOST_BYTES]);
 
 /* ---- virtual machines ---- */
 

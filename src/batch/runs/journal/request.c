@@ -46,6 +46,7 @@ void found_put(struct strbuf *batch, const struct found *found)
     wr_u8(&body, found->has_rebooted);
     journal_put_text(&body, found->progress.text, found->progress.length);
     journal_put_text(&body, found->voters.text, found->voters.length);
+    journal_put_text(&body, found->elsewhere.text, found->elsewhere.length);
     record_put_written(batch, (enum record_type)ANSWER_FOUND, found->finding, &body);
 }
 
@@ -72,6 +73,7 @@ void found_read(const struct record *record, struct found *found)
     found->has_rebooted = rd_u8(&body);
     text_add_rest(&found->progress, journal_read_text(&body));
     text_add_rest(&found->voters, journal_read_text(&body));
+    text_add_rest(&found->elsewhere, journal_read_text(&body));
 }
 
 void found_fini(struct found *found)
@@ -82,6 +84,7 @@ void found_fini(struct found *found)
     strbuf_fini(&found->sources);
     strbuf_fini(&found->table);
     strbuf_fini(&found->voters);
+    strbuf_fini(&found->elsewhere);
     locator_fini(&found->locator);
     *found = (struct found){0};
 }

@@ -20,19 +20,23 @@ enum request_type {
     REQUEST_HALT,       /* the run's daemon there, if that waits for a majority. ANSWER_DONE */
     REQUEST_LIST,       /* ANSWER_DONE with the runs that are known: runs/journal/known_runs.h */
     REQUEST_CLEAN,  /* -; those of all computers. ANSWER_DONE with runs/clean/sweep.h's report */
-    REQUEST_RETURN, /* adds the lost holders to the run's virtual machine. ANSWER_DONE */
+    REQUEST_RETURN, /* adds the lost holders to the run's virtual machine. ANSWER_DONE, with
+                     * the number 1 if one has refused the login */
     REQUEST_REPORT, /* ANSWER_DONE with that of jobs/run_report.h; empty if it gives none */
     REQUEST_STORED, /* results whose files the fetcher has stored. It has no answer */
     REQUEST_PUSH,   /* runs/verbs/push.h. ANSWER_DONE with an enum push_answer as its number */
     REQUEST_SWEEP,  /* enum sweep_flag; else as REQUEST_CLEAN, which it replaces since 4.4.0 */
     REQUEST_CHECKPOINT, /* runs/query/checkpoint_request.h */
+    REQUEST_FORWARD,    /* -; a computer for all further requests. ANSWER_DONE if it is reached */
+    REQUEST_UNLOCK,     /* replaces the locked journal by a copy. ANSWER_DONE or ANSWER_FAILED */
 
     ANSWER_FOUND = 120, /* enum finding; struct found */
     ANSWER_PIECE,       /* the offset behind it; the safe length (8), records of the journal */
     ANSWER_CUT,         /* the length to which the reader's copy may agree */
     ANSWER_DONE,
-    ANSWER_GONE,  /* the run is not where it was found */
-    ANSWER_FAILED /* -; why */
+    ANSWER_GONE,   /* the run is not where it was found */
+    ANSWER_FAILED, /* -; why */
+    ANSWER_REFUSED /* -; a host that has refused a login: runs/query/remote_query.h */
 };
 
 /* The body of a REQUEST_PUSH and of its answer are records of run/mirror/messages.h. Its number is
@@ -76,6 +80,8 @@ struct found {
     struct strbuf table;  /* word list: the hosts of a daemon that waits */
     struct strbuf voters; /* that daemon's report; empty before 4.4.0 */
     bool has_rebooted;    /* since it was last a holder */
+    /* Word list: each holder that has run on another computer with this home, and that computer. */
+    struct strbuf elsewhere;
 };
 
 struct reading {

@@ -6,10 +6,12 @@
 #include "base/mem.h"
 #include "libpvm/private.h"
 #include "os/signals.h"
+#include "os/starter_ssh.h"
 #include "publish/host_table.h"
 #include "publish/viewer.h"
 #include "run/protocol/leader_lock.h"
 #include "run/protocol/machine.h"
+#include "run/util/tree.h"
 #include "runs/clean/backups.h"
 #include "runs/clean/ended_runs.h"
 #include "runs/clean/leftovers.h"
@@ -18,15 +20,18 @@
 #include "runs/query/checkpoint_request.h"
 #include "runs/journal/request.h"
 #include "runs/journal/spec.h"
-#include "runs/query/child_channel.h"
 #include "settings/settings.h"
+#include "system/disk.h"
 #include "wire/holders.h"
 
 #include <pvm3.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+const char *pvmhosterror(int index); /* of libpvm3 */
 
 /* A standby needs no help, so a controller is started only after a while. */
 enum { PAUSE_MS = 25, PAUSES_A_REVIVAL = 40, REVIVALS_MAX = 5 };
@@ -39,6 +44,8 @@ struct query_server {
     int controller;
     int user_fd;        /* of the channel */
     struct store store; /* without |is_live|: the best journal of this computer, if it is open */
+    struct child_channel far; /* after REQUEST_FORWARD */
+    uint64_t far_number;      /* 0 = requests are answered here */
 };
 
 /* ---- the virtual machine ---- */
@@ -193,8 +200,8 @@ static enum daemon_state join_own_daemon(const struct query_server *server)
     return state;
 }
 
-/* Hosts that were deleted stay away. */
-static void add_lost_holders(const struct query_server *server)
+/* Hosts that were deleted stay away. Returns true if a host has refused the login. */
+static bool add_lost_holders(const struct query_server *server)
 {
     struct options options = {0};
     struct strbuf specs = {0}, lost = {0};
@@ -210,10 +217,14 @@ static void add_lost_holders(const struct query_server *server)
     char **array = words_array(&specs);
     if (*array)
         pvm_addhosts(array, (int)words_count(&specs), NULL);
+    bool is_refused = false;
+    for (int i = 0; array[i]; i++)
+        is_refused |= starter_is_refusal(pvmhosterror(i));
     mem_free(array);
     strbuf_fini(&specs);
     strbuf_fini(&lost);
     options_fini(&options);
+    return is_refused;
 }
 
 /* False if the locator or the user has gone, or if no controller starts. */
@@ -349,9 +360,13 @@ static void look_here(struct query_server *server, struct found *found)
     pvm_exit();
     if (was_suspended && found->daemon == DAEMON_PRESENT)
         find_locator(server);
-    for (size_t i = 0; i < ARRAY_LEN(locator->holders); i++)
-        found->has_rebooted |= *locator->holders[i] &&
-                               registry_has_rebooted(locator, locator->holders[i]);
+    for (size_t i = 0; i < ARRAY_LEN(locator->holders); i++) {
+        const char *holder = locator->holders[i];
+        char computer[LOCATOR_HOST_BYTES];
+        found->has_rebooted |= *holder && registry_has_rebooted(locator, holder);
+        if (*holder && registry_ran_elsewhere(locator, holder, computer))
+            text_addf(&found->elsewhere, "%s%c%s%c", holder, 0, computer, 0);
+    }
 }
 
 static void answer_find(struct query_server *server, struct rd request, bool wants_stored,
@@ -433,6 +448,51 @@ static void answer_report(const struct query_server *server, struct strbuf *answ
     record_put_written(answer, (enum record_type)ANSWER_DONE, 0, &report);
 }
 
+/* The writer keeps its file under another name, so a process that still lives does no harm. */
+static void answer_unlock(struct query_server *server, struct strbuf *answer)
+{
+    const char *path = server->store.path;
+    char copy[PATH_BYTES], kept[PATH_BYTES];
+    struct strbuf error = {0};
+    path_format(copy, "%s.copy", path);
+    path_format(kept, "%s.locked", path);
+    unlink(copy);
+    unlink(kept);
+    if (file_copy(path, copy, S_IRUSR | S_IWUSR, 0) < 0 || disk_sync_path(copy) < 0 ||
+        link(path, kept) < 0 || rename(copy, path) < 0 || disk_sync_name(path) < 0) {
+        fail_to_write(&error, copy);
+        unlink(copy);
+    }
+    request_put(answer, error.length ? ANSWER_FAILED : ANSWER_DONE, 0, error.text, error.length);
+    strbuf_fini(&error);
+}
+
+static void answer_forward(struct query_server *server, struct rd body, struct strbuf *answer)
+{
+    char computer[LOCATOR_HOST_BYTES];
+    string_of_rest(computer, sizeof(computer), body);
+    if (!server->is_live)
+        server->far_number = server->query.reach(&server->far, &server->locator, computer);
+    request_put(answer, server->far_number ? ANSWER_DONE : ANSWER_GONE, 0, NULL, 0);
+}
+
+/* When the other query server has ended, this one answers again. */
+static void forward_request(struct query_server *server, struct rd request, struct strbuf *answer)
+{
+    struct strbuf ignored = {0};
+    struct record record;
+    record_put(&server->far.channel.out, RECORD_BATCH, server->far_number, request.at,
+               rd_left(&request));
+    if (child_channel_next(&server->far, &record, &ignored) && record.type == RECORD_BATCH) {
+        text_add_rest(answer, record.body);
+    } else {
+        child_channel_close(&server->far, false);
+        server->far_number = 0;
+        request_put(answer, ANSWER_GONE, 0, NULL, 0);
+    }
+    strbuf_fini(&ignored);
+}
+
 static void answer_request(struct query_server *server, struct rd bytes, struct strbuf *answer)
 {
     const struct record request = request_read(bytes);
@@ -454,6 +514,12 @@ static void answer_request(struct query_server *server, struct rd bytes, struct 
     case REQUEST_CHECKPOINT:
         checkpoint_request_answer(server->query.id, &request, answer);
         return;
+    case REQUEST_FORWARD:
+        answer_forward(server, request.body, answer);
+        return;
+    case REQUEST_UNLOCK:
+        answer_unlock(server, answer);
+        return;
     case REQUEST_ERASE:
         erase_run(server);
         break;
@@ -461,9 +527,9 @@ static void answer_request(struct query_server *server, struct rd bytes, struct 
         halt_if_waiting(server);
         break;
     case REQUEST_RETURN:
-        if (server->is_live)
-            add_lost_holders(server);
-        break;
+        request_put(answer, ANSWER_DONE, server->is_live && add_lost_holders(server) ? 1 : 0, NULL,
+                    0);
+        return;
     default:
         if (server->store.fd >= 0 && request_is(&request, REQUEST_READ))
             reading_answer(&request, &server->store, server->store.length, answer);
@@ -492,7 +558,10 @@ void query_server_main(struct channel *channel, void *context)
             if (!has_user)
                 break;
             text_cut(&answer, 0);
-            answer_request(&server, record.body, &answer);
+            if (server.far_number)
+                forward_request(&server, record.body, &answer);
+            else
+                answer_request(&server, record.body, &answer);
             record_put(&channel->out, RECORD_BATCH, record.number, answer.text, answer.length);
             channel_finish(channel);
         }

@@ -9,7 +9,8 @@
 #ifndef RUNS_QUERY_QUERY_SERVER_H
 #define RUNS_QUERY_QUERY_SERVER_H
 
-#include "run/protocol/channel.h"
+#include "durable/locator.h"
+#include "runs/query/child_channel.h"
 
 /* The number of a REQUEST_FIND that asks for the files alone. */
 enum { FIND_STORED = 1 };
@@ -19,6 +20,9 @@ struct query {
     uint64_t id;         /* 0 = the latest run of the name */
     const char *machine; /* a PVM_VMID to try; NULL = that of the environment */
     bool outlasts; /* a suspension of its host; else the server ends, and the client looks anew */
+    /* For REQUEST_FORWARD. Returns the number of a query server on |computer| in |child|, or 0. */
+    uint64_t (*reach)(struct child_channel *child, const struct locator *locator,
+                      const char *computer);
 };
 
 /* Serves |channel| until it ends or brings a RECORD_WORKER_END. |context| is the query. */

@@ -9,13 +9,16 @@
  */
 #include "runs/query/remote_query.h"
 
+#include "base/each.h"
+#include "base/facts.h"
 #include "libpvm/private.h"
 #include "os/signals.h"
+#include "os/starter_ssh.h"
 #include "publish/host_table.h"
 #include "run/protocol/machine.h"
 #include "runs/journal/registry.h"
+#include "runs/journal/request.h"
 #include "runs/journal/spec.h"
-#include "runs/query/child_channel.h"
 #include "runs/query/query_server.h"
 
 #include <pvm3.h>
@@ -41,6 +44,31 @@ void remote_query_hosts(const struct locator *locator, bool wants_all, struct op
             host_list_add_list(&options->host_list, locator->holders[i]);
             words_add(&options->hosts, locator->holders[i]);
         }
+    }
+}
+
+static void choose_hosts(const struct remote_visit *visit, struct options *options)
+{
+    struct options all = {0};
+    struct strbuf chosen = {0};
+    remote_query_hosts(visit->locator, false, &all);
+    ARRAY_EACH(host, all.host_list.hosts, all.host_list.count)
+        if (!visit->refused || !words_have(visit->refused, strbuf_text(&host->name)))
+            spec_put_hosts(&chosen, &(struct host_list){.hosts = host, .count = 1});
+    spec_read_hosts(&chosen, false, options);
+    strbuf_fini(&chosen);
+    options_fini(&all);
+}
+
+static void send_refusals(struct channel *channel)
+{
+    char *report;
+    if (pvm_inquire("added", 0, 0, &report) < 0)
+        return;
+    FACTS_EACH(facts, report) {
+        const char *host = facts_text(&facts, "host", "");
+        if (starter_is_refusal(facts_text(&facts, "error", "")))
+            request_put(&channel->out, ANSWER_REFUSED, 0, host, strlen(host));
     }
 }
 
@@ -104,9 +132,11 @@ void remote_query(struct channel *channel, void *context)
         str_format(name, sizeof(name), "%s%ld", visit->machine, (long)getpid());
         unsetenv("PVMSOCK");
         need_memory(setenv("PVM_VMID", name, 1) == 0);
-        remote_query_hosts(locator, false, &options);
+        choose_hosts(visit, &options);
     }
     if (is_guest || machine_join(&machine, MACHINE_FIRST) == 0) {
+        if (!is_guest)
+            send_refusals(channel);
         send_query_tasks(locator, !visit->options, channel);
         child_channel_relay(channel);
     }
@@ -117,9 +147,34 @@ void remote_query(struct channel *channel, void *context)
     options_fini(&options);
 }
 
+uint64_t remote_query_reach(struct child_channel *child, const struct locator *locator,
+                            const char *computer)
+{
+    struct options options = {0};
+    /* The machine that has brought us here is named after a pid of another computer. */
+    struct remote_visit visit = {
+        .locator = locator, .options = &options, .machine = REMOTE_QUERY_MACHINE "on-"};
+    struct strbuf ignored = {0};
+    struct record record;
+    uint64_t number = 0;
+    host_list_add_list(&options.host_list, computer);
+    words_add(&options.hosts, computer);
+    child_channel_open(child, remote_query, &visit, &ignored);
+    child->speaker = NULL;
+    while (child_channel_next(child, &record, &ignored) && record.type != RECORD_SETTLED) {
+        if (record.type == RECORD_WORKER_NEW)
+            number = record.number;
+    }
+    if (!number)
+        child_channel_close(child, false);
+    strbuf_fini(&ignored);
+    options_fini(&options);
+    return number;
+}
+
 int query_task_main(const char *name, uint64_t id, const char *machine)
 {
-    struct query query = {.name = name, .id = id, .machine = machine};
+    struct query query = {.name = name, .id = id, .machine = machine, .reach = remote_query_reach};
     struct strbuf error = {0};
     struct child_channel child;
     int parent = pvm_parent();

@@ -80,6 +80,29 @@ static bool is_better(const struct found *a, const struct found *b)
     return a->length > b->length || !b->locator.id;
 }
 
+/* The login nodes of a cluster share one name and one home. So a holder's name may have led to a
+ * computer that sees its journal, but not its processes. On this computer a changed host name is
+ * more likely, unless the controller of a run with slurm= was here. */
+static void note_elsewhere(struct query_endpoint *endpoint, const struct found *found)
+{
+    const struct locator *locator = &found->locator;
+    const char *holder = endpoint->host;
+    *endpoint->elsewhere = '\0';
+    if (found->finding != FOUND_BUSY &&
+        (found->finding != FOUND_STORED || locator_is_over(locator)))
+        return;
+    if (!*holder && locator_burden(locator, locator->holders[0]) > 0 &&
+        locator_has_cluster(locator))
+        holder = locator->holders[0];
+    for (size_t i = 0; i + 1 < words_count(&found->elsewhere); i += 2) {
+        if (str_equal(words_at(&found->elsewhere, i), holder)) {
+            str_copy(endpoint->elsewhere, sizeof(endpoint->elsewhere),
+                     words_at(&found->elsewhere, i + 1));
+            endpoint->daemon = DAEMON_UNKNOWN;
+        }
+    }
+}
+
 /* False without an answer. */
 static bool probe_endpoint(struct run_client *client, size_t index, struct strbuf *error)
 {
@@ -93,6 +116,7 @@ static bool probe_endpoint(struct run_client *client, size_t index, struct strbu
     struct query_endpoint *endpoint = &client->endpoints[index];
     endpoint->daemon = found.daemon;
     endpoint->has_rebooted = found.has_rebooted;
+    note_elsewhere(endpoint, &found);
     text_cut(&endpoint->table, 0);
     text_append(&endpoint->table, &found.table);
     text_cut(&endpoint->voters, 0);
@@ -118,7 +142,7 @@ static void add_endpoint(struct run_client *client, struct child_channel *child,
 
 static bool open_near(struct run_client *client, struct strbuf *error)
 {
-    struct query query = {client->name, client->id, NULL, client->is_local};
+    struct query query = {client->name, client->id, NULL, client->is_local, remote_query_reach};
     if (child_channel_open(&client->near, query_server_main, &query, error) < 0)
         return false;
     add_endpoint(client, &client->near, 0, rd_init("", 0));
@@ -151,6 +175,9 @@ static bool open_far(struct run_client *client, const struct remote_visit *visit
         if (record.type == RECORD_WORKER_NEW)
             add_endpoint(client, &client->far, record.number, record.body);
         note_if_ended(client, &record);
+        if (request_is(&record, ANSWER_REFUSED))
+            text_addf(&client->refused, "%.*s%c", (int)rd_left(&record.body),
+                      (const char *)record.body.at, 0);
     }
     return is_guest;
 }
@@ -185,10 +212,28 @@ static void search_here(struct run_client *client, struct strbuf *error)
     }
 }
 
+/* Has the endpoint log in to the computer that has the run, and pass all requests on. */
+static void follow_elsewhere(struct run_client *client, size_t index, struct strbuf *error)
+{
+    const char *computer = client->endpoints[index].elsewhere;
+    struct strbuf request = {0};
+    struct record answer;
+    if (!*computer || words_have(&client->refused, computer))
+        return;
+    request_put(&request, REQUEST_FORWARD, 0, computer, strlen(computer));
+    if (run_client_exchange(client, index, &request, &answer, error) &&
+        request_is(&answer, ANSWER_DONE))
+        run_client_probe(client, error);
+    else
+        words_add(&client->refused, computer);
+    strbuf_fini(&request);
+}
+
 /* Returns as open_far(). */
 static bool search_once(struct run_client *client, const char *speaker, struct strbuf *error)
 {
-    const struct remote_visit visit = {&client->found.locator, NULL, REMOTE_QUERY_MACHINE, speaker};
+    const struct remote_visit visit = {&client->found.locator, NULL, REMOTE_QUERY_MACHINE, speaker,
+                                       &client->refused};
     bool is_guest = false;
     search_here(client, error);
     client->id = client->found.locator.id ? client->found.locator.id : client->id;
@@ -196,6 +241,8 @@ static bool search_once(struct run_client *client, const char *speaker, struct s
         is_guest = open_far(client, &visit, error);
     for (size_t i = 1; i < client->count && !run_client_is_live(client); i++)
         probe_endpoint(client, i, error);
+    for (size_t i = 0; i < client->count && !run_client_is_live(client) && !client->is_local; i++)
+        follow_elsewhere(client, i, error);
     return is_guest;
 }
 
@@ -257,7 +304,7 @@ static bool is_awaited(const struct run_client *client, struct strbuf *error)
         return false;
     return found->finding == FOUND_LEADERLESS ||
            (found->finding != FOUND_LIVE && found->locator.id && run_client_is_cut_off(client) &&
-            !locator_is_over(&found->locator));
+            !locator_is_over(&found->locator) && !run_client_unreached(client));
 }
 
 static void tell_wait(const struct run_client *client)
@@ -319,6 +366,7 @@ void run_client_close(struct run_client *client)
     close_endpoints(client);
     mem_free(client->endpoints);
     strbuf_fini(&client->answer);
+    strbuf_fini(&client->refused);
     client->endpoints = NULL;
     client->capacity = 0;
 }
@@ -329,9 +377,35 @@ const char *run_client_host(const struct run_client *client)
     return *host && !run_client_is_live(client) ? host : client->found.source;
 }
 
+const char *run_client_unreached(const struct run_client *client)
+{
+    const struct locator *locator = &client->found.locator;
+    if (run_client_is_live(client))
+        return NULL;
+    ARRAY_EACH(endpoint, client->endpoints, client->count)
+        if (*endpoint->elsewhere)
+            return endpoint->elsewhere;
+    WORDS_EACH(host, &client->refused)
+        if (locator_is_holder(locator, host) && !words_have(&client->sources, host))
+            return host;
+    return NULL;
+}
+
+void run_client_explain_missing(const struct run_client *client, const char *host,
+                                struct strbuf *text)
+{
+    text_fail(text,
+              "%s may still run on %s, which cannot be reached; if that host is gone, `pvm runs %s "
+              "resume --force` resumes the run from the journal on %s",
+              client->name, host, client->name, run_client_host(client));
+}
+
 const char *run_client_missing(const struct run_client *client)
 {
     const struct locator *locator = &client->found.locator;
+    ARRAY_EACH(endpoint, client->endpoints, client->count)
+        if (*endpoint->elsewhere)
+            return run_client_unreached(client);
     if (str_equal(client->found.source, REGISTRY_FIRST_SOURCE))
         return NULL; /* a power cut came before its first controller */
     for (size_t i = 0; i < ARRAY_LEN(locator->holders) && !run_client_is_live(client); i++)
@@ -408,11 +482,22 @@ void run_client_tell_all(struct run_client *client, enum request_type type, stru
         run_client_request(client, i, type, 0, &answer, error);
 }
 
+static void unlock_journal(struct run_client *client, struct strbuf *error)
+{
+    struct record answer;
+    if (*client->endpoints[client->best].elsewhere &&
+        run_client_request(client, client->best, REQUEST_UNLOCK, 0, &answer, error) &&
+        request_is(&answer, ANSWER_FAILED))
+        text_fail(error, "%.*s", (int)rd_left(&answer.body), (const char *)answer.body.at);
+}
+
 /* A standby also has its journal for a moment after the end of the run. */
 int run_client_outwait(struct run_client *client, bool halts, struct strbuf *error)
 {
-    if (halts && client->found.finding == FOUND_BUSY)
+    if (halts && client->found.finding == FOUND_BUSY) {
+        unlock_journal(client, error);
         run_client_tell_all(client, REQUEST_HALT, error);
+    }
     for (int tries = 0; client->found.finding == FOUND_BUSY && tries < END_TRIES; tries++) {
         poll(NULL, 0, END_PAUSE_MS);
         run_client_probe(client, error);

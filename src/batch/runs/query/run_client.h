@@ -20,6 +20,8 @@ struct query_endpoint {
     enum daemon_state daemon;
     struct strbuf table, voters;
     bool has_rebooted;
+    /* The computer that has the run, if this one only shares its name and home; else "". */
+    char elsewhere[LOCATOR_HOST_BYTES];
 };
 
 struct run_client {
@@ -42,6 +44,7 @@ struct run_client {
     struct found found;    /* its answer */
     struct strbuf sources; /* word list: the hosts whose journals were seen */
     struct strbuf answer;
+    struct strbuf refused;  /* word list: the hosts to which no further login is tried */
     uint64_t dropped_count; /* set by session.c, from the catalog */
     /* Set by launch.c, from the daemon on this computer. */
     bool outlives_logout, is_mobile;
@@ -79,13 +82,20 @@ int run_client_append(struct run_client *client, struct rd records, struct strbu
 int run_client_order(struct run_client *client, enum journal_type type, uint64_t number,
                      const char *text, struct strbuf *error);
 /* Gives a writer that is out of reach some seconds to end. With |halts| the run's daemons are
- * halted first, if they wait for a majority. */
+ * halted first, if they wait for a majority, and a journal is freed from the lock of a computer
+ * that cannot be reached. */
 int run_client_outwait(struct run_client *client, bool halts, struct strbuf *error);
 /* Sends a request without a body to all hosts that were reached, and last to this computer. */
 void run_client_tell_all(struct run_client *client, enum request_type type, struct strbuf *error);
 /* The host with the journal that is read. */
 const char *run_client_host(const struct run_client *client);
-/* A holder of the locator whose journal was not seen, and so may be newer; or NULL. */
+/* A computer that may still have the run, and that only the user's action can bring within reach:
+ * it has refused the login, or hides behind a name that leads to another. Else NULL. */
+const char *run_client_unreached(const struct run_client *client);
+/* Appends that the run may still run on |host|, and the remedy. */
+void run_client_explain_missing(const struct run_client *client, const char *host,
+                                struct strbuf *text);
+/* That computer, or a holder of the locator whose journal is unseen and may be newer; or NULL. */
 const char *run_client_missing(const struct run_client *client);
 /* The same among all other computers that ever had a copy, by the |catalog|. */
 const char *run_client_missing_copy(const struct run_client *client, const struct catalog *catalog);

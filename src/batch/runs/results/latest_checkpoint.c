@@ -75,7 +75,8 @@ static bool ask_first_host(struct fetching *fetching, struct run_client *client)
 static void download_files(struct fetching *fetching, struct run_client *client)
 {
     static const char silence[] = "that host does not answer";
-    const struct remote_visit visit = {fetching->locator, NULL, REMOTE_QUERY_MACHINE, NULL};
+    const struct remote_visit visit = {
+        .locator = fetching->locator, .machine = REMOTE_QUERY_MACHINE, .refused = &client->refused};
     struct run_client visitor = {.name = client->name, .id = client->id};
     const bool has_visited = client->count > 1;
     if (!has_visited)

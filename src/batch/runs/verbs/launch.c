@@ -550,16 +550,13 @@ int launch_run(char *const *argv, const struct plan *plan, struct feed *feed, st
 static void check_alone(const struct run_client *client, bool is_forced, struct strbuf *error)
 {
     const char *missing = run_client_missing(client);
-    if (client->found.finding == FOUND_BUSY)
+    if (client->found.finding == FOUND_BUSY && !run_client_unreached(client))
         text_fail(error,
                   "%s still has a controller or standby on %s, which is cut off from most hosts; "
                   "bring these back, or let `pvm runs %s resume --force` halt that virtual machine",
                   client->name, run_client_host(client), client->name);
     else if (missing && !is_forced)
-        text_fail(error,
-                  "%s may still run on %s, which cannot be reached; if that host is gone, `pvm "
-                  "runs %s resume --force` resumes the run from the journal on %s",
-                  client->name, missing, client->name, run_client_host(client));
+        run_client_explain_missing(client, missing, error);
 }
 
 static void look_at_hosts(struct channel *channel, void *context)

@@ -8,7 +8,6 @@
 #include "runs/verbs/launch.h"
 
 #include <stdio.h>
-#include <string.h>
 
 static bool is_seen_without_daemon(const void *context, const char *host)
 {
@@ -67,16 +66,18 @@ static void bring_holders_back(struct restart *restart, struct strbuf *error)
                 client->name, locator->holders[0], *locator->holders[1] ? " and " : "",
                 locator->holders[1]);
     restart->has_told = true;
-    run_client_request(client, client->best, REQUEST_RETURN, 0, &(struct record){0}, error);
+    struct record answer;
+    if (!restart->was_refused &&
+        run_client_request(client, client->best, REQUEST_RETURN, 0, &answer, error))
+        restart->was_refused = request_is(&answer, ANSWER_DONE) && answer.number == 1;
     run_client_probe(client, error);
 }
 
 static bool may_go_on(const struct run_client *client, bool has_halted)
 {
     const struct locator *locator = &client->found.locator;
-    bool has_restarted = has_halted;
-    WORDS_EACH(text, &locator->hosts) /* sites kill daemons on login hosts, which leaves no trace */
-        has_restarted |= strstr(text, "slurm=") != NULL;
+    /* Sites kill daemons on login hosts, which leaves no trace. */
+    bool has_restarted = has_halted || locator_has_cluster(locator);
     ARRAY_EACH(endpoint, client->endpoints, client->count) {
         if (endpoint->daemon == DAEMON_WAITS)
             return false;

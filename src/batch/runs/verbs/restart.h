@@ -25,6 +25,7 @@ struct restart {
     enum restart_aim aim;
     bool was_idle; /* the run was found without a controller */
     bool has_told, has_halted;
+    bool was_refused; /* a login, which is therefore not repeated */
 };
 
 /* For |recover| of the client; |context| is a struct restart. */

@@ -158,7 +158,13 @@ static void put_journal(const struct replay *replay, const struct spec *spec, co
     take_locator(&run, &locator);
     run.source = found->finding == FOUND_BUSY ? STORED_BUSY : STORED_JOURNAL;
     run.source = found->finding == FOUND_LIVE ? STORED_LIVE : run.source;
-    run.trouble = strbuf_text(&found->remark);
+    struct strbuf trouble = {0};
+    const char *unreached = locator_is_over(&locator) ? NULL : run_client_unreached(replay->client);
+    if (unreached) {
+        run.source = STORED_BUSY;
+        run_client_explain_missing(replay->client, unreached, &trouble);
+    }
+    run.trouble = strbuf_text(unreached ? &trouble : &found->remark);
     run.notes = escape_text(notes, true, &arena);
     run.report.command = escape_text(locator.command, false, &arena);
     run.report.remark = run.is_stopped ? strbuf_text(&catalog->reason) : "";
@@ -167,6 +173,7 @@ static void put_journal(const struct replay *replay, const struct spec *spec, co
     list_failures(&run, catalog, &spec->options, &arena);
     stored_run_write(out, &run);
     need_memory(!out->failed);
+    strbuf_fini(&trouble);
     arena_fini(&arena);
 }
 

@@ -53,9 +53,11 @@ static void visit_hosts(struct survey *survey, bool cleans)
 {
     const struct host_list *list = &survey->options.host_list;
     const struct locator any = {.id = 1, .name = "any"};
-    const struct remote_visit plan = {&any, &survey->options,
-                                      cleans ? COPY_CLEANING_MACHINE : REMOTE_QUERY_MACHINE,
-                                      survey->command};
+    const struct remote_visit plan = {.locator = &any,
+                                      .options = &survey->options,
+                                      .machine = cleans ? COPY_CLEANING_MACHINE
+                                                        : REMOTE_QUERY_MACHINE,
+                                      .speaker = survey->command};
     size_t count = 0;
     for (size_t i = 0; i < list->count; i++)
         if (list->hosts[i].kind == LISTED_NAMED)

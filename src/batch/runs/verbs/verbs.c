@@ -42,6 +42,11 @@ static void set_exit_status(struct session *session, const struct catalog *catal
     session->status = outcome.exit_status;
     if (outcome.phase == PHASE_FINISHED)
         return;
+    if (!catalog->is_stopped && run_client_unreached(&session->client)) {
+        run_client_explain_missing(&session->client, run_client_unreached(&session->client),
+                                   session->error);
+        return;
+    }
     text_addf(&text,
               "%s has stopped with %" PRIu64 " job%s left: %s; `pvm runs %s resume` resumes "
               "it",

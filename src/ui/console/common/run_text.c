@@ -135,8 +135,10 @@ void run_json(struct strbuf *json, const struct seen_run *run)
 
 static const char *stored_state(const struct stored_run *run)
 {
+    const bool is_unseen = run->source == STORED_LOCATOR ||
+                           (run->source == STORED_BUSY && *run->trouble);
     if (run->report.phase == PHASE_WORKING && run->source != STORED_LIVE)
-        return run->source == STORED_LOCATOR ? "unknown" : "interrupted";
+        return is_unseen ? "unknown" : "interrupted";
     return phases[run->report.phase];
 }
 
@@ -200,7 +202,7 @@ void run_print_stored(const struct stored_run *run)
              report->remark, report->done, report->total, report->failed);
     if (*run->trouble)
         out_say("%s\n", run->trouble);
-    if (run->source == STORED_BUSY)
+    if (run->source == STORED_BUSY && !*run->trouble)
         out_say("its virtual machine waits for most of its hosts; `pvm runs %s resume --force` "
                 "starts a new one\n",
                 run->name);
