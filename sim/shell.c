@@ -374,7 +374,6 @@ static const perform_f performers[EFFECT_KINDS] = {
     [EFFECT_LOOK] = perform_look,
     [EFFECT_POOL_OPEN] = sim_perform_pool_open,
     [EFFECT_POOL_ALLOCATE] = sim_perform_pool_allocate,
-    [EFFECT_POOL_GROW] = perform_nothing,
     [EFFECT_POOL_FREE] = sim_perform_pool_free,
     [EFFECT_RESOLVE] = sim_perform_resolve,
     [EFFECT_HOST_START] = perform_host_start,

@@ -32,61 +32,142 @@ def count(slurm, words):
     return (slurm.top / "trace").read_text().count(words)
 
 
-def test_a_smaller_request_takes_the_place_of_one_that_waits(vm, slurm):
-    slurm.write("parts", node("mix-", 3))
-    slurm.write("hooks/submit", "[ $cpus -le 3 ] || reason=Priority")
-    vm.sh(f"pvm run {THERE} true ::: $(seq 9)")
-    assert slurm.requests() == ["-n 1 -c 8", "-n 1 -c 3"]
-    assert count(slurm, "-S -p,i") == 1, "the jobs of others are listed once"
+def large_request_waits(slurm, idle=3):
+    """Only a request for the idle processors starts, until release() is called."""
+    slurm.write("parts", node("mix", idle))
+    slurm.write("hooks/submit", f"[ $cpus -le {idle} ] || {{ reason=Priority; echo $$ >large; }}")
+
+
+def large(slurm):
+    return (slurm.top / "large").read_text().strip()
+
+
+def release(slurm):
+    slurm.write(f"turn.{large(slurm)}", "")
+
+
+JOB = """
+    #!/bin/sh
+    echo $PVM_HOST_SLOTS >>began
+    until [ -e go ] || [ $PVM_HOST_SLOTS = 8 ]; do sleep 0.2; done
+    sleep ${PAUSE:-0}
+"""
+
+
+def began(vm):
+    return vm.read("began").split() if (vm.folder / "began").exists() else []
+
+
+def test_a_small_allocation_runs_beside_the_request_until_that_starts(vm, slurm):
+    large_request_waits(slurm)
+    vm.write("job", JOB)
+    run = vm.begin(f"pvm run {THERE} ./job ::: $(seq 40)")
+    wait_until(lambda: began(vm) == ["3"] * 3, "the idle processors have jobs")
+    assert large(slurm) in slurm.jobs()
+    release(slurm)
+    wait_until(lambda: len(began(vm)) == 40, "the large allocation has run all other jobs")
+    vm.write("go", "")
+    vm.end(run)
+    assert began(vm).count("3") == 3 and slurm.requests() == ["-n 1 -c 8", "-n 1 -c 3"]
+    assert count(slurm, "-S -p,i") == count(slurm, "--test-only") == 1
     slurm.await_empty()
 
 
 @pytest.mark.full
-def test_a_request_keeps_its_place_while_the_smaller_one_waits_too(vm, slurm):
-    slurm.fill()
-    slurm.write("jobs/1", "PD Priority")  # of another user
-    slurm.write("parts", node("plnd", 3))
-    slurm.write("hooks/submit", "[ $cpus = 8 ] || reason=Priority")
-    run = vm.begin(f"pvm run {THERE} -N0 printenv PVM_HOST_SLOTS ::: $(seq 9)")
-    wait_until(lambda: len(slurm.jobs()) == 3, "both requests wait")
+@pytest.mark.faults
+@pytest.mark.parametrize("limit", ["QOSMaxJobsPerUserLimit", "QOSMaxCpuPerUserLimit"])
+def test_a_small_allocation_ends_when_a_limit_holds_the_request(vm, slurm, limit):
+    large_request_waits(slurm)
+    vm.write("job", JOB)
+    vm.write("go", "")
+    run = vm.begin(f"PAUSE=0.5 pvm run {THERE} ./job ::: $(seq 400)")
+    wait_until(lambda: began(vm), "the idle processors have jobs")
+    slurm.write(f"jobs/{large(slurm)}", f"PD {limit}")
+    wait_until(lambda: slurm.jobs() == [large(slurm)], "only the request is left")
+    assert run.poll() is None
     looks = count(slurm, "squeue")
-    wait_until(lambda: count(slurm, "squeue") > looks + 1, "PVM has seen that")
-    (slurm.top / "jobs/1").unlink()
+    wait_until(lambda: count(slurm, "squeue") > looks, "PVM has seen the stale reason")
+    release(slurm)
+    wait_until(lambda: "8" in began(vm), "the request has started")
+    run.terminate()
+    assert slurm.requests() == ["-n 1 -c 8", "-n 1 -c 3"]
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("options, sizes", [("", [8, 3]), (", initializer=int", [8])])
+def test_an_executor_with_an_initializer_gets_no_small_allocation(vm, slurm, options, sizes):
+    large_request_waits(slurm)
+    slurm.write("hooks/queue", "[ $(grep -c ^squeue trace) -lt 5 ] || touch turn.$(cat large)")
+    vm.python(POOL.replace('=1"]', '=1"]' + options) + "        list(there.map(size, [1] * 60))")
+    assert slurm.requests() == [f"-n 1 -c {size}" for size in sizes]
+
+
+@pytest.mark.full
+def test_held_back_processors_are_awaited_until_a_small_node_is_idle(vm, slurm):
+    slurm.write("parts", node("mix-", 5))
+    slurm.write("hooks/submit", "[ $cpus -le 2 ] || reason=Priority")
+    run = vm.begin(f"pvm run {THERE} true ::: $(seq 9) 2>told")
+    wait_until(lambda: len(slurm.jobs()) == 2, "both requests wait")
+    first = min(map(int, slurm.jobs()), key=lambda job: (slurm.top / f"cpus.{job}").stat().st_mtime)
+    wait_until(lambda: "processors waits too (Priority)" in vm.read("told"), "it is shown", 200)
+    assert str(first) in slurm.jobs() and len(slurm.requests()) == 2
+    slurm.write("parts", node("mix-", 5) + "\nall* idle 0/2/0/2 512 0 1:00:00 (null) (null)")
+    wait_until(lambda: run.poll() is not None, "the small node has run the jobs", 200)
+    vm.end(run)
+    assert slurm.requests() == ["-n 1 -c 8", "-n 1 -c 5", "-n 1 -c 2"]
+
+
+@pytest.mark.full
+def test_with_a_list_of_partitions_only_the_small_request_is_reduced(vm, slurm):
+    slurm.write("listed", "all,short")
+    slurm.write("hooks/submit", "[ $cpus -le 2 ] || reason=QOSMaxCpuPerJobLimit")
+    vm.write("job", JOB)
+    run = vm.begin(f"pvm run {THERE} ./job ::: $(seq 9)")
+    wait_until(lambda: began(vm) == ["2", "2"], "jobs run")
+    assert len(slurm.jobs()) == 2
+    vm.write("go", "")
+    vm.end(run)
+    assert slurm.requests() == ["-n 1 -c 4", "-n 1 -c 4", "-n 1 -c 2"]
+
+
+def test_no_place_is_claimed_where_the_jobs_of_others_are_hidden(vm, slurm):
+    slurm.fill()
+    slurm.write("config", "PrivateData = jobs,usage")
+    run = vm.begin(f"pvm run {THERE} true ::: 1 2>told")
+    wait_until(lambda: slurm.jobs() and "waits in the queue" in vm.read("told"), "it waits")
     (slurm.top / "busy/c1").unlink()
-    vm.end(run, "8\n" * 9)
-    assert len(slurm.requests()) == 2
-    slurm.await_empty()
+    vm.end(run)
+    assert not count(slurm, "-S -p,i")
 
 
-@pytest.mark.full
-@pytest.mark.parametrize("way", ["run", "python"])
-def test_a_small_allocation_is_replaced_between_two_jobs(vm, slurm, way):
-    slurm.write("parts", node("mix", 2))
-    slurm.write("hooks/submit", f"echo '{node('mix', 6)}' >parts")
-    if way == "run":
-        done = vm.sh(f"pvm run {THERE} --shell 'echo {{}} >>began; sleep 1' ::: $(seq 60)")
-        assert sorted(map(int, vm.read("began").split())) == [*range(1, 61)] and not done.err
-    else:
-        assert vm.python(POOL + "        print(*sorted({*there.map(size, [1] * 60)}))"
-                         ).out == "1 of 2 1 of 6\n"
-    assert slurm.requests() == ["-n 1 -c 2", "-n 1 -c 6"]
-    slurm.await_empty()
+@pytest.mark.faults
+def test_a_process_limit_that_keeps_nodes_away_is_named(vm, slurm):
+    slurm.write("hooks/submit", "mkdir first 2>&- || fail 'Cannot fork'")
+    vm.write("job", JOB)
+    run = vm.begin("pvm run -S 'local slurm=2' --no-local ./job ::: $(seq 9) 2>told")
+    wait_until(lambda: began(vm) and "`ulimit -u`" in vm.read("told"), "the limit is named")
+    vm.write("go", "")
+    vm.end(run)
 
 
-@pytest.mark.full
-@pytest.mark.parametrize("way", ["run", "python"])
-def test_one_long_job_does_not_keep_a_draining_allocation_idle(vm, slurm, way):
-    slurm.write("parts", node("mix", 2))
-    slurm.write("hooks/submit", f"echo '{node('mix', 6)}' >parts")
+def test_the_resources_of_a_drivers_job_do_not_reach_other_allocations(vm, slurm):
+    slurm.write("jobs/11", "R None")
+    slurm.write("busy/c1", "11")
+    driver = ("SLURM_JOB_ID=11 SLURM_JOB_NODELIST=c1 SLURM_MEM_PER_CPU=237 SLURM_NTASKS_PER_NODE=9 "
+              "SLURM_MPI_TYPE=pmix")
+    job = "sh -c 'echo $SLURM_MEM_PER_CPU$SLURM_NTASKS_PER_NODE$SLURM_MPI_TYPE'"
+    vm.sh(f"{driver} pvm run {THERE} {job} ::: 1", "pmix\n")
+
+
+def test_a_job_whose_srun_wants_too_much_gets_the_remedy(vm, slurm):
     vm.write("job", """
         #!/bin/sh
-        sleep 0.4; touch $1.done
-        while [ $1 = 1 ] && [ ! -e 60.done ]; do sleep 1; done
+        echo srun: error: Unable to create step for job 7: \\
+             More processors requested than permitted >&2
+        exit 1
     """)
-    done = vm.sh(f"pvm run {THERE} ./job ::: $(seq 60)") if way == "run" else vm.python(
-        POOL + "        for call in [there.submit(os.system, f'./job {n + 1}') for n in range(60)]:"
-        " call.result()")
-    assert count(slurm, "--test-only") == 2 and len(slurm.requests()) == 1 and not done.err
+    done = vm.sh(f"pvm run {THERE} --cpus 2 ./job ::: 1 2", status=None)
+    assert done.status and done.err.count("`srun -n N -c 1`") == 1
 
 
 def test_without_a_default_partition_that_of_slurms_choice_gives_the_size(vm, slurm):
@@ -112,11 +193,12 @@ def test_a_submission_that_timed_out_is_cancelled_and_repeated(vm, slurm, line):
 
 @pytest.mark.full
 @pytest.mark.faults
-def test_a_refusal_lasts_while_the_user_has_other_jobs_and_then_for_the_stated_time(vm, slurm):
+def test_only_a_limit_on_submitted_jobs_is_awaited_without_end(vm, slurm):
     slurm.write("jobs/3", "PD Priority")
-    slurm.write("hooks/submit", "mkdir first 2>&- || rm -f jobs/3; fail 'not today'")
+    slurm.write("hooks/submit",
+                "mkdir first 2>&- && fail QOSMaxSubmitJobPerUserLimit; fail 'not today'")
     done = vm.sh(f"pvm -np 2 {THERE} true", status=1, err="not today (tried for 30 s)")
-    assert "while you have other jobs" in done.err and "trying again for 30 s" in done.err
+    assert "while other jobs fill that limit" in done.err and "trying again for 30 s" in done.err
 
 
 @pytest.mark.full

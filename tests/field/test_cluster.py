@@ -82,14 +82,13 @@ def test_a_detached_run_waits_in_the_queue_and_brings_its_files_home(vm, login):
 
 
 @pytest.mark.parametrize("options, inputs, size", [
-    ("--gpus 0.5 --cpus 2 --needs-memory 100M", 9, "-c 4 --gres=gpu:1 --mem=200M"),
-    pytest.param("", 99, "-c 6", marks=pytest.mark.full),
+    ("--gpus 0.5 --cpus 2 --needs-memory 100M", 9, "-c 12 --gres=gpu:3 --mem=600M"),
+    pytest.param("", 99, "-c 16", marks=pytest.mark.full),
     pytest.param("-j 2", 9, "-c 2", marks=pytest.mark.full),
     pytest.param("--max-running 3", 9, "-c 3", marks=pytest.mark.full),
     pytest.param("--cpus 8", 9, "-c 16", marks=pytest.mark.full),
-    pytest.param("--needs-time 9m", 99, "-c 6 --time-min=10 -t 90", marks=pytest.mark.full)])
-def test_the_request_is_the_largest_free_part_that_the_jobs_can_use(vm, slurm, options, inputs,
-                                                                    size):
+    pytest.param("--needs-time 9m", 99, "-c 16 --time-min=10 -t 70", marks=pytest.mark.full)])
+def test_the_request_is_as_much_of_a_node_as_the_jobs_can_use(vm, slurm, options, inputs, size):
     slurm.write("parts", "all* mix 10/6/0/16 900 550 1:30:00 gpu:a:2(S:0),gpu:b:1 gpu:2(IDX:0-1)\n"
                          "all* drain 0/16/0/16 900 0 1:30:00 gpu:3 gpu:0\n"
                          "big idle 0/64/0/64 9000 0 infinite gpu:8 gpu:0")
@@ -112,6 +111,17 @@ def test_a_host_that_has_other_options_is_refused(vm, login):
     assert "other options for Slurm" in vm.python(
         "import pvm; pvm.Executor(hosts=['gate slurm=2']).submit(int).result()", status=1).err
     vm.sh("pvm run -S 'gate slurm=1 account=ours' --no-local true ::: 1")
+    assert len(login.requests()) == 1
+
+
+@pytest.mark.faults
+def test_a_detached_run_that_is_refused_runs_no_job(vm, login):
+    vm.start()
+    vm.sh("pvm add gate slurm=1 account=ours")
+    vm.sh("pvm run --detach -S 'gate slurm=1' --no-local true ::: 1", status=255,
+          err="other options for Slurm")
+    vm.sh("pvm run --detach --name true -S 'gate slurm=1 account=ours' --no-local echo ::: 2 &&"
+          "pvm runs true wait")
     assert len(login.requests()) == 1
 
 
@@ -219,7 +229,7 @@ def test_an_idle_node_is_returned_while_the_run_goes_on(vm, slurm):
 
 
 def test_a_pool_has_a_worker_for_each_processor_granted(vm, slurm):
-    slurm.write("parts", "all* mix 1/3/0/4 512 0 1:00:00 (null) (null)")
+    slurm.write("parts", "all* idle 0/3/0/3 512 0 1:00:00 (null) (null)")
     done = vm.python("""
         import os, time, pvm
 

@@ -64,10 +64,9 @@ def test_slurm_grants_what_the_jobs_need(site):
     site.await_nodes(0)
 
 
-def test_our_own_large_requests_keep_no_idle_processor_from_a_sweep(site):
+def test_a_sweep_uses_idle_processors_beside_its_request(site):
     for name, node, cpus in ("a", "n1", 1), ("b", "n1", 3), ("c", "n2", 4):
         site.bed.run("login", "salloc", "--no-shell", f"-J{name}", f"-w{node}", f"-c{cpus}")
-    site.sh("echo login slurm=2 >cluster.txt")  # too long for backfill
     site.sh(f"{RUN} --detach --name small {JOB % 0} ::: $(seq 24)")
     site.bed.run("login", "scancel", "-na")
     site.sh("timeout 200 pvm runs small wait")

@@ -28,9 +28,9 @@ static void size_request(void)
     slurm_choices_read(&request.choices, NULL, first, variable);
     request.choices.has_memory = false;
     slurm_site_read(&site, first, "");
-    slurm_request_fit(&request, &site, 1);
+    slurm_request_fit(&request, &site, 1, true);
     CHECK(request.count >= 1 && request.count <= request.demand.jobs);
-    CHECK(slurm_request_smaller(&request, &site, &(struct slurm_search){0}, 0) < request.count);
+    CHECK(slurm_request_idle(&request, &site, SLURM_IDLE_PART, request.count) <= request.count);
     slurm_site_fini(&site);
 }
 

@@ -7,6 +7,8 @@
 # State, in FAKE_SLURM or PVM_TMP:
 # `nodes` lists the nodes; busy/NODE holds the job that has it; jobs/ID holds
 # "STATE REASON"; steps/PID holds "JOB NODE SRUN". A file hooks/NAME is run at that step.
+# A job that a hook has given another reason than Resources starts once turn.ID exists.
+# `listed` may hold the partitions that squeue shows.
 # end.ID may tell how the job has ended, as "STATE PREEMPTED-AT RESTARTS REASON".
 start=$PWD name=${0##*/}
 cd "${FAKE_SLURM:-$PVM_TMP}" || exit
@@ -54,7 +56,8 @@ while [ $# -gt 0 ]; do
     srun:--jobid=*) job=${1#*=};;
     srun:--het-group=*) component=${1#*=};;
     srun:--export=*) export=${1#*=};;
-    squeue:-a | scontrol:-d) ;;
+    squeue:-a | scontrol:-d | sinfo:-e) ;;
+    sinfo:-N) fail "-N takes minutes on a large cluster";;
     *:-[hNQ] | *:-[Nn]1 | *:--no-kill | *:--exclusive | salloc:--no-shell | sbatch:--parsable) ;;
     srun:--overlap | srun:--mem=0 | srun:--cpu-bind=none | srun:--mpi=none) ;;
     srun:--kill-on-bad-exit=0 | srun:--wait=0 | salloc:-M* | salloc:--gres=*) ;;
@@ -69,7 +72,8 @@ done
 
 do_sinfo() {
     if [ "$format" = long ]; then
-        cat parts 2> /dev/null || sed 's/.*/all* idle 0\/4\/0\/4 512 0 1:00:00 (null) (null)/' nodes
+        { cat parts || sed 's/.*/all* idle 0\/4\/0\/4 512 0 1:00:00 (null) (null)/' nodes; } \
+            2> /dev/null | sed 's/$/ 1/'
         return
     fi
     { echo "a1 gpu idle"; echo "a2 all* down*"; sed 's/$/ all* idle/' nodes; } |
@@ -85,7 +89,9 @@ take_nodes() {
     [ $# -ge "${range%-*}" ] && for node; do echo $$ > "busy/$node"; done
 }
 
-start_job() { [ "$reason" = Resources ] && take_nodes && echo "R None" > jobs/$$; }
+start_job() {
+    { [ "$reason" = Resources ] || [ -e turn.$$ ]; } && take_nodes && echo "R None" > jobs/$$
+}
 start_queued_job() { [ -e jobs/$$ ] && start_job; }
 
 submit() {
@@ -137,7 +143,8 @@ do_squeue() {
             left=0:$(printf %02d $((left > 0 ? left : 0)));;
         esac
         echo "$format" | sed "s/%A/$id/; s/%t/$state/; s/%L/$left/; s/%S/2030-01-02T03:04:05/
-                              s/%P/all/; s/%r/$reason/; s/%U/$((id > 1))/;
+                              s/%P/$(cat listed 2> /dev/null || echo all)/
+                              s/%r/$reason/; s/%U/$((id > 1))/;
                               s/%N/$(nodes_of "$id")/; s/%k/$(cat "comment.$id" 2> /dev/null)/"
     done
 }
@@ -180,7 +187,7 @@ do_srun() {
 do_scontrol() {
     case $2 in
     config) echo "ClusterName             = home"; cat config 2> /dev/null;;
-    partition) ;;
+    partition | node) ;;
     job) hook job;;
     *) echo "$3" | tr , '\n'; hook named;;
     esac

@@ -60,6 +60,7 @@ class Cluster:
         self.places: int = 0  # and reads this answer
         self.queue = ""  # the place of a request, in words
         self._memory_note = ""  # if the default memory leaves nodes idle
+        self._shortage = ""  # if a process limit of the host keeps nodes away
         self._due_at = 0.0  # of the next demand
         self._remind_at = 0.0  # of the time limit
         self._problem = ""  # that leaves the host out
@@ -89,6 +90,8 @@ class Cluster:
         if self._memory_note:
             self._engine.warn_once((self._host, "memory"), (
                 f"{self._host.name}: {self._memory_note}; say what a call needs by memory="))
+        if self._shortage:
+            self._engine.warn_once((self._host, "shortage"), f"{self._host.name}: {self._shortage}")
         return self._due_at - now
 
     def _count_jobs(self) -> int:
@@ -122,11 +125,14 @@ class Cluster:
         return partial(self._take_answer, **facts)
 
     def _take_answer(self, places: int = 0, life: int = 0, queue: str = "", refusal: str = "",
-                     memory_note: str = "", drain: str = "", **_: object) -> None:
+                     memory_note: str = "", drain: str = "", extra_queue: str = "",
+                     shortage: str = "", **_: object) -> None:
         pool, host, now = self._pool, self._host, time.monotonic()
         self._due_at = now + PAUSE_S
         self.queue = queue and f"waiting for {host.name}: {explain_full(host) or queue}"
-        self._memory_note = memory_note
+        if queue and extra_queue:
+            self.queue += f"; {extra_queue}"
+        self._memory_note, self._shortage = memory_note, shortage
         if not host.cluster or host.cluster.of_workers(self._needs) is not self:  # it has left
             return
         if (refusal := refusal or self._problem) and self._needs:
@@ -161,7 +167,7 @@ class Cluster:
         return _core.TENURE_AWAITED if self._waiting else _core.TENURE_UNUSED
 
     def _watch(self, worker: Worker, now: float, is_drained: bool) -> None:
-        """A larger allocation is to replace that of a worker which `is_drained`."""
+        """A worker that `is_drained` is on an extra allocation that is to end."""
         seen = self._seen[worker]
         seen.tenure.note(self._use_of(worker), now)
         self._results += worker.results - seen.results

@@ -9,15 +9,17 @@
  *
  * Three more words may follow, which older daemons ignore.
  * With CAN_DRAIN the run ends the tasks that the answer lists in `drain`, as "t60003 t64003",
- * after their present jobs.
+ * after their present jobs. Only such a run gets an extra allocation (pool/coverage.h).
  * With TEST_TASKS, Slurm is only asked whether it would take a spawn of that many tasks;
  * `queue` is set if it would.
- * DONE counts the jobs that have ended, by which the daemon limits a drain (pool/drain.h).
+ * DONE counts the jobs that have ended, by which a daemon of 4.4.0 limits a drain.
  *
  * The answer has `places` for tasks on the nodes that were granted, how many of them are `free`,
  * the `life` in seconds of the latest allocation, and maybe `queue` or a final `refusal` in words.
  * `ends` counts the allocations that Slurm has ended; `end` and `end_text` tell of the last
  * (pool/slurm_end.h). A `memory_note` says that the default memory leaves nodes idle.
+ * `extra_queue` says why the request for an extra allocation waits too.
+ * `shortage` is the last failure that a process limit of the host has caused.
  * If `queue` tells of a failed submission, `retry` says what follows (pool/slurm_retry.h).
  * A spawn with the KEY in DEMAND_VARIABLE takes free places, and never waits. */
 #ifndef WIRE_DEMAND_H

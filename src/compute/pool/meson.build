@@ -1,4 +1,4 @@
-pool_lib = static_library('pool', files('binding.c', 'demand.c', 'drain.c',
+pool_lib = static_library('pool', files('binding.c', 'coverage.c', 'demand.c',
                                         'policy.c', 'pool.c', 'slurm.c',
                                         'slurm_choices.c', 'slurm_end.c', 'slurm_limits.c',
                                         'slurm_request.c', 'slurm_retry.c', 'slurm_site.c'),

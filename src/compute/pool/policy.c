@@ -200,7 +200,7 @@ static enum pool_answer place_on_nodes(const struct pool *pool, uint32_t count, 
             free += is_free(node);
         else if (node->state == POOL_NODE_HELD && node->tasks < node->slots)
             free += node->slots - node->tasks;
-        away += node->state == POOL_NODE_AWAY;
+        away += node->state == POOL_NODE_AWAY && node != pool->extra;
     }
     if (free < count && away && may_ask) {
         want->count = MIN_OF(count - free, away);

@@ -26,12 +26,16 @@ int pool_init(struct pool *pool, const struct pool_config *config, uint32_t coun
                    pool->config.partition_min);
         return -1;
     }
+    const bool has_extra = config->policy->takes_parts && count < POOL_NODES_MAX;
+    if (has_extra)
+        count++;
     pool->nodes = mem_calloc(count, sizeof(*pool->nodes));
     if (!pool->nodes) {
         str_copy(error, POOL_ERROR_BYTES, "no memory for compute nodes");
         return -1;
     }
     pool->count = count;
+    pool->extra = has_extra ? &pool->nodes[count - 1] : NULL;
     while (UINT32_C(1) << pool->round_shift < count)
         pool->round_shift++;
     return 0;
@@ -127,7 +131,7 @@ uint32_t pool_granted(struct pool *pool, const struct pool_want *want, uint64_t 
 {
     uint32_t used = 0;
     const uint32_t first = want->first == POOL_ANY ? 0 : want->first;
-    for (uint32_t i = first; i < pool->count && used < count; i++) {
+    for (uint32_t i = first; i < pool_size(pool) && used < count; i++) {
         struct pool_node *node = &pool->nodes[i];
         if (node->state != POOL_NODE_AWAY)
             continue;
@@ -191,6 +195,11 @@ uint32_t pool_tasks(const struct pool *pool)
     POOL_NODES_EACH(node, pool)
         tasks += node->tasks;
     return tasks;
+}
+
+uint32_t pool_size(const struct pool *pool)
+{
+    return pool->extra ? pool->count - 1 : pool->count;
 }
 
 uint32_t pool_held(const struct pool *pool)

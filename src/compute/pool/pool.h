@@ -43,7 +43,7 @@ struct pool_node {
     uint32_t shares;             /* the jobs that really run at a time, under the run's -j */
     bool is_single_use;          /* its time might not do for later tasks */
     bool is_submitted;           /* Slurm has its request, so |jobs| is its size */
-    bool is_draining;            /* a larger allocation is to replace it */
+    bool is_draining;            /* it takes no new jobs */
     uint32_t slots;      /* all nodes get this many tasks before any gets more */
     uint32_t limit;      /* of its tasks */
     uint32_t tasks;
@@ -103,6 +103,7 @@ struct pool {
     struct pool_config config;
     struct pool_node *nodes;
     uint32_t count;
+    struct pool_node *extra; /* the last one, beyond the user's number (pool/coverage.h); or NULL */
     uint32_t round_shift; /* bits that a node's number needs */
 };
 
@@ -112,7 +113,7 @@ struct pool {
 const struct pool_policy *pool_policy_find(const char *name);
 
 /* Creates |count| nodes, all away. Returns 0, or -1 with a message in |error| if the count is
- * invalid or memory runs out. Copies |config|. */
+ * invalid or memory runs out. Copies |config|. The policy `parts` gets one more node. */
 int pool_init(struct pool *pool, const struct pool_config *config, uint32_t count,
               char error[POOL_ERROR_BYTES]);
 void pool_fini(struct pool *pool);
@@ -145,6 +146,8 @@ void pool_lost(struct pool *pool, uint32_t number);
 /* Marks dead nodes without tasks as away, so that others can take their numbers. Dead allocations
  * must have been freed. A cube keeps its dead nodes until it is freed. */
 void pool_forget_lost(struct pool *pool);
+/* Returns the number of nodes that the user allows. */
+uint32_t pool_size(const struct pool *pool);
 uint32_t pool_held(const struct pool *pool);
 uint32_t pool_tasks(const struct pool *pool);
 

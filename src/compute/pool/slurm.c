@@ -8,7 +8,6 @@
 #include "base/str.h"
 #include "pool/pool.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 enum { DIGITS_MAX = 9, COMPONENTS_MAX = 128 };
@@ -196,12 +195,8 @@ static void count_rivals(struct slurm_status *status, const char *queue, const c
 {
     char row[COLUMNS][SLURM_NAME_BYTES];
     while (take_row(&queue, row)) {
-        if (!str_equal(row[USER], user)) {
-            status->has_competitors |= is_one_of(row[REASON], NAMES("Priority", "Resources")) &&
-                                       (strstr(row[PARTITION], status->partition) ||
-                                        strstr(status->partition, row[PARTITION]));
+        if (!str_equal(row[USER], user))
             continue;
-        }
         status->has_rivals |= state_of(row[STATE]) != SLURM_PENDING;
         if (state_of(row[STATE]) == SLURM_HAS_NODES)
             status->running_count++;
@@ -224,6 +219,7 @@ void slurm_status_read(struct slurm_status *status, const char *queue, const cha
     str_copy(status->start, sizeof(status->start), strchr(row[START], ':') ? row[START] : "");
     str_copy(status->partition, sizeof(status->partition), row[PARTITION]);
     str_copy(status->reason, sizeof(status->reason), row[REASON]);
+    status->has_partition_list = strchr(status->partition, ',') != NULL;
     if (status->state == SLURM_PENDING)
         count_rivals(status, queue, row[USER]);
     while (queue < end && take_row(&queue, row))
@@ -231,18 +227,13 @@ void slurm_status_read(struct slurm_status *status, const char *queue, const cha
                          str_equal(row[PARTITION], status->partition);
 }
 
-uint64_t slurm_test_read(const char *answer, char partition[SLURM_NAME_BYTES])
+void slurm_test_read(const char *answer, char partition[SLURM_NAME_BYTES])
 {
-    static const char before_start[] = " to start at ", before_name[] = " in partition ";
-    const char *start = strstr(answer, before_start);
+    static const char before_name[] = " in partition ";
+    const char *start = strstr(answer, " to start at ");
     const char *name = start ? strstr(start, before_name) : NULL;
     name = name ? name + strlen(before_name) : "";
     str_format(partition, SLURM_NAME_BYTES, "%.*s", (int)strcspn(name, " \n"), name);
-    if (!start)
-        return UINT64_MAX;
-    char *end;
-    const uint64_t start_s = strtoumax(start + strlen(before_start), &end, 10);
-    return *end == ' ' ? start_s : UINT64_MAX;
 }
 
 /* ---- reasons and errors ---- */
@@ -270,11 +261,21 @@ bool slurm_error_is_final(const char *message)
                           "Node count", "More processors", "unrecognized option");
 }
 
+bool slurm_lacks_processes(const char *message)
+{
+    return SLURM_MENTIONS(message, "annot fork", "fork: ", "pthread_create",
+                          "cannot start /bin/sh: Resource");
+}
+
 const char *slurm_advice(const char *message)
 {
     static const struct {
         const char *signs[5], *advice;
     } table[] = {
+        {{"QOSMin"},
+         "; `sacctmgr show qos` shows the minimum: ask for more by --cpus, --gpus or "
+         "--needs-memory, or choose another partition= or salloc=--qos=NAME"},
+        {{"SubmitJob"}, "; `sacctmgr show qos` and `show assoc` list the limits on submitted jobs"},
         {{"time-min"},
          "; time= must be within the limit that `sinfo` shows, and above --needs-time"},
         {{"TimeLimit", "WallDuration", "ime limit "},
@@ -299,6 +300,9 @@ const char *slurm_advice(const char *message)
          "; the nodes must share that folder with the login host. PVM puts itself elsewhere if "
          "~/.cache has no room: make room there, or set XDG_CACHE_HOME to a shared folder"},
     };
+    if (slurm_lacks_processes(message))
+        return "; your process limit on the login host is reached (`ulimit -u`, or the site's "
+               "TasksMax): lower slurm=, or end other processes there";
     ARRAY_EACH(row, table, ARRAY_LEN(table)) {
         if (slurm_mentions(message, row->signs))
             return row->advice;

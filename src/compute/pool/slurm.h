@@ -46,7 +46,7 @@ struct slurm_status {
     bool is_booting;    /* it has nodes, which are not ready */
     bool has_rivals;   /* it is pending, and another job of its user has nodes */
     uint32_t running_count; /* of those jobs, without the ones that are completing */
-    bool has_competitors;   /* jobs of other users wait for the nodes of its partition */
+    bool has_partition_list; /* so |reason| describes only the one that Slurm has tested last */
     int64_t left_s; /* -1 = no limit */
     uint32_t place; /* among the pending jobs of its partition, from 1 */
     char start[SLURM_NAME_BYTES]; /* expected; "" = unknown */
@@ -57,16 +57,17 @@ struct slurm_status {
 /* Finds job |id| in |queue|, which has lines of SLURM_QUEUE_FORMAT in order of priority. A job that
  * is not listed has ended. */
 void slurm_status_read(struct slurm_status *status, const char *queue, const char *id);
-/* Reads the answer of `sbatch --test-only`. Returns the expected start in seconds since 1970, or
- * UINT64_MAX. |partition| is "" if the answer names none. */
-uint64_t slurm_test_read(const char *answer, char partition[SLURM_NAME_BYTES]);
+/* Reads the answer of `sbatch --test-only`. |partition| is "" if the answer names none. */
+void slurm_test_read(const char *answer, char partition[SLURM_NAME_BYTES]);
 /* Returns true if |text| holds one of the |words|, which end with NULL. */
 bool slurm_mentions(const char *text, const char *const *words);
 #define SLURM_MENTIONS(text, ...) slurm_mentions(text, (const char *const[]){__VA_ARGS__, NULL})
-/* Returns true if a job that is pending for |reason| will never start as it is. */
+/* Returns true if a job that is pending for |reason| will never start in that partition. */
 bool slurm_reason_is_final(const char *reason);
 /* Returns true if |message| says that the request itself is wrong. */
 bool slurm_error_is_final(const char *message);
+/* Returns true if |message| says that a command could not start a process or a thread. */
+bool slurm_lacks_processes(const char *message);
 /* Returns "; " and the remedy for a reason or an error message of Slurm, or "". */
 const char *slurm_advice(const char *message);
 

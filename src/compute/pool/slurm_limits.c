@@ -20,11 +20,22 @@ bool slurm_limits_is_on_sum(const char *reason)
     return SLURM_MENTIONS(reason, "PerUser", "PerAccount", "QOSGrp", "AssocGrp", "AssocMaxJobs");
 }
 
+/* Of a size and a time. */
+static bool is_on_product(const char *limit)
+{
+    return SLURM_MENTIONS(limit, "Minutes", "RunMins");
+}
+
 /* The others count jobs, licences, energy and the like. A demand has one node anyway. */
 static bool is_on_size(const struct slurm_request *request, const char *limit)
 {
     return SLURM_MENTIONS(limit, "Cpu", "CPU", "Mem", "GRES", "Billing") ||
            (request->tasks && SLURM_MENTIONS(limit, "Node"));
+}
+
+bool slurm_limits_may_exceed(const struct slurm_request *request, const char *reason)
+{
+    return is_on_one_job(reason) || (slurm_limits_is_on_sum(reason) && is_on_size(request, reason));
 }
 
 /* Most limits are powers of two. Returns 0 for 1. */
@@ -60,12 +71,13 @@ static bool shorten(struct slurm_request *request, uint32_t minutes)
  * processors. A constraint may leave a demand only smaller nodes, which has no certain name. */
 static bool reduce(struct slurm_request *request, const char *limit, uint32_t minutes)
 {
-    const bool is_on_product = SLURM_MENTIONS(limit, "Minutes");
-    if (SLURM_MENTIONS(limit, "WallDuration") || (is_on_product && request->tasks))
+    if (SLURM_MENTIONS(limit, "QOSMin", "SubmitJob") || slurm_lacks_processes(limit))
+        return false;
+    if (SLURM_MENTIONS(limit, "WallDuration") || (is_on_product(limit) && request->tasks))
         return shorten(request, minutes);
     if (request->tasks)
         return (is_on_one_job(limit) || slurm_limits_is_on_sum(limit)) && shrink(request);
-    return shrink(request) || (is_on_product && shorten(request, minutes));
+    return shrink(request) || (is_on_product(limit) && shorten(request, minutes));
 }
 
 /* ---- before a submission ---- */
@@ -96,7 +108,7 @@ bool slurm_limits_defer(const struct slurm_limits *limits, const struct slurm_re
 {
     if (knows_sum(limits, now_s))
         return siblings->unseen || (siblings->pending && siblings->pending + 1 >= limits->too_many);
-    return request->free_count < request->count && siblings->unseen && !siblings->pending;
+    return request->count && !request->has_room && siblings->unseen && !siblings->pending;
 }
 
 void slurm_limits_apply(const struct slurm_limits *limits, struct slurm_request *request,
@@ -186,7 +198,6 @@ static enum slurm_move submit_with(struct slurm_request *request, uint32_t count
     return is_changed ? SLURM_SUBMIT_AGAIN : SLURM_WAIT;
 }
 
-/* Slurm renews a reason only now and then, so one from before the end of other jobs is stale. */
 static enum slurm_move meet_sum(struct slurm_limits *limits, struct slurm_request *request,
                                 const struct slurm_status *status,
                                 const struct slurm_siblings *siblings, uint64_t now_s)
@@ -197,15 +208,14 @@ static enum slurm_move meet_sum(struct slurm_limits *limits, struct slurm_reques
                                        : status->has_rivals;
     if (had_rivals && !request->had_rivals) {
         limits->too_many = 0;
-        request->count = request->first_count;
-        return SLURM_SUBMIT_AGAIN;
+        limits->stale_until_s = now_s + SLURM_STALE_S;
+        return SLURM_WAIT;
     }
     learn_sum(limits, request, status, siblings->held, now_s);
     const uint32_t room = slurm_limits_room(limits, request->count, siblings->held, now_s);
     if (room)
         return submit_with(request, room);
-    const bool has_spare_time = request->demand.minutes &&
-                                SLURM_MENTIONS(status->reason, "Minutes");
+    const bool has_spare_time = request->demand.minutes && is_on_product(status->reason);
     if (has_spare_time && request->count == 1 && shorten(request, minutes_of(status)))
         return SLURM_SUBMIT_AGAIN;
     if (!has_siblings && request->count <= 1 && is_own_limit(request, status->reason))
@@ -218,16 +228,30 @@ enum slurm_move slurm_limits_held(struct slurm_limits *limits, struct slurm_requ
                                   const struct slurm_siblings *siblings, uint64_t now_s)
 {
     const char *limit = status->reason;
+    if (slurm_limits_is_on_sum(limit) && siblings->can_be_shared)
+        return is_on_size(request, limit) && shrink(request) ? SLURM_SUBMIT_AGAIN : SLURM_GIVE_UP;
+    if (status->has_partition_list)
+        return SLURM_WAIT;
     if (is_on_one_job(limit) && reduce(request, limit, minutes_of(status))) {
         learn_most(limits, request);
         return SLURM_SUBMIT_AGAIN;
     }
     if (slurm_reason_is_final(limit))
         return SLURM_GIVE_UP;
-    if (slurm_limits_is_on_sum(limit) && siblings->can_be_shared)
-        return is_on_size(request, limit) && shrink(request) ? SLURM_SUBMIT_AGAIN : SLURM_GIVE_UP;
-    if (slurm_limits_is_on_sum(limit) && is_on_size(request, limit))
-        return siblings->unseen ? SLURM_WAIT : meet_sum(limits, request, status, siblings, now_s);
+    if (slurm_limits_is_on_sum(limit) && is_on_size(request, limit)) {
+        const bool is_certain = !siblings->unseen && now_s >= limits->stale_until_s;
+        return is_certain ? meet_sum(limits, request, status, siblings, now_s) : SLURM_WAIT;
+    }
     request->had_rivals = false;
     return SLURM_WAIT;
+}
+
+enum slurm_move slurm_limits_held_extra(struct slurm_request *request,
+                                        const struct slurm_status *status)
+{
+    if (slurm_limits_may_exceed(request, status->reason) &&
+        reduce(request, status->reason, minutes_of(status)))
+        return SLURM_SUBMIT_AGAIN;
+    return slurm_reason_is_final(status->reason) && !status->has_partition_list ? SLURM_GIVE_UP
+                                                                                : SLURM_WAIT;
 }

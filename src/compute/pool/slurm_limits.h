@@ -8,11 +8,17 @@
  * held, and only one request at a time tries the room below that. When no room is left, requests
  * wait in the queue to succeed the run's allocations. The sum is forgotten when Slurm grants it
  * after all. If other jobs may be the cause, it is also forgotten when the user's last other job
- * has ended, and after half an hour. */
+ * has ended, and after half an hour.
+ *
+ * A request for a list of partitions always waits, since it may fit another one than its reason
+ * describes. */
 #ifndef POOL_SLURM_LIMITS_H
 #define POOL_SLURM_LIMITS_H
 
 #include "pool/slurm_request.h"
+
+/* A reason stays until Slurm tests the job again, by default within a minute. */
+enum { SLURM_STALE_S = 120 };
 
 enum slurm_move { SLURM_WAIT, SLURM_SUBMIT_AGAIN, SLURM_GIVE_UP };
 
@@ -22,6 +28,7 @@ struct slurm_limits {
     uint32_t most, most_minutes; /* of one request */
     uint32_t too_many;           /* for all allocations together */
     uint64_t forget_s;           /* when |too_many| lapses */
+    uint64_t stale_until_s;      /* a limit may be named only for jobs that have ended since */
 };
 
 /* The other allocations of a request's run. The first three count their jobs. */
@@ -55,6 +62,11 @@ void slurm_limits_granted(struct slurm_limits *limits, uint32_t held);
 enum slurm_move slurm_limits_held(struct slurm_limits *limits, struct slurm_request *request,
                                   const struct slurm_status *status,
                                   const struct slurm_siblings *siblings, uint64_t now_s);
+/* The same for the request of an extra allocation, which teaches the run nothing. */
+enum slurm_move slurm_limits_held_extra(struct slurm_request *request,
+                                        const struct slurm_status *status);
+/* True if a smaller or shorter request might avoid this |reason|. */
+bool slurm_limits_may_exceed(const struct slurm_request *request, const char *reason);
 /* True if a job that is pending for |reason| waits under a limit, and not for nodes. */
 bool slurm_limits_is_on_sum(const char *reason);
 

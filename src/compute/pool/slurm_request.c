@@ -8,18 +8,12 @@
 #include <inttypes.h>
 #include <string.h>
 
-enum {
-    SEARCH_ANEW_S = 300, /* after a smaller request has not started */
-    SCRAP_PARTS = 8,     /* less than this part of a request is a scrap */
-    SCRAP_WAIT_S = 300
-};
-
 static uint64_t divide_up(uint64_t number, uint64_t by)
 {
     return (number + by - 1) / by;
 }
 
-/* ---- the first size ---- */
+/* ---- the size ---- */
 
 /* A part of a GPU lies on one GPU. */
 static uint64_t gpus_for(const struct demand_size *demand, uint64_t jobs)
@@ -41,31 +35,16 @@ static uint32_t jobs_in(const struct demand_size *demand, struct slurm_room room
     return (uint32_t)jobs;
 }
 
-/* |site| must have a node. */
-static struct slurm_room *largest_free(const struct demand_size *demand, struct slurm_site *site)
-{
-    struct slurm_room *largest = &site->nodes[0].free;
-    ARRAY_EACH(node, site->nodes, site->count) {
-        if (jobs_in(demand, node->free) > jobs_in(demand, *largest))
-            largest = &node->free;
-    }
-    return largest;
-}
-
-static void occupy(const struct demand_size *demand, struct slurm_room *room)
-{
-    const uint32_t jobs = jobs_in(demand, *room);
-    room->cpus -= jobs * demand->cpus;
-    room->mib -= jobs * demand->mib;
-    room->gpus -= (uint32_t)gpus_for(demand, jobs);
-}
-
+/* Nodes that are down count only if all are. */
 static uint32_t jobs_in_whole_node(const struct demand_size *demand, const struct slurm_site *site)
 {
-    uint32_t jobs = 1;
-    ARRAY_EACH(node, site->nodes, site->count)
-        jobs = MAX_OF(jobs, jobs_in(demand, node->whole));
-    return MIN_OF(jobs, demand->jobs);
+    uint32_t of_all = 1, of_usable = 0;
+    ARRAY_EACH(node, site->nodes, site->count) {
+        of_all = MAX_OF(of_all, jobs_in(demand, node->whole));
+        if (!node->is_down)
+            of_usable = MAX_OF(of_usable, jobs_in(demand, node->whole));
+    }
+    return MIN_OF(of_usable ? of_usable : of_all, demand->jobs);
 }
 
 static struct demand_size needs_of(const struct slurm_request *request)
@@ -75,17 +54,46 @@ static struct demand_size needs_of(const struct slurm_request *request)
     return needs;
 }
 
-static uint32_t choose_jobs(struct slurm_request *request, struct slurm_site *site, uint32_t ahead)
+uint32_t slurm_request_idle(const struct slurm_request *request, const struct slurm_site *site,
+                            enum slurm_idle kind, uint32_t most)
 {
     const struct demand_size needs = needs_of(request);
-    const uint32_t whole = request->whole_count = jobs_in_whole_node(&needs, site);
-    if (site->count == 0)
-        return 1;
+    uint32_t best = 0;
+    ARRAY_EACH(node, site->nodes, site->count) {
+        const uint32_t jobs = jobs_in(&needs,
+                                      kind == SLURM_PLANNED_PART ? node->planned : node->free);
+        if (node->count && jobs <= most &&
+            (kind != SLURM_IDLE_NODE || node->free.cpus == node->whole.cpus))
+            best = MAX_OF(best, jobs);
+    }
+    return best;
+}
+
+static void take_largest_free(const struct demand_size *needs, struct slurm_site *site)
+{
+    struct slurm_site_node *largest = NULL;
+    ARRAY_EACH(node, site->nodes, site->count) {
+        if (node->count && (!largest || jobs_in(needs, node->free) > jobs_in(needs, largest->free)))
+            largest = node;
+    }
+    if (largest)
+        largest->count--;
+}
+
+/* Without the smaller nodes, all requests of a run would queue for a partition's one large node. */
+static uint32_t choose_jobs(struct slurm_request *request, struct slurm_site *site, uint32_t ahead,
+                            bool has_others)
+{
+    const struct demand_size needs = needs_of(request);
+    const uint32_t whole = jobs_in_whole_node(&needs, site);
     for (uint32_t i = 0; i < ahead; i++)
-        occupy(&needs, largest_free(&needs, site));
-    const uint32_t free = jobs_in(&needs, *largest_free(&needs, site));
-    request->free_count = MIN_OF(free, whole);
-    return free ? MAX_OF(request->free_count, whole / 4) : whole;
+        take_largest_free(&needs, site);
+    const uint32_t smaller = slurm_request_idle(request, site, SLURM_IDLE_NODE, whole);
+    request->has_room = slurm_request_idle(request, site, SLURM_IDLE_PART, UINT32_MAX) >= whole;
+    if (request->has_room || !has_others || smaller < MAX_OF(whole / 4, 1U))
+        return whole;
+    request->has_room = true;
+    return smaller;
 }
 
 /* A site that hands out whole nodes sets the default to about a node's memory. Jobs share that, or
@@ -113,7 +121,8 @@ static void ask_for_default_memory(struct slurm_request *request, const struct s
 
 /* Slurm multiplies DefMemPerCPU by itself, but gives DefMemPerNode once, however many jobs run in
  * the allocation. So only the latter is asked for, but both must fit into a node. */
-void slurm_request_fit(struct slurm_request *request, struct slurm_site *site, uint32_t ahead)
+void slurm_request_fit(struct slurm_request *request, struct slurm_site *site, uint32_t ahead,
+                       bool has_others)
 {
     struct demand_size *demand = &request->demand;
     const struct slurm_default_memory *memory = &site->memory;
@@ -124,36 +133,7 @@ void slurm_request_fit(struct slurm_request *request, struct slurm_site *site, u
     request->job_mib = demand->mib;
     if (gets_default && memory->cpu_mib && site->counts_memory)
         request->job_mib = memory->cpu_mib * demand->cpus;
-    slurm_request_resize(request, site, choose_jobs(request, site, ahead));
-}
-
-/* ---- other sizes ---- */
-
-/* The last request in the queue is the run's only way to a large part of a busy cluster. It gives
- * its place up for a scrap only if the run has stood still for minutes. */
-uint32_t slurm_request_smaller(const struct slurm_request *request, const struct slurm_site *site,
-                               const struct slurm_search *search, uint64_t now_s)
-{
-    const struct demand_size needs = needs_of(request);
-    const bool takes_scrap = !search->is_last ||
-                             (!search->has_nodes && search->waited_s >= SCRAP_WAIT_S);
-    const uint32_t least = takes_scrap ? 1 : request->count / SCRAP_PARTS;
-    uint32_t most = request->count - 1, best_free = 0, best_planned = 0;
-    if (search->failed_count && now_s < search->failed_s + SEARCH_ANEW_S)
-        most = MIN_OF(most, search->failed_count / 2);
-    ARRAY_EACH(node, site->nodes, site->count) {
-        const uint32_t free = jobs_in(&needs, node->free), planned = jobs_in(&needs, node->planned);
-        if (free >= least && free <= most)
-            best_free = MAX_OF(best_free, free);
-        if (planned >= least && planned <= most)
-            best_planned = MAX_OF(best_planned, planned);
-    }
-    return best_free ? best_free : best_planned;
-}
-
-bool slurm_request_outgrows(uint32_t count, uint32_t present)
-{
-    return count >= present + divide_up(present, 2);
+    slurm_request_resize(request, site, choose_jobs(request, site, ahead, has_others));
 }
 
 void slurm_request_resize(struct slurm_request *request, const struct slurm_site *site,

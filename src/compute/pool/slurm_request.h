@@ -20,8 +20,7 @@ struct slurm_request {
     uint32_t minutes;      /* 0 = as the user or the site has set */
     char memory_note[160]; /* for the user, if the default memory leaves half of a node idle */
     uint32_t job_mib;      /* that each job takes of a node, also by a default; 0 = not counted */
-    uint32_t whole_count;  /* of jobs that the largest node holds */
-    uint32_t free_count;   /* of those, how many a node has room for now */
+    bool has_room;         /* a node had room for it when it was sized */
 
     /* For slurm_limits.h. */
     uint32_t first_count;
@@ -30,27 +29,19 @@ struct slurm_request {
     bool had_rivals;      /* a limit held it while other jobs of the user ran */
 };
 
-/* Sizes the request of a demand. It takes the largest part of a node that is free now, or else as
- * much as a node holds. It never grows, so it takes at least a quarter of that. Unless the user has
- * chosen these, each job gets the default memory, and the time would do for all jobs, within the
- * partition's. So many requests are |ahead| of it, but not in |site| yet; it enters them there. */
-void slurm_request_fit(struct slurm_request *request, struct slurm_site *site, uint32_t ahead);
+/* Sizes the request of a demand for as many jobs as the largest node holds. If the run
+ * |has_others| and no such node is free, it takes an idle node of at least a quarter of that size.
+ * Unless the user has chosen these, each job gets the default memory, and the time would do for all
+ * jobs, within the partition's. So many requests are |ahead| of it, but not in |site| yet; it
+ * enters them there. */
+void slurm_request_fit(struct slurm_request *request, struct slurm_site *site, uint32_t ahead,
+                       bool has_others);
 
-/* The search for a request that starts sooner than a waiting one. sinfo shows neither constraints
- * nor the plans for a node, so only a submission can tell. It begins as zeros. */
-struct slurm_search {
-    uint32_t failed_count; /* a request of this size has not started; 0 = none */
-    uint64_t failed_s;
-    uint64_t waited_s; /* by the waiting request */
-    bool is_last;      /* of its run's requests in the queue */
-    bool has_nodes;    /* its run */
-};
-
-/* Returns the size to submit beside the waiting |request|, or 0. */
-uint32_t slurm_request_smaller(const struct slurm_request *request, const struct slurm_site *site,
-                               const struct slurm_search *search, uint64_t now_s);
-/* True if room for |count| jobs is worth the drain of an allocation that has |present|. */
-bool slurm_request_outgrows(uint32_t count, uint32_t present);
+enum slurm_idle { SLURM_IDLE_NODE, SLURM_IDLE_PART, SLURM_PLANNED_PART };
+/* Returns how many of the request's jobs fit into the largest room of that |kind|, or 0. Rooms for
+ * more than |most| jobs do not count. */
+uint32_t slurm_request_idle(const struct slurm_request *request, const struct slurm_site *site,
+                            enum slurm_idle kind, uint32_t most);
 /* Gives a fitted request another size, and the time that its jobs need then. */
 void slurm_request_resize(struct slurm_request *request, const struct slurm_site *site,
                           uint32_t count);

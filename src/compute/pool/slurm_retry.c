@@ -24,6 +24,13 @@ static enum slurm_retry judge_unexplained(struct slurm_failures *failures, uint6
     return SLURM_RETRY_LIMITED;
 }
 
+/* A limit on the user that refuses even a single job is how sites close an account. */
+static bool awaits_other_jobs(enum slurm_fact fact, const char *error)
+{
+    return SLURM_MENTIONS(error, "SubmitJob") &&
+           (fact == SLURM_HAS_OTHER_JOBS || SLURM_MENTIONS(error, "GrpSubmit", "PerAccount"));
+}
+
 enum slurm_retry slurm_retry_judge(struct slurm_failures *failures, const char *error,
                                    uint64_t now_s)
 {
@@ -33,12 +40,11 @@ enum slurm_retry slurm_retry_judge(struct slurm_failures *failures, const char *
     if (!failures->was_granted && failures->fact != SLURM_IS_SILENT &&
         (failures->fact == SLURM_NOT_ASKED || slurm_error_is_final(error)))
         return SLURM_RETRY_OVER;
-    if (failures->fact != SLURM_IS_SILENT && failures->fact != SLURM_HAS_OTHER_JOBS)
+    if (failures->fact != SLURM_IS_SILENT && !awaits_other_jobs(failures->fact, error))
         return judge_unexplained(failures, now_s);
     failures->give_up_s = 0;
     str_format(failures->remark, sizeof(failures->remark), "; trying again while %s",
                failures->fact == SLURM_IS_SILENT ? "Slurm does not answer"
-                                                 : "you have other jobs there; if they are not the "
-                                                   "cause, this request will never start");
+                                                 : "other jobs fill that limit");
     return SLURM_RETRY_ENDLESS;
 }

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Whether a failed submission is tried again. Pure.
  *
- * Slurm's words do not tell whether a failure will pass, and sites add their own. So squeue is
- * asked after each failure. A silent Slurm may come back, and the user's other jobs may fill a
- * limit. */
+ * Only two failures are known to pass: a silent Slurm comes back, and a limit on submitted jobs
+ * lifts when other jobs end. All others get a limited time, since sites use their own words. */
 #ifndef POOL_SLURM_RETRY_H
 #define POOL_SLURM_RETRY_H
 

@@ -10,7 +10,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-enum { PARTITION, STATE, CPUS, MEMORY, MEMORY_USED, TIME, GRES, GRES_USED, COLUMNS };
+enum { PARTITION, STATE, CPUS, MEMORY, MEMORY_USED, TIME, GRES, GRES_USED, NODES, COLUMNS };
 enum { COLUMN_BYTES = 1000, YEAR_MINUTES = 365 * 24 * 60 };
 
 static uint32_t number_at(const char *text)
@@ -61,24 +61,6 @@ static bool split_row(const char *at, char row[COLUMNS][COLUMN_BYTES])
     return (*at == '\n' || *at == '\0') && !str_equal(row[STATE], "=") && strchr(row[CPUS], '/');
 }
 
-/* Processors are listed as allocated/idle/other/total. */
-static struct slurm_site_node node_of(char row[COLUMNS][COLUMN_BYTES])
-{
-    const char *idle = behind(row[CPUS], '/'), *total = behind(behind(idle, '/'), '/');
-    const uint32_t used_mib = number_at(row[MEMORY_USED]), used_gpus = count_gpus(row[GRES_USED]);
-    struct slurm_site_node node = {
-        .whole = {number_at(total), number_at(row[MEMORY]), count_gpus(row[GRES])}};
-    if (used_mib >= node.whole.mib)
-        return node;
-    const struct slurm_room unused = {number_at(idle), node.whole.mib - used_mib,
-                                      node.whole.gpus - MIN_OF(used_gpus, node.whole.gpus)};
-    if (takes_jobs(row[STATE]))
-        node.free = unused;
-    else if (is_one_of(row[STATE], NAMES("mix-", "plnd")))
-        node.planned = unused;
-    return node;
-}
-
 static uint32_t minutes_of(const char *limit)
 {
     const int64_t seconds = slurm_duration_s(limit);
@@ -95,8 +77,12 @@ static const char *find_line(const char *text, const char *prefix)
 
 static const char *find_in_line(const char *line, const char *word)
 {
-    const char *found = strstr(line, word);
-    return found && found < behind(line, '\n') ? found : NULL;
+    const char *end = behind(line, '\n');
+    for (const char *at = line; (at = memchr(at, *word, (size_t)(end - at))); at++) {
+        if (str_has_prefix(at, word))
+            return at;
+    }
+    return NULL;
 }
 
 /* Reads "name=5" or "name = 5". Returns 0 for UNLIMITED, or if the line lacks it. */
@@ -104,6 +90,47 @@ static uint32_t setting_in(const char *line, const char *name)
 {
     const char *found = find_in_line(line, name);
     return found ? number_at(behind(found, '=')) : 0;
+}
+
+/* sinfo counts what CoreSpecCount and MemSpecLimit keep from jobs. |samples| has the lines of
+ * scontrol, which shows it. */
+static struct slurm_room reserved_of(const char *samples, uint32_t cpus, uint32_t mib)
+{
+    for (const char *line = samples; str_has_prefix(line, "NodeName="); line = behind(line, '\n')) {
+        if (setting_in(line, " RealMemory=") != mib || setting_in(line, " CPUTot=") != cpus)
+            continue;
+        const uint32_t usable = setting_in(line, " CPUEfctv=");
+        return (struct slurm_room){.cpus = usable && usable < cpus ? cpus - usable : 0,
+                                   .mib = MIN_OF(setting_in(line, " MemSpecLimit="), mib)};
+    }
+    return (struct slurm_room){0};
+}
+
+static uint32_t less(uint32_t number, uint32_t by)
+{
+    return number - MIN_OF(by, number);
+}
+
+/* Processors are listed as allocated/idle/other/total, summed over the nodes. */
+static struct slurm_site_node node_of(char row[COLUMNS][COLUMN_BYTES], const char *samples)
+{
+    const char *idle = behind(row[CPUS], '/'), *total = behind(behind(idle, '/'), '/');
+    const uint32_t count = number_at(row[NODES]), cpus = number_at(total) / count;
+    const struct slurm_room reserved = reserved_of(samples, cpus, number_at(row[MEMORY]));
+    struct slurm_site_node node = {.count = count,
+                                   .is_down = SLURM_MENTIONS(row[STATE], "*", "down", "drain",
+                                                             "drng", "fail", "futr", "inval"),
+                                   .whole = {cpus - reserved.cpus,
+                                             number_at(row[MEMORY]) - reserved.mib,
+                                             count_gpus(row[GRES])}};
+    const struct slurm_room unused = {less(number_at(idle) / count, reserved.cpus),
+                                      less(node.whole.mib, number_at(row[MEMORY_USED])),
+                                      less(node.whole.gpus, count_gpus(row[GRES_USED]))};
+    if (unused.mib && takes_jobs(row[STATE]))
+        node.free = unused;
+    else if (unused.mib && is_one_of(row[STATE], NAMES("mix-", "plnd")))
+        node.planned = unused;
+    return node;
 }
 
 /* A partition's setting replaces both of the cluster's. */
@@ -130,18 +157,24 @@ static bool is_meant(const char *listed, const char *partition)
 void slurm_site_read(struct slurm_site *site, const char *text, const char *partition)
 {
     char row[COLUMNS][COLUMN_BYTES];
+    const char *samples = find_line(text, "NodeName=");
     *site = (struct slurm_site){0};
     site->counts_memory = find_in_line(find_line(text, "SelectTypeParameters"), "MEMORY") != NULL;
     for (const char *line = text; *line; line = behind(line, '\n')) {
-        if (!split_row(line, row) || !is_meant(row[PARTITION], partition))
+        if (!split_row(line, row) || !is_meant(row[PARTITION], partition) || !number_at(row[NODES]))
             continue;
         if (MEM_GROW(&site->nodes, &site->capacity, site->count + 1) < 0)
             return;
         if (site->count == 0)
             site->memory = default_memory_of(text, row[PARTITION]);
-        site->nodes[site->count++] = node_of(row);
+        site->nodes[site->count++] = node_of(row, samples);
         site->minutes = MAX_OF(site->minutes, minutes_of(row[TIME]));
     }
+}
+
+bool slurm_site_hides_jobs(const char *text)
+{
+    return find_in_line(find_line(text, "PrivateData"), "jobs") != NULL;
 }
 
 void slurm_site_fini(struct slurm_site *site)

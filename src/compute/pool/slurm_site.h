@@ -9,15 +9,19 @@
 #include <stdint.h>
 
 #define SLURM_SITE_COLUMNS                                                                         \
-    "Partition:99,StateCompact:99,CPUsState:99,Memory:99,AllocMem:99,Time:99,Gres:999,GresUsed:"   \
-    "999"
+    "Partition:99,StateCompact:19,CPUsState:49,Memory:19,AllocMem:19,Time:19,Gres:999,"            \
+    "GresUsed:999,Nodes:19"
 
 struct slurm_room {
     uint32_t cpus, mib, gpus;
 };
 
+/* Nodes that sinfo lists in one line. They have the same size and state, and their idle processors
+ * are an average, so at least one of them has that room. */
 struct slurm_site_node {
-    struct slurm_room whole;
+    uint32_t count;
+    bool is_down;
+    struct slurm_room whole;   /* without what Slurm reserves for the system */
     struct slurm_room free;    /* all 0 if it takes no job now */
     struct slurm_room planned; /* idle, but only for jobs that end before a waiting one starts */
 };
@@ -36,10 +40,12 @@ struct slurm_site {
     uint32_t minutes; /* the partition's time limit; a year if it has none */
 };
 
-/* |text| has a line of SLURM_SITE_COLUMNS for each node, and the output of `scontrol -o show
- * partition` and `scontrol show config`. Only the nodes of |partition| and of the default one
- * count; NULL stands for all. Skips other lines, and nodes for which there is no memory. */
+/* |text| has lines of SLURM_SITE_COLUMNS, and the output of `scontrol -o show partition`, `scontrol
+ * show config` and, for a node of each size, `scontrol -o show node`. Only the nodes of |partition|
+ * and of the default one count; NULL stands for all. Skips other lines. */
 void slurm_site_read(struct slurm_site *site, const char *text, const char *partition);
+/* True if that |text| says that squeue shows only the user's own jobs. */
+bool slurm_site_hides_jobs(const char *text);
 void slurm_site_fini(struct slurm_site *site);
 
 #endif

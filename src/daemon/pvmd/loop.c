@@ -86,7 +86,6 @@ static performer *const performers[EFFECT_KINDS] = {
     [EFFECT_LOOK] = perform_look,
     [EFFECT_POOL_OPEN] = perform_pool_open,
     [EFFECT_POOL_ALLOCATE] = perform_pool_allocate,
-    [EFFECT_POOL_GROW] = perform_pool_grow,
     [EFFECT_POOL_FREE] = perform_pool_free,
     [EFFECT_RESOLVE] = perform_resolve,
     [EFFECT_HOST_START] = perform_host_start,

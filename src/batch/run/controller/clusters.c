@@ -30,6 +30,7 @@ struct cluster {
     bool lacked_memory;    /* at the last of these */
     uint32_t suspects_max; /* of one allocation; 0 = no limit */
     bool is_given_up, has_told_wait, has_told_memory, has_told_failure, has_read_scripts;
+    bool has_told_extra, has_told_shortage;
     char queue[2048];
 };
 
@@ -165,7 +166,15 @@ static void tell_memory(const struct dispatch *dispatch, struct cluster *cluster
     display_say(dispatch->display, "%s: %s; say what a job needs by --needs-memory", name, note);
 }
 
-/* |id| is 0 if no worker is to drain, also when the daemon has undone a drain. */
+static void tell_once(const struct dispatch *dispatch, const char *name, const char *text,
+                      bool *is_told)
+{
+    if (*text && !*is_told)
+        display_say(dispatch->display, "%s: %s", name, text);
+    *is_told |= *text != '\0';
+}
+
+/* |id| is 0 if no worker is to drain, also when a daemon of 4.4.0 has undone a drain. */
 static void drain(struct dispatch *dispatch, struct cluster *cluster, uint64_t id)
 {
     struct remote *remote = map_get(&dispatch->workers, id);
@@ -244,6 +253,10 @@ void clusters_answer(struct dispatch *dispatch, struct record *record, struct st
         display_say(dispatch->display, "%s gets no jobs: %s", name, refusal);
     else if (*queue && !running)
         tell_wait(dispatch, cluster, retry != SLURM_RETRY_NONE);
+    if (running)
+        tell_once(dispatch, name, facts_text(&facts, "shortage", ""), &cluster->has_told_shortage);
+    else
+        tell_once(dispatch, name, facts_text(&facts, "extra_queue", ""), &cluster->has_told_extra);
     dispatch->clusters.lookahead = options_have_blocks(dispatch->options) ? BLOCKS_AHEAD
                                                                           : SLOTS_MAX;
     cluster->is_given_up |= refusal != NULL;

@@ -8,8 +8,8 @@
  * unfit from the beginning, or ended no job in all its time. The next node would fare no better,
  * unless an earlier one has.
  *
- * The daemon names a worker whose allocation a larger one is to replace. That worker gets no more
- * jobs, and is dismissed after its last.
+ * The daemon names the worker of an extra allocation (pool/coverage.h) when that is to end. The
+ * worker gets no more jobs, and is dismissed after its last.
  *
  * Slurm ends a whole allocation for the memory of one job. Its jobs are then *suspects*. Until they
  * have ended, each such loss halves the size of new allocations. A job that is lost alone fails.

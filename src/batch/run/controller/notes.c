@@ -7,6 +7,7 @@
 
 #include <inttypes.h>
 #include <signal.h>
+#include <string.h>
 
 enum { NOTES_TOLD_MAX = 20, NAMED_JOBS_MAX = 64 };
 
@@ -28,9 +29,23 @@ void notes_tell(struct notes *notes, struct display *display, const char *host,
     strbuf_fini(&line);
 }
 
+/* srun takes the job's size as that of each task, and only a wrapper could divide it. */
+static void tell_srun_size(struct notes *notes, struct display *display, const struct job *job)
+{
+    static const char advice[] =
+        "srun gives each task all processors of the job; for N tasks under "
+        "--cpus N, write `srun -n N -c 1`";
+    const char *errors = job->has_errors ? strbuf_text(&job->last_output) : "";
+    const char *step = strstr(errors, "srun: error: Unable to create step");
+    if (step && strstr(step, "More processors requested than permitted"))
+        notes_tell(notes, display, job->host,
+                   &(struct record){.body = rd_init(advice, sizeof(advice) - 1)});
+}
+
 void notes_tell_refusal(struct notes *notes, struct display *display, const struct job *job)
 {
     struct strbuf text = {0};
+    tell_srun_size(notes, display, job);
     enum loader_verdict verdict = loader_judge(job->has_errors ? strbuf_text(&job->last_output)
                                                                : "");
     if (job->result.signal == SIGILL)

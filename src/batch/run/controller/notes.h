@@ -14,7 +14,7 @@ struct notes {
 
 void notes_tell(struct notes *notes, struct display *display, const char *host,
                 const struct record *note);
-/* If a loader or the processor has refused a program of the failed |job|, tells the remedy. */
+/* If a loader, the processor or srun has refused a program of the failed |job|, tells why. */
 void notes_tell_refusal(struct notes *notes, struct display *display, const struct job *job);
 /* This is told each time. |job| is the one that runs again, or NULL for a rest. */
 void notes_tell_health(struct display *display, const struct health_event *event,

@@ -11,7 +11,8 @@
 #include "core/tables/place.h"
 #include "core/tasks/start.h"
 #include "core/state/wait.h"
-#include "pool/drain.h"
+#include "pool/coverage.h"
+#include "pool/slurm.h"
 #include "pool/slurm_end.h"
 #include "pool/slurm_retry.h"
 #include "wire/arch.h"
@@ -117,14 +118,13 @@ static void give_back_idle(struct node *node, enum pool_return returns)
 
 /* Under the policy `parts`, a run states its demand (wire/demand.h) about twice a second. Each
  * allocation for it lies on one node, so that it can be returned alone, and all of them wait in the
- * queue side by side. Requests are made until they cover the jobs, or the pool has no node left. A
- * request of which the jobs would use at most half is withdrawn. A node is returned when it has no
- * task and the others cover the jobs. A demand that is not stated again has no jobs.
+ * queue side by side. Requests are made until they cover the jobs (pool/coverage.h), or the pool
+ * has no node left. A demand that is not stated again has no jobs.
  *
  * The shell repeats a failed submission. Any other failure is final if Slurm has never queued or
  * granted a request of the demand. Else the request is repeated each minute, ten times. */
 
-enum { LAPSE_S = 60, RETRY_S = 60, RETRIES = 10 };
+enum { LAPSE_S = 60, RETRY_S = 60, RETRIES = 10, EXTRA_RETRY_S = 300 };
 
 struct demand {
     uint32_t key;
@@ -133,10 +133,10 @@ struct demand {
     uint32_t ends; /* of its allocations, with a known cause */
     struct slurm_end last_end;
     int tries_left; /* below 0 = |refusal| is final */
-    uint64_t lapses_at_ns, retry_at_ns;
-    struct drain drain;
+    uint64_t lapses_at_ns, retry_at_ns, extra_at_ns;
+    uint32_t failed_extras;
     uint8_t retry; /* enum slurm_retry of |queue| */
-    char queue[512], refusal[1024], memory_note[160];
+    char queue[512], extra_queue[256], refusal[1024], memory_note[160], shortage[512];
 };
 
 /* The nodes of a demand, also those that it waits for. */
@@ -157,53 +157,38 @@ static void request_node(struct node *node, const struct demand *demand, struct 
     effect->text = "";
     effect->demand = demand->size;
     effect->demand.jobs = jobs;
+    effect->demand.is_extra = away == node->mpp.pool.extra;
 }
 
-/* Returns how many jobs its nodes take. */
-static uint32_t return_spare_nodes(struct node *node, const struct demand *demand)
+static void drain_node(struct pool_node *held)
 {
-    for (;;) {
-        struct pool_node *spare = NULL;
-        uint32_t covered = 0, held = 0, unsized = 0;
-        NODES_EACH(each, node, demand) {
-            covered += each->jobs;
-            unsized += each->state == POOL_NODE_ASKED && !each->is_submitted ? each->jobs : 0;
-            held += each->state == POOL_NODE_ASKED ? 0 : each->jobs;
-        }
-        NODES_EACH(each, node, demand) {
-            const bool waits = each->state == POOL_NODE_ASKED;
-            const uint32_t asked = each->is_submitted ? covered - unsized : covered;
-            const uint32_t rest = waits ? asked - (each->jobs + 1) / 2 : held - each->jobs;
-            const bool is_spare = rest >= demand->size.jobs || (!waits && !each->places);
-            if (is_spare && !each->tasks && (!spare || each->allocation > spare->allocation))
-                spare = each;
-        }
-        if (!spare)
-            return covered;
-        give_back(node, spare->allocation);
-    }
+    held->is_draining = true;
+    held->places = 0;
 }
 
-static void seek_larger_node(struct node *node, struct demand *demand, uint32_t uncovered)
+/* The shell submits the request for the extra node only when it finds idle processors. */
+static void review_extra(struct node *node, struct demand *demand, const struct coverage *coverage)
 {
-    const struct pool_node *small = drain_review(&demand->drain, &node->mpp.pool, demand->key,
-                                                 &demand->size, uncovered, node->now_ns / NS_PER_S);
-    if (!small)
+    struct pool_node *extra = node->mpp.pool.extra;
+    if (coverage->extra && extra->state == POOL_NODE_HELD && coverage->held && !coverage->asked)
+        drain_node(extra);
+    if (!extra || extra->state != POOL_NODE_AWAY || !coverage->is_queued ||
+        !demand->size.can_drain || demand->size.jobs <= coverage->held + 1 ||
+        node->now_ns < demand->extra_at_ns)
         return;
-    struct effect *effect = node_effect(node, EFFECT_POOL_GROW);
-    effect->ticket = small->allocation;
-    effect->count = small->jobs;
-    effect->demand = demand->size;
-    effect->demand.jobs = uncovered / 2;
+    *demand->extra_queue = '\0';
+    request_node(node, demand, extra, demand->size.jobs - coverage->held);
 }
 
-void mpp_outgrown(struct node *node, const struct event *event)
+/* Another extra allocation would block the requests again, so the demand gets none. */
+void mpp_limited(struct node *node, const struct event *event)
 {
-    POOL_NODES_EACH(each, &node->mpp.pool) {
-        struct demand *demand = map_get(&node->mpp.demands, each->demand);
-        if (demand && each->allocation == event->ticket)
-            drain_begin(&demand->drain, each, node->now_ns / NS_PER_S);
-    }
+    struct pool_node *extra = node->mpp.pool.extra;
+    struct demand *demand = extra ? map_get(&node->mpp.demands, extra->demand) : NULL;
+    if (!demand || extra->allocation != event->ticket)
+        return;
+    demand->extra_at_ns = UINT64_MAX;
+    drain_node(extra);
 }
 
 /* Requests and returns nodes. It sets mpp.review to be called again. */
@@ -213,14 +198,17 @@ static void demands_review(struct node *node)
     MAP_EACH_BACKWARDS(struct demand, demand, &mpp->demands) {
         const bool has_lapsed = node->now_ns >= demand->lapses_at_ns;
         const uint32_t jobs = demand->size.jobs = has_lapsed ? 0 : demand->size.jobs;
-        const uint32_t covered = return_spare_nodes(node, demand);
-        if (has_lapsed && !covered) {
+        for (struct pool_node *spare; (spare = coverage_spare(&mpp->pool, demand->key, jobs));)
+            give_back(node, spare->allocation);
+        const struct coverage coverage = coverage_of(&mpp->pool, demand->key);
+        const uint32_t covered = coverage.held + coverage.asked;
+        if (has_lapsed && !covered && !coverage.extra) {
             mem_free(map_remove(&mpp->demands, demand->key));
             continue;
         }
         timer_set(node, &mpp->review, node->now_ns + NS_PER_S);
-        seek_larger_node(node, demand, jobs - MIN_OF(covered, jobs));
-        POOL_NODES_EACH(each, &mpp->pool) {
+        review_extra(node, demand, &coverage);
+        ARRAY_EACH(each, mpp->pool.nodes, pool_size(&mpp->pool)) {
             if (each->state == POOL_NODE_AWAY && covered < jobs && !mpp->ticket &&
                 demand->tries_left >= 0 && node->now_ns >= demand->retry_at_ns) {
                 request_node(node, demand, each, jobs - covered);
@@ -268,7 +256,10 @@ void mpp_state_demand(struct node *node, const char *words, uint32_t seconds, st
     NODES_EACH(each, node, demand) {
         places += each->places;
         free += each->places - MIN_OF(each->tasks, each->places);
-        waits |= each->state == POOL_NODE_ASKED;
+        if (each->state == POOL_NODE_ASKED && each == node->mpp.pool.extra)
+            report_text(report, "extra_queue", demand->extra_queue);
+        else
+            waits |= each->state == POOL_NODE_ASKED;
         text = waits ? demand->queue : "";
         if (each->is_draining)
             report_tasks(node, (uint32_t)(each - node->mpp.pool.nodes), "drain", report);
@@ -280,6 +271,7 @@ void mpp_state_demand(struct node *node, const char *words, uint32_t seconds, st
     report_number(report, "ends", demand->ends);
     report_number(report, "end", demand->last_end.cause);
     report_text(report, "memory_note", demand->memory_note);
+    report_text(report, "shortage", demand->shortage);
     report_text(report, "end_text", demand->last_end.text);
     report_text(report, demand->tries_left < 0 ? "refusal" : "queue", text);
 }
@@ -289,8 +281,10 @@ static void take_refusal(struct node *node, struct demand *demand, const struct 
     node_log(node, LOG_LEVEL_INFO, "did not get a compute node: %s", event->text);
     str_copy(demand->refusal, sizeof(demand->refusal), event->text);
     demand->retry_at_ns = node->now_ns + RETRY_S * NS_PER_S;
-    NODES_EACH(each, node, demand)
-        return;
+    NODES_EACH(each, node, demand) {
+        if (each != node->mpp.pool.extra || each->is_submitted)
+            return;
+    }
     demand->tries_left = event->code == SLURM_RETRY_OVER ? -1 : demand->tries_left - 1;
 }
 
@@ -312,6 +306,8 @@ static void take_grant(struct node *node, struct demand *demand, struct pool_nod
     granted->is_single_use = size->minutes;
     name_node(node, number, &names);
     demand->life_s = capacity.life_s;
+    if (granted == pool->extra)
+        return;
     demand->retry = SLURM_RETRY_NONE;
     demand->tries_left = RETRIES;
     *demand->queue = *demand->refusal = '\0';
@@ -329,9 +325,16 @@ static void demands_take(struct node *node, const struct event *event)
     if (!asked)
         return;
     struct demand *demand = map_get(&node->mpp.demands, asked->demand);
+    const struct pool_node *extra = node->mpp.pool.extra;
     NODES_EACH(each, node, demand)
-        is_oldest &= each->state != POOL_NODE_ASKED || each->allocation >= event->ticket;
-    if (event->status < 0) {
+        is_oldest &= each->state != POOL_NODE_ASKED || each->allocation >= event->ticket ||
+                     each == extra;
+    if (event->text && slurm_lacks_processes(event->text))
+        str_copy(demand->shortage, sizeof(demand->shortage), event->text);
+    if (event->status < 0 && asked == extra) {
+        pool_freed(&node->mpp.pool, event->ticket);
+        demand->extra_at_ns = node->now_ns + ++demand->failed_extras * (EXTRA_RETRY_S * NS_PER_S);
+    } else if (event->status < 0) {
         pool_freed(&node->mpp.pool, event->ticket);
         take_refusal(node, demand, event);
     } else if (event->kind == EVENT_POOL_ALLOCATED) {
@@ -341,6 +344,8 @@ static void demands_take(struct node *node, const struct event *event)
         asked->is_submitted = true;
         if (event->text && *event->text)
             str_copy(demand->memory_note, sizeof(demand->memory_note), event->text);
+    } else if (asked == extra) {
+        str_copy(demand->extra_queue, sizeof(demand->extra_queue), event->text);
     } else if (is_oldest) {
         str_copy(demand->queue, sizeof(demand->queue), event->text);
         demand->retry = event->code;
@@ -413,7 +418,7 @@ static void explain_shortage(struct node *node, const struct wait *wait, uint32_
         reason_tell_wait(node, wait->number,
                          "host \"%s\": no room for %zu more tasks beside %u on %u compute nodes: "
                          "%s; `pvm nodes` shows them", node->config.name, wait->tid_count - placed,
-                         pool_tasks(pool), pool->count, node->config.mpp.policy->rule);
+                         pool_tasks(pool), pool_size(pool), node->config.mpp.policy->rule);
 }
 
 static const char *demand_of(const struct wait *wait)
@@ -569,7 +574,7 @@ void mpp_opened(struct node *node, const struct event *event)
         fail_pool(node, error);
         return;
     }
-    mpp->nodes = mem_calloc(count, sizeof(*mpp->nodes));
+    mpp->nodes = mem_calloc(mpp->pool.count, sizeof(*mpp->nodes));
     if (!mpp->nodes) {
         pool_fini(&mpp->pool);
         fail_pool(node, "no memory");
@@ -763,7 +768,7 @@ void mpp_report(const struct node *node, struct strbuf *report)
     if (mpp->state == MPP_NONE)
         return;
     report_text(report, "policy", node->config.mpp.policy->name);
-    report_number(report, "nodes", mpp->pool.count);
+    report_number(report, "nodes", pool_size(&mpp->pool));
     report_number(report, "nodes_held", mpp->pool.nodes ? pool_held(&mpp->pool) : 0);
 }
 

@@ -84,7 +84,7 @@ void mpp_queued(struct node *node, const struct event *event);
 void mpp_allocated(struct node *node, const struct event *event);
 void mpp_lost(struct node *node, const struct event *event);
 void mpp_ended(struct node *node, const struct event *event);
-void mpp_outgrown(struct node *node, const struct event *event);
+void mpp_limited(struct node *node, const struct event *event);
 void mpp_timer(struct node *node, struct timer *timer);
 void mpp_cancel_message(struct node *node, uint64_t peer, const struct message *message);
 

@@ -99,13 +99,6 @@ void allocation_release(struct allocation *allocation)
     allocation_enter(allocation, ALLOCATION_RELEASED, UINT64_MAX);
 }
 
-void allocation_defer(struct allocation *allocation, uint64_t pause_ns)
-{
-    let_go(allocation);
-    allocation->submit_at_ns = clock_now_ns() + pause_ns;
-    allocation_enter(allocation, ALLOCATION_DEFERRED, pause_ns);
-}
-
 void allocation_revoke(const struct allocation *allocation)
 {
     static const char lost[] = SCHEDULER_LOST "\n";
@@ -133,16 +126,20 @@ static bool can_share_nodes(const struct allocation *allocation)
     return false;
 }
 
+/* The run's own jobs may be why Slurm refuses more, so its patience begins when they have ended. */
 void allocation_retry(struct allocation *allocation, enum slurm_fact fact, const char *error)
 {
     struct slurm_failures *failures = &allocation->failures;
+    const struct slurm_siblings siblings = pool_siblings(allocation);
+    if (siblings.started_count || siblings.pending)
+        failures->give_up_s = 0;
     failures->fact = fact;
     failures->was_granted = allocation->run->was_granted;
     const enum slurm_retry retry = slurm_retry_judge(failures, error, pool_now_s());
     const uint64_t pause_ns = failures->pause_s * NS_PER_S;
     if (slurm_error_is_final(error))
         allocation->run->limits.accepted = 0;
-    if (retry == SLURM_RETRY_OVER || allocation->stands_in_for ||
+    if (retry == SLURM_RETRY_OVER || allocation->is_extra ||
         pause_ns >= patience_left_ns(allocation) ||
         (fact != SLURM_IS_SILENT && can_share_nodes(allocation))) {
         allocation->is_refused = true;
@@ -150,8 +147,11 @@ void allocation_retry(struct allocation *allocation, enum slurm_fact fact, const
                         retry == SLURM_RETRY_OVER ? failures->remark : "");
         return;
     }
-    allocation_defer(allocation, pause_ns);
-    allocation_tell(allocation, retry, "%.380s%s", error, failures->remark);
+    let_go(allocation);
+    allocation->submit_at_ns = clock_now_ns() + pause_ns;
+    allocation_enter(allocation, ALLOCATION_DEFERRED, pause_ns);
+    allocation_tell(allocation, retry, "%.300s%s%s", error,
+                    slurm_lacks_processes(error) ? slurm_advice(error) : "", failures->remark);
 }
 
 /* ---- the start of a Slurm job ---- */
@@ -206,7 +206,7 @@ static void note_beside(struct allocation *allocation)
 {
     uint32_t count = 0;
     SIBLINGS_EACH(other, allocation)
-        count += other->has_started ? other->order.request.count : 0;
+        count += other->has_started && !other->is_extra ? other->order.request.count : 0;
     allocation->order.request.beside = MAX_OF(allocation->order.request.beside, count);
 }
 
@@ -217,7 +217,7 @@ static bool was_held_before(const struct allocation *allocation, const struct al
     const bool is_new = !allocation->is_seen ||
                         (allocation->is_under_limit && !allocation->run->was_granted);
     return is_new && allocation->queued_at_ns &&
-           allocation->queued_at_ns < later->queued_at_ns && request->free_count >= request->count;
+           allocation->queued_at_ns < later->queued_at_ns && request->has_room;
 }
 
 void allocation_note_start(struct allocation *allocation)
@@ -225,6 +225,12 @@ void allocation_note_start(struct allocation *allocation)
     if (allocation->has_started)
         return;
     allocation->has_started = true;
+    if (allocation->is_extra) {
+        allocation->run->limits.stale_until_s = UINT64_MAX;
+        allocation->pool->extra_at_ns = clock_now_ns();
+        pool_check_within(allocation->pool, POOL_UNSEEN_NS);
+        return;
+    }
     slurm_limits_granted(&allocation->run->limits,
                          pool_siblings(allocation).held + allocation->order.request.count);
     SIBLINGS_EACH(other, allocation) {
@@ -323,7 +329,7 @@ static void take_refusal(struct allocation *allocation)
     char *first = allocation->first_refusal;
     const char *reason = strrchr(allocation->why, ':');
     const enum slurm_fact fact = allocation->failures.fact;
-    const bool may_switch = !*first && fact != SLURM_IS_SILENT && !allocation->stands_in_for &&
+    const bool may_switch = !*first && fact != SLURM_IS_SILENT && !allocation->is_extra &&
                             !allocation->run->limits.accepted;
     const bool is_explained = !allocation->is_batch && *slurm_advice(first);
     if (!is_explained && !strstr(first, reason ? reason : allocation->why))
@@ -469,51 +475,39 @@ static uint64_t patience_of(const struct pool_settings *settings, const struct e
     return limit_ns ? MIN_OF(usual_ns, limit_ns) : usual_ns;
 }
 
-/* Copies |names|. Returns NULL if out of memory. */
-static struct allocation *add_allocation(struct node_pool *pool,
-                                         const struct slurm_request *request, const char *names)
+struct allocation *allocation_create(struct node_pool *pool, const struct effect *effect)
 {
-    const bool is_of_demand = request->demand.jobs > 0;
-    struct run_memory *shared = is_of_demand ? pool_remember(pool, request->demand.run) : NULL;
+    const struct pool_settings *settings = &pool->daemon->config->pool;
+    const bool is_test = effect->demand.test_tasks > 0;
+    const uint32_t tasks = is_test ? effect->demand.test_tasks : effect->tasks;
+    const struct demand_size demand = is_test ? (struct demand_size){0} : effect->demand;
+    struct run_memory *shared = demand.jobs ? pool_remember(pool, demand.run) : NULL;
     struct allocation *allocation = mem_alloc(sizeof(*allocation));
-    char *copy = allocation && (shared || !is_of_demand) ? mem_strdup(names) : NULL;
-    if (!copy) {
+    char *names = allocation && (shared || !demand.jobs) ? mem_strdup(effect->text) : NULL;
+    if (!names) {
         mem_free(allocation);
         return NULL;
     }
     *allocation = (struct allocation){
         .pool = pool,
-        .ticket = POOL_NO_TICKET,
-        .order = {.count = 1, .names = copy, .request = *request, .mark = rand_u64()},
+        .ticket = effect->ticket,
+        .order = {.count = is_test ? settings->size : (uint32_t)effect->count,
+                  .takes_fewer = is_test || effect->flag,
+                  .names = names,
+                  .request = {.demand = demand, .tasks = tasks, .count = tasks,
+                              .first_count = tasks},
+                  .mark = rand_u64()},
         .run = shared ? shared : &allocation->own_memory,
-        .own_memory.was_granted = request->tasks && request->tasks <= pool->granted_tasks,
-        .is_of_demand = is_of_demand,
+        .own_memory.was_granted = tasks && tasks <= pool->granted_tasks,
+        .is_test = is_test,
+        .is_of_demand = demand.jobs > 0,
+        .is_extra = demand.is_extra,
         .created_at_ns = clock_now_ns(),
+        .patience_ns = patience_of(settings, effect),
         .ends_at_ns = UINT64_MAX,
         .hold = -1,
         .queue_reason = "the nodes are busy"};
     list_push_back(&pool->allocations, &allocation->link);
-    return allocation;
-}
-
-struct allocation *allocation_create(struct node_pool *pool, const struct effect *effect)
-{
-    const struct pool_settings *settings = &pool->daemon->config->pool;
-    const uint32_t test_tasks = effect->demand.test_tasks;
-    const uint32_t tasks = test_tasks ? test_tasks : effect->tasks;
-    const struct slurm_request request = {
-        .demand = test_tasks ? (struct demand_size){0} : effect->demand,
-        .tasks = tasks,
-        .count = tasks,
-        .first_count = tasks};
-    struct allocation *allocation = add_allocation(pool, &request, effect->text);
-    if (!allocation)
-        return NULL;
-    allocation->ticket = effect->ticket;
-    allocation->is_test = test_tasks > 0;
-    allocation->order.count = allocation->is_test ? settings->size : (uint32_t)effect->count;
-    allocation->order.takes_fewer = allocation->is_test || effect->flag;
-    allocation->patience_ns = patience_of(settings, effect);
     if (settings->is_given)
         strbuf_addf(&allocation->names, "%s", effect->text);
     allocation_enter(allocation, settings->is_given ? ALLOCATION_GRANTED : ALLOCATION_DEFERRED,
@@ -521,24 +515,13 @@ struct allocation *allocation_create(struct node_pool *pool, const struct effect
     return allocation;
 }
 
-void allocation_add_stand_in(struct allocation *allocation, const struct slurm_request *request,
-                             uint64_t patience_ns)
-{
-    struct allocation *stand_in = add_allocation(allocation->pool, request, "");
-    if (!stand_in)
-        return;
-    stand_in->stands_in_for = allocation->ticket;
-    stand_in->is_batch = allocation->is_batch;
-    stand_in->patience_ns = patience_ns;
-    allocation_submit(stand_in);
-    allocation_tell_size(stand_in, "a larger request waits");
-}
-
 void allocation_destroy(struct allocation *allocation)
 {
     allocation_release(allocation);
     command_release(allocation->holder);
     allocation->run->used_at_ns = clock_now_ns();
+    if (allocation->is_extra && allocation->has_started)
+        allocation->run->limits.stale_until_s = pool_now_s() + SLURM_STALE_S;
     list_remove(&allocation->link);
     strbuf_fini(&allocation->names);
     mem_free(allocation->order.names);

@@ -7,9 +7,6 @@
 
 /* Returns NULL if out of memory. */
 struct allocation *allocation_create(struct node_pool *pool, const struct effect *effect);
-/* Submits |request| beside the queued |allocation|, for at most |patience_ns|. */
-void allocation_add_stand_in(struct allocation *allocation, const struct slurm_request *request,
-                             uint64_t patience_ns);
 /* The holder goes on until it has freed the nodes. */
 void allocation_destroy(struct allocation *allocation);
 /* |limit_ns| is the time limit of the new state; UINT64_MAX = none. */
@@ -25,8 +22,6 @@ void allocation_tell(struct allocation *allocation, enum slurm_retry retry, cons
 /* Tells that |limit| has reduced the request. */
 void allocation_tell_size(const struct allocation *allocation, const char *limit);
 void allocation_submit(struct allocation *allocation);
-/* Withdraws it. It is sized anew after |pause_ns|, or when another allocation makes room. */
-void allocation_defer(struct allocation *allocation, uint64_t pause_ns);
 /* A step has failed with |error|. Defers the allocation to another try, or fails. */
 void allocation_retry(struct allocation *allocation, enum slurm_fact fact, const char *error);
 /* Slurm has given it nodes. May be called again. */

@@ -14,7 +14,6 @@
 #include "pvmd/nodes/pool_check.h"
 #include "pvmd/nodes/pool_state.h"
 #include "pvmd/nodes/remote_node.h"
-#include "pvmd/nodes/resizing.h"
 #include "pvmd/nodes/scheduler.h"
 #include "pvmd/nodes/sizing.h"
 #include "wire/status.h"
@@ -226,7 +225,6 @@ static void offer_nodes(struct allocation *allocation)
     if (event.count && !names.failed) {
         allocation->run->was_granted = true;
         pool->granted_tasks = MAX_OF(pool->granted_tasks, allocation->order.request.tasks);
-        resizing_note_grant(allocation);
         allocation_enter(allocation, ALLOCATION_HELD, UINT64_MAX);
         daemon_event(pool->daemon, &event);
     } else {
@@ -261,11 +259,10 @@ static void step_allocation(struct allocation *allocation, uint64_t now_ns)
             allocation_release(allocation);
         return;
     }
-    if (allocation->stands_in_for)
-        resizing_step(allocation);
     switch (allocation->state) {
     case ALLOCATION_DEFERRED:
-        sizing_step(allocation, now_ns);
+        if (!allocation->is_extra)
+            sizing_step(allocation, now_ns);
         break;
     case ALLOCATION_GRANTED:
         load_agents(allocation);
@@ -345,13 +342,6 @@ void perform_pool_allocate(struct daemon *daemon, struct effect *effect)
         daemon_event(daemon, &event);
     else if (!allocation_create(daemon->pool, effect))
         report_refusal(daemon, EVENT_POOL_ALLOCATED, effect->ticket, "no memory");
-}
-
-void perform_pool_grow(struct daemon *daemon, struct effect *effect)
-{
-    struct allocation *allocation = daemon->pool ? pool_find(daemon->pool, effect->ticket) : NULL;
-    if (allocation && scheduler_is_slurm(daemon))
-        resizing_seek_larger(allocation, (uint32_t)effect->count, &effect->demand);
 }
 
 void perform_pool_free(struct daemon *daemon, struct effect *effect)

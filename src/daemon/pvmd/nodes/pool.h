@@ -21,7 +21,6 @@ int pool_start(struct daemon *daemon);
 void pool_destroy(struct daemon *daemon);
 void perform_pool_open(struct daemon *daemon, struct effect *effect);
 void perform_pool_allocate(struct daemon *daemon, struct effect *effect);
-void perform_pool_grow(struct daemon *daemon, struct effect *effect);
 void perform_pool_free(struct daemon *daemon, struct effect *effect);
 
 #endif

@@ -30,7 +30,7 @@ static const struct slurm_job *own_job(const struct node_pool *pool)
 static bool has_place(const struct allocation *allocation)
 {
     return allocation->state == ALLOCATION_QUEUED && allocation->is_seen &&
-           !allocation->is_under_limit;
+           !allocation->is_under_limit && !allocation->is_extra;
 }
 
 static void tell_place(struct allocation *allocation, const struct slurm_status *status)
@@ -41,9 +41,13 @@ static void tell_place(struct allocation *allocation, const struct slurm_status 
         str_format(place, sizeof(place), "is number %u", allocation->place);
     if (has_place(allocation) && clock_now_ns() >= pool->list_at_ns)
         pool->check_at_ns = 0;
-    else if (!has_place(allocation) && status->has_rivals)
+    else if (allocation->is_extra)
         allocation_tell(allocation, SLURM_RETRY_NONE,
-                        "Slurm job %s waits until your other jobs leave room under a limit (%s)",
+                        "Slurm job %s for idle processors waits too (%s); Slurm may keep them for "
+                        "an older request, and a shorter time= can fit before that",
+                        allocation->id, status->reason);
+    else if (allocation->is_under_limit)
+        allocation_tell(allocation, SLURM_RETRY_NONE, "Slurm job %s waits under a limit (%s)",
                         allocation->id, status->reason);
     else
         allocation_tell(allocation, SLURM_RETRY_NONE,
@@ -58,13 +62,15 @@ static void note_status(struct allocation *allocation, const struct slurm_status
 {
     if (status->state == SLURM_HAS_NODES)
         allocation_note_start(allocation);
-    if (status->state != SLURM_PENDING || allocation->stands_in_for)
+    if (status->state != SLURM_PENDING)
         return;
     str_copy(allocation->queue_reason, sizeof(allocation->queue_reason), status->reason);
-    if (allocation->pool->question == SCHEDULER_QUEUE) {
+    if (allocation->pool->question == SCHEDULER_QUEUE)
         allocation->place = status->place;
-        allocation->pool->waits_alone = !status->has_competitors;
-    }
+    if (!allocation->is_extra)
+        allocation->may_exceed = status->has_partition_list &&
+                                 slurm_limits_may_exceed(&allocation->order.request,
+                                                         status->reason);
     allocation->is_under_limit = slurm_limits_is_on_sum(status->reason);
     allocation->is_seen = !str_equal(status->reason, "None") ||
                           clock_now_ns() >= allocation->queued_at_ns + POOL_UNSEEN_NS;
@@ -73,11 +79,12 @@ static void note_status(struct allocation *allocation, const struct slurm_status
 static void check_queued(struct allocation *allocation, const struct slurm_status *status)
 {
     const struct slurm_siblings siblings = pool_siblings(allocation);
-    resizing_make_way(allocation, status->reason);
-    if (!allocation->is_seen || allocation->stands_in_for)
+    struct slurm_request *request = &allocation->order.request;
+    if (!allocation->is_seen)
         return;
-    switch (slurm_limits_held(&allocation->run->limits, &allocation->order.request, status,
-                              &siblings, pool_now_s())) {
+    switch (allocation->is_extra ? slurm_limits_held_extra(request, status)
+                                 : slurm_limits_held(&allocation->run->limits, request, status,
+                                                     &siblings, pool_now_s())) {
     case SLURM_GIVE_UP:
         allocation_fail(allocation, "Slurm would never start job %s (%s)", allocation->id,
                         status->reason);
@@ -86,9 +93,11 @@ static void check_queued(struct allocation *allocation, const struct slurm_statu
         allocation_submit_again(allocation);
         break;
     case SLURM_WAIT:
-        if (has_place(allocation) || !siblings.unseen)
+        if (allocation->is_extra ? clock_now_ns() >= allocation->queued_at_ns + POOL_BACKFILL_NS
+                                 : has_place(allocation) || !siblings.unseen)
             tell_place(allocation, status);
-        resizing_seek_smaller(allocation);
+        if (!allocation->is_extra)
+            extra_review(allocation);
     }
 }
 
@@ -146,14 +155,16 @@ static void check_own_job(struct node_pool *pool, const char *queue)
         daemon_event(pool->daemon, &(struct event){.kind = EVENT_JOB_ENDED});
 }
 
-/* Limits and failed starts show early, so the pause grows with the time in the queue. A request
- * that waits behind the allocations of its run is looked at when one of these ends. */
+/* Limits and failed starts show early, so the pause grows with the time since a request was queued
+ * or an extra allocation started. A request that waits behind the allocations of its run is looked
+ * at when one of these ends. */
 static void hasten_for_young_requests(struct node_pool *pool)
 {
     LIST_EACH_ENTRY(const struct allocation, allocation, &pool->allocations, link) {
         if (allocation_is_awaited(allocation) &&
             !(allocation->is_seen && pool_is_successor(allocation)))
-            pool_check_within(pool, 2 * (clock_now_ns() - allocation->queued_at_ns));
+            pool_check_within(pool, 2 * (clock_now_ns() -
+                                         MAX_OF(allocation->queued_at_ns, pool->extra_at_ns)));
     }
 }
 
@@ -251,7 +262,7 @@ bool pool_report(struct daemon *daemon, uint64_t ticket, struct strbuf *report, 
     const uint64_t now_ns = clock_now_ns();
     uint64_t ends_at_ns = pool->job_ends_at_ns;
     LIST_EACH_ENTRY(const struct allocation, allocation, &pool->allocations, link) {
-        if (allocation->state <= ALLOCATION_QUEUED && !*queue)
+        if (allocation->state <= ALLOCATION_QUEUED && !allocation->is_extra && !*queue)
             queue = allocation->queue_place;
         if (allocation->state == ALLOCATION_HELD && allocation->ends_at_ns < ends_at_ns) {
             ends_at_ns = allocation->ends_at_ns;

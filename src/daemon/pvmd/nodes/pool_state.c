@@ -35,7 +35,7 @@ struct slurm_siblings pool_siblings(const struct allocation *allocation)
         if (other->has_started)
             siblings.started_count++;
         if (other->state == ALLOCATION_DEFERRED || other->state > ALLOCATION_HELD ||
-            other->end.cause || other->stands_in_for)
+            other->end.cause || other->is_extra)
             continue;
         if (other->has_started)
             siblings.held += count;
@@ -50,7 +50,8 @@ struct slurm_siblings pool_siblings(const struct allocation *allocation)
 bool pool_is_successor(const struct allocation *allocation)
 {
     const uint32_t held = pool_siblings(allocation).held;
-    return held > 0 && slurm_limits_room(&allocation->run->limits, 1, held, pool_now_s()) == 0;
+    return held > 0 && !allocation->is_extra &&
+           slurm_limits_room(&allocation->run->limits, 1, held, pool_now_s()) == 0;
 }
 
 struct run_memory *pool_remember(struct node_pool *pool, uint64_t run)

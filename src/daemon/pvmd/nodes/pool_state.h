@@ -15,7 +15,7 @@
 
 #define POOL_READY_LIMIT_NS (1800 * NS_PER_S) /* granted nodes boot and run a prolog */
 #define POOL_UNSEEN_NS (5 * NS_PER_S)         /* until Slurm has surely looked at a batch job */
-#define POOL_NO_TICKET UINT64_MAX             /* of an allocation that the core does not know */
+#define POOL_BACKFILL_NS (35 * NS_PER_S)      /* one round of it, by Slurm's defaults */
 
 enum allocation_state {
     ALLOCATION_DEFERRED, /* until |submit_at_ns|, and until its run's limits allow it */
@@ -37,12 +37,7 @@ struct run_memory {
     char partition[SLURM_NAME_BYTES]; /* that Slurm chooses where none is the default */
     bool was_granted;
     uint64_t used_at_ns;
-
-    /* resizing.c */
-    struct slurm_search search;
-    uint32_t drained_count; /* the size of an allocation whose successor has not started yet */
-    uint32_t vain_drains;   /* after which no larger one came */
-    uint64_t grow_at_ns, make_way_at_ns;
+    uint64_t look_at_ns; /* for idle processors, at the earliest */
 };
 
 struct allocation {
@@ -55,14 +50,13 @@ struct allocation {
     struct run_memory *run, own_memory;
     struct slurm_failures failures;
     uint64_t submit_at_ns, created_at_ns;
-    uint64_t stands_in_for; /* the ticket of a larger request, which it takes if it starts first */
-    struct slurm_request larger; /* that may replace it */
-    uint32_t job_count;     /* that it takes at a time, to compare with |larger| */
     uint32_t place;         /* in the last listing of the queue; 0 = it was not listed */
     bool is_test;           /* Slurm is only asked whether it would take the request */
     bool is_retested;       /* after an error that may have been a slow answer */
     bool is_seen;           /* it is known why it waits */
     bool is_under_limit;    /* and not for nodes */
+    bool may_exceed;        /* a limit, in one of several partitions: slurm_limits_may_exceed() */
+    bool is_extra;          /* pool/coverage.h */
     bool has_started;
     bool is_refused;        /* it has failed, and another try would be of no use */
     bool is_of_demand;      /* wire/demand.h */
@@ -107,7 +101,7 @@ struct node_pool {
     uint64_t checked_at_ns, check_at_ns;
     enum scheduler_question question; /* of the last check */
     uint64_t list_at_ns;     /* until then nobody else's jobs are listed */
-    bool waits_alone;        /* in that listing no other user waited for our partition */
+    uint64_t extra_at_ns;    /* the last start of an extra allocation */
     bool has_answered;       /* at least once, if only with an error */
     uint64_t job_ends_at_ns; /* of our own job; UINT64_MAX = unknown or never */
     struct map looks;        /* tickets that wait for the first answer */

@@ -463,7 +463,7 @@ static void send_welcome(const struct remote_node *node)
 {
     struct strbuf digests = {0};
     attributes_format_digests(&digests);
-    const char **hidden = scheduler_hidden_variables();
+    const char **hidden = scheduler_hidden_variables(node->remotes->daemon);
     const char *const own[] = {digests.failed ? NULL : digests.text, NULL};
     char text[32];
     const char *const memory[] = {memory_variable(&node->plan, text), NULL};

@@ -1,29 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Fits the allocations of a demand to a cluster that changes. A place before other users is given
- * up only for a request that has started, and an allocation only for one that would start now.
+/* Finds idle processors for the extra allocation of a demand (pool/coverage.h).
  *
- * If a request waits for nodes while a smaller part is idle, a *stand-in* for it is submitted
- * too. The first of the two requests to start keeps the ticket, and the other is withdrawn. A run
- * has one stand-in at a time.
- *
- * If a run has all allocations that it may have, the core asks about the smallest now and then
- * (EFFECT_POOL_GROW). */
+ * The core asks for that allocation while a request of the demand is in the queue. It stays
+ * deferred until sinfo shows idle processors that are too few for the waiting request. */
 #ifndef PVMD_RESIZING_H
 #define PVMD_RESIZING_H
 
 #include "pvmd/nodes/pool_state.h"
 
-/* The queued |allocation| still waits. May submit a stand-in. */
-void resizing_seek_smaller(struct allocation *allocation);
-/* Slurm keeps idle processors for an older request, also for one of ours. If |allocation| waits for
- * that |reason| and no other user waits, its larger siblings leave the queue until it starts. */
-void resizing_make_way(const struct allocation *allocation, const char *reason);
-/* Call it for a stand-in whenever anything has changed. */
-void resizing_step(struct allocation *stand_in);
-/* The held |allocation| takes |jobs| at a time. Sends EVENT_POOL_OUTGROWN if a much larger request
- * for |demand| would start. */
-void resizing_seek_larger(struct allocation *allocation, uint32_t jobs,
-                          const struct demand_size *demand);
-void resizing_note_grant(const struct allocation *allocation);
+/* Call it when squeue has shown that the regular request |waiting| still waits. Looks for idle
+ * processors, or ends the extra allocation if that may be what a limit counts. */
+void extra_review(const struct allocation *waiting);
 
 #endif

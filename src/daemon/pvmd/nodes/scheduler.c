@@ -71,9 +71,31 @@ static char **keep_if_hidden(char **variables, bool wanted)
     return variables;
 }
 
-const char **scheduler_hidden_variables(void)
+/* Slurm sets these for a job or a step, and srun takes most of them as options. */
+static bool describes_resources(const char *variable)
 {
-    return (const char **)keep_if_hidden(spawn_environment(environ, NULL, 0, NULL), true);
+    static const char *const names[] = {
+        "SLURM_CORE_SPEC", "SLURM_CPU",     "SLURM_DIST",       "SLURM_EXACT",  "SLURM_EXCLUSIVE",
+        "SLURM_GPU",       "SLURM_GRES",    "SLURM_HET_",       "SLURM_HINT",   "SLURM_JOB",
+        "SLURM_MEM_",      "SLURM_NNODES",  "SLURM_NODE",       "SLURM_NPROCS", "SLURM_NTASKS",
+        "SLURM_OVER",      "SLURM_SHARDS_", "SLURM_STEP_",      "SLURM_TASKS_", "SLURM_THREAD",
+        "SLURM_TRES_",     "SRUN_CPUS_",    "SLURM_RESV_PORTS", NULL};
+    return str_has_any_prefix(variable, names);
+}
+
+const char **scheduler_hidden_variables(const struct daemon *daemon)
+{
+    char **variables = keep_if_hidden(spawn_environment(environ, NULL, 0, NULL), true);
+    size_t count = 0;
+    if (!variables || daemon->config->pool.is_given || !getenv("SLURM_JOB_ID") ||
+        !scheduler_is_slurm(daemon))
+        return (const char **)variables;
+    for (char **at = variables; *at; at++) {
+        if (!describes_resources(*at))
+            variables[count++] = *at;
+    }
+    variables[count] = NULL;
+    return (const char **)variables;
 }
 
 struct script {

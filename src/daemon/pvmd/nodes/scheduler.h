@@ -20,9 +20,10 @@ enum { SCHEDULER_ERROR_BYTES = 512, SCHEDULER_ID_BYTES = 128 };
 bool scheduler_is_slurm(const struct daemon *daemon);
 /* Appends a line of a command's error output to |error|. */
 void scheduler_note_error(char error[SCHEDULER_ERROR_BYTES], const char *line);
-/* Returns the variables that Slurm's commands do not get, NULL-terminated; the caller frees the
- * array. Returns NULL if out of memory. */
-const char **scheduler_hidden_variables(void);
+/* Returns the variables that tasks get although Slurm's commands do not, NULL-terminated; the
+ * caller frees the array. Those that describe the resources of our own job are only for its own
+ * nodes. Returns NULL if out of memory. */
+const char **scheduler_hidden_variables(const struct daemon *daemon);
 
 /* ---- questions ---- */
 

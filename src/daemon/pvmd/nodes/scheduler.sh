@@ -52,30 +52,36 @@ choose_cluster_of_own_job() {
 
 # ---- questions: $1 is what they are about, and $2 has the columns of the answer ----
 
-# sinfo marks the default partition and unreachable nodes with a star.
+# sinfo marks the default partition and unreachable nodes with a star. Its option -N takes a time
+# that grows with the square of the nodes, so none of these questions uses it.
 ask_nodes() {
     refuse_other_cluster "$1" || exit
     named=${PVM_PARTITION:-$SALLOC_PARTITION}
-    rows=$(sinfo -h -N -o '%N %P %t' ${named:+-p "$named"}) || exit
+    rows=$(sinfo -h -o '%N %P %t' ${named:+-p "$named"}) || exit
     case $rows in *'* '*) takes_all=$named ;; *) takes_all=1 ;; esac
-    printf '%s\n' "$rows" | while read -r node partition state; do
+    printf '%s\n' "$rows" | while read -r nodes partition state; do
         case $state in '' | *'*' | down* | drain* | drng* | fail* | futr*) continue ;; esac
         case $partition in *'*') ;; *) [ "$takes_all" ] || continue ;; esac
-        echo "$node"
-    done | uniq | grep . || give_up "Slurm has no usable node in a partition \"${named:-default}\""
+        case $nodes in *[[,]*) scontrol show hostnames "$nodes" ;; *) echo "$nodes" ;; esac
+    done | sort -uV | grep . ||
+        give_up "Slurm has no usable node in a partition \"${named:-default}\""
 }
 
 # Some sites hide their nodes. So this fails only if Slurm is silent.
 ask_room() {
-    set -- sinfo -h -N ${1:+-p "$1"} -O "$2"
+    set -- sinfo -h -e ${1:+-p "$1"} -O "$2"
     "$@" && return
     ! has_squeue || list_own_jobs >/dev/null || exit
     "$@" || true
 }
 
+# Only scontrol shows what a node reserves for the system, so it describes one of each size.
 ask_site() {
     ask_room "$@"
     echo :settings
+    samples=$(sinfo -h -e ${1:+-p "$1"} -o '%N %c %m' |
+        sed -E 's/\[([0-9]+)[^]]*\]/\1/g; s/[, ].*//; 200q')
+    [ -z "$samples" ] || scontrol -o show node "$(with_commas $samples)"
     scontrol -a -o show partition
     scontrol show config || true
 }
@@ -143,7 +149,6 @@ run_sbatch() { # options
 # salloc has no such option.
 try_order() {
     take_order "$@"
-    export SLURM_TIME_FORMAT=%s
     answer=$(run_sbatch --test-only --wrap=: 2>&1) || give_up "$answer"
     printf '%s\n' "$answer"
 }

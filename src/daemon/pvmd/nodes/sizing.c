@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ROOM_NS (3 * NS_PER_S) /* one listing serves the requests that follow each other */
+#define ROOM_NS (20 * NS_PER_S) /* one listing serves the requests that follow each other */
 #define SETTINGS_NS (3600 * NS_PER_S)
 
 /* ---- the site ---- */
@@ -32,6 +32,8 @@ void sizing_take_site(struct node_pool *pool, const char *answer)
         strbuf_fini(&pool->settings);
         strbuf_addf(&pool->settings, "%s", settings);
         pool->settings_until_ns = clock_now_ns() + SETTINGS_NS;
+        if (slurm_site_hides_jobs(settings))
+            pool->list_at_ns = UINT64_MAX; /* a place among our own jobs would mislead */
     }
     strbuf_fini(&pool->room);
     strbuf_addf(&pool->room, "%s%s", answer, strbuf_text(&pool->settings));
@@ -127,11 +129,12 @@ static void fit(struct allocation *allocation)
     const struct slurm_limits *limits = &allocation->run->limits;
     struct slurm_site site;
     sizing_read_site(allocation, &site);
-    slurm_request_fit(request, &site, allocation->pool->ahead);
-    if (pool_is_successor(allocation))
-        slurm_request_resize(request, &site, request->whole_count);
+    const struct slurm_siblings siblings = pool_siblings(allocation);
+    const bool has_others = siblings.held || siblings.pending || siblings.unseen;
+    slurm_request_fit(request, &site, allocation->pool->ahead,
+                      has_others && !pool_is_successor(allocation));
     slurm_site_fini(&site);
-    slurm_limits_apply(limits, request, pool_siblings(allocation).held, pool_now_s());
+    slurm_limits_apply(limits, request, siblings.held, pool_now_s());
     if (must_defer(allocation))
         allocation_enter(allocation, ALLOCATION_DEFERRED, UINT64_MAX);
     else if (request->count > limits->accepted)

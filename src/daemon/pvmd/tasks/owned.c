@@ -51,8 +51,8 @@ static const char **to_list(struct arena *arena, struct strbuf *variables)
 
 /* ---- variables: of two with the same name, the later wins ---- */
 
-/* srun gives the agents the values of their own step for these variables, so tasks get the
- * owner's. */
+/* srun gives the agents the values of their own step for these variables, so tasks in the
+ * owner's job get the owner's. */
 static bool describes_job(const char *variable)
 {
     static const char *const names[] = {
@@ -77,11 +77,11 @@ static bool runs_under_slurm(const struct daemon *daemon, bool is_far)
 }
 
 static void add_for_same_computer(struct strbuf *variables, const char *const *given,
-                                  const char *login, bool is_far)
+                                  const char *login, bool is_far, bool is_own_job)
 {
     size_t length;
     for (const char *variable; login && (variable = owner_login_next(&login, &length));) {
-        if (!is_far || !environment_is_of_node(variable) || describes_job(variable))
+        if (!is_far || !environment_is_of_node(variable) || (is_own_job && describes_job(variable)))
             add_variable(variables, variable, length);
     }
     for (; *given; given++)
@@ -256,7 +256,7 @@ int owned_prepare(struct daemon *daemon, struct child_start *child)
     if (login && !is_own_computer(&owner))
         add_for_other_computer(&daemon->effects.arena, &variables, given);
     else
-        add_for_same_computer(&variables, given, login, is_far);
+        add_for_same_computer(&variables, given, login, is_far, daemon->config->pool.is_given);
     if (login && is_own_computer(&owner) && daemon->config->site.setup)
         add_of_profile(&daemon->effects.arena, &variables);
     if (child->owned.is_first && runs_under_slurm(daemon, is_far))

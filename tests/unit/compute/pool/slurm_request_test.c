@@ -8,10 +8,15 @@
 #include "tap.h"
 
 #define BUSY                                                                                       \
-    "all* mix 10/6/0/16 900 550 1:30:00 gpu:a:2(S:0,1),gpu:b:1 gpu:(null):2(IDX:0,2)\n"            \
-    "all* drain 0/16/0/16 900 0 1:30:00 gpu:3 gpu:0\n"                                             \
-    "big idle 0/64/0/64 9000 0 infinite gpu:8 gpu:0\n"
-#define IDLE "all*  idle  0/16/0/16  1000  0  1:00:00  gpu:4  gpu:0  \n"
+    "all* mix 10/6/0/16 900 550 1:30:00 gpu:a:2(S:0,1),gpu:b:1 gpu:(null):2(IDX:0,2) 1\n"          \
+    "all* drain 0/0/32/32 900 0 1:30:00 gpu:3 gpu:0 1\n"                                           \
+    "big idle 0/64/0/64 9000 0 infinite gpu:8 gpu:0 1\n"
+#define IDLE "all*  idle  0/16/0/16  1000  0  1:00:00  gpu:4  gpu:0  1  \n"
+#define FULL "all* alloc 64/0/0/64 900 0 1:00 a a 1\n"
+#define PART(state, idle) "all* " state " 0/" #idle "/0/64 900 0 1:00 a a 1\n"
+#define SPECIAL                                                                                    \
+    IDLE "NodeName=a CPUTot=8 RealMemory=1000\n"                                                   \
+         "NodeName=b CPUAlloc=0 CPUEfctv=14 CPUTot=16 RealMemory=1000 MemSpecLimit=300\n"
 #define PER_NODE IDLE "DefMemPerNode    = 200\n"
 
 static char *variable(const char *name)
@@ -27,7 +32,7 @@ static struct slurm_request fit(const char *cluster, const char *demand, const c
     demand_size_read(&request.demand, demand);
     slurm_choices_read(&request.choices, NULL, options, variable);
     slurm_site_read(&site, cluster, *request.choices.partition ? NULL : "");
-    slurm_request_fit(&request, &site, ahead);
+    slurm_request_fit(&request, &site, ahead, ahead > 0);
     slurm_site_fini(&site);
     return request;
 }
@@ -38,16 +43,18 @@ static void test_sizes(void)
         const char *name, *cluster, *demand, *salloc, *size;
     } cases[] = {
         {"one job", BUSY, "1 99", "", "-c 1"},
-        {"the free part", BUSY, "99 99", "", "-c 6"},
+        {"a whole node that is not down", BUSY, "99 99", "", "-c 16"},
         {"-j", BUSY, "9 2", "", "-c 2"},
-        {"memory", BUSY, "9 99 1 0 100", "", "-c 3 --mem=300M"},
-        {"half a GPU", BUSY, "9 99 2 500000", "", "-c 4 --gres=gpu:1"},
-        {"no part is free", BUSY, "9 99 8", "", "-c 16"},
-        {"time", BUSY, "99 99 1 0 0 10", "", "-c 6 --time-min=10 -t 90"},
-        {"the user's time", BUSY, "99 99 1 0 0 10", "-t 20", "-c 6 --time-min=10"},
+        {"memory", BUSY, "99 99 1 0 100", "", "-c 9 --mem=900M"},
+        {"half a GPU", BUSY, "9 99 2 500000", "", "-c 12 --gres=gpu:3"},
+        {"time", BUSY, "999 999 1 0 0 10", "", "-c 16 --time-min=10 -t 90"},
+        {"the user's time", BUSY, "99 99 1 0 0 10", "-t 20", "-c 16 --time-min=10"},
         {"the user's partition", BUSY, "99 99", "--qos=a --partition big", "-c 64"},
-        {"a stranded processor", "all* mix 63/1/0/64 900 0 1:00 a a", "99 99", "", "-c 16"},
-        {"no free memory", "all* mix 32/32/0/64 900 900 1:00 a a", "99 99", "", "-c 64"},
+        {"a large node, though a smaller one is idle", FULL IDLE, "99 99", "", "-c 64"},
+        {"one line for many", "all* mix 9000/7000/0/16000 9 0 1:00 a a 4000", "99 99", "", "-c 4"},
+        {"all nodes are down", "all* down* 0/0/8/8 9 0 1:00 a a 1", "99 99", "", "-c 8"},
+        {"CoreSpecCount", SPECIAL, "99 99", "", "-c 14"},
+        {"MemSpecLimit", SPECIAL, "99 99 1 0 100", "", "-c 7 --mem=700M"},
         {"no answer", "", "99 99", "", "-c 1"},
         {"the default for each job", PER_NODE, "99 99", "", "-c 5 --mem=1000M"},
         {"a need replaces it", PER_NODE, "2 99 1 0 10", "", "-c 2 --mem=20M"},
@@ -67,7 +74,8 @@ static void test_sizes(void)
         slurm_request_options(&request, text);
         SAME_TEXT(text + strlen("-n 1 "), each->size, each->name);
     }
-    EQUAL(fit(IDLE BUSY, "99 99", "", 1).count, 6, "a request ahead takes the largest part");
+    EQUAL(fit(PART("idle", 64) IDLE, "99 99", "", 1).count, 16, "a second one takes an idle node");
+    EQUAL(fit(PART("idle", 64) PART("mix", 32), "99 99", "", 1).count, 64, "but no part of one");
     const struct slurm_request request = fit(PER_NODE, "2 99", "", 0);
     EQUAL(slurm_request_places(&request, 16), 2, "spare processors have no memory for jobs");
     SAME_TEXT(request.memory_note, "", "a few jobs lose nothing by the default memory");
@@ -117,10 +125,16 @@ static void test_refusals(void)
     OK(slurm_limits_refused(&request, "node configuration") && request.count == 2, "too large");
     slurm_limits_refused(&request, "Invalid account");
     OK(!slurm_limits_refused(&request, "Invalid account") && request.count == 3, "not the size");
+    OK(!slurm_limits_refused(&request, "QOSMinCpuNotSatisfied") &&
+           !slurm_limits_refused(&request, "AssocMaxSubmitJobLimit") &&
+           !slurm_limits_refused(&request, "sh: 1: Cannot fork"),
+       "a smaller request would not help");
+    OK(strstr(slurm_advice("QOSMinMemory"), "ask for more"), "the advice for a minimum");
 }
 
 static struct slurm_limits limits;
 static uint64_t now_s;
+static const char *partition = "all";
 
 /* Returns the sizes that |request| takes while |reason| holds it, and what it does then. */
 static const char *hold(struct slurm_request *request, const char *reason, bool has_rivals,
@@ -131,8 +145,8 @@ static const char *hold(struct slurm_request *request, const char *reason, bool 
     struct slurm_status status;
     enum slurm_move move;
     size_t used = 0;
-    str_format(queue, sizeof(queue), "7|PD|4:00|N/A|all|%s|1\n5|R|1:00|N/A|all|None|%d\n", reason,
-               has_rivals);
+    str_format(queue, sizeof(queue), "7|PD|4:00|N/A|%s|%s|1\n5|R|1:00|N/A|all|None|%d\n", partition,
+               reason, has_rivals);
     const struct slurm_siblings siblings = {.can_be_shared = can_do_without};
     slurm_status_read(&status, queue, "7");
     while ((move = slurm_limits_held(&limits, request, &status, &siblings, now_s)) ==
@@ -167,7 +181,19 @@ static void test_held_demands(void)
     request = fit(IDLE, "6 99", "", 0);
     limits = (struct slurm_limits){0};
     SAME_TEXT(hold(&request, "QOSMaxCpuPerUserLimit", true, false), "4 2 1 6 waits", "used up");
-    SAME_TEXT(hold(&request, "QOSMaxCpuPerUserLimit", false, false), "6 4 2 1 ends", "then alone");
+    SAME_TEXT(hold(&request, "QOSMaxCpuPerUserLimit", false, false), "waits",
+              "the reason is stale");
+    now_s += SLURM_STALE_S;
+    SAME_TEXT(hold(&request, "QOSMaxCpuPerUserLimit", false, false), "4 2 1 ends", "then alone");
+    request = fit(IDLE, "1 99 1 0 0 1", "", 0);
+    limits = (struct slurm_limits){0};
+    SAME_TEXT(hold(&request, "MaxCpuRunMinsPerUser", false, false), "1 1 ends", "a shorter time");
+    partition = "all,short";
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        request = fit(IDLE, "6 99", "", 0);
+        SAME_TEXT(hold(&request, cases[i][0], false, false), "waits", "for another partition");
+    }
+    partition = "all";
 }
 
 static void test_held_spawns(void)
@@ -246,42 +272,33 @@ static void test_remembered_limits(void)
     OK(slurm_limits_defer(&limits, &request, &siblings, now_s), "the rest awaits a first verdict");
 }
 
-#define FULL "all* alloc 64/0/0/64 900 0 1:00 a a\n"
-#define PART(state, idle) "all* " state " 0/" #idle "/0/64 900 0 1:00 a a\n"
-
-static void test_smaller(void)
+static void test_idle_room(void)
 {
     static const struct {
         const char *name, *cluster;
-        struct slurm_search search;
+        enum slurm_idle kind;
         uint32_t count;
     } cases[] = {
-        {"nothing is idle", FULL PART("drain", 9), {0}, 0},
-        {"the largest part", PART("mix", 3) PART("idle", 8), {0}, 8},
-        {"not a node that the request cannot use", PART("idle", 64) PART("mix", 3), {0}, 3},
-        {"a planned part", PART("mix-", 5), {0}, 5},
-        {"a planned node", PART("plnd", 8), {0}, 8},
-        {"a free one comes first", PART("plnd", 8) PART("mix", 2), {0}, 2},
-        {"below a failure", PART("mix", 3) PART("mix", 8), {.failed_count = 8, .failed_s = 999}, 3},
-        {"an old failure", PART("mix", 8), {.failed_count = 8}, 8},
-        {"the last request takes no scrap", PART("mix", 1), {.is_last = true}, 0},
-        {"unless the run stands still", PART("mix", 1), {.is_last = true, .waited_s = 300}, 1},
+        {"nothing is idle", FULL PART("drain", 9), SLURM_IDLE_PART, 0},
+        {"the largest part", PART("mix", 3) PART("mix", 8), SLURM_IDLE_PART, 8},
+        {"below the limit", PART("idle", 64) PART("mix", 3), SLURM_IDLE_PART, 3},
+        {"an average", "all* mix 118/10/0/128 9 0 1:00 a a 2", SLURM_IDLE_PART, 5},
+        {"no free memory", "all* mix 32/32/0/64 900 900 1:00 a a 1", SLURM_IDLE_PART, 0},
+        {"without reserved cores", SPECIAL, SLURM_IDLE_NODE, 14},
+        {"a planned part", PART("mix-", 5) PART("mix", 9), SLURM_PLANNED_PART, 5},
+        {"a whole node", PART("mix", 32) IDLE, SLURM_IDLE_NODE, 16},
     };
     const struct slurm_request request = fit(FULL, "999 999", "", 0);
-    char partition[SLURM_NAME_BYTES];
+    char chosen[SLURM_NAME_BYTES];
     ARRAY_EACH(each, cases, ARRAY_LEN(cases)) {
         struct slurm_site site;
         slurm_site_read(&site, each->cluster, "");
-        EQUAL(slurm_request_smaller(&request, &site, &each->search, 1000), each->count, each->name);
+        EQUAL(slurm_request_idle(&request, &site, each->kind, 63), each->count, each->name);
         slurm_site_fini(&site);
     }
-    OK(slurm_request_outgrows(6, 4) && !slurm_request_outgrows(5, 4), "a drain gains a half");
-    EQUAL(slurm_test_read("sbatch: Job 3 to start at 77 using 1 processors on nodes n1 in "
-                          "partition short\n",
-                          partition),
-          77, "the expected start");
-    SAME_TEXT(partition, "short", "and the partition");
-    OK(slurm_test_read("Job 3 to start at 2030-01-02 ", partition) == UINT64_MAX, "no date");
+    slurm_test_read("Job 3 to start at 7 using 1 processors on nodes n in partition short\n",
+                    chosen);
+    SAME_TEXT(chosen, "short", "the partition of a test");
 }
 
 static void test_retries(void)
@@ -293,7 +310,11 @@ static void test_retries(void)
         uint64_t lasts_s;
     } cases[] = {
         {{.fact = SLURM_IS_SILENT}, "Invalid credential", ENDLESS},
-        {{.fact = SLURM_HAS_OTHER_JOBS}, "a site's own words", ENDLESS},
+        {{.fact = SLURM_HAS_OTHER_JOBS}, "a site's own words", 30},
+        {{.fact = SLURM_HAS_OTHER_JOBS}, "accounting/QOS policy (job submit limit, user's", 30},
+        {{.fact = SLURM_HAS_OTHER_JOBS}, "QOSMaxSubmitJobPerUserLimit", ENDLESS},
+        {{.fact = SLURM_HAS_NO_JOB}, "AssocGrpSubmitJobsLimit", ENDLESS},
+        {{.fact = SLURM_HAS_NO_JOB}, "AssocMaxSubmitJobLimit", 30},
         {{.fact = SLURM_HAS_OTHER_JOBS}, "Invalid node name specified", 0},
         {{.fact = SLURM_NOT_ASKED}, "sbatch: not found", 0},
         {{.fact = SLURM_HAS_NO_JOB}, "Socket timed out", 30},
@@ -338,7 +359,7 @@ int main(void)
     TEST(test_held_demands);
     TEST(test_held_spawns);
     TEST(test_remembered_limits);
-    TEST(test_smaller);
+    TEST(test_idle_room);
     TEST(test_retries);
     TEST(test_ends);
     return tap_done();

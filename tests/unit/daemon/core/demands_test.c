@@ -3,7 +3,6 @@
 #include "base/str.h"
 #include "core/state/state.h"
 #include "fake.h"
-#include "pool/drain.h"
 #include "tap.h"
 
 #include <string.h>
@@ -12,6 +11,8 @@ static const uint64_t second = 1000000000;
 static struct fake *fake;
 static struct fake_task *task;
 static const struct pool_node *nodes;
+static bool can_drain;
+enum { EXTRA = 2 };
 
 static void happen(struct event event)
 {
@@ -34,7 +35,7 @@ static void begin(void)
 static const char *demand(int key, int jobs)
 {
     char topic[64];
-    str_format(topic, sizeof(topic), "demand %d %d 4096 1 0 0 0 0", key, jobs);
+    str_format(topic, sizeof(topic), "demand %d %d 4096 1 0 0 0 0 %d", key, jobs, can_drain);
     struct message inquiry = {.type = TM_INQUIRE, .tm_inquire.topic = topic};
     fake_request(fake, task, &inquiry);
     fake_advance(fake, second / 2);
@@ -67,10 +68,10 @@ static void test_requests_follow_the_jobs(void)
     queue(1, 6);
     OK(strstr(demand(2, 1), "other work has all"), "another run learns why it gets none");
     demand(2, 0);
-    demand(1, 12);
-    EQUAL(nodes[1].jobs, 6, "a request that is a little too large keeps its place");
-    demand(1, 11);
-    EQUAL(nodes[1].jobs, 3, "one that is twice too large is made again");
+    const uint64_t ticket = nodes[1].allocation;
+    demand(1, 9);
+    OK(nodes[1].allocation == ticket, "a request keeps its place while it has any job");
+    OK(!nodes[EXTRA].demand, "a run that cannot drain gets no extra allocation");
     answer(0, 0);
     OK(strstr(demand(1, 8), "free 8") && !nodes[1].demand, "a node that does for all is enough");
     fake_advance(fake, 50 * second);
@@ -109,30 +110,65 @@ static void test_deferred_request(void)
     fake_destroy(fake);
 }
 
-static void test_drain(void)
+static void test_the_older_request_stays(void)
 {
-    struct pool_node two[2] = {{.state = POOL_NODE_HELD,
-                                .allocation = 1,
-                                .demand = 7,
-                                .jobs = 2,
-                                .places = 1,
-                                .tasks = 1}};
-    struct pool pool = {.nodes = two, .count = 2};
-    struct demand_size size = {.can_drain = true};
-    struct drain drain = {0};
-    OK(!drain_review(&drain, &pool, 7, &size, 99, 20), "no drain while a node can be added");
-    two[1].state = POOL_NODE_ASKED;
-    OK(!drain_review(&drain, &pool, 7, &size, 5, 40), "nor for a few jobs");
-    OK(drain_review(&drain, &pool, 7, &size, 99, 40) == two, "but for many");
-    drain_begin(&drain, two, 40);
-    drain_review(&drain, &pool, 7, &size, 99, 999);
-    OK(two->is_draining && !two->places, "it lasts while no job has ended");
-    size.done = 1;
-    drain_review(&drain, &pool, 7, &size, 99, 1000);
-    OK(two->is_draining, "and for two average jobs");
-    drain_review(&drain, &pool, 7, &size, 99, 5000);
-    OK(!two->is_draining && two->places == 1, "then it is undone");
-    OK(!drain_review(&drain, &pool, 7, &size, 99, 9000), "and not repeated soon");
+    begin();
+    demand(1, 2);
+    queue(0, 2);
+    demand(1, 20);
+    queue(1, 16);
+    demand(1, 5);
+    OK(nodes[0].is_submitted && nodes[1].is_submitted, "though the younger would do for all");
+    demand(1, 2);
+    OK(nodes[0].is_submitted && !nodes[1].demand, "the younger goes when it has no work");
+    fake_destroy(fake);
+}
+
+/* Both requests wait, and a worker runs in the extra allocation. */
+static void begin_with_extra(void)
+{
+    can_drain = true;
+    begin();
+    demand(1, 99);
+    queue(0, 16);
+    queue(1, 16);
+    queue(EXTRA, 8);
+    answer(EXTRA, 0);
+    fake->nodes[0].node->mpp.pool.extra->tasks = 1;
+}
+
+static void end_with_extra(void)
+{
+    can_drain = false;
+    fake_destroy(fake);
+}
+
+static void test_extra_allocation(void)
+{
+    begin_with_extra();
+    OK(strstr(demand(1, 99), "places 8"), "it runs beside the requests");
+    demand(1, 8);
+    EQUAL(nodes[0].state, POOL_NODE_ASKED, "and never replaces one");
+    demand(1, 99);
+    answer(1, STATUS_OUT_OF_RES);
+    OK(!strstr(demand(1, 99), "refusal") && !nodes[EXTRA].is_draining, "a refusal ends nothing");
+    answer(0, 0);
+    OK(nodes[EXTRA].is_draining, "it drains when no request waits");
+    fake->nodes[0].node->mpp.pool.extra->tasks = 0;
+    demand(1, 99);
+    EQUAL(nodes[EXTRA].state, POOL_NODE_AWAY, "and goes with its last task");
+    end_with_extra();
+}
+
+static void test_extra_allocation_under_a_limit(void)
+{
+    begin_with_extra();
+    happen((struct event){.kind = EVENT_POOL_OUTGROWN, .ticket = nodes[EXTRA].allocation});
+    OK(strstr(demand(1, 99), "places 0"), "it takes no new jobs");
+    fake->nodes[0].node->mpp.pool.extra->tasks = 0;
+    demand(1, 99);
+    OK(!nodes[EXTRA].demand && nodes[0].is_submitted, "and is not asked for again");
+    end_with_extra();
 }
 
 int main(void)
@@ -140,6 +176,8 @@ int main(void)
     TEST(test_requests_follow_the_jobs);
     TEST(test_refusals);
     TEST(test_deferred_request);
-    TEST(test_drain);
+    TEST(test_the_older_request_stays);
+    TEST(test_extra_allocation);
+    TEST(test_extra_allocation_under_a_limit);
     return tap_done();
 }
