@@ -313,9 +313,12 @@ int workplace_find(const struct workplace *place, const char *folder, const char
 
 static bool find_sent_program(struct workplace *place, const char *name)
 {
-    char path[PATH_BYTES];
+    char path[PATH_BYTES], found[PATH_BYTES];
     path_format(path, "%s/bin/%s", place->scratch.path, program_last_name(name));
-    return *place->scratch.path && workplace_find(place, "", path, place->program) == 0;
+    if (!*place->scratch.path || workplace_find(place, "", path, found) != 0)
+        return false;
+    str_copy(place->program, PATH_BYTES, found);
+    return true;
 }
 
 /* Looks where pvm_spawn() does, unless the hostfile has ep=. The daemon has set the variables. */
