@@ -4,6 +4,7 @@
 
 #include "base/each.h"
 #include "run/output/results.h"
+#include "run/storing/replaced.h"
 #include "run/storing/returned.h"
 
 #include <errno.h>
@@ -36,11 +37,14 @@ void output_take(struct output *output, struct job *job, uint32_t stream, const 
                                           length - lines_bytes) < 0) ||
                     ((!is_live || output->options->results) &&
                      spool_add(&output->spools, &kept->spool, bytes, length) < 0);
-    if (kept->has_gap)
-        text_fail(output->error,
-                  "cannot keep the output of job %" PRIu64 " in %s or in this folder: %s; make "
-                  "room there, or set TMPDIR",
-                  job->binding.number, temporary_folder(), strerror(errno));
+    if (!kept->has_gap || output->error->length > 0)
+        return;
+    const int failure = errno;
+    text_fail(output->error,
+              "cannot keep the output of job %" PRIu64 " in %s or in this folder: %s; make "
+              "room there, or set TMPDIR",
+              job->binding.number, temporary_folder(), strerror(failure));
+    replaced_blame_backups(failure, output->error);
 }
 
 void output_store_files(struct output *output, struct job *job, enum attempt_fate fate,

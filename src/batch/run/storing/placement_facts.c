@@ -4,7 +4,7 @@
 
 #include "base/hash.h"
 #include "base/names.h"
-#include "os/clock.h"
+#include "base/time_units.h"
 #include "os/inventory.h"
 #include "run/util/tree.h"
 
@@ -14,30 +14,18 @@ enum { CLOCK_TICK_US = 50 * US_PER_MS, COARSE_TICK_US = 2 * US_PER_S };
 
 /* ---- times ---- */
 
-/* Completes the draft, whose ctime shows how far the clock of a file server is from ours.
- *
- * Some disks store whole seconds. If jobs run on this computer, the start of the run is then
+/* Some disks store whole seconds. If jobs run on this computer, the start of the run is then
  * rounded down, because a file that such a job wrote in the first second would look older. */
-int placement_end_draft(struct unpacking *unpacking)
+void placement_set_clock(struct unpacking *unpacking, struct draft_clock clock)
 {
-    struct file_receiver *receiver = &unpacking->receiver;
-    const uint64_t before_us = clock_wall_us();
-    if (file_receiver_end(receiver) < 0 ||
-        lstat(strbuf_text(&receiver->draft), &unpacking->theirs) < 0)
-        return -1;
-    if (receiver->note.role == FILE_NEW && S_ISREG(receiver->note.mode))
-        chmod(receiver->draft.text, receiver->note.mode & 0777); /* it had the umask on its host */
-    const uint64_t run_us = now_us() - unpacking->to->display->started_us,
-                   after_us = clock_wall_us();
-    const uint64_t disk_us = file_ctime_ns(&unpacking->theirs) / NS_PER_US;
-    const bool is_coarse = file_ctime_ns(&unpacking->theirs) % NS_PER_S == 0;
+    const uint64_t disk_us = clock.disk_ns / NS_PER_US;
+    const bool is_coarse = clock.disk_ns % NS_PER_S == 0;
     const uint64_t tick_us = CLOCK_TICK_US + (is_coarse ? COARSE_TICK_US : 0);
-    const bool is_our_clock = disk_us + tick_us >= before_us && disk_us <= after_us;
-    unpacking->skew_us = is_our_clock ? 0 : disk_us - after_us;
-    unpacking->began_us = after_us + unpacking->skew_us - run_us;
+    const bool is_our_clock = disk_us + tick_us >= clock.before_us && disk_us <= clock.after_us;
+    unpacking->skew_us = is_our_clock ? 0 : disk_us - clock.after_us;
+    unpacking->began_us = clock.after_us + unpacking->skew_us - clock.run_us;
     if (is_coarse && !unpacking->options->no_local)
         unpacking->began_us -= unpacking->began_us % US_PER_S;
-    return 0;
 }
 
 /* When others have last changed the file, since 1970. A new or lost name sets its ctime too. */

@@ -8,8 +8,15 @@
 #include "run/storing/placement_rule.h"
 #include "run/storing/unpacking.h"
 
-/* Completes the draft, and reads the clock of its disk. 0, or -1 with errno. */
-int placement_end_draft(struct unpacking *unpacking);
+/* Readings that show how far the clock of a file server is from ours. */
+struct draft_clock {
+    uint64_t before_us, after_us; /* ours, since 1970, around the last change to the draft */
+    uint64_t disk_ns;             /* the ctime of the draft */
+    uint64_t run_us;              /* how long this process had run at |after_us| */
+};
+
+/* Sets |began_us| and |skew_us|, which the other calls use instead of a clock. */
+void placement_set_clock(struct unpacking *unpacking, struct draft_clock clock);
 /* Sets |ours|; |theirs| must be set. */
 struct placement_facts placement_gather(struct unpacking *unpacking);
 

@@ -7,6 +7,7 @@
 #include "os/cache.h"
 #include "os/clock.h"
 #include "os/ignore.h"
+#include "run/mirror/progress.h"
 #include "run/storing/backup_expiry.h"
 #include "run/util/tree.h"
 #include "system/disk.h"
@@ -24,6 +25,7 @@
 #define INSIDE_MARK IGNORE_REPLACED "/.inside" /* a folder: there was no place outside */
 
 enum { RUNS_MAX = 1000, SYNCED_BYTES_MAX = 512 << 20, BLOCK_BYTES = 4096, FOLDER_BYTES = 64 };
+enum { BLAMED_BYTES_MIN = 100 << 10 };
 
 static struct strbuf synced; /* word list: the files of REPLACED_SYNCED, the oldest first */
 static uint64_t synced_bytes;
@@ -307,6 +309,26 @@ void replaced_describe_removed(uint64_t run_us, struct strbuf *text)
     if (count > 0)
         text_addf(text, "jobs have removed %zu file%s; %s kept in %s", count, count == 1 ? "" : "s",
                   count == 1 ? "it is" : "they are", removed);
+}
+
+/* `pvm clean --backups` frees only the folders of runs, which may be links. */
+static void add_run_bytes(void *bytes, const char *path, const char *name,
+                          const struct stat *status)
+{
+    char folder[PATH_BYTES];
+    if (*name != '.')
+        *(uint64_t *)bytes += walk_bytes(path_format(folder, "%s/.", path));
+}
+
+void replaced_blame_backups(int failure, struct strbuf *error)
+{
+    char size[SIZE_TEXT_BYTES];
+    uint64_t bytes = 0;
+    if (failure == ENOSPC || failure == EDQUOT)
+        file_each(IGNORE_REPLACED, add_run_bytes, &bytes);
+    if (bytes >= BLAMED_BYTES_MIN)
+        text_addf(error, ". Backups of your old files take %s; `pvm clean --backups` frees them",
+                  size_text(bytes, size));
 }
 
 void replaced_describe_place(struct strbuf *text)

@@ -65,6 +65,9 @@ const char *replaced_list_path(uint64_t run_us, const char *list, char path[PATH
 bool replaced_has_removed(uint64_t run_us, const char *name);
 /* Appends a sentence on the files that the run has removed, if there are any. */
 void replaced_describe_removed(uint64_t run_us, struct strbuf *text);
+/* Continues |error| with the size of the backups and the command that frees them, if the errno
+ * |failure| means a full disk. */
+void replaced_blame_backups(int failure, struct strbuf *error);
 /* Appends a sentence if backups lie in the folder itself, but only once for each folder. */
 void replaced_describe_place(struct strbuf *text);
 

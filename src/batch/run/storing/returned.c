@@ -5,12 +5,24 @@
 #include "run/storing/returned.h"
 
 #include "base/mem.h"
+#include "os/clock.h"
 #include "run/storing/backup_expiry.h"
 #include "run/storing/folder_modes.h"
 #include "run/storing/placement_facts.h"
 #include "run/util/tree.h"
 
 #include <errno.h>
+
+static int fail_to_store(const struct unpacking *unpacking)
+{
+    const int failure = errno;
+    struct strbuf *error = unpacking->to->error;
+    if (error->length == 0) {
+        fail_to_write(error, unpacking->receiver.path.text);
+        replaced_blame_backups(failure, error);
+    }
+    return -1;
+}
 
 static void defer_file(struct unpacking *unpacking)
 {
@@ -36,7 +48,7 @@ static void store_waiting(struct unpacking *unpacking)
         if (error->length == 0 && receiver->note.role == FILE_REMOVED)
             placement_remove(unpacking);
         else if (error->length == 0 && placement_store(unpacking) < 0)
-            fail_to_write(error, receiver->path.text);
+            fail_to_store(unpacking);
         file_receiver_fini(receiver);
     }
     unpacking->waiting_count = 0;
@@ -66,11 +78,27 @@ static int begin_file(struct unpacking *unpacking)
     return 0;
 }
 
+static int end_draft(struct unpacking *unpacking)
+{
+    struct file_receiver *receiver = &unpacking->receiver;
+    struct draft_clock clock = {.before_us = clock_wall_us()};
+    if (file_receiver_end(receiver) < 0 ||
+        lstat(strbuf_text(&receiver->draft), &unpacking->theirs) < 0)
+        return -1;
+    if (receiver->note.role == FILE_NEW && S_ISREG(receiver->note.mode))
+        chmod(receiver->draft.text, receiver->note.mode & 0777); /* it had the umask on its host */
+    clock.run_us = now_us() - unpacking->to->display->started_us;
+    clock.after_us = clock_wall_us();
+    clock.disk_ns = file_ctime_ns(&unpacking->theirs);
+    placement_set_clock(unpacking, clock);
+    return 0;
+}
+
 static int end_file(struct unpacking *unpacking)
 {
     struct file_receiver *receiver = &unpacking->receiver;
     char database[PATH_BYTES];
-    if (placement_end_draft(unpacking) < 0)
+    if (end_draft(unpacking) < 0)
         return -1;
     if (unpacking->is_diverted)
         return file_receiver_offer(receiver, receiver->path.text) < 0 && errno != EEXIST ? -1 : 0;
@@ -115,9 +143,7 @@ static void make_links(const struct unpacking *unpacking)
 static int take_or_fail(void *context, const struct record *record)
 {
     struct unpacking *unpacking = context;
-    if (take_record(unpacking, record) < 0)
-        return fail_to_write(unpacking->to->error, unpacking->receiver.path.text);
-    return 0;
+    return take_record(unpacking, record) < 0 ? fail_to_store(unpacking) : 0;
 }
 
 void returned_store(const struct destination *to, const struct job *job)
