@@ -30,6 +30,7 @@ struct worker {
     struct list promised; /* the jobs that wait for it alone */
     struct list running, backlog;
     size_t running_count, backlog_count;
+    uint32_t ration;  /* of pvmjobs_worker_ration() */
     uint32_t depth;   /* backlog allowed for each slot */
     uint64_t mean_us; /* of its recent jobs */
     size_t room;      /* its part of pvmjobs.room */
@@ -149,6 +150,12 @@ static void job_give(struct pvmjobs *queue, struct worker *worker, struct job *j
 
 /* ---- workers ---- */
 
+static size_t ration_left(const struct worker *worker)
+{
+    const size_t held = worker->running_count + worker->backlog_count;
+    return worker->ration ? worker->ration - MIN_OF(held, worker->ration) : SIZE_MAX;
+}
+
 /* Computes the room of |worker|, and puts it at the end of |idle| or |refill| if it has any. A full
  * backlog gets room again only when half of it is gone, so that jobs travel in batches. */
 static void worker_relist(struct pvmjobs *queue, struct worker *worker)
@@ -160,7 +167,7 @@ static void worker_relist(struct pvmjobs *queue, struct worker *worker)
     queue->room -= worker->room;
     worker->room = 0;
     if (is_due && !worker->is_draining && !worker->is_withheld && worker->backlog_count <= limit)
-        worker->room = free_slots + limit - worker->backlog_count;
+        worker->room = MIN_OF(free_slots + limit - worker->backlog_count, ration_left(worker));
     queue->room += worker->room;
     if (worker->room > 0)
         list_push_back(free_slots > 0 ? &queue->idle : &queue->refill, &worker->link);
@@ -255,6 +262,15 @@ void pvmjobs_worker_resume(struct pvmjobs *queue, uint64_t id)
     worker->is_draining = false;
     queue->counts.workers++;
     queue->counts.slots += worker->slots;
+    worker_relist(queue, worker);
+}
+
+void pvmjobs_worker_ration(struct pvmjobs *queue, uint64_t id, uint32_t count)
+{
+    struct worker *worker = map_get(&queue->workers, id);
+    if (!worker || worker->ration == count)
+        return;
+    worker->ration = count;
     worker_relist(queue, worker);
 }
 
@@ -515,7 +531,7 @@ bool pvmjobs_has_job_for(const struct pvmjobs *queue, uint64_t id)
 {
     const struct worker *worker = map_get(&queue->workers, id);
     return worker && !worker->is_draining && !worker->is_withheld && !queue->is_paused &&
-           !is_at_limit(queue) && job_for(queue, worker);
+           !is_at_limit(queue) && ration_left(worker) > 0 && job_for(queue, worker);
 }
 
 static struct job *assign_among(struct pvmjobs *queue, struct list *workers)

@@ -15,6 +15,9 @@ void pvmjobs_worker_resume(struct pvmjobs *queue, uint64_t worker);
 /* Changes its number of slots, also to 0. It keeps the jobs that it has. An unknown worker is
  * ignored. */
 void pvmjobs_worker_resize(struct pvmjobs *queue, uint64_t worker, uint32_t slots);
+/* Assigns no job to |worker| while it has |count|, its backlog included. 0 = no limit. An unknown
+ * worker is ignored. */
+void pvmjobs_worker_ration(struct pvmjobs *queue, uint64_t worker, uint32_t count);
 /* A delayed worker gets no job for an unknown time, so no retry waits for it. Unlike a drained
  * worker it still counts. An unknown worker is ignored. */
 void pvmjobs_worker_delay(struct pvmjobs *queue, uint64_t worker, bool is_delayed);

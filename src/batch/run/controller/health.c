@@ -11,8 +11,9 @@ enum {
     ERROR_BYTES = 300,
     ASIDE_MAX = 256, /* then a suspect gets no jobs until the verdict */
     ASIDE_US = 5 * US_PER_S,
-    YIELD_US = 5 * US_PER_S,
-    YIELD_DOUBLINGS_MAX = 7,
+    LATE_WORKER_US = 5 * US_PER_S,
+    SHORT_PAUSES = 3,
+    PAUSE_FACTOR_MAX = 10, /* 10! seconds are six weeks */
     REST_US = 60 * US_PER_S,
     REST_DOUBLINGS_MAX = 6
 };
@@ -37,7 +38,7 @@ struct standing {
     uint64_t counted;   /* failures since its last success or rest that can no longer run again */
     uint64_t first_failure_us, last_failure_us; /* of its streak */
     unsigned failed_trials, rest_count;
-    unsigned yield_count;    /* since its last success */
+    unsigned pause_count;    /* since its last success; after the first it is on probation */
     unsigned witnessed;      /* later jobs that have succeeded elsewhere while it yielded */
     uint64_t newest_failure; /* job */
     uint64_t yield_end_us;
@@ -48,19 +49,26 @@ struct standing {
 /* The workers as a whole, as far as a verdict depends on them. */
 struct jury {
     size_t hopeful_count, awake_count;
-    size_t promising_count; /* awake, and their last result was no failure */
+    size_t promising_count; /* sound, and not on probation */
+    size_t proven_count;    /* awake, and they have had a success */
     const struct standing *witness;
     bool is_idle; /* no further result will come */
 };
 
 static bool is_suspect(const struct standing *worker)
 {
-    return worker->streak >= (worker->has_just_rested ? 1 : worker->tolerance);
+    return worker->streak >=
+           (worker->has_just_rested || worker->pause_count > 0 ? 1 : worker->tolerance);
 }
 
 static bool is_sound(const struct standing *worker)
 {
     return worker->state == AWAKE && !is_suspect(worker);
+}
+
+static bool is_promising(const struct standing *worker)
+{
+    return is_sound(worker) && worker->pause_count == 0;
 }
 
 /* A new suspect may only have met some bad inputs, and yet become a witness. */
@@ -80,6 +88,17 @@ static void wake(struct health *health, struct standing *worker)
 {
     worker->state = AWAKE;
     pvmjobs_worker_resume(health->queue, worker->id);
+}
+
+/* The pauses last 1, 2, 6, 24, 120... seconds. A few bad inputs then cost a healthy host little,
+ * and a broken host spoils about ten jobs in a day. */
+static uint64_t next_pause_us(struct standing *worker)
+{
+    uint64_t pause_us = US_PER_S;
+    worker->pause_count++;
+    for (unsigned factor = 2; factor <= MIN_OF(worker->pause_count, PAUSE_FACTOR_MAX); factor++)
+        pause_us *= factor;
+    return pause_us;
 }
 
 /* ---- verdicts ---- */
@@ -124,7 +143,9 @@ static void repeat(struct health *health, struct standing *worker, uint64_t job,
 static void convict(struct health *health, struct standing *worker, uint64_t witness,
                     uint64_t now_us)
 {
-    const uint64_t rest_us = (uint64_t)REST_US << MIN_OF(worker->rest_count, REST_DOUBLINGS_MAX);
+    const uint64_t pause_us = worker->lacks_trial ? next_pause_us(worker) : 0;
+    const uint64_t rest_us = MAX_OF(
+        pause_us, (uint64_t)REST_US << MIN_OF(worker->rest_count, REST_DOUBLINGS_MAX));
     health->tell(health->context,
                  &(struct health_event){HEALTH_REST, worker->host, 0, worker->aside_count, rest_us,
                                         worker->counted, worker->aside, worker->id});
@@ -153,12 +174,10 @@ static void trial_failed(struct health *health, struct standing *worker)
 
 /* ---- suspects without a trial ---- */
 
-static void begin_yielding(struct health *health, struct standing *worker, uint64_t now_us)
+static void begin_yielding(struct health *health, struct standing *worker, uint64_t end_us)
 {
-    const unsigned doublings = MIN_OF(worker->yield_count, YIELD_DOUBLINGS_MAX);
     worker->state = YIELDING;
-    worker->yield_end_us = now_us + ((uint64_t)YIELD_US << doublings);
-    worker->yield_count++;
+    worker->yield_end_us = end_us;
     pvmjobs_worker_drain(health->queue, worker->id);
     health->tell(health->context,
                  &(struct health_event){.kind = HEALTH_YIELD, .worker = worker->id});
@@ -185,28 +204,47 @@ static void testify(struct health *health, const struct standing *witness,
         } else if (!attempt->has_succeeded && witness->has_succeeded) {
             give_new_chance(health, worker);
             worker->witnessed = 0;
-            worker->tolerance *= 2;
         }
     }
 }
 
-/* Returns when the next review of |worker| is due. Workers that are still to come are awaited
+/* True if jobs are more likely to succeed elsewhere. Workers that are still to come are awaited
  * only briefly. */
+static bool has_better(const struct health *health, const struct standing *worker,
+                       const struct jury *jury)
+{
+    const unsigned ended_pauses = worker->pause_count - (worker->state == YIELDING ? 1 : 0);
+    const bool is_awaited = health->expects_workers &&
+                            (worker->pause_count == 0 || ended_pauses < SHORT_PAUSES);
+    return jury->promising_count > (is_promising(worker) ? 1 : 0) ||
+           (!worker->has_succeeded && (jury->proven_count > 0 || is_awaited));
+}
+
+/* A backlog would be spoiled before the next failure is heard of, so the first one ends it. */
+static uint32_t ration_of(const struct standing *worker)
+{
+    if (worker->pause_count > 0)
+        return 1;
+    return worker->streak > 0 && worker->lacks_trial ? worker->slots : 0;
+}
+
+/* Returns when the next review of |worker| is due. */
 static uint64_t review_untried(struct health *health, struct standing *worker,
                                const struct jury *jury, uint64_t now_us)
 {
-    const bool has_hope = jury->promising_count > 0 ||
-                          (health->expects_workers && !worker->has_succeeded &&
-                           worker->yield_count == (worker->state == YIELDING ? 1 : 0));
+    const bool has_hope = has_better(health, worker, jury);
     const bool is_accused = worker->state == AWAKE && worker->lacks_trial && is_suspect(worker);
+    const bool is_refuted = worker->witnessed >= SUSPICIOUS_STREAK &&
+                            worker->pause_count >= SHORT_PAUSES;
     if (worker->state == YIELDING && !has_hope)
         wake(health, worker);
     else if (worker->state == YIELDING && now_us >= worker->yield_end_us)
         give_new_chance(health, worker);
-    else if (is_accused && has_hope && worker->witnessed >= SUSPICIOUS_STREAK)
+    else if (is_accused && has_hope && is_refuted)
         convict(health, worker, 0, now_us);
     else if (is_accused && has_hope)
-        begin_yielding(health, worker, now_us);
+        begin_yielding(health, worker, now_us + next_pause_us(worker));
+    pvmjobs_worker_ration(health->queue, worker->id, has_hope ? ration_of(worker) : 0);
     return worker->state == YIELDING ? worker->yield_end_us : NEVER;
 }
 
@@ -239,7 +277,7 @@ static void take_success(struct health *health, struct standing *worker, struct 
     worker->has_succeeded = worker->is_fresh = true;
     give_new_chance(health, worker);
     worker->has_just_rested = false;
-    worker->yield_count = worker->witnessed = 0;
+    worker->pause_count = worker->witnessed = 0;
     worker->streak = worker->counted = 0;
     if (accuser && accuser->state != RESTING && is_suspect(accuser))
         convict(health, accuser, worker->id, now_us);
@@ -279,8 +317,7 @@ enum verdict health_take(struct health *health, const struct attempt *attempt, u
     worker->needs_tree |= attempt->needs_tree;
     if (!is_last && attempt->lacks_program && health->workers.count == 1 &&
         health->expects_workers && worker->state == AWAKE)
-        begin_yielding(health, worker,
-                       now_us); /* the retry is for a worker that is still to come */
+        begin_yielding(health, worker, now_us + LATE_WORKER_US); /* which is to get the retry */
     if (worker->lacks_trial)
         worker->counted++;
     if (is_last && attempt->is_traceless &&
@@ -332,8 +369,10 @@ static struct jury jury_of(struct health *health)
             continue;
         if (worker->state != RESTING && worker->state != GONE)
             jury.awake_count++;
-        if (worker->state == AWAKE && !worker->has_just_failed)
+        if (is_promising(worker))
             jury.promising_count++;
+        if (worker->state == AWAKE && worker->has_succeeded)
+            jury.proven_count++;
         if (is_hopeful(worker))
             jury.hopeful_count++;
         if (is_sound(worker) && can_testify(health, worker, jury.is_idle) &&
@@ -407,7 +446,7 @@ uint64_t health_review(struct health *health, uint64_t now_us)
         const uint64_t untried_us = review_untried(health, worker, &jury, now_us);
         const uint64_t next_us = review(health, worker, &jury, now_us);
         due_us = MIN_OF(due_us, MIN_OF(untried_us, next_us));
-        health->has_doubts |= worker->streak > 0 || worker->witnessed > 0 ||
+        health->has_doubts |= worker->streak > 0 || worker->pause_count > 0 ||
                               worker->state == YIELDING || worker->state == RESTING;
     }
     return due_us;

@@ -14,9 +14,10 @@
  *
  * If all other workers are suspects too, the failures wait until those have failed for a while.
  *
- * Any other failure counts at once, and the next jobs take the place of the trial: the suspect
- * yields them to the other workers for a while. If one fails there too, the inputs are to blame.
- * If three succeed, the suspect gets jobs again, and rests if these fail again.
+ * Any other failure counts at once, and the next jobs take the place of the trial. The suspect gets
+ * one job at a time until one succeeds, and after each failure it yields to the other workers for a
+ * longer pause. The pause ends early if a job fails there too, or once three have succeeded. If the
+ * suspect fails three more jobs although these have succeeded, it rests.
  *
  * A repetition by --retries serves as a trial too, unless it has got the files of the failure.
  */

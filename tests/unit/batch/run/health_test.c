@@ -167,6 +167,52 @@ static bool half_of_inputs(uint64_t host, uint64_t job, uint64_t now_us)
     return job * job % 101 < 50;
 }
 
+static bool host_and_rare_inputs(uint64_t host, uint64_t job, uint64_t now_us)
+{
+    return host == 2 || job % 200 == 1;
+}
+
+static bool inputs_after_first(uint64_t host, uint64_t job, uint64_t now_us)
+{
+    return job > 1 && job <= 1 + bad_count;
+}
+
+static size_t fail_and_count(struct health *health, uint64_t now_us)
+{
+    enum pvmjobs_action action;
+    struct pvmjobs_status status;
+    struct attempt attempt = {.worker = 2, .run_us = FAST_US};
+    if (pvmjobs_worker_jobs(health->queue, 2, &attempt.job, 1) > 0)
+        health_take(health, &attempt, now_us);
+    health_review(health, now_us);
+    while (pvmjobs_next(health->queue, &action, &status))
+        continue;
+    return pvmjobs_worker_jobs(health->queue, 2, NULL, 0);
+}
+
+static void test_one_job_at_a_time(void)
+{
+    static const size_t held[] = {4, 4, 4, 3, 2, 1, 0, 0};
+    struct pvmjobs *queue = pvmjobs_create(
+        &(struct pvmjobs_config){.backlog_us = US_PER_S, .backlog_max = 64});
+    struct health health = {.queue = queue, .tell = tell};
+    uint64_t job;
+    for (uint64_t host = 1; host <= 2; host++) {
+        pvmjobs_worker_add(queue, host, 4, 0);
+        health_add(&health, host, "host", 4);
+    }
+    for (job = 1; job <= JOBS; job++)
+        pvmjobs_add(queue, &(struct pvmjobs_job){.id = job, .loss_retries = 1});
+    for (size_t i = 0; i < ARRAY_LEN(held); i++)
+        EQUAL(fail_and_count(&health, 0), held[i], "quick failures draw no backlog");
+    EQUAL(fail_and_count(&health, US_PER_S), 1, "after its pause the suspect gets one job");
+    pvmjobs_worker_jobs(queue, 2, &job, 1);
+    health_take(&health, &(struct attempt){2, job, FAST_US, .has_succeeded = true}, US_PER_S);
+    OK(fail_and_count(&health, US_PER_S) > 4, "and after a success all that it can take");
+    health_fini(&health);
+    pvmjobs_destroy(queue, NULL);
+}
+
 static void test_failures_with_traces(void)
 {
     leaves_traces = true;
@@ -177,7 +223,14 @@ static void test_failures_with_traces(void)
         OK(outcome.failed <= 20 * (count - 1), "and fails few jobs");
     }
     play((struct story){2, all_but_first_host, 0, 400 * (uint64_t)US_PER_S});
-    OK(outcome.failed < JOBS / 4, "also beside long jobs");
+    OK(outcome.failed <= 15, "also beside long jobs");
+    play((struct story){2, host_and_rare_inputs, 0, 10 * (uint64_t)US_PER_S});
+    OK(outcome.failed <= 50, "and beside bad inputs");
+    for (bad_count = 3; bad_count <= 6; bad_count++) {
+        play((struct story){2, inputs_after_first, 0, 400 * (uint64_t)US_PER_S});
+        OK(outcome.end_us <= (JOBS - bad_count + 1) / 2 * 400 * US_PER_S + 40 * (uint64_t)US_PER_S,
+           "a few bad inputs in a row idle a healthy host only briefly");
+    }
     play((struct story){3, stretches_of_inputs, 0, US_PER_S});
     OK(outcome.failed == 650 && outcome.attempts == JOBS, "bad inputs count, and run once");
     EQUAL(outcome.rests, 0, "no host is blamed for them");
@@ -194,5 +247,6 @@ int main(void)
     TEST(test_mended_host);
     TEST(test_bad_inputs);
     TEST(test_failures_with_traces);
+    TEST(test_one_job_at_a_time);
     return tap_done();
 }
