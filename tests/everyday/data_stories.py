@@ -15,4 +15,9 @@ STORIES = [
           {"index": "#!/bin/sh\ncksum $1 >$1.sum\n", "correct": "#!/bin/sh\necho 0 >>$1\n"},
           [f"{DATA}; {EACH} ./index data/b", "each ./correct data/b",
            f"rm data/b.sum; {EACH} ./index data/b"]),
+    Story("rerun_with_results_beside_the_data", "run detached tasks",
+          {"job": "#!/bin/sh\ncat settings $1 >$1.out\n:", "settings": "old\n"},
+          [f"{DATA}; {EACH} ./job data/b data/2024/a",
+           f"echo new >settings; {EACH} ./job data/2024/a data/b"],
+          warnings=[r"pvm: data/.*\.out has changed here during the run, .*"], quick="run-copies"),
 ]

@@ -68,9 +68,9 @@ def test_no_host_gets_what_a_local_job_is_writing(vm):
 
 def test_add_keeps_the_copy_beside_large_results(vm):
     vm.sh(f"echo 10 >factor; {RUN} --detach --name a 'cat factor >{{}}' ::: 1 && pvm runs a wait")
-    done = vm.sh("truncate -s 201M large; echo 20 >factor; pvm runs a add 2 && pvm runs a wait")
+    done = vm.sh("truncate -s 3G large; echo 20 >factor; pvm runs a add 2 && pvm runs a wait")
     assert vm.read("2") == "20\n" and "lacks 1, large" in done.err.replace("large, 1", "1, large")
-    assert "above the limit" in vm.sh("truncate -s 201M factor; pvm runs a add 3", status=255).err
+    assert "above the limit" in vm.sh("truncate -s 3G factor; pvm runs a add 3", status=255).err
     vm.sh("pvm runs a remove")
 
 

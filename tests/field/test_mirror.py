@@ -17,6 +17,7 @@ import zlib
 import pytest
 
 import pvmtest
+import sites
 
 pytestmark = pytest.mark.seconds(15)
 full = pytest.mark.full
@@ -56,12 +57,12 @@ def stalled(vm, north):
 # ---- without the option ----
 
 def test_a_large_folder_goes_without_its_largest_entries(vm):
-    vm.sh("mkdir 'my data' out; truncate -s 201M 'my data/raw'; echo 7 >settings")
+    vm.sh("mkdir 'my data' out; truncate -s 3G 'my data/raw'; echo 7 >settings")
     job = "'cat settings >out/a; ls; find . -name {} -printf %s' ::: raw"
     for _ in range(pvmtest.size(1, 2)):
-        first, last = vm.sh(f"{RUN} {job}", "out\nsettings\n").err.splitlines()
-    assert "lacks my data" in first and "without my data" in last and vm.read("out/a") == "7\n"
-    advice, = {re.search(r"write `pvm run (.*) \.\.\.`", line)[1] for line in (first, last)}
+        line, = vm.sh(f"{RUN} {job}", "out\nsettings\n").err.splitlines()
+    assert "lacks my data" in line and "Results are wrong if" in line and vm.read("out/a") == "7\n"
+    advice = re.search(r"write `pvm run (.*) \.\.\.`", line)[1]
     size = pvmtest.size(1, 201) << 20
     os.truncate(vm.folder / "my data/raw", size)
     vm.sh(f"{RUN} {advice} {job}", f"my data\nout\nsettings\n{size}")
@@ -77,13 +78,13 @@ def test_a_large_folder_goes_without_its_largest_entries(vm):
          "pvm runs a remove --force; exit $s", 255)]]])
 def test_no_job_succeeds_without_a_large_entry_that_it_names(vm, job, status):
     vm.sh("d=ann\\'s\\ data; mkdir \"$d\" in; echo | tee \"$d\"/{a,b}; ln -s \"../$d/a\" in;"
-          'truncate -s 201M "$d/raw" part{1..9}')
+          'truncate -s 3G "$d/raw" part{1..9}')
     vm.sh(f"{RUN} {job}", status=status, err="but the copy of this large folder lacks")
 
 
 @full
 def test_jobs_may_write_into_a_large_entry(vm):
-    vm.sh(f"mkdir out; truncate -s 201M out/old; {RUN} 'mkdir -p out; echo $(({{}} * 2)) >out/{{}}'"
+    vm.sh(f"mkdir out; truncate -s 3G out/old; {RUN} 'mkdir -p out; echo $(({{}} * 2)) >out/{{}}'"
           " ::: 1 2 && cat out/?", "2\n4\n")
 
 
@@ -91,19 +92,57 @@ def test_jobs_may_write_into_a_large_entry(vm):
 @pytest.mark.parametrize("job", ["./build/job", "sh build/job", "'build/job {} | cat'"])
 def test_a_program_in_a_large_entry_still_runs(vm, job):
     vm.write("build/job", "#!/bin/sh\necho $1\n")
-    vm.sh(f"truncate -s 201M build/raw; {RUN} {job} ::: 7", "7\n")
+    vm.sh(f"truncate -s 3G build/raw; {RUN} {job} ::: 7", "7\n")
 
 
 @full
 def test_a_detached_run_names_them_too(vm):
-    vm.sh("mkdir many; (cd many; seq 20001 | xargs touch); echo 7 >settings")
-    vm.sh(f"{DETACH} ls ::: .", err="lacks many")
-    said = vm.sh("pvm runs a add . >&2; pvm runs a follow >&2").err
-    assert "without many" in said.splitlines()[-1] and "\nsettings\n" in said
+    vm.sh("truncate -s 3G many; echo 7 >settings")
+    said = vm.sh(f"{DETACH} ls ::: .").err
+    assert "lacks many" in said and "Results are wrong if" in said
+    assert "\nsettings\n" in "\n" + vm.sh("pvm runs a add . >&2; pvm runs a follow").out
     vm.sh("pvm runs a remove --force")
 
 
-# ---- with it ----
+def make_small(host):
+    for folder in "$HOME/.cache", "$HOME/pvm-work", "$HOME/.local", "/var/tmp":
+        host.as_root(f"mount -t tmpfs -o X-mount.mkdir,size=20m,mode=700 none {folder}")
+    host.as_root(sites.NEW_TMP % "size=20m")
+
+
+@full
+def test_a_host_without_room_leaves_the_jobs_to_one_with_room(vm, hosts, north):
+    make_small(north)
+    hosts.make("south")
+    said = vm.sh(f"truncate -s 201M raw; {RUN},south 'hostname; ls {{}}' ::: raw raw",
+                 "south\nraw\n" * 2, err="north gets no jobs: it needs").err
+    assert said.count("sending 201.0 MiB to south") == 1 and "wrong" not in said
+    assert "sending" not in vm.sh(f"echo >>raw; {RUN},south ls ::: raw", "raw\n").err
+
+
+# ---- read-only data ----
+
+@pytest.mark.parametrize("end", ["chmod u-w $1", pytest.param(":", marks=full),
+                                 pytest.param("chmod u-w $1; mv $1 away", marks=full)])
+def test_later_runs_read_the_users_bytes_whatever_a_job_has_done(vm, end):
+    vm.write("spoil", f"#!/bin/sh\ntouch -r $1 t; chmod u+w $1; echo b >$1; touch -r t $1; {end}")
+    vm.sh(f"echo a >data; {RUN} --read-only data ./spoil ::: data", status=1, err="read-only file")
+    vm.sh(f"{RUN} --read-only data cat ::: data", "a\n")
+
+
+def test_only_files_that_jobs_have_added_below_that_path_are_writable(vm):
+    def writable(path):
+        return vm.sh(f"{RUN} --read-only {path} 'find {{}} -type f -perm -u+w | sort' ::: data").out
+
+    vm.sh(f"pvm add north; mkdir -p data/index; : >data/old; {RUN} touch ::: data/plain\n"
+          f"{RUN} --read-only data touch ::: data/index/away\n"
+          "pvm run -S : --only-hosts --read-only data 'touch data/old {}' ::: data/here\n"
+          ": >data/new")
+    assert writable("./data/") == "data/here\ndata/index/away\n"
+    assert writable("data --read-only data/index") == "data/here\n"
+
+
+# ---- with --copy-folder ----
 
 def test_a_later_run_reads_no_unchanged_file(vm, north):
     if vm.sh("stat -f -c %T .").out == "tmpfs\n":

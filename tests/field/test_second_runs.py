@@ -122,12 +122,12 @@ def test_a_file_that_keeps_changing_is_in_the_copy(vm, way):
 @pytest.mark.parametrize("way", pvmtest.size([""], ["", "--detach --name a"]))
 def test_a_grown_folder_is_refused_with_the_command_that_works(vm, way):
     vm.write("job", "#!/bin/sh\ncat settings >$1; :")
-    vm.sh(f"echo 7 >settings; {RUN} ./job ::: a; truncate -s 201M movie")
+    vm.sh(f"echo 7 >settings; {RUN} ./job ::: a; truncate -s 3G movie")
     options, = re.findall(r"write `pvm run (.*) \.\.\.`", vm.sh(f"{RUN} {way} ./job ::: a",
                                                                 status=255).err)
     assert vm.read("a") == "7\n"
     if way:
-        vm.sh(f"{RUN} {options} ./job ::: b; cat b", "7\n")
+        vm.sh(f"truncate -s 1M movie; {RUN} {options} ./job ::: b; cat b", "7\n")
 
 
 @full

@@ -20,29 +20,19 @@
 #include <string.h>
 #include <unistd.h>
 
-#define BYTES_MAX ((uint64_t)INVENTORY_MIB_MAX << 20)
 #define REMEDY "to send all of it, write `pvm run --copy-folder ...`"
 #define PARTIAL_ENDING " (" REMEDY ")"
 #define LIST_END "//"
+#define LIMIT_FORMAT "%" PRIu64 " MiB or %" PRIu64 " files"
 
 enum {
-    WALKED_MAX = 3 * INVENTORY_ENTRIES_MAX,
-    WEIGHED_MAX = 10 * INVENTORY_ENTRIES_MAX, /* a folder that comes later counts as too large */
-    LARGE_PARTS = 10,                         /* a part is named if it takes a tenth of a limit */
+    WALKED_BEYOND_LIMIT = 40000,             /* entries, to name the large parts */
+    WEIGHED_MAX = 2 * INVENTORY_ENTRIES_MAX, /* a folder that comes later counts as too large */
+    LARGE_PARTS = 10,                        /* a part is named if it takes a tenth of a limit */
     NAMED_MAX = 5,
     DIGEST_DIGITS = 16,
     PATH_BYTES = WALK_PATH_BYTES,
     PIECE_BYTES = 32768
-};
-
-struct size {
-    uint64_t count, bytes;
-};
-
-/* An entry of the top folder. */
-struct part {
-    struct size size;
-    char *name;
 };
 
 struct listing {
@@ -50,17 +40,15 @@ struct listing {
     const struct inventory_source *source;
     struct strbuf patterns; /* of os/ignore.h */
     struct strbuf entries;  /* an inventory whose first two strings are empty */
-    struct strbuf large_parts, left_out;
+    struct strbuf large_parts, too_large, left_out;
     bool keeps_links, has_links; /* to the outside */
     struct map first_names;      /* inode_key() of a file with hard links -> a string */
     bool has_ignored_folder, has_outward_folder;
     uint64_t left_out_count;
-    struct size size, before_part;
-    bool may_be_link; /* the next entry; its status may be that of the target */
+    struct inventory_size limit, size, before_part;
+    size_t part_start; /* in |entries| */
+    bool may_be_link;  /* the next entry; its status may be that of the target */
     uid_t uid;
-    bool weighs_parts;
-    struct part *parts;
-    size_t part_count, part_capacity;
 };
 
 /* ---- digests ---- */
@@ -218,17 +206,23 @@ static bool is_ignored(struct listing *listing, const char *path, bool is_folder
     return matches || (listing->has_ignored_folder && lies_in_ignored(listing, name));
 }
 
-static bool is_too_large(struct size size)
+static bool is_above(struct inventory_size size, struct inventory_size limit)
 {
-    return size.count > INVENTORY_ENTRIES_MAX || size.bytes > BYTES_MAX;
+    return size.count > limit.count || size.bytes > limit.bytes;
 }
 
-static struct size size_of_part(const struct listing *listing)
+static struct inventory_size size_of_part(const struct listing *listing)
 {
     const uint64_t count = listing->size.count - listing->before_part.count;
-    const bool is_late = listing->weighs_parts && count > 1 && listing->size.count > WEIGHED_MAX;
-    return (struct size){is_late ? WEIGHED_MAX : count,
-                         listing->size.bytes - listing->before_part.bytes};
+    const bool is_late = listing->source->may_be_partial && count > 1 &&
+                         listing->size.count > WEIGHED_MAX;
+    return (struct inventory_size){is_late ? WEIGHED_MAX : count,
+                                   listing->size.bytes - listing->before_part.bytes};
+}
+
+static bool is_part_too_large(const struct listing *listing)
+{
+    return listing->source->may_be_partial && is_above(size_of_part(listing), listing->limit);
 }
 
 static bool may_read(const struct listing *listing, const char *path, const struct stat *status)
@@ -245,8 +239,7 @@ static bool is_listed(void *context, const char *path, const char *below, const 
     const bool is_folder = S_ISDIR(status->st_mode);
     const bool is_readable = S_ISLNK(status->st_mode) || ((is_folder || S_ISREG(status->st_mode)) &&
                                                           may_read(listing, path, status));
-    if (listing->weighs_parts ? is_too_large(size_of_part(listing))
-                              : is_named_in(source->too_large, name))
+    if (is_part_too_large(listing))
         return false;
     if (*name && source->apart && map_get_flags(source->apart, inode_key(status)))
         return false;
@@ -259,31 +252,24 @@ static bool is_listed(void *context, const char *path, const char *below, const 
     return false;
 }
 
-static void add_part(struct listing *listing, const char *name, struct size size)
-{
-    char *copy = NULL;
-    if (MEM_GROW(&listing->parts, &listing->part_capacity, listing->part_count + 1) == 0)
-        copy = mem_strdup(name);
-    if (copy)
-        listing->parts[listing->part_count++] = (struct part){size, copy};
-    listing->entries.failed |= !copy;
-}
-
 static void end_part(void *context, const char *path, const char *below, const struct stat *status)
 {
     struct listing *listing = context;
     const char *name = name_of(listing, path);
-    const struct size size = size_of_part(listing);
-    const bool has_many = size.count > INVENTORY_ENTRIES_MAX / LARGE_PARTS;
+    const struct inventory_size size = size_of_part(listing);
+    const bool has_many = size.count > listing->limit.count / LARGE_PARTS;
     if (!*name || strchr(name, '/'))
         return;
-    listing->before_part = listing->size;
-    if (listing->weighs_parts)
-        add_part(listing, name, size);
-    else if (has_many || size.bytes > BYTES_MAX / LARGE_PARTS)
+    if (is_part_too_large(listing)) {
+        strbuf_addf(&listing->too_large, "/%s", name);
+        listing->entries.length = MIN_OF(listing->part_start, listing->entries.length);
+    } else if (has_many || size.bytes > listing->limit.bytes / LARGE_PARTS) {
         strbuf_addf(&listing->large_parts, ", %s has %s%" PRIu64 " %s", name,
                     has_many && listing->walk.is_over ? "over " : "",
                     has_many ? size.count : size.bytes >> 20, has_many ? "files" : "MiB");
+    }
+    listing->before_part = listing->size;
+    listing->part_start = listing->entries.length;
 }
 
 static void add_entry(void *context, const char *path, const char *below, const struct stat *status)
@@ -321,10 +307,11 @@ static void add_entry(void *context, const char *path, const char *below, const 
     }
     if (kind == INVENTORY_FILE)
         listing->size.bytes += (uint64_t)status->st_size;
-    const bool is_unlimited = listing->weighs_parts || listing->source->follows_links ||
+    const bool is_unlimited = listing->source->may_be_partial || listing->source->follows_links ||
                               (listing->source->has_any_size &&
                                (listing->keeps_links || !listing->has_outward_folder));
-    listing->walk.is_over = ++listing->size.count >= WALKED_MAX && !is_unlimited;
+    listing->walk.is_over = ++listing->size.count >= listing->limit.count + WALKED_BEYOND_LIMIT &&
+                            !is_unlimited;
     strbuf_addf(&listing->entries, "%c %x %" PRIx64 " %" PRIx64 " %0*d %s%c%s%c", (int)kind,
                 permissions, (uint64_t)status->st_size, (uint64_t)timespec_ns(status->st_mtim),
                 DIGEST_DIGITS, 0, name, 0, target, 0);
@@ -340,6 +327,8 @@ static void begin_listing(struct listing *listing, const struct inventory_source
                                          .admits = is_listed,
                                          .leave = end_part},
                                 .source = source,
+                                .limit = source->limit.count ? source->limit : INVENTORY_SMALL,
+                                .part_start = 2,
                                 .uid = getuid()};
     ignore_read(&listing->patterns, source->folder);
     strbuf_add(&listing->entries, "\0", 2);
@@ -350,9 +339,7 @@ static void end_listing(struct listing *listing)
     strbuf_fini(&listing->patterns);
     strbuf_fini(&listing->entries);
     strbuf_fini(&listing->large_parts);
-    ARRAY_EACH(part, listing->parts, listing->part_count)
-        mem_free(part->name);
-    mem_free(listing->parts);
+    strbuf_fini(&listing->too_large);
     strbuf_fini(&listing->left_out);
     map_free_values(&listing->first_names);
 }
@@ -364,7 +351,7 @@ static void list_only_named(struct listing *listing)
     struct stat status;
     listing->entries.length = MIN_OF(listing->entries.length, 2);
     listing->size.count = 0;
-    for (size_t at = 0; at < words->length && listing->size.count < INVENTORY_ENTRIES_MAX;) {
+    for (size_t at = 0; at < words->length && listing->size.count < INVENTORY_SMALL.count;) {
         const char *word = words->text + at;
         at += strlen(word) + 1;
         str_format(path, sizeof(path), "%s/%s", listing->source->folder, word);
@@ -402,7 +389,7 @@ static void add_digests(struct strbuf *inventory, const char *folder)
     INVENTORY_EACH(entry, inventory) {
         total_bytes += entry.kind == INVENTORY_FILE ? entry.size_bytes : 0;
         str_format(path, sizeof(path), "%s/%s", folder, entry.name);
-        if (total_bytes > BYTES_MAX || entry.kind == INVENTORY_OUTSIDE ||
+        if (total_bytes > INVENTORY_SMALL.bytes || entry.kind == INVENTORY_OUTSIDE ||
             !inventory_is_current(&entry, path, &status))
             continue;
         const uint64_t digest = inventory_digest(path, &status);
@@ -413,60 +400,11 @@ static void add_digests(struct strbuf *inventory, const char *folder)
 
 static void explain_size(const struct listing *listing, struct strbuf *text)
 {
-    strbuf_addf(text,
-                "it is above the limit of %d MiB or %d files (list parts in .pvmignore%.400s)",
-                INVENTORY_MIB_MAX, INVENTORY_ENTRIES_MAX, strbuf_text(&listing->large_parts));
+    strbuf_addf(text, "it is above the limit of " LIMIT_FORMAT " (list parts in .pvmignore%.400s)",
+                listing->limit.bytes >> 20, listing->limit.count,
+                strbuf_text(&listing->large_parts));
     if (listing->source->is_for_copy)
         strbuf_addf(text, "; " REMEDY);
-}
-
-/* The share of the limit that |size| comes nearer to. */
-static double weight_of(struct size size)
-{
-    return MAX_OF((double)size.count / INVENTORY_ENTRIES_MAX, (double)size.bytes / BYTES_MAX);
-}
-
-static int lightest_first(const void *one, const void *other)
-{
-    const struct part *a = one, *b = other;
-    if (weight_of(a->size) == weight_of(b->size))
-        return strcmp(a->name, b->name);
-    return weight_of(a->size) < weight_of(b->size) ? -1 : 1;
-}
-
-/* Fills the source's |too_large| with the parts that do not fit. |list| gets all their names, and
- * |text| the first few. */
-static void choose_parts(const struct inventory_source *source, struct strbuf *list,
-                         struct strbuf *text)
-{
-    struct listing listing;
-    struct size taken = {0};
-    begin_listing(&listing, source);
-    listing.weighs_parts = true;
-    walk_tree(&listing.walk, source->folder);
-    if (listing.part_count > 0)
-        qsort(listing.parts, listing.part_count, sizeof(*listing.parts), lightest_first);
-    map_fini(source->too_large);
-    ARRAY_EACH(part, listing.parts, listing.part_count) {
-        const struct size with = {taken.count + part->size.count, taken.bytes + part->size.bytes};
-        if (!is_too_large(with)) {
-            taken = with;
-            continue;
-        }
-        text->failed |= map_put_flags(source->too_large, hash_text(HASH_BEGIN, part->name), 1) < 0;
-        strbuf_addf(list, "/%s", part->name);
-        if (source->too_large->count <= NAMED_MAX)
-            strbuf_addf(text, "%s%.100s", text->length > 0 ? ", " : "", part->name);
-    }
-    if (list->length > 0)
-        strbuf_addf(list, LIST_END);
-    if (source->too_large->count > NAMED_MAX)
-        strbuf_addf(text, " and %zu more", source->too_large->count - NAMED_MAX);
-    if (text->length > 0)
-        strbuf_addf(text, ", because the folder is above %d MiB or %d files" PARTIAL_ENDING,
-                    INVENTORY_MIB_MAX, INVENTORY_ENTRIES_MAX);
-    text->failed |= listing.entries.failed;
-    end_listing(&listing);
 }
 
 static bool holds_home(const struct inventory_source *source)
@@ -477,22 +415,19 @@ static bool holds_home(const struct inventory_source *source)
 
 void inventory_make(struct strbuf *inventory, const struct inventory_source *source)
 {
-    struct strbuf large_parts = {0}, left_out = {0};
     struct listing listing;
-    if (source->too_large && !holds_home(source))
-        choose_parts(source, &large_parts, &left_out);
     begin_listing(&listing, source);
     if (holds_home(source))
         strbuf_addf(inventory, "it holds your home");
     else
         walk_tree(&listing.walk, source->folder);
-    if (is_too_large(listing.size) && listing.has_links && !source->follows_links) {
+    if (is_above(listing.size, listing.limit) && listing.has_links && !source->follows_links) {
         end_listing(&listing);
         begin_listing(&listing, source);
         listing.keeps_links = true;
         walk_tree(&listing.walk, source->folder);
     }
-    if (is_too_large(listing.size) && !source->has_any_size && !source->too_large)
+    if (is_above(listing.size, listing.limit) && !source->has_any_size && !source->may_be_partial)
         explain_size(&listing, inventory);
     else if (listing.entries.length > source->text_bytes_max)
         strbuf_addf(inventory, "it has too many files (list parts in .pvmignore)");
@@ -500,17 +435,16 @@ void inventory_make(struct strbuf *inventory, const struct inventory_source *sou
         list_only_named(&listing);
     if (listing.left_out_count > NAMED_MAX)
         strbuf_addf(&listing.left_out, " and %" PRIu64 " more", listing.left_out_count - NAMED_MAX);
-    if (listing.left_out.length > 0)
-        strbuf_addf(&left_out, "%s%s", left_out.length > 0 ? ", and " : "", listing.left_out.text);
-    strbuf_addf(inventory, "%c%s%s%c", 0, strbuf_text(&large_parts), strbuf_text(&left_out), 0);
-    inventory->failed |= large_parts.failed | left_out.failed;
+    strbuf_addf(inventory, "%c%s%s%s%c", 0, strbuf_text(&listing.too_large),
+                listing.too_large.length > 0 ? LIST_END : "", strbuf_text(&listing.left_out), 0);
+    inventory->failed |= listing.too_large.failed;
     inventory->failed |= listing.patterns.failed | listing.entries.failed;
     if (!inventory->failed)
         strbuf_add(inventory, listing.entries.text + 2, listing.entries.length - 2);
+    if (source->may_be_partial && is_above(listing.size, listing.limit))
+        inventory_shrink(inventory, listing.limit, NULL);
     if (*strbuf_text(inventory) || !source->is_for_copy)
         add_digests(inventory, source->folder);
-    strbuf_fini(&large_parts);
-    strbuf_fini(&left_out);
     end_listing(&listing);
 }
 
@@ -561,14 +495,6 @@ bool inventory_is_partial(const struct strbuf *inventory)
     return strstr(inventory_left_out(inventory), PARTIAL_ENDING) != NULL;
 }
 
-void inventory_describe_partial(const struct strbuf *inventory, struct strbuf *text)
-{
-    const char *left_out = inventory_left_out(inventory), *end = strstr(left_out, PARTIAL_ENDING);
-    if (end)
-        strbuf_addf(text, "jobs in a copy have run without %.*s; " REMEDY, (int)(end - left_out),
-                    left_out);
-}
-
 uint64_t inventory_bytes(const struct strbuf *inventory)
 {
     uint64_t bytes = 0;
@@ -577,12 +503,12 @@ uint64_t inventory_bytes(const struct strbuf *inventory)
     return bytes;
 }
 
-bool inventory_is_above_limit(const struct strbuf *inventory)
+bool inventory_exceeds(const struct strbuf *inventory, struct inventory_size limit)
 {
-    struct size size = {.bytes = inventory_bytes(inventory)};
+    struct inventory_size size = {.bytes = inventory_bytes(inventory)};
     INVENTORY_EACH(entry, inventory)
         size.count++;
-    return is_too_large(size);
+    return is_above(size, limit);
 }
 
 /* Reads a blank and a hexadecimal number, and returns their end. A run passes over its inventory
@@ -766,4 +692,102 @@ void inventory_compare(const struct strbuf *inventory, const char *folder, struc
                     "; of this folder only the files on the command line are compared, "
                     "because %s",
                     inventory->text);
+}
+
+/* ---- a partial inventory ---- */
+
+/* An entry of the top folder, with all below it. */
+struct part {
+    const char *name;
+    struct inventory_size size;
+    double weight; /* the share of the limit that it comes nearer to */
+};
+
+struct parts {
+    struct part *items;
+    size_t count, capacity;
+    struct inventory_size limit;
+    bool failed;
+};
+
+static void add_part(struct parts *parts, const char *name, struct inventory_size size)
+{
+    const bool is_top = !strchr(name, '/');
+    parts->failed |= is_top && MEM_GROW(&parts->items, &parts->capacity, parts->count + 1) < 0;
+    if (parts->failed)
+        return;
+    if (is_top)
+        parts->items[parts->count++] = (struct part){.name = name};
+    struct part *part = &parts->items[parts->count - 1];
+    part->size.count += size.count;
+    part->size.bytes += size.bytes;
+    part->weight = MAX_OF((double)part->size.count / (double)parts->limit.count,
+                          (double)part->size.bytes / (double)parts->limit.bytes);
+}
+
+static int lightest_first(const void *one, const void *other)
+{
+    const struct part *a = one, *b = other;
+    if (a->weight == b->weight)
+        return strcmp(a->name, b->name);
+    return a->weight < b->weight ? -1 : 1;
+}
+
+/* Puts the hashes of the parts that do not fit into |dropped|, and begins the second string. */
+static void drop_parts(struct parts *parts, struct map *dropped, struct strbuf *text)
+{
+    struct strbuf named = {0};
+    struct inventory_size taken = {0};
+    if (parts->count > 0)
+        qsort(parts->items, parts->count, sizeof(*parts->items), lightest_first);
+    ARRAY_EACH(part, parts->items, parts->count) {
+        const struct inventory_size with = {taken.count + part->size.count,
+                                            taken.bytes + part->size.bytes};
+        if (!is_above(with, parts->limit)) {
+            taken = with;
+            continue;
+        }
+        text->failed |= map_put_flags(dropped, hash_text(HASH_BEGIN, part->name), 1) < 0;
+        strbuf_addf(text, "/%s", part->name);
+        if (dropped->count <= NAMED_MAX)
+            strbuf_addf(&named, "%s%.100s", named.length > 0 ? ", " : "", part->name);
+    }
+    strbuf_addf(text, LIST_END "%s", strbuf_text(&named));
+    if (dropped->count > NAMED_MAX)
+        strbuf_addf(text, " and %zu more", dropped->count - NAMED_MAX);
+    strbuf_fini(&named);
+}
+
+void inventory_shrink(struct strbuf *inventory, struct inventory_size limit, const char *cause)
+{
+    struct parts parts = {.limit = limit};
+    struct strbuf absent = {0}, small = {0};
+    struct map dropped = {0};
+    const char *others = inventory_left_out(inventory), *ending = strstr(others, PARTIAL_ENDING);
+    inventory_list_too_large(inventory, &absent);
+    for (size_t at = 0; at < absent.length; at += strlen(absent.text + at) + 1)
+        add_part(&parts, absent.text + at, (struct inventory_size){.count = limit.count + 1});
+    INVENTORY_EACH(entry, inventory)
+        add_part(&parts, entry.name,
+                 (struct inventory_size){1, entry.kind == INVENTORY_FILE ? entry.size_bytes : 0});
+    strbuf_add(&small, "", 1);
+    drop_parts(&parts, &dropped, &small);
+    if (cause)
+        strbuf_addf(&small, ", because %s", cause);
+    else
+        strbuf_addf(&small, ", because the folder is above " LIMIT_FORMAT, limit.bytes >> 20,
+                    limit.count);
+    if (!ending)
+        strbuf_addf(&small, PARTIAL_ENDING "%s", *others ? ", and " : "");
+    strbuf_addf(&small, "%s%c", ending ? ending : others, 0);
+    size_t start = entries_start(inventory);
+    for (struct inventory_entry entry = {0}; inventory_next(inventory, &entry); start = entry.end)
+        if (!map_get_flags(&dropped, hash_bytes(HASH_BEGIN, entry.name, strcspn(entry.name, "/"))))
+            strbuf_add(&small, inventory->text + start, entry.end - start);
+    small.failed |= inventory->failed || absent.failed || parts.failed;
+    strbuf_fini(inventory);
+    *inventory = small;
+    strbuf_fini(&absent);
+    map_fini(&dropped);
+    mem_free(parts.items);
 }

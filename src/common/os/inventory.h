@@ -19,7 +19,17 @@
 #include "base/map.h"
 #include "system/walk.h"
 
-enum { INVENTORY_MIB_MAX = 200, INVENTORY_ENTRIES_MAX = 20000 };
+struct inventory_size {
+    uint64_t count, bytes;
+};
+
+/* The most that is copied to a host unless the user asks for more. */
+enum { INVENTORY_MIB_MAX = 2048, INVENTORY_ENTRIES_MAX = 200000 };
+#define INVENTORY_LIMIT                                                                            \
+    ((struct inventory_size){INVENTORY_ENTRIES_MAX, (uint64_t)INVENTORY_MIB_MAX << 20})
+/* The most that is read or sent when that may be in vain, as for a comparison. */
+#define INVENTORY_SMALL ((struct inventory_size){20000, (uint64_t)200 << 20})
+
 enum { INVENTORY_ABSOLUTE = 01000 }; /* among the permissions of a link */
 
 enum inventory_kind {
@@ -51,13 +61,12 @@ struct inventory_source {
     bool marks_links;
     const struct map
         *results; /* may be NULL; the hash_text() of names that no pattern leaves out */
-    const struct map *followed; /* may be NULL; the hash_text() of links that a host needs whole */
-    /* May be NULL. Else a folder that is too large is listed without its largest entries, and this
-     * gets their hash_text(). */
-    struct map *too_large;
-    bool follows_links; /* as if all were in |followed| */
-    bool is_for_copy;   /* if it is whole, the caller adds its digests: inventory_set_digest() */
-    bool has_any_size;  /* the limits only decide about links to the outside */
+    const struct map *followed;  /* may be NULL; the hash_text() of links that a host needs whole */
+    struct inventory_size limit; /* zeros = INVENTORY_SMALL */
+    bool may_be_partial;         /* above the limit, as after inventory_shrink() */
+    bool follows_links;          /* as if all were in |followed| */
+    bool is_for_copy;  /* if it is whole, the caller adds its digests: inventory_set_digest() */
+    bool has_any_size; /* the limits only decide about links to the outside */
 };
 
 /* Equal for all names of one file. */
@@ -77,15 +86,16 @@ bool inventory_is_current(const struct inventory_entry *entry, const char *path,
                           struct stat *status);
 /* Names the first few entries that are left out, for the user; or is "". */
 const char *inventory_left_out(const struct strbuf *inventory);
+/* Leaves out the largest entries of the top folder until the rest is within |limit|. The user is
+ * told the |cause|, or with NULL that limit. */
+void inventory_shrink(struct strbuf *inventory, struct inventory_size limit, const char *cause);
 /* True if the largest entries are left out. */
 bool inventory_is_partial(const struct strbuf *inventory);
 /* Appends the names of all these entries to the list of strings |names|. */
 void inventory_list_too_large(const struct strbuf *inventory, struct strbuf *names);
-/* Appends the sentence for the end of a run in such a copy; for another inventory nothing. */
-void inventory_describe_partial(const struct strbuf *inventory, struct strbuf *text);
 /* The sum of the sizes of its files. */
 uint64_t inventory_bytes(const struct strbuf *inventory);
-bool inventory_is_above_limit(const struct strbuf *inventory);
+bool inventory_exceeds(const struct strbuf *inventory, struct inventory_size limit);
 /* True if it has a link to the outside whose content is not listed. */
 bool inventory_has_bare_link(const struct strbuf *inventory);
 void inventory_set_digest(struct strbuf *inventory, const struct inventory_entry *entry,

@@ -13,8 +13,8 @@ enum filesystem_kind filesystem_kind(const char *path);
 bool filesystem_is_in_memory(const char *path);
 /* True if a write through mmap(2) is known to move the times of a file in the folder |path|. */
 bool filesystem_stamps_mapped_writes(const char *path);
-/* True if every change to the file |path| is known to move its ctime, so that a digest may be cached
- * under the file's metadata. sshfs and FAT report other times instead, which `cp -p` restores. */
+/* True if every change to the file |path| is known to move its ctime, so that a digest may be
+ * cached under its metadata. sshfs and FAT report other times instead, which `cp -p` restores. */
 bool filesystem_has_ctime(const char *path);
 /* Makes the empty file |to_fd| a reflink: it shares the blocks of |from_fd| until one of the two is
  * written. False if the file system cannot do that. */

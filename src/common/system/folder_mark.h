@@ -3,15 +3,21 @@
  * Tells the user's very folder from a folder of the same name on another host's own disk.
  *
  * Hosts from one image have equal inodes, so a folder's *mark* is "INODE:DEVICE:BOOT". On a file
- * server, which shows the inode to all alike, and in posix/ it is only "INODE:".
+ * server, which shows the inode to all alike, and in posix/ it is only "INODE:". Two servers can
+ * have equal inodes too, so such a match needs a *proof*: a temporary file that the other host
+ * opens by name. No cache of that host knows the name.
  */
 #ifndef SYSTEM_FOLDER_MARK_H
 #define SYSTEM_FOLDER_MARK_H
 
 #include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
 
 /* Stands for the NUL that ends a string, in the topics about folders of pvm_inquire(3). */
 #define FOLDER_SEPARATOR "\x1f"
+
+#define FOLDER_MARK_APART "0:" /* differs from the mark of every folder */
 
 enum { FOLDER_MARK_BYTES = 112 };
 
@@ -19,5 +25,12 @@ enum { FOLDER_MARK_BYTES = 112 };
 void folder_mark(const char *folder, char mark[FOLDER_MARK_BYTES]);
 /* True if the marks are of two folders. False if they are of one folder, or if a mark is "". */
 bool folder_marks_differ(const char *one, const char *other);
+/* True for the mark of a folder on a file server. */
+bool folder_mark_needs_proof(const char *mark);
+/* Makes the proof in |folder|, and writes its |path| for unlink(2). Returns its number, or 0 if the
+ * folder cannot be written. */
+uint64_t folder_proof_make(const char *folder, char *path, size_t size);
+/* True if the working directory has no proof of that |number|. */
+bool folder_lacks_proof(uint64_t number);
 
 #endif

@@ -81,6 +81,14 @@ def test_all_ways_share_one_mirror_and_send_only_what_has_changed(user):
     assert int(user.bed.sh("south", "du -sb .cache/pvm/folders").split()[0]) < 21 * MB
 
 
+@pytest.mark.parametrize("way", WAYS[:2], ids=["run", "detached"])
+def test_a_result_is_not_sent_back_to_the_host_that_made_it(user, way):
+    user.machine.start()
+    user.machine.add("south")
+    user.sh(way.replace(JOB, "'head -c 20M /dev/urandom >{}' ::: data"))
+    assert user.data.stat().st_size == 20 << 20 and user.cost_of(way) < 2 * MB
+
+
 def test_the_nodes_of_a_host_get_the_data_once(user):
     user.make_data(20)
     pool = [f"{name}={value}" for name, value in

@@ -224,7 +224,7 @@ def test_hosts_and_commands_without_a_mirror_still_get_the_folder(vm, hosts, sid
     assert "4.3.0" in vm.sh("head -c 2M /dev/urandom >data; pvm add new old; pvm conf").out
     job = "'cksum data >{}' ::: sum"
     detached = f"--detach --name a {job} && pvm runs a wait && pvm runs a remove"
-    vm.sh(f"truncate -s 201M raw; pvm run --only-hosts -S old {job}; s=$?; rm raw; exit $s",
+    vm.sh(f"truncate -s 3G raw; pvm run --only-hosts -S old {job}; s=$?; rm raw; exit $s",
           status=255, err="it is large, and that host has an older release")
     for pvm, host in ("pvm", "old"), (sides.old.pvm, "new"):
         for words in (f"run --only-hosts -S {host} {job}", f"run --only-hosts -S {host} {detached}",

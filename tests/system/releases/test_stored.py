@@ -226,7 +226,7 @@ def test_a_run_knows_its_remarks_and_the_first_names_of_its_folder(ada, removed)
     large file is new, so that the copy may do without it."""
     if removed:
         next(ada.tmp.glob(f"ada/**/{removed}")).unlink()
-    done = ada.sh("work", "truncate -s 201M more; : >/tmp/go; pvm runs s resume; pvm runs s wait",
+    done = ada.sh("work", "truncate -s 3G more; : >/tmp/go; pvm runs s resume; pvm runs s wait",
                   None)
     assert (done.status != 0) == (removed == "names"), done.err
     assert ("job 2 wrote index on south as it is here already" in done.err) == (removed == "told")

@@ -6,7 +6,6 @@
 #include "run/files/read_only_advice.h"
 #include "run/util/first_names.h"
 #include "run/files/intake.h"
-#include "run/util/folder_state.h"
 #include "run/files/stale.h"
 #include "run/util/name_shape.h"
 #include "system/file.h"
@@ -27,7 +26,6 @@ void host_folders_init(struct host_folders *folders, const struct plan *plan,
         .snapshot = {.plan = plan, .run_us = clock_wall_us(), .jobs_us = NEVER},
         .display = display};
     folders->snapshot.followed = &folders->followed;
-    folders->copies.too_large = &folders->too_large;
     if (!plan->root)
         first_names_list(&folders->snapshot.first_names);
 }
@@ -77,14 +75,11 @@ static bool has_changed(const struct host_folders *folders, const struct site *s
     return site->is_late && stale_finds_new(&search);
 }
 
-/* A folder that has once been copied whole gets no partial copy. */
 static void list_folder(struct host_folders *folders, struct strbuf *inventory)
 {
-    const struct strbuf *old = &folders->copies.inventory;
     struct snapshot snapshot = folders->snapshot;
     snapshot.sent = &folders->copies.index;
-    if (!snapshot.plan->was_copied && (old->length == 0 || inventory_is_partial(old)))
-        snapshot.too_large = &folders->too_large;
+    snapshot.may_be_partial = snapshot_may_be_partial(snapshot.plan, &folders->copies.inventory);
     snapshot_make(&snapshot, inventory);
 }
 
@@ -134,15 +129,35 @@ static bool provide_inventory(struct host_folders *folders, const struct site *s
     return !folders->hashing.inventory && !folders->is_outdated;
 }
 
-/* Of a folder that is too large, the files that the command names are compared. */
-static const struct strbuf *inventory_for(struct host_folders *folders, bool wants_copy)
+/* Of a folder that is not small, only the files that the command names are compared. */
+static bool is_compared_by_name(struct host_folders *folders, bool wants_copy)
 {
     const struct plan *plan = folders->snapshot.plan;
-    if (wants_copy || plan->root || !inventory_is_partial(&folders->copies.inventory))
-        return &folders->copies.inventory;
+    if (wants_copy || plan->root)
+        return false;
     if (folders->named.length == 0)
         plan_make_inventory(plan, (struct inventory_source){0}, &folders->named);
-    return &folders->named;
+    return *folders->named.text != '\0';
+}
+
+/* A detached run cannot list the named files, so it compares the small entries. */
+static const struct strbuf *inventory_for(struct host_folders *folders, struct site *site,
+                                          bool wants_copy)
+{
+    const struct plan *plan = folders->snapshot.plan;
+    const struct strbuf *whole = &folders->copies.inventory;
+    if (is_compared_by_name(folders, wants_copy))
+        return &folders->named;
+    const bool is_large = !*whole->text && inventory_exceeds(whole, INVENTORY_SMALL);
+    site->upload.may_be_declined = is_large && !site->takes_part &&
+                                   snapshot_may_be_partial(plan, whole);
+    if (!is_large || (wants_copy && !site->takes_part))
+        return whole;
+    text_cut(&site->part, 0);
+    text_append(&site->part, whole);
+    inventory_shrink(&site->part, INVENTORY_SMALL, wants_copy ? SNAPSHOT_NO_ROOM : NULL);
+    need_memory(!site->part.failed);
+    return &site->part;
 }
 
 /* A detached program with checkpoints is refused that option. */
@@ -169,6 +184,8 @@ static void describe_copy(const struct options *options, const struct strbuf *in
               count, count == 1 ? "" : "s", (double)total_bytes / (1 << 20));
     if (*left_out)
         text_addf(text, "; the copy lacks %s", left_out);
+    if (inventory_is_partial(inventory))
+        text_addf(text, ". Results are wrong if a job needs the missing entries");
     if (has_own)
         text_addf(text,
                   "; absolute paths still lead to the host's own folder "
@@ -193,12 +210,17 @@ bool host_folders_decide(struct host_folders *folders, struct site *site)
     const bool wants_copy = plan_wants_copy(plan, has_own);
     const char *obstacle = find_obstacle(plan, site);
     strbuf_fini(&site->remark);
-    if (!plan_concerns_folder(plan, site))
+    if (site->shortage.length > 0) {
+        text_append(&site->remark, &site->shortage);
+        site->has_copy = false;
+    }
+    if (site->shortage.length > 0 || !plan_concerns_folder(plan, site))
         return true;
     if (!obstacle && wants_copy && !folders->hashing.inventory && !folders->is_fresh &&
         awaits_files(folders, site))
         return false;
-    if (!obstacle && !provide_inventory(folders, site)) {
+    if (!obstacle && !is_compared_by_name(folders, wants_copy) &&
+        !provide_inventory(folders, site)) {
         if (wants_copy || !folders->is_late)
             return false;
         obstacle = "the run cannot read it now";
@@ -207,7 +229,7 @@ bool host_folders_decide(struct host_folders *folders, struct site *site)
         inventory_is_partial(&folders->copies.inventory))
         obstacle = "it is large, and that host has an older release of PVM; give --copy-folder";
     site->is_late = false;
-    site->inventory = obstacle ? NULL : inventory_for(folders, wants_copy);
+    site->inventory = obstacle ? NULL : inventory_for(folders, site, wants_copy);
     site->upload.source = folders->supplier.files;
     const char *reason = obstacle ? obstacle : site->inventory->text;
     site->has_copy = wants_copy && !*reason;
@@ -237,7 +259,6 @@ int host_folders_renew(struct host_folders *folders, struct site *site, const st
                        struct strbuf *problem)
 {
     const struct plan *plan = folders->snapshot.plan;
-    char path[PATH_BYTES];
     name_shape_add_inputs(&folders->inputs, &job->values);
     folders->has_jobs_here |= plan_sees_folder(plan, site);
     folders->has_jobs_away |= plan_uses_scratch(plan, site) || !plan_sees_folder(plan, site);
@@ -245,8 +266,8 @@ int host_folders_renew(struct host_folders *folders, struct site *site, const st
         host_folders_take_opened(folders, &(struct record){.body = rd_init("", 1)});
     if (!site->has_copy || plan->root)
         return 0;
-    if (!folders->has_jobs_in_copy && !inventory_is_partial(&folders->copies.inventory))
-        folder_state_make(".", FOLDER_STATE_COPIED, path);
+    if (!folders->has_jobs_in_copy)
+        snapshot_note_copied(plan, &folders->copies.inventory);
     folders->has_jobs_in_copy = true;
     return renewal_send(&folders->copies, plan, site, job, problem);
 }
@@ -313,6 +334,16 @@ static void take_answer(struct host_folders *folders, struct site *site,
     strbuf_fini(&body);
 }
 
+static void announce_transfer(struct host_folders *folders, const struct site *site)
+{
+    const struct options *options = folders->snapshot.plan->options;
+    char line[TRANSFER_LINE_BYTES];
+    if (!folders->has_announced && !options->copies_folder && !options->is_quiet)
+        display_say(folders->display, "%s",
+                    transfer_announcement(site->name, site->upload.new_bytes, line));
+    folders->has_announced = true;
+}
+
 bool host_folders_take(struct host_folders *folders, struct site *site, const struct record *record,
                        struct strbuf *problem)
 {
@@ -326,8 +357,14 @@ bool host_folders_take(struct host_folders *folders, struct site *site, const st
                                                        followed, problem);
     if (event == UPLOAD_DONE)
         send_check(folders, site);
+    if (event == UPLOAD_IS_LARGE)
+        announce_transfer(folders, site);
+    if (event == UPLOAD_DECLINED) {
+        text_append(&site->shortage, problem);
+        strbuf_fini(problem);
+    }
     folders->is_outdated |= folders->followed.count > followed_count;
-    return event == UPLOAD_WANTS_LINKS;
+    return event == UPLOAD_WANTS_LINKS || event == UPLOAD_DECLINED;
 }
 
 /* ---- each turn ---- */
@@ -467,19 +504,21 @@ static void advise_read_only(const struct host_folders *folders)
 
 void host_folders_fini(struct host_folders *folders)
 {
+    const struct plan *plan = folders->snapshot.plan;
     host_folders_tell(folders, false);
-    if (folders->has_jobs_away && !folders->snapshot.plan->root) {
+    if (folders->has_jobs_away && !plan->root) {
         advise_read_only(folders);
         warn_of_stale(folders);
     }
-    if (folders->has_result_of_copy && !folders->snapshot.plan->root)
-        inventory_describe_partial(&folders->copies.inventory, &folders->display->last_line);
+    if (!plan->root)
+        read_only_note_added(&plan->options->read_only,
+                             folders->has_jobs_here ? folders->snapshot.run_us : NEVER,
+                             &folders->snapshot.first_names);
     hashing_end(&folders->hashing);
     strbuf_fini(&folders->listed);
     strbuf_fini(&folders->named);
     strbuf_fini(&folders->progress);
     map_fini(&folders->followed);
-    map_fini(&folders->too_large);
     map_fini(&folders->opened);
     map_fini(&folders->inputs);
     map_fini(&folders->places);

@@ -38,10 +38,10 @@ struct host_folders {
     struct folder_supplier supplier;
     struct strbuf listed; /* the next inventory, while |hashing| is at work on it */
     struct hashing hashing;
-    bool is_fresh; /* the inventory was made for the hosts that are decided in this turn */
-    struct map followed, too_large; /* os/inventory.h */
-    struct strbuf named;            /* for comparisons, in place of a partial inventory */
-    struct strbuf progress;         /* the line about the transfers of this turn */
+    bool is_fresh;          /* the inventory was made for the hosts that are decided in this turn */
+    struct map followed;    /* os/inventory.h */
+    struct strbuf named;    /* for comparisons, if the folder is not small */
+    struct strbuf progress; /* the line about the transfers of this turn */
     struct transfer_timer timer;
     bool has_long_transfer;  /* that is under way, and was told; nothing is to wait for its hosts */
     size_t unanswered_count; /* of the hosts that may yet want its files; the caller sets it */
@@ -55,7 +55,7 @@ struct host_folders {
     struct map places;       /* the same */
     struct strbuf awaited;   /* snapshot_list_unfinished(), while late hosts wait */
     uint64_t awaited_us;     /* since 1970, of that list */
-    bool has_told_wait;
+    bool has_told_wait, has_announced;
     bool has_first_hosts;       /* those with which the run has started are at work */
     struct strbuf newly_opened; /* word list of the same names; a detached run takes them away */
     struct strbuf told;         /* word list of hosts */
@@ -72,7 +72,7 @@ bool host_folders_decide(struct host_folders *folders, struct site *site);
 int host_folders_renew(struct host_folders *folders, struct site *site, const struct binding *job,
                        struct strbuf *problem);
 /* Takes a RECORD_FOLDER or a RECORD_MIRROR. Returns true if |site| is to be decided and to get its
- * inventory again. Sets |problem| if it can get no copy. */
+ * inventory again, or has declined it with a |shortage|. Sets |problem| if it can get no copy. */
 bool host_folders_take(struct host_folders *folders, struct site *site, const struct record *record,
                        struct strbuf *problem);
 /* Adds a slice of its upload to the batch of |site|. Returns true if more can follow at once. */

@@ -6,11 +6,23 @@
 #include "system/machine.h"
 #include "wire/tid.h"
 
+#include <unistd.h>
+
+static void remove_proof(struct remote *remote)
+{
+    if (remote->proof.length > 0)
+        unlink(remote->proof.text);
+    strbuf_fini(&remote->proof);
+}
+
 void remote_free(struct remote *remote)
 {
+    remove_proof(remote);
     sender_fini(&remote->site.sender);
     mirror_upload_end(&remote->site.upload);
     strbuf_fini(&remote->site.remark);
+    strbuf_fini(&remote->site.part);
+    strbuf_fini(&remote->site.shortage);
     strbuf_fini(&remote->kept_folder);
     mem_free(remote);
 }
@@ -72,6 +84,48 @@ bool remote_is_able(const struct remote *remote, const struct plan *plan, struct
                     "your processors; `pvm halt` first",
                     site->name);
     return problem->length == 0;
+}
+
+/* Only a controller on the user's computer can write into her folder. A worker of an older release
+ * repeats its first answer. */
+bool remote_asks_for_proof(struct remote *remote, const struct plan *plan)
+{
+    struct site *site = &remote->site;
+    char path[PATH_BYTES];
+    const bool has_answered = remote->proof.length > 0;
+    const bool is_doubtful = plan_sees_folder(plan, site) && site->hello.folder != plan->folder &&
+                             (folder_mark_needs_proof(plan->folder_mark) ||
+                              folder_mark_needs_proof(site->folder_mark));
+    remove_proof(remote);
+    if (has_answered || !is_doubtful || computer_identity() != plan->computer)
+        return false;
+    const uint64_t number = folder_proof_make(plan->folders.text, path, sizeof(path));
+    if (!number)
+        return false;
+    text_addf(&remote->proof, "%s", path);
+    record_put(&site->sender.batch, RECORD_PROBE, number, plan->folders.text, plan->folders.length);
+    return true;
+}
+
+/* Each copy of -n needs its own host, so it cannot leave the jobs to another. */
+bool remote_awaits_others(struct remote *remote, const struct map *remotes, const struct plan *plan,
+                          bool is_settled)
+{
+    if (remote->site.shortage.length == 0)
+        return false;
+    bool may_come = !is_settled;
+    MAP_EACH(const struct remote, other, remotes) {
+        if (other->state == UNFIT || other->site.takes_part || other->site.shortage.length > 0)
+            continue;
+        if (other->state == READY && !plan->options->copies)
+            return false;
+        may_come = true;
+    }
+    if (may_come && !plan->options->copies)
+        return true;
+    remote->site.takes_part = true;
+    strbuf_fini(&remote->site.shortage);
+    return false;
 }
 
 /* A worker of an earlier controller gets the inventory again: the files of its copy may not all

@@ -20,6 +20,7 @@ struct remote {
     uint64_t edition;     /* of its files; 0 if an earlier controller has sent them */
     struct receipt receipt;
     struct strbuf kept_folder;  /* of RECORD_KEPT */
+    struct strbuf proof;        /* the path of the file that it is looking for */
     size_t kept_count;          /* of the jobs whose files are there */
     bool awaits_setup;          /* or, once it is ready, the inventory and the remark */
     bool sends_changes;         /* by the last RECORD_CHANGES */
@@ -35,6 +36,13 @@ void remote_free(struct remote *remote);
 /* False with |problem| if a worker of an older release cannot serve the run. */
 bool remote_is_able(const struct remote *remote, const struct plan *plan, struct display *display,
                     struct strbuf *problem);
+/* After each hello. Returns true if the worker has to show first that it shares the folder
+ * (system/folder_mark.h), and will say hello again. */
+bool remote_asks_for_proof(struct remote *remote, const struct plan *plan);
+/* A worker that has declined the folder gets no jobs if another has room for it, and otherwise
+ * |takes_part|. Returns true while that is open. Unless the run |is_settled|, hosts may come. */
+bool remote_awaits_others(struct remote *remote, const struct map *remotes, const struct plan *plan,
+                          bool is_settled);
 /* Sends what the worker lacks: its setup, the files of a new |edition|, or the inventory. */
 void remote_send_files(struct remote *remote, const struct plan *plan, uint64_t edition,
                        struct strbuf *problem);

@@ -2,12 +2,15 @@
 /* Serves the agents all the time, and a request when none of them is busy. */
 #include "run/copies/service.h"
 
+#include "os/clock.h"
 #include "publish/host_table.h"
 #include "run/copies/fleet.h"
 #include "run/copies/old_worker.h"
 #include "run/copies/part.h"
+#include "run/protocol/ask.h"
 #include "run/protocol/folder_client.h"
 #include "run/storing/replaced.h"
+#include "run/util/first_names.h"
 #include "run/util/folder.h"
 #include "run/util/tree.h"
 #include "system/folder_mark.h"
@@ -26,8 +29,10 @@ struct service {
     struct fleet fleet;
     struct options options; /* of a run that has none, for the display */
     char mark[FOLDER_MARK_BYTES];
-    struct strbuf read_only; /* word list: the values of that option */
-    const char *job_address; /* --for-job */
+    struct strbuf read_only;   /* word list: the values of that option */
+    struct strbuf first_names; /* with that option: run/util/first_names.h */
+    uint64_t began_us;         /* since 1970 */
+    const char *job_address;   /* --for-job */
     bool hides_edits;
     struct strbuf open_here; /* word list: the files that the last sync has not sent */
     struct map told;         /* path_key() of the warnings */
@@ -351,6 +356,8 @@ static void end_copies(struct service *service, const char *hosts)
     if (fleet->hub.has_used_copy && !service->hides_edits && !origin->is_aborted)
         warn_of_edits(origin);
     remark_on_backups(&origin->display);
+    if (!service->job_address)
+        read_only_note_added(&service->read_only, service->began_us, &service->first_names);
 }
 
 /* ---- requests ---- */
@@ -482,7 +489,10 @@ static bool find_address(struct service *service)
     if (folder_list(&address->names) < 0)
         return false;
     /* By the mark of another folder, no host finds that it shares this one. */
-    folder_mark(service->fleet.copies_everywhere ? ".." : ".", service->mark);
+    if (service->fleet.copies_everywhere)
+        folder_mark("..", service->mark);
+    else
+        machine_mark_folder(0, service->mark);
     address->tid = hub->tid;
     address->mark = service->mark;
     address->source = address->names.text;
@@ -492,6 +502,9 @@ static bool find_address(struct service *service)
 static void find_read_only(struct service *service)
 {
     struct strbuf error = {0};
+    service->began_us = clock_wall_us();
+    if (service->read_only.length > 0)
+        first_names_list(&service->first_names);
     read_only_find(&service->fleet.hub.read_only, &service->read_only, service->job_address != NULL,
                    &error);
     if (error.length > 0)

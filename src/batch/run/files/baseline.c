@@ -41,6 +41,12 @@ struct known *baseline_find(const struct baseline *baseline, const char *name)
     return map_get(&baseline->known, path_key(name));
 }
 
+struct known *baseline_find_path(const struct baseline *baseline, const char *path)
+{
+    const bool is_inside = path_lies_in(path, baseline->top.text);
+    return is_inside ? baseline_find(baseline, path + baseline->top.length) : NULL;
+}
+
 static const char *path_of(const struct baseline *baseline, const char *name, char path[PATH_BYTES])
 {
     return path_format(path, "%s%s", baseline->top.text, name);
@@ -281,6 +287,22 @@ static void suspect_by_looks(struct baseline *baseline)
     }
 }
 
+/* A job can rewrite a read-only file, and restore its mode and time. All trees and the mirror share
+ * that file, and notice the change once it has a new time. */
+static void expose_rewritten(const struct baseline *baseline)
+{
+    struct map done = {0};
+    struct stat status;
+    WORDS_EACH(path, &baseline->suspects) {
+        const struct known *known = baseline_find_path(baseline, path);
+        if (known && known->is_read_only && set_add(&done, path_key(path)) &&
+            lstat(path, &status) == 0 && known->looks == looks_of(&status) &&
+            known->digest != inventory_digest(path, &status))
+            utimensat(AT_FDCWD, path, NULL, 0);
+    }
+    map_fini(&done);
+}
+
 /* True if the job may have read a file that the job of another tree has written. */
 static bool has_opened_spoiled(const struct baseline *baseline)
 {
@@ -288,9 +310,7 @@ static bool has_opened_spoiled(const struct baseline *baseline)
     if (!baseline->has_read_only)
         return false;
     WORDS_EACH(path, &baseline->opened) {
-        const struct known *known = path_lies_in(path, baseline->top.text)
-                                        ? baseline_find(baseline, path + baseline->top.length)
-                                        : NULL;
+        const struct known *known = baseline_find_path(baseline, path);
         if (known && known->is_read_only && lstat(path, &status) == 0 &&
             !baseline_is_unchanged(known, path, &status))
             return true;
@@ -304,8 +324,10 @@ void baseline_compare(struct baseline *baseline, struct strbuf *error)
     baseline->comparison_count++;
     if (baseline->is_remote && baseline->changes)
         suspect_by_looks(baseline);
-    if (baseline->changes && changes_read(baseline->changes) && !baseline->suspects.failed &&
-        !has_opened_spoiled(baseline)) {
+    const bool has_all_changes = baseline->changes && changes_read(baseline->changes);
+    if (baseline->has_read_only)
+        expose_rewritten(baseline);
+    if (has_all_changes && !baseline->suspects.failed && !has_opened_spoiled(baseline)) {
         compare_suspects(baseline, error);
         if (!baseline->needs_search)
             return;

@@ -51,6 +51,8 @@ struct baseline {
 void baseline_begin(struct baseline *baseline, const char *top, struct changes *changes);
 /* NULL if |name| is not known. */
 struct known *baseline_find(const struct baseline *baseline, const char *name);
+/* The same for a whole |path|, which may lie outside the tree. */
+struct known *baseline_find_path(const struct baseline *baseline, const char *path);
 /* Notes a new entry, after its folder. */
 struct known *baseline_note(struct baseline *baseline, const char *name, const struct stat *status,
                             uint64_t digest);

@@ -159,7 +159,7 @@ static void send_from_tree(struct collection *collection, const char *path,
         text_addf(&note.target, "%s", read_users_target(collection, path, text));
     if (S_ISREG(status->st_mode) && status->st_nlink > 1)
         find_first_name(collection, status, name, &note.linked);
-    if (collection->setup->keeps_results && S_ISREG(status->st_mode) && note.role != FILE_UNCHANGED)
+    if (S_ISREG(status->st_mode) && note.role != FILE_UNCHANGED)
         text_addf(&collection->results, "%s%c%s%c", path, 0, name, 0);
     struct stat sent = *status;
     sent.st_mode = mode;
@@ -513,7 +513,7 @@ static void add_removed(struct collection *collection)
 }
 
 /* Takes the files of --read-only out of the word list |names|. If it had one, the next job gets a
- * new tree. */
+ * new tree, and the next run checks the mirror, whose file the job may have written. */
 static void drop_read_only(const struct collection *collection, struct strbuf *names,
                            struct strbuf *error)
 {
@@ -529,8 +529,10 @@ static void drop_read_only(const struct collection *collection, struct strbuf *n
         else
             words_add(&others, name);
     }
-    if (others.length < names->length)
+    if (others.length < names->length) {
         collection->slot_tree->edition = 0;
+        mirror_distrust(collection->slot_tree->mirror);
+    }
     strbuf_fini(names);
     *names = others;
 }
@@ -569,6 +571,7 @@ void collection_gather(struct collection *collection, struct strbuf *error)
 void collection_keep(const struct collection *collection, struct strbuf *batch)
 {
     const struct strbuf *results = &collection->results;
+    const struct setup *setup = collection->setup;
     const uint64_t job = collection->job->number;
     char folder[PATH_BYTES];
     struct stat status;
@@ -576,9 +579,13 @@ void collection_keep(const struct collection *collection, struct strbuf *batch)
         return;
     for (const char *path, *name = NULL; (path = words_next(results, name));) {
         name = words_next(results, path);
-        if (lstat(path, &status) == 0)
+        if (setup->keeps_results && lstat(path, &status) == 0)
             scratch_keep_result(collection->scratch, job, path, &status, name);
+        if (collection->slot_tree && !setup->is_launch)
+            mirror_keep_returned(collection->slot_tree->mirror, path, name);
     }
+    if (!setup->keeps_results)
+        return;
     scratch_results(collection->scratch, folder);
     record_put(batch, RECORD_KEPT, job, folder, strlen(folder));
 }

@@ -48,7 +48,8 @@ const struct baseline *collection_tree(const struct collection *collection);
 void collection_begin(struct collection *collection);
 /* After the job: gives its files to |sender|. |error| tells of the first that is missing. */
 void collection_gather(struct collection *collection, struct strbuf *error);
-/* Then keeps the job's results on this host, and puts a RECORD_KEPT into |batch| if it has any. */
+/* Then gives the job's results to the mirror. With |keeps_results| it also keeps them until they
+ * are stored, and puts a RECORD_KEPT into |batch| if there are any. */
 void collection_keep(const struct collection *collection, struct strbuf *batch);
 /* Then puts notes into |batch| of what does not go back, and of what a job that |has_succeeded| has
  * not written; each kind once for |told|. */

@@ -5,7 +5,6 @@
 #include "base/mem.h"
 #include "base/program.h"
 #include "os/clock.h"
-#include "run/files/tree_place.h"
 #include "system/file.h"
 
 #include <errno.h>
@@ -71,7 +70,7 @@ uint64_t folder_copy_count_room(struct folder_copy *copy)
     if (!copy->room_bytes && statvfs(copy->scratch->path, &disk) == 0) {
         copy->room_bytes = disk.f_blocks ? (uint64_t)disk.f_bavail * disk.f_frsize / 2 : UINT64_MAX;
         copy->room_files = disk.f_files ? disk.f_favail / 2 : UINT64_MAX;
-        copy->sharing = tree_place_try_sharing(copy->scratch->cache, copy->scratch->path);
+        copy->sharing = tree_try_sharing(copy->scratch->cache, copy->scratch->path);
     }
     INVENTORY_EACH(entry, &copy->inventory) {
         bytes += room_of_entry(copy, &entry);
@@ -396,7 +395,8 @@ static void begin_tree(struct folder_copy *copy, struct slot_tree *tree, uint32_
     outward_links_fini(&tree->links);
     strbuf_fini(&tree->renewed);
     strbuf_fini(&tree->folders);
-    *tree = (struct slot_tree){.begun_edition = copy->edition};
+    *tree = (struct slot_tree){.mirror = &copy->download.shared.mirror,
+                               .begun_edition = copy->edition};
     file_remove_tree(path_format(top, "%s/" SLOT_TREE "%u", scratch_trees(copy->scratch), slot));
     baseline_begin(&tree->baseline, top, &copy->changes);
     tree_make(path_format(folder, "%s%s", top, copy->scratch->folder));
@@ -678,9 +678,7 @@ void folder_copy_tell_opened(struct folder_copy *copy, const struct slot_tree *t
         set_add(&copy->opened, path_key("")))
         words_add(&names, "");
     WORDS_EACH(path, &baseline->opened) {
-        const struct known *known = path_lies_in(path, baseline->top.text)
-                                        ? baseline_find(baseline, path + baseline->top.length)
-                                        : NULL;
+        const struct known *known = baseline_find_path(baseline, path);
         if (known && known->is_folder)
             warn_if_partial(copy, tree, known->name, batch);
         else if (known && known->is_listed &&

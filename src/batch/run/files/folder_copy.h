@@ -28,6 +28,7 @@
 struct slot_tree {
     struct baseline baseline;
     struct outward_links links;
+    struct mirror *mirror; /* from which it is made */
     struct strbuf renewed; /* word list: the names that were sent with the last job */
     struct strbuf folders; /* the same for the folders that have got another mode */
     uint64_t edition;      /* of the inventory; 0 = the tree must be made anew */
@@ -56,7 +57,7 @@ struct folder_copy {
     uint64_t room_bytes, room_files; /* for all trees */
     struct read_only read_only;      /* the caller sets it */
     struct kept_links kept_links;
-    unsigned sharing;       /* between cache and trees: run/files/tree_place.h */
+    unsigned sharing;       /* between cache and trees: tree_try_sharing() */
     uint64_t untold_copies; /* the number for the next RECORD_OPENED */
 };
 

@@ -52,7 +52,7 @@ static bool fit_into_copy(const struct strbuf *names)
     uint64_t total_bytes = 0;
     WORDS_EACH(name, names)
         total_bytes += lstat(name, &status) == 0 ? (uint64_t)status.st_size : 0;
-    return total_bytes <= (uint64_t)INVENTORY_MIB_MAX << 20;
+    return total_bytes <= INVENTORY_SMALL.bytes;
 }
 
 void in_place_send(struct sender *sender, uint64_t from_us)
@@ -129,7 +129,7 @@ static void stop_at_change(void *context, const char *path, const char *name,
     struct search *search = context;
     search->walk.is_over = (file_ctime_ns(status) / NS_PER_US + TICK_US >= search->from_us &&
                             *name && may_be_trace(search->job, path, name, status)) ||
-                           ++search->count > INVENTORY_ENTRIES_MAX || ++looks > LOOKS_MAX;
+                           ++search->count > INVENTORY_SMALL.count || ++looks > LOOKS_MAX;
 }
 
 bool in_place_is_traceless(const char *folder, const struct binding *job, uint64_t from_us)

@@ -292,6 +292,12 @@ bool plan_wants_copy(const struct plan *plan, bool has_own)
             settings_take(SETTING_PVM_COPY, variable_of(plan, "PVM_COPY")).number != 0);
 }
 
+struct inventory_size plan_limit(const struct plan *plan)
+{
+    return !plan->options->copies_folder && plan_wants_copy(plan, false) ? INVENTORY_LIMIT
+                                                                         : INVENTORY_SMALL;
+}
+
 /* Below a named --workdir a relative path means another file than here. */
 static bool is_program_ours(const struct plan *plan)
 {
@@ -456,7 +462,7 @@ void plan_make_inventory(const struct plan *plan, struct inventory_source source
         words_add(&words, *word);
     inventory_make(inventory, &source);
     if (options->copies_folder && options->returns.length > 0 &&
-        inventory_is_above_limit(inventory)) {
+        inventory_exceeds(inventory, INVENTORY_SMALL)) {
         struct map with_results = {0};
         for (size_t i = 0; i < plan->apart.count; i++)
             set_add(&with_results, plan->apart.entries[i].key);
@@ -473,6 +479,7 @@ void plan_make_inventory(const struct plan *plan, struct inventory_source source
 bool plan_list_part(const struct plan *plan, const char *name, struct strbuf *inventory)
 {
     const struct inventory_source source = {plan->folders.text, .apart = &plan->apart,
+                                            .limit = plan_limit(plan),
                                             .has_any_size = plan->options->copies_folder};
     const bool is_whole = inventory_make_part(inventory, &source, name);
     need_memory(!inventory->failed);

@@ -43,7 +43,7 @@ struct plan {
     struct strbuf warnings; /* word list, for the user */
     bool is_nested;         /* a job has started the run */
     bool is_of_older_release; /* which has started this detached run, and packs no folder */
-    bool was_copied;          /* the folder, by an earlier run: run/util/folder_state.h */
+    bool was_copied;          /* the folder, by an earlier run: snapshot_note_copied() */
     const char *view;         /* of this process (base/mounted.h), or NULL */
     uint32_t umask;
     struct allowance allowance;
@@ -65,6 +65,9 @@ struct site {
     /* For run/controller/host_folders.h. */
     char folder_mark[FOLDER_MARK_BYTES];
     const struct strbuf *inventory; /* that it is to get; NULL = none */
+    struct strbuf part;             /* a partial inventory for this host alone */
+    struct strbuf shortage;         /* why it has declined the whole one */
+    bool takes_part;                /* no host has room for that */
     struct mirror_upload upload;
     bool has_setup;
     unsigned unanswered_count;      /* of the inventories that it got in a RECORD_FOLDER */
@@ -95,6 +98,8 @@ void plan_list_program(const struct plan *plan, struct strbuf *files);
 bool plan_describe(const struct plan *plan, size_t index, struct strbuf *words);
 /* True if the options ask for a copy of the folder on a host that |has_own| folder, or has none. */
 bool plan_wants_copy(const struct plan *plan, bool has_own);
+/* The limit for the inventory of a copy. With --copy-folder it only decides about links. */
+struct inventory_size plan_limit(const struct plan *plan);
 /* Lists the run's folder, for run/files/snapshot.h. |source| has that caller's members. */
 void plan_make_inventory(const struct plan *plan, struct inventory_source source,
                          struct strbuf *inventory);

@@ -3,14 +3,33 @@
 #include "run/files/read_only.h"
 
 #include "base/hash.h"
+#include "base/names.h"
 #include "base/time_units.h"
 #include "os/ignore.h"
+#include "run/storing/placement.h"
+#include "run/util/first_names.h"
+#include "run/util/folder_state.h"
 #include "run/util/tree.h"
 
+#include <dirent.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+#define ADDED_LIST "list"
+
+enum { ADDED_WORD_BYTES = 18 };
+
+/* Writes the word which says that a job has added the file |name| below its first |length| bytes,
+ * while these were named as read-only. */
+static const char *added_word(const char *name, size_t length, char word[ADDED_WORD_BYTES])
+{
+    str_format(word, ADDED_WORD_BYTES, READ_ONLY_ADDED "%016" PRIx64,
+               hash_number(path_key(name), length));
+    return word;
+}
 
 static void add_name(struct read_only *data, const char *name)
 {
@@ -99,6 +118,8 @@ static void add_matches(const struct search *search, const char *pattern, bool m
 void read_only_find(struct read_only *data, const struct strbuf *given, bool may_come,
                     struct strbuf *error)
 {
+    char state[PATH_BYTES], path[PATH_BYTES];
+    struct strbuf added = {0};
     struct search search = {.data = data, .error = error};
     if (given->length == 0 || !realpath(".", search.folder))
         return;
@@ -106,6 +127,84 @@ void read_only_find(struct read_only *data, const struct strbuf *given, bool may
     WORDS_EACH(pattern, given)
         add_matches(&search, pattern, may_come);
     strbuf_fini(&search.ignored);
+    if (folder_state_find(".", FOLDER_STATE_ADDED, state))
+        read_file(path_format(path, "%s/" ADDED_LIST, state), &added);
+    read_only_take(data, text_reader(&added));
+    strbuf_fini(&added);
+}
+
+struct additions {
+    struct read_only data;
+    uint64_t since_us;
+    struct map first_names;
+    struct strbuf words; /* of added_word(), that are new */
+};
+
+static bool has_changed(const struct additions *additions, const char *path)
+{
+    struct stat status;
+    return additions->since_us != NEVER && stat(path, &status) == 0 &&
+           file_ctime_ns(&status) / NS_PER_US >= additions->since_us;
+}
+
+/* The data may be many files on a file server, so only those of a changed folder are looked at. */
+static void note_added(struct additions *additions, const char *name, size_t length,
+                       bool may_be_new)
+{
+    char word[ADDED_WORD_BYTES];
+    const bool is_added = placement_has_name(name) ||
+                          (may_be_new && !first_names_have(&additions->first_names, name) &&
+                           has_changed(additions, name));
+    if (is_added && set_add(&additions->data.keys, path_key(added_word(name, length, word))))
+        words_add(&additions->words, word);
+}
+
+static void search_added(struct additions *additions, const char *folder, size_t length)
+{
+    char name[PATH_BYTES];
+    DIR *entries = opendir(folder);
+    if (!entries)
+        return;
+    const bool has_new = has_changed(additions, folder);
+    for (const struct dirent *entry; (entry = readdir(entries));) {
+        if (is_one_of(entry->d_name, NAMES(".", "..", IGNORE_REPLACED)))
+            continue;
+        const char *path = path_format(name, "%s/%s", folder, entry->d_name);
+        path += str_equal(folder, ".") ? strlen("./") : 0;
+        if (entry->d_type == DT_DIR || (entry->d_type == DT_UNKNOWN && S_ISDIR(file_mode(path))))
+            search_added(additions, path, length);
+        else
+            note_added(additions, path, length, has_new);
+    }
+    closedir(entries);
+}
+
+void read_only_note_added(const struct strbuf *given, uint64_t since_us,
+                          const struct strbuf *first_names)
+{
+    char state[PATH_BYTES], path[PATH_BYTES];
+    struct additions additions = {.since_us = since_us};
+    struct strbuf ignored = {0};
+    if (given->length == 0)
+        return;
+    read_only_find(&additions.data, given, false, &ignored);
+    first_names_index(first_names, &additions.first_names);
+    WORDS_EACH(name, &additions.data.names) {
+        if (*name == *READ_ONLY_ADDED)
+            continue;
+        note_added(&additions, name, strlen(name), true); /* a pattern may match it */
+        search_added(&additions, name, str_equal(name, ".") ? 0 : strlen(name));
+    }
+    if (additions.words.length > 0 && folder_state_make(".", FOLDER_STATE_ADDED, state)) {
+        const int fd = open(path_format(path, "%s/" ADDED_LIST, state),
+                            O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR);
+        write_all(fd, additions.words.text, additions.words.length);
+        close(fd);
+    }
+    read_only_fini(&additions.data);
+    map_fini(&additions.first_names);
+    strbuf_fini(&additions.words);
+    strbuf_fini(&ignored);
 }
 
 /* ---- anywhere ---- */
@@ -119,6 +218,14 @@ void read_only_take(struct read_only *data, struct rd names)
     strbuf_fini(&words);
 }
 
+static bool is_named(const struct read_only *data, const char *name, size_t length)
+{
+    char word[ADDED_WORD_BYTES];
+    const uint64_t key = length > 0 ? hash_bytes(HASH_BEGIN, name, length) : path_key(".");
+    return map_get_flags(&data->keys, key) &&
+           !map_get_flags(&data->keys, path_key(added_word(name, length, word)));
+}
+
 /* The first name of a file with hard links decides for all. */
 bool read_only_has(const struct read_only *data, const struct inventory_entry *entry)
 {
@@ -128,10 +235,10 @@ bool read_only_has(const struct read_only *data, const struct inventory_entry *e
     const char *name = has_first_name ? entry->target : entry->name;
     for (size_t end = 0; name[end];) {
         end += 1 + strcspn(name + end + 1, "/");
-        if (map_get_flags(&data->keys, hash_bytes(HASH_BEGIN, name, end)))
+        if (is_named(data, name, end))
             return true;
     }
-    return map_get_flags(&data->keys, path_key(".")) != 0;
+    return is_named(data, name, 0);
 }
 
 void read_only_fini(struct read_only *data)
@@ -160,12 +267,12 @@ bool read_only_restore(const struct inventory_entry *entry, const char *path)
     struct stat status;
     if (lstat(path, &status) < 0)
         return true;
-    if ((status.st_mode & 07777) != read_only_mode(entry))
-        chmod(path, read_only_mode(entry));
-    if ((uint64_t)status.st_size == entry->size_bytes && has_time_of(entry, &status))
+    if ((status.st_mode & 07777) == read_only_mode(entry) &&
+        (uint64_t)status.st_size == entry->size_bytes && has_time_of(entry, &status))
         return true;
     if (inventory_digest(path, &status) != entry->digest)
         return false;
+    chmod(path, read_only_mode(entry));
     utimensat(AT_FDCWD, path, (struct timespec[]){time, time}, 0);
     return true;
 }

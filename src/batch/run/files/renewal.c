@@ -48,12 +48,17 @@ static void note_disputed(const struct renewal *one, const struct renewal *other
 
 void renewal_take(struct renewal *renewal, struct strbuf inventory)
 {
+    struct strbuf absent = {0};
     struct renewal next = {.inventory = inventory,
-                           .too_large = renewal->too_large,
                            .disputed = renewal->disputed,
                            .renewed = renewal->renewed,
                            .delivered = renewal->delivered};
     need_memory(inventory_index(&inventory, &next.index) == 0);
+    inventory_list_too_large(&inventory, &absent);
+    need_memory(!absent.failed);
+    WORDS_EACH(name, &absent)
+        set_add(&next.too_large, path_key(name));
+    strbuf_fini(&absent);
     INVENTORY_EACH(entry, &inventory)
         next.may_share |= entry.kind == INVENTORY_OUTSIDE;
     if (renewal->inventory.length > 0) {
@@ -69,6 +74,7 @@ void renewal_fini(struct renewal *renewal)
 {
     strbuf_fini(&renewal->inventory);
     map_fini(&renewal->index);
+    map_fini(&renewal->too_large);
     map_fini(&renewal->disputed);
     map_fini(&renewal->renewed);
     map_fini(&renewal->delivered);
@@ -160,8 +166,7 @@ static void add_entry(struct search *search, const struct inventory_entry *entry
 
 static bool is_too_large(const struct renewal *renewal, const char *name)
 {
-    return renewal->too_large &&
-           map_get_flags(renewal->too_large, hash_bytes(HASH_BEGIN, name, strcspn(name, "/")));
+    return map_get_flags(&renewal->too_large, hash_bytes(HASH_BEGIN, name, strcspn(name, "/")));
 }
 
 static void compare_name(struct search *search, const char *name)

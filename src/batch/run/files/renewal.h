@@ -21,7 +21,7 @@ struct renewal {
     struct map renewed;      /* the same for the files that were sent with a job */
     struct map delivered;    /* those of them that no other job is taken to read unnamed */
     bool may_share;          /* a link may lead from the copies to a disk that hosts share */
-    const struct map *too_large; /* os/inventory.h; these stay here. May be NULL. */
+    struct map too_large;    /* path_key() of inventory_list_too_large(); these stay here */
 };
 
 /* Takes over |inventory|, which hosts get from now on. */

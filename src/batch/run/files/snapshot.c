@@ -7,6 +7,7 @@
 #include "os/inventory.h"
 #include "run/storing/placement.h"
 #include "run/util/first_names.h"
+#include "run/util/folder_state.h"
 #include "run/util/tree.h"
 #include "system/open_file.h"
 
@@ -80,9 +81,8 @@ static bool try_listing(struct choice *choice, struct strbuf *inventory)
                                                   .context = choice,
                                                   .results = &choice->results,
                                                   .followed = choice->snapshot->followed,
-                                                  .too_large = choice->may_be_partial
-                                                                   ? choice->snapshot->too_large
-                                                                   : NULL},
+                                                  .limit = plan_limit(plan),
+                                                  .may_be_partial = choice->may_be_partial},
                         inventory);
     return !*inventory->text;
 }
@@ -93,7 +93,7 @@ static void shrink_to_fit(struct choice *choice, struct strbuf *inventory)
     choice->new_bytes_limit = 0;
     if (!try_listing(choice, inventory))
         return;
-    choice->new_bytes_limit = (uint64_t)INVENTORY_MIB_MAX << 20;
+    choice->new_bytes_limit = INVENTORY_LIMIT.bytes;
     while (!try_listing(choice, inventory) && choice->new_bytes_limit > 0)
         choice->new_bytes_limit /= SIZE_STEP;
 }
@@ -134,7 +134,7 @@ static void choose_files(const struct snapshot *snapshot, struct strbuf *invento
     }
     if (!fits && choice.has_met_new)
         shrink_to_fit(&choice, inventory);
-    if (*inventory->text && snapshot->too_large) {
+    if (*inventory->text && snapshot->may_be_partial) {
         choice.may_be_partial = true;
         choice.new_bytes_limit = UINT64_MAX;
         try_listing(&choice, inventory);
@@ -144,6 +144,25 @@ static void choose_files(const struct snapshot *snapshot, struct strbuf *invento
     strbuf_fini(&choice.unfinished);
     map_fini(&choice.first_names);
     map_fini(&choice.results);
+}
+
+/* Jobs may need every entry of such a copy, and a project of that size seldom outgrows the limit
+ * by its results. */
+static bool is_binding(const struct plan *plan, const struct strbuf *inventory)
+{
+    return inventory->length > 0 && !inventory_is_partial(inventory) &&
+           (plan->options->copies_folder || !inventory_exceeds(inventory, INVENTORY_SMALL));
+}
+
+void snapshot_note_copied(const struct plan *plan, const struct strbuf *inventory)
+{
+    if (is_binding(plan, inventory))
+        folder_state_make(plan->folders.text, FOLDER_STATE_COPIED, (char[PATH_BYTES]){0});
+}
+
+bool snapshot_may_be_partial(const struct plan *plan, const struct strbuf *earlier)
+{
+    return !plan->options->copies_folder && !plan->was_copied && !is_binding(plan, earlier);
 }
 
 void snapshot_make(const struct snapshot *snapshot, struct strbuf *inventory)

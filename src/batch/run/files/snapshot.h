@@ -15,6 +15,8 @@
 
 #include "run/files/plan.h"
 
+#define SNAPSHOT_NO_ROOM "there is no room for the whole folder"
+
 /* The times count from 1970. */
 struct snapshot {
     const struct plan *plan;
@@ -25,9 +27,14 @@ struct snapshot {
     const struct map *returned; /* the same for returned files; may be NULL */
     struct strbuf first_names;  /* run/util/first_names.h */
     const struct map *followed; /* os/inventory.h */
-    struct map *too_large;      /* os/inventory.h; NULL allows no partial copy */
+    bool may_be_partial;
 };
 
+/* Jobs have run in a copy with this |inventory|. If that was small and whole, or was asked for by
+ * --copy-folder, later runs are refused rather than given a partial copy. */
+void snapshot_note_copied(const struct plan *plan, const struct strbuf *inventory);
+/* False if that rule forbids a partial copy. The run has had the |earlier| inventory, or none. */
+bool snapshot_may_be_partial(const struct plan *plan, const struct strbuf *earlier);
 /* Lists the folder anew into |inventory| (os/inventory.h), for run/mirror/hashing.h. */
 void snapshot_make(const struct snapshot *snapshot, struct strbuf *inventory);
 /* Appends the files that this would leave out although nobody has them open, to the word list

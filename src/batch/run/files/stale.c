@@ -16,7 +16,7 @@
 
 #include <string.h>
 
-enum { NAMED_MAX = 10, PLACES_MAX = 2 * INVENTORY_ENTRIES_MAX };
+enum { NAMED_MAX = 10, PLACES_MAX = 40000 };
 enum { RAN_HERE = 1, RAN_AWAY = 2 };
 
 struct names {

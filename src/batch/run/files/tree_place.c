@@ -7,12 +7,10 @@
 #include "run/util/tree.h"
 #include "settings/places.h"
 #include "settings/settings.h"
-#include "system/descriptors.h"
 #include "system/filesystem.h"
 
 #include <stdlib.h>
 #include <string.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #define AMPLE_BYTES ((uint64_t)1 << 30)
@@ -21,26 +19,6 @@ enum {
     CLONED_BYTES_MIN = 1 << 20,    /* a smaller tree is not worth a search for reflinks */
     REMOTE_ENTRY_BYTES = 100 << 10 /* a file server could send these while it makes one entry */
 };
-
-unsigned tree_place_try_sharing(const char *from, const char *to)
-{
-    char source[PATH_BYTES], path[PATH_BYTES];
-    unsigned sharing = 0;
-    int from_fd = mkstemp(path_format(source, "%s/new.XXXXXX", from));
-    if (from_fd < 0)
-        return 0;
-    int to_fd = mkstemp(path_format(path, "%s/new.XXXXXX", to));
-    if (to_fd >= 0) {
-        sharing |= filesystem_clone(from_fd, to_fd) ? SHARES_BLOCKS : 0;
-        fd_close(&to_fd);
-        unlink(path);
-        sharing |= link(source, path) == 0 ? SHARES_INODES : 0;
-        unlink(path);
-    }
-    fd_close(&from_fd);
-    unlink(source);
-    return sharing;
-}
 
 static bool lets_programs_run(const char *folder)
 {
@@ -54,18 +32,10 @@ static bool lets_programs_run(const char *folder)
     return lets;
 }
 
-static uint64_t free_bytes(const char *folder)
-{
-    struct statvfs disk;
-    if (statvfs(folder, &disk) < 0 || disk.f_blocks == 0)
-        return UINT64_MAX;
-    return (uint64_t)disk.f_bavail * disk.f_frsize;
-}
-
 static bool suits_trees(const char *folder)
 {
-    const uint64_t usual_bytes = free_bytes(temporary_folder()) / 2;
-    return free_bytes(folder) >= MIN_OF(usual_bytes, AMPLE_BYTES) && lets_programs_run(folder);
+    const uint64_t usual_bytes = tree_free_bytes(temporary_folder()) / 2;
+    return tree_free_bytes(folder) >= MIN_OF(usual_bytes, AMPLE_BYTES) && lets_programs_run(folder);
 }
 
 /* True if a filter for hidden paths would drop all files of a copy in |parent|, but not the
@@ -123,14 +93,14 @@ static uint64_t wanted_room(const struct setup *setup)
 /* True if trees in |parent| would share much with the mirror, and have room for the rest. */
 static bool gains_by_mirror(const struct setup *setup, const char *mirrors, const char *parent)
 {
-    const unsigned sharing = tree_place_try_sharing(mirrors, parent);
+    const unsigned sharing = tree_try_sharing(mirrors, parent);
     const uint64_t own_bytes = count_trees(setup) * setup->tree_bytes;
     const uint64_t entries = count_trees(setup) * setup->tree_entries;
     if (filesystem_kind(parent) == FILESYSTEM_REMOTE &&
         setup->read_only_bytes < own_bytes + entries * REMOTE_ENTRY_BYTES)
         return false;
     return sharing & SHARES_BLOCKS ||
-           (sharing && setup->read_only_bytes > 0 && own_bytes < free_bytes(parent) / 2);
+           (sharing && setup->read_only_bytes > 0 && own_bytes < tree_free_bytes(parent) / 2);
 }
 
 /* Returns false if neither the place |local| nor one for work gains by the mirror. */
@@ -162,9 +132,10 @@ static uint64_t find_local(uint64_t wanted_bytes, char best[PATH_BYTES])
         str_copy(cleared, sizeof(cleared), "/tmp");
     for (size_t i = 0; i < ARRAY_LEN(folders) && best_bytes <= wanted_bytes; i++) {
         if (!realpath(folders[i], real) || (path_lies_in(real, cleared) && !is_on_node()) ||
-            filesystem_is_in_memory(real) || free_bytes(real) <= best_bytes || !suits_trees(real))
+            filesystem_is_in_memory(real) || tree_free_bytes(real) <= best_bytes ||
+            !suits_trees(real))
             continue;
-        best_bytes = free_bytes(real);
+        best_bytes = tree_free_bytes(real);
         str_copy(best, PATH_BYTES, real);
     }
     return best_bytes;
@@ -198,7 +169,7 @@ enum tree_place tree_place_choose(struct scratch *scratch, const struct setup *s
         return kind_of(scratch->parent,
                        str_equal(scratch->parent, local) ? TREES_ON_NODE : TREES_ON_SHARED_DISK);
     if (local_bytes <= wanted_bytes && tree_place_choose_lasting(scratch, refusals) &&
-        free_bytes(scratch->parent) >= local_bytes)
+        tree_free_bytes(scratch->parent) >= local_bytes)
         return kind_of(scratch->parent, TREES_ON_SHARED_DISK);
     str_copy(scratch->parent, PATH_BYTES, local_bytes ? local : temporary_folder());
     return local_bytes ? kind_of(local, TREES_ON_NODE) : TREES_NOWHERE;

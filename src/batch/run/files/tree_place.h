@@ -20,10 +20,6 @@ enum tree_place {
     TREES_ON_SHARED_DISK
 };
 
-enum { SHARES_INODES = 1, SHARES_BLOCKS = 2 }; /* by hard links; by reflinks */
-
-/* Tries out what the files of two folders can share. */
-unsigned tree_place_try_sharing(const char *from, const char *to);
 /* For tasks: a place for work, which the nodes of a cluster share; if possible one that lets
  * programs run and has room. Returns false with the |refusals| of settings/places.h. */
 bool tree_place_choose_lasting(struct scratch *scratch, struct strbuf *refusals);

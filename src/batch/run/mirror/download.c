@@ -5,7 +5,7 @@
 
 #include "base/each.h"
 #include "base/mem.h"
-#include "run/util/system.h"
+#include "run/util/tree.h"
 #include "system/file.h"
 
 #include <errno.h>
@@ -83,6 +83,26 @@ static void list_lacking(struct mirror_download *download)
             add_if_lacking(download, &entry);
 }
 
+/* A host that may decline needs room for one copy too, below |fallback|. */
+static bool make_room(struct mirror_download *download, uint64_t bytes)
+{
+    struct mirror *mirror = &download->shared.mirror;
+    const uint64_t copy_bytes = download->offer.total;
+    const unsigned sharing = download->offer.offset
+                                 ? tree_try_sharing(mirror->path, download->fallback)
+                                 : SHARES_BLOCKS;
+    if (!sharing && tree_free_bytes(download->fallback) < copy_bytes)
+        text_fail(download->problem,
+                  "it needs %s for a copy of this folder in %s; make room, or list parts in "
+                  ".pvmignore",
+                  size_text(copy_bytes, (char[SIZE_TEXT_BYTES]){0}), download->fallback);
+    else
+        mirror_make_room(mirror, bytes + (sharing == SHARES_INODES ? copy_bytes : 0),
+                         download->problem);
+    download->lacks_room = download->problem->length > 0;
+    return !download->lacks_room;
+}
+
 static void look_at_mirror(struct mirror_download *download)
 {
     const struct inventory_entry inventory = mirror_offered_inventory(&download->offer);
@@ -91,6 +111,8 @@ static void look_at_mirror(struct mirror_download *download)
     if (mirror_pin(mirror, &inventory, &download->inventory) < 0)
         fail_to_write(download->problem, mirror->path);
     list_lacking(download);
+    if (download->has_inventory && download->count == 0 && download->offer.offset)
+        make_room(download, 0);
     const bool needs_turn = download->count > 0 && !is_check(download);
     download->state = needs_turn ? DOWNLOAD_WAITING : DOWNLOAD_FETCHING;
 }
@@ -108,8 +130,20 @@ static uint64_t needed_bytes(const struct incoming_context *shared,
     return (bytes + BLOCK_BYTES - 1) / BLOCK_BYTES * BLOCK_BYTES;
 }
 
+static void announce_new(const struct mirror_download *download, struct strbuf *batch)
+{
+    const struct incoming_context *shared = &download->shared;
+    char base[PATH_BYTES];
+    struct mirror_message large = {.kind = MIRROR_LARGE};
+    ARRAY_EACH(file, download->files, download->count)
+        if (!file->base && !mirror_find_base(&shared->mirror, &shared->stock, &file->entry, base))
+            large.total += file->entry.size_bytes;
+    if (large.total > INVENTORY_SMALL.bytes)
+        send_message(download, large, batch);
+}
+
 /* The last holder of the turn may have brought some files. */
-static void begin_fetching(struct mirror_download *download)
+static void begin_fetching(struct mirror_download *download, struct strbuf *batch)
 {
     struct incoming_context *shared = &download->shared;
     uint64_t bytes = 0;
@@ -121,10 +155,12 @@ static void begin_fetching(struct mirror_download *download)
     mirror_stock_list(&shared->stock, &shared->mirror);
     ARRAY_EACH(file, download->files, download->count)
         bytes += needed_bytes(shared, &file->entry);
-    if (download->has_inventory &&
-        mirror_make_room(&shared->mirror, bytes, download->problem) == 0 &&
-        !inventory_is_partial(&download->inventory))
+    if (!download->has_inventory || !make_room(download, bytes))
+        return;
+    if (!inventory_is_partial(&download->inventory))
         mirror_keep_coming(&shared->mirror);
+    if (bytes > INVENTORY_SMALL.bytes)
+        announce_new(download, batch);
 }
 
 /* ---- the files ---- */
@@ -173,6 +209,7 @@ static void take_answer(struct mirror_download *download, const struct mirror_me
         pass_ended_files(download);
         return;
     }
+    download->lacks_room = errno == ENOSPC || errno == EDQUOT;
     if ((errno != ENOENT && errno != ESTALE) || ++download->restart_count > RESTARTS_MAX)
         fail_to_write(download->problem, download->shared.mirror.path);
     send_message(download, (struct mirror_message){.kind = MIRROR_CANCEL}, batch);
@@ -213,7 +250,7 @@ static void read_inventory(struct mirror_download *download, struct strbuf *batc
     }
     choose_links(download, &unseen);
     if (unseen.length > 0) {
-        const uint64_t room_bytes = MIN_OF(mirror_free_bytes(mirror), INT64_MAX) +
+        const uint64_t room_bytes = MIN_OF(tree_free_bytes(mirror->path), INT64_MAX) +
                                     walk_bytes(mirror->path);
         send_message(download,
                      (struct mirror_message){
@@ -250,7 +287,7 @@ static void begin_download(struct mirror_download *download, uint64_t number,
     leave_round(download, DOWNLOAD_LOOKING);
     download->shared.offer = number;
     download->offer = offer;
-    download->has_inventory = download->is_repeated = false;
+    download->has_inventory = download->is_repeated = download->lacks_room = false;
     download->begun_us = now_us();
     download->restart_count = 0;
     download->taken_weight = 0;
@@ -298,6 +335,23 @@ static void acknowledge(struct mirror_download *download, struct strbuf *batch)
     download->taken_weight = 0;
 }
 
+/* If a quota has stopped the transfer, what has come would leave no room for a smaller offer. */
+static void decline_offer(struct mirror_download *download, bool has_begun, struct strbuf *batch)
+{
+    const struct inventory_entry inventory = mirror_offered_inventory(&download->offer);
+    struct mirror *mirror = &download->shared.mirror;
+    send_message(
+        download,
+        (struct mirror_message){.kind = MIRROR_DECLINED, .bytes = text_reader(download->problem)},
+        batch);
+    text_cut(download->problem, 0);
+    if (has_begun) {
+        mirror_pin(mirror, &inventory, &(struct strbuf){0});
+        mirror_commit(mirror, false, NEVER);
+    }
+    mirror_close(mirror);
+}
+
 static void take_step(struct mirror_download *download, struct strbuf *batch)
 {
     if (download->state == DOWNLOAD_LOOKING)
@@ -307,7 +361,7 @@ static void take_step(struct mirror_download *download, struct strbuf *batch)
     else if (download->state == DOWNLOAD_FETCHING)
         prepare_files(download, batch);
     else if (download->skips_turn || turn_take(&download->turn, download->shared.mirror.path))
-        begin_fetching(download);
+        begin_fetching(download, batch);
 }
 
 bool mirror_download_advance(struct mirror_download *download, struct strbuf *batch)
@@ -319,7 +373,10 @@ bool mirror_download_advance(struct mirror_download *download, struct strbuf *ba
         take_step(download, batch);
     if (download->problem->length > 0) {
         send_message(download, (struct mirror_message){.kind = MIRROR_CANCEL}, batch);
+        const bool has_begun = download->state == DOWNLOAD_CANCELLING;
         leave_round(download, DOWNLOAD_IDLE);
+        if (download->lacks_room && download->offer.offset)
+            decline_offer(download, has_begun, batch);
     } else if (download->taken_weight > 0 || (is_due && transfer_is_large(download->progress))) {
         acknowledge(download, batch);
     }

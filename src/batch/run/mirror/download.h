@@ -26,7 +26,7 @@ enum download_state {
 /* Begins as zeros. */
 struct mirror_download {
     /* Set by the caller. The functions may be NULL. */
-    const char *project, *fallback; /* for mirror_open() */
+    const char *project, *fallback; /* for mirror_open(); copies are made below the second */
     struct strbuf *problem;         /* ends the download, whoever sets it */
     bool serves_others;             /* so it also needs the files that this host sees by a link */
     bool skips_turn;                /* because its holder may be waiting for this download */
@@ -42,6 +42,7 @@ struct mirror_download {
 
     struct mirror_message offer; /* its kind is 0 for a check */
     bool has_inventory, is_repeated;
+    bool lacks_room; /* that is the |problem| */
     uint64_t begun_us;
     unsigned restart_count;
     struct turn turn;

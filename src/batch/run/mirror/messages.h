@@ -25,9 +25,11 @@ enum { MIRROR_SLICE_BYTES = 8 << 20, MIRROR_OPEN_BYTES = 16 << 10 };
 /* Each with the members that it uses. */
 enum mirror_kind {
     /* To the host. */
-    MIRROR_OFFER = 1, /* key, length: the inventory's digest and size; total: of its files */
-    MIRROR_DATA,      /* bytes: the next of the file */
-    MIRROR_COPY,      /* offset, length: the next bytes are these of the host's base */
+    /* key, length: the inventory's digest and size; total: of its files; offset: 1 if the host may
+     * answer MIRROR_DECLINED */
+    MIRROR_OFFER = 1,
+    MIRROR_DATA, /* bytes: the next of the file */
+    MIRROR_COPY, /* offset, length: the next bytes are these of the host's base */
     MIRROR_END,
     MIRROR_GONE, /* instead of the end: there is no such file any more */
     MIRROR_CANCELLED,
@@ -36,7 +38,9 @@ enum mirror_kind {
     MIRROR_ACK,  /* length: the weight of the messages that were taken; offset of total is there */
     MIRROR_CANCEL, /* of all wishes */
     MIRROR_UNSEEN, /* bytes: the |unseen| of inventory_choose_links(); total: its room */
-    MIRROR_DONE
+    MIRROR_DONE,
+    MIRROR_DECLINED, /* bytes: why it has no room; it waits for a smaller offer */
+    MIRROR_LARGE     /* before the wishes; total: of the files of which it has no version */
 };
 
 struct mirror_message {

@@ -23,11 +23,11 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/file.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #define FILES "/files"
 #define PINS "/pins/"
+#define RETURNED "/returned"
 #define CHECKED "/checked"
 #define PRUNING "pruning"
 /* The pins that need no process. */
@@ -37,6 +37,7 @@
 
 enum { FIELD_BYTES = 17, VERSION_LENGTH = 3 * FIELD_BYTES - 1 };
 
+enum { RETURNED_SHARE = 4 }; /* returned files take at most a quarter of the free space */
 enum { REMOVALS_MIN = 256 }; /* that a pruner makes however late it is */
 
 /* The fields of a name in files/. */
@@ -106,14 +107,6 @@ static void list_files(const char *mirror, struct strbuf *names)
 
 /* ---- the place ---- */
 
-uint64_t mirror_free_bytes(const struct mirror *mirror)
-{
-    struct statvfs disk;
-    if (statvfs(mirror->path, &disk) < 0 || disk.f_blocks == 0)
-        return UINT64_MAX;
-    return (uint64_t)disk.f_bavail * disk.f_frsize;
-}
-
 static void add_size(void *bytes, const char *path, const char *name, const struct stat *status)
 {
     struct cache_record record;
@@ -124,7 +117,7 @@ static void add_size(void *bytes, const char *path, const char *name, const stru
 static bool may_fit(const struct mirror *mirror, uint64_t bytes)
 {
     char folder[PATH_BYTES];
-    uint64_t room_bytes = mirror_free_bytes(mirror);
+    uint64_t room_bytes = tree_free_bytes(mirror->path);
     if (room_bytes < bytes)
         file_each(path_format(folder, "%s/..", mirror->path), add_size, &room_bytes);
     return room_bytes >= bytes;
@@ -133,20 +126,20 @@ static bool may_fit(const struct mirror *mirror, uint64_t bytes)
 /* Makes room for a mirror of |total_bytes| at the cost of unused mirrors. False if it cannot. */
 static bool clear_place(const struct mirror *mirror, uint64_t total_bytes)
 {
-    if (mirror_free_bytes(mirror) >= total_bytes)
+    if (tree_free_bytes(mirror->path) >= total_bytes)
         return true;
     if (!may_fit(mirror, total_bytes))
         return false;
     const uint64_t present_bytes = walk_bytes(mirror->path);
     const uint64_t lacking_bytes = total_bytes - MIN_OF(present_bytes, total_bytes);
     cache_trim_large(mirror->path, lacking_bytes);
-    return mirror_free_bytes(mirror) >= lacking_bytes;
+    return tree_free_bytes(mirror->path) >= lacking_bytes;
 }
 
 /* A large mirror does not fall back on a place in memory, which the jobs would then lack. */
 static bool choose_place(struct mirror *mirror, const char *name, uint64_t total_bytes)
 {
-    const bool is_large = total_bytes > (uint64_t)INVENTORY_MIB_MAX << 20;
+    const bool is_large = total_bytes > INVENTORY_SMALL.bytes;
     struct strbuf refusals = {0};
     bool suits = false;
     size_t next = 0, count = 0;
@@ -192,12 +185,22 @@ void mirror_open(struct mirror *mirror, const char *project, uint64_t total_byte
     mkdir(path_format(path, "%s" PINS, mirror->path), S_IRWXU);
 }
 
+/* The recorded size is an upper bound until the next complete pruning. */
+static void record_growth(const struct mirror *mirror, uint64_t bytes)
+{
+    struct cache_record record;
+    cache_read_record(mirror->path, &record);
+    cache_record(mirror->path, mirror->project, record.size_bytes + bytes);
+}
+
 void mirror_close(struct mirror *mirror)
 {
     if (!*mirror->path)
         return;
     if (mirror->newly_checked.count > 0)
         mirror_sync_checks(mirror);
+    if (mirror->returned_bytes > 0)
+        record_growth(mirror, mirror->returned_bytes);
     fd_close(&mirror->pin_fd);
     unlink(own_pin(mirror, (char[PATH_BYTES]){0}));
     fd_close(&mirror->used_fd);
@@ -215,7 +218,14 @@ static uint64_t stamp_of(const struct mirror *mirror, const char *path)
     if (lstat(path, &status) < 0)
         return 0;
     const uint64_t file = hash_number(mirror->boot, status.st_ino);
-    return hash_number(hash_number(file, (uint64_t)status.st_size), file_mtime_ns(&status));
+    const uint64_t looks = hash_number(hash_number(file, status.st_mode), (uint64_t)status.st_size);
+    return hash_number(looks, file_mtime_ns(&status));
+}
+
+void mirror_distrust(const struct mirror *mirror)
+{
+    if (*mirror->path)
+        unlink(path_format((char[PATH_BYTES]){0}, "%s" CHECKED, mirror->path));
 }
 
 bool mirror_has(const struct mirror *mirror, const struct inventory_entry *entry)
@@ -369,14 +379,6 @@ void mirror_prune(const char *mirror)
     prune_until(mirror, NEVER);
 }
 
-/* The recorded size is an upper bound until the next complete pruning. */
-static void record_growth(const struct mirror *mirror, uint64_t bytes)
-{
-    struct cache_record record;
-    cache_read_record(mirror->path, &record);
-    cache_record(mirror->path, mirror->project, record.size_bytes + bytes);
-}
-
 static void note_if_old(void *paths, const char *path, const char *name, const struct stat *status)
 {
     if (S_ISREG(status->st_mode) && strspn(name, "0123456789abcdef") == FOLDER_KEY_BYTES - 1)
@@ -411,6 +413,7 @@ void mirror_commit(struct mirror *mirror, bool is_partial, uint64_t until_us)
     unlink(path_format(path, "%s" PINS PIN_PARTIAL, mirror->path));
     path_format(path, "%s" PINS "%s", mirror->path, is_partial ? PIN_PARTIAL : PIN_WHOLE);
     pair_table_save(&mirror->pinned, path);
+    file_remove_tree(path_format(path, "%s" RETURNED, mirror->path));
     record_growth(mirror, 0);
     remove_old_cache(mirror);
     prune_until(mirror->path, until_us);
@@ -423,20 +426,46 @@ int mirror_make_room(struct mirror *mirror, uint64_t bytes, struct strbuf *probl
     const bool has_chance = may_fit(mirror, bytes);
     if (has_chance)
         cache_trim_large(mirror->path, bytes);
-    if (has_chance && mirror_free_bytes(mirror) < bytes)
+    if (has_chance && tree_free_bytes(mirror->path) < bytes)
         mirror_commit(mirror, false, NEVER);
-    if (mirror_free_bytes(mirror) >= bytes) {
+    if (tree_free_bytes(mirror->path) >= bytes) {
         record_growth(mirror, bytes);
         return 0;
     }
     return text_fail(problem,
                      "it needs %s for this folder, but has only %s free in %s; make room, set "
                      "XDG_CACHE_HOME in ~/.pvmprofile there, or list parts in .pvmignore",
-                     size_text(bytes, needed), size_text(mirror_free_bytes(mirror), left),
+                     size_text(bytes, needed), size_text(tree_free_bytes(mirror->path), left),
                      mirror->path);
 }
 
 /* ---- the stock ---- */
+
+static const char *returned_path(const struct mirror *mirror, const char *name,
+                                 char path[PATH_BYTES])
+{
+    return path_format(path, "%s" RETURNED "/%016" PRIx64, mirror->path, path_key(name));
+}
+
+/* Results may be endless, and the next jobs need the disk. A quota does not show as free space, so
+ * no more is copied there than a run may send unasked. */
+void mirror_keep_returned(struct mirror *mirror, const char *source, const char *name)
+{
+    char path[PATH_BYTES];
+    struct stat status;
+    if (!*mirror->path || lstat(source, &status) < 0 || status.st_size == 0)
+        return;
+    const uint64_t bytes = mirror->returned_bytes + (uint64_t)status.st_size;
+    if (bytes > tree_free_bytes(mirror->path) / RETURNED_SHARE)
+        return;
+    mkdir(path_format(path, "%s" RETURNED, mirror->path), S_IRWXU);
+    unlink(returned_path(mirror, name, path));
+    if (link(source, path) == 0 ||
+        (bytes <= INVENTORY_LIMIT.bytes && file_copy(source, path, S_IRUSR, 0) == 0))
+        mirror->returned_bytes = bytes;
+    else
+        unlink(path);
+}
 
 static void index_name(struct map *index, uint64_t key, const char *name)
 {
@@ -479,6 +508,7 @@ bool mirror_find_base(const struct mirror *mirror, const struct mirror_stock *st
 {
     char key[FOLDER_KEY_BYTES];
     return find_indexed(mirror, &stock->by_digest, entry->digest, path) ||
+           file_mode(returned_path(mirror, entry->name, path)) ||
            find_indexed(mirror, &stock->by_name, name_hash(entry), path) ||
            file_mode(path_format(path, "%s/%s", mirror->path, folder_key(entry, key)));
 }

@@ -4,6 +4,7 @@
  *
  *     files/NAME-DIGEST-KEY        one version of a file, with the user's time. It never changes.
  *     files/NAME-DIGEST-KEY.OFFER  the part of a version that has come so far
+ *     returned/NAME                a file that a job has returned, as a base for the next download
  *     checked                      the stamps of the versions whose content was compared
  *     pins/                        lists of the keys that must stay: one for each process that uses
  *                                  the mirror, and some for the next run
@@ -32,6 +33,7 @@ struct mirror {
     int used_fd, pin_fd;
     uint64_t pin_number;
     uint64_t boot;
+    uint64_t returned_bytes;                  /* that this process has kept */
     struct pair_table pinned;                 /* key -> 1 + the size */
     struct pair_table checked, newly_checked; /* key -> stamp */
 };
@@ -61,6 +63,8 @@ const char *mirror_files(const struct mirror *mirror, char path[PATH_BYTES]);
 bool mirror_has(const struct mirror *mirror, const struct inventory_entry *entry);
 /* Notes that the version's file has the right content, and gives it its mode and time. */
 void mirror_approve(struct mirror *mirror, const struct inventory_entry *entry);
+/* Makes the next run compare the content of all versions. */
+void mirror_distrust(const struct mirror *mirror);
 /* Stores these notes and reads those of other processes. Only then does mirror_has() know them. */
 void mirror_sync_checks(struct mirror *mirror);
 
@@ -69,7 +73,6 @@ int mirror_pin(struct mirror *mirror, const struct inventory_entry *entry,
                const struct strbuf *inventory);
 /* Frees |bytes| on the mirror's disk, if need be at the cost of unused versions. 0 or -1. */
 int mirror_make_room(struct mirror *mirror, uint64_t bytes, struct strbuf *problem);
-uint64_t mirror_free_bytes(const struct mirror *mirror);
 /* Keeps all that comes of the pinned versions until a whole inventory is committed, so that a
  * broken transfer can go on after other runs. */
 void mirror_keep_coming(const struct mirror *mirror);
@@ -80,6 +83,9 @@ void mirror_commit(struct mirror *mirror, bool is_partial, uint64_t until_us);
 /* Removes the versions in the folder |mirror| that no pin names. Any process may call it. */
 void mirror_prune(const char *mirror);
 
+/* Keeps the file |source|, which a job returns as |name|, until the next commit, if there is
+ * room. */
+void mirror_keep_returned(struct mirror *mirror, const char *source, const char *name);
 void mirror_stock_list(struct mirror_stock *stock, const struct mirror *mirror);
 /* These write a |path| or return false: for a part of this very version, */
 bool mirror_find_part(const struct mirror *mirror, const struct mirror_stock *stock,

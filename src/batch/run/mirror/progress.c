@@ -27,6 +27,15 @@ bool transfer_is_large(struct transfer_count count)
     return count.total_bytes >= LARGE_BYTES;
 }
 
+const char *transfer_announcement(const char *host, uint64_t bytes, char line[TRANSFER_LINE_BYTES])
+{
+    str_format(line, TRANSFER_LINE_BYTES,
+               "sending %s to %s; later runs send only changes. To send less, list entries in "
+               ".pvmignore, or name the files with --transfer and --basefile",
+               size_text(bytes, (char[SIZE_TEXT_BYTES]){0}), host);
+    return line;
+}
+
 void transfer_describe(struct strbuf *line, const char *host, const char *verb,
                        struct transfer_count count)
 {

@@ -8,7 +8,7 @@
 
 #include <stdbool.h>
 
-enum { SIZE_TEXT_BYTES = 32 };
+enum { SIZE_TEXT_BYTES = 32, TRANSFER_LINE_BYTES = 512 };
 
 struct transfer_count {
     uint64_t done_bytes, total_bytes;
@@ -24,6 +24,8 @@ struct transfer_timer {
 const char *size_text(uint64_t bytes, char text[SIZE_TEXT_BYTES]);
 /* False for a transfer that is too small to be told. */
 bool transfer_is_large(struct transfer_count count);
+/* Writes and returns the |line| that precedes a large first transfer. */
+const char *transfer_announcement(const char *host, uint64_t bytes, char line[TRANSFER_LINE_BYTES]);
 /* Adds a large transfer to the |line|, as in "north has 1.5 GiB of 20.0 GiB". */
 void transfer_describe(struct strbuf *line, const char *host, const char *verb,
                        struct transfer_count count);

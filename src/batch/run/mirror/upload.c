@@ -218,6 +218,7 @@ void mirror_upload_begin(struct mirror_upload *upload, const struct strbuf *inve
     digest_update(&digest, inventory->text, inventory->length);
     const struct mirror_message offer = {.kind = MIRROR_OFFER,
                                          .key = digest_value(&digest),
+                                         .offset = upload->may_be_declined ? 1 : 0,
                                          .length = inventory->length,
                                          .total = inventory_bytes(inventory)};
     const struct inventory_entry entry = mirror_offered_inventory(&offer);
@@ -270,6 +271,13 @@ enum upload_event mirror_upload_take(struct mirror_upload *upload, const struct 
     case MIRROR_UNSEEN:
         mirror_upload_end(upload);
         return follow_links(&message, followed, refusal);
+    case MIRROR_DECLINED:
+        text_add_rest(refusal, message.bytes);
+        mirror_upload_end(upload);
+        return UPLOAD_DECLINED;
+    case MIRROR_LARGE:
+        upload->new_bytes = message.total;
+        return UPLOAD_IS_LARGE;
     case MIRROR_DONE:
         mirror_upload_end(upload);
         return UPLOAD_DONE;
@@ -285,5 +293,6 @@ void mirror_upload_end(struct mirror_upload *upload)
     strbuf_fini(&upload->inventory);
     strbuf_fini(&upload->wishes);
     pair_table_fini(&upload->starts);
-    *upload = (struct mirror_upload){.source = upload->source};
+    *upload = (struct mirror_upload){.source = upload->source,
+                                     .may_be_declined = upload->may_be_declined};
 }

@@ -37,6 +37,7 @@ struct upload_file {
 /* Begins as zeros. */
 struct mirror_upload {
     struct file_source source; /* set by the caller */
+    bool may_be_declined;      /* likewise */
     uint64_t offer;            /* 0 = none is under way */
     uint64_t inventory_key;
     struct strbuf inventory;
@@ -46,13 +47,16 @@ struct mirror_upload {
     struct upload_file file;
     uint64_t unacknowledged;
     struct transfer_count count;
+    uint64_t new_bytes; /* of UPLOAD_IS_LARGE */
 };
 
 enum upload_event {
     UPLOAD_GOES_ON,
     UPLOAD_DONE,
     UPLOAD_WANTS_LINKS, /* list the folder again, and offer that */
-    UPLOAD_REFUSED
+    UPLOAD_REFUSED,
+    UPLOAD_DECLINED, /* as refused, but the host would take a smaller inventory */
+    UPLOAD_IS_LARGE  /* it goes on, and is about to send much that is new to the host */
 };
 
 enum file_place file_source_locate(const struct file_source *source,

@@ -4,6 +4,7 @@
 #define RUN_PROTOCOL_ASK_H
 
 #include "run/util/text.h"
+#include "system/folder_mark.h"
 
 /* Replaces |value| by |field| of a report on |topic|, with a blank on each side and without quotes.
  * It asks our |own| host, or else whom the topic names. False without an answer. */
@@ -14,5 +15,8 @@ bool machine_lists(const char *topic, const char *field, const char *word, bool 
 void machine_list_boxes(const char *prefix, struct strbuf *names);
 /* True if the mailbox |box| has an entry. */
 bool machine_has_entry(const char *box);
+/* Writes the mark of the working directory (system/folder_mark.h), or FOLDER_MARK_APART if |host|
+ * would take a folder on another file server for it. The |host| 0 means any. */
+void machine_mark_folder(int host, char mark[FOLDER_MARK_BYTES]);
 
 #endif

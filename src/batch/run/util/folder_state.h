@@ -9,7 +9,8 @@
 #include "run/util/file.h"
 
 #define FOLDER_STATE_DIGESTS "digests" /* run/mirror/hashing.h */
-#define FOLDER_STATE_COPIED "copied"   /* is there once a host has had a copy of the folder */
+#define FOLDER_STATE_COPIED "copied"   /* run/files/snapshot.h */
+#define FOLDER_STATE_ADDED "added"     /* run/files/read_only.h */
 #define FOLDER_STATE_FAILED "failed"   /* run/storing/failed_files.h */
 
 /* Both write the |path| of the folder |name|, and return true if it is there. */

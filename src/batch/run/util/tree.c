@@ -6,13 +6,16 @@
 #include "base/program.h"
 #include "os/inventory.h"
 #include "system/clock.h"
+#include "system/descriptors.h"
 #include "system/disk.h"
 #include "system/filesystem.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 static bool is_top(void *context, const char *path, const char *name, const struct stat *status)
@@ -248,4 +251,32 @@ static long depth_after(long depth, const char *path)
 bool path_stays_below_root(const char *folder, const char *path)
 {
     return depth_after(depth_after(0, folder), path) >= 0;
+}
+
+unsigned tree_try_sharing(const char *from, const char *to)
+{
+    char source[PATH_BYTES], path[PATH_BYTES];
+    unsigned sharing = 0;
+    int from_fd = mkstemp(path_format(source, "%s/new.XXXXXX", from));
+    if (from_fd < 0)
+        return 0;
+    int to_fd = mkstemp(path_format(path, "%s/new.XXXXXX", to));
+    if (to_fd >= 0) {
+        sharing |= filesystem_clone(from_fd, to_fd) ? SHARES_BLOCKS : 0;
+        fd_close(&to_fd);
+        unlink(path);
+        sharing |= link(source, path) == 0 ? SHARES_INODES : 0;
+        unlink(path);
+    }
+    fd_close(&from_fd);
+    unlink(source);
+    return sharing;
+}
+
+uint64_t tree_free_bytes(const char *folder)
+{
+    struct statvfs disk;
+    if (statvfs(folder, &disk) < 0 || disk.f_blocks == 0)
+        return UINT64_MAX;
+    return (uint64_t)disk.f_bavail * disk.f_frsize;
 }

@@ -41,6 +41,13 @@ int file_copy_entry(const char *source, const struct stat *status, const char *p
 /* Waits until the content of |path| is on the disk, unless that is a link. 0, or -1 with errno. */
 int file_sync(const char *path);
 
+enum { SHARES_INODES = 1, SHARES_BLOCKS = 2 }; /* by hard links; by reflinks */
+
+/* Tries out what the files of two folders can share. */
+unsigned tree_try_sharing(const char *from, const char *to);
+/* On the disk of |folder|; UINT64_MAX if that is not known. */
+uint64_t tree_free_bytes(const char *folder);
+
 /* The mode by lstat(2), or 0 with errno. */
 mode_t file_mode(const char *path);
 /* True for the mode of a folder in which its owner cannot work. */

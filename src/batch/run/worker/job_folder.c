@@ -63,6 +63,8 @@ static void start_service(struct job_folder *folder, struct strbuf *answer)
     struct strbuf options = {0};
     struct folder_address address;
     WORDS_EACH(name, folder->read_only) {
+        if (*name == *READ_ONLY_ADDED)
+            continue;
         words_add(&options, "--read-only");
         words_add(&options, name);
     }

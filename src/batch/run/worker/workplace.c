@@ -25,6 +25,7 @@ extern char **environ;
 
 struct hello workplace_probe(struct workplace *place, const struct record *probe)
 {
+    strbuf_fini(&place->folders);
     place->folders = record_text(probe);
     struct hello hello = {.computer = computer_identity(),
                           .processors = grants_processors(&place->grants)};
@@ -36,6 +37,8 @@ struct hello workplace_probe(struct workplace *place, const struct record *probe
     if (place->has_folder) {
         hello.folder = folder_identity();
         folder_mark(".", place->mark);
+        if (probe->number && folder_lacks_proof(probe->number))
+            str_copy(place->mark, sizeof(place->mark), FOLDER_MARK_APART);
     }
     hello.node = node ? (uint32_t)strtoul(node, NULL, 10) + 1 : 0;
     if (node_name)

@@ -7,7 +7,6 @@
 #include "run/mirror/mirror.h"
 #include "run/storing/file_receiver.h"
 #include "run/util/first_names.h"
-#include "run/util/folder_state.h"
 #include "run/util/tree.h"
 #include "runs/journal/registry.h"
 #include "system/descriptors.h"
@@ -266,8 +265,8 @@ bool stage_needs_mirror(const struct packing *packing, const struct strbuf *inve
 }
 
 /* Sends the files of |inventory|, or makes it a refusal. Returns false if some have changed. */
-static bool send_listed(struct packing *packing, const struct plan *plan, struct strbuf *inventory,
-                        struct map *followed)
+static bool send_listed(struct packing *packing, const struct snapshot *snapshot,
+                        struct strbuf *inventory, struct map *followed)
 {
     const struct pusher *pusher = &packing->pusher;
     struct strbuf refusal = {0};
@@ -276,7 +275,12 @@ static bool send_listed(struct packing *packing, const struct plan *plan, struct
         return is_settled;
     hand_over(packing);
     const enum push_answer answer = pusher->push(pusher->context, inventory, followed, &refusal);
-    if (answer == PUSH_REFUSED && plan->options->copies_folder) {
+    const bool is_large = inventory_exceeds(inventory, INVENTORY_SMALL);
+    if (answer == PUSH_REFUSED && is_large && snapshot->may_be_partial) {
+        inventory_shrink(inventory, INVENTORY_SMALL, SNAPSHOT_NO_ROOM);
+        need_memory(!inventory->failed);
+        is_settled = send_listed(packing, snapshot, inventory, followed);
+    } else if (answer == PUSH_REFUSED && (is_large || snapshot->plan->options->copies_folder)) {
         text_cut(inventory, 0);
         words_add(inventory, strbuf_text(&refusal));
     } else if (answer == PUSH_REFUSED || answer == PUSH_DECLINED) {
@@ -299,7 +303,7 @@ static void pack_files(struct packing *packing, struct snapshot snapshot, struct
         snapshot_make(&snapshot, inventory);
         hashing_run(packing->folder, inventory, pusher->tell, pusher->context);
         is_settled = *strbuf_text(inventory) ||
-                     send_listed(packing, snapshot.plan, inventory, &followed);
+                     send_listed(packing, &snapshot, inventory, &followed);
         if (followed.count == followed_count)
             turn++;
     }
@@ -315,13 +319,12 @@ static void pack_snapshot(struct packing *packing, const struct locator *locator
 {
     char path[PATH_BYTES];
     struct strbuf old = {0};
-    struct map sent = {0}, too_large = {0};
+    struct map sent = {0};
     stage_read_inventory(locator, &old);
     read_file(registry_path(locator, "names", "", path), &snapshot.first_names);
     need_memory(inventory_index(&old, &sent) == 0);
     snapshot.sent = &sent;
-    if (!snapshot.plan->was_copied && (old.length == 0 || inventory_is_partial(&old)))
-        snapshot.too_large = &too_large;
+    snapshot.may_be_partial = snapshot_may_be_partial(snapshot.plan, &old);
     snapshot.takes_recent |= packing->catalog->predecessors.count == 0 &&
                              file_mode(registry_path(locator, "launched", "", path));
     if (access(packing->folder, R_OK) < 0)
@@ -333,8 +336,8 @@ static void pack_snapshot(struct packing *packing, const struct locator *locator
     if (is_sent)
         file_replace(registry_path(locator, "inventory", "", path), inventory->text,
                      inventory->length, 0);
-    if (is_sent && !inventory_is_partial(inventory) && plan_wants_copy(snapshot.plan, false))
-        folder_state_make(packing->folder, FOLDER_STATE_COPIED, path);
+    if (is_sent && plan_wants_copy(snapshot.plan, false))
+        snapshot_note_copied(snapshot.plan, inventory);
     if (old.length > 0 && *strbuf_text(inventory))
         text_fail(packing->error, "the jobs need a copy of %s, but %s", packing->folder,
                   inventory->text);
@@ -342,7 +345,6 @@ static void pack_snapshot(struct packing *packing, const struct locator *locator
         fprintf(stderr, "pvm run: for the jobs that start now, the copy of this folder lacks %s\n",
                 left_out);
     map_fini(&sent);
-    map_fini(&too_large);
     strbuf_fini(&old);
     strbuf_fini(&snapshot.first_names);
 }

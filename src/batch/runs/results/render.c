@@ -302,6 +302,8 @@ void render_close(struct renderer *renderer)
         tell_lacking(renderer);
     drop_assemblies(renderer, &renderer->attempts);
     drop_assemblies(renderer, &renderer->held);
+    if (renderer->kind == RENDER_FILES && renderer->is_own_folder)
+        read_only_note_added(&renderer->spec.options.read_only, NEVER, &(struct strbuf){0});
     output_close(&renderer->output);
     spec_fini(&renderer->spec);
     strbuf_fini(&renderer->manifest);

@@ -58,6 +58,19 @@ static enum push_answer take_records(struct mirror_upload *upload, enum push_ans
     return answer;
 }
 
+static void announce_push(const struct push *push, struct mirror_upload *upload)
+{
+    char text[TRANSFER_LINE_BYTES];
+    struct strbuf line = {0};
+    text_addf(&line, "%s", transfer_announcement("the controller's host", upload->new_bytes, text));
+    if (push->is_of_packer)
+        ask_controller(push, 0, &line, &(struct record){0});
+    else
+        fprintf(stderr, "pvm run: %s\n", text);
+    upload->new_bytes = 0;
+    strbuf_fini(&line);
+}
+
 static enum push_answer push_inventory(void *context, const struct strbuf *inventory,
                                        struct map *followed, struct strbuf *refusal)
 {
@@ -78,6 +91,8 @@ static enum push_answer push_inventory(void *context, const struct strbuf *inven
         answer = ask_controller(push, number, &batch, &record);
         text_cut(&batch, 0);
         answer = take_records(&upload, answer, record.body, &batch, followed, refusal);
+        if (upload.new_bytes > 0)
+            announce_push(push, &upload);
         text_cut(&line, 0);
         transfer_describe(&line, "the controller's host", "has", upload.count);
         if (answer == PUSH_WAITS || answer == PUSH_AGAIN)

@@ -5,6 +5,7 @@
 #include "run/files/stale.h"
 #include "run/util/name_shape.h"
 #include "runs/journal/outcome.h"
+#include "runs/journal/registry.h"
 #include "runs/journal/remarks.h"
 #include "runs/results/fetch.h"
 #include "runs/verbs/launch.h"
@@ -116,6 +117,19 @@ static void list_input_words(const struct catalog *catalog, struct map *inputs)
     }
 }
 
+static void note_added_here(const struct resend *resend)
+{
+    char path[PATH_BYTES];
+    const struct options *options = &resend->spec->options;
+    const struct locator *locator = &resend->client->found.locator;
+    struct strbuf first_names = {0};
+    if (!may_run_here(options))
+        return;
+    read_file(registry_path(locator, "names", "", path), &first_names);
+    read_only_note_added(&options->read_only, locator->id, &first_names);
+    strbuf_fini(&first_names);
+}
+
 static void warn_of_stale(const struct resend *resend, bool doubts_late)
 {
     const struct options *options = &resend->spec->options;
@@ -142,10 +156,6 @@ static void warn_of_stale(const struct resend *resend, bool doubts_late)
         stale_describe(&search, &warning, &remark);
     if (warning.length > 0)
         fprintf(stderr, "pvm run: %s\n", warning.text);
-    remarks_add(strbuf_text(&remark));
-    text_cut(&remark, 0);
-    if (search.until_us && doubts_late)
-        inventory_describe_partial(&inventory, &remark);
     remarks_add(strbuf_text(&remark));
     strbuf_fini(&search.sent);
     strbuf_fini(&warning);
@@ -240,6 +250,7 @@ void resend_warn(const struct resend *resend)
                     "until add, retry or resume sends it\n",
                     path);
     warn_of_stale(resend, true);
+    note_added_here(resend);
     leave_folder(resend, former);
     strbuf_fini(&common);
 }

@@ -5,6 +5,7 @@
 #include "base/folder_service.h"
 #include "console/common/inquire.h"
 #include "console/common/out.h"
+#include "run/protocol/ask.h"
 #include "run/util/text.h"
 #include "system/folder_mark.h"
 #include "wire/reason.h"
@@ -21,7 +22,7 @@ static const char *compare_host(const struct owned *owned, int host, struct strb
         return inquire_quietly(topic->text, host);
     if (!getcwd(folder, sizeof(folder)))
         return "";
-    folder_mark(".", mark);
+    machine_mark_folder(host, mark);
     text_addf(topic, "folder %s" FOLDER_SEPARATOR "%s" FOLDER_SEPARATOR, folder, mark);
     static char brief[256]; /* the next inquiry replaces an answer */
     str_copy(brief, sizeof(brief), inquire_quietly(topic->text, host));

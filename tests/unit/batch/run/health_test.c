@@ -207,7 +207,8 @@ static void test_one_job_at_a_time(void)
         EQUAL(fail_and_count(&health, 0), held[i], "quick failures draw no backlog");
     EQUAL(fail_and_count(&health, US_PER_S), 1, "after its pause the suspect gets one job");
     pvmjobs_worker_jobs(queue, 2, &job, 1);
-    health_take(&health, &(struct attempt){2, job, FAST_US, .has_succeeded = true}, US_PER_S);
+    const struct attempt success = {.worker = 2, .job = job, .has_succeeded = true};
+    health_take(&health, &success, US_PER_S);
     OK(fail_and_count(&health, US_PER_S) > 4, "and after a success all that it can take");
     health_fini(&health);
     pvmjobs_destroy(queue, NULL);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Who has written the file that has the name of a returned one. The files are real, so the test
- * shifts our own clock to imitate a file server whose clock is ahead or behind. */
+/* Finds the writer of the file that has the name of a returned one. The files are real, so the
+ * test shifts our own clock to imitate a file server whose clock is ahead or behind. */
 #include "run/storing/placement_facts.h"
 
 #include "base/each.h"
@@ -45,7 +45,7 @@ static uint64_t minutes_later(int64_t minutes)
 /* The draft ends ten minutes after ours was written. */
 static void begin(const char *ours, const char *theirs, enum age age)
 {
-    struct keyset *const sets[] = {&stored.inodes, &stored.sources, &stored.failed,
+    struct keyset *const sets[] = {&stored.inodes,        &stored.sources,   &stored.failed,
                                    &stored.failed_by_job, &stored.confirmed, &stored.relinked};
     ARRAY_EACH(set, sets, ARRAY_LEN(sets))
         if ((*set)->fd)
@@ -55,7 +55,12 @@ static void begin(const char *ours, const char *theirs, enum age age)
     options = (struct options){0};
     to = (struct destination){0};
     job = (struct job){.host = "north", .binding.attempt = 1};
-    unpacking = (struct unpacking){&stored, &job, &to, &options, JOB, .has_succeeded = true};
+    unpacking = (struct unpacking){.stored = &stored,
+                                   .job = &job,
+                                   .to = &to,
+                                   .options = &options,
+                                   .number = JOB,
+                                   .has_succeeded = true};
     unpacking.ours = put_file(NAME, ours);
     unpacking.theirs = put_file(DRAFT, theirs);
     unpacking.receiver.fd = -1;
@@ -65,12 +70,12 @@ static void begin(const char *ours, const char *theirs, enum age age)
         .role = FILE_NEW, .mode = S_IFREG, .mtime_ns = file_mtime_ns(&unpacking.theirs) + 1};
     text_addf(&note->name, NAME);
     const uint64_t end_us = minutes_later(10);
-    placement_set_clock(&unpacking,
-                        (struct draft_clock){
-                            .before_us = end_us,
-                            .after_us = end_us,
-                            .disk_ns = (end_us + (uint64_t)disk_lead_us) * NS_PER_US + 1,
-                            .run_us = (uint64_t)(age == BEFORE_RUN ? 9 : 11) * MINUTE_US});
+    placement_set_clock(
+        &unpacking,
+        (struct draft_clock){.before_us = end_us,
+                             .after_us = end_us,
+                             .disk_ns = (end_us + (uint64_t)disk_lead_us) * NS_PER_US + 1,
+                             .run_us = (uint64_t)(age == BEFORE_RUN ? 9 : 11) * MINUTE_US});
 }
 
 static enum ours writer(void)
