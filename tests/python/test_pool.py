@@ -299,6 +299,39 @@ class MixedWorld(World):
         assert not self.spawns and self.scouts.isdisjoint(self.hands)
 
 
+class OnLoginNode:
+    """Host a is a login node, and the other hosts stand for its cluster."""
+
+    def tell_hosts(self):
+        self.pool._host("a").is_login = True
+        self.hosts.setdefault("b", 2)
+        super().tell_hosts()
+
+    def assign(self, call, tid):
+        assert self.places[tid] != "a" or "a" in (call.hosts or [call.host])
+        return super().assign(call, tid)
+
+    def spawn(self, spawn):
+        assert spawn.host.name != "a" or any("a" in (call.hosts or [call.host])
+                                             for call in self.calls)
+        super().spawn(spawn)
+
+    def check_size(self):
+        assert not self.spawns
+
+
+class LoginWorld(OnLoginNode, World):
+    pass
+
+
+class MixedLoginWorld(OnLoginNode, MixedWorld):
+    def refuse(self, call, reason):
+        if call.host or call.hosts:
+            return super().refuse(call, reason)
+        call.hosts = NAMES[1:]
+        super().refuse(call, reason)
+
+
 def test_calls_with_two_kinds_of_needs_take_turns_and_workers_do_not():
     for seed in range(0, 40, 2):
         world = MixedWorld(seed)
@@ -323,7 +356,7 @@ def test_workers_are_replaced_once_although_old_and_new_calls_take_turns():
         assert not world.pool.calls and len(world.places) <= 2 * world.pool.size, seed
 
 
-@pytest.mark.parametrize("kind", [World, MixedWorld])
+@pytest.mark.parametrize("kind", [World, MixedWorld, LoginWorld, MixedLoginWorld])
 def test_each_item_is_answered_once(kind):
     for number in range(pvmtest.size(40, 3000, 10_000)):
         try:

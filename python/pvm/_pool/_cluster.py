@@ -105,7 +105,8 @@ class Cluster:
         if jobs:
             jobs += len([worker for worker in host.usual() if pool.queue.running_on(worker.tid)])
         if limit := pool.max_workers:
-            others = sum(other.cpus for other in pool.hosts.values() if other is not host)
+            others = sum(other.cpus for other in pool.hosts.values()
+                         if other is not host and not other.is_login)
             jobs = min(jobs, limit, max(limit - others, len(host.bound)))
         return jobs
 

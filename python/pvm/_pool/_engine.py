@@ -344,7 +344,9 @@ class Engine(Loop):
 
     def give_up(self, host: Host) -> None:
         if self.pool.is_hopeless():
-            self.post(self.fail_all, Broken(self._refusal() or host.problem, "spawn"))
+            self.post(self.fail_all, Broken(self._refusal() or host.problem or (
+                f"the cluster of the login node {host.name} has left the virtual machine; create a "
+                "new executor"), "spawn"))
         elif self._warns and not host.is_too_small:
             self.post(log.warning, "%s", host.problem)
 

@@ -146,7 +146,7 @@ class MixedPool(Pool):
 
     def _hosts_for(self, line: Line) -> list[Host]:
         return ([*map(self._host, line.hosts)] or
-                [host for host in self.hosts.values() if host.is_present])
+                [host for host in self.hosts.values() if host.is_present and not host.is_login])
 
     def _refuse_hopeless(self, lines: Iterable[Line]) -> None:
         for line in list(lines):
@@ -166,14 +166,16 @@ class MixedPool(Pool):
                             self.max_workers or (sys.maxsize if host.cluster else host.cpus))
 
     def _serves(self, worker: Worker, line: Line) -> bool:
-        return (not line.hosts or worker.host.name in line.hosts) and self._fits(worker, line.needs)
+        is_allowed = worker.host.name in line.hosts if line.hosts else not worker.host.is_login
+        return is_allowed and self._fits(worker, line.needs)
 
     def _takes_usual(self, worker: Worker) -> bool:
         """A special worker does so only where it may stand in the way of a usual one."""
         host = worker.host
         return not worker.needs or (
             bool(self.max_workers or self._has_needs or not host.capacity) and
-            not (host.is_pausing or host.is_resting) and self._fits(worker, self._usual_needs))
+            not (host.is_pausing or host.is_resting or host.is_login) and
+            self._fits(worker, self._usual_needs))
 
     def _is_free(self, worker: Worker) -> bool:
         return super()._is_idle(worker)

@@ -19,6 +19,9 @@ The queue knows one host for a call. One that may run on several is *undecided*,
 until dispatch() finds an idle worker on one of them. While there are such calls, dispatch() must
 follow every event.
 
+Workers on a login node stay PAUSED, so that the queue gives them nothing. dispatch() hands them the
+calls that are bound there, one at a time.
+
 A worker gives back a call that needs other code than it has imported, and is then OUTDATED. renew()
 first gives it the waiting calls that have its code, and replaces it when there are none. So calls
 of old and new code may alternate in the queue, and yet workers do not.
@@ -174,7 +177,7 @@ class Pool:
         call.host = host.name
         host.bound.add(call.number)
         self.queue.add(call.number, host.place, call.retries)
-        if not host.target:
+        if not host.target or host.is_login:
             self._balance_workers()
 
     def repeat(self, tid: int, number: int) -> None:
@@ -205,10 +208,10 @@ class Pool:
         """Takes a call out. Its worker is aborted if it runs the call, or when it gets to it. With
         `keeps_worker` it is only interrupted."""
         self.queue.cancel(number)
+        if (tid := self.queue.worker_of(number)) and keeps_worker:
+            self.workers[tid].withdrawn[number] = False  # before _remove() can retire the worker
         call = self._remove(number)
-        if tid := self.queue.worker_of(number):
-            if keeps_worker:
-                self.workers[tid].withdrawn[number] = False
+        if tid:
             self._wind_down(self.workers[tid], State.PAUSED)
         if self._has_needs:
             self._tell_demand()
@@ -230,8 +233,22 @@ class Pool:
         if self.undecided:
             self._bind_undecided()
         self._follow_queue()
+        for tid in list(self.winding_down) if self.winding_down and self.calls else ():
+            self._serve_login(self.workers[tid])
         if self._has_needs:
             self._tell_demand()
+
+    def _serve_login(self, worker: Worker) -> None:
+        while (worker.host.is_login and worker.state is State.PAUSED and not worker.delays and
+               not self.queue.running_on(worker.tid)):
+            waiting = (self._first_waiting(epoch, worker) for epoch in sorted(self._by_epoch))
+            if not worker.host.bound or not (call := next(filter(None, waiting), None)):
+                return self._balance_workers()
+            self._resume(worker)
+            self._give(call, worker)
+            self._wind_down(worker, State.PAUSED)
+            if call.number in self.calls:  # it was not declined
+                return
 
     def _place_claims(self) -> None:
         for worker in list(self.workers.values()):
@@ -292,6 +309,9 @@ class Pool:
 
     def _choose_host(self, hosts: list[Host]) -> Host | None:
         """A bound call brings a worker to a host that has none, and keeps its turn."""
+        if all(host.is_login for host in hosts):
+            return hosts[0]
+        hosts = [host for host in hosts if not host.is_login]
         if any(host.is_busy for host in hosts) and self.max_workers:
             hosts = [host for host in hosts if not host.is_busy] or hosts
         if self.max_workers == 1 or not any(host.target or host.bound for host in hosts):
@@ -437,14 +457,17 @@ class Pool:
                 self._resume(worker)
                 if own:
                     self._give(own[0], worker)
+                if worker.must_pause():
+                    self._wind_down(worker, State.PAUSED)
             elif waiting[-1].epoch >= worker.epochs.stop or self.is_started():
                 worker.host.epoch = waiting[0].epoch
                 self.retire(worker.tid, End.NEW_CODE)
 
     def _first_waiting(self, epoch: int, worker: Worker) -> Call | None:
-        host = worker.host.name
+        host = worker.host
         return next((call for number, call in self._by_epoch[epoch].items()
-                     if may_run_on(call, host) and not self.queue.worker_of(number)), None)
+                     if (call.host == host.name if host.is_login else may_run_on(call, host.name))
+                     and not self.queue.worker_of(number)), None)
 
     def ready(self, tid: int) -> None:
         worker = self.workers[tid]
@@ -603,7 +626,12 @@ class Pool:
         return sum(host.spawning for host in self.hosts.values())
 
     def _size_of(self, host: Host) -> int:
-        return (host.room or 1) if self._has_needs and not host.cluster else host.cpus
+        """A login node keeps idle workers only while no call is open for another host."""
+        size = (host.room or 1) if self._has_needs and not host.cluster else host.cpus
+        if not host.is_login:
+            return size
+        paused = [worker for worker in host.active() if worker.state is State.PAUSED]
+        return min(size, max(len(host.bound), 0 if self.calls.keys() > host.bound else len(paused)))
 
     def _usual_max(self) -> int:
         return self.max_workers or 0
@@ -617,8 +645,9 @@ class Pool:
         usable = []
         for host in self.hosts.values():
             host.target = 0
-            if host.cpus and not (host.problem or host.is_leaving or self.is_closed or
-                                  (host.is_resting and not host.bound)):
+            if host.cpus and self._size_of(host) and not (
+                    host.problem or host.is_leaving or self.is_closed or
+                    (host.is_resting and not host.bound)):
                 host.target = 0 if self.max_workers else self._size_of(host)
                 usable.append(host)
         counts = [len(host.active()) + host.spawning for host in usable]
@@ -640,8 +669,8 @@ class Pool:
             usable[heap[0][-1]].target += 1
             heapq.heapreplace(heap, rank(heap[0][-1]))
         for host in usable:
-            if host.cluster:
-                host.target = min(host.target, host.cpus)
+            if host.cluster or host.is_login:
+                host.target = min(host.target, self._size_of(host))
         self.size = (self.max_workers or
                      sum(host.target for host in usable) + NODE_CPUS * len(self.clusters()) or 1)
 
@@ -683,8 +712,10 @@ class Pool:
         return all(host.cpus or host.cluster for host in self.hosts.values() if host.is_present)
 
     def has_ready_worker(self) -> bool:
-        return any(worker.state is State.READY or worker.is_parked or worker.delays
-                   for worker in self.workers.values())
+        """Also true on a login node, where no worker starts before the first call."""
+        return any(host.is_login for host in self.hosts.values()) or any(
+            worker.state is State.READY or worker.is_parked or worker.delays
+            for worker in self.workers.values())
 
     def unserved(self) -> Worker | None:
         """A parked worker for which calls wait, while no worker has a grant."""
@@ -701,7 +732,7 @@ class Pool:
                     for worker in self.workers.values()))
 
     def is_hopeless(self) -> bool:
-        return all(host.problem for host in self.hosts.values() if host.is_present)
+        return all(host.problem or host.is_login for host in self.hosts.values() if host.is_present)
 
 
 # A worker's messages that concern only the pool. Each gets its tid, and the message's fields.

@@ -40,6 +40,7 @@ class Host:
         self.is_present = self.is_leaving = self.is_resting = self.is_pausing = False
         self.cluster: Cluster | None = None  # then `cpus` are the places that Slurm has granted
         self.has_nodes = False  # then `cpus` are the tasks that its compute nodes take
+        self.is_login = False  # a cluster's login node, which runs only the calls that name it
         self.is_busy = False  # with other users: _delays.py
         self.problem = ""  # why no worker starts there
         self.is_too_small = False  # for the needs; `problem` says what it has
@@ -98,7 +99,8 @@ class Worker:
             self.end = end
 
     def must_pause(self) -> bool:
-        return bool(self.delays) or (self.host.is_pausing and not self.needs)
+        return bool(self.delays) or ((self.host.is_pausing or self.host.is_login) and
+                                     not self.needs)
 
     def is_coming(self) -> bool:
         return self.state is State.STARTING and (self.is_wanted or not self.is_parked)

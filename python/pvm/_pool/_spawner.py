@@ -32,6 +32,8 @@ class Spawner:
         self._engine, self._pool, self._installer = engine, engine.pool, engine.installer
         self._suppliers: list[threading.Thread] = []
         self._compared: set[str] = set()  # the hosts whose folder was compared with the client's
+        self._on_client: set[str] = set()  # the hosts on the client's computer
+        self._is_on_login_node = False  # one of them has slurm=
         self._task_cpus: dict[str, int] = {}  # by host: what a batch job gives each of its tasks
 
     def join(self) -> None:
@@ -45,6 +47,11 @@ class Spawner:
         return int(facts.get("slots_given") or
                    min(facts.get("slots", 0) or facts.get("cpus", 1), allowed))
 
+    def _is_on_client(self, facts: dict[str, Any]) -> bool:
+        """An allowance begins with its computer. This also holds in a job's leader."""
+        return bool(os.fsencode(facts.get("allowance", "")).split()[:1] ==
+                    self._engine.origin.allowance.split()[:1])
+
     def count_cpus(self, channel: p.Channel, hosts: dict[int, str]) -> Event:
         cpus, clusters = dict.fromkeys(hosts.values(), 1), {}
         for tid, name in hosts.items():
@@ -57,10 +64,22 @@ class Spawner:
                 if facts.get("policy") == "parts":
                     cpus[name] = 0
                     clusters[name] = Cluster(self._engine, host, tid, facts.get("size", 0))
+                if self._is_on_client(facts):
+                    self._on_client.add(name)
                 given = os.getenv("SLURM_CPUS_PER_TASK", "")
                 if facts.get("job_tasks") and given.isdigit():
                     self._task_cpus[name] = int(given)
-        return partial(self._pool.set_cpus, cpus, clusters)
+        return partial(self._take_counts, cpus, clusters)
+
+    def _take_counts(self, cpus: dict[str, int], clusters: dict[str, Cluster]) -> None:
+        """An actor chooses its own host."""
+        is_in_job = any(b"=SLURM_JOB_ID=" in entry for entry in self._engine.origin.variables)
+        if not (self._engine.setup.is_actor or is_in_job):
+            self._is_on_login_node |= not self._on_client.isdisjoint(clusters)
+        for name in list(self._on_client) if self._is_on_login_node else ():
+            host = self._pool.hosts[name]
+            host.is_login = not (name in clusters or host.cluster or host.has_nodes)
+        self._pool.set_cpus(cpus, clusters)
 
     def spawn(self, channel: p.Channel, spawn: Spawn) -> Event | None:
         if place := self._installer.place(spawn.host.name):
