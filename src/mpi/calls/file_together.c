@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* The collective steps use the ordinary calls, on the private communicator of the file. */
 #include "calls/file_together.h"
 
 #include "calls/api.h"

@@ -2,12 +2,12 @@
 /* The constructors of derived datatypes. */
 #include "calls/api.h"
 
+#include "base/mem.h"
 #include "calls/arguments.h"
 #include "datatype/construct.h"
 #include "runtime/attributes.h"
 #include "runtime/types.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 _Static_assert(ORDER_C == MPI_ORDER_C && ORDER_FORTRAN == MPI_ORDER_FORTRAN, "orders");
@@ -42,7 +42,7 @@ static int create(const struct arguments *arguments, struct datatype **newtype)
     }
     if (arguments->address_count > 0 && !arguments->addresses)
         return FAIL(MPI_ERR_ARG, "the array of displacements is NULL");
-    int *integers = calloc((size_t)count + 1, sizeof(*integers)), *next = integers;
+    int *integers = mem_calloc((size_t)count, sizeof(*integers)), *next = integers;
     if (!integers)
         return FAIL_NO_MEMORY();
     for (int i = 0; i < INTEGER_ARGUMENTS_MAX; i++)
@@ -56,7 +56,7 @@ static int create(const struct arguments *arguments, struct datatype **newtype)
                                       .addresses = (ptrdiff_t *)arguments->addresses,
                                       .types = (struct datatype **)arguments->types};
     const enum derive_result result = construct(&contents, newtype);
-    free(integers);
+    mem_free(integers);
     return derive_error(result);
 }
 

@@ -2,11 +2,11 @@
 /* The datatypes for Fortran's kinds of numbers (MPI 3.1, section 17.1.9). */
 #include "calls/api.h"
 
+#include "base/mem.h"
 #include "datatype/construct.h"
 #include "runtime/types.h"
 
 #include <float.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* In the order in which SELECTED_INT_KIND() and SELECTED_REAL_KIND() try them. */
@@ -46,9 +46,9 @@ static int find_kind(enum combiner combiner, int arguments[], int count, enum da
     }
     struct datatype *equivalent = &datatype_predefined[index];
     const struct contents contents = {combiner, count, 0, 1, arguments, NULL, &equivalent};
-    struct kind *kind = malloc(sizeof(*kind));
+    struct kind *kind = mem_alloc(sizeof(*kind));
     if (!kind || construct(&contents, &kind->type) != DERIVE_DONE) {
-        free(kind);
+        mem_free(kind);
         return FAIL_NO_MEMORY();
     }
     kind->next = kinds;

@@ -3,12 +3,12 @@
  * their addresses are plain integers. */
 #include "calls/api.h"
 
+#include "base/mem.h"
 #include "datatype/datatype.h"
 #include "runtime/error.h"
 
 #include <limits.h>
 #include <stdint.h>
-#include <stdlib.h>
 
 int api_type_extent(struct datatype *datatype, MPI_Aint *extent)
 {
@@ -67,7 +67,7 @@ int api_fortran_type_hvector(int count, int blocklength, int stride, struct data
 
 static MPI_Aint *widen(const int displacements[], int count)
 {
-    MPI_Aint *wide = calloc(count > 0 ? (size_t)count : 1, sizeof(*wide));
+    MPI_Aint *wide = mem_calloc(count > 0 ? (size_t)count : 1, sizeof(*wide));
     for (int i = 0; wide && i < count; i++)
         wide[i] = displacements[i];
     return wide;
@@ -82,7 +82,7 @@ int api_fortran_type_hindexed(int count, const int array_of_blocklengths[],
         return FAIL_NO_MEMORY();
     const int error = api_type_create_hindexed(count, array_of_blocklengths, wide, oldtype,
                                                newtype);
-    free(wide);
+    mem_free(wide);
     return error;
 }
 
@@ -95,6 +95,6 @@ int api_fortran_type_struct(int count, const int array_of_blocklengths[],
         return FAIL_NO_MEMORY();
     const int error = api_type_create_struct(count, array_of_blocklengths, wide, array_of_types,
                                              newtype);
-    free(wide);
+    mem_free(wide);
     return error;
 }

@@ -2,7 +2,7 @@
 /* Turns the arguments of each constructor into blocks (MPI 3.1, sections 4.1.2 to 4.1.4). */
 #include "datatype/construct.h"
 
-#include <stdlib.h>
+#include "base/mem.h"
 #include <string.h>
 
 static enum derive_result make_vector(struct datatype *old, ptrdiff_t at, size_t count,
@@ -39,7 +39,7 @@ static enum derive_result make_list(const struct contents *contents, struct data
                                 contents->combiner == COMBINER_HINDEXED_BLOCK;
     const int *lengths = contents->integers + 1;
     const int *indexes = lengths + (has_one_length ? 1 : count);
-    struct block *blocks = calloc(count + 1, sizeof(*blocks));
+    struct block *blocks = mem_calloc(count, sizeof(*blocks));
     if (!blocks)
         return DERIVE_NO_MEMORY;
     enum derive_result result = DERIVE_DONE;
@@ -54,7 +54,7 @@ static enum derive_result make_list(const struct contents *contents, struct data
     }
     if (result == DERIVE_DONE)
         result = derive(blocks, count, 1, 0, made);
-    free(blocks);
+    mem_free(blocks);
     return result;
 }
 
@@ -177,7 +177,7 @@ static struct contents *copy_contents(const struct contents *contents)
     const size_t type_bytes = (size_t)contents->type_count * sizeof(struct datatype *);
     const size_t address_bytes = (size_t)contents->address_count * sizeof(ptrdiff_t);
     const size_t integer_bytes = (size_t)contents->integer_count * sizeof(int);
-    struct contents *copy = malloc(sizeof(*copy) + type_bytes + address_bytes + integer_bytes);
+    struct contents *copy = mem_alloc(sizeof(*copy) + type_bytes + address_bytes + integer_bytes);
     if (!copy)
         return NULL;
     *copy = *contents;
@@ -198,7 +198,7 @@ enum derive_result construct(const struct contents *contents, struct datatype **
     struct contents *copy = copy_contents(contents);
     const enum derive_result result = copy ? make(contents, made) : DERIVE_NO_MEMORY;
     if (result != DERIVE_DONE) {
-        free(copy);
+        mem_free(copy);
         return result;
     }
     for (int i = 0; i < contents->type_count; i++)
@@ -267,6 +267,6 @@ enum derive_result construct_scaled(struct datatype *type, size_of_f size_of, vo
         result = make(scaled, made);
     while (count > 0)
         datatype_release(scaled->types[--count]);
-    free(scaled);
+    mem_free(scaled);
     return result;
 }

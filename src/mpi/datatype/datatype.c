@@ -3,10 +3,9 @@
 #include "datatype/datatype.h"
 
 #include "base/bulk_copy.h"
+#include "base/mem.h"
 #include "datatype/contents.h"
 #include "datatype/strips.h"
-
-#include <stdlib.h>
 
 #define ALWAYS_INLINE inline __attribute__((always_inline))
 
@@ -21,10 +20,10 @@ void datatype_release(struct datatype *type)
     if (type->contents)
         for (int i = 0; i < type->contents->type_count; i++)
             datatype_release(type->contents->types[i]);
-    free(type->contents);
-    free(type->blocks);
-    free(type->strips);
-    free(type);
+    mem_free(type->contents);
+    mem_free(type->blocks);
+    mem_free(type->strips);
+    mem_free(type);
 }
 
 /* Runs that are to be copied. */

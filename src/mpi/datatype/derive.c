@@ -2,9 +2,8 @@
 /* Sizes and bounds come from the program, so all arithmetic on them is checked. */
 #include "datatype/derive.h"
 
+#include "base/mem.h"
 #include "datatype/strips.h"
-
-#include <stdlib.h>
 
 /* The lowest or highest of some places. A marked bound overrides all that are not. */
 struct bound {
@@ -125,7 +124,7 @@ static void judge_density(struct datatype *type)
 static enum derive_result fill(struct datatype *type, const struct block *blocks, size_t count)
 {
     struct measure measure = {0};
-    type->blocks = calloc(count + 1, sizeof(*blocks));
+    type->blocks = mem_calloc(count, sizeof(*blocks));
     if (!type->blocks)
         return DERIVE_NO_MEMORY;
     for (size_t i = 0; i < count && type->repeats > 0; i++) {
@@ -149,7 +148,7 @@ static enum derive_result fill(struct datatype *type, const struct block *blocks
 enum derive_result derive(const struct block *blocks, size_t count, size_t repeats,
                           ptrdiff_t stride, struct datatype **made)
 {
-    struct datatype *type = malloc(sizeof(*type));
+    struct datatype *type = mem_alloc(sizeof(*type));
     if (!type)
         return DERIVE_NO_MEMORY;
     *type = (struct datatype){.repeats = repeats, .stride = stride, .alignment = 1};

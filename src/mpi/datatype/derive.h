@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Makes a datatype of blocks, and computes its size and bounds (MPI 3.1, sections 4.1.6 to 4.1.8). */
+/* Makes a datatype of blocks, and computes its size and bounds (MPI 3.1, section 4.1). */
 #ifndef DATATYPE_DERIVE_H
 #define DATATYPE_DERIVE_H
 

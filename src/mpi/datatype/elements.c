@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Counts and visits the elements of a datatype by descending through its blocks. */
 #include "datatype/elements.h"
 
 enum unit { UNIT_BYTES, UNIT_ELEMENTS };

@@ -2,13 +2,13 @@
 /* The loops of the predefined operations have no branches, so the compiler vectorises them. */
 #include "datatype/op.h"
 
+#include "base/mem.h"
 #include "datatype/elements.h"
 #include "datatype/numbers.h"
 #include "datatype/strips.h"
 
 #include <limits.h>
 #include <stdint.h>
-#include <stdlib.h>
 
 struct op op_predefined[OPS_PREDEFINED] = {
 #define OP(name)                                                                                   \
@@ -107,7 +107,8 @@ struct arithmetic {
 };
 
 /* clang-format off */
-#define LOGICAL_ENTRIES(name) [OP_LAND] = land_##name, [OP_LOR] = lor_##name, [OP_LXOR] = lxor_##name
+#define LOGICAL_ENTRIES(name)                                                                      \
+    [OP_LAND] = land_##name, [OP_LOR] = lor_##name, [OP_LXOR] = lxor_##name
 #define INTEGER_ENTRIES(name, sign)                                                                \
     [OP_MAX] = max_##sign##_##name, [OP_MIN] = min_##sign##_##name, [OP_SUM] = sum_##name,         \
     [OP_PROD] = prod_##name, [OP_BAND] = band_##name, [OP_BOR] = bor_##name,                       \
@@ -170,7 +171,7 @@ static loop_f find_loop(const struct op *op, const struct datatype *type)
 void op_release(struct op *op)
 {
     if (object_release(&op->object))
-        free(op);
+        mem_free(op);
 }
 
 bool op_accepts(const struct op *op, const struct datatype *type)

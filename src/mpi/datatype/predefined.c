@@ -21,13 +21,13 @@ struct sixteen {
 #undef PAIR
 #undef MARKER
 
-#define PREDEFINED(index, text)                                                                    \
-    .object = OBJECT_STATIC(datatype_predefined[index], OBJECT_DATATYPE), .is_committed = true,    \
-    .name = {text}
+#define OBJECT_AT(index) OBJECT_STATIC(datatype_predefined[index], OBJECT_DATATYPE)
 
 #define BASIC(label, its_family, type, its_numbers, external)                                      \
     [DATATYPE_##label] = {                                                                         \
-        PREDEFINED(DATATYPE_##label, "MPI_" #label),                                               \
+        .object = OBJECT_AT(DATATYPE_##label),                                                     \
+        .name = {"MPI_" #label},                                                                   \
+        .is_committed = true,                                                                      \
         .size = sizeof(type[its_numbers]),                                                         \
         .extent = sizeof(type[its_numbers]),                                                       \
         .true_extent = sizeof(type[its_numbers]),                                                  \
@@ -45,7 +45,9 @@ struct sixteen {
 #define INDEX_AT(label) offsetof(struct pair_##label, index)
 #define PAIR(label, first, first_type, second, second_type)                                        \
     [DATATYPE_##label] = {                                                                         \
-        PREDEFINED(DATATYPE_##label, "MPI_" #label),                                               \
+        .object = OBJECT_AT(DATATYPE_##label),                                                     \
+        .name = {"MPI_" #label},                                                                   \
+        .is_committed = true,                                                                      \
         .size = sizeof(first_type) + sizeof(second_type),                                          \
         .extent = sizeof(struct pair_##label),                                                     \
         .true_extent = INDEX_AT(label) + sizeof(second_type),                                      \
@@ -67,7 +69,9 @@ struct sixteen {
 
 #define MARKER(label)                                                                              \
     [DATATYPE_##label] = {                                                                         \
-        PREDEFINED(DATATYPE_##label, "MPI_" #label),                                               \
+        .object = OBJECT_AT(DATATYPE_##label),                                                     \
+        .name = {"MPI_" #label},                                                                   \
+        .is_committed = true,                                                                      \
         .is_dense = true,                                                                          \
         .alignment = 1,                                                                            \
         .has_lb = DATATYPE_##label == DATATYPE_LB,                                                 \

@@ -3,7 +3,7 @@
  * the others it descends through the blocks until it meets one that has. */
 #include "datatype/strips.h"
 
-#include <stdlib.h>
+#include "base/mem.h"
 
 enum { STRIPS_MAX = 64, STRIPS_PER_BLOCK_MAX = 4 };
 
@@ -101,7 +101,7 @@ static bool list_add_blocks(struct strip_list *list, const struct datatype *type
 
 static struct strip_list list_new(size_t capacity)
 {
-    return (struct strip_list){malloc(capacity * sizeof(struct strip)), 0, capacity};
+    return (struct strip_list){mem_alloc(capacity * sizeof(struct strip)), 0, capacity};
 }
 
 static void adopt_strips(struct datatype *type, const struct strip_list *list)
@@ -111,7 +111,7 @@ static void adopt_strips(struct datatype *type, const struct strip_list *list)
         list->strips[i].offset = offset;
         offset += list->strips[i].bytes * list->strips[i].count;
     }
-    struct strip *fitted = realloc(list->strips, list->count * sizeof(*fitted));
+    struct strip *fitted = mem_realloc(list->strips, list->count * sizeof(*fitted));
     type->strips = fitted ? fitted : list->strips;
     type->strip_count = list->count;
 }
@@ -127,14 +127,14 @@ bool strips_compile(struct datatype *type)
         const struct pattern pattern = {once.strips, once.count, type->repeats, 0, type->stride};
         list = list_new(once.capacity);
         fits = list.strips && list_add_pattern(&list, &pattern);
-        free(once.strips);
+        mem_free(once.strips);
         if (!list.strips)
             return false;
     }
     if (fits && list.count > 0)
         adopt_strips(type, &list);
     else
-        free(list.strips);
+        mem_free(list.strips);
     return true;
 }
 

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Keeps the list of representations, and converts items to and from them. */
 #include "fileio/datarep.h"
 
+#include "base/mem.h"
 #include "datatype/construct.h"
 #include "datatype/elements.h"
 #include "datatype/external.h"
 #include "runtime/types.h"
 
 #include <limits.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -31,7 +32,7 @@ int datarep_register(const char *name, const struct datarep *model)
         return FAIL(MPI_ERR_ARG, "the name must have 1 to %zu characters", sizeof(model->name) - 1);
     if (look_up(name))
         return FAIL(MPI_ERR_DUP_DATAREP, "the representation \"%s\" exists already", name);
-    struct datarep *datarep = malloc(sizeof(*datarep));
+    struct datarep *datarep = mem_alloc(sizeof(*datarep));
     if (!datarep)
         return FAIL_NO_MEMORY();
     *datarep = *model;

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Creates and frees files, and turns the errors of the system into error classes. */
 #include "fileio/file.h"
 
+#include "base/mem.h"
 #include "fileio/server.h"
 #include "runtime/error.h"
 
 #include "mpi.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 
 struct errhandler **file_errhandler(struct file *file)
@@ -24,9 +25,9 @@ struct errhandler **file_errhandler(struct file *file)
 
 struct file *file_new(const char *name, int amode)
 {
-    struct file *file = calloc(1, sizeof(*file));
-    if (!file || !(file->name = strdup(name))) {
-        free(file);
+    struct file *file = mem_calloc(1, sizeof(*file));
+    if (!file || !(file->name = mem_strdup(name))) {
+        mem_free(file);
         return NULL;
     }
     object_init(&file->object, OBJECT_FILE);
@@ -43,8 +44,8 @@ void file_release(struct file *file)
         return;
     errhandler_release(file->errhandler);
     view_fini(&file->view);
-    free(file->name);
-    free(file);
+    mem_free(file->name);
+    mem_free(file);
 }
 
 void fileio_finalize(void)

@@ -4,13 +4,13 @@
  * thread. */
 #include "fileio/server.h"
 
+#include "base/mem.h"
 #include "runtime/comm.h"
 #include "runtime/port.h"
 
 #include <errno.h>
 #include <pthread.h>
 #include <signal.h>
-#include <stdlib.h>
 #include <string.h>
 
 struct request_body {
@@ -60,7 +60,7 @@ static void *serve(void *unused)
 /* Returns 0 or an errno value. The program's signals never go to the thread. */
 static int start_thread(void)
 {
-    received = malloc(sizeof(*received));
+    received = mem_alloc(sizeof(*received));
     if (!received)
         return ENOMEM;
     sigset_t all, before;
@@ -69,7 +69,7 @@ static int start_thread(void)
     const int error = pthread_create(&thread, NULL, serve, NULL);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     if (error) {
-        free(received);
+        mem_free(received);
         received = NULL;
     }
     return error;
@@ -106,7 +106,7 @@ struct store_reply server_call(int process, const struct store_request *request,
     const void *body = strips;
     size_t body_bytes = strip_bytes(request);
     if (request->verb == STORE_WRITE) {
-        if (!outgoing && !(outgoing = malloc(sizeof(struct request_body))))
+        if (!outgoing && !(outgoing = mem_alloc(sizeof(struct request_body))))
             return (struct store_reply){.error = ENOMEM};
         body = memcpy(outgoing, strips, body_bytes);
         memcpy(outgoing + body_bytes, data, (size_t)request->number);
@@ -128,8 +128,8 @@ void server_stop(void)
         port_send(comm_world.group->rank, PORT_FILE_REQUESTS, "", 0, "", 0);
         pthread_join(thread, NULL);
     }
-    free(received);
-    free(outgoing);
+    mem_free(received);
+    mem_free(outgoing);
     received = NULL;
     outgoing = NULL;
 }

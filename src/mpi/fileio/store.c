@@ -3,6 +3,7 @@
  * separately may be writing there. */
 #include "fileio/store.h"
 
+#include "base/mem.h"
 #include "system/disk.h"
 
 #include "mpi.h"
@@ -64,9 +65,9 @@ static int open_flags(int amode)
 static char *absolute_path(const char *path)
 {
     if (path[0] == '/')
-        return strdup(path);
+        return mem_strdup(path);
     char *directory = realpath(".", NULL);
-    char *whole = directory ? malloc(strlen(directory) + strlen(path) + 2) : NULL;
+    char *whole = directory ? mem_alloc(strlen(directory) + strlen(path) + 2) : NULL;
     if (whole)
         stpcpy(stpcpy(stpcpy(whole, directory), "/"), path);
     free(directory);
@@ -91,13 +92,13 @@ static int open_stored(struct stored *file, const char *path, int amode)
 
 struct store_reply store_open(const char *path, int amode)
 {
-    struct stored *file = calloc(1, sizeof(*file));
+    struct stored *file = mem_calloc(1, sizeof(*file));
     if (!file)
         return failure(ENOMEM);
     const int error = open_stored(file, path, amode);
     if (error) {
-        free(file->to_delete);
-        free(file);
+        mem_free(file->to_delete);
+        mem_free(file);
         return failure(error);
     }
     file->next = files;
@@ -112,9 +113,9 @@ static struct store_reply close_stored(struct stored **link)
     if (file->to_delete && unlink(file->to_delete) != 0 && errno != ENOENT)
         error = errno;
     *link = file->next;
-    free(file->to_delete);
-    free(file->window);
-    free(file);
+    mem_free(file->to_delete);
+    mem_free(file->window);
+    mem_free(file);
     return failure(error);
 }
 
@@ -176,7 +177,7 @@ static struct store_reply read_with_gaps(const struct stored *file, struct strip
 static bool has_window(struct stored *file)
 {
     if (!file->window)
-        file->window = calloc(1, WINDOW_BYTES);
+        file->window = mem_calloc(1, WINDOW_BYTES);
     return file->window;
 }
 

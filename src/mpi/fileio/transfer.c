@@ -3,11 +3,10 @@
  * takes a few bytes to describe however many runs it has. */
 #include "fileio/transfer.h"
 
+#include "base/mem.h"
 #include "datatype/strips.h"
 #include "fileio/server.h"
 #include "runtime/error.h"
-
-#include <stdlib.h>
 
 struct batch {
     struct file *file;
@@ -71,7 +70,7 @@ static int run_native(struct file *file, int64_t position, const struct file_io 
     const size_t total = io->count * io->type->size;
     const size_t strip_bytes = at_most(total, STORE_STRIPS_MAX) * sizeof(struct strip);
     const size_t packed_bytes = io->type->is_dense ? 0 : at_most(total, STORE_BYTES_MAX);
-    char *memory = malloc(strip_bytes + packed_bytes);
+    char *memory = mem_alloc(strip_bytes + packed_bytes);
     if (!memory)
         return FAIL_NO_MEMORY();
     struct batch batch = {
@@ -88,7 +87,7 @@ static int run_native(struct file *file, int64_t position, const struct file_io 
         if (batch.request.number > 0)
             flush(&batch);
     }
-    free(memory);
+    mem_free(memory);
     *moved = batch.done;
     return file_error(file->name, batch.error);
 }
@@ -122,11 +121,11 @@ int transfer_run(struct file *file, int64_t position, size_t bytes, const struct
                         file->view.datarep->name);
         return run_native(file, position, io, moved);
     }
-    char *memory = malloc(bytes);
+    char *memory = mem_alloc(bytes);
     if (!memory)
         return FAIL_NO_MEMORY();
     const struct file_io stored = {io->writes, memory, bytes, datatype_byte()};
     const int error = run_converted(file, position, io, &stored, moved);
-    free(memory);
+    mem_free(memory);
     return error;
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Translates between offsets, positions in a view, and places in a file. */
 #include "fileio/view.h"
 
 #include "datatype/strips.h"

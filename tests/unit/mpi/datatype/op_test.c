@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* The predefined operations. */
 #include "datatype/op.h"
 
 #include "datatype/derive.h"

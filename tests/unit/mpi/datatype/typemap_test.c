@@ -177,7 +177,7 @@ static struct sample draw(int depth)
     ptrdiff_t addresses[LIST_MAX];
     struct datatype *types[LIST_MAX];
     struct sample olds[LIST_MAX], sample = empty_sample();
-    struct contents contents = {.type_count = 1, integers, addresses, types};
+    struct contents contents = {.integers = integers, .addresses = addresses, .types = types};
     const int choice = between(COMBINER_DUP, COMBINER_DARRAY + 1);
     contents.combiner = choice > COMBINER_DARRAY ? COMBINER_RESIZED : (enum combiner)choice;
     const int old_count = choice == COMBINER_STRUCT ? between(1, LIST_MAX) : 1;
