@@ -3,6 +3,7 @@
 #include "core.h"
 
 #include "base/each.h"
+#include "base/mem.h"
 #include "hostfile/hostfile.h"
 #include "os/program_files.h"
 #include "run/protocol/leader_lock.h"
@@ -188,12 +189,28 @@ static PyObject *text_of(const char *text)
     return PyUnicode_DecodeFSDefault(text ? text : "");
 }
 
+/* The login and port of a line with * are for other computers. The daemon knows that of a hostfile,
+ * but gets each of our lines with its defaults. */
+static void drop_default_login(struct host_spec *spec)
+{
+    char own[HOST_NAME_BYTES_MAX + 1] = "";
+    gethostname(own, sizeof(own) - 1);
+    if (!spec->is_plain || spec->duplicate_allowed)
+        return;
+    if (str_equal(spec->name, own) || (str_equal(spec->name, "localhost") && !spec->port)) {
+        mem_free(spec->login);
+        mem_free(spec->port);
+        spec->login = spec->port = NULL;
+    }
+}
+
 /* Appends a row of read_hosts() for each host of |spec|. False after a lack of memory. */
 static bool append_hosts(PyObject **list, unsigned number, struct host_spec *spec)
 {
     struct strbuf line = {0};
     if (host_spec_settle_slots(spec) < 0)
         return false;
+    drop_default_login(spec);
     strbuf_addf(&line, "%s", spec->duplicate_allowed ? "$" : "");
     host_spec_format(spec, &line);
     if (spec->local_count > 0)
@@ -210,9 +227,12 @@ static bool append_hosts(PyObject **list, unsigned number, struct host_spec *spe
  * pvm_addhosts(), its python=, and "". For a wrong line: its number, "", its text, "", and why. */
 static PyObject *read_hosts(const char *text)
 {
-    struct hostfile_cursor cursor = {.rest = text};
+    char directory[PATH_MAX];
+    struct strbuf anchored = {0};
+    host_lines_anchor(text, getcwd(directory, sizeof(directory)), &anchored);
+    struct hostfile_cursor cursor = {.rest = strbuf_text(&anchored)};
     PyObject *list = PyList_New(0);
-    int found = 0;
+    int found = anchored.failed ? -1 : 0;
     while (list && found >= 0 && (found = hostfile_next(&cursor)) > 0) {
         if (*cursor.error)
             append(&list, Py_BuildValue("IsNsN", cursor.number, "",
@@ -226,6 +246,7 @@ static PyObject *read_hosts(const char *text)
         }
     }
     hostfile_cursor_fini(&cursor);
+    strbuf_fini(&anchored);
     if (found >= 0)
         return list;
     Py_XDECREF(list);

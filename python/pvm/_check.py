@@ -85,7 +85,8 @@ def _steps(wanted: _hostfile.Wanted, environment: Environment | None) -> Iterato
     try:
         added, table = machine.add_hosts(wanted.line), machine.hosts()
         # A name that adds no host, and is not in the table, means this computer.
-        host = [*added, *(row for row in table if row.name == wanted.name), *table][0]
+        name = machine.meaning_of(wanted).name
+        host = [*added, *(row for row in table if row.name == name), *table][0]
         yield OK, f"{wanted.name}: ssh"
         yield OK, f"{wanted.name}: pvmd {_session.inquire('host', host.tid)[0]['version']}"
         yield from _try_shipping(host.name, environment) if environment else _try_python(host.name)
@@ -97,7 +98,7 @@ def check_hosts(names: list[str], ships: bool = False) -> int:
     """Tries the hosts side by side, and prints the findings in their order."""
     hosts: dict[str, _hostfile.Wanted] = {}
     for wanted in _hostfile.read(names):
-        hosts.setdefault(wanted.line if wanted.name == "local" else wanted.name, wanted)
+        hosts.setdefault(wanted.line, wanted)
     if not hosts:
         raise errors.BadParam(f"{names[0]} names no host; write one on each line")
     environment, has_failed = Environment() if ships else None, False

@@ -96,6 +96,36 @@ def halt() -> None:
     _session.release_socket()
 
 
+class Meaning(NamedTuple):
+    """The host that a line means (src/daemon/core/add/identify.h)."""
+
+    name: str  # empty if the master does not know the line
+    is_there: bool  # or being added
+    is_by_name: bool  # the daemon is of a release that knows hosts only by their names
+
+
+def meaning_of(wanted: Wanted) -> Meaning:
+    if wanted.name in _host_marks.KINDS:
+        return Meaning(wanted.name, True, False)
+    try:
+        records = _session.inquire("line " + wanted.line, 0)
+    except errors.NotFound:
+        return Meaning(wanted.name, True, True)
+    record = records[0] if records else {}
+    return Meaning(record.get("host", ""), "tid" in record or bool(record.get("adding")), False)
+
+
+def _refuse_namesakes(wanted: list[Wanted]) -> None:
+    """An older daemon would serve two lines that differ only in their login with one computer."""
+    stated: dict[tuple[str, str], str] = {}
+    for host in wanted:
+        for option, value in re.findall(r" (lo|ip|port|via)=(\S+)", host.line):
+            if stated.setdefault((host.name, option), value) != value and \
+                    meaning_of(host).is_by_name:
+                raise errors.BadParam(f"the running daemon is too old for two hosts with the name "
+                                      f"{host.name}; run `pvm halt` first", "addhosts")
+
+
 def explain_unknown(name: str) -> str:
     remedy = f"; for the hostfile write ./{name}" if os.path.isfile(name) else ""
     return f"{name}: no such host{remedy}"
@@ -126,10 +156,14 @@ def _change_hosts(call: Callable[..., int],
     reasons = _session.interruptibly(ask_daemon) if lines else []
     text = "\n".join(reason.text for reason in reasons)
     occupied = {reason.split()[0] for reason in reasons if reason.code == _reasons.HOST_IS_OCCUPIED}
+
+    def is_harmless(line: str, code: int) -> bool:
+        name = line.split()[0]
+        return code == lib.PvmDupHost and name not in occupied and (
+            call is lib.delhosts or meaning_of(Wanted(name, line, "")).is_there)
     failures, error = {}, None
     for line, code in zip(lines, codes):
-        # PvmDupHost is no failure for a host of this machine.
-        if code < 0 and (code != lib.PvmDupHost or line.split()[0] in occupied):
+        if code < 0 and not is_harmless(line, code):
             failures[_explain_refusal(line, code, text)] = code
     if failures:
         error = errors.from_code("\n".join(failures), call.__name__, min(failures.values()))
@@ -138,8 +172,9 @@ def _change_hosts(call: Callable[..., int],
 
 def _check_python(wanted: Iterable[Wanted]) -> None:
     """A host that was there already has kept its options."""
-    for name, _, python in wanted:
-        if (python and any(row.name == name and row.tid != _session.state.host for row in hosts())
+    for host in (host for host in wanted if host.python):
+        name, python = meaning_of(host).name, host.python
+        if (any(row.name == name and row.tid != _session.state.host for row in hosts())
                 and python != _launch.python_option(name)):
             raise errors.BadParam(f"{name} is in the virtual machine without this python=; type "
                                   f"`pvm delete {name}` first", "addhosts")
@@ -149,16 +184,19 @@ def _add_hosts(wanted: list[Wanted], job: str | None = None,
                is_exclusive: bool = False) -> Table[Host]:
     """With `is_exclusive` the new hosts get marks (_host_marks.py); otherwise they lose them."""
     _lifetime.hold_until_exit(unless_held=True)
-    lines, words = [host.line for host in wanted], {host.name for host in wanted}
-    with _host_marks.adding(words) if is_exclusive else nullcontext():
+    _refuse_namesakes(wanted)
+    lines = [host.line for host in wanted]
+    with _host_marks.adding({host.name for host in wanted}) if is_exclusive else nullcontext():
         codes, reasons, error = _change_hosts(lib.addhosts, lines)
         added = Table(host for host in hosts() if host.tid in codes)
+        new = {host.name for host in added}
+        meant = new | {meaning_of(host).name for host, code in zip(wanted, codes) if code < 0}
         if is_exclusive:
-            _host_marks.claim(unforeseen := {host.name for host in added} - words, job)
-            _host_marks.put(unforeseen)
-            _host_marks.claim_clusters(words | unforeseen)
+            _host_marks.claim(meant - {""}, job)
+            _host_marks.put(new - {host.name for host in wanted})
+            _host_marks.claim_clusters(meant)
         else:
-            _host_marks.remove(words | {host.name for host in added})
+            _host_marks.remove(meant)
     _lines.update((host.name, lines[codes.index(host.tid)]) for host in added)
     for reason in reasons:
         name, rest = reason.split()
@@ -230,14 +268,22 @@ def other_hosts() -> list[str]:
 
 def ensure_hosts(names: Hosts, job: str | None = None, is_exclusive: bool = True) -> None:
     """Adds the missing hosts. local:3 counts the local hosts that are there, as in a hostfile."""
-    missing = _hostfile.read(names)
+    wanted = _hostfile.read(names)
+    others = [host.name for host in hosts() if host.tid != _session.state.host] if wanted else []
+    lines = dict(zip(others, other_hosts())) if wanted else {}
+    missing: list[Wanted] = []
+    present = {host.name for host in wanted} & _host_marks.KINDS
+    for host in wanted:
+        name = next((name for name, line in lines.items() if line == host.line), None)
+        if name and meaning_of(host).name in (name, *_host_marks.KINDS):
+            present.add(name)
+            del lines[name]
+        else:
+            missing.append(host)
     if is_exclusive:
-        _host_marks.claim((host.name for host in missing), job)
-    elif missing:
-        _host_marks.remove(host.name for host in missing)
-    for line in other_hosts() if missing else ():
-        with suppress(ValueError):
-            del missing[[host.line for host in missing].index(line)]
+        _host_marks.claim(present, job)
+    elif present:
+        _host_marks.remove(present)
     if missing:
         _add_hosts(missing, job, is_exclusive)
 

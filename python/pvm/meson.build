@@ -20,6 +20,7 @@ daemon_rules = static_library('daemon_rules', python_pvm_source / 'src/common/ba
   python_pvm_source / 'src/common/os/program_owner.c',
   python_pvm_source / 'src/common/hostfile/hostfile.c',
   python_pvm_source / 'src/common/hostfile/hostline.c',
+  python_pvm_source / 'src/common/hostfile/ssh_options.c',
   python_pvm_source / 'src/common/hostfile/hostspec.c',
   include_directories: python_core_inc, c_args: '-D_GNU_SOURCE',
   gnu_symbol_visibility: 'hidden')

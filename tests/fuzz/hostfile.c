@@ -56,6 +56,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         check_round_trip(&spec);
         host_spec_fini(&spec);
     }
+    struct strbuf anchored = {0};
+    CHECK(host_lines_anchor(text, "/a b", &anchored) || str_equal(text, strbuf_text(&anchored)));
+    strbuf_fini(&anchored);
     mem_free(text);
     return 0;
 }

@@ -92,16 +92,26 @@ const char *hostfile_fault(const void *bytes, size_t length)
     return length > 0 && memchr(at, '\0', length) ? "is no text" : NULL;
 }
 
+/* Lines with one name and different logins, ports or gateways may be different hosts, which the
+ * master decides. A name that ip= makes a label stands for one host. */
+static bool is_same_host(const struct host_spec *a, const struct host_spec *b)
+{
+    if (!str_equal(a->name, b->name))
+        return false;
+    const bool has_label = (a->address || b->address) && *a->name != '[';
+    return has_label || host_spec_key(a) == host_spec_key(b);
+}
+
 /* An identical repetition is not an error: batch systems list a host once for each processor. */
 static bool is_named_above(struct hostfile *hostfile, const struct place *place,
                            const struct host_spec *spec)
 {
     char why[HOSTFILE_ERROR_BYTES];
-    if (spec->local_count || hostfile->count == 0)
-        return false;
-    const struct host_spec *above = &hostfile->specs[hostfile->count - 1];
-    if (!str_equal(above->name, spec->name))
-        above = hostfile_find(hostfile, spec->name);
+    const struct host_spec *above = NULL;
+    for (size_t i = hostfile->count; !spec->local_count && !above && i-- > 0;) {
+        if (is_same_host(&hostfile->specs[i], spec))
+            above = &hostfile->specs[i];
+    }
     if (above && !host_spec_equal(above, spec)) {
         str_format(why, sizeof(why), "this host is named above, in line %u, with other options: "
                                      "keep one line for \"%.64s\"", above->line, spec->name);
@@ -169,18 +179,39 @@ int hostfile_read(struct hostfile *hostfile, const char *name, const char *text,
 
 const struct host_spec *hostfile_find(const struct hostfile *hostfile, const char *name)
 {
+    const struct host_spec *first = NULL;
     ARRAY_EACH(spec, hostfile->specs, hostfile->count) {
-        if (str_equal(spec->name, name))
+        if (!str_equal(spec->name, name))
+            continue;
+        if (spec->is_plain)
             return spec;
+        first = first ? first : spec;
     }
-    return NULL;
+    return first;
+}
+
+/* Among the lines with the name of |wanted|, prefers one that agrees with what it states. */
+static const struct host_spec *find_line_of(const struct hostfile *hostfile,
+                                            const struct host_spec *wanted)
+{
+    const struct host_spec *usual = hostfile_find(hostfile, wanted->name);
+    const struct host_spec *found = usual && !host_specs_conflict(usual, wanted) ? usual : NULL;
+    ARRAY_EACH(spec, hostfile->specs, hostfile->count) {
+        if (!str_equal(spec->name, wanted->name) || host_specs_conflict(spec, wanted))
+            continue;
+        if (!found || host_spec_key(spec) == host_spec_key(wanted))
+            found = spec;
+    }
+    return found ? found : usual;
 }
 
 int hostfile_complete(const struct hostfile *hostfile, struct host_spec *spec)
 {
-    const struct host_spec *known = hostfile_find(hostfile, spec->name);
-    if (known)
+    const struct host_spec *known = find_line_of(hostfile, spec);
+    if (known) {
         spec->duplicate_allowed |= known->duplicate_allowed;
+        spec->is_plain &= known->is_plain;
+    }
     return host_spec_inherit(spec, known ? known : &hostfile->defaults);
 }
 

@@ -48,7 +48,7 @@ const char *hostfile_fault(const void *bytes, size_t length);
  * memory; |hostfile| is then empty. */
 int hostfile_read(struct hostfile *hostfile, const char *name, const char *text,
                   const struct log_sink *log);
-/* The entry for |name|, or NULL. */
+/* The entry for |name|, or NULL. Among several, one that states no login or port comes first. */
 const struct host_spec *hostfile_find(const struct hostfile *hostfile, const char *name);
 /* Completes a host that is added later: from its line when it has one, else from the defaults
  * (HF-3, HF-4). 0, or -1 without memory. */

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "base/thresholds.h"
 #include "base/str.h"
+#include "hostfile/ssh_options.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -22,6 +23,8 @@ struct reader {
     bool follows_comma;       /* a comma precedes |word| */
     struct host_spec common;  /* prefixes and options: they hold for all names of the line */
     unsigned option_count;
+    struct ssh_options ssh;
+    bool is_verbatim;         /* only a blank ends a word, as in the options of ssh */
     char *error;
     size_t error_bytes;
 };
@@ -87,6 +90,8 @@ static bool is_comma(char c)
 static bool ends_word(struct reader *reader, bool in_value)
 {
     const char *at = reader->at;
+    if (reader->is_verbatim)
+        return blank_length(at);
     if (!in_value)
         return blank_length(at) || is_comma(*at) || *at == '#';
     if (!is_comma(*at))
@@ -159,8 +164,8 @@ static int refuse_option(struct reader *reader)
     }
     return refuse(reader,
                   "unknown option \"%.64s\": known are lo= dx= ep= wd= sp= bx= so= ip= id= "
-                  "port= via= slots= gpus= load= memfree= setup= python= slurm= partition= "
-                  "account= time= salloc=",
+                  "port= via= ssh= slots= gpus= load= memfree= setup= python= slurm= "
+                  "partition= account= time= salloc=",
                   word);
 }
 
@@ -207,6 +212,9 @@ static int take_option(struct reader *reader)
         return keep_address(reader, place, value);
     if (place == &reader->common.via && !is_gateway_list(value))
         return refuse(reader, "\"%.64s\": write gateways as in via=name or via=login@outer,inner",
+                      word);
+    if (place == &reader->common.ssh && !ssh_options_are_valid(value))
+        return refuse(reader, "\"%.64s\": join each option to its value, as in ssh='-Jgate -C'",
                       word);
     if (place == &reader->common.slots && !is_count(value, 1, HOST_SLOTS_MAX))
         return 0; /* such as MPI's slots=0, which releases have accepted */
@@ -269,27 +277,86 @@ static bool is_ssh_command(const struct reader *reader, const char *name)
 {
     const char *next = reader->at + strspn(reader->at, " \t");
     const size_t length = strcspn(next, " \t\r\n,;#=");
-    return str_equal(name, "ssh") && length > 0 && next[length] != '=';
+    return str_equal(name, "ssh") && length > 0 && (*next == '-' || next[length] != '=');
 }
 
-/* The rest of GNU parallel's `ssh [-p PORT] [-l LOGIN] HOST`. The host becomes the word. */
-static int take_ssh_command(struct reader *reader)
+static int next_verbatim_word(struct reader *reader)
 {
-    const char *word = reader->word;
-    while (next_word(reader) > 0) {
-        if (*word != '-')
+    reader->is_verbatim = true;
+    const int found = next_word(reader);
+    reader->is_verbatim = false;
+    return found;
+}
+
+/* Takes the word, such as -4Cp22, and the next word if that is the value of its last option. */
+static int take_ssh_word(struct reader *reader)
+{
+    for (const char *at = reader->word + 1; *at; at++) {
+        const char letter = *at, *value = "";
+        const enum ssh_option_kind kind = ssh_option_kind(letter);
+        if (kind == SSH_OPTION_REFUSED)
+            return refuse(reader, "\"%.64s\" is not an option of an ssh login; leave it out",
+                          reader->word);
+        if (kind == SSH_OPTION_WITH_VALUE && at[1])
+            value = at + 1;
+        else if (kind == SSH_OPTION_WITH_VALUE && next_verbatim_word(reader) > 0)
+            value = reader->word;
+        if (kind == SSH_OPTION_WITH_VALUE && !*value)
+            return refuse(reader, "the option -%c of ssh needs a value", letter);
+        if (ssh_option_take(&reader->ssh, &reader->common, letter, value) < 0)
+            return refuse(reader, "no memory");
+        if (kind == SSH_OPTION_WITH_VALUE)
+            break;
+    }
+    return 0;
+}
+
+/* Takes the options of ssh that come next. */
+static int take_ssh_options(struct reader *reader)
+{
+    for (;;) {
+        while (blank_length(reader->at))
+            reader->at += blank_length(reader->at);
+        if (*reader->at != '-')
             return 0;
-        char **place = word[1] == 'p' ? &reader->common.port : &reader->common.login;
-        if (word[1] != 'p' && word[1] != 'l')
-            break;
-        const char *value = word[2] ? word + 2 : word;
-        if (value == word && next_word(reader) <= 0)
-            break;
-        if (keep_first(reader, place, value, strlen(value)) < 0)
+        if (next_verbatim_word(reader) < 0)
+            return -1;
+        if (str_equal(reader->word, "--"))
+            return 0;
+        if (take_ssh_word(reader) < 0)
             return -1;
     }
-    return refuse(reader, "write ssh as in \"ssh -p 2222 -l login host\", and put its other "
-                          "options into ~/.ssh/config");
+}
+
+/* ssh prefers a login or port before the host to those in [ssh://][login@]name[:port]. */
+static void drop_overridden(const struct host_spec *earlier, char *host)
+{
+    const bool is_uri = str_has_prefix(host, "ssh://");
+    char *name = host + (is_uri ? strlen("ssh://") : 0);
+    const char *at = strrchr(name, '@');
+    if (at && earlier->login)
+        memmove(name, at + 1, strlen(at));
+    char *colon = strrchr(name, ':');
+    if (is_uri && earlier->port && colon && is_number(colon + 1))
+        *colon = '\0';
+}
+
+/* The rest of `ssh [OPTIONS] HOST [OPTIONS]`. The host becomes the word. */
+static int take_ssh_command(struct reader *reader)
+{
+    char host[sizeof(reader->word)];
+    if (take_ssh_options(reader) < 0)
+        return -1;
+    if (next_word(reader) <= 0)
+        return refuse(reader, "the ssh command names no host; write it as in \"ssh -p 2222 "
+                              "login@host\"");
+    str_copy(host, sizeof(host), reader->word);
+    drop_overridden(&reader->common, host);
+    if (take_ssh_options(reader) < 0)
+        return -1;
+    str_copy(reader->word, sizeof(reader->word), host);
+    const struct strbuf *words = &reader->ssh.words;
+    return words->length ? keep_first(reader, &reader->common.ssh, words->text, words->length) : 0;
 }
 
 /* Returns |word| without the forms of GNU parallel, or NULL on error. */
@@ -361,9 +428,9 @@ static int split_port(struct reader *reader, struct host_spec *spec)
     *colon++ = '\0';
     const int64_t port = port_of(colon);
     if (port > 0 && port != SSH_PORT && port <= PROCESSES_MAX)
-        return refuse(reader, "\"%.48s:%s\" is not clear: write \"%.48s port=%s\" for a port of "
-                              "ssh, or \"%.48s\" if it counts processes",
-                      name, colon, name, colon, name);
+        return refuse(reader, "\"%.48s:%s\" is not clear: write \"%.48s slots=%s\" if it counts "
+                              "processes, or \"%.48s port=%s\" for a port of ssh",
+                      name, colon, name, colon, name, colon);
     mem_free(spec->port);
     spec->port = NULL;
     return keep_first(reader, &spec->port, colon, strlen(colon));
@@ -404,6 +471,7 @@ static int complete(struct reader *reader, struct host_spec *spec)
     if (spec->port && !port_of(spec->port))
         return refuse(reader, "\"%.64s\" is not a port: write a number from 1 to 65535",
                       spec->port);
+    spec->is_plain = !spec->login && !spec->port && !spec->via && !spec->ssh;
     return 0;
 }
 
@@ -431,16 +499,65 @@ static int read_line(struct reader *reader, struct host_line *line)
     return found;
 }
 
-int host_line_parse(const char *text, struct host_line *line, char *error, size_t error_bytes)
+static int parse_line(struct reader *reader, struct host_line *line)
 {
-    struct reader reader = {.at = text, .error = error, .error_bytes = error_bytes};
     *line = (struct host_line){0};
-    host_spec_init(&reader.common);
-    const int result = read_line(&reader, line);
-    line->common = reader.common;
+    host_spec_init(&reader->common);
+    const int result = read_line(reader, line);
+    line->common = reader->common;
+    strbuf_fini(&reader->ssh.words);
     if (result < 0)
         host_line_fini(line);
     return result;
+}
+
+int host_line_parse(const char *text, struct host_line *line, char *error, size_t error_bytes)
+{
+    struct reader reader = {.at = text, .error = error, .error_bytes = error_bytes};
+    return parse_line(&reader, line);
+}
+
+/* Returns false and appends nothing if the line can stay as it is. */
+static bool anchor_line(const char *text, const char *directory, struct strbuf *anchored)
+{
+    char error[1];
+    struct host_line line;
+    struct reader reader = {
+        .at = text, .ssh.directory = directory, .error = error, .error_bytes = sizeof(error)};
+    if (parse_line(&reader, &line) < 0)
+        return false;
+    if (reader.ssh.has_relative_file) {
+        strbuf_addf(anchored, "%s%s", line.common.deferred ? "&" : "",
+                    line.common.duplicate_allowed ? "$" : "");
+        const char *written = line.written.text;
+        ARRAY_EACH(spec, line.specs, line.count) {
+            strbuf_addf(anchored, "%s", spec == line.specs ? "" : ",");
+            if (spec->processors)
+                strbuf_addf(anchored, "%u/", spec->processors);
+            host_word_format(written, anchored);
+            written += strlen(written) + 1;
+        }
+        host_spec_format_options(&line.common, anchored);
+    }
+    host_line_fini(&line);
+    return reader.ssh.has_relative_file;
+}
+
+bool host_lines_anchor(const char *text, const char *directory, struct strbuf *anchored)
+{
+    char copy[HOST_LINE_BYTES_MAX + 2]; /* a line that is too long stays too long */
+    bool has_changed = false;
+    while (*text) {
+        const size_t length = strcspn(text, "\r\n"), ending = strspn(text + length, "\r\n");
+        str_format(copy, sizeof(copy), "%.*s", (int)length, text);
+        if (strstr(copy, "ssh") && anchor_line(copy, directory, anchored))
+            has_changed = true;
+        else
+            strbuf_add(anchored, text, length);
+        strbuf_add(anchored, text + length, ending);
+        text += length + ending;
+    }
+    return has_changed;
 }
 
 void host_line_fini(struct host_line *line)

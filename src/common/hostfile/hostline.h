@@ -26,5 +26,9 @@ void host_line_fini(struct host_line *line);
 /* Parses a string of pvm_addhosts(): exactly one name, without * & $. Free it with
  * host_spec_fini(). Returns 0, or -1 with a message in |error|. */
 int host_spec_parse(const char *text, struct host_spec *spec, char *error, size_t error_bytes);
+/* Appends the lines of |text| to |anchored|, with |directory| before each relative file name of an
+ * ssh command. Every reader of a user's lines calls it, because ssh runs in another directory.
+ * Returns true if a line has changed. */
+bool host_lines_anchor(const char *text, const char *directory, struct strbuf *anchored);
 
 #endif

@@ -14,19 +14,20 @@ enum { HOST_SPEED_DEFAULT = 1000 };
 static const struct {
     const char *prefix;
     size_t offset;
+    bool is_destination; /* it says where to log in */
 } text_options[] = {
 #define AT(member) offsetof(struct host_spec, member)
-    {"lo=", AT(login)},        {"dx=", AT(daemon)},
-    {"ep=", AT(path)},         {"wd=", AT(directory)},
-    {"bx=", AT(debugger)},     {"so=", AT(options)},
-    {"ip=", AT(address)},      {"id=", AT(vmid)},
-    {"port=", AT(port)},       {"via=", AT(via)},
-    {"slots=", AT(slots)},     {"gpus=", AT(gpus)},
-    {"slurm=", AT(nodes)},     {"partition=", AT(partition)},
-    {"account=", AT(account)}, {"time=", AT(time)},
-    {"salloc=", AT(salloc)},   {"setup=", AT(setup)},
-    {"python=", AT(python)},   {"load=", AT(load)},
-    {"memfree=", AT(memfree)},
+    {"lo=", AT(login), true},         {"dx=", AT(daemon), false},
+    {"ep=", AT(path), false},         {"wd=", AT(directory), false},
+    {"bx=", AT(debugger), false},     {"so=", AT(options), false},
+    {"ip=", AT(address), true},       {"id=", AT(vmid), false},
+    {"port=", AT(port), true},        {"via=", AT(via), true},
+    {"slots=", AT(slots), false},     {"gpus=", AT(gpus), false},
+    {"slurm=", AT(nodes), false},     {"partition=", AT(partition), false},
+    {"account=", AT(account), false}, {"time=", AT(time), false},
+    {"salloc=", AT(salloc), false},   {"setup=", AT(setup), false},
+    {"python=", AT(python), false},   {"load=", AT(load), false},
+    {"memfree=", AT(memfree), false}, {"ssh=", AT(ssh), true},
 #undef AT
 };
 
@@ -116,14 +117,18 @@ void host_word_format(const char *word, struct strbuf *text)
     strbuf_addf(text, "%s", quote);
 }
 
+static void format_option(const struct host_spec *spec, size_t option, struct strbuf *text)
+{
+    if (!*host_spec_text(spec, option))
+        return;
+    strbuf_addf(text, " %s", text_options[option].prefix);
+    host_word_format(*host_spec_text(spec, option), text);
+}
+
 void host_spec_format_options(const struct host_spec *spec, struct strbuf *text)
 {
-    TEXTS_EACH(i) {
-        if (!*host_spec_text(spec, i))
-            continue;
-        strbuf_addf(text, " %s", text_options[i].prefix);
-        host_word_format(*host_spec_text(spec, i), text);
-    }
+    TEXTS_EACH(i)
+        format_option(spec, i, text);
     if (spec->speed_given)
         strbuf_addf(text, " sp=%d", (int)spec->speed);
 }
@@ -135,6 +140,44 @@ void host_spec_format(const struct host_spec *spec, struct strbuf *text)
     else
         host_word_format(spec->name, text);
     host_spec_format_options(spec, text);
+}
+
+void host_spec_format_destination(const struct host_spec *spec, struct strbuf *text)
+{
+    host_word_format(spec->name, text);
+    TEXTS_EACH(i) {
+        if (text_options[i].is_destination)
+            format_option(spec, i, text);
+    }
+}
+
+uint64_t host_spec_key(const struct host_spec *spec)
+{
+    uint64_t hash = hash_word(HASH_BEGIN, spec->name);
+    TEXTS_EACH(i) {
+        const char *value = *host_spec_text(spec, i);
+        if (text_options[i].is_destination && value)
+            hash = hash_word(hash_word(hash, text_options[i].prefix), value);
+    }
+    return hash;
+}
+
+/* The parser gives a name in brackets an address. */
+bool host_spec_is_bare(const struct host_spec *spec)
+{
+    return !spec->login && !spec->port && !spec->via && !spec->ssh &&
+           (!spec->address || *spec->name == '[');
+}
+
+bool host_specs_conflict(const struct host_spec *a, const struct host_spec *b)
+{
+    TEXTS_EACH(i) {
+        const char *of_a = *host_spec_text(a, i);
+        const char *of_b = *host_spec_text(b, i);
+        if (text_options[i].is_destination && of_a && of_b && !str_equal(of_a, of_b))
+            return true;
+    }
+    return false;
 }
 
 uint32_t host_spec_token_life_s(const struct host_spec *spec)

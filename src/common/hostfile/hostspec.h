@@ -47,6 +47,7 @@ struct host_spec {
     char *vmid;           /* id=  */
     char *port;           /* port=: of ssh */
     char *via;            /* via=: the gateways from which ssh is run, between commas */
+    char *ssh;            /* ssh=: further options of ssh (hostfile/ssh_options.h) */
     char *slots, *gpus;   /* slots=, gpus=: decimal numbers */
     char *load, *memfree; /* load=, memfree=: base/thresholds.h */
     char *nodes;          /* slurm=: a decimal number */
@@ -55,6 +56,7 @@ struct host_spec {
     char *python;         /* python=: the interpreter's command, for the shell */
     uint32_t processors;  /* N of N/name; 0 = not given */
     bool is_here;         /* the name was a colon, and is now localhost */
+    bool is_plain;        /* its own line states no login, port, gateway or option of ssh */
     uint32_t line;        /* in its hostfile, 0 = in none */
     int32_t speed;        /* sp=, 1000 by default */
     bool speed_given;
@@ -81,6 +83,14 @@ void host_word_format(const char *word, struct strbuf *text);
 void host_spec_format_options(const struct host_spec *spec, struct strbuf *text);
 /* Appends the string for pvm_addhosts(). For local:N and slurm:N it adds one of the N hosts. */
 void host_spec_format(const struct host_spec *spec, struct strbuf *text);
+/* Appends the name and only the options that say where to log in. */
+void host_spec_format_destination(const struct host_spec *spec, struct strbuf *text);
+/* Over that text. Lines with the same key mean the same host; those with different keys may too. */
+uint64_t host_spec_key(const struct host_spec *spec);
+/* True if the name alone says where to log in. */
+bool host_spec_is_bare(const struct host_spec *spec);
+/* True if both state a login, an address, a port or a way there, and state it differently. */
+bool host_specs_conflict(const struct host_spec *a, const struct host_spec *b);
 /* Over slurm= and the options beside it. */
 uint64_t host_spec_slurm_hash(const struct host_spec *spec);
 /* NULL also for an empty setup=, which only sets a default aside. */

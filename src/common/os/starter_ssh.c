@@ -50,8 +50,9 @@ void starter_remote_command(struct strbuf *text, const struct starter_target *ta
     }
     /* Try our own path first, as most clusters share their files; then PATH. */
     struct strbuf script = {0};
-    strbuf_addf(&script, "%s%sp=", target->forbids_copy ? "export PVM_COPY=0; " : "",
-                target->forbids_carry ? "export PVM_CARRY=0; " : "");
+    strbuf_addf(&script, "%s%s%sp=", target->forbids_copy ? "export PVM_COPY=0; " : "",
+                target->forbids_carry ? "export PVM_CARRY=0; " : "",
+                target->allows_root ? "export PVM_ALLOW_ROOT=1; " : "");
     shell_quote(&script, target->own_path);
     strbuf_addf(&script, "; test -x \"$p\" || p=pvmd; exec \"$p\" \"$@\"");
     strbuf_addf(text, "sh -c ");
@@ -85,6 +86,40 @@ static int add_option(struct word_list *list, const char *option, const char *va
     return word_list_add(list, option) < 0 ? -1 : word_list_add(list, value);
 }
 
+/* Adds the words of starter_target.options. ssh expands ~ in the names of all files but these. */
+static int add_user_options(struct word_list *list, const char *text)
+{
+    const char *home = getenv("HOME");
+    int result = 0;
+    while (text && result == 0 && *(text += strspn(text, " \t"))) {
+        struct strbuf word = {0};
+        if (home && (str_has_prefix(text, "-F~/") || str_has_prefix(text, "-E~/"))) {
+            strbuf_addf(&word, "%.2s%s", text, home);
+            text += strlen("-F~");
+        }
+        for (; *text && !strchr(" \t", *text); text++) {
+            if (*text == '\\' && text[1])
+                text++;
+            strbuf_add(&word, text, 1);
+        }
+        result = word.failed ? -1 : word_list_add(list, word.text);
+        strbuf_fini(&word);
+    }
+    return result;
+}
+
+/* Adds -oKEYWORD=VALUE, unless |value| is NULL or empty. */
+static int add_setting(struct word_list *list, const char *keyword, const char *value)
+{
+    struct strbuf word = {0};
+    if (!value || !*value)
+        return 0;
+    strbuf_addf(&word, strpbrk(value, " \t") ? "-o%s=\"%s\"" : "-o%s=%s", keyword, value);
+    const int result = word.failed ? -1 : word_list_add(list, word.text);
+    strbuf_fini(&word);
+    return result;
+}
+
 static bool is_ssh(const char *program)
 {
     return str_equal(program_last_name(program), "ssh");
@@ -92,13 +127,16 @@ static bool is_ssh(const char *program)
 
 /* One login on the way to a host. */
 struct hop {
-    const char *address, *login, *port;
+    const char *address, *login, *port, *options, *control_path;
+    bool opens_control;
     bool is_gateway; /* the next ssh runs there, and may need the agent */
 };
 
 static int add_login(struct word_list *list, const struct hop *hop)
 {
-    return add_option(list, "-l", hop->login) < 0 ? -1 : add_option(list, "-p", hop->port);
+    if (add_option(list, "-l", hop->login) < 0 || add_option(list, "-p", hop->port) < 0)
+        return -1;
+    return add_user_options(list, hop->options);
 }
 
 /* Sets aside what a configuration holds for interactive logins. The first value of an option
@@ -109,9 +147,14 @@ static const char plain_session[] = "-oIgnoreUnknown=* -oRemoteCommand=none -oRe
                                     "-oControlMaster=no -oForwardX11=no -oSessionType=default "
                                     "-oForkAfterAuthentication=no -oStdinNull=no";
 
+/* The connection outlasts the pause between the logins of a first contact, and little more. */
+static const char control_master[] = "-oControlMaster=auto -oControlPersist=3";
+
 static int add_session(struct word_list *list, const struct hop *hop)
 {
-    if (add_words(list, plain_session) < 0)
+    if ((hop->control_path && hop->opens_control && add_words(list, control_master) < 0) ||
+        add_setting(list, "ControlPath", hop->control_path) < 0 ||
+        add_words(list, plain_session) < 0)
         return -1;
     return hop->is_gateway ? 0 : word_list_add(list, "-oForwardAgent=no");
 }
@@ -161,7 +204,8 @@ static struct hop take_last_gateway(char **via)
         *via = NULL;
     if (at)
         *at = '\0';
-    return (struct hop){at ? at + 1 : gateway, at ? gateway : NULL, .is_gateway = true};
+    return (struct hop){
+        .address = at ? at + 1 : gateway, .login = at ? gateway : NULL, .is_gateway = true};
 }
 
 /* Returns the words of |list|. If making it has |failed|, frees them and returns NULL. */
@@ -176,7 +220,12 @@ char **starter_ssh_argv(const struct starter_target *target, const char *rsh)
 {
     struct word_list list = {0};
     struct strbuf command = {0};
-    struct hop hop = {target->address, target->login, target->port, .is_gateway = false};
+    struct hop hop = {.address = target->address,
+                      .login = target->login,
+                      .port = target->port,
+                      .options = target->options,
+                      .control_path = target->control_path,
+                      .opens_control = target->opens_control};
     char *via = target->via ? mem_strdup(target->via) : NULL;
     command.failed = target->via && !via;
     starter_remote_command(&command, target);
@@ -195,6 +244,7 @@ char **starter_ssh_probe_argv(const struct starter_target *target, const char *r
     struct starter_target probe = *target;
     probe.daemon = "exit 0";
     probe.arguments = "";
+    probe.opens_control = false;
     return starter_ssh_argv(&probe, rsh);
 }
 
@@ -224,12 +274,15 @@ char **starter_local_argv(const struct starter_target *target)
     return take_words(&list, failed);
 }
 
-char **starter_ssh_settings_argv(const char *name, const char *rsh)
+char **starter_ssh_settings_argv(const struct starter_target *target, const char *rsh)
 {
     struct word_list list = {0};
     const bool failed = add_words(&list, rsh && *rsh ? rsh : "ssh") < 0 || list.count == 0 ||
-                        !is_ssh(list.words[0]) || add_words(&list, "-T -G --") < 0 ||
-                        word_list_add(&list, name) < 0;
+                        !is_ssh(list.words[0]) || add_words(&list, "-T") < 0 ||
+                        add_setting(&list, "User", target->login) < 0 ||
+                        add_setting(&list, "Port", target->port) < 0 ||
+                        add_user_options(&list, target->options) < 0 ||
+                        add_words(&list, "-G --") < 0 || word_list_add(&list, target->address) < 0;
     return take_words(&list, failed);
 }
 

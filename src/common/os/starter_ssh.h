@@ -17,6 +17,10 @@ struct starter_target {
     const char *login;    /* NULL = ssh's default */
     const char *port;     /* NULL = the usual one */
     const char *via;      /* [LOGIN@]NAME[,...]: log in to each, and run ssh there; NULL = none */
+    const char *options;  /* of ssh, between blanks; a backslash quotes a character. NULL = none */
+    const char *control_path; /* the socket of a connection that logins share; NULL = none */
+    bool opens_control;   /* this login becomes that connection, unless there is one */
+    bool allows_root;     /* export PVM_ALLOW_ROOT=1 */
     const char *daemon;   /* dx= or PVM_DPATH: a command for the shell there; NULL = look for it */
     const char *own_path; /* absolute path of this daemon's program */
     const char *arguments; /* of the new daemon, quoted for a shell, starting with a blank */
@@ -32,9 +36,9 @@ char **starter_ssh_probe_argv(const struct starter_target *target, const char *r
 /* A copy of the |argv| of a login that does not use the connection of a ControlMaster. NULL when it
  * is another program than ssh, or without memory. */
 char **starter_ssh_unshared_argv(char *const *argv);
-/* argv that prints ssh's settings for |name|, without connecting. NULL when |rsh| is another
+/* argv that prints ssh's settings for |target|, without connecting. NULL when |rsh| is another
  * program than ssh, or without memory. */
-char **starter_ssh_settings_argv(const char *name, const char *rsh);
+char **starter_ssh_settings_argv(const struct starter_target *target, const char *rsh);
 /* The environment for |argv| if that runs ssh, freed by word_list_free(); else NULL.
  *
  * Options do not reach the ssh to a jump host, which would prompt, or send empty passwords that

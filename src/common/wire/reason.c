@@ -7,7 +7,8 @@
 
 #include <string.h>
 
-enum { LINES_BYTES_MAX = 64 * 1024 };
+/* There is room for the refusal of every host that a virtual machine can have. */
+enum { LINES_BYTES_MAX = 64 * 1024, REFUSALS_BYTES_MAX = 8 * 1024 * 1024 };
 
 #define TEAM_ADVICE ", after 0 recoveries"
 
@@ -74,7 +75,8 @@ static bool has_line(const char *lines, const char *line, size_t length)
 static const char *add_line(struct reason_lines *lines, enum reason_code code, const char *text)
 {
     const size_t length = strcspn(text, "\n");
-    if (length > 0 && lines->text.length < LINES_BYTES_MAX &&
+    const size_t bytes_max = reason_refuses_host(code) ? REFUSALS_BYTES_MAX : LINES_BYTES_MAX;
+    if (length > 0 && lines->text.length < bytes_max &&
         !has_line(strbuf_text(&lines->text), text, length)) {
         strbuf_addf(&lines->text, "%.*s\n", (int)length, text);
         strbuf_add(&lines->codes, &(char){(char)code}, 1);

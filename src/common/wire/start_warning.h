@@ -11,5 +11,7 @@
 #define START_CODE "pvmd code: "
 /* In place of the answer: why the daemon does not start. */
 #define START_REFUSAL "pvmd refuses: "
+/* In place of the answer: the name of the host whose daemon runs in this account already. */
+#define START_TWIN "pvmd is here as: "
 
 #endif

@@ -5,6 +5,7 @@
 #include "base/each.h"
 #include "base/report.h"
 #include "core/add/addjob.h"
+#include "core/add/identify.h"
 #include "core/hosts/alive.h"
 #include "core/hosts/losses.h"
 #include "core/tasks/child.h"
@@ -291,6 +292,14 @@ static void demand_look(struct node *node, struct wait *wait, struct wait_part *
 {
     struct strbuf report = {0};
     mpp_state_demand(node, question->topic + strlen(DEMAND_TOPIC), question->limit, &report);
+    answer_report(node, wait, part, &report);
+}
+
+static void line_look(struct node *node, struct wait *wait, struct wait_part *part,
+                      const struct question *question)
+{
+    struct strbuf report = {0};
+    identify_report(node, question->topic + strlen("line "), &report);
     answer_report(node, wait, part, &report);
 }
 
@@ -615,6 +624,7 @@ static const struct topic {
     {DEMAND_TOPIC, OF_HOST, NULL, demand_look},
     {"owner", OF_HOST, NULL, owner_look},        {"owned", OF_HOST, owner_report_tasks, NULL},
     {"voters", OF_MASTER, alive_report_voters, NULL},
+    {"line ", OF_MASTER, NULL, line_look},
 };
 
 static const struct topic *topic_find(const char *name)
@@ -727,4 +737,6 @@ void report_answer(struct node *node, uint64_t peer, const struct message *messa
     struct wait *wait = wait_find(node, report->wait, WAIT_INQUIRY, peer, &part);
     if (wait)
         answer_part(node, wait, part, MIN_OF(report->status, 0), report->text);
+    else if (report->wait == 0) /* identify_tell_master() */
+        identify_keep_record(host_by_epoch(&node->hosts, peer), report->text, true);
 }

@@ -10,6 +10,7 @@
  *     lost    the hosts that were removed without being deleted (core/hosts/losses.h)
  *     teams   the teams, and the seats for which they wait (core/teams/report.h)
  *     added   how far the master has come with each new host (core/add/add_progress.h)
+ *     line LINE: the host that a line of a hostfile means (core/add/identify.h)
  *     versions "host", without the hosts that do not answer within 2 s
  *     settings the variables that are set for it, or by its options (base/settings.def)
  *     ended   its recently ended tasks and their resource usage

@@ -23,7 +23,7 @@ core_sources = files(
   'groups/group_call.c', 'groups/group_request.c', 'groups/shm_barrier.c', 'groups/view_barrier.c',
   'groups/team_call.c', 'groups/view_end.c',
   'add/add.c', 'add/add_progress.c', 'add/addfile.c', 'add/addhosts.c', 'add/addjob.c',
-  'add/hoster.c',
+  'add/hoster.c', 'add/identify.c',
   'hosts/alive.c', 'hosts/delete.c', 'hosts/halt.c', 'hosts/join.c', 'hosts/laptop.c',
   'hosts/leave.c', 'hosts/losses.c', 'hosts/master.c', 'hosts/member.c', 'hosts/rejoin.c',
   'hosts/replica.c', 'hosts/suspend.c',

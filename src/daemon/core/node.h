@@ -69,6 +69,8 @@ struct node_config {
     const char *const *services; /* command lines of services to start here (DMN-12) */
     size_t service_count;
     const char *setup; /* its own setup=, or NULL */
+    const char *user;  /* the name of its account, or NULL */
+    const char *login_record; /* core/add/identify.h; NULL if nobody has logged in to start it */
     const char *task_socket; /* for tasks that a tasker starts; NULL = they find it themselves */
     uint32_t tasks_max;          /* PVM_MAX_TASKS, 0 = no limit but the tid space */
     /* For tests of numbers that come round. 0 = all tids, and counters that start at 1. */

@@ -57,6 +57,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
+#include <pwd.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -70,7 +71,7 @@
 #define NAME_WAIT_NS (3 * NS_PER_S)
 #define OCCUPANT_END_NS (10 * NS_PER_S)
 
-enum { HOST_SPEED = 1000, NAME_POLL_MS = 10 };
+enum { HOST_SPEED = 1000, NAME_POLL_MS = 10, USER_BYTES = 256 };
 
 /* The resources of main(), in the order of their creation. */
 struct parts {
@@ -128,14 +129,27 @@ static void ensure_stdio(void)
 
 /* ---- identity ---- */
 
-static int refuse_root(void)
+static int refuse_root(const struct config *config)
 {
     if (geteuid() != 0 || settings_is_on(SETTING_PVM_ALLOW_ROOT))
         return 0;
+    if (config->is_new_host && !config->token_text)
+        return complain("will not run as root unless you ask for it; write root@ before the host's "
+                        "name, or set PVM_ALLOW_ROOT=1 before the virtual machine starts");
     return complain(
         "will not run as root: every program of the virtual machine could then do anything "
         "on every host of it. Run it as an ordinary user; where root is really meant, as in "
         "a container, set PVM_ALLOW_ROOT=1");
+}
+
+/* A copied daemon may have no way to look accounts up, but sshd sets LOGNAME. */
+static void find_user(const struct config *config, char user[USER_BYTES])
+{
+    const char *name = getenv("LOGNAME");
+    const struct passwd *account = config->is_new_host && name ? NULL : getpwuid(geteuid());
+    if (account)
+        name = account->pw_name;
+    str_copy(user, USER_BYTES, name ? name : "");
 }
 
 static void find_own_path(char *path, const char *argv0)
@@ -445,6 +459,8 @@ static uint64_t welcome_timeout_ns(const struct config *config)
 static int run_daemon(struct parts *parts)
 {
     const struct config *config = &parts->config;
+    char user[USER_BYTES];
+    find_user(config, user);
     struct node_config node_config = {
         .is_founder = !config->is_new_host,
         .is_mobile = config->is_mobile,
@@ -481,6 +497,8 @@ static int run_daemon(struct parts *parts)
         .services = config->services,
         .service_count = config->service_count,
         .setup = config->site.setup,
+        .user = user,
+        .login_record = config->login_record,
         .task_socket = parts->dir.sock_path,
         .dead_after_ns = config->dead_after_ns,
         .majority_wait_ns = config->majority_wait_ns,
@@ -642,10 +660,15 @@ int main(int argc, char **argv)
         complain(error);
         return 1;
     }
-    if ((!parts.config.show && refuse_root() < 0) || choose_name(&parts) < 0)
+    if ((!parts.config.show && refuse_root(&parts.config) < 0) || choose_name(&parts) < 0)
         return clean_up(&parts, 1);
     if (parts.config.show) {
         print_versions(&parts, argc, argv);
+        return clean_up(&parts, 0);
+    }
+    char twin[HOST_NAME_BYTES_MAX + 1];
+    if (visit_find_twin(&parts.config, twin)) {
+        printf(START_TWIN "%s\n", twin);
         return clean_up(&parts, 0);
     }
     name_bad_settings(NULL);

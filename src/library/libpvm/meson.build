@@ -19,7 +19,8 @@ libpvm_sources = files('control.c', 'daemon_route.c', 'handler.c', 'output.c', '
   'network/direct.c', 'network/direct_state.c', 'network/exchange.c', 'network/fabric.c',
   'network/module.c', 'network/progress.c', 'network/sealing.c', 'network/sockets.c',
   'network/stall.c', 'network/stream.c', 'wait/budget.c', 'wait/spin.c', 'wait/wait.c')
-libpvm_deps = [client_dep, settings_dep, system_dep, share_dep, direct_dep, fabric_dep]
+libpvm_deps = [client_dep, hostfile_dep, settings_dep, system_dep, share_dep, direct_dep,
+               fabric_dep]
 libpvm_inc = [library_inc, pub_inc]
 configure_file(input: 'folders.h.in', output: 'folders.h',
                configuration: {'libdir': get_option('prefix') / get_option('libdir')})
@@ -57,7 +58,7 @@ endif
 archive_tools += find_program('ar').full_path()
 libpvm3_archive = custom_target('libpvm3.a', output: 'libpvm3.a',
   input: [libpvm_lib, client_lib, share_lib, shm_lib, direct_lib, fabric_lib,
-          system_lib, wire_lib, settings_lib, base_lib, symbols_file],
+          hostfile_lib, system_lib, wire_lib, settings_lib, base_lib, symbols_file],
   command: [files('archive.sh'), '@OUTPUT@', meson.current_build_dir() / 'libpvm3.dir',
             archive_tools, '@INPUT@'],
   build_by_default: true, install: true, install_dir: get_option('libdir'))

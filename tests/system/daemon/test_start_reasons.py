@@ -116,7 +116,7 @@ def test_a_hostfile_given_while_the_machine_runs_adds_what_is_missing_once(vm, s
 def test_names_that_only_ssh_knows_are_added_and_count_by_their_real_address(vm, ssh):
     assert "Duplicate host" in vm.start().add("an..alias").out
     assert "No such host" in vm.add("No..Such").out
-    vm.write("more", "$an..alias\nfar..away\n")
+    vm.write("more", "$an..alias\n$far..away\n")
     vm.sh("pvm more", status=None, err="2 hosts added")
     halt(vm)
 

@@ -19,6 +19,20 @@ FORMS = {
 QUICK = ("pool", "list"), ("console", "parallel")
 
 
+def test_all_refused_hosts_are_listed_and_counted(vm):
+    """Their reasons are long, and no login is tried."""
+    vm.write("hosts.txt", "".join(f"{'n' * 200}{number} account=a\n" for number in range(1000)))
+    for command in COMMANDS["np"], "pvm </dev/null; " + COMMANDS["run"]:
+        said = vm.sh(command, status=None, err="1000 hosts were not added").err
+        assert said.count("was not added: ") == 1000
+
+
+def test_invalid_lines_are_counted_and_logged(vm):
+    vm.write("hosts.txt", "".join(f"n{number}:4\n" for number in range(100)))
+    vm.start().sh("pvm hosts.txt </dev/null", status=None, err="100 lines of hosts.txt are left")
+    assert '"n99 slots=4"' in vm.sh("pvm log -0").out
+
+
 @pytest.mark.parametrize("command, form", [
     pytest.param(command, form, marks=() if (command, form) in QUICK else pytest.mark.full)
     for command in COMMANDS for form in FORMS])

@@ -192,6 +192,24 @@ def test_copy_folder_starts_no_task_beside_an_old_daemon(machine, own, hosts):
     machine.finish(own + "0")
 
 
+@for_releases(lambda release: release.name == "4.4.0")
+def test_lines_with_ports_work_beside_a_release_that_knows_hosts_by_name(vm, hosts, sides):
+    for name in "north", "south":
+        hosts.make(name).at_login("unset LD_LIBRARY_PATH")
+    vm.ordinary.append(".*is in the virtual machine already")
+    north, south = "north@127.0.0.2:2201", "south@127.0.0.2:2202"
+    old_pvm = f"env -u PVM_DPATH -u LD_LIBRARY_PATH {sides.old.pvm}"
+    vm.sh(f"{old_pvm} add {north}")
+    vm.sh(f"pvm run -S {north} --nonall hostname", "north\n")
+    vm.sh(f"pvm run -S {north},{south} --nonall hostname", "", 255, "too old to tell")
+    vm.sh("pvm halt")
+    vm.write("hosts", f"* dx={sides.old.pvmd}\n{north}\n{south}\n")
+    vm.sh("pvm hosts </dev/null")
+    vm.sh("pvm run -H hosts --nonall hostname | sort", "north\nsouth\n")
+    vm.sh(f"{old_pvm} run -S {north} --nonall hostname", "north\n")
+    vm.sh("pvm halt")
+
+
 @for_releases(lambda release: release.name == "4.2.0")
 def test_a_host_and_a_launcher_without_the_folder_service_keep_their_copies(vm, hosts, sides):
     vm.ordinary.append(".*get no copy of your folder")

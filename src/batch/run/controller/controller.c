@@ -149,6 +149,9 @@ static bool take_records(struct controller *run)
             run->is_temporary = record.number != 0;
             run_status_announce(&run->run_status);
             break;
+        case RECORD_BOUND:
+            host_list_take_binding(&run->options->host_list, record.number, record.body);
+            break;
         case RECORD_QUESTION: run_status_take(&run->run_status, &record); break;
         case RECORD_SETTLED:
             run->is_settled = record.number & SETTLED;
@@ -271,6 +274,16 @@ static void wait_for_events(struct controller *run, uint64_t until_us)
     run->is_store_readable = ready[2].revents != 0;
 }
 
+/* --nonall runs one job on each host, however many lines mean that host. */
+static void settle_host_jobs(struct controller *run)
+{
+    for (size_t i = 0; run->options->is_nonall && i < run->options->host_list.count; i++) {
+        if (run->dispatch.host_states.states[i] == HOST_REPEATED)
+            pvmjobs_cancel(run->dispatch.queue, i + 1);
+    }
+    dispatch_give_up_hosts(&run->dispatch);
+}
+
 static void run_loop(struct controller *run)
 {
     for (;;) {
@@ -282,7 +295,7 @@ static void run_loop(struct controller *run)
         run->dispatch.health.expects_workers = expects_workers(run) &&
                                                !run->dispatch.folders.has_long_transfer;
         if (run->gateway && !expects_workers(run))
-            dispatch_give_up_hosts(&run->dispatch);
+            settle_host_jobs(run);
         dispatch_act(&run->dispatch, &run->channel.out);
         check_hosts(run);
         give_up_if_due(run);

@@ -17,7 +17,7 @@ void host_states_fini(struct host_states *host_states)
 
 static bool names_host(const struct listed_host *entry, const char *name, bool is_own)
 {
-    if (is_own && (entry->kind == LISTED_HERE || str_equal(entry->name.text, "localhost")))
+    if (is_own && host_list_is_here(entry))
         return true;
     return entry->kind == LISTED_NAMED && str_equal(entry->name.text, name);
 }
@@ -37,6 +37,10 @@ const struct listed_host *host_states_came(struct host_states *host_states, cons
     if (found == host_list->count)
         return NULL;
     host_states->states[found] = HOST_WORKS;
+    for (size_t i = found + 1; i < host_list->count; i++) {
+        if (names_host(&host_list->hosts[i], name, is_own))
+            host_states->states[i] = HOST_REPEATED;
+    }
     return &host_list->hosts[found];
 }
 

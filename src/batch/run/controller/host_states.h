@@ -5,7 +5,13 @@
 
 #include "run/options/host_list.h"
 
-enum host_state { HOST_WITHOUT_WORKER, HOST_WORKS, HOST_AWAITED, HOST_DELETED };
+enum host_state {
+    HOST_WITHOUT_WORKER,
+    HOST_WORKS,
+    HOST_AWAITED,
+    HOST_DELETED,
+    HOST_REPEATED /* an earlier entry means the same host */
+};
 
 struct host_states {
     const struct host_list *host_list;

@@ -3,7 +3,6 @@
 #include "run/options/host_choice.h"
 
 #include "base/each.h"
-#include "base/names.h"
 
 #include <string.h>
 
@@ -22,15 +21,16 @@ static bool host_word_means(const char *word, const char *name, const char *orig
         return is_numbered(name, origin);
     if (str_equal(word, "slurm") && is_numbered(name, word))
         return true;
-    return str_equal(word, name) ||
-           (is_one_of(word, NAMES(":", "localhost")) && str_equal(name, origin));
+    return str_equal(word, name);
 }
 
 static bool is_named(const struct host_choice *choice, const char *name)
 {
-    ARRAY_EACH(host, choice->list->hosts, choice->list->count)
-        if (host_word_means(strbuf_text(&host->name), name, choice->origin))
+    ARRAY_EACH(host, choice->list->hosts, choice->list->count) {
+        if (host_word_means(strbuf_text(&host->name), name, choice->origin) ||
+            (str_equal(name, choice->origin) && host_list_is_here(host)))
             return true;
+    }
     return choice->added && words_have(choice->added, name);
 }
 

@@ -9,27 +9,80 @@
 #include <stdlib.h>
 #include <string.h>
 
-bool host_list_has_option(const struct listed_host *host, const char *option)
+/* An invalid |line| gives a spec without a name. Free it with host_spec_fini(). */
+static struct host_spec parse_spec(const char *line)
 {
     struct host_spec spec = {0};
     char error[HOSTFILE_ERROR_BYTES];
-    host_spec_parse(strbuf_text(&host->spec), &spec, error, sizeof(error));
+    host_spec_parse(line, &spec, error, sizeof(error));
+    return spec;
+}
+
+static struct host_spec spec_of(const struct listed_host *host)
+{
+    return parse_spec(strbuf_text(host->spec.length > 0 ? &host->spec : &host->line));
+}
+
+bool host_list_has_option(const struct listed_host *host, const char *option)
+{
+    struct host_spec spec = parse_spec(strbuf_text(&host->spec));
     const bool has_option = *host_spec_option(&spec, option) != NULL;
     host_spec_fini(&spec);
     return has_option;
 }
 
+bool host_list_is_bare(const struct listed_host *host)
+{
+    struct host_spec spec = spec_of(host);
+    const bool is_bare = !spec.name || host_spec_is_bare(&spec);
+    host_spec_fini(&spec);
+    return is_bare;
+}
+
+bool host_list_is_here(const struct listed_host *host)
+{
+    return host->kind == LISTED_HERE ||
+           (str_equal(strbuf_text(&host->name), "localhost") && host_list_is_bare(host));
+}
+
+bool host_list_conflict(const struct listed_host *a, const struct listed_host *b)
+{
+    if (!str_equal(a->name.text, b->name.text))
+        return false;
+    struct host_spec of_a = spec_of(a), of_b = spec_of(b);
+    const bool conflicts = host_specs_conflict(&of_a, &of_b);
+    host_spec_fini(&of_a);
+    host_spec_fini(&of_b);
+    return conflicts;
+}
+
+static bool have_same_key(const struct listed_host *a, const struct listed_host *b)
+{
+    struct host_spec of_a = spec_of(a), of_b = spec_of(b);
+    const bool is_same = !of_a.name || !of_b.name || host_spec_key(&of_a) == host_spec_key(&of_b);
+    host_spec_fini(&of_a);
+    host_spec_fini(&of_b);
+    return is_same;
+}
+
+/* This only drops a repeated line; the master decides about different lines. An entry of a journal
+ * is bound already, and so stands for its name. */
 static bool is_known(const struct host_list *list, const struct listed_host *host)
 {
-    ARRAY_EACH(known, list->hosts, list->count)
-        if (str_equal(known->name.text, host->name.text))
-            return host->kind != LISTED_NAMELESS;
+    if (host->kind == LISTED_NAMELESS)
+        return false;
+    ARRAY_EACH(known, list->hosts, list->count) {
+        if (str_equal(known->name.text, host->name.text) &&
+            (known->line.length == 0 || have_same_key(known, host)))
+            return true;
+    }
     return false;
 }
 
 static void host_fini(struct listed_host *host)
 {
     strbuf_fini(&host->name);
+    strbuf_fini(&host->line);
     strbuf_fini(&host->login);
     strbuf_fini(&host->spec);
 }
@@ -68,6 +121,7 @@ static void add_host(struct host_list *list, const struct host_spec *spec, const
     str_copy(host.memfree, sizeof(host.memfree), spec->memfree ? spec->memfree : "");
     host_spec_format(spec, &host.spec);
     need_memory(!host.spec.failed);
+    text_append(&host.line, &host.spec);
     if (is_here(spec) || (!is_of_file && str_equal(host.spec.text, "localhost"))) {
         host.kind = LISTED_HERE;
         name = ":";
@@ -75,6 +129,8 @@ static void add_host(struct host_list *list, const struct host_spec *spec, const
         host.kind = LISTED_NAMELESS;
         name = written = spec->by_slurm ? "slurm" : "local";
     }
+    if (host.kind == LISTED_HERE)
+        strbuf_fini(&host.line);
     if (host.kind == LISTED_HERE || (is_of_file && needs_hostfile(spec)))
         strbuf_fini(&host.spec);
     text_addf(&host.name, "%s", name);
@@ -169,6 +225,61 @@ void host_list_add_file(struct host_list *list, const char *name, const char *te
     }
     text_addf(&list->origins, "%s%c%zu%c", name, 0, list->line_count + 1, 0);
     take_text(list, text, true);
+}
+
+/* The name of the line becomes ip=, so that ssh still goes there. */
+static void relabel_spec(struct listed_host *host, const char *name, const char *line)
+{
+    struct host_spec spec = parse_spec(strbuf_text(&host->spec)), way = parse_spec(line);
+    if (spec.name && way.name && host_spec_is_bare(&spec)) {
+        need_memory(host_spec_inherit(&spec, &way) == 0);
+        mem_free(spec.name);
+        spec.name = way.name;
+        way.name = NULL;
+    }
+    if (spec.name && !str_equal(spec.name, name)) {
+        if (spec.address)
+            mem_free(spec.name);
+        else
+            spec.address = spec.name;
+        spec.name = mem_strdup(name);
+        need_memory(spec.name != NULL);
+    }
+    if (spec.name) {
+        text_cut(&host->spec, 0);
+        host_spec_format(&spec, &host->spec);
+        need_memory(!host->spec.failed);
+    }
+    host_spec_fini(&spec);
+    host_spec_fini(&way);
+}
+
+bool host_list_bind(const struct host_list *list, size_t index, const char *name, const char *line)
+{
+    struct listed_host *host = &list->hosts[index];
+    const bool is_renamed = !str_equal(strbuf_text(&host->name), name);
+    if (!is_renamed && (!*line || str_equal(line, name) || !host_list_is_bare(host)))
+        return false;
+    if (str_equal(name, ":")) {
+        host->kind = LISTED_HERE;
+        strbuf_fini(&host->spec);
+    } else {
+        relabel_spec(host, name, line);
+    }
+    if (is_renamed) {
+        text_cut(&host->name, 0);
+        text_addf(&host->name, "%s", name);
+    }
+    return true;
+}
+
+void host_list_take_binding(const struct host_list *list, uint64_t index, struct rd body)
+{
+    struct strbuf words = {0};
+    text_add_rest(&words, body);
+    if (index < list->count && words_count(&words) == 2)
+        host_list_bind(list, (size_t)index, words_at(&words, 0), words_at(&words, 1));
+    strbuf_fini(&words);
 }
 
 bool host_list_can_return(const struct listed_host *host)

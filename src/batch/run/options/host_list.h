@@ -19,7 +19,8 @@ enum listed_kind {
 
 struct listed_host {
     enum listed_kind kind;
-    struct strbuf name;  /* in the virtual machine */
+    struct strbuf name;  /* in the virtual machine; before host_list_bind() that of its line */
+    struct strbuf line;  /* with its options; empty if it is invalid, or was read from a journal */
     struct strbuf login; /* as the user wrote it, without the processors */
     struct strbuf spec;  /* for pvm_addhosts(); empty if that call cannot add this host */
     uint32_t processors; /* 0 = not given */
@@ -40,8 +41,20 @@ struct host_list {
 
 /* |option| is a name with its sign, such as "slurm=". */
 bool host_list_has_option(const struct listed_host *host, const char *option);
+/* True if it states no login, address, port or gateway. */
+bool host_list_is_bare(const struct listed_host *host);
+/* True for ":", and for a plain "localhost". */
+bool host_list_is_here(const struct listed_host *host);
+/* True if both have one name, and state different logins, ports or gateways. */
+bool host_list_conflict(const struct listed_host *a, const struct listed_host *b);
+/* Says that the entry |index| means the host |name|, or with ":" the user's own. Its |spec| then
+ * brings that host back under this name; a bare name takes the way there from |line|, unless that
+ * is empty. Returns true if the entry has changed. */
+bool host_list_bind(const struct host_list *list, size_t index, const char *name, const char *line);
+/* The same for a RECORD_BOUND of run/protocol/protocol.h. */
+void host_list_take_binding(const struct host_list *list, uint64_t index, struct rd body);
 void host_list_fini(struct host_list *list);
-/* One host of -S, or several on lines of their own. */
+/* One host of -S, or several on lines of their own. Both take text from host_lines_anchor(). */
 void host_list_add_list(struct host_list *list, const char *text);
 void host_list_add_file(struct host_list *list, const char *name, const char *text);
 /* True if pvm_addhosts() can bring it back under its name. */

@@ -2,6 +2,8 @@
 /* Finds and reads files of hosts, and writes the one that the daemon gets. */
 #include "run/options/hostfiles.h"
 
+#include "hostfile/hostline.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,6 +23,28 @@ static const char *find_hostfile(const char *name, char path[PATH_BYTES])
     return path;
 }
 
+/* Replaces |text| if it has a relative key file, and returns true then. */
+static bool anchor_text(struct strbuf *text)
+{
+    char directory[PATH_BYTES];
+    struct strbuf anchored = {0};
+    const bool has_changed = host_lines_anchor(strbuf_text(text),
+                                               getcwd(directory, sizeof(directory)), &anchored);
+    need_memory(!anchored.failed);
+    strbuf_fini(text);
+    *text = anchored;
+    return has_changed;
+}
+
+static void take_names(const char *names, struct host_list *host_list)
+{
+    struct strbuf text = {0};
+    text_addf(&text, "%s", names);
+    anchor_text(&text);
+    host_list_add_list(host_list, strbuf_text(&text));
+    strbuf_fini(&text);
+}
+
 static void read_hosts(struct hostfiles *files, const char *name, struct host_list *host_list,
                        struct strbuf *error)
 {
@@ -32,6 +56,7 @@ static void read_hosts(struct hostfiles *files, const char *name, struct host_li
     } else if (strlen(strbuf_text(&text)) < text.length) {
         text_fail(error, "hostfile %s is not plain text, perhaps UTF-16; save it as UTF-8", path);
     } else {
+        host_list->is_rewritten |= anchor_text(&text);
         host_list_add_file(host_list, path, strbuf_text(&text));
         host_list->is_rewritten |= !S_ISREG(status.st_mode) || str_has_prefix(path, "/dev/");
     }
@@ -59,7 +84,7 @@ const char *hostfiles_open(struct hostfiles *files, const struct strbuf *paths,
         if (str_equal(name, "..") || str_equal(name, "-"))
             read_hosts(files, name, host_list, error);
         else
-            host_list_add_list(host_list, name);
+            take_names(name, host_list);
     }
     if (host_list->count == 0 && host_list->origins.length > 0)
         text_addf(&host_list->warning,

@@ -58,6 +58,16 @@ static void send_note(void *channel, enum reason_code code, const char *line)
     channel_say(channel, code == REASON_HOST_DIFFERS ? RECORD_FATAL : RECORD_NOTE, "%s", line);
 }
 
+static void send_binding(void *context, size_t index, const char *name, const char *line)
+{
+    struct channel *channel = context;
+    struct strbuf words = {0};
+    words_add(&words, name);
+    words_add(&words, line);
+    record_put(&channel->out, RECORD_BOUND, index, words.text, words.length);
+    strbuf_fini(&words);
+}
+
 static bool hold_machine(struct machine *machine, int tries)
 {
     while (pvm_mytid() < 0 || (machine->hold = pvmi_hold()) == PvmSysErr ||
@@ -161,6 +171,7 @@ int machine_join(struct machine *machine, enum machine_entry entry)
     machine->hosts = (struct named_hosts){.list = &machine->options->host_list,
                                           .hostfile = machine->options->hostfile,
                                           .say = send_note,
+                                          .bound = send_binding,
                                           .context = machine->channel,
                                           .is_exclusive = true};
     pvmsettaskname(gateway_name);

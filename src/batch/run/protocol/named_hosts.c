@@ -8,11 +8,11 @@
 
 #include "base/each.h"
 #include "base/mem.h"
-#include "base/report.h"
 #include "libpvm/private.h"
 #include "publish/host_table.h"
 #include "run/protocol/ask.h"
 #include "run/protocol/host_marks.h"
+#include "run/protocol/host_meaning.h"
 #include "run/protocol/protocol.h"
 #include "wire/holders.h"
 
@@ -24,11 +24,11 @@
 
 /* The console also starts with the original's library. */
 #pragma weak pvm_reason
-#pragma weak pvm_inquire
 #pragma weak pvmi_hostfile
 #pragma weak pvmi_reason_code
 
 enum { PAUSE_MS = 10, LOCK_TRIES = 1000, ADDING_PAUSE_MS = 50, LINE_BYTES = 4096 };
+enum { COUNTED_REFUSALS_MIN = 10 };
 enum { QUERY_TASK_TRIES = 20 }; /* a `pvm status` should not keep the machine alive */
 
 static char lock_box[] = "pvm.run.lock";
@@ -89,12 +89,17 @@ static void say_reason(const struct named_hosts *hosts, enum reason_code code, c
 
 void named_hosts_explain(const struct named_hosts *hosts)
 {
-    int index = 0;
+    int index = 0, refused = 0;
     for (const char *line = pvm_reason(), *end; (end = strchr(line, '\n')); line = end + 1) {
         const enum reason_code code = pvmi_reason_code ? pvmi_reason_code(index++) : REASON_OTHER;
-        if (code != REASON_HOST_IS_PRESENT)
-            say_reason(hosts, code, line, end);
+        if (code == REASON_HOST_IS_PRESENT)
+            continue;
+        say_reason(hosts, code, line, end);
+        if (reason_refuses_host(code))
+            refused++;
     }
+    if (refused >= COUNTED_REFUSALS_MIN)
+        say_line(hosts, REASON_OTHER, "%d hosts were not added; each is listed above", refused);
 }
 
 /* ---- adding ---- */
@@ -107,16 +112,27 @@ static void list_hosts(struct strbuf *names, const struct strbuf *known)
             words_add(names, host->hi_name);
 }
 
+static bool needs_request(const struct host_list *list, size_t index)
+{
+    const struct listed_host *host = &list->hosts[index];
+    struct host_meaning meaning;
+    if (host->is_of_file || host->kind == LISTED_HERE)
+        return false;
+    if (host->kind == LISTED_NAMELESS || host_list_has_option(host, "slurm=") ||
+        host_list_has_option(host, "setup=")) /* the master compares these */
+        return true;
+    host_meaning_ask(list, index, &meaning);
+    if (meaning.is_by_name)
+        return pvm_mstat(meaning.name) != PvmOk;
+    return !meaning.is_sure && !meaning.is_adding;
+}
+
 static void add_named_hosts(const struct named_hosts *hosts)
 {
     struct strbuf names = {0};
-    const struct host_list *host_list = hosts->list;
-    ARRAY_EACH(host, host_list->hosts, host_list->count) {
-        if (!host->is_of_file && host->kind != LISTED_HERE &&
-            (host->kind == LISTED_NAMELESS || pvm_mstat(host->name.text) != PvmOk ||
-             host_list_has_option(host, "slurm=") || /* the master compares these */
-             host_list_has_option(host, "setup=")))
-            words_add(&names, host->spec.text);
+    for (size_t i = 0; i < hosts->list->count; i++) {
+        if (needs_request(hosts->list, i))
+            words_add(&names, hosts->list->hosts[i].spec.text);
     }
     char **array = words_array(&names);
     if (*array) {
@@ -131,57 +147,51 @@ static void add_named_hosts(const struct named_hosts *hosts)
     strbuf_fini(&names);
 }
 
-/* True while hosts of the host list are being added. Each enters the word list |names| once. */
-static bool list_coming(const struct host_list *host_list, struct strbuf *names)
+/* An older daemon would serve both lines with one computer. */
+static void refuse_namesake(const struct named_hosts *hosts, size_t index)
 {
-    struct strbuf coming = {0}, word = {0};
-    bool is_any = false;
-    machine_ask("absent", false, "adding", &coming);
-    ARRAY_EACH(host, host_list->hosts, host_list->count) {
-        const char *name = host->name.text;
-        text_cut(&word, 0);
-        text_addf(&word, " %s ", name);
-        if (!strstr(strbuf_text(&coming), word.text))
+    const struct listed_host *host = &hosts->list->hosts[index];
+    ARRAY_EACH(earlier, hosts->list->hosts, index) {
+        if (!host_list_conflict(earlier, host))
             continue;
-        is_any = true;
-        if (!words_have(names, name))
-            words_add(names, name);
+        say_line(hosts, REASON_HOST_DIFFERS,
+                 "the running daemon is too old to tell \"%s\" from \"%s\"; run `pvm halt` first",
+                 strbuf_text(&host->line), strbuf_text(&earlier->line));
+        return;
     }
-    strbuf_fini(&coming);
-    strbuf_fini(&word);
-    return is_any;
 }
 
-/* A hostfile may list the master under any |name|. That adds no host, and is no error. */
-static bool is_alias_of_master(const char *name)
+/* The journal of a detached run knows its hosts by their names, so these cannot change. */
+static void refuse_displaced(const struct named_hosts *hosts, const struct listed_host *host,
+                             const struct host_meaning *meaning)
 {
-    char *report, quoted[LINE_BYTES];
-    struct report_line line;
-    bool is_its_record = false, is_known = false;
-    if (pvm_inquire((char *)"added", 0, 0, &report) < 0)
-        return false;
-    str_format(quoted, sizeof(quoted), "\"%s\"", name);
-    for (const char *at = report; report_next(&at, &line);) {
-        if (str_equal(line.name, "host"))
-            is_its_record = str_has_prefix(line.value, quoted);
-        if (is_its_record && str_equal(line.name, "error"))
-            return false;
-        is_known |= is_its_record;
-    }
-    return is_known;
+    const char *name = host->name.text;
+    if (host->line.length == 0 && !host_list_is_bare(host) && !str_equal(name, meaning->name) &&
+        host_table_tid(name) > 0)
+        say_line(hosts, REASON_HOST_DIFFERS,
+                 "the run needs \"%s\", but another host has that name now; run `pvm delete %s` "
+                 "first",
+                 host->spec.text, name);
 }
 
-/* Another run, or a console, may have asked for the same hosts a moment before us. */
-static void await_hosts(const struct named_hosts *hosts)
+/* Another run, or a console, may have asked for the same host a moment before us. */
+static void bind_host(const struct named_hosts *hosts, size_t index)
 {
-    struct strbuf names = {0};
-    while (list_coming(hosts->list, &names))
+    struct host_meaning meaning;
+    host_meaning_ask(hosts->list, index, &meaning);
+    const bool was_adding = meaning.is_adding;
+    while (meaning.is_adding) {
         poll(NULL, 0, ADDING_PAUSE_MS);
-    WORDS_EACH(name, &names)
-        if (pvm_mstat((char *)name) != PvmOk && !is_alias_of_master(name))
-            say_line(hosts, REASON_OTHER,
-                     "host \"%s\" was being added, but has not joined; see `pvm log`", name);
-    strbuf_fini(&names);
+        host_meaning_ask(hosts->list, index, &meaning);
+    }
+    if (was_adding && !meaning.tid)
+        say_line(hosts, REASON_OTHER,
+                 "host \"%s\" was being added, but has not joined; see `pvm log`", meaning.name);
+    if (meaning.is_by_name)
+        refuse_namesake(hosts, index);
+    refuse_displaced(hosts, &hosts->list->hosts[index], &meaning);
+    if (host_meaning_bind(hosts->list, index, &meaning) && hosts->bound)
+        hosts->bound(hosts->context, index, hosts->list->hosts[index].name.text, meaning.line);
 }
 
 /* Appends to |marked| the hosts of the list that are not |present|. */
@@ -211,17 +221,35 @@ static void mark_new(const struct host_list *list, const struct strbuf *known)
     strbuf_fini(&names);
 }
 
+/* False for a host that somebody else has added at the same time. */
+static bool may_be_ours(const struct host_list *list, const char *name)
+{
+    ARRAY_EACH(host, list->hosts, list->count) {
+        if (host->kind == LISTED_NAMELESS || str_equal(host->name.text, name))
+            return true;
+    }
+    return false;
+}
+
 static void add_all(struct named_hosts *hosts, bool is_new)
 {
-    struct strbuf before = {0};
+    struct strbuf before = {0}, came = {0};
     list_hosts(&before, &hosts->added);
     if (hosts->hostfile && !is_new) {
         pvmi_hostfile(hosts->hostfile);
         named_hosts_explain(hosts);
     }
     add_named_hosts(hosts);
-    list_hosts(&hosts->added, &before);
-    await_hosts(hosts);
+    list_hosts(&came, &before);
+    for (size_t i = 0; i < hosts->list->count; i++) {
+        if (hosts->list->hosts[i].kind == LISTED_NAMED)
+            bind_host(hosts, i);
+    }
+    WORDS_EACH(name, &came) {
+        if (may_be_ours(hosts->list, name))
+            words_add(&hosts->added, name);
+    }
+    strbuf_fini(&came);
     strbuf_fini(&before);
 }
 

@@ -16,6 +16,8 @@ struct named_hosts {
     const struct host_list *list;
     const char *hostfile; /* of run/options/hostfiles.h, or NULL */
     void (*say)(void *context, enum reason_code code, const char *line);
+    /* May be NULL. Follows each host_list_bind() that has changed an entry, with its arguments. */
+    void (*bound)(void *context, size_t index, const char *name, const char *line);
     void *context;
     bool is_exclusive;   /* other runs are to leave its hosts alone: run/protocol/host_marks.h */
     struct strbuf added; /* word list: those that the caller has added to a running machine */
@@ -25,8 +27,8 @@ struct named_hosts {
 bool named_hosts_await_turn(void);
 /* Says the reasons of the last call, with the user's own names of files and numbers of lines. */
 void named_hosts_explain(const struct named_hosts *hosts);
-/* Adds those that are missing, and says why any does not come. |is_new|: the caller has just
- * started the daemon, with the hostfile. */
+/* Adds those that are missing, says why any does not come, and binds each entry of the list to its
+ * host. |is_new|: the caller has just started the daemon, with the hostfile. */
 void named_hosts_add(struct named_hosts *hosts, bool is_new);
 /* Deletes those that were added, unless others use them or the machine is temporary. */
 void named_hosts_release(const struct named_hosts *hosts);

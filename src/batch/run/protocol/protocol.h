@@ -155,7 +155,9 @@ enum record_type {
      * word list of the load= and memfree= with which the run names the host, each perhaps empty. */
     RECORD_HOST_THRESHOLDS = 100,
     /* Worker to controller, first before RECORD_READY: -; struct admission_report. */
-    RECORD_ADMISSION
+    RECORD_ADMISSION,
+    /* From the gateway: a place in the host list; the name and line of host_list_bind(). */
+    RECORD_BOUND = 130
 };
 
 struct record {

@@ -172,6 +172,8 @@ static bool open_far(struct run_client *client, const struct remote_visit *visit
     bool is_guest = client->far.pid > 0;
     while (child_channel_next(&client->far, &record, error) && record.type != RECORD_SETTLED) {
         is_guest &= record.type != RECORD_CONNECTED;
+        if (record.type == RECORD_BOUND && visit->options)
+            host_list_take_binding(&visit->options->host_list, record.number, record.body);
         if (record.type == RECORD_WORKER_NEW)
             add_endpoint(client, &client->far, record.number, record.body);
         note_if_ended(client, &record);

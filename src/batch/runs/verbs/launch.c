@@ -15,6 +15,7 @@
 #include "os/signals.h"
 #include "publish/host_table.h"
 #include "run/controller/run_status.h"
+#include "run/protocol/host_meaning.h"
 #include "run/protocol/launch_job.h"
 #include "run/protocol/leader_lock.h"
 #include "run/protocol/machine.h"
@@ -66,7 +67,7 @@ static void note_hosts(struct locator *locator, const struct options *options)
     spec_read_hosts(&locator->hosts, true, &all);
     HOST_TABLE_EACH(host)
         if (locator_burden(locator, host->hi_name) == 0 && host_choice_uses(&choice, host->hi_name))
-            host_list_add_list(&all.host_list, host->hi_name);
+            host_meaning_list_present(&all.host_list, host->hi_name);
     text_cut(&locator->hosts, 0);
     spec_put_hosts(&locator->hosts, &all.host_list);
     options_fini(&all);

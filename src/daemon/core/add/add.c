@@ -9,6 +9,7 @@
 #include "core/add/addjob.h"
 #include "core/tables/addresses.h"
 #include "core/add/hoster.h"
+#include "core/add/identify.h"
 #include "core/replicated/replicate.h"
 #include "core/state/reason.h"
 #include "wire/arch.h"
@@ -51,7 +52,8 @@ void add_item_fail_as(struct node *node, struct add_item *item, int32_t status,
     enum add_state before = item->state;
     if (add_item_is_over(item))
         return;
-    node_log(node, LOG_LEVEL_WARN, "host \"%s\": not added, %s", item->name, why);
+    node_log(node, code == REASON_HOST_IS_PRESENT ? LOG_LEVEL_DEBUG : LOG_LEVEL_WARN,
+             "host \"%s\": not added, %s", item->name, why);
     item->code = code;
     if (job->kind == ADD_HOSTFILE)
         addfile_host_failed(node, item, why);
@@ -162,55 +164,67 @@ void add_item_start(struct node *node, struct add_item *item)
         .master_epoch = config->epoch,
         .master_addresses = node_addresses(node, config->addresses, config->address_count),
         .master_address_count = config->address_count,
+        .twins = item->twins && !by_hoster ? node_text(node, item->twins) : NULL,
+        .record = item->record ? node_text(node, item->record) : NULL,
+        .is_root = item->is_root,
+        .may_share = item->may_share,
+        .has_proxy = item->has_proxy,
     };
     memcpy(effect->start.master_key, config->public_key, WIRE_KEY_BYTES);
+}
+
+static void start_if_new(struct node *node, struct add_item *item)
+{
+    const bool logs_in = host_spec_starter(&item->spec) == HOST_STARTER_SSH &&
+                         !hoster_wants(node, item);
+    if (!identify_by_destination(node, item, logs_in))
+        return;
+    if (item->lookup_error)
+        add_item_fail(node, item, STATUS_NO_HOST, item->lookup_error);
+    else
+        add_item_start(node, item);
+}
+
+/* Lines with one name take their turns in order, so that the first keeps the name whichever lookup
+ * ends first. */
+static void start_namesakes(struct node *node, const struct add_item *looked_up)
+{
+    ADD_ITEMS_EACH(item, node) {
+        if (item->state != ADD_RESOLVING || !identify_are_namesakes(item->name, looked_up->name))
+            continue;
+        if (!item->is_looked_up)
+            return;
+        start_if_new(node, item);
+    }
 }
 
 static void add_item_begin(struct node *node, struct add_item *item)
 {
     enum host_starter starter = host_spec_starter(&item->spec);
-    const char *port = item->spec.port;
-    item->is_indirect = item->spec.via || (port && !str_equal(port, "22"));
-    /* These starters need no address, and a gateway has names of its own. */
-    if (starter == HOST_STARTER_LOCAL || starter == HOST_STARTER_TOKEN ||
-        starter == HOST_STARTER_SLURM || item->spec.via) {
+    if (starter != HOST_STARTER_SSH && starter != HOST_STARTER_MANUAL) { /* they need no address */
         add_item_start(node, item);
+        return;
+    }
+    set_state(node, item, ADD_RESOLVING);
+    if (item->spec.via) { /* a gateway has names of its own */
+        identify_note_lookup(node, item, NULL);
+        start_namesakes(node, item);
         return;
     }
     if (item->spec.options && str_equal(item->spec.options, "pw"))
         node_log(node, LOG_LEVEL_INFO,
                  "host \"%s\": so=pw is left to ssh, which asks for no password here: use a key",
                  item->spec.name);
+    const struct host_spec *spec = host_spec_keep(&node->effects->arena, &item->spec);
+    if (!spec) {
+        add_item_fail(node, item, STATUS_NO_MEM, "no memory");
+        return;
+    }
     item->ticket = node_ticket(node);
-    set_state(node, item, ADD_RESOLVING);
     struct effect *effect = node_effect(node, EFFECT_RESOLVE);
     effect->ticket = item->ticket;
-    effect->text = node_text(node, item->spec.address ? item->spec.address : item->spec.name);
-}
-
-/* True if a host with one of these addresses exists or is being added. */
-static bool is_duplicate(const struct node *node, struct wire_address_list addresses)
-{
-    HOSTS_EACH(host, &node->hosts) {
-        const struct wire_host *info = &host->info;
-        const struct peer *peer = peer_find(node, info->epoch);
-        if (!(peer && peer->is_indirect) && addresses_overlap(addresses, info->addresses))
-            return true;
-    }
-    ADD_ITEMS_EACH(other, node) {
-        if (!add_item_is_over(other) && !other->is_indirect &&
-            addresses_overlap(addresses, other->addresses))
-            return true;
-    }
-    return false;
-}
-
-/* True if |item|, whose address is one of this computer's, means the master and no further daemon.
- * Hostfiles often list the master, under any name. */
-static bool names_the_master(const struct add_item *item)
-{
-    const struct host_spec *spec = &item->spec;
-    return item->job->kind == ADD_HOSTFILE && !spec->duplicate_allowed && !spec->port;
+    effect->text = spec->address ? spec->address : spec->name;
+    effect->start.spec = spec;
 }
 
 /* A host that only ssh can find has no address yet. */
@@ -219,27 +233,14 @@ void add_resolved(struct node *node, const struct event *event)
     struct add_item *item = item_by_ticket(node, event->ticket, ADD_RESOLVING);
     if (!item)
         return;
-    const struct wire_address_list addresses = {event->address_count, event->addresses};
-    const bool is_own = event->is_own && !item->is_indirect;
-    item->is_indirect |= event->is_indirect;
+    struct arena *arena = &item->job->arena;
+    identify_note_lookup(node, item, event);
     if (event->status < 0)
-        add_item_fail(node, item, STATUS_NO_HOST, event->text ? event->text : "no such host");
-    else if (is_own && item->spec.nodes && !item->spec.duplicate_allowed)
-        add_item_fail_as(node, item, STATUS_BAD_PARAM, REASON_HOST_DIFFERS, HOST_LACKS_NODES);
-    else if (is_own && host_spec_setup(&item->spec) && !item->spec.duplicate_allowed)
-        add_item_fail_as(node, item, STATUS_BAD_PARAM, REASON_HOST_DIFFERS, ADD_OTHER_SETUP);
-    else if (is_own && names_the_master(item))
-        set_state(node, item, ADD_DONE);
-    else if (!item->spec.duplicate_allowed &&
-             (is_own || (!item->is_indirect && is_duplicate(node, addresses))))
-        add_item_fail(node, item, STATUS_DUP_HOST,
-                      "its address is in the virtual machine already; for a second daemon there, "
-                      "write $ before its name in a hostfile");
-    else if (wire_addresses_copy(&item->job->arena, &item->addresses, event->addresses,
-                                 event->address_count) < 0)
+        item->lookup_error = arena_strdup(arena, event->text ? event->text : "no such host");
+    if ((event->status < 0 && !item->lookup_error) ||
+        wire_addresses_copy(arena, &item->addresses, event->addresses, event->address_count) < 0)
         add_item_fail(node, item, STATUS_NO_MEM, "no memory");
-    else
-        add_item_start(node, item);
+    start_namesakes(node, item);
 }
 
 static void send_welcome(struct node *node, struct add_item *item)
@@ -388,7 +389,9 @@ void add_started(struct node *node, const struct event *event)
     }
     const char *why = event->text ? event->text : "it did not start";
     item->ticket = 0; /* there is nothing left to cancel */
-    if (!event->is_occupied) {
+    if (event->is_twin) {
+        identify_as_twin(node, item, why);
+    } else if (!event->is_occupied) {
         add_item_fail_as(node, item, event->status,
                          event->code ? event->code : REASON_HOST_NOT_ADDED, why);
     } else if (!start_beside(node, item, why)) {
@@ -572,6 +575,8 @@ static bool complete_item(struct node *node, struct add_item *item, const char *
     if (item->job->kind != ADD_REJOIN) { /* whose spec has only the defaults */
         host->slurm_hash = host_spec_slurm_hash(&item->spec);
         host->setup_hash = host_setup_hash(item->spec.setup);
+        host->login = (struct host_login){0}; /* the host may have sent it first */
+        identify_keep_record(host, item->record, false);
     }
     set_state(node, item, ADD_DONE);
     item->job->added_count++;
@@ -745,7 +750,7 @@ int32_t add_rejoined(struct node *node, const struct wire_dm_rejoin *request,
         return STATUS_OK; /* it asked twice */
     if (host_by_epoch(&node->hosts, request->epoch) || peer_find(node, request->epoch))
         return STATUS_BAD_PARAM;
-    if (addjob_name_is_taken(node, request->name)) {
+    if (addjob_name_is_taken(node, request->name, NULL)) {
         *why = "another host has its name now";
         return STATUS_DUP_HOST;
     }

@@ -42,9 +42,21 @@ static void tell_bad_line(void *context, enum log_level level, const char *line)
     str_format(reason, sizeof(reason), "%s (the line is left out)", line);
     if (reading->hostfile.errors <= BAD_LINES_TOLD_MAX)
         addfile_tell(reading->node, reading->asker, REASON_OTHER, reason);
-    else if (reading->hostfile.errors == BAD_LINES_TOLD_MAX + 1)
-        addfile_tell(reading->node, reading->asker, REASON_OTHER,
-                     "more lines of the hostfile are left out");
+    else if (reading->asker->peer) /* the founder has logged its own file */
+        node_log(reading->node, LOG_LEVEL_INFO, "%s", line);
+}
+
+static void count_bad_lines(const struct reading *reading, const char *file_name)
+{
+    char reason[2 * LOG_LINE_BYTES_MAX];
+    const size_t count = reading->hostfile.errors;
+    if (count <= BAD_LINES_TOLD_MAX)
+        return;
+    str_format(reason, sizeof(reason),
+               "%zu lines of %s are left out in all; `pvm HOSTFILE` and then `pvm log -0` "
+               "list them",
+               count, file_name);
+    addfile_tell(reading->node, reading->asker, REASON_OTHER, reason);
 }
 
 void starting_request(struct node *node, struct conn *conn, const struct message *message)
@@ -74,6 +86,7 @@ static int fill_job(struct node *node, struct add_job *job, const char *text)
     const struct log_sink sink = {tell_bad_line, &reading, LOG_LEVEL_WARN};
     hostfile_init(&reading.hostfile);
     int failed = hostfile_read(&reading.hostfile, job->file_name, text, &sink);
+    count_bad_lines(&reading, job->file_name);
     for (size_t i = 0; !failed && i < reading.hostfile.count; i++) {
         if (job->count >= HOSTFILE_HOSTS_MAX) {
             addfile_tell(node, &job->asker, REASON_OTHER,

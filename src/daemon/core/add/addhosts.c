@@ -116,8 +116,9 @@ static bool is_asked_for(const struct node *node, const char *line)
         return false;
     ADD_ITEMS_EACH(item, node)
     {
-        is_open |= item->job->kind == ADD_ASKED && !add_item_is_over(item) && spec.name &&
-                   str_equal(item->name, spec.name);
+        is_open |= item->job->kind == ADD_ASKED && !add_item_is_over(item) &&
+                   (host_spec_is_bare(&spec) ? str_equal(item->name, spec.name)
+                                             : item->login.key == host_spec_key(&spec));
     }
     host_spec_fini(&spec);
     return is_open;

@@ -6,7 +6,7 @@
 #include "base/mem.h"
 #include "base/report.h"
 #include "core/add/add_progress.h"
-#include "wire/arch.h"
+#include "core/add/identify.h"
 
 #include <string.h>
 
@@ -88,12 +88,12 @@ static struct add_item *new_item(struct add_job *job)
     return item;
 }
 
-bool addjob_name_is_taken(const struct node *node, const char *name)
+bool addjob_name_is_taken(const struct node *node, const char *name, const struct add_item *except)
 {
     if (host_by_name(&node->hosts, name))
         return true;
     ADD_ITEMS_EACH(item, node) {
-        if (!add_item_is_over(item) && str_equal(item->name, name))
+        if (item != except && !add_item_is_over(item) && str_equal(item->name, name))
             return true;
     }
     return false;
@@ -119,7 +119,7 @@ static int name_local(const struct node *node, struct add_item *item)
         str_format(name, sizeof(name), "%.240s-%u",
                    item->spec.by_slurm ? "slurm" : node->config.name, i);
         if (item->job->kind == ADD_HOSTFILE ? !job_has_name(item->job, name)
-                                            : !addjob_name_is_taken(node, name))
+                                            : !addjob_name_is_taken(node, name, NULL))
             break;
     }
     char *copy = mem_strdup(name);
@@ -130,24 +130,9 @@ static int name_local(const struct node *node, struct add_item *item)
     return 0;
 }
 
-/* A master knows its own setup=, and that of the hosts that it has added. Of others it warns. */
-static bool check_setup(struct node *node, const struct add_item *item, const struct host *present)
-{
-    const char *wanted = host_spec_setup(&item->spec);
-    if (!wanted || !present || item->job->kind == ADD_REJOIN)
-        return true;
-    const bool is_own = present->info.epoch == node->config.epoch;
-    const uint64_t known = is_own ? host_setup_hash(node->config.setup) : present->setup_hash;
-    if (!known)
-        add_item_tell(node, item, REASON_HOST_WARNS,
-                      arena_format(&node->scratch,
-                                   "host \"%s\": warning: it keeps the setup= with which it was "
-                                   "added; if you have changed that, `pvm delete` the host first",
-                                   item->name));
-    return !known || known == host_setup_hash(wanted);
-}
-
-static int add_one(struct node *node, struct add_job *job, const struct host_spec *spec)
+/* |spec| is |asked| with the options that it inherits. */
+static int add_one(struct node *node, struct add_job *job, const struct host_spec *asked,
+                   const struct host_spec *spec)
 {
     struct add_item *item = new_item(job);
     if (!item || host_spec_copy(&item->spec, spec) < 0)
@@ -157,16 +142,8 @@ static int add_one(struct node *node, struct add_job *job, const struct host_spe
         if (name_local(node, item) < 0)
             return -1;
     }
-    const bool is_taken = addjob_name_is_taken(node, item->spec.name);
-    const struct host *present = host_by_name(&node->hosts, item->spec.name);
     str_copy(item->name, sizeof(item->name), item->spec.name);
-    if (spec->nodes && present &&
-        (present->slurm_hash ? present->slurm_hash != host_spec_slurm_hash(spec)
-                             : !arch_has_nodes(present->info.arch)))
-        add_item_fail_as(node, item, STATUS_BAD_PARAM, REASON_HOST_DIFFERS, HOST_LACKS_NODES);
-    else if (!check_setup(node, item, present))
-        add_item_fail_as(node, item, STATUS_BAD_PARAM, REASON_HOST_DIFFERS, ADD_OTHER_SETUP);
-    else if (host_spec_setup(spec) && host_spec_token_life_s(spec) && job->kind != ADD_REJOIN)
+    if (host_spec_setup(spec) && host_spec_token_life_s(spec) && job->kind != ADD_REJOIN)
         add_item_fail(node, item, STATUS_BAD_PARAM,
                       "setup= needs a login; for so=tk and slurm:N, put the commands into "
                       "~/.pvmprofile");
@@ -176,13 +153,9 @@ static int add_one(struct node *node, struct add_job *job, const struct host_spe
         add_item_fail(node, item, STATUS_BAD_PARAM,
                       "partition=, account=, time= and salloc= need slurm=N; add it, or leave them "
                       "out for this host");
-    else if (is_taken && job->kind == ADD_HOSTFILE)
-        item->state = ADD_DONE;
-    else if (is_taken && !present)
-        add_item_fail(node, item, STATUS_DUP_HOST, "it is being added already; see `pvm conf`");
-    else if (is_taken)
-        add_item_fail_as(node, item, STATUS_DUP_HOST, REASON_HOST_IS_PRESENT,
-                         "this name is in the virtual machine already");
+    else if (job->kind != ADD_REJOIN)
+        identify_by_name(node, item, asked);
+    item->is_named |= job->kind == ADD_REJOIN;
     return 0;
 }
 
@@ -194,20 +167,26 @@ void addjob_list_open(const struct node *node, struct strbuf *names)
     }
 }
 
-int addjob_add_spec(struct node *node, struct add_job *job, const struct host_spec *spec)
+static int add_all(struct node *node, struct add_job *job, const struct host_spec *asked,
+                   const struct host_spec *spec)
 {
     int failed = 0;
     for (uint32_t i = 0; !failed && i < MAX_OF(spec->local_count, 1u); i++)
-        failed = add_one(node, job, spec);
+        failed = add_one(node, job, asked, spec);
     job->asked_count++;
     return failed;
 }
 
+int addjob_add_spec(struct node *node, struct add_job *job, const struct host_spec *spec)
+{
+    return add_all(node, job, spec, spec);
+}
+
 int addjob_add_name(struct node *node, struct add_job *job, const char *text)
 {
-    struct host_spec spec;
+    struct host_spec asked, spec;
     char error[ERROR_BYTES];
-    if (host_spec_parse(text, &spec, error, sizeof(error)) < 0) {
+    if (host_spec_parse(text, &asked, error, sizeof(error)) < 0) {
         struct add_item *item = new_item(job);
         if (!item)
             return -1;
@@ -216,11 +195,12 @@ int addjob_add_name(struct node *node, struct add_job *job, const char *text)
         job->asked_count++;
         return 0;
     }
-    int failed = hostfile_complete(&node->hostfile, &spec);
-    if (!failed)
-        failed = addjob_add_spec(node, job, &spec);
+    const bool failed = host_spec_copy(&spec, &asked) < 0 ||
+                        hostfile_complete(&node->hostfile, &spec) < 0 ||
+                        add_all(node, job, &asked, &spec) < 0;
+    host_spec_fini(&asked);
     host_spec_fini(&spec);
-    return failed;
+    return failed ? -1 : 0;
 }
 
 /* ---- the answer ---- */
@@ -260,4 +240,5 @@ void addjobs_fini(struct node *node)
         addjob_destroy(node, job);
     }
     strbuf_fini(&node->adding.account);
+    map_free_values(&node->adding.meanings);
 }

@@ -41,7 +41,16 @@ struct add_item {
     uint32_t host_tid;                  /* identifies the host in that message */
     bool is_peer;                       /* the mesh knows it */
     bool awaits_link;                   /* |timer| is the short one for its first packet */
+    /* core/add/identify.h sets these. */
+    struct host_login login;
+    uint64_t account;                   /* a hash of its user and port */
+    const char *twins, *record;
+    bool is_looked_up;                  /* it may still wait for earlier lines with its name */
+    bool is_named;                      /* |name| is final, and no other host may take it */
+    bool is_own;                        /* its address and account are the master's */
     bool is_indirect;                   /* its login's address may be that of another computer */
+    bool is_root, may_share, has_proxy; /* for struct host_start */
+    const char *lookup_error;           /* NULL if the lookup has succeeded */
     struct wire_address_list addresses; /* resolved; later also those that its daemon reports */
     struct wire_address_list resolved;
     struct version version;
@@ -50,11 +59,6 @@ struct add_item {
     struct wire_key public_key;
     struct timer timer;                 /* TIMER_ADD */
 };
-
-#define ADD_OTHER_SETUP                                                                            \
-    "setup= cannot take effect, because this host is in the virtual machine without it, or with "  \
-    "other commands; `pvm delete` it first. For your own computer, write setup='' and type the "   \
-    "commands in your shell"
 
 enum add_kind { ADD_ASKED, ADD_HOSTFILE, ADD_REJOIN };
 
@@ -98,8 +102,8 @@ struct add_job *addjob_create(struct node *node, enum add_kind kind, const struc
  * name. Call before add_begin(). Both return 0, or -1 without memory. */
 int addjob_add_name(struct node *node, struct add_job *job, const char *text);
 int addjob_add_spec(struct node *node, struct add_job *job, const struct host_spec *spec);
-/* True if a host of this name exists or is being added. */
-bool addjob_name_is_taken(const struct node *node, const char *name);
+/* True if a host of this name exists or is being added. |except| may be NULL. */
+bool addjob_name_is_taken(const struct node *node, const char *name, const struct add_item *except);
 /* One result for each requested name: 1 with its first ready host, else its first error. Allocates
  * in |arena|; NULL without memory. */
 const struct wire_added *addjob_results(const struct add_job *job, struct arena *arena);

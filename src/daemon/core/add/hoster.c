@@ -39,6 +39,9 @@ void hoster_command(struct node *node, const struct event *event)
     else if (item->spec.via)
         add_item_fail(node, item, STATUS_BAD_PARAM,
                       "a hoster cannot be told a gateway: leave via= out, or end the hoster");
+    else if (item->spec.ssh)
+        add_item_fail(node, item, STATUS_BAD_PARAM,
+                      "a hoster cannot be told options of ssh: write them into ~/.ssh/config");
     else if (!item->command)
         add_item_fail(node, item, STATUS_NO_MEM, "no memory");
 }

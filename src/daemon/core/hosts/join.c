@@ -304,7 +304,9 @@ static void read_hostfile(struct node *node)
      * this host's own name. */
     const struct host_spec *local = hostfile_find(&node->hostfile, "localhost");
     const bool has_own_line = hostfile_find(&node->hostfile, config->name) != NULL;
-    const struct host_spec *sized = local && !has_own_line ? local : own;
+    const bool is_elsewhere = local && !local->is_plain &&
+                              (local->port || local->via || local->ssh);
+    const struct host_spec *sized = local && !is_elsewhere && !has_own_line ? local : own;
     struct effect *effect = configure_shell(node, own->path, own->directory, own->debugger,
                                             sized->slots, sized->gpus);
     const struct host_spec limited = {.name = "", .load = sized->load, .memfree = sized->memfree};

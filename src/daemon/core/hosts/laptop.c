@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "core/add/addfile.h"
 #include "core/add/addhosts.h"
+#include "core/add/identify.h"
 #include "hostfile/hostline.h"
 #include "core/hosts/leave.h"
 #include "core/tables/voters.h"
@@ -43,7 +44,7 @@ void laptop_fini(struct node *node)
 static bool needs_login(const struct node *node, const struct host_spec *spec)
 {
     return host_spec_starter(spec) == HOST_STARTER_SSH && !spec->deferred &&
-           !host_by_name(&node->hosts, spec->name);
+           !identify_surely(node, spec);
 }
 
 static bool names_need_login(const struct node *node, const struct wire_texts *names)

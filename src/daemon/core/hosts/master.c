@@ -5,6 +5,7 @@
 #include "base/each.h"
 #include "core/add/add.h"
 #include "core/add/addjob.h"
+#include "core/add/identify.h"
 #include "core/hosts/alive.h"
 #include "core/hosts/halt.h"
 #include "core/hosts/leave.h"
@@ -249,6 +250,7 @@ void master_run(struct node *node)
     node->master_has_work = false;
     update_role(node);
     negotiate_tell_master(node);
+    identify_tell_master(node);
     laptop_run(node);
     if (!node->lead.is_begun || halt_is_for_all(node))
         return;

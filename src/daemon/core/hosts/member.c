@@ -4,6 +4,7 @@
 
 #include "base/hash.h"
 #include "core/add/add.h"
+#include "core/add/identify.h"
 #include "core/groups/team_call.h"
 #include "core/hosts/alive.h"
 #include "core/hosts/halt.h"
@@ -390,6 +391,7 @@ void member_peer_up(struct node *node, const struct event *event)
         log_follower_retry(node->log, event->peer);
     if (event->peer == node->master) {
         node->negotiation.told_term = 0;
+        identify_tell_again(node);
         laptop_tell_again(node);
     }
     if (event->peer == node_master(node))

@@ -94,6 +94,8 @@ struct adding {
     struct list jobs;      /* struct add_job */
     struct reason_lines reasons; /* about the founder's hostfile, until a task fetches them */
     struct strbuf account; /* the records of ended jobs: core/add/add_progress.h */
+    struct map meanings;   /* host_spec_key() -> the name of a host: core/add/identify.h */
+    uint64_t told_term;    /* the master of this term has the record of our login */
 };
 
 struct leaving {

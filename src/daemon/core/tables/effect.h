@@ -59,7 +59,7 @@ enum effect_kind {
     /* send SIGTERM, and a second later SIGKILL, to the processes that tasks have left on this
      * machine; EVENT_SWEPT */
     EFFECT_SWEEP,
-    EFFECT_RESOLVE,     /* ticket, text = name */
+    EFFECT_RESOLVE,     /* ticket, text = name, start.spec */
     EFFECT_HOST_START,  /* ticket, start */
     EFFECT_HOST_CANCEL, /* ticket: abandon that start */
     /* text = search path, text2 = directory, text3 = debugger ("" = default) for children. The
@@ -179,6 +179,10 @@ struct host_start {
     uint8_t master_key[WIRE_KEY_BYTES];
     const struct wire_address *master_addresses;
     size_t master_address_count;
+    const char *twins, *record; /* for the new daemon (core/add/identify.h); each may be NULL */
+    bool is_root;               /* the login is root's */
+    bool may_share;             /* its logins may go through one connection of our own */
+    bool has_proxy;
 };
 
 struct effect {

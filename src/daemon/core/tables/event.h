@@ -41,7 +41,7 @@ enum event_kind {
     EVENT_CHILD_STARTED,  /* ticket; pid, is_far, or status (PVM error code) and text */
     EVENT_CHILD_OUTPUT,   /* ticket, bytes, is_errors: its output; length 0 = end of file */
     EVENT_CHILD_EXITED,   /* ticket, usage, wait_status of waitpid(); after the last output */
-    EVENT_RESOLVED,       /* ticket; addresses, is_own and is_indirect, or status and text */
+    EVENT_RESOLVED,       /* ticket; route; addresses and is_own, or status and text */
     EVENT_HOST_STARTED,   /* ticket; answer, or status, text and is_occupied */
     /* ticket, answer.public_key of the token, text = its file. With a token, EVENT_HOST_STARTED
      * reports only failure */
@@ -137,6 +137,14 @@ struct order_time {
     uint64_t counter; /* for libraries before PROTOCOL_TASK_MONOTONIC */
 };
 
+/* The answer of `ssh -G` for a host. A text is NULL if the answer lacks it. */
+struct ssh_route {
+    const char *user, *hostname, *port;
+    const char *proxy;     /* ProxyJump or ProxyCommand */
+    bool is_renamed;       /* |hostname| is not the name that was asked for */
+    bool has_control_path; /* the user shares connections already */
+};
+
 struct event {
     enum event_kind kind;
     uint64_t now_ns;        /* monotonic; never goes back */
@@ -157,10 +165,11 @@ struct event {
     uint32_t fds;
     struct share_offer offer;
     bool is_own;            /* EVENT_RESOLVED: one of this machine's own addresses */
-    bool is_indirect;       /* EVENT_RESOLVED: ssh goes there by a proxy or an unusual port */
+    struct ssh_route route; /* EVENT_RESOLVED */
     uint8_t code;           /* EVENT_HOST_STARTED, EVENT_HOST_PROGRESS: wire/reason.h;
                                EVENT_POOL_ALLOCATED, EVENT_POOL_QUEUED: enum slurm_retry */
     bool is_occupied;       /* EVENT_HOST_STARTED: core/tables/occupant.h */
+    bool is_twin;           /* EVENT_HOST_STARTED: the login has found the host |text| */
     bool is_far;            /* on another machine: it shares no memory */
     bool is_socket_only;    /* EVENT_CONN_OPENED: no descriptors are left for its shared memory */
     bool is_orderly;        /* EVENT_PEER_DOWN: the peer has closed the link */

@@ -12,6 +12,15 @@
 #include "wire/msgs.h"
 #include "wire/tid.h"
 
+/* How a master has logged in to a host (core/add/identify.h). All zeros if that is unknown. */
+struct host_login {
+    uint64_t key;         /* host_spec_key() of the line */
+    uint64_t destination; /* a hash of the user, host name, port and gateway */
+    uint64_t addresses;   /* the same with the addresses for the name; 0 behind a gateway */
+    const char *line;     /* it leads there again */
+    bool is_heard;        /* from the host itself, because another master has added it */
+};
+
 struct host {
     struct list link;      /* in the table by number, or in hosts_change.removed */
     struct arena arena;    /* holds the strings and addresses of |info| */
@@ -19,6 +28,7 @@ struct host {
     uint64_t hash;         /* over |info| */
     uint64_t slurm_hash;   /* host_spec_slurm_hash(), if this master has added it; else 0 */
     uint64_t setup_hash;   /* the same for host_setup_hash() */
+    struct host_login login;
     struct list added;     /* in hosts_change.added */
 };
 

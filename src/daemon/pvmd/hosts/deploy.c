@@ -21,14 +21,19 @@
 #include "wire/start_warning.h"
 
 #include <inttypes.h>
+#include <string.h>
+#include <unistd.h>
 
 #define LIST_TICKET UINT64_MAX
 #define NO_MEMORY "no memory to start a daemon"
 #define QUEUE_PERIOD_NS (STARTER_LIMIT_NS / 4)
+#define CONTROL_LIFE_NS (10 * NS_PER_S) /* after the last start, for the first carriers */
 
 /* More copies would starve each other on a slow line, and hosts that share a home need only the
  * first. */
 enum { COPIES_AT_ONCE_MAX = 4 };
+/* ssh adds 17 characters to the path of a socket, which has at most 103 on some systems. */
+enum { CONTROL_PATH_BYTES_MAX = 86 };
 
 struct deploy {
     uint64_t ticket;
@@ -47,6 +52,8 @@ struct deploys {
     size_t sending_count;
     uint64_t queue_due_ns; /* when the time limits of waiting hosts are renewed next */
     struct loop_timer *queue_timer;
+    struct word_list control_paths; /* of shared connections that may still take logins */
+    struct loop_timer *control_timer;
     struct loop_timer *renewal; /* only if this daemon is a bundle */
 };
 
@@ -74,7 +81,8 @@ static char **script_argv(struct starter_target target, const char *script,
                           const struct strbuf *arguments)
 {
     struct strbuf whole = {0};
-    strbuf_addf(&whole, "%s%s", target.forbids_carry ? "export PVM_CARRY=0; " : "", script);
+    strbuf_addf(&whole, "%s%s%s", target.forbids_carry ? "export PVM_CARRY=0; " : "",
+                target.allows_root ? "export PVM_ALLOW_ROOT=1; " : "", script);
     struct strbuf command = {.failed = arguments->failed || whole.failed};
     strbuf_addf(&command, "sh -c ");
     shell_quote(&command, strbuf_text(&whole));
@@ -109,6 +117,7 @@ static int start_search(struct daemon *daemon, const struct deploy *deploy)
     /* A later login searches in the same way, and so also finds a daemon that was copied. */
     struct starter_target again = deploy->target;
     again.arguments = LOGIN_ARGUMENTS;
+    again.opens_control = false;
     const bool carries = logins_expect(daemon, deploy->ticket, deploy->dialog.host,
                                        script_argv(again, deploy_find_script, &arguments));
     if (run_script(daemon, deploy, (const char *[]){NULL}, deploy_find_script, &arguments) < 0)
@@ -127,8 +136,9 @@ static const char *step_of(const struct dialog *dialog)
     return dialog_has_libc(dialog) ? "first" : "only";
 }
 
-static int start_copy(struct daemon *daemon, const struct deploy *deploy)
+static int start_copy(struct daemon *daemon, struct deploy *deploy)
 {
+    deploy->target.opens_control = true;
     const struct bundle *bundle = deploy->dialog.bundle;
     char pipeline[128];
     struct strbuf arguments = {0};
@@ -185,12 +195,37 @@ static void list_bundles(struct daemon *daemon)
         queue_command(daemon, LIST_TICKET, daemon->name, words, NULL) == 0;
 }
 
+/* ---- shared connections ---- */
+
+/* Returns NULL if ssh could not use the path: it expands % and $ in it. */
+static const char *make_control_path(struct daemon *daemon, struct deploy *deploy)
+{
+    const char *path = arena_format(&deploy->strings, "%s/ssh-%08" PRIx32, daemon->dir->path,
+                                    (uint32_t)deploy->unique);
+    if (!path || strlen(path) > CONTROL_PATH_BYTES_MAX || strpbrk(path, "%$\"'\\"))
+        return NULL;
+    return word_list_add(&daemon->deploys->control_paths, path) == 0 ? path : NULL;
+}
+
+/* A later login replaces a carrier that has stalled, so it must not use the same connection. Each
+ * ssh ends by itself after its last session. */
+static void close_control_paths(void *context)
+{
+    struct deploys *deploys = context;
+    if (deploys->by_ticket.count > 0)
+        return;
+    for (int i = 0; i < deploys->control_paths.count; i++)
+        unlink(deploys->control_paths.words[i]);
+    word_list_fini(&deploys->control_paths);
+}
+
 /* ---- one host ---- */
 
 static bool keep_strings(struct deploy *deploy)
 {
     const char **fields[] = {&deploy->dialog.host, &deploy->target.address, &deploy->target.login,
-                             &deploy->target.port, &deploy->target.via, &deploy->target.arguments};
+                             &deploy->target.port, &deploy->target.via, &deploy->target.options,
+                             &deploy->target.arguments};
     for (size_t i = 0; i < ARRAY_LEN(fields); i++) {
         const char *text = *fields[i];
         if (text && !(*fields[i] = arena_strdup(&deploy->strings, text)))
@@ -200,7 +235,7 @@ static bool keep_strings(struct deploy *deploy)
 }
 
 int deploy_begin(struct daemon *daemon, uint64_t ticket, const char *host,
-                 const struct starter_target *target)
+                 const struct starter_target *target, bool may_share)
 {
     struct deploys *deploys = daemon->deploys;
     if (deploys->by_ticket.count == 0 && !deploys->is_listing)
@@ -212,6 +247,7 @@ int deploy_begin(struct daemon *daemon, uint64_t ticket, const char *host,
                               .unique = rand_u64(),
                               .target = *target,
                               .dialog = {.host = host, .bundles = &deploys->bundles}};
+    deploy->target.control_path = may_share ? make_control_path(daemon, deploy) : NULL;
     if (keep_strings(deploy) && (deploys->is_listing || start_search(daemon, deploy) == 0))
         return 0;
     deploy_forget(daemon, ticket);
@@ -227,6 +263,8 @@ void deploy_forget(struct daemon *daemon, uint64_t ticket)
         daemon->deploys->sending_count--;
         loop_timer_set(daemon->deploys->queue_timer, 0);
     }
+    if (daemon->deploys->control_paths.count > 0)
+        loop_timer_set(daemon->deploys->control_timer, clock_now_ns() + CONTROL_LIFE_NS);
     arena_fini(&deploy->strings);
     mem_free(deploy);
 }
@@ -324,7 +362,8 @@ int deploys_start(struct daemon *daemon)
     if (!deploys)
         return -1;
     deploys->queue_timer = loop_timer_open(daemon->loop, serve_queue, daemon);
-    if (!deploys->queue_timer)
+    deploys->control_timer = loop_timer_open(daemon->loop, close_control_paths, deploys);
+    if (!deploys->queue_timer || !deploys->control_timer)
         return -1;
     if (!bundle_cache_is_entered())
         return 0;
@@ -342,7 +381,9 @@ void deploys_destroy(struct daemon *daemon)
         return;
     while (deploys->by_ticket.count > 0)
         deploy_forget(daemon, deploys->by_ticket.entries[0].key);
+    close_control_paths(deploys);
     map_fini(&deploys->by_ticket);
+    loop_timer_close(deploys->control_timer);
     loop_timer_close(deploys->queue_timer);
     loop_timer_close(deploys->renewal);
     mem_free(deploys);

@@ -8,7 +8,8 @@
  *                                                                 again after a full disk
  *   pvmd -bundle libc | gzip | ssh HOST store-script              if its loader refuses that
  *
- * deploy/dialog.h has the rules. */
+ * deploy/dialog.h has the rules. These logins and that of the first carrier share one connection
+ * where they can, because a firewall may limit the rate of connections. */
 #ifndef PVMD_DEPLOY_H
 #define PVMD_DEPLOY_H
 
@@ -17,9 +18,10 @@
 
 int deploys_start(struct daemon *daemon);
 void deploys_destroy(struct daemon *daemon);
-/* Begins the start of |host|. Copies its arguments. Returns 0, or -1 if out of memory. */
+/* Begins the start of |host|. Copies its arguments. |may_share|: ssh has no ControlPath for this
+ * host. Returns 0, or -1 if out of memory. */
 int deploy_begin(struct daemon *daemon, uint64_t ticket, const char *host,
-                 const struct starter_target *target);
+                 const struct starter_target *target, bool may_share);
 /* Call it when |ticket| is answered or cancelled. It accepts any ticket, as do the next two. */
 void deploy_forget(struct daemon *daemon, uint64_t ticket);
 /* The callback |progress| of the starters; |context| is the daemon. */

@@ -103,6 +103,15 @@ static bool got_line(void *context, uint64_t ticket, const char *line)
         report_failure(context, ticket, line + strlen(START_REFUSAL));
         return true;
     }
+    if (str_has_prefix(line, START_TWIN)) {
+        event.status = STATUS_DUP_HOST;
+        event.is_twin = true;
+        event.text = line + strlen(START_TWIN);
+        deploy_forget(context, ticket);
+        logins_cancel(context, ticket);
+        daemon_event(context, &event);
+        return true;
+    }
     switch (answer_parse(line, &event.answer, addresses, ips, &event.status)) {
     case 0:
         logins_answered(context, ticket, &event.answer);
@@ -196,6 +205,13 @@ static void add_option(struct strbuf *arguments, const char *option, const char 
     shell_quote(arguments, word);
 }
 
+/* A user who asks for a login as root has consented. */
+static bool allows_root(const struct host_start *start)
+{
+    return start->is_root ||
+           (start->starter == HOST_STARTER_SSH && settings_is_on(SETTING_PVM_ALLOW_ROOT));
+}
+
 /* Writes the new daemon's arguments: those of core/tables/answer.h and the inherited settings. */
 static void write_arguments(const struct daemon *daemon, const struct host_start *start,
                             struct strbuf *arguments)
@@ -228,6 +244,12 @@ static void write_arguments(const struct daemon *daemon, const struct host_start
                     config->starters_machine);
     if (start->starter == HOST_STARTER_SSH && !logins_know_host(daemon, spec->name))
         add_option(arguments, CONFIG_ADDER, daemon->name);
+    if (allows_root(start))
+        strbuf_addf(arguments, " " CONFIG_ALLOW_ROOT);
+    if (start->starter == HOST_STARTER_SSH && start->twins && *start->twins)
+        add_option(arguments, CONFIG_TWINS, start->twins);
+    if (start->starter != HOST_STARTER_MANUAL) /* a person would have to copy it */
+        add_option(arguments, CONFIG_LOGIN, start->record);
     add_option(arguments, CONFIG_SETUP, host_spec_setup(spec)); /* an older daemon refuses it */
     if (spec->python && *spec->python)
         add_option(arguments, CONFIG_PYTHON, spec->python);
@@ -324,7 +346,8 @@ static int hand_out_command(struct daemon *daemon, const struct effect *effect,
 static const struct slurm_node *node_for_srun(const struct daemon *daemon,
                                               const struct starter_target *target)
 {
-    if (settings_text(SETTING_PVM_RSH) || target->login || target->port || target->via)
+    if (settings_text(SETTING_PVM_RSH) || target->login || target->port || target->via ||
+        target->options)
         return NULL;
     return slurm_job_node(&daemon->config->pool.job, target->address);
 }
@@ -381,6 +404,8 @@ static int start_daemon(struct daemon *daemon, const struct effect *effect, cons
         .login = spec->login,
         .port = spec->port,
         .via = spec->via,
+        .options = spec->ssh,
+        .allows_root = allows_root(start),
         .daemon = daemon_command(start),
         .own_path = is_local ? daemon->own_path : path_elsewhere(daemon),
         .arguments = arguments,
@@ -389,8 +414,12 @@ static int start_daemon(struct daemon *daemon, const struct effect *effect, cons
     };
     if (start->starter == HOST_STARTER_MANUAL || start->starter == HOST_STARTER_HOSTER)
         return hand_out_command(daemon, effect, &target);
-    if (!is_local && may_copy(daemon, &target))
-        return deploy_begin(daemon, effect->ticket, spec->name, &target);
+    if (!is_local && may_copy(daemon, &target)) {
+        /* ssh hides the messages of a proxy from a login that stays open, and the first login is
+         * the one that may need them. */
+        target.opens_control = !start->has_proxy;
+        return deploy_begin(daemon, effect->ticket, spec->name, &target, start->may_share);
+    }
     if (!is_local)
         return start_by_login(daemon, effect->ticket, spec->name, &target);
     char **argv = starter_local_argv(&target);

@@ -25,10 +25,15 @@ struct lookup {
     uint64_t ticket;
     char name[HOST_NAME_BYTES_MAX + 1];
     const char *error; /* of the resolver */
-    bool is_renamed;   /* |name| came from ssh */
-    bool has_proxy;
-    bool has_other_port;
+    struct ssh_route route;
+    struct arena texts; /* of |route| */
 };
+
+static void lookup_free(struct lookup *lookup)
+{
+    arena_fini(&lookup->texts);
+    mem_free(lookup);
+}
 
 /* Reports the result and frees |lookup|. */
 static void answer(struct lookup *lookup, const struct net_address *addresses, size_t count)
@@ -36,35 +41,34 @@ static void answer(struct lookup *lookup, const struct net_address *addresses, s
     struct daemon *daemon = lookup->daemon;
     struct wire_address found[RESOLVE_ADDRESSES_MAX];
     char words[512];
-    struct event event = {.kind = EVENT_RESOLVED, .ticket = lookup->ticket};
+    struct event event = {.kind = EVENT_RESOLVED, .ticket = lookup->ticket, .route = lookup->route};
     for (size_t i = 0; i < count; i++) {
         found[i] = address_to_wire(&addresses[i]);
         event.is_own = event.is_own || netif_is_own(&addresses[i]);
     }
-    /* Some sites configure a proxy or a port for all hosts, this one included. */
-    event.is_indirect = lookup->has_proxy || lookup->has_other_port;
-    event.is_own = event.is_own && !(event.is_indirect && lookup->is_renamed);
     event.addresses = found;
     event.address_count = count;
-    if (count == 0 && !lookup->has_proxy) {
+    if (count == 0 && !lookup->route.proxy) {
         str_format(words, sizeof(words), "%s: no address for \"%s\"; check the spelling%s, or "
                                          "write ip=ADDRESS after the name",
-                   lookup->error, lookup->name, lookup->is_renamed ? " in ~/.ssh/config" : "");
+                   lookup->error, lookup->name,
+                   lookup->route.is_renamed ? " in ~/.ssh/config" : "");
         event.status = STATUS_NO_HOST;
         event.text = words;
     }
-    const bool is_wanted = lookup->epoch == daemon->epoch;
-    mem_free(lookup);
-    if (is_wanted)
+    if (lookup->epoch == daemon->epoch)
         daemon_event(daemon, &event);
+    lookup_free(lookup);
 }
 
-static bool ask_ssh(struct lookup *lookup)
+static bool ask_ssh(struct lookup *lookup, const struct host_spec *spec)
 {
     struct aliases *aliases = lookup->daemon->aliases;
     if (map_put(&aliases->at_ssh, lookup->ticket, lookup) < 0)
         return false;
-    char **argv = starter_ssh_settings_argv(lookup->name, settings_text(SETTING_PVM_RSH));
+    const struct starter_target target = {
+        .address = lookup->name, .login = spec->login, .port = spec->port, .options = spec->ssh};
+    char **argv = starter_ssh_settings_argv(&target, settings_text(SETTING_PVM_RSH));
     if (argv && starters_add(aliases->commands, lookup->ticket, lookup->name, argv) == 0)
         return true;
     map_remove(&aliases->at_ssh, lookup->ticket);
@@ -89,20 +93,31 @@ static void ask_resolver(struct lookup *lookup)
         answer(lookup, NULL, 0);
 }
 
+/* If |line| begins with |keyword|, which ends with a blank, stores the rest in |*value|. */
+static bool take_value(struct lookup *lookup, const char *line, const char *keyword,
+                       const char **value)
+{
+    if (!str_has_prefix(line, keyword))
+        return false;
+    *value = arena_strdup(&lookup->texts, line + strlen(keyword));
+    return *value != NULL;
+}
+
 /* Always returns false, so every command ends in ssh_ended(). */
 static bool ssh_line(void *context, uint64_t ticket, const char *line)
 {
     const struct daemon *daemon = context;
     struct lookup *lookup = map_get(&daemon->aliases->at_ssh, ticket);
-    const char *real = str_has_prefix(line, "hostname ") ? line + strlen("hostname ") : NULL;
-    if (real && strcasecmp(real, lookup->name) != 0) {
-        str_copy(lookup->name, sizeof(lookup->name), real);
-        lookup->is_renamed = true;
-    }
-    if (str_has_prefix(line, "proxyjump ") || str_has_prefix(line, "proxycommand "))
-        lookup->has_proxy = true;
-    if (str_has_prefix(line, "port "))
-        lookup->has_other_port = !str_equal(line, "port 22");
+    struct ssh_route *route = &lookup->route;
+    take_value(lookup, line, "user ", &route->user);
+    take_value(lookup, line, "port ", &route->port);
+    take_value(lookup, line, "proxyjump ", &route->proxy);
+    if (take_value(lookup, line, "hostname ", &route->hostname))
+        route->is_renamed = strcasecmp(route->hostname, lookup->name) != 0;
+    /* With %n, one command leads to another computer for each alias. */
+    if (take_value(lookup, line, "proxycommand ", &route->proxy) && strstr(line, "%n"))
+        route->proxy = arena_format(&lookup->texts, "%s %s", route->proxy, lookup->name);
+    route->has_control_path |= str_has_prefix(line, "controlpath ");
     return false;
 }
 
@@ -110,7 +125,9 @@ static void ssh_ended(void *context, uint64_t ticket, const char *words, bool ha
 {
     const struct daemon *daemon = context;
     struct lookup *lookup = map_remove(&daemon->aliases->at_ssh, ticket);
-    if (lookup->is_renamed && lookup->has_proxy) /* that name is for the proxy */
+    if (lookup->route.is_renamed)
+        str_copy(lookup->name, sizeof(lookup->name), lookup->route.hostname);
+    if (lookup->route.is_renamed && lookup->route.proxy) /* that name is for the proxy */
         answer(lookup, NULL, 0);
     else
         ask_resolver(lookup);
@@ -134,7 +151,7 @@ void perform_resolve(struct daemon *daemon, struct effect *effect)
     }
     *lookup = (struct lookup){.daemon = daemon, .epoch = daemon->epoch, .ticket = effect->ticket};
     str_copy(lookup->name, sizeof(lookup->name), effect->text);
-    if (!ask_ssh(lookup))
+    if (!ask_ssh(lookup, effect->start.spec))
         ask_resolver(lookup);
 }
 
@@ -155,7 +172,9 @@ void lookups_destroy(struct daemon *daemon)
     if (!aliases)
         return;
     starters_destroy(aliases->commands);
-    map_free_values(&aliases->at_ssh);
+    MAP_EACH(struct lookup, lookup, &aliases->at_ssh)
+        lookup_free(lookup);
+    map_fini(&aliases->at_ssh);
     mem_free(aliases);
     daemon->aliases = NULL;
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Looks up the names of new hosts (EFFECT_RESOLVE) as ssh will. `ssh -G` tells the real name, and
- * whether a proxy or another port lies on the way; the system's resolver then gets that name. A
- * host that ssh reaches through a proxy needs no address; its daemon names its own.
+ * Looks up the names of new hosts (EFFECT_RESOLVE) as ssh will. `ssh -G` tells the real name, the
+ * user, the port and any proxy on the way; the system's resolver then gets that name. A host
+ * that ssh reaches through a proxy needs no address; its daemon names its own.
  */
 #ifndef PVMD_LOOKUP_H
 #define PVMD_LOOKUP_H

@@ -12,6 +12,7 @@
 #include "os/fds.h"
 #include "os/unixsock.h"
 #include "pvmd/common/arch.h"
+#include "settings/settings.h"
 #include "wire/frame.h"
 #include "wire/msgs.h"
 #include "wire/tid.h"
@@ -19,6 +20,7 @@
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
+#include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -201,6 +203,39 @@ static enum occupant_verdict visit_run(const struct host_dir *dir, const char *a
     else if (verdict == OCCUPANT_LEAVES && pid > 0)
         kill((pid_t)pid, SIGTERM);
     return verdict;
+}
+
+/* A daemon that another computer or container runs in a shared PVM_TMP has no owner here. */
+static bool serves_master(const struct host_dir *dir, uint64_t master_epoch)
+{
+    if (dir_owner(dir) <= 0)
+        return false;
+    struct visit visit = {.fd = unixsock_connect(dir->sock_path)};
+    bool has_master = false;
+    visit.is_closed = visit.fd < 0;
+    if (enrol_visitor(&visit) &&
+        exchange_request(&visit, (struct message){.type = TM_CONFIG}, TM_HOSTS, OWN_HOST_NS)) {
+        const struct wire_host_list hosts = visit.answer.tm_hosts.hosts;
+        ARRAY_EACH(host, hosts.items, hosts.count)
+            has_master |= host->epoch == master_epoch;
+    }
+    fd_close(&visit.fd);
+    arena_fini(&visit.arena);
+    return has_master;
+}
+
+bool visit_find_twin(const struct config *config, char name[HOST_NAME_BYTES_MAX + 1])
+{
+    const char *tmp = settings_text(SETTING_PVM_TMP);
+    char error[DIR_ERROR_BYTES];
+    struct host_dir dir;
+    for (const char *at = config->twins; at && *(at += strspn(at, " ")); at += strcspn(at, " ")) {
+        str_format(name, HOST_NAME_BYTES_MAX + 1, "%.*s", (int)strcspn(at, " "), at);
+        if (dir_locate(&dir, tmp, config->machine, name, error) == 0 &&
+            serves_master(&dir, config->join.master_epoch))
+            return true;
+    }
+    return false;
 }
 
 enum occupant_verdict visit_occupant(const struct host_dir *dir, const char *adder)

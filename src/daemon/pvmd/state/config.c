@@ -12,6 +12,7 @@
 #include "wire/holders.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -101,6 +102,12 @@ static void take_inherited(struct config *config, const char *word)
         setenv("PVM_CARRY", "0", 1);
     } else if (str_has_prefix(word, "-s:SALLOC_") || str_has_prefix(word, "-s:PVM_SALLOC=")) {
         putenv((char *)word + strlen("-s:"));
+    } else if (str_equal(word, CONFIG_ALLOW_ROOT)) {
+        setenv("PVM_ALLOW_ROOT", "1", 1);
+    } else if (str_has_prefix(word, CONFIG_TWINS)) {
+        config->twins = word + strlen(CONFIG_TWINS);
+    } else if (str_has_prefix(word, CONFIG_LOGIN)) {
+        config->login_record = word + strlen(CONFIG_LOGIN);
     } else if (str_has_prefix(word, CONFIG_ADDER)) {
         config->adder = word + strlen(CONFIG_ADDER);
     } else if (str_has_prefix(word, CONFIG_STARTER)) {
@@ -286,8 +293,13 @@ static int read_hostfile(struct config *config, char *error)
         strbuf_fini(&text);
         return config_fail(error, "hostfile \"%s\": %s", config->hostfile_name, problem);
     }
-    config->hostfile_text = text.text;
-    return 0;
+    char directory[PATH_MAX];
+    struct strbuf anchored = {0};
+    strbuf_add(&anchored, "", 0);
+    host_lines_anchor(text.text, getcwd(directory, sizeof(directory)), &anchored);
+    strbuf_fini(&text);
+    config->hostfile_text = anchored.text;
+    return anchored.failed ? config_fail(error, "no memory") : 0;
 }
 
 /* A local host has inherited PVMSOCK, and srun has given a node the variables of its job. */

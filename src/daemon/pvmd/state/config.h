@@ -27,6 +27,9 @@ enum {
 #define CONFIG_NO_CARRY "-s:carry=0" /* as PVM_CARRY=0 */
 #define CONFIG_STARTER "-s:starter=" /* and STARTER.MACHINE in hexadecimal */
 #define CONFIG_ADDER "-s:adder="     /* and the master's name: pvmd/hosts/visit.h */
+#define CONFIG_ALLOW_ROOT "-s:root=1" /* as PVM_ALLOW_ROOT=1 */
+#define CONFIG_TWINS "-s:twins="     /* and names of hosts between blanks: core/add/identify.h */
+#define CONFIG_LOGIN "-s:login="     /* and the record of this login, likewise */
 #define CONFIG_SETUP "-U"            /* and the commands of setup= */
 #define CONFIG_PYTHON "-Y"           /* and the command of python= */
 #define CONFIG_LOAD "-L"             /* and the value of load= */
@@ -53,6 +56,7 @@ struct config {
     bool is_held;     /* -w: exit if the starter closes our stdout before we have joined */
     bool show;        /* -t */
     uint32_t debug_mask;
+    const char *twins, *login_record; /* CONFIG_TWINS and CONFIG_LOGIN, or NULL */
     const char *adder; /* CONFIG_ADDER; NULL = leave an occupant alone */
     const char *name; /* -n; NULL = the machine's own */
     const char *vmid; /* -v or PVM_VMID; NULL = none */

@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Adds and deletes hosts, and halts the virtual machine (API-10, API-11, API-16). */
 #include "base/word_list.h"
+#include "hostfile/hostline.h"
 #include "libpvm/api/api.h"
 
 #include "pvm3.h"
 #include "system/file.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 /* The daemon's error text for each host of the last pvm_addhosts(). A code cannot say why ssh
  * failed. */
@@ -50,6 +53,30 @@ static void send_agent_socket(void)
         (void)api_request(&message); /* without memory the add fails too */
 }
 
+/* A relative key file is in this task's directory, and not in the daemon's. */
+static bool anchor_lines(const char *lines, struct strbuf *anchored)
+{
+    char directory[PATH_MAX];
+    return host_lines_anchor(lines, getcwd(directory, sizeof(directory)), anchored);
+}
+
+/* Invalid arguments go to client_addhosts() as they are. Returns as that does. */
+static int request_hosts(char **names, int count)
+{
+    struct word_list lines = {0};
+    bool failed = false;
+    for (int i = 0; !failed && names && i < count && names[i]; i++) {
+        struct strbuf line = {0};
+        anchor_lines(names[i], &line);
+        failed = line.failed || word_list_add(&lines, strbuf_text(&line)) < 0;
+        strbuf_fini(&line);
+    }
+    char **sent = lines.count == count ? lines.words : names;
+    const int wait = failed ? PvmNoMem : client_addhosts(task_client(), sent, count);
+    word_list_fini(&lines);
+    return wait;
+}
+
 static int add_hosts(char **names, int count, int *results)
 {
     int status = task_enrol();
@@ -58,7 +85,7 @@ static int add_hosts(char **names, int count, int *results)
     word_list_fini(&host_errors);
     send_agent_socket();
     struct message answer;
-    status = api_success(client_addhosts(task_client(), names, count), TM_ADDED, &answer);
+    status = api_success(request_hosts(names, count), TM_ADDED, &answer);
     if (status < 0)
         return status;
     host_errors_keep(&answer.tm_added.hosts);
@@ -71,7 +98,8 @@ static int add_hosts(char **names, int count, int *results)
         if (one > 0)
             added++;
         if (one < 0)
-            explain_host(names[i], reason_code_of(host->code, host->error), host->error);
+            explain_host(str_has_prefix(names[i], "ssh ") ? host->name : names[i],
+                         reason_code_of(host->code, host->error), host->error);
     }
     return added;
 }
@@ -84,17 +112,21 @@ int pvm_addhosts(char **names, int count, int *results)
 
 static int add_hostfile(const char *path)
 {
-    struct strbuf text = {0};
+    struct strbuf text = {0}, anchored = {0};
     int status = path ? task_enrol() : PvmBadParam;
     if (status < 0)
         return status;
     send_agent_socket();
     const int failure = file_read(path, FRAME_CONTROL_BYTES_MAX, &text);
     struct message request = {.type = TM_HOSTFILE, .tm_hostfile = {.name = path}};
-    request.tm_hostfile.text = (struct wire_bytes){(const uint8_t *)text.text, text.length};
+    const bool is_anchored = !failure && strlen(strbuf_text(&text)) == text.length &&
+                             anchor_lines(strbuf_text(&text), &anchored) && !anchored.failed;
+    const struct strbuf *sent = is_anchored ? &anchored : &text;
+    request.tm_hostfile.text = (struct wire_bytes){(const uint8_t *)sent->text, sent->length};
     status = failure ? explain(PvmNoFile, "hostfile \"%s\": %s", path, strerror(failure))
                      : task_done(api_request(&request));
     strbuf_fini(&text);
+    strbuf_fini(&anchored);
     return status;
 }
 

@@ -233,7 +233,8 @@ static void suggest_check(const struct additions *list)
             return;
         }
         if (is_unreached && local_count(name) == 0 && !strstr(name, " so=")) {
-            out_explain("`pvm check %s` shows which steps work", name);
+            const char *quote = str_has_prefix(name, "ssh ") ? "'" : "";
+            out_explain("`pvm check %s%s%s` shows which steps work", quote, name, quote);
             return;
         }
     }

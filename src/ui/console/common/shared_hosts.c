@@ -4,6 +4,7 @@
 
 #include "console/common/out.h"
 #include "run/protocol/host_marks.h"
+#include "run/protocol/host_meaning.h"
 #include "run/util/file.h"
 
 #include <sys/stat.h>
@@ -13,6 +14,7 @@ void hosts_share(const char *lines)
     struct host_list list = {0};
     struct strbuf freed = {0};
     host_list_add_file(&list, "", lines);
+    host_meaning_bind_all(&list);
     if (list.count > 0)
         host_marks_clear(&list, &freed);
     WORDS_EACH(name, &freed)

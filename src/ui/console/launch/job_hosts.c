@@ -155,13 +155,23 @@ const char *job_hosts_left_out(const struct job_hosts *hosts)
     return NULL;
 }
 
+static uint32_t find_own_slots(const struct host_list *list)
+{
+    uint32_t slots = 0;
+    ARRAY_EACH(host, list->hosts, list->count) {
+        if (host_list_is_here(host))
+            slots = MAX_OF(slots, host->slots);
+    }
+    return slots;
+}
+
 /* The slots= of the host that |facts| describe, or 0. The list counts before the daemon, which may
  * be older than the list. */
 static uint32_t find_slots(const struct host_list *list, struct facts *facts, bool is_own)
 {
     uint32_t slots = find_listed(list, facts_text(facts, "host", "")).slots;
     if (is_own && !slots)
-        slots = MAX_OF(find_listed(list, ":").slots, find_listed(list, "localhost").slots);
+        slots = find_own_slots(list);
     return slots ? slots : (uint32_t)facts_number(facts, "slots_given", 0);
 }
 

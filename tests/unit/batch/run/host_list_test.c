@@ -23,10 +23,22 @@ static void test_lists(void)
 {
     struct host_list host_list = {0};
     host_list_add_list(&host_list,
-                       "4/me@a:2222\n2/:\n@g+h/3/ssh -p 22 -lyou b\nlocal:2\n[::1]:22\na");
+                       "4/me@a:2222\n2/:\n@g+h/3/ssh -p 22 -lyou b\nlocal:2\n[::1]:22\na\na");
     expect(&host_list,
            "a|4|a lo=me port=2222\n:|2|\nb|3|b lo=you port=22\nlocal|0|local\nlocal|0|local\n"
-           "[::1]|0|[::1] ip=::1 port=22\n",
+           "[::1]|0|[::1] ip=::1 port=22\na|0|a\n",
+           "");
+}
+
+static void test_binding(void)
+{
+    struct host_list host_list = {0};
+    host_list_add_list(&host_list, "a:2201\na:2202 sp=2\nb\nc:2222");
+    OK(!host_list_bind(&host_list, 0, "a", "a port=2201"), "a host that has the name of its line");
+    host_list_bind(&host_list, 1, "a+2202", "");
+    host_list_bind(&host_list, 2, "b", "b lo=me");
+    host_list_bind(&host_list, 3, ":", "");
+    expect(&host_list, "a|0|a port=2201\na+2202|0|a+2202 ip=a port=2202 sp=2\nb|0|b lo=me\n:|0|\n",
            "");
 }
 
@@ -50,6 +62,7 @@ static void test_files(void)
 int main(void)
 {
     TEST(test_lists);
+    TEST(test_binding);
     TEST(test_files);
     return tap_done();
 }

@@ -219,7 +219,7 @@ static void perform_resolve(struct fake *fake, int index, const struct effect *e
     item->event.addresses = item->addresses;
     item->event.address_count = 1;
     item->event.is_own = str_equal(effect->text, "self");
-    item->event.is_indirect = str_has_prefix(effect->text, "proxied");
+    item->event.route.proxy = str_has_prefix(effect->text, "proxied") ? "gate" : NULL;
 }
 
 /* A hoster is given as its command what the new daemon will print: the daemon itself is there. */

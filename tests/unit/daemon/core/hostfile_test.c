@@ -140,7 +140,8 @@ static void spell(const struct hostfile *file, struct strbuf *text)
         const struct host_spec *spec = &file->specs[i];
         const char *const options[][2] = {{"lo", spec->login}, {"ip", spec->address},
                                           {"port", spec->port}, {"wd", spec->directory},
-                                          {"slots", spec->slots}, {"gpus", spec->gpus}};
+                                          {"slots", spec->slots}, {"gpus", spec->gpus},
+                                          {"ssh", spec->ssh}};
         strbuf_addf(text, "%s%s", spec->deferred ? "&" : "", spec->name);
         for (size_t j = 0; j < ARRAY_LEN(options); j++) {
             if (options[j][1])
@@ -173,6 +174,13 @@ static void test_forms(void)
         {"::ffff:192.0.2.1\nme@fe80::1%eth0", "::ffff:192.0.2.1|fe80::1%eth0 lo=me|"},
         {"me@[fe80::1%eth0]:2222", "[fe80::1%eth0] lo=me ip=fe80::1%eth0 port=2222|"},
         {"a ip=[::1]\nb ip=::2", "a ip=::1|b ip=::2|"},
+        {"a:2201\na:2202\nme@a\na\na:2201", "a port=2201|a port=2202|a lo=me|a|"},
+        {"ssh me@a -p 34446 -L 80:localhost:80 slots=2 # rented", "a lo=me port=34446 slots=2|"},
+        {"ssh -4tCi key -J x,y -- a", "a ssh=-4 -C -ikey -Jx,y|"},
+        {"ssh -oUser=me -o 'port 23' -o 'A b' a", "a lo=me port=23 ssh=-oA\\ b|"},
+        {"ssh -l me you@a\nssh you@b -l me", "a lo=me|b lo=you|"},
+        {"ssh -p 23 ssh://a:2200\nssh -p 23 b,c", "a port=23|b port=23|c port=23|"},
+        {"ssh\nssh lo=me", "ssh|ssh lo=me|"},
         {"a:1 ip=a\n7 so=tk\nlocal:22", "a:1 ip=a|7|local:22|"},
     };
     for (size_t i = 0; i < ARRAY_LEN(forms); i++) {
@@ -190,7 +198,12 @@ static void test_forms(void)
 static void test_mistakes(void)
 {
     static const char *const mistakes[][2] = {
-        {"a:4", "write \"a port=4\" for a port of ssh, or \"a\" if it counts processes"},
+        {"a:4", "write \"a slots=4\" if it counts processes, or \"a port=4\" for a port of ssh"},
+        {"ssh -p 22", "names no host"},
+        {"ssh a -i", "-i of ssh needs a value"},
+        {"ssh -W b:22 a", "not an option of an ssh login"},
+        {"ssh a uptime", "unknown option \"uptime\""},
+        {"a ssh='-i key'", "join each option to its value"},
         {"a:70000", "from 1 to 65535"},
         {"a:/home/me", "is not a port"},
         {"a port=ssh", "is not a port"},
@@ -212,7 +225,8 @@ static void test_mistakes(void)
         {";old", "before a comment"},
         {"a 'wd=/x", "close it with '"},
         {"&", "no host name"},
-        {"me@first", "in line 1, with other options"},
+        {"first sp=2", "in line 1, with other options"},
+        {"first ip=b", "in line 1, with other options"},
     };
     for (size_t i = 0; i < ARRAY_LEN(mistakes); i++) {
         struct hostfile file;
@@ -224,6 +238,23 @@ static void test_mistakes(void)
         hostfile_fini(&file);
     }
     refused("a,b", "put blanks between them");
+}
+
+static void test_relative_files(void)
+{
+    static const char *const texts[][2] = {
+        {"a\r\n\n&2/ssh -i k me@b sp=2\nc", "a\r\n\n&2/me@b ssh='-i/my\\ d/k' sp=2\nc"},
+        {"ssh -o IdentityFile=k a", "a ssh='-oIdentityFile=\"/my\\ d\"/k'"},
+        {"ssh -i ~/k -i /k -i $HOME/k -F none a", "ssh -i ~/k -i /k -i $HOME/k -F none a"},
+        {"ssh -i k -Z a", "ssh -i k -Z a"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
+        struct strbuf anchored = {0};
+        const bool has_changed = host_lines_anchor(texts[i][0], "/my d", &anchored);
+        SAME_TEXT(strbuf_text(&anchored), texts[i][1], "a relative file gets the directory");
+        EQUAL(has_changed, !str_equal(texts[i][0], texts[i][1]), "and the caller learns of it");
+        strbuf_fini(&anchored);
+    }
 }
 
 static void test_encodings(void)
@@ -289,6 +320,7 @@ int main(void)
     TEST(test_refusals);
     TEST(test_forms);
     TEST(test_mistakes);
+    TEST(test_relative_files);
     TEST(test_encodings);
     TEST(test_file);
     TEST(test_added_later);
