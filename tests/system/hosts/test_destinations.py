@@ -150,6 +150,12 @@ def by_np(lab, lines):
     return lab.places(f"pvm -np 3 -H hosts.txt sh -c '{WHERE}'")
 
 
+def by_mpirun(lab, lines):
+    write_hostfile(lab, lines, " slots=1")
+    return lab.places("mkdir -p project; cp key hosts.txt project; cd project; "
+                      f"pvm mpirun -np 2 --hostfile hosts.txt sh -c '{WHERE}'")
+
+
 def by_python(lab, lines):
     script = f"""if True:
         import pvm, subprocess
@@ -167,7 +173,8 @@ def by_addhosts(lab, lines):
 
 
 # The ways to name hosts, and whether they also use the user's own computer.
-COMMANDS = {by_run: False, by_hostfile: False, by_np: True, by_python: True, by_addhosts: True}
+COMMANDS = {by_run: False, by_hostfile: False, by_mpirun: False, by_np: True,
+            by_python: True, by_addhosts: True}
 
 
 @pytest.mark.parametrize("seed", pvmtest.seeds(2, 12, 200))
@@ -177,7 +184,7 @@ def test_two_lines_reach_what_ssh_reaches(lab, command, seed):
     expected = {lab.oracle(line) for line in lines} | ({HOME} if COMMANDS[command] else set())
     places = command(lab, lines)
     assert set(places) == expected, lines
-    assert command is by_np or places.count(HOME) <= 1, lines
+    assert command in (by_np, by_mpirun) or places.count(HOME) <= 1, lines
 
 
 @pytest.mark.parametrize("seed", pvmtest.seeds(2, 12, 200))
