@@ -37,7 +37,7 @@ libmpi = shared_library('mpi', mpi_pure_sources, mpi_runtime_sources, mpi_fileio
   objects: fortran_entries_lib.extract_all_objects(recursive: false),
   include_directories: mpi_inc, dependencies: [pvm3_dep, settings_dep, system_dep, wire_dep],
   c_args: os_args + lto_args + load_args, gnu_symbol_visibility: 'hidden',
-  link_args: lto_args + ['-Wl,--exclude-libs,ALL'], override_options: ['b_lundef=false'],
+  link_args: lto_args + ['-Wl,--exclude-libs,ALL'],
   soversion: '40', install: true, install_dir: mpi_dir, kwargs: mpi_rpaths)
 mpi_staged += {'libmpi': [libmpi, '.']}
 
@@ -52,9 +52,10 @@ foreach name, parts : {
     'mpi_usempi_ignore_tkr-gfortran': [files('abi/empty.c'), 'mpi'],
     'mpi_usempif08': [f08_refusals, 'mpi'],
     'mpi_usempif08-gfortran': [files('abi/empty.c'), 'mpi_usempif08']}
+  symbol = parts[1] == 'mpi' ? 'ompi_mpi_comm_world' : 'ompi_f08_mpi_comm_world'
   companions += {name: shared_library(name, parts[0], mpi_h, link_with: companions[parts[1]],
-    include_directories: mpi_inc, c_args: os_args, gnu_symbol_visibility: 'hidden',
-    override_options: ['b_asneeded=false', 'optimization=0', 'debug=false'],
+    include_directories: mpi_inc, c_args: os_args + ('-DNEEDED_SYMBOL=' + symbol),
+    gnu_symbol_visibility: 'hidden', override_options: ['optimization=0', 'debug=false'],
     soversion: '40', install: true, install_dir: mpi_dir, kwargs: mpi_rpaths)}
   mpi_staged += {'lib' + name: [companions[name], '.']}
 endforeach
@@ -66,7 +67,8 @@ foreach name : ['open-rte', 'open-pal']
 endforeach
 # The library of system/rank_hook.h.
 if platform == 'linux'
-  rank_hook = shared_module('pvm-rank', '../common/system/linux/rank_hook.c', '../common/base/elf.c',
+  rank_hook = shared_module('pvm-rank',
+    '../common/system/linux/rank_hook.c', '../common/base/elf.c',
     gnu_symbol_visibility: 'hidden', install: true, install_dir: mpi_dir, kwargs: hook_options)
   mpi_staged += {'libpvm-rank': [rank_hook, '.']}
 endif

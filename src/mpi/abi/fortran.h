@@ -30,34 +30,11 @@
     FORTRAN_PREFIXED(function, "mpi_", "MPI_", #lower, #upper, #mixed);                            \
     FORTRAN_PREFIXED(function, "pmpi_", "PMPI_", #lower, #upper, #mixed)
 
-enum { FORTRAN_STATUS_SIZE = sizeof(MPI_Status) / sizeof(MPI_Fint) };
-
-/* Fortran's special arguments are common blocks, which are known by their addresses. An executable
- * has its own, and they take the place of these. */
-EXPORTED extern MPI_Fint mpi_fortran_bottom_, mpi_fortran_in_place_, mpi_fortran_unweighted_,
-    mpi_fortran_weights_empty_, mpi_fortran_errcodes_ignore_,
-    mpi_fortran_status_ignore_[FORTRAN_STATUS_SIZE],
-    mpi_fortran_statuses_ignore_[FORTRAN_STATUS_SIZE];
-EXPORTED extern char mpi_fortran_argv_null_, mpi_fortran_argvs_null_;
-
-static inline void *fortran_buffer(const void *buffer)
-{
-    if (buffer == &mpi_fortran_in_place_)
-        return MPI_IN_PLACE;
-    return buffer == &mpi_fortran_bottom_ ? MPI_BOTTOM : (void *)buffer;
-}
-
-static inline int *fortran_weight(const int *weights)
-{
-    if (weights == &mpi_fortran_unweighted_)
-        return MPI_UNWEIGHTED;
-    return weights == &mpi_fortran_weights_empty_ ? MPI_WEIGHTS_EMPTY : (int *)weights;
-}
-
-static inline bool fortran_ignores(const MPI_Fint *status)
-{
-    return status == mpi_fortran_status_ignore_ || status == mpi_fortran_statuses_ignore_;
-}
+/* These translate special arguments such as MPI_IN_PLACE, and return all others unchanged. */
+void *fortran_buffer(const void *buffer);
+int *fortran_weight(const int *weights);
+/* True for MPI_STATUS_IGNORE and MPI_STATUSES_IGNORE. */
+bool fortran_ignores(const MPI_Fint *status);
 
 /* A status has the same bytes in both languages. */
 static inline void fortran_copy_statuses(void *to, const void *from, int count)

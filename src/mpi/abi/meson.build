@@ -6,4 +6,3 @@ fortran_entries = custom_target(output: 'fortran_entries.c', command: generate,
                                 depend_files: generator_files)
 f08_refusals = custom_target(output: 'f08_refusals.c', command: generate,
                              depend_files: generator_files)
-mpi_abi_sources += files('../runtime/attributes.c', '../runtime/error_codes.c', '../runtime/info.c')

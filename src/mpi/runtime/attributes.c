@@ -94,8 +94,8 @@ int keyval_free(enum object_kind kind, int number)
     struct keyval *key = keyval_find(kind, number);
     if (!key)
         return MPI_ERR_KEYVAL;
-    if (key->is_freed)
-        return FAIL(MPI_ERR_KEYVAL, "the key %d has already been freed", number);
+    if (key->is_freed) /* other MPIs tolerate this, so programs do it */
+        return MPI_SUCCESS;
     key->is_freed = true;
     keyval_release(key);
     return MPI_SUCCESS;
