@@ -62,6 +62,7 @@ SPECIAL = [
     (r"local (partition|account|time|salloc)=", r"local slurm=1 \1="),
     (r"^pvm (-l )?\{program\}", r"pvm \1-np 1 {program}"),  # outside of a job
     (r"^(pvm -[dn].*) \{command\}", r"\1 spawn {program}"),  # it starts the daemon
+    (r"^pvm[ -](mpicc|mpicxx|mpifort)", r"pvm \1 --showme"),  # mpi/test_mpi_wrappers.py compiles
     (r"daemon-option \{word\}", "daemon-option -d0"),
     (r"(add|check.*) \{host\}", r"\1 local"), (r"spawn \{option\}", "spawn -2"),
     (r"(-pn \{partition\} -pool) \{kind\}", r"\1 slurm"),

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The commands run and web, which programs of their own carry out (src/batch/runs, src/ui/web). */
+/* The commands that programs of their own carry out: run (src/batch/runs), web (src/ui/web), and
+ * the compilers for MPI (src/mpi/interface/wrapper.sh). */
 #include "console/commands/cmds.h"
 
 #include "base/mem.h"
+#include "base/ranks.h"
 #include "runs/verbs/verbs.h"
 #include "system/descriptors.h"
 #include "system/self.h"
@@ -30,6 +32,30 @@ static void exec_helper(char **words, bool needs_own_path)
     execvp(name, words);
 }
 
+/* Runs the script argv[0], if PVM's libraries are at |place| from the directory of |file|. */
+static void exec_wrapper_from(const char *file, const char *place, int argc, char **argv)
+{
+    const char *slash = file ? strrchr(file, '/') : NULL;
+    char path[4096], **words = mem_calloc((size_t)argc + 1, sizeof(*words));
+    if (slash && words) {
+        str_format(path, sizeof(path), "%.*s/%s/" RANKS_LIBRARIES "/bin/%s", (int)(slash - file),
+                   file, place, argv[0]);
+        memcpy(words, argv, (size_t)argc * sizeof(*words));
+        execv(path, words);
+    }
+    mem_free(words);
+}
+
+static void exec_wrapper(int argc, char **argv)
+{
+    char self[4096] = "";
+    self_program(self, sizeof(self));
+    exec_wrapper_from(self, "../lib", argc, argv);
+    exec_wrapper_from(self_library(pvm_version()), ".", argc, argv);
+    out_explain("%s cannot be started: %s; it needs a full installation of PVM on 64-bit Linux",
+                argv[0], strerror(errno));
+}
+
 bool command_is_mpirun(const char *name)
 {
     const struct command *command = command_find(name);
@@ -50,6 +76,10 @@ bool command_is_helper(const struct command *command)
 
 void helper_exec(int daemon_argc, char **daemon_argv, int argc, char **argv)
 {
+    if (str_has_prefix(argv[0], "mpi")) {
+        exec_wrapper(argc, argv);
+        return;
+    }
     const bool is_web = str_equal(argv[0], "web");
     char **words = mem_calloc((size_t)(2 * daemon_argc + argc + 2), sizeof(*words));
     if (words) {
