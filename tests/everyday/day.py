@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Goes through the steps of a story, in one way and in one place."""
 import pathlib
+import shutil
+import subprocess
 import sys
 
 import judge
@@ -12,7 +14,20 @@ HERE = pathlib.Path(__file__).resolve().parent
 PLACES = {"alone": "",
           "shared": "-S :,north",
           "copies": "-S north,south --no-local --copy-folder",
-          "beside": "-S :,north --copy-folder"}
+          "beside": "-S :,north --copy-folder",
+          "unasked": "-S north --no-local",
+          "outdated": "-S :,north",
+          "sshfs": "-S north --no-local --copy-folder"}
+
+
+def mount_sshfs(vm, north):
+    """Both computers get a project that seems to be on sshfs, each from a server of its own."""
+    library = north.home / "sshfs.so"
+    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, HERE / "sshfs.c"], check=True)
+    vm.env["LD_PRELOAD"] = shutil.copy(library, vm.home)
+    north.write("project/.keep", "")
+    north.as_root(f"cp {library} {vm.home}")  # jobs get the user's variable
+    north.at_login(f"export LD_PRELOAD={library}")
 
 
 def make_hosts(vm, story, place):
@@ -22,6 +37,13 @@ def make_hosts(vm, story, place):
         north = hosts.make("north")
         north.at_login(f"cd {vm.folder}")
         north.as_root(f"mount --no-canonicalize --bind -o X-mount.mkdir . {vm.folder}")
+        return
+    if place == "outdated":
+        north = hosts.make("north")
+        north.write("project/job", story.files["job"])
+        return
+    if place == "sshfs":
+        mount_sshfs(vm, hosts.make("north"))
         return
     for name in "north", "south":
         if name in PLACES[place]:

@@ -10,7 +10,8 @@ import sys
 PLACES = {"alone": {},
           "shared": {"hosts": ["north"]},
           "copies": {"hosts": ["north"], "copy_folder": True},
-          "beside": {"hosts": ["north"], "copy_folder": True}}
+          "beside": {"hosts": ["north"], "copy_folder": True},
+          "sshfs": {"hosts": ["north"], "copy_folder": True}}
 
 
 @contextlib.contextmanager
@@ -22,7 +23,7 @@ def executor(**options):
     import pvm
     place = os.environ["PLACE"]
     with pvm.Executor(2, **PLACES[place], **options) as ex:
-        yield ex.options(host="north") if place == "copies" else ex
+        yield ex.options(host="north") if place in ("copies", "sshfs") else ex
 
 
 def each(program, *inputs):

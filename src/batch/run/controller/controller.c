@@ -292,6 +292,7 @@ static void run_loop(struct controller *run)
             text_fail(&run->fatal, CANCELLED_REASON);
         run->store->turn(run->store->self, run->is_settled, run->is_store_readable);
         run->is_store_readable = false;
+        run->dispatch.is_settled = run->is_settled;
         run->dispatch.health.expects_workers = expects_workers(run) &&
                                                !run->dispatch.folders.has_long_transfer;
         if (run->gateway && !expects_workers(run))

@@ -562,19 +562,14 @@ static void take_record(struct dispatch *dispatch, struct remote *remote,
         if (remote->is_old && hello_read(record->body, &remote->site.hello))
             take_adopted(dispatch, remote, (uint32_t)record->number);
         break;
-    case RECORD_ABILITIES:
-        remote->site.abilities = record->number;
-        str_format(remote->site.folder_mark, FOLDER_MARK_BYTES, "%.*s", (int)rd_left(&record->body),
-                   (const char *)record->body.at);
-        remote->site.descriptions = remote->site.abilities & ABLE_PROGRAM ? dispatch->program.bytes
-                                                                          : NULL;
-        break;
+    case RECORD_ABILITIES: remote_take_abilities(remote, record, dispatch->program.bytes); break;
     case RECORD_CLAIM:
         if (dispatch->store->adopt && remote->state == READY)
             dispatch->store->adopt(dispatch->store->self, remote, *record);
         break;
     case RECORD_HELLO:
-        if (hello_read(record->body, &remote->site.hello))
+        if (hello_read(record->body, &remote->site.hello) &&
+            !remote_asks_for_proof(remote, dispatch->plan))
             take_hello(dispatch, remote);
         break;
     case RECORD_DISK: remote->site.disk = record->number; break;
@@ -673,6 +668,8 @@ static void send_files(struct dispatch *dispatch, struct remote *remote)
     const bool had_copy = site->has_copy;
     dispatch->folders.snapshot.jobs_us = first_start_us(dispatch, plan_sees_folder);
     dispatch->folders.unanswered_count = remotes_count_unanswered(&dispatch->workers);
+    if (remote_awaits_others(remote, &dispatch->workers, dispatch->plan, dispatch->is_settled))
+        return;
     if (!host_folders_decide(&dispatch->folders, site)) {
         if (remote->state == PREPARING)
             dispatch->folderless_count++;

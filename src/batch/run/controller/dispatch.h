@@ -61,6 +61,7 @@ struct dispatch {
     struct clusters clusters;
     bool has_other_computers;
     bool has_assigned;
+    bool is_settled;  /* no worker is being started; the caller keeps it current */
     bool is_paused;   /* by dispatch_pause() */
     bool is_stopping; /* no job starts any more */
     bool is_interrupted;

@@ -55,6 +55,15 @@ size_t remotes_count_hosts(const struct map *remotes)
     return count;
 }
 
+void remote_take_abilities(struct remote *remote, const struct record *record,
+                           const struct strbuf *descriptions)
+{
+    struct site *site = &remote->site;
+    site->abilities = record->number;
+    string_of_rest(site->folder_mark, sizeof(site->folder_mark), record->body);
+    site->descriptions = site->abilities & ABLE_PROGRAM ? descriptions : NULL;
+}
+
 static bool has_thresholds(const struct options *options, const struct site *site)
 {
     const bool has_own = site->entry && (*site->entry->load || *site->entry->memfree);
@@ -86,8 +95,8 @@ bool remote_is_able(const struct remote *remote, const struct plan *plan, struct
     return problem->length == 0;
 }
 
-/* Only a controller on the user's computer can write into her folder. A worker of an older release
- * repeats its first answer. */
+/* The controller of a detached run may leave the user's computer at any moment, so its launcher
+ * asks instead. A worker of an older release repeats its first answer. */
 bool remote_asks_for_proof(struct remote *remote, const struct plan *plan)
 {
     struct site *site = &remote->site;
@@ -97,7 +106,7 @@ bool remote_asks_for_proof(struct remote *remote, const struct plan *plan)
                              (folder_mark_needs_proof(plan->folder_mark) ||
                               folder_mark_needs_proof(site->folder_mark));
     remove_proof(remote);
-    if (has_answered || !is_doubtful || computer_identity() != plan->computer)
+    if (has_answered || !is_doubtful || plan->options->locator)
         return false;
     const uint64_t number = folder_proof_make(plan->folders.text, path, sizeof(path));
     if (!number)

@@ -67,7 +67,7 @@ enum settling {
 
 enum record_type {
     /* Controller to worker. */
-    RECORD_PROBE = 1,  /* -; the names of the working directory: run/util/folder.h */
+    RECORD_PROBE = 1,  /* 0 or a proof (system/folder_mark.h); the names of run/util/folder.h */
     RECORD_SETUP,      /* -; struct setup */
     RECORD_FILE_BEGIN, /* job, or 0 for all; struct file_note */
     RECORD_FILE_DATA,  /* -; the next bytes of a file, or the target of a link */
