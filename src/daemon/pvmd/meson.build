@@ -17,7 +17,7 @@ if have_pvmd
     'conns/share_out.c',
     'nodes/allocation.c', 'nodes/batch.c', 'nodes/node_launcher.c',
     'nodes/pool.c', 'nodes/pool_check.c', 'nodes/pool_state.c', 'nodes/remote_node.c',
-    'nodes/remote_placeholder.c', 'nodes/resizing.c', 'nodes/scheduler.c', 'nodes/sizing.c',
+    'nodes/remote_placeholder.c', 'nodes/extra.c', 'nodes/scheduler.c', 'nodes/sizing.c',
     'hosts/bundle_cache.c', 'hosts/bundle_file.c', 'hosts/bundle_make.c', 'hosts/deploy.c',
     'hosts/bundle_libc.c', 'hosts/launcher.c',
     'hosts/hosts.c',

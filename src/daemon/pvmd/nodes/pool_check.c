@@ -5,7 +5,7 @@
 #include "base/report.h"
 #include "os/clock.h"
 #include "pvmd/nodes/allocation.h"
-#include "pvmd/nodes/resizing.h"
+#include "pvmd/nodes/extra.h"
 #include "pvmd/nodes/scheduler.h"
 
 #include <string.h>

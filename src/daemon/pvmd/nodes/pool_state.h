@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The state behind pool.h, shared by pool.c (nodes and events), allocation.c (one request to the
- * scheduler), sizing.c and resizing.c (its size) and pool_check.c (periodic questions).
+ * scheduler), sizing.c and extra.c (its size) and pool_check.c (periodic questions).
  *
  * Callbacks and effects only record what happened and call pool_wake(). The timer then sends the
  * events and frees things, so that nothing is freed while a caller still uses it. */

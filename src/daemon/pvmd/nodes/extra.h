@@ -3,8 +3,8 @@
  *
  * The core asks for that allocation while a request of the demand is in the queue. It stays
  * deferred until sinfo shows idle processors that are too few for the waiting request. */
-#ifndef PVMD_RESIZING_H
-#define PVMD_RESIZING_H
+#ifndef PVMD_EXTRA_H
+#define PVMD_EXTRA_H
 
 #include "pvmd/nodes/pool_state.h"
 

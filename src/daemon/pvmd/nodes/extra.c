@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Submits the extra allocation of a run, and keeps it out of the way of the run's requests. */
-#include "pvmd/nodes/resizing.h"
+#include "pvmd/nodes/extra.h"
 
 #include "os/clock.h"
 #include "pvmd/nodes/allocation.h"
