@@ -120,6 +120,16 @@ def test_a_host_without_room_leaves_the_jobs_to_one_with_room(vm, hosts, north):
     assert "sending" not in vm.sh(f"echo >>raw; {RUN},south ls ::: raw", "raw\n").err
 
 
+@full
+def test_a_quota_leaves_no_partial_mirror(vm, north):
+    """Like a quota, a limit on files does not show as a lack of free space."""
+    north.as_root("mount -t tmpfs -o X-mount.mkdir,nr_inodes=200,mode=700 none $HOME/.cache")
+    vm.sh("pvm add north; mkdir ../empty; for n in $(seq 400); do echo $n >$n; done")
+    vm.sh(f"{RUN} --copy-folder true ::: 1", status=255, err="make room on that disk")
+    left = vm.sh(f"cd ../empty; {RUN} --shell 'ls ~/.cache/pvm/folders/*/{{}}' ::: files").out
+    assert len(left.split()) < 9
+
+
 # ---- read-only data ----
 
 @pytest.mark.parametrize("end", ["chmod u-w $1", pytest.param(":", marks=full),

@@ -335,21 +335,23 @@ static void acknowledge(struct mirror_download *download, struct strbuf *batch)
     download->taken_weight = 0;
 }
 
-/* If a quota has stopped the transfer, what has come would leave no room for a smaller offer. */
-static void decline_offer(struct mirror_download *download, bool has_begun, struct strbuf *batch)
+/* A quota shows only when a write fails. The files that have come by then would keep the home
+ * full. */
+static void drop_partial_transfer(struct mirror_download *download)
 {
     const struct inventory_entry inventory = mirror_offered_inventory(&download->offer);
-    struct mirror *mirror = &download->shared.mirror;
+    mirror_pin(&download->shared.mirror, &inventory, &(struct strbuf){0});
+    mirror_commit(&download->shared.mirror, false, NEVER);
+}
+
+static void decline_offer(struct mirror_download *download, struct strbuf *batch)
+{
     send_message(
         download,
         (struct mirror_message){.kind = MIRROR_DECLINED, .bytes = text_reader(download->problem)},
         batch);
     text_cut(download->problem, 0);
-    if (has_begun) {
-        mirror_pin(mirror, &inventory, &(struct strbuf){0});
-        mirror_commit(mirror, false, NEVER);
-    }
-    mirror_close(mirror);
+    mirror_close(&download->shared.mirror);
 }
 
 static void take_step(struct mirror_download *download, struct strbuf *batch)
@@ -375,8 +377,10 @@ bool mirror_download_advance(struct mirror_download *download, struct strbuf *ba
         send_message(download, (struct mirror_message){.kind = MIRROR_CANCEL}, batch);
         const bool has_begun = download->state == DOWNLOAD_CANCELLING;
         leave_round(download, DOWNLOAD_IDLE);
+        if (download->lacks_room && has_begun)
+            drop_partial_transfer(download);
         if (download->lacks_room && download->offer.offset)
-            decline_offer(download, has_begun, batch);
+            decline_offer(download, batch);
     } else if (download->taken_weight > 0 || (is_due && transfer_is_large(download->progress))) {
         acknowledge(download, batch);
     }
