@@ -400,7 +400,7 @@ static void (*const event_handlers[EVENT_KINDS])(struct node *node, const struct
     [EVENT_POOL_LOST] = mpp_lost,
     [EVENT_POOL_ENDED] = mpp_ended,
     [EVENT_POOL_QUEUED] = mpp_queued,
-    [EVENT_POOL_OUTGROWN] = mpp_limited,
+    [EVENT_POOL_LIMITED] = mpp_limited,
     [EVENT_JOB_ENDED] = halt_job_ended,
     [EVENT_JOB_ENDING] = halt_job_ending,
     [EVENT_DISOWNED] = holders_disowned,

@@ -81,9 +81,6 @@ enum effect_kind {
      * may_queue = wait without a limit; for parts of nodes, the tasks of a spawn or a demand;
      * EVENT_POOL_ALLOCATED */
     EFFECT_POOL_ALLOCATE,
-    /* ticket of an allocation for count jobs: would a much larger one for demand start?
-     * EVENT_POOL_OUTGROWN if so */
-    EFFECT_POOL_GROW,
     EFFECT_POOL_FREE, /* ticket: of the allocation; flag = it was not answered yet */
     /* ticket, text = topic, count = limit, pid: answer an inquiry that needs system calls
      * (core/inquiry.h); EVENT_LOOKED */

@@ -60,7 +60,7 @@ enum event_kind {
     EVENT_POOL_QUEUED,    /* ticket, text = its place in the scheduler's queue, for the user; or
                              count = the jobs of a demand for which it has asked, and text = the
                              memory_note of pool/slurm_request.h */
-    EVENT_POOL_OUTGROWN,  /* ticket of EFFECT_POOL_GROW */
+    EVENT_POOL_LIMITED,   /* ticket of an extra allocation, beside which a limit holds a request */
     EVENT_JOB_ENDED,      /* the Slurm job that this daemon runs in is over */
     /* ticket: the start advances, so its time limit begins anew. text: its words in a wait */
     EVENT_HOST_PROGRESS,

@@ -83,7 +83,7 @@ static void end_extra(struct allocation *extra)
 {
     if (extra->state == ALLOCATION_HELD)
         daemon_event(extra->pool->daemon,
-                     &(struct event){.kind = EVENT_POOL_OUTGROWN, .ticket = extra->ticket});
+                     &(struct event){.kind = EVENT_POOL_LIMITED, .ticket = extra->ticket});
     else if (extra->state > ALLOCATION_DEFERRED && extra->state < ALLOCATION_HELD)
         allocation_fail(extra, "a limit holds a larger request");
 }

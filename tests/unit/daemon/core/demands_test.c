@@ -163,7 +163,7 @@ static void test_extra_allocation(void)
 static void test_extra_allocation_under_a_limit(void)
 {
     begin_with_extra();
-    happen((struct event){.kind = EVENT_POOL_OUTGROWN, .ticket = nodes[EXTRA].allocation});
+    happen((struct event){.kind = EVENT_POOL_LIMITED, .ticket = nodes[EXTRA].allocation});
     OK(strstr(demand(1, 99), "places 0"), "it takes no new jobs");
     fake->nodes[0].node->mpp.pool.extra->tasks = 0;
     demand(1, 99);
