@@ -48,9 +48,9 @@ foreach name, parts : {
     'mpi_cxx': [files('abi/cxx.c'), 'mpi'],
     'mpi_mpifh': [files('abi/empty.c'), 'mpi'],
     'mpi_mpifh-gfortran': [files('abi/empty.c'), 'mpi'],
-    'mpi_usempi_ignore_tkr': [files('abi/empty.c'), 'mpi'],
-    'mpi_usempi_ignore_tkr-gfortran': [files('abi/empty.c'), 'mpi'],
     'mpi_usempif08': [f08_refusals, 'mpi'],
+    'mpi_usempi_ignore_tkr': [files('abi/empty.c'), 'mpi_usempif08'],
+    'mpi_usempi_ignore_tkr-gfortran': [files('abi/empty.c'), 'mpi_usempif08'],
     'mpi_usempif08-gfortran': [files('abi/empty.c'), 'mpi_usempif08']}
   symbol = parts[1] == 'mpi' ? 'ompi_mpi_comm_world' : 'ompi_f08_mpi_comm_world'
   companions += {name: shared_library(name, parts[0], mpi_h, link_with: companions[parts[1]],

@@ -126,6 +126,11 @@ def test_source_package_to_complete_wheel(box, checkout, pytestconfig):
     assert "/pvm/_runtime/lib/" in run_gallery(box)
     assert "1 host" in box.run(["env/bin/pvm"], text="conf\nhalt\n").out
     assert box.run(["env/bin/pvm", "run", "echo", ":::", "a"]).out == "a\n"
+    (box.tmp / "rank.c").write_text(
+        "#include <mpi.h>\nint main(void) { return MPI_Init(0, 0) || MPI_Finalize(); }\n")
+    run("env/bin/pvm", "mpicc", "-o", "rank", "rank.c")
+    assert "/pvm/_runtime/lib/pvm3/mpi/libmpi" in box.run(["ldd", "rank"]).out
+    assert box.run(["env/bin/pvm", "mpirun", "-n", "1", "./rank"]).status == 0
     assert "(Python wheel; " in box.run(["env/bin/pvm", "version"]).err
     if (box.build.bin / "pvmweb").exists():
         assert box.run(["env/bin/pvm", "web", "--version"]).out.startswith("pvmweb ")

@@ -6,7 +6,7 @@
 /* These functions cannot return an error. */
 static void refuse(const char *function)
 {
-    PMPI_Abort(MPI_COMM_WORLD, pvm_mpi_refuse(function, "the C++ bindings"));
+    pvm_mpi_refuse_fatally(function, "the C++ bindings");
 }
 
 static void construct_comm(void)

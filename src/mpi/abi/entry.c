@@ -83,13 +83,24 @@ void entry_fail(int code, const char *call, enum object_kind kind, void *culprit
     library_unlock();
 }
 
-int entry_refuse(const char *call, const char *feature, struct comm *comm)
+static void describe_missing(const char *feature)
 {
     error_describe("PVM does not support %s. Run this program with another MPI; pvm-mpi(7) lists "
                    "what is missing",
                    feature);
+}
+
+int entry_refuse(const char *call, const char *feature, struct comm *comm)
+{
+    describe_missing(feature);
     entry_fail(MPI_ERR_UNSUPPORTED_OPERATION, call, OBJECT_COMM, comm);
     return MPI_ERR_UNSUPPORTED_OPERATION;
+}
+
+void pvm_mpi_refuse_fatally(const char *call, const char *feature)
+{
+    describe_missing(feature);
+    end_run(MPI_ERR_UNSUPPORTED_OPERATION, call, error_take_description());
 }
 
 int pvm_mpi_refuse(const char *call, const char *feature)

@@ -24,6 +24,8 @@ COLD void entry_fail(int code, const char *call, enum object_kind kind, void *cu
 COLD int entry_refuse(const char *call, const char *feature, struct comm *comm);
 /* The same, for the libraries beside this one. */
 EXPORTED int pvm_mpi_refuse(const char *call, const char *feature);
+/* Ends the run whatever the error handler is, for a call that cannot return an error. */
+EXPORTED void pvm_mpi_refuse_fatally(const char *call, const char *feature);
 
 void *entry_allocate(size_t element_bytes, int length, const void *array, const char *parameter,
                      int *error);

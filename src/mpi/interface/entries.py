@@ -239,6 +239,14 @@ def refused_symbol(symbol: str, feature: str) -> str:
             f'\nALIAS({name}, "{symbol}");\nALIAS({name}, "P{symbol}");\n')
 
 
+def refused_in_fortran(symbol: str, feature: str) -> str:
+    """The place of |ierror| is unknown, so this ends the run even if the error handler returns."""
+    name = symbol.lower()
+    return (function(f"static void fortran_{name}(void)",
+                     [f'pvm_mpi_refuse_fatally("{symbol}", "{feature}");']) +
+            f'\nALIAS(fortran_{name}, "{name}_");\nALIAS(fortran_{name}, "p{name}_");\n')
+
+
 def sizeof_entry(name: str, size: int) -> str:
     """Open MPI has a procedure for each type and rank. None of them needs to look at |x|."""
     ranks = ["scalar", *(f"r{rank}" for rank in range(1, 16))]
@@ -270,5 +278,7 @@ def c_entries() -> str:
 
 
 def fortran_entries() -> str:
+    refused = table.refused_symbols() | {"MPI_Info_get_string": "this call in Fortran"}
     return source([*(fortran_entry(call) for call in table.calls() if call.in_fortran),
+                   *(refused_in_fortran(*entry) for entry in refused.items()),
                    *(sizeof_entry(name, size) for name, (_, size) in table.SIZEOF_TYPES.items())])

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Writes mpif.h, the module mpi, and the library that refuses the module mpi_f08."""
+import itertools
 from collections.abc import Iterator
 
 import table
@@ -21,6 +22,8 @@ SPECIAL_ARGUMENTS = {
 }
 CALLBACKS = [f"{kind}{name}_FN" for kind in ("", "COMM_", "TYPE_", "WIN_")
              for name in ("NULL_COPY", "NULL_DELETE", "DUP")] + ["CONVERSION_FN_NULL"]
+# The modules that define the types of mpi_f08 in Open MPI 4 and 5. `use mpi` imports the second.
+TYPE_MODULES = "mpi_f08_types", "mpi_types"
 ADDRESS = "integer(kind=MPI_ADDRESS_KIND)"
 FUNCTIONS = {"WTIME": ("double precision", ()), "WTICK": ("double precision", ()),
              "AINT_ADD": (ADDRESS, ("base", "disp")), "AINT_DIFF": (ADDRESS, ("addr1", "addr2"))}
@@ -121,21 +124,22 @@ def f08_refusals() -> str:
         lines += [f'ALIAS(refuse_{name}, "{prefix}_{name.lower()}_f08_");'
                   for prefix in ("mpi", "pmpi")]
     lines += ['static void refuse(void)',
-              '{ PMPI_Abort(MPI_COMM_WORLD, pvm_mpi_refuse("A call", "the module mpi_f08")); }']
+              '{ pvm_mpi_refuse_fatally("A call", "the module mpi_f08"); }']
     lines += [f'ALIAS(refuse, "{prefix}_{name}_f08_");' for prefix in ("mpi", "pmpi")
               for name in ("aint_add", "aint_diff", "f_sync_reg", "pcontrol")]
     lines += [f'ALIAS(refuse, "__mpi_f08_callbacks_MOD_mpi_{name.lower()}");' for name in CALLBACKS]
     for name, operator in ("eq", "=="), ("ne", "!="):
         lines.append(f"static int {name}(MPI_Fint *a, MPI_Fint *b) {{ return *a {operator} *b; }}")
-        lines += [f'ALIAS({name}, "{types}ompi_{kind.lower()}_op_{name}");' for kind in table.KINDS]
+        lines += [f'ALIAS({name}, "__{owner}_MOD_ompi_{kind.lower()}_op_{name}");'
+                  for owner in TYPE_MODULES for kind in table.KINDS]
     for handle in table.handles():
         if handle.name:
             name = handle.name.lower()
             lines += [f"EXPORTED MPI_Fint {symbol} = {handle.number};" for symbol in
                       ("ompi_f08_mpi_" + name.removesuffix("_t"), f"{types}mpi_{name}")]
-    for kind in (*table.KINDS, "Status"):
-        name = f"mpi_f08_types_Mpi_{kind.lower()}"
-        lines += [f"EXPORTED void *{types}__vtab_{name}[7];",
-                  f"EXPORTED MPI_Fint {types}__def_init_{name}[{6 if kind == 'Status' else 1}];",
-                  f'ALIAS(refuse, "{types}__copy_{name}");']
+    for owner, kind in itertools.product(TYPE_MODULES, (*table.KINDS, "Status")):
+        prefix, name = f"__{owner}_MOD___", f"{owner}_Mpi_{kind.lower()}"
+        lines += [f"EXPORTED void *{prefix}vtab_{name}[7];",
+                  f"EXPORTED MPI_Fint {prefix}def_init_{name}[{6 if kind == 'Status' else 1}];",
+                  f'ALIAS(refuse, "{prefix}copy_{name}");']
     return "\n".join([*lines, ""])

@@ -89,6 +89,18 @@ def test_c_and_fortran_share_handles_statuses_and_attributes(vm, ours):
           out=" 66 77\n", err="")
 
 
+def test_a_call_of_mpi_4_ends_the_run_even_if_errors_return(vm, ours):
+    vm.write("four.f90", """
+        use mpi
+        call MPI_Init(ierr)
+        call MPI_Comm_set_errhandler(MPI_COMM_WORLD, MPI_ERRORS_RETURN, ierr)
+        call MPI_Pready(0, MPI_REQUEST_NULL, ierr)
+        call MPI_Finalize(ierr)
+        end
+    """)
+    vm.sh(f"{ours}/bin/mpifort four.f90 && ./a.out", status=52, err="MPI_Pready failed")
+
+
 def test_a_program_with_mpi_f08_starts_and_is_refused(vm, ours):
     open_mpi_library(vm)
     vm.write("new.f90", """

@@ -50,7 +50,7 @@ def test_every_public_symbol_exists_with_its_size(vm, ours, theirs):
 def test_only_the_interface_is_exported(vm, ours):
     names = symbols_of(vm, *ours.glob("libmpi.so.40"))
     assert [name for name in names if not re.match(r"(?i)[op]?mpix?_|pompi_", name)] == [
-        "pvm_mpi_refuse"]
+        "pvm_mpi_refuse", "pvm_mpi_refuse_fatally"]
 
 
 def test_the_symbols_of_mpi_f08_exist(vm, ours, theirs):
