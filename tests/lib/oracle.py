@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The recorded answers of the tools that tests compare with: GNU parallel and the standard pools.
+"""The recorded answers of the tools that tests compare with: GNU parallel, mpirun and the pools.
 
     PVM_TEST_BUILD=build tests/lib/oracle.py     records all of them anew
 
@@ -19,7 +19,7 @@ import unittest
 import pvmtest
 
 TESTS = pathlib.Path(__file__).resolve().parent.parent
-USERS = ["system/run/test_drawn.py", "system/run/test_resume.py",
+USERS = ["system/run/test_drawn.py", "system/run/test_resume.py", "system/mpi/test_mpirun_drawn.py",
          "system/run/test_pipe.py::test_gnu_parallel_cuts_streams_and_files_at_the_same_places",
          "python/test_generated.py::test_programs_agree"]
 IS_RECORDING = os.environ.get("PVM_TEST_RECORD") == "1"

@@ -15,6 +15,8 @@
  *     --all-copy          hosts that see the folder get a copy too
  *     --leave-out PREFIX  files whose paths begin so are not copied
  *     --any-size          the targets of links are listed at once, however large they are
+ *     --limited           a folder above the limit of `pvm run` is refused
+ *     --may-be-home       the user's home is not refused
  *     --no-edits          the end gives no warning of files that have changed here
  *     --checkpoints       the folder has the files of a checkpoint; see below
  *     --for-job VALUE     the folder is that of a job of `pvm run`, which has this FOLDER_VARIABLE

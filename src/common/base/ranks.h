@@ -6,7 +6,7 @@
  *   PVMCALLERRANKS  FIRST SIZE PROGRAM: the rank of the spawn's first task, the number of all
  *                   ranks, and the number of the program. Then come pairs COMPUTER COUNT, for all
  *                   ranks in order. COMPUTER is a number from 1, or 0 if Slurm has yet to choose.
- *   PVMCALLERNODES  in a Slurm job, the name of the compute node of each rank, between blanks
+ *   PVMCALLERNODES  in a Slurm job, the node of each task of the spawn, or -, between blanks
  *
  * The daemon gives each rank PVMRANK, which is "RANK PROGRAM". MPI_Init() empties that variable, so
  * that the rank's children do not take its place.

@@ -65,8 +65,8 @@ enum pool_answer pool_place(struct pool *pool, uint32_t count, bool may_ask,
 {
     *placed = 0;
     *want = (struct pool_want){.first = POOL_ANY};
-    enum pool_answer answer =
-        pool->config.policy->place(pool, count, may_ask, places, placed, want);
+    enum pool_answer answer = pool->config.policy->place(pool, count, may_ask, places, placed,
+                                                         want);
     if (answer == POOL_ASKS && !may_ask)
         answer = POOL_FULL;
     if (answer != POOL_PLACED)
@@ -100,6 +100,24 @@ uint32_t pool_place_demanded(struct pool *pool, uint32_t demand, uint32_t count,
     return placed;
 }
 
+bool pool_move(struct pool *pool, const uint32_t *numbers, uint32_t count,
+               struct pool_place *places)
+{
+    uint32_t *added = mem_calloc(pool->count, sizeof(*added));
+    bool has_room = added != NULL;
+    ARRAY_EACH(place, places, count)
+        pool_leave(pool, *place);
+    for (uint32_t i = 0; has_room && i < count; i++)
+        has_room = pool->nodes[numbers[i]].tasks + ++added[numbers[i]] <=
+                   pool->nodes[numbers[i]].limit;
+    for (uint32_t i = count; has_room && i-- > 0;)
+        places[i] = (struct pool_place){
+            numbers[i], .place = pool_free_place(&pool->nodes[numbers[i]], --added[numbers[i]])};
+    reserve(pool, places, count);
+    mem_free(added);
+    return has_room;
+}
+
 bool pool_has_room(const struct pool *pool, uint32_t count, struct pool_place *places)
 {
     struct pool_want want;
@@ -110,7 +128,7 @@ bool pool_has_room(const struct pool *pool, uint32_t count, struct pool_place *p
 
 void pool_leave(struct pool *pool, struct pool_place place)
 {
-    pool->nodes[place.node].taken[place.place / 8] &= (uint8_t)~(1u << place.place % 8);
+    pool->nodes[place.node].taken[place.place / 8] &= (uint8_t) ~(1u << place.place % 8);
     pool->nodes[place.node].tasks--;
 }
 

@@ -44,15 +44,15 @@ struct pool_node {
     bool is_single_use;          /* its time might not do for later tasks */
     bool is_submitted;           /* Slurm has its request, so |jobs| is its size */
     bool is_draining;            /* it takes no new jobs */
-    uint32_t slots;      /* all nodes get this many tasks before any gets more */
-    uint32_t limit;      /* of its tasks */
+    uint32_t slots;              /* all nodes get this many tasks before any gets more */
+    uint32_t limit;              /* of its tasks */
     uint32_t tasks;
     uint8_t taken[POOL_PLACES_MAX / 8]; /* a bit for each place in use */
 };
 
 struct pool_capacity {
     uint32_t cpus;
-    uint32_t tasks; /* that the scheduler plans for the node; 0 = one for each processor */
+    uint32_t tasks;  /* that the scheduler plans for the node; 0 = one for each processor */
     uint32_t life_s; /* until the time limit */
 };
 
@@ -104,7 +104,7 @@ struct pool {
     struct pool_node *nodes;
     uint32_t count;
     struct pool_node *extra; /* the last one, beyond the user's number (pool/coverage.h); or NULL */
-    uint32_t round_shift; /* bits that a node's number needs */
+    uint32_t round_shift;    /* bits that a node's number needs */
 };
 
 #define POOL_NODES_EACH(each, pool) ARRAY_EACH(each, (pool)->nodes, (pool)->count)
@@ -125,6 +125,10 @@ enum pool_answer pool_place(struct pool *pool, uint32_t count, bool may_ask,
 /* Reserves up to |count| free places of |demand|, and returns how many. */
 uint32_t pool_place_demanded(struct pool *pool, uint32_t demand, uint32_t count,
                              struct pool_place *places);
+/* Moves the |count| reserved |places| to the held nodes with these |numbers|. Returns false, and
+ * leaves them as they are, if a node would exceed its limit. */
+bool pool_move(struct pool *pool, const uint32_t *numbers, uint32_t count,
+               struct pool_place *places);
 /* Returns the node's first free place after skipping |skipped| free ones. */
 uint32_t pool_free_place(const struct pool_node *node, uint32_t skipped);
 /* Returns true if the nodes already held have room for |count| tasks. Overwrites |places|. */

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "base/mounted.h"
 #include "base/program.h"
+#include "base/ranks.h"
 #include "os/fitted.h"
 #include "os/spawn.h"
 #include "run/copies/part.h"
@@ -195,12 +196,27 @@ static void choose_variable(const struct entry *entry, struct workplace *place,
     add_other_copies(entry, users, &place->folders);
 }
 
+/* If the folder of ranks is the user's home, it has the same path as the host's cache with PVM and
+ * the sent libraries. */
+static void keep_cache(struct workplace *place)
+{
+    char path[PATH_BYTES];
+    const char *libraries = getenv(RANKS_VARIABLE) ? getenv("LD_LIBRARY_PATH") : NULL;
+    for (size_t length; libraries && *(libraries += strspn(libraries, ":")); libraries += length) {
+        length = strcspn(libraries, ":");
+        path_format(path, "%.*s", (int)length, libraries);
+        if (strstr(path, "/pvm/") || strstr(path, "/" RANKS_LIBRARIES))
+            words_add(&place->kept_paths, path);
+    }
+}
+
 static void move_variables(const struct entry *entry)
 {
     static struct workplace place;
     static struct strbuf moved;
     place.environment = environ;
     place.copy.scratch = &place.scratch;
+    keep_cache(&place);
     if (entry->is_copy) {
         words_add(&place.folders, entry->address.source);
         text_append(&place.folders, &entry->address.names);

@@ -35,7 +35,7 @@ static void begin_listing(struct listing *listing, const struct offer *offer)
 {
     char folder[PATH_BYTES];
     *listing = (struct listing){.source = {.folder = offer->folder,
-                                           .home = getenv("HOME"),
+                                           .home = offer->may_be_home ? NULL : getenv("HOME"),
                                            .words = &listing->words,
                                            .text_bytes_max = SIZE_MAX,
                                            .apart = &listing->apart,
@@ -44,7 +44,9 @@ static void begin_listing(struct listing *listing, const struct offer *offer)
                                            .followed = &offer->followed,
                                            .follows_links = offer->follows_links,
                                            .is_for_copy = true,
-                                           .has_any_size = true}};
+                                           .has_any_size = !offer->is_limited}};
+    if (offer->is_limited)
+        listing->source.limit = INVENTORY_LIMIT;
     if (!offer->left_out)
         return;
     listing->left_out = program_last_name(offer->left_out);
@@ -96,6 +98,9 @@ const char *offer_list(struct offer *offer)
         if (!*offer->inventory.text)
             note_inventory(offer);
     }
+    char *remedy = offer->is_limited ? strstr(offer->inventory.text, "; to send") : NULL;
+    if (remedy) /* it is for `pvm run` */
+        *remedy = '\0';
     offer->is_fresh = true;
     return *offer->inventory.text ? offer->inventory.text : NULL;
 }

@@ -16,6 +16,8 @@ struct offer {
     const char *left_out;                                   /* a prefix of paths, or NULL */
     bool (*tell)(void *context, const struct strbuf *line); /* for hashing_run() */
     void *context;
+    bool is_limited;         /* as for `pvm run` without --copy-folder */
+    bool may_be_home;        /* else the user's home is refused */
     bool follows_links;      /* os/inventory.h */
     struct map followed;     /* os/inventory.h */
     struct strbuf inventory; /* the latest */

@@ -461,6 +461,10 @@ static char **take_options(struct service *service, char **words)
             hub->address.has_same_path = true;
         else if (str_equal(*words, "--any-size"))
             hub->origin.offer.follows_links = true;
+        else if (str_equal(*words, "--limited"))
+            hub->origin.offer.is_limited = true;
+        else if (str_equal(*words, "--may-be-home"))
+            hub->origin.offer.may_be_home = true;
         else if (str_equal(*words, "--checkpoints"))
             hub->origin.has_checkpoints = true;
         else if (str_equal(*words, "--all-copy"))

@@ -411,14 +411,15 @@ static void explain_shortage(struct node *node, const struct wait *wait, uint32_
     const struct pool *pool = &node->mpp.pool;
     node_log(node, LOG_LEVEL_INFO, "%u of %zu tasks found a compute node", placed, wait->tid_count);
     if (refusal)
-        reason_tell_wait(node, wait->number, "host \"%s\": %s%s", node->config.name,
-                         refusal->status == STATUS_NO_FILE ? "" : "no compute nodes: ",
-                         refusal->text);
+        reason_tell_wait(
+            node, wait->number, "host \"%s\": %s%s", node->config.name,
+            refusal->status == STATUS_NO_FILE ? "" : "no compute nodes: ", refusal->text);
     else
         reason_tell_wait(node, wait->number,
                          "host \"%s\": no room for %zu more tasks beside %u on %u compute nodes: "
-                         "%s; `pvm nodes` shows them", node->config.name, wait->tid_count - placed,
-                         pool_tasks(pool), pool_size(pool), node->config.mpp.policy->rule);
+                         "%s; `pvm nodes` shows them",
+                         node->config.name, wait->tid_count - placed, pool_tasks(pool),
+                         pool_size(pool), node->config.mpp.policy->rule);
 }
 
 static const char *demand_of(const struct wait *wait)
@@ -440,7 +441,8 @@ static void serve_spawn(struct node *node, struct wait *wait, const struct refus
     } else if (places && sorted && mpp->state == MPP_READY) {
         const bool has_room = pool_has_room(&mpp->pool, count, places);
         const bool may_ask = !refusal && (!has_room || node->now_ns >= mpp->retry_at_ns);
-        if (pool_place(&mpp->pool, count, may_ask, places, &placed, &mpp->want) == POOL_ASKS) {
+        if ((!refusal && start_wants_nodes(node, wait, &mpp->want)) ||
+            pool_place(&mpp->pool, count, may_ask, places, &placed, &mpp->want) == POOL_ASKS) {
             mpp->may_queue = mpp->want.cpus || (!has_room && pool_tasks(&mpp->pool) == 0);
             request_nodes(node, mpp->want.first != POOL_ANY);
             return;
@@ -627,8 +629,9 @@ static void take_granted(struct node *node, const struct event *event, uint32_t 
     struct mpp *mpp = &node->mpp;
     const char *names = event->text ? event->text : "";
     uint32_t *numbers = arena_calloc(&node->scratch, count, sizeof(*numbers));
-    const uint32_t used =
-        numbers ? pool_granted(&mpp->pool, &mpp->want, event->ticket, count, numbers) : 0;
+    const uint32_t used = numbers
+                              ? pool_granted(&mpp->pool, &mpp->want, event->ticket, count, numbers)
+                              : 0;
     for (uint32_t i = 0; i < used; i++) {
         name_node(node, numbers[i], &names);
         if (event->capacities)

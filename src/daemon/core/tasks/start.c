@@ -17,6 +17,7 @@
 #include "wire/demand.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* A child's mask when the spawner sent none: no trace event is on (CST-21). */
@@ -403,10 +404,88 @@ static struct child *start_proxy(struct node *node, const struct wire_dm_spawn *
     return child;
 }
 
+/* ---- compute nodes ---- */
+
+/* The value of RANKS_NODES, or NULL unless it names this host's nodes. */
+static const char *named_nodes(const struct wait *wait)
+{
+    const struct wire_dm_spawn *spawn = &wait->request.dm_spawn;
+    const char *names = start_find_variable(&spawn->environment, RANKS_NODES);
+    for (uint32_t i = 0; names && *names && i < spawn->instance; i++)
+        names += strcspn(names, " ") + strspn(names + strcspn(names, " "), " ");
+    return names && *names && *names != '-' ? names : NULL;
+}
+
+/* Returns the number of the held node whose name is the next word, or POOL_ANY. */
+static uint32_t take_node(const struct mpp *mpp, const char **names)
+{
+    const char *name = *names;
+    const size_t length = strcspn(name, " ");
+    *names += length + strspn(name + length, " ");
+    for (uint32_t i = 0; i < mpp->pool.count; i++) {
+        const char *own = mpp->nodes[i].name;
+        if (mpp->pool.nodes[i].state == POOL_NODE_HELD && strncmp(own, name, length) == 0 &&
+            !own[length])
+            return i;
+    }
+    return POOL_ANY;
+}
+
+bool start_wants_nodes(const struct node *node, const struct wait *wait, struct pool_want *want)
+{
+    const char *names = named_nodes(wait);
+    bool lacks_one = false;
+    for (size_t i = 0; names && i < wait->tid_count && !lacks_one; i++)
+        lacks_one = take_node(&node->mpp, &names) == POOL_ANY;
+    *want = (struct pool_want){.first = POOL_ANY};
+    POOL_NODES_EACH(each, &node->mpp.pool) {
+        if (each->state == POOL_NODE_AWAY)
+            want->count++;
+    }
+    return lacks_one && want->count > 0;
+}
+
+static int compare_places(const void *first, const void *second)
+{
+    const struct pool_place *a = first, *b = second;
+    if (a->node != b->node)
+        return a->node < b->node ? -1 : 1;
+    return (int)a->place - (int)b->place;
+}
+
+/* Ranks go to the nodes that `pvm mpirun` has named, or else fill one node after the other. Returns
+ * their places, or NULL after freeing |given|. */
+static const struct pool_place *place_ranks(struct node *node, const struct wait *wait,
+                                            const struct pool_place *given, uint32_t count)
+{
+    const char *names = named_nodes(wait);
+    struct pool_place *places = arena_calloc(&node->scratch, count, sizeof(*places));
+    uint32_t *numbers = arena_calloc(&node->scratch, count, sizeof(*numbers));
+    bool is_placed = places && numbers;
+    if (is_placed)
+        qsort(memcpy(places, given, count * sizeof(*places)), count, sizeof(*places),
+              compare_places);
+    for (uint32_t i = 0; names && is_placed && i < count; i++)
+        is_placed = (numbers[i] = take_node(&node->mpp, &names)) != POOL_ANY;
+    if (is_placed && (!names || pool_move(&node->mpp.pool, numbers, count, places)))
+        return places;
+    reason_tell_wait(node, wait->number,
+                     "host \"%s\": a compute node is lost, or has no room for its ranks; `pvm "
+                     "nodes` shows them, and PVM_NODE_TASKS sets their limit",
+                     node->config.name);
+    ARRAY_EACH(place, given, count)
+        mpp_leave(node, *place);
+    return NULL;
+}
+
 void start_on_nodes(struct node *node, struct wait *wait, const struct pool_place *places,
                     uint32_t placed, int32_t shortage)
 {
     const struct wire_dm_spawn *spawn = &wait->request.dm_spawn;
+    if (placed > 0 && start_find_variable(&spawn->environment, RANKS_PLAN))
+        places = place_ranks(node, wait, places, placed);
+    if (!places)
+        placed = 0;
     const bool has_proxy = placed && node->config.mpp.policy->has_proxy;
     struct seat seat = {.proxy = has_proxy ? start_proxy(node, spawn) : NULL};
     for (uint32_t i = 0; i < spawn->count; i++) {

@@ -15,6 +15,9 @@ void start_part(struct node *node, struct asker asker, const struct wire_dm_spaw
                 const struct program_found *found);
 /* The program is there (core/tasks/programs.h), or the tasks fail with |status|. */
 void start_provided(struct node *node, struct wait *wait, int32_t status);
+/* True if the ranks of |wait| are to run on a node that is not held (base/ranks.h). Then |want|
+ * asks for all other nodes of the Slurm job. */
+bool start_wants_nodes(const struct node *node, const struct wait *wait, struct pool_want *want);
 /* Starts the first |placed| tasks of |wait| on compute nodes. The others get |shortage|. */
 void start_on_nodes(struct node *node, struct wait *wait, const struct pool_place *places,
                     uint32_t placed, int32_t shortage);
@@ -37,8 +40,7 @@ const char *start_require_text(struct node *node, const char *text);
 /* A copy of |texts| with a NULL at its end, for an effect of this step. */
 const char *const *start_list(struct node *node, const struct wire_texts *texts);
 /* Emits EFFECT_CHILD_START for |child|. */
-void start_process(struct node *node, const struct child *child,
-                   const struct wire_dm_spawn *spawn);
+void start_process(struct node *node, const struct child *child, const struct wire_dm_spawn *spawn);
 /* Records a tid or an error for the task at index |part| of the wait's parts. */
 void start_resolved(struct node *node, uint32_t wait, uint32_t part, int32_t result);
 

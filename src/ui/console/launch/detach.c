@@ -7,6 +7,7 @@
 #include "base/names.h"
 #include "base/program.h"
 #include "console/commands/cmds.h"
+#include "console/launch/mpirun.h"
 #include "os/ignore.h"
 #include "publish/host_table.h"
 
@@ -37,6 +38,25 @@ static bool names_other_computer(const struct host_list *list)
     return false;
 }
 
+/* The job reads the command line again, on the first host. */
+static const char *find_mpirun_problem(const struct launch *launch)
+{
+    const struct mpirun *mpirun = launch->mpirun;
+    if (mpirun->hosts.names_own && names_other_computer(&launch->hosts.list))
+        return "this computer may be closed, so it can have no rank; leave it out of the hosts";
+    ARRAY_EACH(program, mpirun->command.programs, mpirun->command.count) {
+        WORDS_EACH(path, &program->hostfiles)
+            if (leaves_folder(path))
+                return "only this directory is copied; move the hostfile into it, and use a "
+                       "relative path";
+    }
+    for (char **word = mpirun->words; word < mpirun->command.first_argv; word++)
+        if (!**word || strchr(*word, '\n'))
+            return "an option is empty or has a newline; export such a variable instead of using "
+                   "-x";
+    return NULL;
+}
+
 static const char *find_problem(const struct launch *launch)
 {
     int64_t count;
@@ -49,7 +69,7 @@ static const char *find_problem(const struct launch *launch)
     if (launch->has_same_path && launch->checkpoint.folder)
         return "a restart could not cut the files back under --same-path; let the program use "
                "relative paths, or leave out --detach";
-    return NULL;
+    return launch->mpirun ? find_mpirun_problem(launch) : NULL;
 }
 
 /* The run adds the other computers. The job gets them too, because it must claim a cluster, and
@@ -73,6 +93,16 @@ static void add_hosts(const struct job_hosts *hosts, struct strbuf *words, struc
         text_addf(words, "--hosts=%s%c", names, 0);
 }
 
+/* The job of `pvm mpirun` finds its hosts among its own options. */
+static void add_mpirun_options(const struct launch *launch, struct strbuf *options)
+{
+    const struct mpirun *mpirun = launch->mpirun;
+    text_cut(options, 0);
+    text_addf(options, "-np\n%s\n", launch->count);
+    for (char **word = mpirun->words; word < mpirun->command.first_argv; word++)
+        text_addf(options, "--detached-mpirun=%s\n", *word);
+}
+
 static void list_words(const struct launch *launch, struct strbuf *words)
 {
     struct strbuf options = {0};
@@ -80,7 +110,7 @@ static void list_words(const struct launch *launch, struct strbuf *words)
         words_add(words, *word);
     if (launch->name)
         text_addf(words, "--name=%s%c", launch->name, 0);
-    if (launch->always_copies)
+    if (launch->always_copies && !launch->mpirun)
         words_add(words, "--copy");
     if (launch->has_same_path)
         words_add(words, "--same-path");
@@ -89,13 +119,16 @@ static void list_words(const struct launch *launch, struct strbuf *words)
     add_hosts(&launch->hosts, words, &options);
     WORDS_EACH(word, &launch->job_options)
         text_addf(&options, "%s\n", word);
+    if (launch->mpirun)
+        add_mpirun_options(launch, &options);
     text_addf(words, "--launch=--copy-folder\n%s%c", options.text, 0);
     words_add(words, "--");
     /* Each host looks for the system's programs in its own PATH. */
     const bool is_of_host = program_is_in_system(launch->program) ||
                             program_interpreter_folder(launch->program);
-    words_add(words, is_of_host ? launch->argv[-1] : launch->program);
-    for (char **word = launch->argv; *word; word++)
+    words_add(words, is_of_host || launch->mpirun ? launch->argv[-1] : launch->program);
+    char **arguments = launch->mpirun ? launch->mpirun->command.first_argv + 1 : launch->argv;
+    for (char **word = arguments; *word; word++)
         words_add(words, *word);
     strbuf_fini(&options);
 }

@@ -106,6 +106,8 @@ static bool start_service(const struct launch *launch, struct strbuf *answer)
         words_add(&options, "--read-only");
         words_add(&options, path);
     }
+    if (launch->mpirun)
+        words_add(&options, launch->is_copy_implied ? "--limited" : "--may-be-home");
     if (launch->is_in_detached_copy)
         words_add(&options, "--all-copy");
     if (launch->saver) {
@@ -160,7 +162,11 @@ bool folder_copies_open(struct launch *launch)
     } else {
         folder_client_close(&client);
     }
+    const bool needs_option = launch->is_copy_implied &&
+                              strstr(folder_answer_find(&answer, FOLDER_FAILURE), "cannot be sent");
     explain_failures(&answer);
+    if (needs_option)
+        out_explain("no rank is started; work in a smaller directory, or pass --copy-folder");
     strbuf_fini(&request);
     return is_ready;
 }

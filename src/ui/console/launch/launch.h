@@ -39,7 +39,8 @@ struct launch {
     const char *input_path; /* NULL = standard input */
     bool detaches, is_in_detached_copy;
     const char *name;
-    struct strbuf job_options; /* word list: those that --detach passes on as they are */
+    struct strbuf job_options;    /* word list: those that --detach passes on as they are */
+    struct strbuf mpirun_options; /* word list: `mpirun` and its options, as --detach passes them */
     bool checks_restart;
     const char *check_commits; /* NULL = the default */
     struct launch_trial trial;

@@ -88,11 +88,12 @@ static void note_count(struct launch *launch)
 
 enum mpirun_outcome mpirun_read(struct launch *launch, char **words)
 {
-    const struct command *row = command_find(*words++);
+    const struct command *row = command_find(*words);
     struct strbuf error = {0};
     struct mpirun *mpirun = launch->mpirun = allocate(1, sizeof(*mpirun));
     struct mpirun_command *command = &mpirun->command;
-    if (mpirun_parse(command, words, environ, take_launch_option, launch, &error) < 0) {
+    mpirun->words = words;
+    if (mpirun_parse(command, words + 1, environ, take_launch_option, launch, &error) < 0) {
         out_explain("%s", error.text);
         strbuf_fini(&error);
         return MPIRUN_REFUSED;
@@ -112,6 +113,21 @@ enum mpirun_outcome mpirun_read(struct launch *launch, char **words)
     launch->argv = command->programs->argv.words + 1;
     mpirun_find_program(mpirun, 0, launch->program);
     return rank_hosts_read(&mpirun->hosts, command, &launch->hosts) ? MPIRUN_READ : MPIRUN_REFUSED;
+}
+
+bool mpirun_read_detached(struct launch *launch)
+{
+    for (char **word = launch->argv - 1; *word; word++)
+        words_add(&launch->mpirun_options, *word);
+    if (!command_is_mpirun(launch->mpirun_options.text)) {
+        out_explain("--detached-mpirun is internal; write `pvm mpirun --detach`");
+        return false;
+    }
+    const bool is_read = mpirun_read(launch, words_array(&launch->mpirun_options)) == MPIRUN_READ;
+    launch->mpirun->owns_words = true;
+    launch->detaches = false;
+    launch->name = NULL;
+    return is_read;
 }
 
 /* As in Open MPI, a name is sought along --path and PATH, and last in the working directory. */
@@ -336,5 +352,7 @@ void mpirun_destroy(struct mpirun *mpirun)
         return;
     mpirun_command_fini(&mpirun->command);
     rank_hosts_fini(&mpirun->hosts);
+    if (mpirun->owns_words)
+        mem_free((void *)mpirun->words);
     mem_free(mpirun);
 }

@@ -8,6 +8,7 @@
 #include "base/names.h"
 #include "console/common/inquire.h"
 #include "console/common/out.h"
+#include "hostfile/hostline.h"
 #include "publish/host_table.h"
 #include "run/options/host_choice.h"
 
@@ -88,6 +89,18 @@ static const struct slurm_node *find_node(const struct slurm_job *job,
 
 /* ---- before the daemon starts ---- */
 
+/* A line may name a key file, which ssh would seek in the daemon's directory. */
+static void read_lines(struct host_entries *entries, const char *name, const char *text,
+                       struct strbuf *error)
+{
+    char here[PATH_BYTES];
+    struct strbuf anchored = {0};
+    const bool has_changed = getcwd(here, sizeof(here)) && host_lines_anchor(text, here, &anchored);
+    need_memory(!anchored.failed);
+    host_entries_add_file(entries, name, has_changed ? anchored.text : text, error);
+    strbuf_fini(&anchored);
+}
+
 static void read_hostfile(struct host_entries *entries, const char *path, struct strbuf *error)
 {
     struct strbuf text = {0};
@@ -96,7 +109,7 @@ static void read_hostfile(struct host_entries *entries, const char *path, struct
     else if (strlen(strbuf_text(&text)) < text.length)
         text_fail(error, "hostfile %s is not plain text, perhaps UTF-16; save it as UTF-8", path);
     else
-        host_entries_add_file(entries, path, strbuf_text(&text), error);
+        read_lines(entries, path, strbuf_text(&text), error);
     strbuf_fini(&text);
 }
 
@@ -124,7 +137,7 @@ static void read_request(struct map_request *request, const struct mpirun_progra
     WORDS_EACH(path, &program->hostfiles)
         read_hostfile(&request->of_files, path, error);
     WORDS_EACH(lines, &program->lines)
-        host_entries_add_file(&request->of_files, "-S", lines, error);
+        read_lines(&request->of_files, "-S", lines, error);
     if (request->of_files.count == 0 && default_hostfile)
         read_hostfile(&request->of_files, default_hostfile, error);
     inherit_lines(request);
@@ -137,6 +150,7 @@ static bool must_be_added(const struct rank_hosts *hosts, const struct host_entr
 
 static void add_line(struct rank_hosts *hosts, struct host_entry *entry, void *lines)
 {
+    hosts->names_own |= is_own_computer(entry);
     if (must_be_added(hosts, entry) && (entry->is_nameless || !words_have(lines, entry->line.text)))
         words_add(lines, entry->line.text);
 }

@@ -14,6 +14,7 @@
 struct rank_hosts {
     struct map_request *requests; /* one for each program */
     size_t request_count;
+    bool names_own; /* this computer is among the hosts */
     struct slurm_job job;
     struct computer *computers;
     size_t count, capacity;

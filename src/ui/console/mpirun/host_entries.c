@@ -115,48 +115,60 @@ static size_t translate_host(const char *line, struct strbuf *text)
     const size_t length = word_length(line), name = strcspn(line, ":" BLANKS);
     if (name > 0 && name < length && !str_has_any_prefix(line, NAMES("local:", "slurm:")))
         str_format(number, sizeof(number), "%.*s", (int)(length - name - 1), line + name + 1);
-    if (count_parse(number, &count) && count != SSH_PORT && count < PORT_MIN)
+    if (count_parse(number, &count) && count > 0 && count != SSH_PORT && count < PORT_MIN)
         text_addf(text, "%.*s slots=%u", (int)name, line, count);
     else
         text_add(text, line, length);
     return length;
 }
 
-/* Of two equal options the first counts, so max_slots= goes last: it is the default of slots=. */
-static void translate_line(const char *line, struct strbuf *text)
+/* max_slots= is the default of slots=, and a host with 0 slots is left out. Returns false if the
+ * slots are no number. */
+static bool translate_line(const char *line, struct strbuf *text)
 {
-    const char *most = NULL;
+    const size_t start = text->length;
+    const char *slots = NULL, *most = NULL;
     line += strspn(line, BLANKS);
     if (*line == '#')
-        return;
+        return true;
     line += translate_host(line, text);
     for (; *(line += strspn(line, BLANKS)) && *line != '#'; line += word_length(line)) {
         if (take_name(&line, NAMES("max_slots", "max-slots", "slots_max", "slots-max"))) {
             most = line;
-            continue;
+        } else if (take_name(&line, NAMES("slots", "cpu", "count"))) {
+            slots = line;
+        } else {
+            const bool is_login = take_name(&line, NAMES("username", "user-name", "user_name"));
+            text_addf(text, " %s%.*s", is_login ? "lo=" : "", (int)word_length(line), line);
         }
-        text_addf(text, " ");
-        if (take_name(&line, NAMES("slots", "cpu", "count")))
-            text_addf(text, "slots=");
-        else if (take_name(&line, NAMES("username", "user-name", "user_name")))
-            text_addf(text, "lo=");
-        text_add(text, line, word_length(line));
     }
-    if (most)
-        text_addf(text, " slots=%.*s", (int)word_length(most), most);
+    if (!slots && !most)
+        return true;
+    char number[16];
+    uint32_t count = 0;
+    slots = slots ? slots : most;
+    str_format(number, sizeof(number), "%.*s", (int)strcspn(slots, "#" BLANKS), slots);
+    const bool is_number = count_parse(number, &count);
+    if (count > 0)
+        text_addf(text, " slots=%u", count);
+    else
+        text_cut(text, start);
+    return is_number;
 }
 
 /* Keeps the numbers of the lines. */
-static void translate_file(const char *file, struct strbuf *text)
+static void translate_file(const char *name, const char *file, struct strbuf *text,
+                           struct strbuf *error)
 {
     struct strbuf line = {0};
     if (str_has_prefix(file, BYTE_ORDER_MARK))
         file += strlen(BYTE_ORDER_MARK);
-    while (*file) {
+    for (unsigned number = 1; *file; number++) {
         const size_t length = strcspn(file, "\r\n");
         text_cut(&line, 0);
         text_add(&line, file, length);
-        translate_line(strbuf_text(&line), text);
+        if (!translate_line(strbuf_text(&line), text))
+            text_fail(error, "%s:%u: slots= needs a number", name, number);
         text_addf(text, "\n");
         file += length;
         if (*file)
@@ -165,17 +177,13 @@ static void translate_file(const char *file, struct strbuf *text)
     strbuf_fini(&line);
 }
 
-/* Returns false if its slots are no number. A host with slots=0 gets no rank. */
-static bool add_spec(struct host_entries *entries, const struct host_spec *spec)
+static void add_spec(struct host_entries *entries, const struct host_spec *spec)
 {
     uint32_t slots = spec->processors;
-    if (spec->slots && !count_parse(spec->slots, &slots))
-        return false;
-    if (!hostfile_starts(spec) || (spec->slots && slots == 0))
-        return true;
-    for (uint32_t i = 0; i < MAX_OF(spec->local_count, 1U); i++)
+    if (spec->slots)
+        (void)count_parse(spec->slots, &slots);
+    for (uint32_t i = 0; hostfile_starts(spec) && i < MAX_OF(spec->local_count, 1U); i++)
         add_entry(entries, spec, slots);
-    return true;
 }
 
 void host_entries_add_file(struct host_entries *entries, const char *name, const char *text,
@@ -183,16 +191,14 @@ void host_entries_add_file(struct host_entries *entries, const char *name, const
 {
     struct strbuf translated = {0};
     const size_t known = entries->count;
-    translate_file(text, &translated);
+    translate_file(name, text, &translated, error);
     struct hostfile_cursor cursor = {.rest = strbuf_text(&translated)};
     for (int found; (found = hostfile_next(&cursor)) != 0;) {
         need_memory(found > 0);
         if (*cursor.error)
             text_fail(error, "%s:%u: %s", name, cursor.number, cursor.error);
-        ARRAY_EACH(spec, cursor.line.specs, cursor.line.count) {
-            if (!add_spec(entries, spec))
-                text_fail(error, "%s:%u: slots= needs a number", name, cursor.number);
-        }
+        ARRAY_EACH(spec, cursor.line.specs, cursor.line.count)
+            add_spec(entries, spec);
     }
     if (entries->count == known)
         text_fail(error, "%s names no host; write one name on each line", name);

@@ -16,3 +16,13 @@ foreach unit, extra : {'common/line': [], 'common/alias': ['common/line.c'], 'co
                   link_with: run_shared_lib),
        suite: 'unit', protocol: 'tap')
 endforeach
+mpirun_sources = []
+foreach name : ['command_line', 'host_entries', 'map_policy', 'mapping']
+  mpirun_sources += console_src / 'mpirun' / name + '.c'
+endforeach
+test('console/mpirun',
+     executable('console_mpirun_test', 'mpirun_test.c', mpirun_sources, c_args: os_args,
+                include_directories: [tap_inc, src_inc, pub_inc],
+                dependencies: [base_dep, hostfile_dep, settings_dep, o0],
+                link_with: run_shared_lib),
+     suite: 'unit', protocol: 'tap')

@@ -1,0 +1,125 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""`pvm mpirun` on one computer: its command line, the ranks' libraries, and their failures."""
+import re
+
+import pytest
+
+from mpi_tools import library_of, need
+from mpirun_programs import build_for_other_library, build_rank
+
+LOADER = """
+    #include <dlfcn.h>
+    int main(int argc, char **argv)
+    {
+        int (*run)(int, char **) = dlsym(dlopen(argv[1], RTLD_NOW), "main");
+        return run(1, argv);
+    }
+"""
+
+
+@pytest.fixture(autouse=True)
+def has_library(vm):
+    library_of(vm.build)
+
+
+def test_a_program_runs_with_ranks_in_turn_and_alone(vm):
+    build_rank(vm)
+    vm.sh("pvm mpirun -n 3 ./rank", out="size 3 sum 3\n")
+    vm.sh("pvm mpiexec -n 1 rank : -np 3 ./rank", out="size 4 sum 6\n")
+    vm.sh("pvm mpirun -n 2 sh -c './rank && ./rank'", out="size 2 sum 1\n" * 2)
+    vm.sh("./rank", out="size 1 sum 0\n")
+    vm.sh("pvm -np 2 ./rank", status=1, err="start it with `pvm mpirun`")
+
+
+@pytest.mark.parametrize("command, status, message", [
+    ("./rank abort", 7, "called MPI_Abort with code 7"),
+    ("./rank abort0", 1, "called MPI_Abort with code 0"),
+    ("./rank crash", 134, "ended by signal 6"),
+    ("./rank exit", 1, "ended without calling MPI_Finalize"),
+    ("sh -c './rank crash 2>/dev/null; exit 0' 2>&1 | grep -v Abort >&2; exit $PIPESTATUS", 1,
+     "ended without calling MPI_Finalize")])
+def test_all_ranks_end_when_one_fails_and_that_one_is_named(vm, command, status, message):
+    build_rank(vm)
+    done = vm.sh(f"pvm mpirun -n 3 {command}", status=status)
+    assert re.search(rf"pvm: rank 1 on \S+ {message}", done.err)
+    assert not re.search("rank [02]", done.err)
+    assert "last words\n" in done.out + done.err
+
+
+def test_ranks_do_not_wait_for_one_that_never_calls_mpi_init(vm):
+    build_rank(vm)
+    done = vm.sh("pvm mpirun -n 2 ./rank : -n 1 true", status=1)
+    assert re.search(r"rank 2 on \S+ ended without calling MPI_Init", done.err)
+
+
+def test_only_rank_0_reads_the_input_and_lines_can_be_tagged(vm):
+    done = vm.sh("echo hello | pvm mpirun --tag-output -n 1 cat : -n 2 sh -c 'cat; echo end >&2'",
+                 out="[1,0]<stdout>:hello\n")
+    assert sorted(done.err.split()) == ["[1,1]<stderr>:end", "[1,2]<stderr>:end"]
+    vm.sh("echo hello | pvm mpirun --stdin none -n 1 cat", out="")
+
+
+@pytest.mark.parametrize("words, message", [
+    ("--rankfile ranks true", "--rankfile is not supported; place"),
+    ("--frobnicate true", "unknown option --frobnicate"),
+    ("-H ./hosts.txt true", "write `--hostfile ./hosts.txt`"),
+    ("--wdir nowhere true", "--wdir nowhere: there is no such directory"),
+    ("-n 1 true : -n 1 ./absent", "there is no such program: ./absent"),
+    ("-K0 true", "-K0 is not supported")])
+def test_a_mistake_is_refused_by_name(vm, words, message):
+    vm.write("hosts.txt", "north\n")
+    vm.sh(f"pvm mpirun {words}", out="", status=1, err=message)
+
+
+def test_every_option_of_open_mpi_is_known(vm):
+    need("mpirun.openmpi")
+    page = vm.sh("mpirun.openmpi --allow-run-as-root --help all").out
+    names = {name for line in re.findall(r"(?m)^ {0,3}(-\S+)", page) for name in line.split("|")}
+    assert len(names) > 100
+    done = vm.sh(f"for name in {' '.join(sorted(names))}; do pvm mpirun $name; done >/dev/null",
+                 status=1)
+    assert "unknown option" not in done.err
+
+
+def test_the_system_keeps_its_own_mpirun(vm):
+    vm.write("../bin/mpirun", "#!/bin/sh\necho system")
+    vm.sh("PATH=~/bin:$PATH; pvm -np 1 mpirun; pvm -n 1 mpirun x; pvm run mpirun ::: x",
+          out="system\n" * 3)
+
+
+def test_a_run_path_does_not_lead_a_rank_to_another_library(vm):
+    build_for_other_library(vm, "program")
+    vm.sh("./program", out="decoy\n")
+    vm.sh("pvm mpirun -n 2 ./program", out="size 2 sum 1\n")
+    vm.sh("pvm mpirun -n 2 sh -c 'LD_LIBRARY_PATH= ./program'", out="size 2 sum 1\n")
+
+
+def test_nor_does_that_of_a_library_for_dlopen(vm):
+    build_for_other_library(vm, "module.so", "-shared", "-fPIC")
+    vm.write("loader.c", LOADER)
+    vm.sh("cc -w loader.c -o loader -ldl && ./loader ./module.so", out="decoy\n")
+    vm.sh("pvm mpirun -n 2 ./loader ./module.so", out="size 2 sum 1\n")
+
+
+def test_other_programs_of_a_rank_load_no_mpi_and_the_compiler_of_open_mpi_works(vm):
+    need("mpicc.openmpi")
+    vm.sh("pvm mpirun -n 1 grep -c 'libmpi\\|libpvm3' /proc/self/maps", out="0\n", status=1)
+    vm.sh("pvm mpirun -n 1 sh -c 'mpicc.openmpi --showme:libs'", out="mpi\n")
+
+
+def test_no_other_launcher_turns_a_program_into_separate_ranks(vm):
+    build_rank(vm)
+    refusal = "each process would run alone as rank 0"
+    vm.sh("pvm -np 2 env ./rank", out="", status=1, err=refusal)
+    for variables in ("SLURM_STEP_NUM_TASKS=2", "PMI_SIZE=2 PMI_FD=5",
+                      "OMPI_COMMAND=rank OMPI_COMM_WORLD_SIZE=2"):
+        vm.sh(f"{variables} ./rank", out="", status=1, err=refusal)
+    vm.sh("SLURM_NTASKS=8 SLURM_PROCID=0 ./rank", out="size 1 sum 0\n")
+
+
+def test_a_program_for_mpich_fails_behind_a_script(vm):
+    need("mpirun.mpich")
+    vm.write("init.c", "int MPI_Init(int *, char ***);\n"
+             "int main(void) { MPI_Init(0, 0); return 42; }")
+    vm.sh("cc init.c -o init -l:libmpich.so.12")
+    vm.sh("pvm mpirun -n 2 sh -c './init; test $? != 42'")

@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""`pvm mpirun` on hosts that share nothing with the user's computer."""
+import re
+
+import pytest
+
+from mpi_tools import library_of
+from mpirun_programs import build_for_other_library, build_rank
+
+pytestmark = pytest.mark.faults
+
+
+@pytest.fixture
+def pair(vm, hosts):
+    library_of(vm.build)
+    return hosts.make("north"), hosts.make("south")
+
+
+def test_files_come_back_after_a_failure_and_its_host_is_named(vm, pair):
+    build_rank(vm)
+    vm.sh("pvm mpirun --host north,south:2 ./rank abort", out="last words\n", status=7,
+          err="rank 1 on south called MPI_Abort with code 7")
+    assert [vm.read(f"out.{rank}") for rank in range(3)] == ["0\n", "1\n", "2\n"]
+
+
+def test_a_lost_host_ends_the_run(vm, pair):
+    build_rank(vm)
+    vm.sh("pvm add north south")
+    run = vm.begin("pvm mpirun --host north,south ./rank hang")
+    assert run.stdout.readline() == b"last words\n"
+    vm.sh("pvm spawn -south /bin/sh -c 'kill -9 $PPID' || true")
+    assert re.search("rank 1 on south (was lost|ended)", vm.end(run, status=1).err)
+
+
+def test_the_users_own_open_mpi_is_not_sent(vm, pair):
+    build_for_other_library(vm, "program")
+    vm.sh("pvm mpirun --host north,south ./program", out="size 2 sum 1\n")
+    assert not [path for host in pair for path in host.home.rglob("*")
+                if path.is_file() and b"decoy" in path.read_bytes()]
+
+
+def test_an_installed_program_is_sent_to_a_host_that_lacks_it(vm, pair):
+    pair[0].as_root("mount --bind /dev/null /usr/bin/factor")
+    vm.sh("pvm mpirun --host north,south factor 6", out="6: 2 3\n" * 2)
+    assert [len(list(host.home.rglob("bin/factor"))) for host in pair] == [1, 0]
+    vm.sh("pvm -np 1 -S north --no-local factor 6", out="", status=1)
+
+
+def test_no_rank_starts_unless_all_hosts_join_and_get_the_directory(vm, pair):
+    pair[1].at_login("exit 255")
+    vm.sh("pvm mpirun --host north,south echo ran", out="", status=1, err="south has not joined")
+    vm.sh("cd && pvm mpirun --host north,localhost echo ran", out="", status=1,
+          err="--copy-folder")
+    vm.sh("cd && pvm mpirun -n 1 echo ran", out="ran\n")
+
+
+def test_the_home_is_sent_when_asked_for(vm, pair):
+    vm.write("data", "mine\n")
+    vm.sh("pvm add north && HOME=$PWD pvm mpirun --copy-folder --host north cat data >out")
+    assert vm.read("out").endswith("mine\n")
+
+
+def test_a_directory_above_the_limit_is_not_sent_unasked(vm, pair):
+    vm.sh("truncate -s 3G large && pvm mpirun --host north echo ran", out="", status=1,
+          err="--copy-folder")
+
+
+def test_x_sends_a_variable_that_describes_this_computer(vm, pair):
+    vm.sh("DISPLAY=:7 pvm mpirun -H north:2 -n 1 -x DISPLAY sh -c 'echo 1$DISPLAY' : "
+          "-n 1 sh -c 'echo 2$DISPLAY' | sort", out="1:7\n2\n")
+
+
+def test_a_detached_run_has_the_same_ranks(vm, pair):
+    build_rank(vm)
+    vm.write("hosts", "north slots=1\nsouth slots=2\n")
+    vm.sh("pvm mpirun --detach --name sum --hostfile hosts -n 1 ./rank : -n 2 ./rank </dev/null")
+    vm.sh("pvm runs sum wait")
+    assert "size 3 sum 3\n" in vm.sh("pvm runs sum fetch").out

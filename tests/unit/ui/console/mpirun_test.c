@@ -1,0 +1,178 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The command line of `pvm mpirun`, its hosts, and the mapping of ranks to them. */
+#include "base/each.h"
+#include "base/mem.h"
+#include "base/ranks.h"
+#include "base/rng.h"
+#include "console/mpirun/command_line.h"
+#include "console/mpirun/mapping.h"
+
+#include "tap.h"
+
+enum { WORDS_MAX = 32 };
+
+/* A host is found by its first letter. */
+static const struct computer computers[] = {
+    {.name = "a", .sockets = 2, .cores = 4, .threads = 8},
+    {.name = "b", .sockets = 1, .cores = 2, .threads = 2},
+    {.name = "c", .is_cluster = true},
+    {.name = "d", .is_local = true, .sockets = 1, .cores = 2, .threads = 4}};
+
+static int take_no_option(void *context, char **words)
+{
+    return 0;
+}
+
+static void find_computers(struct host_entries *entries)
+{
+    ARRAY_EACH(entry, entries->items, entries->count)
+        entry->computer = (unsigned char)(*entry->name.text - 'a') % ARRAY_LEN(computers);
+}
+
+static void map_command(const struct mpirun_command *command, const char *hostfile,
+                        struct strbuf *result)
+{
+    struct map_request requests[WORDS_MAX] = {0};
+    struct mapping mapping = {0};
+    for (size_t i = 0; i < command->count; i++) {
+        requests[i].count = command->programs[i].count;
+        WORDS_EACH(list, &command->programs[i].hosts)
+            host_entries_add_list(&requests[i].listed, list, result);
+        if (hostfile)
+            host_entries_add_file(&requests[i].of_files, "hosts", hostfile, result);
+        find_computers(&requests[i].listed);
+        find_computers(&requests[i].of_files);
+    }
+    if (result->length == 0 && mapping_make(&mapping, &command->policy, requests, command->count,
+                                            computers, ARRAY_LEN(computers), result) == 0) {
+        ARRAY_EACH(computer, mapping.computers, mapping.size)
+            text_addf(result, "%s", computers[*computer].name);
+    }
+    ARRAY_EACH(request, requests, command->count) {
+        host_entries_fini(&request->listed);
+        host_entries_fini(&request->of_files);
+    }
+    mem_free(mapping.computers);
+}
+
+/* Returns the computer of each rank, or the error. */
+static const char *place(const char *line, const char *hostfile)
+{
+    static struct strbuf result;
+    char text[512], *words[WORDS_MAX] = {0}, *environment[] = {NULL};
+    struct mpirun_command command = {0};
+    size_t count = 0;
+    str_copy(text, sizeof(text), line);
+    for (char *at = text; *(at += strspn(at, " "));) {
+        words[count++] = at;
+        at += strcspn(at, " ");
+        if (*at)
+            *at++ = '\0';
+    }
+    text_cut(&result, 0);
+    if (mpirun_parse(&command, words, environment, take_no_option, NULL, &result) == 0)
+        map_command(&command, hostfile, &result);
+    mpirun_command_fini(&command);
+    return strbuf_text(&result);
+}
+
+static void command_lines(void)
+{
+    static const char *const cases[][2] = {
+        {"-H b,a:2,d p", "dbaa"},
+        {"-host a:* -H b p -n 1", "aaaab"},
+        {"--host=a:4,b:4 -np5 --map-by NODE p", "ababa"},
+        {"-H a:2,b:1 -n 6 p", "aaaabb"},
+        {"-H a:*,b:* --map-by slot:PE=2 p", "aab"},
+        {"-H a:*,b:* --use-hwthread-cpus p", "aaaaaaaabb"},
+        {"-H a,b --map-by ppr:2:socket:PE=2 p", "aaaabb"},
+        {"-H a,b -N 2 --rank-by node p", "abab"},
+        {"-H a:9,b:9 -n 3 --map-by socket:span p", "aab"},
+        {"-H a,d -nolocal -n 2 -- p", "aa"},
+        {"-H a:2,b:2 -n 1 p : -n 2 q", "aab"},
+        {"-H a:2,b:2 --mca rmaps_base_mapping_policy node --bind-to core p", "abab"},
+        {"-H d,c:* -n 3 p", "dcc"}};
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++)
+        SAME_TEXT(place(cases[i][0], NULL), cases[i][1], cases[i][0]);
+}
+
+static void refusals(void)
+{
+    static const char *const cases[][2] = {{"-n 2", "program is missing"},
+                                           {"-n two p", "needs a number"},
+                                           {"--mca name", "a name and a value"},
+                                           {"--tag-output=1 p", "takes no value"},
+                                           {"--app file", "--app is not supported"},
+                                           {"--stdin all p", "only rank 0"},
+                                           {"--map-by seq p", "--map-by seq is not"},
+                                           {"--map-by ppr:1:numa p", "does not count NUMA"},
+                                           {"-n 1 p : q", "write -n N before q"},
+                                           {"-H a:0 p", "number of slots"},
+                                           {"-H a,b -N 1 -n 3 p", "only 2 of the 3"},
+                                           {"-H a -n 2 -nooversubscribe p", "only 1 slots"},
+                                           {"-H d -nolocal p", "leaves no host"},
+                                           {"-H c:* p", "use -n"},
+                                           {"-H c -N 2 p", "Slurm chooses"}};
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++)
+        OK(strstr(place(cases[i][0], NULL), cases[i][1]), cases[i][0]);
+}
+
+static void hostfiles(void)
+{
+    SAME_TEXT(place("p", "a\nb\n"), "aaaabb", "a host has a slot for each core");
+    SAME_TEXT(place("p", "a\nb\na\n"), "aabb", "or for each line");
+    SAME_TEXT(place("p", "\xef\xbb\xbf# x\r\n\r\na:1\r\nb slots = 3 # y"), "abbb", "other forms");
+    SAME_TEXT(place("p", "a max_slots=2\nb max-slots=4 slots=1\n"), "aab", "max_slots=");
+    SAME_TEXT(place("p", "a slots=0\nb:2222\n"), "bb", "no slots, and a port");
+    SAME_TEXT(place("-H b p", "a\nb\n"), "b", "--host selects");
+    OK(strstr(place("p", "a\nb colour=red\n"), "hosts:2: "), "a wrong line is named");
+    OK(strstr(place("p", "# a\n"), "names no host"), "so is an empty file");
+}
+
+static void add_pieces(struct rng *rng, const char *const *pieces, size_t count,
+                       struct strbuf *text)
+{
+    text_cut(text, 0);
+    for (int i = 0; i < 12; i++)
+        text_addf(text, "%s", pieces[rng_below(rng, count)]);
+}
+
+static void any_text_gets_ranks_or_an_error(void)
+{
+    static const char *const words[] = {" -H ", " -n ", " --map-by ", " : ", " p ",  "a",
+                                        "b",    ",",    ":",          "2",   "ppr:", "node",
+                                        "PE=",  " -",   "=",          "["};
+    static const char *const lines[] = {"a", "b", "\n", "\r", " ", "slots", "=", "2",
+                                        ":", "'", "#",  "*",  ",", "max_",  "/"};
+    struct strbuf line = {0}, file = {0};
+    struct rng rng;
+    bool is_answered = true;
+    rng_seed(&rng, 1);
+    for (int i = 0; i < tap_size(3000, 100000); i++) {
+        add_pieces(&rng, words, ARRAY_LEN(words), &line);
+        add_pieces(&rng, lines, ARRAY_LEN(lines), &file);
+        is_answered &= *place(line.text, "a\n") && *place("p", file.text);
+    }
+    OK(is_answered, "each has an answer");
+    strbuf_fini(&line);
+    strbuf_fini(&file);
+}
+
+static void plans(void)
+{
+    struct rank_place found;
+    OK(ranks_locate("2 5 1 1 2 2 1 1 2", 1, &found), "a daemon finds a rank in the plan");
+    OK(found.rank == 3 && found.size == 5 && found.program == 1, "with its numbers");
+    OK(found.local_rank == 2 && found.local_size == 4, "and its place on its computer");
+    OK(!ranks_locate("2 5 1 1 2", 1, &found), "a plan that is too short lacks it");
+}
+
+int main(void)
+{
+    TEST(command_lines);
+    TEST(refusals);
+    TEST(hostfiles);
+    TEST(any_text_gets_ranks_or_an_error);
+    TEST(plans);
+    return tap_done();
+}
