@@ -108,7 +108,7 @@ def test_a_page_works_as_it_stands_and_leaves_nothing_running(vm, prefix, page):
 def test_the_calls_that_the_guides_name_exist():
     declared = {call for header in SOURCE.glob("include/*.h")
                 for call in re.findall(r"\bpvm_\w+", header.read_text())}
-    named = {call for page in ("tutorial", "teams", "faults", "mpi", "troubleshooting")
+    named = {call for page in ("tutorial", "teams", "faults", "porting", "troubleshooting")
              for call in re.findall(r"`(pvm_\w+)`", (SOURCE / f"docs/{page}.md").read_text())}
     assert not named - declared
 
