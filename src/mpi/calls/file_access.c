@@ -46,7 +46,7 @@ static int check(const struct access *access, int64_t *bytes)
     return MPI_SUCCESS;
 }
 
-/* Finds where the access begins, and advances its file pointer. */
+/* Finds where the access begins. The shared pointer advances at once, to reserve the place. */
 static int take_position(const struct access *access, int64_t bytes, int64_t *position)
 {
     struct file *file = access->file;
@@ -54,11 +54,8 @@ static int take_position(const struct access *access, int64_t bytes, int64_t *po
         return view_position(&file->view, 0, access->offset, position);
     if (access->positioning == SHARED_POINTER)
         return file_ask(file, STORE_ADVANCE, bytes, position);
-    const int error = view_check(&file->view, file->pointer, bytes);
     *position = file->pointer;
-    if (!error)
-        file->pointer += bytes;
-    return error;
+    return MPI_SUCCESS;
 }
 
 /* The same for a collective access at the shared pointer, in the order of the ranks. The last rank
@@ -81,7 +78,10 @@ static int take_ordered_position(struct file *file, int64_t bytes, int64_t *posi
 static int move(const struct access *access, int64_t position, int64_t bytes, size_t *moved)
 {
     const struct file_io io = {access->writes, access->buf, (size_t)access->count, access->type};
-    return transfer_run(access->file, position, (size_t)bytes, &io, moved);
+    TRY(transfer_run(access->file, position, (size_t)bytes, &io, moved));
+    if (access->positioning == INDIVIDUAL_POINTER)
+        access->file->pointer += bytes;
+    return MPI_SUCCESS;
 }
 
 static int run_alone(const struct access *access, size_t *moved)

@@ -5,6 +5,29 @@
 #include "datatype/strips.h"
 #include "runtime/error.h"
 
+struct ascent {
+    ptrdiff_t last; /* where the latest run begins */
+    bool has_descended;
+};
+
+/* All repeats of a pattern are alike, so its first two and its last one tell enough. */
+static void follow(void *context, const struct pattern *pattern)
+{
+    struct ascent *ascent = context;
+    for (size_t repeat = 0; repeat < pattern->repeats; repeat++) {
+        if (repeat == 2)
+            repeat = pattern->repeats - 1;
+        for (size_t i = 0; i < pattern->count; i++) {
+            const struct strip *strip = &pattern->strips[i];
+            const ptrdiff_t first = pattern->base + (ptrdiff_t)repeat * pattern->step + strip->at;
+            const ptrdiff_t last = first + (ptrdiff_t)(strip->count - 1) * strip->stride;
+            if (first < ascent->last || last < first)
+                ascent->has_descended = true;
+            ascent->last = last;
+        }
+    }
+}
+
 static int check_types(int64_t displacement, const struct datatype *etype,
                        const struct datatype *filetype)
 {
@@ -20,6 +43,10 @@ static int check_types(int64_t displacement, const struct datatype *etype,
                     filetype->size, etype->size);
     if (filetype->true_lb < -displacement)
         return FAIL(MPI_ERR_TYPE, "the filetype begins before the start of the file");
+    struct ascent ascent = {.last = PTRDIFF_MIN};
+    strips_walk(filetype, 0, filetype->size, follow, &ascent);
+    if (ascent.has_descended)
+        return FAIL(MPI_ERR_TYPE, "the displacements of the filetype decrease; sort its blocks");
     return MPI_SUCCESS;
 }
 
