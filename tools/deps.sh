@@ -159,6 +159,9 @@ cmd  makeblastdb    ncbi-blast+         field?
 cmd  rrdtool        rrdtool             field?
 cmd  h5import       hdf5-tools          field?
 cmd  ncgen          netcdf-bin          field?
+cmd  ncmpidump      pnetcdf-bin         field?
+lib  pnetcdf        libpnetcdf-dev      field?
+lib  hdf5-openmpi   libhdf5-openmpi-dev field?
 cmd  ffmpeg         ffmpeg              field?
 cmd  dot            graphviz            field?
 cmd  gnuplot        gnuplot-nox         field?

@@ -1,0 +1,65 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""MPI-IO by four ranks, on one host and on hosts with separate homes. files.c has the cases."""
+import array
+import struct
+
+import pytest
+
+from mpi_tools import copy_sources, library_of
+
+APART = "--host north:2,south,localhost"
+
+
+@pytest.fixture
+def run(vm, hosts):
+    wrapper = library_of(vm.build) / "bin/mpicc"
+    hosts.make("north")
+    hosts.make("south")
+    copy_sources(vm, "files.c")
+    vm.sh(f"{wrapper} files.c -o files")
+    return lambda cases, where=APART, **expected: vm.sh(
+        f"pvm mpirun {where} -n 4 ./files {cases}", **expected)
+
+
+def lines(*rows):
+    """A row is a label and the number of each rank, or one number for all."""
+    return "".join(f"{label}: {' '.join(map(str, numbers * (4 // len(numbers))))}\n"
+                   for label, *numbers in rows)
+
+
+@pytest.mark.parametrize("where", [APART, pytest.param("--oversubscribe", marks=pytest.mark.full)])
+def test_views_give_each_rank_its_part_of_one_file(vm, run, where):
+    run("matrix irregular external digits sizes", where, out=lines(
+        ("written", 750 * 1602, 750 * 1400), ("read", 1500 * 3002 // 4), ("wrong", 0),
+        ("written", 18000), ("neighbour", 1, 2, 3, 0),
+        ("long", 0, -1000, -2000, -3000), ("extent", 4), ("too large", 1),
+        ("digit", 4, 5, 6, 7), ("read", 2, 2, 2, 1),
+        ("allocated", 100), ("end", 2, 2, 1, 1), ("beyond 8 GiB", 0, 4, 8, 12),
+        ("there", 0, 1, 2, 3), ("after it", 0)))
+    is_counting = (vm.folder / "matrix").read_bytes() == array.array(
+        "i", range(1500 * 3002)).tobytes()
+    assert is_counting
+    assert vm.read("irregular") == "abcdaabbccddaaabbbcccddd" * 3000
+    assert (vm.folder / "external").read_bytes() == struct.pack(
+        ">8i", 0, 1, 2, 3, 0, -1000, -2000, -3000)
+    assert vm.read("digits") == "01234567"
+    assert not (vm.folder / "sizes").exists()
+
+
+def test_the_first_rank_orders_accesses_also_while_it_computes(vm, run):
+    run("threads shared atomic busy reversed", out=lines(
+        ("for its own file", 0), ("for a shared file", 1, 0, 0, 0),
+        ("appending", 407), ("letter", 1, 1, 3, 3), ("torn", 0), ("seen", 3, 0, 0, 0),
+        ("has the file", 0, 0, 0, 1)))
+    *unordered, ordered = vm.read("shared").split("\n")
+    assert sorted(unordered) == sorted("0123" * 50) and ordered == "abbdddd"
+    assert vm.read("reversed") == "3210"
+
+
+def test_errors_reach_the_ranks_that_they_concern(vm, run):
+    labels = ("missing", "exists", "one bad mode", "two modes", "full", "write only",
+              "before the start", "unsorted")
+    run("errors", out=lines(*((label, 1) for label in labels)))
+    assert not (vm.folder / "bad").exists()
+    done = run("fatal", "--oversubscribe", status=41, err="/dev/full: No space left on device")
+    assert "rank 3" in done.err and "MPI_File_write" in done.err
