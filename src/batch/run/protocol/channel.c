@@ -10,11 +10,18 @@
 struct pollfd channel_flush(struct channel *channel)
 {
     struct strbuf *out = &channel->out;
-    const ssize_t written = out->length > 0 ? write(channel->fd, out->text, out->length) : 0;
+    const size_t left = out->length - channel->out_offset;
+    const ssize_t written = left > 0 ? write(channel->fd, out->text + channel->out_offset, left)
+                                     : 0;
     if (written >= 0)
-        text_drop(out, (size_t)written);
+        channel->out_offset += (size_t)written;
     else if (errno != EAGAIN && errno != EINTR)
-        text_cut(out, 0);
+        channel->out_offset = out->length;
+    /* Moving the rest only when it is the smaller part costs no more than what was written. */
+    if (channel->out_offset >= out->length - channel->out_offset) {
+        text_drop(out, channel->out_offset);
+        channel->out_offset = 0;
+    }
     return (struct pollfd){.fd = channel->fd, .events = POLLIN | (out->length ? POLLOUT : 0)};
 }
 

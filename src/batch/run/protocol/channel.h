@@ -10,6 +10,7 @@
 struct channel {
     int fd;
     struct strbuf out; /* records are put here */
+    size_t out_offset; /* so many of its bytes are written */
     struct strbuf in;
     size_t in_offset;
     bool has_failed; /* channel_say() has sent a RECORD_FATAL */
