@@ -128,6 +128,91 @@ static void promise_to_later_receivers(struct daemon *daemon, const struct effec
     }
 }
 
+/* ---- assemblies ---- */
+
+static void assembly_drop(struct sharing *sharing, struct assembly *body)
+{
+    if (--body->references > 0)
+        return;
+    if (sharing->newest == body)
+        sharing->newest = NULL;
+    for (size_t i = 0; i < body->block_count; i++)
+        slice_drop(&body->blocks[i]);
+    slice_drop(&body->fragment);
+    mem_free(body);
+}
+
+static struct assembly *assembly_create(struct sharing *sharing, size_t length)
+{
+    const size_t most = length / SHM_BLOCK_BYTES_MAX + 1;
+    struct assembly *body = mem_calloc(1, sizeof(*body) + most * sizeof(*body->blocks));
+    if (!body)
+        return NULL;
+    body->references = 1;
+    while (body->room < length) {
+        struct buf *buf = shm_heap_get(sharing->own.heap, length - body->room);
+        if (!buf) {
+            assembly_drop(sharing, body);
+            return NULL;
+        }
+        const size_t part = MIN_OF(length - body->room, buf->capacity);
+        body->blocks[body->block_count++] = slice_of(buf, 0, part);
+        buf_drop(buf);
+        body->room += part;
+    }
+    return body;
+}
+
+/* The core hands the same slice to all receivers of a multicast, one after the other. */
+static bool has_just_copied(const struct assembly *body, size_t at, struct slice fragment)
+{
+    return body->fragment.buf && body->fragment.data == fragment.data &&
+           body->fragment.length == fragment.length && body->fragment_at == at;
+}
+
+/* Returns an assembly for the message that begins with |fragment|, or NULL without memory. */
+static struct assembly *assembly_get(struct sharing *sharing, struct slice fragment, size_t length)
+{
+    struct assembly *newest = sharing->newest;
+    if (newest && newest->room == length && has_just_copied(newest, 0, fragment))
+        newest->references++;
+    else
+        sharing->newest = assembly_create(sharing, length);
+    return sharing->newest;
+}
+
+/* Makes |fragment|, from its byte |skipped| on, the bytes at |at|. Returns false if they do not
+ * fit, or if another receiver has put different ones there. */
+static bool assembly_add(struct assembly *body, size_t at, struct slice fragment, size_t skipped)
+{
+    const size_t end = at + fragment.length - skipped;
+    if (has_just_copied(body, at, fragment))
+        return true;
+    if (end > body->room)
+        return false;
+    const bool is_new = at == body->filled;
+    if (!is_new && end > body->filled)
+        return false;
+    for (size_t i = 0, start = 0; start < end; start += body->blocks[i++].length) {
+        const size_t from = MAX_OF(at, start), to = MIN_OF(end, start + body->blocks[i].length);
+        if (from >= to)
+            continue;
+        uint8_t *place = body->blocks[i].buf->data + (from - start);
+        const uint8_t *bytes = fragment.data + skipped + (from - at);
+        if (is_new)
+            memcpy(place, bytes, to - from);
+        else if (memcmp(place, bytes, to - from) != 0)
+            return false;
+    }
+    if (is_new) {
+        slice_drop(&body->fragment);
+        body->fragment = slice_hold(fragment);
+        body->fragment_at = at;
+        body->filled = end;
+    }
+    return true;
+}
+
 /* ---- gathering ---- */
 
 static struct gather *gather_find(const struct share *share, uint32_t source, uint64_t sequence)
@@ -142,70 +227,37 @@ static struct gather *gather_find(const struct share *share, uint32_t source, ui
 static void gather_free(struct share *share, struct gather *gather)
 {
     list_remove(&gather->link);
-    share->gathering_bytes -= gather->room;
-    for (size_t i = 0; i < gather->block_count; i++)
-        slice_drop(&gather->blocks[i]);
-    mem_free(gather->blocks);
+    share->gathering_bytes -= gather->body->room;
+    assembly_drop(share->conn->daemon->sharing, gather->body);
     mem_free(gather);
-}
-
-static int take_blocks(struct share *share, struct gather *gather)
-{
-    struct shm_heap *heap = share->conn->daemon->sharing->own.heap;
-    const size_t length = (size_t)gather->head.length;
-    const size_t most = length / SHM_BLOCK_BYTES_MAX + 1;
-    gather->blocks = mem_calloc(most, sizeof(*gather->blocks));
-    if (!gather->blocks)
-        return -1;
-    for (size_t left = length; left > 0;) {
-        struct buf *buf = shm_heap_get(heap, left);
-        if (!buf)
-            return -1;
-        const size_t part = MIN_OF(left, buf->capacity);
-        gather->blocks[gather->block_count++] = slice_of(buf, 0, part);
-        buf_drop(buf);
-        left -= part;
-    }
-    return 0;
 }
 
 static struct gather *gather_begin(struct share *share, const struct frame *frame,
                                    const struct message_head *head)
 {
     struct gather *gather = mem_calloc(1, sizeof(*gather));
-    if (!gather)
+    if (gather)
+        gather->body = assembly_get(share->conn->daemon->sharing, frame->body,
+                                    (size_t)head->length);
+    if (!gather || !gather->body) {
+        mem_free(gather);
         return NULL;
+    }
     gather->source = frame->source;
     gather->sequence = frame->sequence;
     gather->head = *head;
-    gather->room = (size_t)head->length;
-    share->gathering_bytes += gather->room;
+    share->gathering_bytes += gather->body->room;
     list_push_back(&share->gathers, &gather->link);
-    if (take_blocks(share, gather) == 0)
-        return gather;
-    gather_free(share, gather);
-    return NULL;
+    return gather;
 }
 
-/* Returns false if the message is longer than its head declared. */
-static bool gather_add(struct gather *gather, const uint8_t *bytes, size_t length)
+/* Adds |fragment| from its byte |skipped| on. Returns false if the message is longer than its head
+ * declared, or cannot share its assembly. */
+static bool gather_add(struct gather *gather, struct slice fragment, size_t skipped)
 {
-    size_t at = gather->filled;
-    if (length > gather->room - at)
+    if (!assembly_add(gather->body, gather->filled, fragment, skipped))
         return false;
-    gather->filled += length;
-    for (size_t i = 0; i < gather->block_count && length > 0; i++) {
-        const struct slice *block = &gather->blocks[i];
-        if (at >= block->length) {
-            at -= block->length;
-            continue;
-        }
-        const size_t part = MIN_OF(length, block->length - at);
-        memcpy(block->buf->data + at, bytes, part);
-        bytes += part;
-        length -= part;
-        at = 0;
-    }
+    gather->filled += fragment.length - skipped;
     return true;
 }
 
@@ -250,8 +302,8 @@ static void gather_to_socket(struct share *share, struct gather *gather, bool is
 {
     send_head(share, gather, is_whole);
     size_t left = gather->filled;
-    for (size_t i = 0; i < gather->block_count && left > 0; i++) {
-        const struct slice *block = &gather->blocks[i];
+    for (size_t i = 0; i < gather->body->block_count && left > 0; i++) {
+        const struct slice *block = &gather->body->blocks[i];
         const size_t used = MIN_OF(left, block->length);
         for (size_t at = 0; at < used;) {
             const size_t part = MIN_OF(used - at, FRAME_BODY_BYTES_MAX);
@@ -317,7 +369,7 @@ static bool write_first(struct share *share, const struct frame *frame)
         !has_room(share, (size_t)head.length))
         return false;
     struct gather *gather = gather_begin(share, frame, &head);
-    return gather && gather_add(gather, frame->body.data + offset, rd_left(&rd));
+    return gather && gather_add(gather, frame->body, offset);
 }
 
 static bool write_next(struct share *share, const struct frame *frame, bool needs_socket)
@@ -325,15 +377,15 @@ static bool write_next(struct share *share, const struct frame *frame, bool need
     struct gather *gather = gather_find(share, frame->source, frame->sequence);
     if (!gather)
         return false;
-    if (needs_socket || !gather_add(gather, frame->body.data, frame->body.length)) {
+    if (needs_socket || !gather_add(gather, frame->body, 0)) {
         gather_to_socket(share, gather, false);
         return false;
     }
     if (!(frame->flags & FRAME_LAST))
         return true;
     gather->time = frame->time;
-    if (gather->filled == gather->room && waiting_reserve(share) == 0 &&
-        publish(share, &gather->head, frame, gather->blocks, gather->block_count)) {
+    if (gather->filled == gather->body->room && waiting_reserve(share) == 0 &&
+        publish(share, &gather->head, frame, gather->body->blocks, gather->body->block_count)) {
         gather_free(share, gather);
         return true;
     }

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Turns frames for a task into messages in its pair. A complete message is copied into a slot or a
- * block of our segment; fragments are gathered in blocks until the last arrives. A copied frame
- * counts as taken, so at most SHARE_WAIT_BYTES may wait in a pair. The rest uses the socket, which
- * has backpressure. The receiver's library restores the order. */
+ * block of our segment; fragments are gathered in blocks until the last arrives, once for all
+ * receivers of a multicast. A copied frame counts as taken, so at most SHARE_WAIT_BYTES may wait in
+ * a pair. The rest uses the socket, which has backpressure. The receiver's library restores the
+ * order. */
 #ifndef PVMD_SHARE_OUT_H
 #define PVMD_SHARE_OUT_H
 

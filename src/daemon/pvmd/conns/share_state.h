@@ -25,17 +25,27 @@ struct inbound {
     size_t left;
 };
 
-/* A fragmented message for a task, being reassembled in blocks of our segment. */
+/* The body of a fragmented message, in blocks of our segment. The receivers of a multicast share
+ * one: the first to get a fragment copies it. */
+struct assembly {
+    unsigned references;
+    size_t room;
+    size_t filled;
+    struct slice fragment; /* the one copied last, held so that no other can have its address */
+    size_t fragment_at;    /* where its bytes begin in the body */
+    size_t block_count;
+    struct slice blocks[];
+};
+
+/* A fragmented message for a task, being reassembled. */
 struct gather {
     struct list link;
     uint32_t source;
     uint64_t sequence;
     struct message_head head;
     uint64_t time; /* of the last fragment, once that is here */
-    size_t filled;
-    size_t room;
-    size_t block_count;
-    struct slice *blocks;
+    size_t filled; /* the bytes that have come for this task */
+    struct assembly *body;
 };
 
 struct share {
@@ -74,6 +84,7 @@ struct sharing {
     uint64_t tidy_ns;  /* when to wake tasks with returned loans; UINT64_MAX = never */
     uint64_t trim_ns;  /* the earliest time for the next trim */
     bool wants_trim;
+    struct assembly *newest; /* a further receiver may share it; NULL = none */
     uint64_t promised_step; /* daemon->steps when receivers last got promises */
 };
 
