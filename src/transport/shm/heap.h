@@ -52,8 +52,12 @@ static inline uint64_t shm_heap_offset(const uint8_t *base, const void *data)
 }
 uint8_t *shm_heap_base(const struct shm_heap *heap);
 
-/* Discards memory that has stayed free over two calls, down to SHM_TRIM_KEEP_BYTES. Call it a few
- * times a second while idle. Returns true if later calls would discard more. */
+/* The least time between two trims. Free memory thus stays for twice as long, so a program that
+ * computes for some seconds between long messages finds its pages still there. */
+#define SHM_TRIM_INTERVAL_NS INT64_C(4000000000)
+
+/* Discards memory that has stayed free over two calls, down to SHM_TRIM_KEEP_BYTES. Returns true if
+ * later calls would discard more. */
 bool shm_heap_trim(struct shm_heap *heap);
 
 struct shm_heap_stats {

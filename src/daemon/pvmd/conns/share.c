@@ -20,7 +20,6 @@ _Static_assert((int)SHARE_FDS == (int)SHARE_FDS_COUNT && (int)SHARE_FDS == (int)
 _Static_assert((int)SHARE_INDEX_MAX == (int)SHM_INDEX_MAX, "the core gives indexes of inboxes");
 
 #define TIDY_NS UINT64_C(1000000000) /* a sleeping task keeps returned loans this long */
-#define TRIM_NS UINT64_C(300000000) /* between two checks for unused memory */
 
 bool share_is_possible(void)
 {
@@ -375,7 +374,7 @@ static void trim_heap(struct sharing *sharing)
     if (!sharing->wants_trim || now_ns < sharing->trim_ns)
         return;
     sharing->wants_trim = shm_heap_trim(sharing->own.heap);
-    sharing->trim_ns = now_ns + TRIM_NS;
+    sharing->trim_ns = now_ns + SHM_TRIM_INTERVAL_NS;
 }
 
 bool shares_sleep(struct daemon *daemon)

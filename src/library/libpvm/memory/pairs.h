@@ -93,6 +93,7 @@ struct pairs {
     bool fds_sent;  /* with the first TM_ATTACH, or to the descriptor broker */
     bool is_refused; /* no segment could be made, or the daemon has not taken it */
     uint64_t trimmed_at; /* populated bytes when trimming found nothing more */
+    int64_t trim_ns;     /* the earliest time for the next trim */
     unsigned watchers;    /* spins in progress: pairs_watch_begin() */
     bool must_leave;      /* close everything after the last spin */
     struct pair *retired; /* closed pairs, freed after the last spin */

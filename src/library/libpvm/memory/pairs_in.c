@@ -3,6 +3,7 @@
  * system call and no allocation. */
 #include "libpvm/memory/pairs_in.h"
 
+#include "libpvm/common/clock.h"
 #include "libpvm/common/conn.h"
 #include "libpvm/common/moment.h"
 #include "libpvm/memory/pipeline.h"
@@ -389,7 +390,12 @@ int64_t pairs_arm(void)
     pairs_mark_sleeping();
     if (pairs_have_input(-1))
         return 0;
-    return pairs.owes || has_trimmable() ? ROUTE_IDLE_NS : INT64_MAX;
+    if (pairs.owes)
+        return ROUTE_IDLE_NS;
+    if (!has_trimmable())
+        return INT64_MAX;
+    const int64_t left_ns = pairs.trim_ns - task_now_ns();
+    return MAX_OF(left_ns, ROUTE_IDLE_NS);
 }
 
 void pairs_idle(void)
@@ -404,6 +410,9 @@ void pairs_idle(void)
         if (pair_set_bit(pair) && pair->peer.doorbell >= 0)
             doorbell_ring(pair->peer.doorbell);
     }
-    if (has_trimmable() && !shm_heap_trim(pairs.own.heap))
+    if (!has_trimmable() || task_now_ns() < pairs.trim_ns)
+        return;
+    pairs.trim_ns = task_now_ns() + SHM_TRIM_INTERVAL_NS;
+    if (!shm_heap_trim(pairs.own.heap))
         pairs.trimmed_at = shm_heap_stats(pairs.own.heap).populated_bytes;
 }
