@@ -47,8 +47,8 @@ static int usage(void)
         "       pvmsim teams FROM COUNT [--trace=...]     a team under faults\n"
         "       pvmsim recovery MEMBERS...                a table of the rounds of a recovery\n"
         "       pvmsim plans FROM COUNT                   collective operations under faults\n"
-        "       pvmsim plan-cost [--old] OPERATION HOST,HOST,... BYTES...    a HOST for each "
-        "member\n"
+        "       pvmsim plan-cost [--old|--cores] OPERATION HOST,HOST,... BYTES...    a HOST for "
+        "each member\n"
         "       pvmsim scale HOSTS...                     a table of what a host costs\n"
         "       pvmsim soak [--hosts N] [--minutes M] [--seed S] [--pause MS] [--trace=...]\n"
         "       pvmsim run --seed S [--scenario NAME] [--trace[=task,host,fault,dm,tm,log,net]]\n",
@@ -519,12 +519,14 @@ static bool parse_hosts(char *text, struct sim_plans_call *call)
 
 static int command_plan_cost(int argc, char **argv)
 {
-    struct sim_plans_call call = {.has_old_member = argc > 0 && str_equal(argv[0], "--old")};
-    const int first = call.has_old_member ? 1 : 0;
+    struct sim_plans_call call = {.has_old_member = argc > 0 && str_equal(argv[0], "--old"),
+                                  .has_cores = argc > 0 && str_equal(argv[0], "--cores")};
+    const int first = call.has_old_member || call.has_cores ? 1 : 0;
     if (argc < first + 3 || !parse_operation(argv[first], &call) ||
         !parse_hosts(argv[first + 1], &call))
         return usage();
-    puts("| part | rounds | hops | messages | bytes |\n|---|---|---|---|---|");
+    puts("| part | rounds | hops | messages | bytes | most work | mean work |\n"
+         "|---|---|---|---|---|---|---|");
     for (int i = first + 2; i < argc; i++) {
         struct sim_plans_outcome cost;
         uint64_t bytes;
@@ -536,8 +538,10 @@ static int command_plan_cost(int argc, char **argv)
             puts(cost.violation);
             return EXIT_UNSAFE;
         }
-        printf("| %" PRIu64 " | %" PRIu64 " | %" PRIu64 " | %" PRIu64 " | %" PRIu64 " |\n", bytes,
+        printf("| %" PRIu64 " | %" PRIu64 " | %" PRIu64 " | %" PRIu64 " | %" PRIu64 " |", bytes,
                cost.rounds, cost.hops, cost.messages, cost.bytes);
+        printf(" %" PRIu64 " | %" PRIu64 " |\n", cost.most_work,
+               cost.all_work / (uint64_t)call.members);
     }
     return 0;
 }

@@ -6,11 +6,12 @@
 #include "base/mem.h"
 #include "base/rng.h"
 #include "collective/run.h"
+#include "sim/plan_parts.h"
 #include "wire/tid.h"
 
 #include <string.h>
 
-enum { SEATS_MAX = 90, SIGNATURE = 1, MEASURED_ITEMS = 256 };
+enum { SIGNATURE = 1, MEASURED_ITEMS = 256 };
 enum { KIND_PRIME = 2039 }; /* keeps the sizes of items apart, and below RUN_KIND_LEAN */
 enum { CALLS_MAX = 4, ITEM_BYTES_MAX = 1024, SEATS_FREE_PPM = 200000 };
 enum { OPERATOR_ERROR = -2, NO_DATA = -5, NO_MEMORY = -10 };
@@ -21,16 +22,6 @@ struct item {
     uint64_t order; /* changes with the order and the grouping of the operands */
 };
 
-struct call {
-    enum plan_operation operation;
-    size_t count;
-    size_t item_bytes;
-    bool is_whole, is_ordered;
-    bool is_even; /* all parts have |count| items, whatever the operation */
-    int root;
-    int miscounted; /* 1 + the member of which an uneven call expects one item too many, or 0 */
-};
-
 enum fault { FAULT_NONE, FAULT_DEATH, FAULT_OTHER_CALL, FAULT_OPERATOR, FAULT_STALE, FAULTS };
 
 struct mail {
@@ -39,6 +30,7 @@ struct mail {
     uint64_t depth, hops;
     struct run_head head;
     size_t count, read;
+    const void *source; /* the sender's items, if its plan says that they stay until received */
     struct item items[];
 };
 
@@ -59,7 +51,7 @@ struct member {
     int instance;
     int number; /* of its call */
     bool is_in_call, is_done, is_dead, may_be_lean, falls_back;
-    enum run_shortcut shortcut;
+    struct run_knowledge known;
     const struct call *call;
     int *counts[2]; /* of an uneven call: taken and given */
     struct history history;
@@ -76,9 +68,10 @@ struct world {
     bool is_hesitant;     /* a message that has come may seem not to have */
     int era;              /* 2 when the survivors call again */
     bool are_apart;       /* they have not finished the same calls */
-    bool are_lean;        /* the members know that from the start, and of the shortcut too */
+    bool are_lean;        /* the members know that from the start, and of the later plans too */
     int old_member;       /* 1 + one that lacks the lean plans, or 0 */
     int without_shortcut; /* 1 + one that lacks only the shortcut, or 0 */
+    int without_core;     /* 1 + one on a crowded site, or 0 */
     int seats;
     int *tids;
     struct member *members;
@@ -107,12 +100,6 @@ static void demand(struct world *world, bool holds, const char *violation)
 {
     if (!holds && !world->outcome->violation)
         world->outcome->violation = violation;
-}
-
-static uint64_t mix(uint64_t a, uint64_t b)
-{
-    const uint64_t mixed = (a * 3 + b + 1) * UINT64_C(0x9e3779b97f4a7c15);
-    return mixed ^ mixed >> 29;
 }
 
 static bool is_struck(const struct member *member, enum fault fault)
@@ -168,6 +155,21 @@ static void port_reclaim(void *context)
     }
 }
 
+/* MPI relies on is_reused, and makes no copy of other items. */
+static bool stays_until_received(const struct member *member, const struct run_head *head)
+{
+    return member->world->fault == FAULT_NONE && head->kind & RUN_KIND_STRIPES &&
+           !member->plan.steps[member->run.next].is_reused;
+}
+
+static void check_source(struct world *world, const struct mail *mail)
+{
+    const struct member *sender = &world->members[mail->sender];
+    if (mail->source && sender->is_in_call && sender->run.head.call == mail->head.call)
+        demand(world, memcmp(mail->source, mail->items, mail->count * sizeof(struct item)) == 0,
+               "items change before they are received");
+}
+
 static int port_send(void *context, int to, const struct run_head *head, const void *items,
                      size_t count)
 {
@@ -184,6 +186,7 @@ static int port_send(void *context, int to, const struct run_head *head, const v
     }
     *receiver->inbox_end = mail;
     receiver->inbox_end = &mail->next;
+    mail->source = stays_until_received(member, head) ? items : NULL;
     mail->hops = member->hops;
     if (count_traffic(member->world, member->instance, to, count * member->call->item_bytes))
         mail->hops++;
@@ -207,6 +210,7 @@ static int port_receive(void *context, int from, struct run_head *head, void *pl
         return world->members[from].is_dead ? RUN_NO_TASK : 0;
     mem_free(member->open);
     member->open = *link;
+    check_source(world, member->open);
     *link = member->open->next;
     if (!*link)
         member->inbox_end = link;
@@ -254,49 +258,6 @@ static const struct run_port port = {port_send,    port_receive, port_read,
                                      port_combine, port_view,    port_reclaim};
 
 /* ---- the checker ---- */
-
-/* Item |index| of the data of |instance| in call |number|. A sum of these is easy to predict. */
-static uint64_t datum(int number, int instance, size_t index)
-{
-    return mix((uint64_t)number, (uint64_t)instance) * (2 * index + 1);
-}
-
-static bool is_reduction(const struct call *call)
-{
-    return call->operation == PLAN_ALLREDUCE;
-}
-
-/* The items that |giver| has for |taker| in an exchange. Uneven ones are often none. */
-static size_t part_count(const struct call *call, int giver, int taker)
-{
-    const bool gathers = call->operation == PLAN_GATHERV;
-    if ((plan_has_root(call->operation) && (gathers ? taker : giver) != call->root) ||
-        (call->operation == PLAN_BROADCAST && taker == giver))
-        return 0;
-    if (!plan_is_uneven(call->operation) || call->is_even)
-        return call->count;
-    const int pair = giver * SEATS_MAX + (plan_is_pairwise(call->operation) ? taker : 0);
-    return mix(call->count, (uint64_t)pair) % (call->count + 1);
-}
-
-static bool deals(const struct call *call)
-{
-    return call->operation == PLAN_ALLTOALL || call->operation == PLAN_ALLTOALLV ||
-           call->operation == PLAN_SCATTERV;
-}
-
-/* The items before that part in the data of |giver|. */
-static size_t part_start(const struct call *call, int giver, int taker)
-{
-    if (!deals(call))
-        return 0;
-    if (call->operation == PLAN_ALLTOALL || call->is_even)
-        return (size_t)taker * call->count;
-    size_t start = 0;
-    for (int i = 0; i < taker; i++)
-        start += part_count(call, giver, i);
-    return start;
-}
 
 static const struct call *call_of(const struct member *member, int instance)
 {
@@ -366,14 +327,19 @@ static void check_error(struct member *member)
                "an error does not name the member whose part has another count");
 }
 
-static void check_shortcut(const struct member *member)
+static void check_knowledge(const struct member *member)
 {
     struct world *world = member->world;
+    if (world->old_member || world->without_core)
+        demand(world, member->known.stripes != RUN_IN_ALL,
+               "a member without stripes goes unnoticed");
+    else if (member->run.status == 0 && member->plan.has_stripes && world->fault == FAULT_NONE)
+        demand(world, member->known.stripes == RUN_IN_ALL, "the stripes stay unused");
     if (world->old_member || world->without_shortcut)
-        demand(world, member->shortcut != RUN_SHORTCUT_IN_ALL,
+        demand(world, member->known.shortcut != RUN_IN_ALL,
                "a member without the shortcut goes unnoticed");
     else if (member->run.status == 0 && member->plan.has_shortcut && world->fault == FAULT_NONE)
-        demand(world, member->shortcut == RUN_SHORTCUT_IN_ALL, "the shortcut stays unused");
+        demand(world, member->known.shortcut == RUN_IN_ALL, "the shortcut stays unused");
 }
 
 /* ---- members ---- */
@@ -421,6 +387,16 @@ static void count_parts(struct member *member)
     }
 }
 
+static void count_work(const struct member *member)
+{
+    struct sim_plans_outcome *outcome = member->world->outcome;
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < member->plan.count; i++)
+        bytes += member->plan.steps[i].count * member->call->item_bytes;
+    outcome->most_work = MAX_OF(outcome->most_work, bytes);
+    outcome->all_work += bytes;
+}
+
 static void begin_call(struct member *member)
 {
     struct world *world = member->world;
@@ -430,7 +406,9 @@ static void begin_call(struct member *member)
                         (call->is_ordered ? 1U << 5 : 0) | call->item_bytes % KIND_PRIME << 6;
     if (world->old_member == 1 + member->instance ||
         world->without_shortcut == 1 + member->instance)
-        member->shortcut = RUN_SHORTCUT_LACKING;
+        member->known.shortcut = RUN_LACKING;
+    if (world->old_member == 1 + member->instance || world->without_core == 1 + member->instance)
+        member->known.stripes = RUN_LACKING;
     member->task = (struct plan_task){.operation = call->operation,
                                       .line = line,
                                       .position = line_position(line, member->instance),
@@ -441,11 +419,13 @@ static void begin_call(struct member *member)
                                       .closes = call->is_whole,
                                       .may_be_lean = member->may_be_lean && !member->falls_back,
                                       .root = plan_has_root(call->operation) ? call->root : 0};
-    member->task.may_shortcut = member->shortcut == RUN_SHORTCUT_IN_ALL && !member->falls_back;
+    member->task.may_shortcut = member->known.shortcut == RUN_IN_ALL && !member->falls_back;
+    member->task.has_cores = member->known.stripes == RUN_IN_ALL && !member->falls_back;
     if (plan_is_uneven(call->operation))
         count_parts(member);
     const int number = world->era > 1 ? 0 : member->number;
     CHECK(plan_make(&member->plan, &member->task));
+    count_work(member);
     member->run = (struct run){
         .port = &port,
         .context = member,
@@ -456,7 +436,7 @@ static void begin_call(struct member *member)
         .word = history_word(&member->history, SIGNATURE),
         .item_bytes = sizeof(struct item),
         .status = is_struck(member, FAULT_STALE) ? RUN_STALE : 0};
-    run_prepare(&member->run, member->falls_back, member->shortcut);
+    run_prepare(&member->run, member->falls_back, member->known);
     if (world->old_member == 1 + member->instance)
         member->run.word &= ~1;
     provide(member);
@@ -486,8 +466,8 @@ static void move(struct member *member)
     member->may_be_lean |= run_allows_lean(&member->run);
     member->falls_back = status == RUN_FALL_BACK;
     demand(world, !member->may_be_lean || !world->old_member, "an old member goes unnoticed");
-    member->shortcut = run_shortcut_after(&member->run, member->shortcut);
-    check_shortcut(member);
+    run_learn(&member->run, &member->known);
+    check_knowledge(member);
     if (run_turns_lean(&member->run) || member->falls_back) {
         end_call(member);
         world->moves++;
@@ -566,6 +546,8 @@ static void call_again(struct world *world)
     world->era = 2;
     if (world->old_member == 1 + world->victim)
         world->old_member = 0;
+    if (world->without_core == 1 + world->victim)
+        world->without_core = 0;
     world->are_apart = first < last;
     world->bits[first] = world->bits[last] = 0;
     world->calls[first].operation = PLAN_ALLREDUCE;
@@ -575,7 +557,7 @@ static void call_again(struct world *world)
         demand(world, world->members[i].is_done || !world->tids[i], "a member waits for ever");
         world->members[i].is_done = !world->tids[i];
         world->members[i].may_be_lean = false;
-        world->members[i].shortcut = RUN_SHORTCUT_UNKNOWN;
+        world->members[i].known = (struct run_knowledge){RUN_UNKNOWN, RUN_UNKNOWN};
     }
     if (!world->outcome->violation)
         move_until_still(world);
@@ -592,7 +574,12 @@ static void play(struct world *world)
         member->world = world;
         member->instance = i;
         member->may_be_lean = world->are_lean;
-        member->shortcut = world->are_lean ? RUN_SHORTCUT_IN_ALL : RUN_SHORTCUT_UNKNOWN;
+        member->known.shortcut = world->are_lean ? RUN_IN_ALL : RUN_UNKNOWN;
+        member->known.stripes = member->known.shortcut;
+        if (world->are_lean && world->without_core)
+            member->known.stripes = RUN_LACKING;
+        if (world->fault == FAULT_OPERATOR && i == world->victim)
+            member->known.stripes = RUN_UNKNOWN; /* as if it alone had failed in the greeting */
         member->counts[0] = must(mem_calloc(2 * (size_t)world->seats, sizeof(int)));
         member->counts[1] = member->counts[0] + world->seats;
         member->is_done = !world->tids[i];
@@ -730,15 +717,16 @@ void sim_plans_run(uint64_t seed, struct sim_plans_outcome *outcome)
     draw_fault(&world, &rng, has_gaps);
     struct world experienced = copy_with_experience(&world);
     world.without_shortcut = rng_below(&rng, 6) == 0 ? 1 + any_member(&world, &rng) : 0;
+    world.without_core = rng_below(&rng, 6) == 0 ? 1 + any_member(&world, &rng) : 0;
     play(&world);
     if (world.fault == FAULT_NONE) { /* other interleavings and plans must give the same bits */
+        memcpy(experienced.bits, world.bits, sizeof(world.bits));
         world.old_member = world.old_member ? 0 : 1;
         play(&world);
         scatter_members(&world);
         play(&world);
-    } else { /* the fault must also strike members that have made many calls */
-        play(&experienced);
     }
+    play(&experienced); /* a fault must also strike members that have made many calls */
     mem_free(experienced.tids);
     mem_free(world.tids);
 }
@@ -749,6 +737,7 @@ void sim_plans_measure(const struct sim_plans_call *call, struct sim_plans_outco
                           .call_count = 1,
                           .are_lean = !call->has_old_member,
                           .old_member = call->has_old_member,
+                          .without_core = !call->has_cores,
                           .outcome = outcome};
     *outcome = (struct sim_plans_outcome){0};
     world.tids = must(mem_calloc((size_t)world.seats, sizeof(int)));

@@ -11,9 +11,10 @@ struct sim_plans_outcome {
     const char *violation; /* NULL = none */
     bool is_stuck;         /* it is one of liveness */
     uint64_t results, errors;
-    uint64_t rounds;          /* the longest chain of messages */
-    uint64_t hops;            /* the most messages between hosts in one chain */
-    uint64_t messages, bytes; /* the most that one host sent to or got from others */
+    uint64_t rounds;              /* the longest chain of messages */
+    uint64_t hops;                /* the most messages between hosts in one chain */
+    uint64_t messages, bytes;     /* the most that one host sent to or got from others */
+    uint64_t most_work, all_work; /* the bytes that one member, and all, sent, got and copied */
 };
 
 /* Draws members, their sites, some calls and a fault. After a death the survivors call again. */
@@ -25,6 +26,7 @@ struct sim_plans_call {
     enum plan_operation operation;
     bool is_ordered;
     bool has_old_member; /* it lacks the lean plans */
+    bool has_cores;      /* each member has its own */
     size_t bytes;        /* of a part: a power of 2 */
     int members;
     int hosts[SIM_PLANS_MEMBERS_MAX]; /* by instance, from 0 to below |members| */

@@ -38,9 +38,9 @@ def rows_of(table):
     return [dict(zip(heads, map(float, row))) for row in rows]
 
 
-def costs(pvmsim, operation, hosts, parts):
+def costs(pvmsim, operation, hosts, parts, options=()):
     """|hosts| has that of each member."""
-    return rows_of(pvmsim("plan-cost", operation, ",".join(map(str, hosts)), *parts))
+    return rows_of(pvmsim("plan-cost", *options, operation, ",".join(map(str, hosts)), *parts))
 
 
 @pytest.mark.parametrize("hosts, each, operation, part, most", [
@@ -67,11 +67,11 @@ LONG_PARTS = size((32 * KIB, 256 * KIB), (32 * KIB, 64 * KIB, 256 * KIB, LONG, 8
 shapes = pytest.mark.parametrize("shape", EQUAL + UNEQUAL, ids=str)
 
 
-def costs_on(pvmsim, operation, shape, parts):
+def costs_on(pvmsim, operation, shape, parts, options=()):
     """Each row also has the "load" of the busiest link, in parts."""
     hosts = [host for host, members in enumerate(shape) for _ in range(members)]
     return [row | {"load": (row["bytes"] + HEAD_BYTES * row["messages"]) / row["part"]}
-            for row in costs(pvmsim, operation, hosts, parts)]
+            for row in costs(pvmsim, operation, hosts, parts, options)]
 
 
 @shapes
@@ -109,6 +109,17 @@ def test_a_long_ordered_sum_pays_only_for_subtrees_that_span_hosts(pvmsim, shape
     least = 2 - 2 / len(shape)  # of any allreduce
     for row in costs_on(pvmsim, "ordered", shape, LONG_PARTS):
         assert row["load"] <= (1.1 if shape in EQUAL else 3.1) * least
+
+
+@pytest.mark.parametrize("operation", ["allreduce", "ordered"])
+@pytest.mark.parametrize("shape", [(64, 64), (48, 48), (16,) * 4, (4, 32, 8, 20), (1, 7, 7),
+                                   *size([], [(100,), (3,) * 12, (24,) * 5])], ids=str)
+def test_members_with_a_core_each_share_a_long_sum(pvmsim, operation, shape):
+    crowded, = costs_on(pvmsim, operation, shape, [LONG])
+    row, = costs_on(pvmsim, operation, shape, [LONG], ["--cores"])
+    assert row["most work"] <= 1.5 * row["mean work"]
+    assert row["mean work"] <= 1.25 * crowded["mean work"]
+    assert row["load"] <= 1.03 * crowded["load"]
 
 
 @pytest.mark.parametrize("hosts", (2, 7, 8, 24, 64, *size((), (256,), (256, 1000))))

@@ -3,6 +3,7 @@
 #include "collective/combine.h"
 
 #include "base/check.h"
+#include "collective/stripes.h"
 #include "collective/ordered.h"
 #include "collective/spread.h"
 
@@ -170,7 +171,7 @@ static void combine_by_rank(struct planner *planner)
     planner->task.position = position;
 }
 
-void combine_allreduce(struct planner *planner)
+static void combine_without_stripes(struct planner *planner)
 {
     const struct plan_task *task = &planner->task;
     if (!task->is_ordered || task->line->sites == task->line->members ||
@@ -185,6 +186,13 @@ void combine_allreduce(struct planner *planner)
         planner_probe(planner);
         combine_by_rank(planner);
     }
+}
+
+void combine_allreduce(struct planner *planner)
+{
+    const struct plan_task *task = &planner->task;
+    if (!stripes_allreduce(planner))
+        combine_without_stripes(planner);
     if (task->closes)
         planner_meet(planner);
 }

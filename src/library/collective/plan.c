@@ -43,7 +43,7 @@ bool plan_make(struct plan *plan, const struct plan_task *task)
     plan->capacity = ARRAY_LEN(plan->few);
     plan->count = plan->work_items = plan->probe = plan->balance = 0;
     plan->written_last = (struct plan_range){0};
-    plan->receives = plan->has_lean = plan->has_shortcut = false;
+    plan->receives = plan->has_lean = plan->has_shortcut = plan->has_stripes = false;
     switch (task->operation) {
     case PLAN_ALLREDUCE:
         combine_allreduce(&planner);

@@ -18,7 +18,8 @@
  *
  * Libraries before 4.3.0 lack the *lean* plans, which spare the links between sites. A lean plan
  * has the same result as the one that it replaces. Libraries before 4.4.0 lack the *shortcut* of
- * the meeting (collective/planner.h). */
+ * the meeting (collective/planner.h), and those up to 4.4.0 the *stripes* of a long allreduce
+ * (collective/stripes.h). */
 #ifndef COLLECTIVE_PLAN_H
 #define COLLECTIVE_PLAN_H
 
@@ -70,7 +71,8 @@ struct plan_task {
     bool is_ordered, closes; /* for an allreduce; earlier builds know neither */
     bool may_be_lean;        /* all members are known to have those plans */
     bool may_shortcut;       /* all members are known to have the shortcut */
-    bool skips_meeting;     /* members are trusted to agree, so no empty message is sent */
+    bool has_cores;          /* all members are known to have stripes, and a core each */
+    bool skips_meeting;      /* members are trusted to agree, so no empty message is sent */
     int root;                /* instance, or 0 */
     /* By instance, for a buffer with an uneven part of each member; else NULL. */
     const int *counts;      /* of the parts in PLAN_RESULT */
@@ -96,11 +98,11 @@ enum plan_audit { PLAN_NO_AUDIT, PLAN_PASSES_BALANCE, PLAN_CHECKS_BALANCE };
 
 struct plan_step {
     enum plan_kind kind;
-    int peer;      /* instance */
-    bool combines; /* to = to op from, where it is otherwise to = from */
-    bool reclaims; /* |to| may have been sent since the last such step */
+    int peer;       /* instance */
+    bool combines;  /* to = to op from, where it is otherwise to = from */
+    bool reclaims;  /* |to| may have been sent since the last such step */
     bool is_reused; /* a later step may change |from| before the peer has received it */
-    int rest;      /* if pairwise: the items of this part from here on */
+    int rest;       /* if pairwise: the items of this part from here on */
     enum plan_audit audit;
     struct plan_place to, from;
     size_t count;
@@ -121,6 +123,7 @@ struct plan {
     bool receives;
     bool has_lean;     /* it is lean, or would be with |may_be_lean| */
     bool has_shortcut; /* it takes the shortcut, or would with |may_shortcut| */
+    bool has_stripes;  /* it has stripes, or would have with |has_cores| */
     size_t probe;      /* the count of steps after which a lean plan can take over; 0 = never */
     uint32_t balance;
     size_t capacity;

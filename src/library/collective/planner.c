@@ -175,8 +175,7 @@ static int leader_of(const struct planner *planner, int station)
     return planner->is_spread ? station : planner->task.line->starts[station];
 }
 
-/* The size of a full subtree below the root of [first, end). */
-static int share_of_child(int first, int end)
+int planner_share_of_child(int first, int end)
 {
     const int share = (end - first + NEAR_RADIX - 2) / NEAR_RADIX;
     return MAX_OF(share, 1);
@@ -191,13 +190,13 @@ static bool join_station(struct planner *planner)
     planner->station = planner->is_spread ? own : line_site(planner->task.line, own);
     int first = leader_of(planner, planner->station);
     int end = leader_of(planner, planner->station + 1);
-    int share = share_of_child(first, end);
+    int share = planner_share_of_child(first, end);
     *family = (struct family){.parent = -1};
     while (first != own) {
         family->parent = first;
         first += 1 + (own - first - 1) / share * share;
         end = MIN_OF(end, first + share);
-        share = share_of_child(first, end);
+        share = planner_share_of_child(first, end);
     }
     for (int child = first + 1; child < end; child += share)
         family->children[family->count++] = child;

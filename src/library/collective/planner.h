@@ -115,6 +115,8 @@ void planner_combine(struct planner *planner, struct plan_place to, struct plan_
 
 /* ---- the meeting ---- */
 
+/* The size of a full subtree below the root of [first, end), within a station. */
+int planner_share_of_child(int first, int end);
 bool planner_is_one_small_site(const struct planner *planner);
 /* Finds this member's family, and its |rounds| if it has no parent. Returns their number. */
 int planner_join_core(struct planner *planner, struct round *rounds);

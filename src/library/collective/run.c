@@ -32,6 +32,11 @@ int32_t run_count(const struct plan_task *task)
     return (int32_t)(digest & INT32_MAX);
 }
 
+static int32_t greeting_of(const struct run *run)
+{
+    return run->plan->has_stripes ? RUN_STRIPES_GREETING : RUN_GREETING;
+}
+
 /* ---- receiving ---- */
 
 static bool is_fallback(const struct run_head *head)
@@ -64,7 +69,7 @@ static int receive_head(struct run *run, const struct plan_step *step, struct ru
                                               landing_place(run, step), step->count);
         if (status <= 0 || !is_left_over(run, head))
             return status;
-        run->is_greeted = head->call == RUN_GREETING;
+        run->is_greeted = head->call == greeting_of(run);
     }
 }
 
@@ -125,7 +130,7 @@ static bool receive_step(struct run *run, const struct plan_step *step)
         record_error(run, status, tid);
     else if (head.status < 0)
         record_error(run, head.status, head.count);
-    else if ((head.kind ^ run->head.kind) & (RUN_KIND_LEAN | RUN_KIND_SHORTCUT))
+    else if ((head.kind ^ run->head.kind) & (RUN_KIND_LEAN | RUN_KIND_SHORTCUT | RUN_KIND_STRIPES))
         record_error(run, RUN_FALL_BACK, 0);
     else if (!is_of_same_call(run, &head, step))
         record_error(run, RUN_MISMATCH, tid);
@@ -148,7 +153,7 @@ static bool receive_step(struct run *run, const struct plan_step *step)
 static int send_step(const struct run *run, const struct plan_step *step, const char *items)
 {
     if (run->greets) {
-        const struct run_head greeting = {.era = run->head.era, .call = RUN_GREETING};
+        const struct run_head greeting = {.era = run->head.era, .call = greeting_of(run)};
         const int status = run->port->send(run->context, step->peer, &greeting, NULL, 0);
         if (status < 0)
             return status;
@@ -234,16 +239,24 @@ bool run_allows_lean(const struct run *run)
     return run->status == 0 && history_allows_lean(run->word);
 }
 
-enum run_shortcut run_shortcut_after(const struct run *run, enum run_shortcut known)
+/* The knowledge that a greeting in this run would bring, or NULL. No plan has both features. */
+static enum run_support *open_question(const struct run *run, struct run_knowledge *known)
 {
-    if (is_fallback(&run->head))
-        return RUN_SHORTCUT_UNKNOWN;
-    if (known != RUN_SHORTCUT_UNKNOWN || run->status < 0 || !run->plan->has_shortcut)
-        return known;
-    return run->greets ? RUN_SHORTCUT_IN_ALL : RUN_SHORTCUT_LACKING;
+    if (run->plan->has_shortcut && known->shortcut == RUN_UNKNOWN)
+        return &known->shortcut;
+    return run->plan->has_stripes && known->stripes == RUN_UNKNOWN ? &known->stripes : NULL;
 }
 
-void run_prepare(struct run *run, bool falls_back, enum run_shortcut known)
+void run_learn(const struct run *run, struct run_knowledge *known)
+{
+    enum run_support *answer = run->status == 0 ? open_question(run, known) : NULL;
+    if (is_fallback(&run->head))
+        *known = (struct run_knowledge){RUN_UNKNOWN, RUN_UNKNOWN};
+    else if (answer)
+        *answer = run->greets ? RUN_IN_ALL : RUN_LACKING;
+}
+
+void run_prepare(struct run *run, bool falls_back, struct run_knowledge known)
 {
     if (falls_back)
         run->head.kind |= RUN_KIND_FALLBACK;
@@ -253,7 +266,9 @@ void run_prepare(struct run *run, bool falls_back, enum run_shortcut known)
         run->head.kind |= RUN_KIND_LEAN;
     if (run->plan->has_shortcut && run->task->may_shortcut)
         run->head.kind |= RUN_KIND_SHORTCUT;
-    run->greets = run->plan->has_shortcut && known == RUN_SHORTCUT_UNKNOWN;
+    if (run->plan->has_stripes && run->task->has_cores)
+        run->head.kind |= RUN_KIND_STRIPES;
+    run->greets = open_question(run, &known) != NULL;
 }
 
 bool run_advance(struct run *run)

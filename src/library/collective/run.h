@@ -20,7 +20,9 @@
  * A head has no bit left by which members could learn that all have the shortcut. So in the first
  * call that could take it, a *greeting* precedes each message; older libraries drop that as left
  * over. A member greets only until it gets a message without a greeting, so in the end all know. If
- * one has missed that end, the next such call falls back, and the call after it greets again. */
+ * one has missed that end, the next such call falls back, and the call after it greets again.
+ * Members agree on stripes in the same way, by another greeting, which a member of a crowded site
+ * does not send. */
 #ifndef COLLECTIVE_RUN_H
 #define COLLECTIVE_RUN_H
 
@@ -37,11 +39,20 @@ enum {
     RUN_FALL_BACK = -1002
 };
 
-enum { RUN_EVERY_CALL = -1, RUN_GREETING = -2 };
-enum { RUN_KIND_LEAN = 1 << 18, RUN_KIND_FALLBACK = 1 << 19, RUN_KIND_SHORTCUT = 1 << 20 };
+enum { RUN_EVERY_CALL = -1, RUN_GREETING = -2, RUN_STRIPES_GREETING = -3 };
+enum {
+    RUN_KIND_LEAN = 1 << 18,
+    RUN_KIND_FALLBACK = 1 << 19,
+    RUN_KIND_SHORTCUT = 1 << 20,
+    RUN_KIND_STRIPES = 1 << 21
+};
+
+enum run_support { RUN_UNKNOWN, RUN_IN_ALL, RUN_LACKING };
 
 /* A member's knowledge of the others, for one view. */
-enum run_shortcut { RUN_SHORTCUT_UNKNOWN, RUN_SHORTCUT_IN_ALL, RUN_SHORTCUT_LACKING };
+struct run_knowledge {
+    enum run_support shortcut, stripes;
+};
 
 struct run_head {
     int32_t era;    /* the number of the view */
@@ -92,7 +103,7 @@ struct run {
 int32_t run_count(const struct plan_task *task);
 
 /* Completes a run that has its task, plan and head. */
-void run_prepare(struct run *run, bool falls_back, enum run_shortcut known);
+void run_prepare(struct run *run, bool falls_back, struct run_knowledge known);
 /* Returns false if it has to wait for a message: call it again then. A run that fails has not
  * changed |written_last| of its plan. */
 bool run_advance(struct run *run);
@@ -101,8 +112,8 @@ bool run_advance(struct run *run);
 bool run_turns_lean(const struct run *run);
 /* True if the run has shown that all members have the lean plans. That holds for the view. */
 bool run_allows_lean(const struct run *run);
-/* The knowledge after the run, given the knowledge before it. */
-enum run_shortcut run_shortcut_after(const struct run *run, enum run_shortcut known);
+/* Updates |known| after the run. */
+void run_learn(const struct run *run, struct run_knowledge *known);
 
 static inline bool run_is_loss(int status)
 {

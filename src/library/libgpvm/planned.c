@@ -102,6 +102,13 @@ void circle_free(struct circle *circle)
     plan_free(&circle->plan);
 }
 
+/* True if this member's site has more members than processors. */
+static bool is_site_crowded(const struct circle *circle)
+{
+    const int site = line_site(&circle->line, circle->position);
+    return pvmi_group_expect(circle->line.starts[site + 1] - circle->line.starts[site]);
+}
+
 /* Returns false without memory. */
 static bool circle_plan(struct circle *circle, const struct plan_task *task)
 {
@@ -110,7 +117,8 @@ static bool circle_plan(struct circle *circle, const struct plan_task *task)
         last->item_bytes == task->item_bytes && last->is_whole == task->is_whole &&
         last->is_ordered == task->is_ordered && last->closes == task->closes &&
         last->may_be_lean == task->may_be_lean && last->may_shortcut == task->may_shortcut &&
-        last->root == task->root && !plan_is_uneven(task->operation))
+        last->has_cores == task->has_cores && last->root == task->root &&
+        !plan_is_uneven(task->operation))
         return true;
     plan_free(&circle->plan);
     *last = plan_make(&circle->plan, task) ? *task : (struct plan_task){0};
@@ -344,18 +352,19 @@ static void open_port(struct port *port, const struct call *call, const struct c
 
 static struct plan_task task_of(const struct call *call, const struct circle *circle)
 {
-    return (struct plan_task){.operation = call->operation,
-                              .line = &circle->line,
-                              .position = circle->position,
-                              .count = (size_t)call->count,
-                              .item_bytes = items_size(longs_planned_type(call->type)),
-                              .is_whole = !wide_operator_number(call->function),
-                              .may_be_lean = circle->may_be_lean && !circle->falls_back,
-                              .may_shortcut = circle->shortcut == RUN_SHORTCUT_IN_ALL &&
-                                              !circle->falls_back,
-                              .root = call->root,
-                              .counts = call->counts,
-                              .data_counts = call->data_counts};
+    return (struct plan_task){
+        .operation = call->operation,
+        .line = &circle->line,
+        .position = circle->position,
+        .count = (size_t)call->count,
+        .item_bytes = items_size(longs_planned_type(call->type)),
+        .is_whole = !wide_operator_number(call->function),
+        .may_be_lean = circle->may_be_lean && !circle->falls_back,
+        .may_shortcut = circle->known.shortcut == RUN_IN_ALL && !circle->falls_back,
+        .has_cores = circle->known.stripes == RUN_IN_ALL && !circle->falls_back,
+        .root = call->root,
+        .counts = call->counts,
+        .data_counts = call->data_counts};
 }
 
 /* Makes an allreduce ordered and closing where that matters (collective/plan.h). Returns true if a
@@ -404,7 +413,7 @@ static void record_outcome(struct circle *circle, const struct run *run, bool is
     const int status = run->status;
     circle->are_all_new = status == 0 && run->word != 0;
     circle->may_be_lean |= run_allows_lean(run);
-    circle->shortcut = run_shortcut_after(run, circle->shortcut);
+    run_learn(run, &circle->known);
     circle->falls_back = !is_final && (circle->falls_back || status == RUN_FALL_BACK);
     if (status == 0 && is_final)
         history_succeeded(circle->history, run->head.era, run->head.call, run->word);
@@ -438,7 +447,10 @@ static bool run_once(const struct call *call, struct circle *circle, int era, in
     if (has_plan &&
         !(circle_plan(circle, &task) && provide_memory(&memory, &run, call, is_makeshift)))
         run.status = PvmNoMem;
-    run_prepare(&run, circle->falls_back, circle->shortcut);
+    if (run.status == 0 && circle->plan.has_stripes && circle->known.stripes == RUN_UNKNOWN &&
+        is_site_crowded(circle))
+        circle->known.stripes = RUN_LACKING;
+    run_prepare(&run, circle->falls_back, circle->known);
     run_advance(&run);
     port_reclaim(&port);
     const bool is_outdated = run.status == 0 && is_makeshift && run.word != 0;
