@@ -217,7 +217,7 @@ class Bed:
 
     def in_network(self, host, *words, text=""):
         """Also for "switch", which has the bridge br0 with a port v-HOST for each host."""
-        command("nsenter", "-t", self.first_pid(host), "-n", "--", *words, text=text)
+        return command("nsenter", "-t", self.first_pid(host), "-n", "--", *words, text=text)
 
     def log(self, host):
         """The text of the log of a daemon that was started there by ssh."""

@@ -11,6 +11,7 @@
 #include "base/mounted.h"
 #include "base/names.h"
 #include "base/version.h"
+#include "libpvm/private.h"
 #include "os/signals.h"
 #include "run/controller/attached.h"
 #include "run/controller/host_folders.h"
@@ -370,7 +371,8 @@ enum preparation {
     SETUP_NONE,    /* the user's program inherits the process as it is */
     SETUP_PROCESS, /* standard streams are open, and no signal is blocked */
     SETUP_COMMAND, /* its tasks do not enter the directory of an enclosing --copy-folder */
-    SETUP_TASK     /* a failed write is an error, and not a signal */
+    SETUP_TASK,    /* a failed write is an error, and not a signal */
+    SETUP_WORKER   /* large transfers take a direct route */
 };
 
 enum { ANY = INT_MAX };
@@ -400,10 +402,10 @@ static const struct role {
     {HOLD_OPTION, 2, 2, SETUP_COMMAND, as_folder_holder},
     {ROLLBACK_OPTION, 0, 0, SETUP_TASK, as_rollback},
 
-    {"--worker", 1, 1, SETUP_TASK, as_worker},
-    {"--worker-of-copy", 1, 1, SETUP_TASK, as_worker_of_copy},
+    {"--worker", 1, 1, SETUP_WORKER, as_worker},
+    {"--worker-of-copy", 1, 1, SETUP_WORKER, as_worker_of_copy},
 
-    {ROLE_WORKER, 3, 3, SETUP_TASK, as_worker_of_run},
+    {ROLE_WORKER, 3, 3, SETUP_WORKER, as_worker_of_run},
     {ROLE_CONTROLLER, 3, 3, SETUP_TASK, as_replica},
     {ROLE_STANDBY, 3, 3, SETUP_TASK, as_replica},
     {ROLE_FETCHER, 3, 3, SETUP_TASK, as_fetcher},
@@ -449,6 +451,8 @@ static int prepare_process(enum preparation setup)
         unsetenv(FOLDER_VARIABLE);
     if (setup >= SETUP_TASK)
         ignore_write_signals();
+    if (setup >= SETUP_WORKER)
+        pvmi_route_only_bulk();
     return 0;
 }
 

@@ -92,6 +92,7 @@ struct client_config {
      * until the outbox is empty again (libpvm sends before it returns). */
     bool copy_in_place;
     bool skips_fences; /* client/fence.h */
+    bool routes_only_bulk; /* client_route_only_bulk() */
     bool wants_reasons; /* ask the daemon to explain its errors: client/reason.h */
     void (*show_waiting)(const char *text); /* news that cannot wait for an error; may be NULL */
     int last_wait;      /* for tests: the number of the request before the first */
@@ -218,6 +219,9 @@ enum direct_reason {
     DIRECT_OFTEN = 2  /* some messages, or client_want_direct() */
 };
 enum direct_reason client_direct_reason(const struct client *client, int tid);
+/* From now on only megabytes of long messages request a route, unless PvmRouteDirect is set. */
+void client_route_only_bulk(struct client *client);
+bool client_routes_only_bulk(const struct client *client);
 /* False if the program has set PvmDontRoute. */
 bool client_may_direct(const struct client *client);
 /* These bracket the time in which messages of |tid| can arrive on a direct route. Its exit notice

@@ -12,9 +12,11 @@
 enum {
     ROUTE_DONT = 1,
     ROUTE_DIRECT = 3,
-    MUCH_BYTES = 64 * 1024, /* sent to one task, after which a route pays */
-    OFTEN_MESSAGES = 16,    /* likewise, if descriptors are plentiful */
-    MESSAGE_BYTES = 512,    /* counted for each message on top of its body */
+    MUCH_BYTES = 64 * 1024,         /* sent to one task, after which a route pays */
+    OFTEN_MESSAGES = 16,            /* likewise, if descriptors are plentiful */
+    MESSAGE_BYTES = 512,            /* counted for each message on top of its body */
+    BULK_BYTES = 4 * 1024 * 1024,   /* in place of MUCH_BYTES, with client_route_only_bulk() */
+    BULK_MESSAGE_BYTES = 32 * 1024, /* shorter messages then do not count */
     NODE_BYTES = MESSAGE_BYTES,
     LOSSES_MAX = 20,
     OPTION_ROUTE = 1,
@@ -29,6 +31,16 @@ bool direct_is_asked(const struct client *client)
     return opts_value(client, OPTION_ROUTE) == ROUTE_DIRECT;
 }
 
+void client_route_only_bulk(struct client *client)
+{
+    client->config.routes_only_bulk = true;
+}
+
+bool client_routes_only_bulk(const struct client *client)
+{
+    return client->config.routes_only_bulk && !direct_is_asked(client);
+}
+
 /* Each lost route doubles the threshold. Compute nodes that share no memory want theirs at
  * once. */
 static uint64_t due_bytes(const struct client *client, const struct peer *peer, bool are_nodes)
@@ -37,7 +49,8 @@ static uint64_t due_bytes(const struct client *client, const struct peer *peer, 
         return (uint64_t)NODE_BYTES << peer->direct_losses;
     if (direct_is_asked(client) && peer->direct_losses == 0)
         return 0;
-    return (uint64_t)MUCH_BYTES << peer->direct_losses;
+    return (uint64_t)(client_routes_only_bulk(client) ? BULK_BYTES : MUCH_BYTES)
+           << peer->direct_losses;
 }
 
 /* A task that only sends would never see that its route has opened, or has room again. */
@@ -66,16 +79,18 @@ static void request_route(struct client *client, struct peer *peer, int tid,
     routes->want_direct(routes->context, tid);
 }
 
-static bool is_untried(const struct peer *peer)
+static bool may_ask_early(const struct client *client, const struct peer *peer)
 {
-    return !peer->direct_asked && peer->direct_losses == 0 && !peer->is_often_over;
+    return !peer->direct_asked && peer->direct_losses == 0 && !peer->is_often_over &&
+           !client_routes_only_bulk(client);
 }
 
 /* A child does not invite its parent for a few messages. A parent of many would refuse most
  * invitations, after each child had loaded the ciphers in vain. */
 static bool is_often(const struct client *client, const struct peer *peer, int tid)
 {
-    return peer->sent + 1 >= OFTEN_MESSAGES && is_untried(peer) && tid != client->identity.parent;
+    return peer->sent + 1 >= OFTEN_MESSAGES && may_ask_early(client, peer) &&
+           tid != client->identity.parent;
 }
 
 void direct_count_sent(struct client *client, struct peer *peer, int tid, size_t length)
@@ -89,6 +104,8 @@ void direct_count_sent(struct client *client, struct peer *peer, int tid, size_t
     if (!client->config.routes.want_direct || !tid_is_task(tid) ||
         !(are_nodes ? peer->sent > 1 : may_use_tcp(client, tid)))
         return;
+    if (!are_nodes && length < BULK_MESSAGE_BYTES && client_routes_only_bulk(client))
+        return;
     peer->said += length + MESSAGE_BYTES;
     if (peer->said >= due_bytes(client, peer, are_nodes))
         request_route(client, peer, tid, DIRECT_MUCH);
@@ -101,7 +118,7 @@ void client_want_direct(struct client *client, int tid)
     if (!client->config.routes.want_direct || !tid_is_task(tid) || !may_use_tcp(client, tid))
         return;
     struct peer *peer = peer_get(client, tid);
-    if (peer && is_untried(peer))
+    if (peer && may_ask_early(client, peer))
         request_route(client, peer, tid, DIRECT_OFTEN);
 }
 

@@ -33,6 +33,9 @@ void pvmi_on_suspension(void (*function)(void));
 
 /* While |is_on|, this thread's messages keep no order among their receivers, which is faster. */
 void pvmi_skip_fences(int is_on);
+/* For a task that serves its peers from an event loop on pvm_getfds(). It allows direct routes, but
+ * only megabytes of long messages open one, and no send waits: later calls write the rest. */
+void pvmi_route_only_bulk(void);
 
 /* A program that travels (base/program.h), for a task that starts its processes itself. */
 struct pvmi_program {

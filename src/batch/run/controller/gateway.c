@@ -514,6 +514,7 @@ static bool serve_controller(struct gateway *gateway, int signal_fd)
 {
     const int terminations = signal_count(SIGTERM); /* from a machine that halted as we came */
     int *fds;
+    pvmi_route_only_bulk();
     gateway->tid = pvm_mytid();
     gateway->unsure_until_us = machine_may_be_starting() ? now_us() + CHOICE_US : 0;
     pvm_notify(PvmHostAdd, TAG_HOST_NEW, -1, NULL);

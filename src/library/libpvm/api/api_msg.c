@@ -129,6 +129,17 @@ void pvmi_skip_fences(int is_on)
     lock_leave();
 }
 
+void pvmi_route_only_bulk(void)
+{
+    lock_enter();
+    struct client *client = task_client();
+    if (client) {
+        client_setopt(client, PvmRoute, PvmAllowDirect, NULL);
+        client_route_only_bulk(client);
+    }
+    lock_leave();
+}
+
 /* ---- receiving ---- */
 
 static client_matcher_f program_matcher; /* NULL = the default */

@@ -647,8 +647,8 @@ static int wait_until(int64_t deadline_ns)
     return status;
 }
 
-/* The send returns with an error, and the program may then change its memory. */
-static COLD void copy_unsent(void)
+/* The send returns before all is written, and the program may then change its memory. */
+static void copy_unsent(void)
 {
     MAP_EACH(struct direct, route, &directs.by_tid) {
         if (route->out.bytes)
@@ -689,6 +689,14 @@ static int wait_until_sent(void)
     return MIN_OF(status, 0);
 }
 
+/* Polls write the rest. A route that stalls hands it to the daemons (libpvm/network/stall.h). */
+static int leave_unsent(void)
+{
+    finish_sends();
+    copy_unsent();
+    return 0;
+}
+
 static bool waits_for_a_link(void)
 {
     MAP_EACH(const struct direct, route, &directs.by_tid) {
@@ -704,7 +712,7 @@ static void wait_until_acknowledged(void)
     int status = 0;
     for (bool goes_on = true; goes_on && status == 0;) {
         const int64_t deadline_ns = task_now_ns() + PATIENCE_NS;
-        goes_on = waits_for_a_link();
+        goes_on = waits_for_a_link() && !client_routes_only_bulk(routes.client);
         do {
             if (!say_bye())
                 return;
@@ -717,7 +725,7 @@ static void wait_until_acknowledged(void)
 static int direct_drain(bool is_leaving)
 {
     if (!is_leaving)
-        return wait_until_sent();
+        return client_routes_only_bulk(routes.client) ? leave_unsent() : wait_until_sent();
     wait_until_acknowledged();
     direct_idle(); /* or peers would send their last messages again, through the daemons */
     close_all(true);

@@ -120,6 +120,23 @@ static void only_sending(void)
     client_destroy(a);
 }
 
+static void only_bulk_is_routed(void)
+{
+    static uint8_t bulk[1 << 20];
+    struct client *a = begin();
+    client_route_only_bulk(a);
+    client_want_direct(a, FAR_TID);
+    for (int i = 0; i < 300; i++)
+        client_psend(a, FAR_TID, 1, bulk, 20000, 1);
+    EQUAL(shell.wanted, 0, "short messages want no route, however many");
+    for (int i = 0; i < 3; i++)
+        client_psend(a, FAR_TID, 1, bulk, sizeof(bulk), 1);
+    EQUAL(shell.wanted, 0, "nor do three megabytes");
+    client_psend(a, FAR_TID, 1, bulk, sizeof(bulk), 1);
+    EQUAL(shell.wanted, 1, "four do");
+    client_destroy(a);
+}
+
 static void wanted(void)
 {
     static uint8_t much[70000];
@@ -501,6 +518,7 @@ static void short_multicasts_want_routes(void)
 int main(void)
 {
     TEST(wanted);
+    TEST(only_bulk_is_routed);
     TEST(wanted_by_members);
     TEST(wanted_often);
     TEST(only_sending);
