@@ -307,6 +307,8 @@ static void add_entry(void *context, const char *path, const char *below, const 
     }
     if (kind == INVENTORY_FILE)
         listing->size.bytes += (uint64_t)status->st_size;
+    if (kind == INVENTORY_FILE && listing->source->sees_file)
+        listing->source->sees_file(listing->source->context, name, status);
     const bool is_unlimited = listing->source->may_be_partial || listing->source->follows_links ||
                               (listing->source->has_any_size &&
                                (listing->keeps_links || !listing->has_outward_folder));

@@ -57,6 +57,8 @@ struct inventory_source {
     size_t text_bytes_max;      /* of the inventory */
     walk_test_f lacks;          /* may be NULL; true leaves out a further entry, such as "a/b" */
     void *context;
+    /* May be NULL. It gets the status of each listed file, and |context|. */
+    void (*sees_file)(void *context, const char *name, const struct stat *status);
     const struct map *apart; /* may be NULL; the inode_key() of entries that travel otherwise */
     bool marks_links;
     const struct map

@@ -75,9 +75,11 @@ static bool has_changed(const struct host_folders *folders, const struct site *s
     return site->is_late && stale_finds_new(&search);
 }
 
-static void list_folder(struct host_folders *folders, struct strbuf *inventory)
+static void list_folder(struct host_folders *folders, struct strbuf *inventory,
+                        struct pair_table *stamps)
 {
     struct snapshot snapshot = folders->snapshot;
+    snapshot.stamps = stamps;
     snapshot.sent = &folders->copies.index;
     snapshot.may_be_partial = snapshot_may_be_partial(snapshot.plan, &folders->copies.inventory);
     snapshot_make(&snapshot, inventory);
@@ -122,8 +124,10 @@ static bool provide_inventory(struct host_folders *folders, const struct site *s
     if (!folders->hashing.inventory && folders->unanswered_count == 0 &&
         (is_needed || (!*old->text && !folders->is_fresh && has_changed(folders, site)))) {
         folders->is_outdated = false;
-        list_folder(folders, &folders->listed);
+        struct pair_table stamps = {0};
+        list_folder(folders, &folders->listed, &stamps);
         hashing_begin(&folders->hashing, plan->folders.text, &folders->listed);
+        hashing_take_listed(&folders->hashing, stamps);
         advance_hashing(folders);
     }
     return !folders->hashing.inventory && !folders->is_outdated;
@@ -534,7 +538,7 @@ void host_folders_show(const struct plan *plan, struct display *display)
     struct host_folders folders = {.snapshot = {.plan = plan, .run_us = NEVER}, .display = display};
     struct site site = {.abilities = ABLE_FOLDER | ABLE_COPY_FOLDER | ABLE_SAME_PATH | ABLE_MIRROR};
     if (plan_concerns_folder(plan, &site))
-        list_folder(&folders, &folders.copies.inventory);
+        list_folder(&folders, &folders.copies.inventory, NULL);
     folders.is_fresh = true;
     host_folders_decide(&folders, &site);
     if (site.remark.length > 0)

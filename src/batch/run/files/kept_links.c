@@ -37,6 +37,14 @@ static ino_t find_inode(struct kept_links *links, const struct inventory_entry *
     return *inode;
 }
 
+static bool is_mirrors_file(struct kept_links *links, const struct inventory_entry *entry,
+                            ino_t inode)
+{
+    struct stat status = status_of(entry);
+    status.st_ino = inode;
+    return mirror_has_seen(links->mirror, entry, &status) || find_inode(links, entry) == inode;
+}
+
 static void note_kept(struct baseline *baseline, const struct inventory_entry *entry,
                       const char *path, const struct stat *status)
 {
@@ -70,7 +78,7 @@ static bool sift_entry(const struct sifting *sifting, const char *path, ino_t in
         return true;
     }
     if (!read_only_has(links->read_only, &entry) || entry.permissions & S_IXUSR ||
-        find_inode(links, &entry) != inode)
+        !is_mirrors_file(links, &entry, inode))
         return false;
     note_kept(sifting->baseline, &entry, path, &status);
     return true;

@@ -5,6 +5,7 @@
 #include "os/clock.h"
 #include "os/ignore.h"
 #include "os/inventory.h"
+#include "run/mirror/hashing.h"
 #include "run/storing/placement.h"
 #include "run/util/first_names.h"
 #include "run/util/folder_state.h"
@@ -68,6 +69,13 @@ static bool is_left_out(void *context, const char *path, const char *name,
     return true;
 }
 
+static void note_stamp(void *context, const char *name, const struct stat *status)
+{
+    const struct choice *choice = context;
+    if (choice->snapshot->stamps)
+        hashing_note_listed(choice->snapshot->stamps, name, status);
+}
+
 /* Returns true if the inventory is whole. */
 static bool try_listing(struct choice *choice, struct strbuf *inventory)
 {
@@ -79,6 +87,7 @@ static bool try_listing(struct choice *choice, struct strbuf *inventory)
     plan_make_inventory(plan,
                         (struct inventory_source){.lacks = is_left_out,
                                                   .context = choice,
+                                                  .sees_file = note_stamp,
                                                   .results = &choice->results,
                                                   .followed = choice->snapshot->followed,
                                                   .limit = plan_limit(plan),

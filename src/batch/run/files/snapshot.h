@@ -14,6 +14,7 @@
 #define RUN_FILES_SNAPSHOT_H
 
 #include "run/files/plan.h"
+#include "run/mirror/pair_table.h"
 
 #define SNAPSHOT_NO_ROOM "there is no room for the whole folder"
 
@@ -28,6 +29,7 @@ struct snapshot {
     struct strbuf first_names;  /* run/util/first_names.h */
     const struct map *followed; /* os/inventory.h */
     bool may_be_partial;
+    struct pair_table *stamps; /* may be NULL; for hashing_note_listed() */
 };
 
 /* Jobs have run in a copy with this |inventory|. If that was small and whole, or was asked for by

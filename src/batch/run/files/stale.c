@@ -28,6 +28,7 @@ struct findings {
     const struct stale_search *search;
     struct names opened, unopened;
     struct strbuf now;  /* an inventory */
+    struct map index;   /* of that */
     struct map aliases; /* find_aliases() */
     struct map shapes;  /* of the names that jobs in a copy have written or removed */
 };
@@ -192,6 +193,7 @@ static void survey_folder(struct findings *findings)
     if (!search->copies)
         return;
     plan_list_part(search->plan, "", &findings->now);
+    need_memory(inventory_index(&findings->now, &findings->index) == 0);
     find_aliases(search, &search->copies->inventory, &findings->aliases);
     find_aliases(search, &findings->now, &findings->aliases);
     if (!search->has_jobs_here)
@@ -208,18 +210,28 @@ static void survey_folder(struct findings *findings)
 static void findings_fini(struct findings *findings)
 {
     strbuf_fini(&findings->now);
+    map_fini(&findings->index);
     map_fini(&findings->aliases);
     map_fini(&findings->shapes);
+}
+
+/* As inventory_is_current(), but without a second look at a file that was just listed alike. */
+static bool is_unchanged(const struct findings *findings, const struct inventory_entry *entry)
+{
+    struct inventory_entry now;
+    struct stat status;
+    return (inventory_find(&findings->now, &findings->index, entry->name, &now) &&
+            now.kind == entry->kind && now.size_bytes == entry->size_bytes &&
+            now.mtime_ns == entry->mtime_ns) ||
+           inventory_is_current(entry, entry->name, &status);
 }
 
 static void compare_entry(struct findings *findings, const struct inventory_entry *entry)
 {
     const struct stale_search *search = findings->search;
     const uint64_t key = path_key(entry->name);
-    struct stat status;
     if ((entry->kind != INVENTORY_FILE && entry->kind != INVENTORY_LINK) ||
-        (inventory_is_current(entry, entry->name, &status) &&
-         !map_get(&search->copies->disputed, key)) ||
+        (is_unchanged(findings, entry) && !map_get(&search->copies->disputed, key)) ||
         !is_news(findings, entry->name))
         return;
     const bool was_opened = map_get(search->opened, key);

@@ -78,6 +78,24 @@ void hashing_begin(struct hashing *hashing, const char *folder, struct strbuf *i
         pair_table_load(&hashing->earlier, table_in(state, path));
 }
 
+static uint64_t listed_key(const char *name, dev_t device, uint64_t size_bytes, uint64_t mtime_ns)
+{
+    return hash_number(hash_number(hash_number(path_key(name), device), size_bytes), mtime_ns);
+}
+
+void hashing_note_listed(struct pair_table *stamps, const char *name, const struct stat *status)
+{
+    pair_table_add(
+        stamps, listed_key(name, status->st_dev, (uint64_t)status->st_size, file_mtime_ns(status)),
+        stamp_of(name, status));
+}
+
+void hashing_take_listed(struct hashing *hashing, struct pair_table stamps)
+{
+    hashing->listed = stamps;
+    pair_table_sort(&hashing->listed);
+}
+
 /* Asks once for each file system in a row, since the question goes to the file server. */
 static bool has_ctime(struct hashing *hashing, const char *path, const struct stat *status)
 {
@@ -87,23 +105,43 @@ static bool has_ctime(struct hashing *hashing, const char *path, const struct st
     return hashing->has_ctime;
 }
 
+/* Sets the entry's digest if an earlier run has read the file with this |stamp|. */
+static bool recall_digest(struct hashing *hashing, uint64_t stamp)
+{
+    const uint64_t known = pair_table_get(&hashing->earlier, stamp);
+    if (known) {
+        inventory_set_digest(hashing->inventory, &hashing->entry, known);
+        pair_table_add(&hashing->present, stamp, known);
+        hashing->count.done_bytes += hashing->entry.size_bytes;
+    }
+    return known != 0;
+}
+
+/* The entry's stamp from the listing, if it is on the last file system and that has a real ctime;
+ * else 0. */
+static uint64_t listed_stamp(const struct hashing *hashing)
+{
+    const struct inventory_entry *entry = &hashing->entry;
+    if (entry->kind != INVENTORY_FILE || !hashing->has_ctime)
+        return 0;
+    return pair_table_get(&hashing->listed, listed_key(entry->name, hashing->device,
+                                                       entry->size_bytes, entry->mtime_ns));
+}
+
 /* Sets the entry's digest, or else its stamp if the file has to be read. */
 static void begin_entry(struct hashing *hashing, const char *path)
 {
     const struct inventory_entry *entry = &hashing->entry;
     struct stat status;
-    if (entry->digest || (entry->kind != INVENTORY_FILE && entry->kind != INVENTORY_LINK) ||
-        !inventory_is_current(entry, path, &status))
+    if (entry->digest || (entry->kind != INVENTORY_FILE && entry->kind != INVENTORY_LINK))
+        return;
+    const uint64_t listed = listed_stamp(hashing);
+    if ((listed && recall_digest(hashing, listed)) || !inventory_is_current(entry, path, &status))
         return;
     const uint64_t stamp = stamp_of(entry->name, &status);
-    const uint64_t known = pair_table_get(&hashing->earlier, stamp);
     if (entry->kind == INVENTORY_LINK) {
         inventory_set_digest(hashing->inventory, entry, inventory_digest(path, &status));
-    } else if (has_ctime(hashing, path, &status) && known) {
-        inventory_set_digest(hashing->inventory, entry, known);
-        pair_table_add(&hashing->present, stamp, known);
-        hashing->count.done_bytes += entry->size_bytes;
-    } else {
+    } else if (!has_ctime(hashing, path, &status) || !recall_digest(hashing, stamp)) {
         hashing->stamp = stamp;
         hashing->digest = digest_begin(entry->size_bytes);
         hashing->is_at_rest = hashing->has_ctime && is_at_rest(path, &status);
@@ -158,6 +196,7 @@ void hashing_end(struct hashing *hashing)
     }
     pair_table_fini(&hashing->earlier);
     pair_table_fini(&hashing->present);
+    pair_table_fini(&hashing->listed);
     *hashing = (struct hashing){0};
 }
 

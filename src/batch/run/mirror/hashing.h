@@ -19,6 +19,7 @@ struct hashing {
     const char *folder;
     struct strbuf *inventory;           /* NULL = it is not at work */
     struct pair_table earlier, present; /* stamp -> digest */
+    struct pair_table listed;           /* hashing_note_listed() */
     bool has_news;
     struct inventory_entry entry;
     struct digest digest; /* of that entry */
@@ -31,6 +32,10 @@ struct hashing {
 
 /* |folder| and |inventory| must stay until hashing_end(). */
 void hashing_begin(struct hashing *hashing, const char *folder, struct strbuf *inventory);
+/* Adds a file to |stamps| as the listing has seen it. */
+void hashing_note_listed(struct pair_table *stamps, const char *name, const struct stat *status);
+/* Takes over such |stamps| after hashing_begin(), which spares a look at each unchanged file. */
+void hashing_take_listed(struct hashing *hashing, struct pair_table stamps);
 /* Reads a slice. Returns true if the inventory is complete. */
 bool hashing_advance(struct hashing *hashing);
 /* Stores the digests so far. */

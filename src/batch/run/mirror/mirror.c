@@ -206,20 +206,24 @@ void mirror_close(struct mirror *mirror)
     fd_close(&mirror->used_fd);
     pair_table_fini(&mirror->pinned);
     pair_table_fini(&mirror->checked);
+    map_fini(&mirror->found);
     *mirror->path = '\0';
 }
 
 /* ---- checks ---- */
 
-/* 0 if there is no such file. It has no ctime, which moves with each hard link of a tree. */
+/* It has no ctime, which moves with each hard link of a tree. */
+static uint64_t stamp_of_status(const struct mirror *mirror, const struct stat *status)
+{
+    const uint64_t file = hash_number(hash_number(mirror->boot, status->st_ino), status->st_mode);
+    return hash_number(hash_number(file, (uint64_t)status->st_size), file_mtime_ns(status));
+}
+
+/* 0 if there is no such file. */
 static uint64_t stamp_of(const struct mirror *mirror, const char *path)
 {
     struct stat status;
-    if (lstat(path, &status) < 0)
-        return 0;
-    const uint64_t file = hash_number(mirror->boot, status.st_ino);
-    const uint64_t looks = hash_number(hash_number(file, status.st_mode), (uint64_t)status.st_size);
-    return hash_number(looks, file_mtime_ns(&status));
+    return lstat(path, &status) == 0 ? stamp_of_status(mirror, &status) : 0;
 }
 
 void mirror_distrust(const struct mirror *mirror)
@@ -228,11 +232,24 @@ void mirror_distrust(const struct mirror *mirror)
         unlink(path_format((char[PATH_BYTES]){0}, "%s" CHECKED, mirror->path));
 }
 
-bool mirror_has(const struct mirror *mirror, const struct inventory_entry *entry)
+bool mirror_has(struct mirror *mirror, const struct inventory_entry *entry)
 {
     char path[PATH_BYTES];
     const uint64_t stamp = pair_table_get(&mirror->checked, mirror_key(entry));
-    return stamp && stamp == stamp_of(mirror, mirror_path(mirror, entry, path));
+    const bool is_there = stamp && stamp == stamp_of(mirror, mirror_path(mirror, entry, path));
+    if (is_there)
+        set_add(&mirror->found, mirror_key(entry));
+    else
+        map_remove(&mirror->found, mirror_key(entry));
+    return is_there;
+}
+
+bool mirror_has_seen(const struct mirror *mirror, const struct inventory_entry *entry,
+                     const struct stat *status)
+{
+    const uint64_t key = mirror_key(entry);
+    return map_get_flags(&mirror->found, key) &&
+           pair_table_get(&mirror->checked, key) == stamp_of_status(mirror, status);
 }
 
 void mirror_approve(struct mirror *mirror, const struct inventory_entry *entry)

@@ -36,6 +36,7 @@ struct mirror {
     uint64_t returned_bytes;                  /* that this process has kept */
     struct pair_table pinned;                 /* key -> 1 + the size */
     struct pair_table checked, newly_checked; /* key -> stamp */
+    struct map found;                         /* the keys for which mirror_has() was last true */
 };
 
 /* The names in files/, by what they can serve as. Begins as zeros. */
@@ -60,7 +61,11 @@ const char *mirror_path(const struct mirror *mirror, const struct inventory_entr
 const char *mirror_files(const struct mirror *mirror, char path[PATH_BYTES]);
 
 /* True if the version is there, and was not touched since its check. It reads no content. */
-bool mirror_has(const struct mirror *mirror, const struct inventory_entry *entry);
+bool mirror_has(struct mirror *mirror, const struct inventory_entry *entry);
+/* True if the last such call for |entry| has found a file with the inode, mode, size and mtime of
+ * |status|. It makes no system call. */
+bool mirror_has_seen(const struct mirror *mirror, const struct inventory_entry *entry,
+                     const struct stat *status);
 /* Notes that the version's file has the right content, and gives it its mode and time. */
 void mirror_approve(struct mirror *mirror, const struct inventory_entry *entry);
 /* Makes the next run compare the content of all versions. */
