@@ -12,11 +12,12 @@ virtual machine that stands, and after a run that has made the copies.
 import contextlib
 import pathlib
 import random
+import re
 import shlex
 import shutil
 import tempfile
 import time
-from typing import Any, Iterator
+from typing import Any, Iterator, Sequence
 
 from contestants import STEP_S, Failed, Lacking, failure_of
 from goals import MIB, OURS, Base, Goal, Measure, Scale, Topic
@@ -72,13 +73,14 @@ class Project:
 
 
 @contextlib.contextmanager
-def on_hosts(is_shared: bool, build: Any) -> Iterator[tuple[Project, pathlib.Path]]:
+def on_hosts(is_shared: bool, build: Any,
+             hosts: Sequence[str] = HOSTS) -> Iterator[tuple[Project, pathlib.Path]]:
     """Yields an empty project, and an empty folder that all hosts share."""
     if reason := sshbed.reason_not():
         raise Lacking(reason)
     with tempfile.TemporaryDirectory(dir="/var/tmp") as shared, \
             pvmtest.Machine(build, name=HERE) as machine, \
-            sshbed.Bed([HERE, *HOSTS], machine, shared=[shared], shares_product=True) as bed:
+            sshbed.Bed([HERE, *hosts], machine, shared=[shared], shares_product=True) as bed:
         meeting = pathlib.Path(shared, "meeting")
         meeting.mkdir()
         pvmtest.give(shared)
@@ -126,6 +128,21 @@ def play_short_jobs(player: Any, measure: Measure, scale: Scale) -> dict[str, fl
                 for name in SHORT}
 
 
+def play_fanning(player: Any, measure: Measure, scale: Scale) -> dict[str, float]:
+    """The hosts get so many MiB in all. Counts the processor time of `pvm run` and its gateway."""
+    count, mib = map(int, measure.command(scale))
+    hosts = [f"h{number}" for number in range(count)]
+    with on_hosts(False, player.build, hosts) as (project, meeting):
+        project.fill(1, mib // count, {})
+        project.machine.start()
+        project.machine.add(*hosts)
+        project.seconds(f"pvm run --nonall --copy-folder -j 1 -S {','.join(hosts)} cat version; "
+                        f"times >{meeting}/times", ["first"] * count)
+        children = (meeting / "times").read_text().splitlines()[1]
+    return {"s": sum(60 * int(minutes) + float(seconds)
+                     for minutes, seconds in re.findall(r"(\d+)m([\d.]+)s", children))}
+
+
 SIZE = "{folder_files} {folder_mib}"
 RUNS = {"first": "the first run", "second": "the second run, after an edit"}
 JOBS = {"print": "1,000 short jobs that print", "write": "1,000 short jobs that write a file"}
@@ -136,8 +153,13 @@ TOPIC = Topic("folders", "A folder of 2,000 files and 50 MiB on 4 hosts", (
     *(Measure("folder_" + place, title, play_short_jobs, f"{place} {SIZE} {{folder_jobs}}",
               {metric: jobs + ", s" for metric, jobs in JOBS.items()}, (OURS,), rounds=3)
       for place, title in (("copy", "in a copy"), ("shared", "in a shared folder"))),
+    *(Measure("folder_" + key, "256 MiB in all to " + title, play_fanning, hosts + " {fan_mib}",
+              {"s": "processor time, s"}, (OURS,), rounds=3)
+      for key, title, hosts in (("one", "one host", "1"), ("many", "16 hosts", "{fan_hosts}"))),
 ), (
     *(Goal(title, "folder_sent", metric, 1, (PEER,), "s") for metric, title in RUNS.items()),
     *(Goal(title + ", in a copy", "folder_copy", metric, 1.5, Base("folder_shared", "shared"), "s")
       for metric, title in JOBS.items()),
+    Goal("256 MiB in all to 16 hosts, processor time of pvm run", "folder_many", "s", 1.5,
+         Base("folder_one", "one host"), "s"),
 ))

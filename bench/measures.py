@@ -8,6 +8,7 @@ from typing import Any, Iterator, Optional, Sequence
 
 import folders
 import kernels
+import long_messages
 import many_hosts
 import recovery
 from faults import FAULTS
@@ -35,7 +36,7 @@ SCALE: dict[str, tuple[Any, Any]] = {
     "hosts_few": (25, 3), "hosts_most": (250, 4),
     "pool_calls": (1000, 10), "pool_mib": (32, 1),
     "folder_files": (2000, 20), "folder_mib": (50, 1), "folder_jobs": (1000, 20),
-    "output_steps": (1500, 3),
+    "output_steps": (1500, 3), "pause_ms": (5000, 1), "fan_hosts": (16, 2), "fan_mib": (256, 2),
     # Runs of NetPIPE: smallest size, largest size, repeats.
     "netpipe": (((1, 3072, 2000), (4096, 196608, 100)) * 3 + ((256 * KIB, 8 * MIB, 8),),
                 ((4096, 4096, 2),)),
@@ -325,6 +326,6 @@ FLOORS = Topic("floors", "Floors", [
 
 TOPICS = (NETPIPE, MESSAGES, WAITING, NETWORK, COLLECTIVES, kernels.TIMES, kernels.PACKETS,
           kernels.CORES, SPAWN, GROWTH, many_hosts.TOPIC, FAULTS, recovery.TOPIC, POOLS,
-          folders.TOPIC, LOOPBACK, OLD, FLOORS)
+          long_messages.TOPIC, folders.TOPIC, LOOPBACK, OLD, FLOORS)
 MEASURES = [measure for topic in TOPICS for measure in topic.measures]
 GOALS = [goal for topic in TOPICS for goal in topic.goals]

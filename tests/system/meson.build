@@ -31,6 +31,14 @@ if is_variable('pvm3_dep')
                                       gnu_symbol_visibility: 'default',
                                       override_options: unsanitized)
   endif
+  system_programs += shared_library('false_cores', 'groups/false_cores.c', c_args: standin_args,
+                                    dependencies: cc.find_library('dl', required: false),
+                                    gnu_symbol_visibility: 'default',
+                                    override_options: unsanitized)
+  if is_on_linux
+    system_programs += executable('long_messages', '../../bench/long_messages.c',
+                                  c_args: '-D_GNU_SOURCE', dependencies: pvm3_dep)
+  endif
   system_programs += shared_library('skew', 'hosts/skew.c', c_args: standin_args,
                                     dependencies: cc.find_library('dl', required: false),
                                     gnu_symbol_visibility: 'default')
@@ -77,7 +85,8 @@ if is_variable('pvm3_dep')
   endforeach
   foreach path : ['detached/simulation',
                   'console/mistakes', 'console/waits', 'faults/workload', 'groups/groups',
-                  'groups/late_messages', 'hosts/separate_hosts', 'launch/launched',
+                  'groups/late_messages', 'groups/long_sum', 'hosts/separate_hosts',
+                  'launch/launched',
                   'messages/descriptors', 'nodes/native', 'nodes/node', 'releases/mixed_groups',
                   'releases/old_members', 'releases/releases', 'teams/checked', 'teams/listed',
                   'teams/refused_threads', 'teams/seats']
