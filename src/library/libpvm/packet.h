@@ -24,7 +24,8 @@ struct pvmi_packet {
 /* The purpose of a wait. */
 struct pvmi_packet_wait {
     int tid;          /* the likely sender, or -1 */
-    int tag;          /* for `pvm why`, like |call| */
+    /* For `pvm why`. A number is -1 if there is none. */
+    int rank, peer, tag;
     const char *call; /* a string constant, or NULL */
     /* The next packet of |memory_tid| with |memory_tag| may arrive in |memory|, unless NULL. */
     int memory_tid, memory_tag;

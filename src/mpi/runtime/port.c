@@ -95,6 +95,8 @@ bool port_take(int process, enum port_channel channel, const struct pvmi_packet_
 void port_receive(int process, enum port_channel channel, struct packet *packet)
 {
     const struct pvmi_packet_wait wait = {.tid = process == PORT_ANY ? -1 : port_tid(process),
+                                          .rank = world.rank,
+                                          .peer = process,
                                           .tag = -1};
     port_take(process, channel, &wait, packet);
 }

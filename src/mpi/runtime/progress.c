@@ -52,11 +52,13 @@ static NOINLINE void wait_among_threads(const struct pvmi_packet_wait *wait)
 
 void progress_wait(const struct envelope *awaited)
 {
-    struct pvmi_packet_wait wait = {.tid = -1, .tag = -1, .call = library.call};
+    struct pvmi_packet_wait wait = {
+        .tid = -1, .rank = world.rank, .peer = -1, .tag = -1, .call = library.call};
     if (awaited && context_is_plain(awaited->context))
         wait.tag = awaited->tag;
     if (awaited && awaited->process != MATCH_ANY) {
         wait.tid = port_tid(awaited->process);
+        wait.peer = awaited->process;
         messages_aim(awaited->process, &wait);
     }
     if (library.has_lock) {

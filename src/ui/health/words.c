@@ -2,6 +2,7 @@
 /* Words times, waits and paths. */
 #include "health/words.h"
 
+#include "wire/packet.h"
 #include "wire/reserved.h"
 #include "wire/team.h"
 
@@ -37,6 +38,22 @@ static void describe_collective(struct facts *facts, char *text, size_t size_byt
         str_format(text, size_bytes, "waits in a collective call for %s", from);
 }
 
+/* Writes "waits in MPI_Recv for rank 0, tag 7". */
+static void describe_mpi(struct facts *facts, uint32_t word, char *text, size_t size_bytes)
+{
+    const struct packet_wait wait = packet_wait_decode(word);
+    const char *call = packet_call_name(wait.call), *from = facts_text(facts, "from", "any rank");
+    const double tag = facts_number(facts, "tag", -1);
+    size_t used = str_format(text, size_bytes, "waits in %s for ",
+                             call ? call : packet_call_name(0));
+    if (wait.peer != PACKET_RANK_UNKNOWN)
+        used += str_format(text + used, size_bytes - used, "rank %u", wait.peer);
+    else
+        used += str_format(text + used, size_bytes - used, "%s", from);
+    if (tag >= 0)
+        str_format(text + used, size_bytes - used, ", tag %.0f", tag);
+}
+
 static bool is_team_context(double context)
 {
     return context >= TID_GROUP;
@@ -62,7 +79,9 @@ void want_describe(struct facts *facts, char *text, size_t size_bytes)
     const double context = facts_number(facts, "context", -1);
     /* In the library's context of a team, higher tags belong to Python's collective calls. */
     const bool is_of_library = is_team_context(context) && (uint32_t)context % 2 == 1;
-    if (mailbox) {
+    if (context >= PACKET_WAIT_FLAG) {
+        describe_mpi(facts, (uint32_t)context, text, size_bytes);
+    } else if (mailbox) {
         str_format(text, size_bytes, "waits for something in mailbox \"%s\"", mailbox);
     } else if (context == TID_CONTEXT_GROUPS || (call && str_equal(call, "allreduce"))) {
         describe_collective(facts, text, size_bytes);
@@ -114,8 +133,13 @@ const char *state_words(const char *state)
 void state_describe(struct facts *facts, char *text, size_t size_bytes)
 {
     const char *state = facts_text(facts, "state", "?");
+    const double context = facts_number(facts, "context", 0);
+    const uint32_t rank = packet_wait_decode((uint32_t)context).rank;
+    size_t used = 0;
+    if (context >= PACKET_WAIT_FLAG && rank != PACKET_RANK_UNKNOWN)
+        used = str_format(text, size_bytes, "is rank %u and ", rank);
     if (str_equal(state, "waits"))
-        want_describe(facts, text, size_bytes);
+        want_describe(facts, text + used, size_bytes - used);
     else
         str_copy(text, size_bytes, state_words(state));
 }

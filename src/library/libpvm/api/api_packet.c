@@ -64,7 +64,7 @@ static int take_queued(int tid, int context, struct pvmi_packet *packet)
 }
 
 /* The number under which `pvm why` knows |call|. */
-static int wait_context(const char *call)
+static uint32_t call_index(const char *call)
 {
     static const char *last_call;
     static uint32_t last_index;
@@ -76,7 +76,7 @@ static int wait_context(const char *call)
                 last_index = i;
         }
     }
-    return PACKET_WAIT_FIRST + (int)last_index;
+    return last_index;
 }
 
 /* Looks in the queue, in shared memory and on all routes, in this order, and then waits. */
@@ -90,8 +90,10 @@ static NOINLINE int search_and_wait(int tid, int context, const struct pvmi_pack
         status = take_queued(tid, context, packet);
     if (status != 0 || !wait)
         return status;
+    const struct packet_wait shown = {call_index(wait->call), packet_rank_field(wait->rank),
+                                      packet_rank_field(wait->peer)};
     const struct want want = {
-        .tid = wait->tid, .tag = wait->tag, .context = wait_context(wait->call)};
+        .tid = wait->tid, .tag = wait->tag, .context = (int)packet_wait_encode(shown)};
     while (status == 0 && (status = task_wait_for(&want, TASK_FOREVER)) >= 0)
         status = take_queued(tid, context, packet);
     want_end();

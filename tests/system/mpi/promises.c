@@ -1,0 +1,235 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Checks the promises of pvm-mpi(7) about messages. Each argument names a case. Most involve ranks
+ * 0 and 1 alone. */
+#include "expect.h"
+
+#include <mpi.h>
+#include <poll.h>
+#include <pthread.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+enum { KIB = 1024, MIB = 1024 * KIB, EAGER = 64 * KIB, AHEAD = 128 * MIB / EAGER, THREADS = 4 };
+#define WORLD MPI_COMM_WORLD
+
+static int rank, size, other;
+static char bytes[MIB];
+
+static long peak_mib(void)
+{
+    struct rusage usage;
+    getrusage(RUSAGE_SELF, &usage);
+    return usage.ru_maxrss / KIB;
+}
+
+/* Both ranks send 128 MiB before they receive. */
+static void buffering(void)
+{
+    for (int i = 0; i < AHEAD; i++)
+        MPI_Send(bytes, EAGER, MPI_CHAR, other, i, WORLD);
+    for (int i = AHEAD - 1; i >= 0; i--)
+        MPI_Recv(bytes, EAGER, MPI_CHAR, other, i, WORLD, MPI_STATUS_IGNORE);
+}
+
+/* Rank 0 gets 1 GiB ahead. That takes no more memory, and holds up nothing else. */
+static void held_back(void)
+{
+    enum { SENDS = 8 * AHEAD, LATE = SENDS };
+    static MPI_Request requests[SENDS];
+    int sum, is_done;
+    for (int i = 0; rank == 0 && i < SENDS; i++)
+        MPI_Isend(bytes + i, EAGER, MPI_CHAR, 1, i, WORLD, &requests[i]);
+    MPI_Allreduce(&size, &sum, 1, MPI_INT, MPI_SUM, WORLD);
+    MPI_Sendrecv_replace(&sum, 1, MPI_INT, other, LATE, other, LATE, WORLD, MPI_STATUS_IGNORE);
+    if (rank == 0) {
+        MPI_Test(&requests[SENDS - 1], &is_done, MPI_STATUS_IGNORE);
+        EXPECT(!is_done);
+    }
+    MPI_Barrier(WORLD);
+    if (rank == 0)
+        MPI_Waitall(SENDS, requests, MPI_STATUSES_IGNORE);
+    for (int i = 0; rank == 1 && i < SENDS; i++) {
+        MPI_Status status;
+        MPI_Recv(bytes, EAGER, MPI_CHAR, 0, MPI_ANY_TAG, WORLD, &status);
+        EXPECT(status.MPI_TAG == i);
+    }
+    EXPECT(peak_mib() < 600);
+}
+
+/* A synchronous send is not done although its receiver has seen the message. */
+static void synchronous(void)
+{
+    MPI_Request request;
+    int is_done;
+    MPI_Issend(bytes, 1, MPI_CHAR, other, 0, WORLD, &request);
+    MPI_Probe(other, 0, WORLD, MPI_STATUS_IGNORE);
+    MPI_Barrier(WORLD);
+    MPI_Test(&request, &is_done, MPI_STATUS_IGNORE);
+    EXPECT(!is_done);
+    MPI_Barrier(WORLD);
+    MPI_Recv(bytes + 1, 1, MPI_CHAR, other, 0, WORLD, MPI_STATUS_IGNORE);
+    MPI_Wait(&request, MPI_STATUS_IGNORE);
+}
+
+static void truncated(void)
+{
+    MPI_Comm comm;
+    MPI_Comm_dup(WORLD, &comm);
+    MPI_Comm_set_errhandler(comm, MPI_ERRORS_RETURN);
+    for (int length = 8; length <= MIB; length *= 8) {
+        memset(bytes, 1 - rank, sizeof(bytes));
+        if (rank == 0) {
+            MPI_Send(bytes, length, MPI_CHAR, 1, 0, comm);
+            continue;
+        }
+        EXPECT(MPI_Recv(bytes, length - 1, MPI_CHAR, 0, 0, comm, MPI_STATUS_IGNORE) ==
+               MPI_ERR_TRUNCATE);
+        EXPECT(bytes[length - 2] == 1 && bytes[length - 1] == 0);
+    }
+    EXPECT(MPI_Bcast(bytes, 8 - rank, MPI_CHAR, 0, comm) ==
+           (rank ? MPI_ERR_TRUNCATE : MPI_SUCCESS));
+    MPI_Comm_free(&comm);
+}
+
+static void cancelled(void)
+{
+    MPI_Request requests[2];
+    MPI_Status statuses[2];
+    int flag;
+    MPI_Irecv(bytes, 1, MPI_CHAR, other, 1, WORLD, &requests[0]);
+    MPI_Issend(bytes + 1, 1, MPI_CHAR, other, 2, WORLD, &requests[1]);
+    MPI_Cancel(&requests[0]);
+    MPI_Cancel(&requests[1]);
+    MPI_Waitall(2, requests, statuses);
+    for (int i = 0; i < 2; i++)
+        EXPECT(MPI_Test_cancelled(&statuses[i], &flag) == MPI_SUCCESS && flag);
+    MPI_Barrier(WORLD);
+    MPI_Iprobe(other, 2, WORLD, &flag, MPI_STATUS_IGNORE);
+    EXPECT(!flag);
+}
+
+/* One probe sees a message behind a hundred others. */
+static void probed(void)
+{
+    int flag;
+    for (int tag = 0; tag <= 100; tag++)
+        MPI_Send(NULL, 0, MPI_CHAR, other, tag, WORLD);
+    MPI_Barrier(WORLD);
+    MPI_Iprobe(MPI_ANY_SOURCE, 100, WORLD, &flag, MPI_STATUS_IGNORE);
+    EXPECT(flag);
+    for (int tag = 0; tag <= 100; tag++)
+        MPI_Recv(NULL, 0, MPI_CHAR, other, tag, WORLD, MPI_STATUS_IGNORE);
+}
+
+static void buffered(void)
+{
+    static char room[MIB + MPI_BSEND_OVERHEAD];
+    void *address;
+    int length;
+    MPI_Buffer_attach(room, sizeof(room));
+    memset(bytes, rank, MIB);
+    MPI_Bsend(bytes, MIB, MPI_CHAR, other, 0, WORLD);
+    MPI_Recv(bytes, MIB, MPI_CHAR, other, 0, WORLD, MPI_STATUS_IGNORE);
+    MPI_Buffer_detach(&address, &length);
+    EXPECT(bytes[MIB - 1] == other && address == room && length == sizeof(room));
+}
+
+/* Each thread talks to its twin, and to the next thread of its own rank. */
+static void *talk(void *argument)
+{
+    MPI_Comm own = *(MPI_Comm *)argument, fresh;
+    int number, length, sum, got;
+    char name[MPI_MAX_OBJECT_NAME];
+    MPI_Comm_get_name(own, name, &length);
+    number = name[0] - '0';
+    for (int round = 0; round < 200; round++) {
+        MPI_Comm_dup(own, &fresh);
+        MPI_Allreduce(&number, &sum, 1, MPI_INT, MPI_SUM, fresh);
+        MPI_Comm_free(&fresh);
+        MPI_Sendrecv(&round, 1, MPI_INT, 0, (number + 1) % THREADS, &got, 1, MPI_INT, 0, number,
+                     MPI_COMM_SELF, MPI_STATUS_IGNORE);
+        EXPECT(sum == size * number && got == round);
+    }
+    return NULL;
+}
+
+static void threads(void)
+{
+    pthread_t ids[THREADS];
+    MPI_Comm comms[THREADS];
+    for (int i = 0; i < THREADS; i++) {
+        MPI_Comm_dup(WORLD, &comms[i]);
+        MPI_Comm_set_name(comms[i], (char[]){(char)('0' + i), 0});
+        EXPECT(pthread_create(&ids[i], NULL, talk, &comms[i]) == 0);
+    }
+    for (int i = 0; i < THREADS; i++)
+        pthread_join(ids[i], NULL);
+}
+
+static void huge(void)
+{
+    const int count = 300 * 1000 * 1000;
+    long *numbers = calloc((size_t)count, sizeof(*numbers));
+    MPI_Status status;
+    MPI_Count length;
+    EXPECT(numbers != NULL);
+    if (rank == 0) {
+        numbers[count - 1] = 7;
+        MPI_Send(numbers, count, MPI_LONG, 1, 0, WORLD);
+    } else {
+        MPI_Recv(numbers, count, MPI_LONG, 0, 0, WORLD, &status);
+        MPI_Get_elements_x(&status, MPI_BYTE, &length);
+        EXPECT(numbers[count - 1] == 7 && length == 8L * count);
+    }
+    free(numbers);
+}
+
+/* Prints the bits of sums whose order matters. The ranks arrive in an order of their own. */
+static void bits(void)
+{
+    static double terms[5000], sums[5000];
+    for (int i = 0; i < 5000; i++)
+        terms[i] = 1.0 / (1 + i + 3 * rank) * (rank % 2 ? -1e8 : 1e8 + 0.1);
+    MPI_Allreduce(terms, sums, 5000, MPI_DOUBLE, MPI_SUM, WORLD);
+    MPI_Allreduce(MPI_IN_PLACE, terms, 3, MPI_DOUBLE, MPI_SUM, WORLD);
+    printf("%a %a %a\n", terms[2], sums[17], sums[4999]);
+}
+
+static void deadlock(void)
+{
+    if (rank == 0)
+        MPI_Ssend(bytes, 1, MPI_CHAR, 1, 5, WORLD);
+    else if (rank == 1)
+        MPI_Recv(bytes, 1, MPI_CHAR, 0, 6, WORLD, MPI_STATUS_IGNORE);
+    while (access("go", F_OK) != 0)
+        poll(NULL, 0, 10);
+}
+
+int main(int argc, char **argv)
+{
+    static const struct {
+        const char *name;
+        void (*run)(void);
+    } cases[] = {{"buffering", buffering}, {"held_back", held_back}, {"synchronous", synchronous},
+                 {"truncated", truncated}, {"cancelled", cancelled}, {"probed", probed},
+                 {"buffered", buffered},   {"threads", threads},     {"huge", huge},
+                 {"bits", bits},           {"deadlock", deadlock}};
+    const int level = strcmp(argv[1], "threads") == 0 ? MPI_THREAD_MULTIPLE : MPI_THREAD_SINGLE;
+    int provided, found = 0;
+    MPI_Init_thread(&argc, &argv, level, &provided);
+    MPI_Comm_rank(WORLD, &rank);
+    MPI_Comm_size(WORLD, &size);
+    other = 1 - rank;
+    for (int i = 1; i < argc; i++) {
+        for (size_t k = 0; k < sizeof(cases) / sizeof(*cases); k++) {
+            if (strcmp(argv[i], cases[k].name) == 0) {
+                cases[k].run();
+                MPI_Barrier(WORLD);
+                found++;
+            }
+        }
+    }
+    EXPECT(provided == level && found == argc - 1);
+    return MPI_Finalize();
+}

@@ -1,0 +1,97 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Messages, collective calls and communicators of the MPI library, on one host and on several.
+Generated programs must print what they print under Open MPI."""
+import pytest
+
+import pvmtest
+from mpi_tools import copy_sources, library_of, open_mpi_library
+
+OPEN_MPI = "mpirun.openmpi --oversubscribe --bind-to none --mca mpi_yield_when_idle 1"
+HOSTS = {"one host": "--oversubscribe", "three hosts": "--oversubscribe -S local:3 --map-by node"}
+on_each_placement = pytest.mark.parametrize("where", HOSTS.values(), ids=HOSTS)
+
+# Yama and containers answer in this way.
+FORBID_READING = """
+    #include <errno.h>
+    long process_vm_readv(void) { errno = EPERM; return -1; }
+"""
+
+
+def build(vm, name):
+    wrapper = library_of(vm.build) / "bin/mpicc"
+    copy_sources(vm, f"{name}.c")
+    vm.sh(f"{wrapper} -pthread {name}.c -o {name}")
+
+
+@pytest.mark.parametrize("ranks", [5, *(pytest.param(n, marks=pytest.mark.full)
+                                        for n in (1, 2, 8, 13))])
+def test_generated_programs_agree_with_open_mpi(vm, ranks):
+    library_of(vm.build)
+    open_mpi_library(vm)
+    copy_sources(vm, "drawn.c")
+    vm.sh("mpicc.openmpi -O1 drawn.c -o drawn")
+    vm.write("forbid.c", FORBID_READING)
+    vm.sh("cc -shared -fPIC forbid.c -o forbid.so")
+    seeds = pvmtest.size(8, 60)
+    command = f"-n {ranks} ./drawn {100 * ranks} {seeds}"
+    expected = vm.sh(f"{OPEN_MPI} {command}").out
+    assert expected.count("\n") == 25 * seeds
+    for options in *HOSTS.values(), "--oversubscribe -x LD_PRELOAD=$PWD/forbid.so":
+        vm.sh(f"pvm mpirun {options} {command}", out=expected)
+
+
+@on_each_placement
+def test_modes_errors_probes_and_threads(vm, where):
+    build(vm, "promises")
+    vm.sh(f"pvm mpirun {where} -n 2 ./promises synchronous truncated cancelled probed buffered")
+    vm.sh(f"pvm mpirun {where} -n 3 ./promises threads")
+
+
+@on_each_placement
+def test_programs_may_rely_on_buffering_and_memory_stays_bounded(vm, where):
+    build(vm, "promises")
+    vm.sh(f"pvm mpirun {where} -n 2 ./promises buffering held_back")
+
+
+@pytest.mark.full
+@on_each_placement
+def test_a_message_may_exceed_2_gib(vm, where):
+    build(vm, "promises")
+    vm.sh(f"pvm mpirun {where} -n 2 ./promises huge")
+
+
+def test_sums_have_the_same_bits_in_all_ranks_and_runs(vm):
+    build(vm, "promises")
+    command = f"pvm mpirun {HOSTS['three hosts']} -n 7 ./promises bits"
+    done = vm.sh(f"for run in 1 2 3; do {command}; done")
+    lines = done.out.splitlines()
+    assert len(lines) == 21 and len(set(lines)) == 1
+
+
+def test_a_single_rank_has_threads_and_does_not_wait_for_ever(vm):
+    build(vm, "promises")
+    vm.sh("./promises threads")
+    vm.write("alone.c", """
+        #include <mpi.h>
+        int main(int argc, char **argv)
+        {
+            MPI_Init(&argc, &argv);
+            return MPI_Recv(&argc, 1, MPI_INT, 0, 0, MPI_COMM_WORLD, MPI_STATUS_IGNORE);
+        }
+    """)
+    vm.sh(f"{library_of(vm.build)}/bin/mpicc alone.c -o alone && ./alone", status=1,
+          err="MPI_Recv: the program has only one rank")
+
+
+def test_a_deadlock_is_explained_by_ranks_calls_and_tags(vm):
+    build(vm, "promises")
+    vm.start()
+    # Until the file `go` exists, rank 2 computes and the launcher ends nothing.
+    run = vm.begin("exec pvm mpirun --oversubscribe -n 3 ./promises deadlock")
+    waits = ["is rank 0 and waits in MPI_Ssend for rank 1, tag 5",
+             "is rank 1 and waits in MPI_Recv for rank 0, tag 6"]
+    pvmtest.wait_until(lambda: all(wait in vm.sh("pvm why; true").out for wait in waits),
+                       "both waits")
+    vm.write("go", "")
+    done = vm.end(run, status=1, err="deadlock")
+    assert "waits in MPI_Barrier for rank" in done.err
