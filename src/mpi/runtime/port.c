@@ -13,7 +13,7 @@
 
 /* These do not change after port_open(). */
 static struct map rank_by_tid;
-static bool is_crowded;
+static bool is_crowded, spans_computers;
 
 void port_open(void)
 {
@@ -26,6 +26,7 @@ void port_open(void)
             neighbours++;
     }
     is_crowded = neighbours > 1 && pvmi_group_expect(neighbours);
+    spans_computers = neighbours < world.size;
 }
 
 int port_tid(int process)
@@ -41,6 +42,11 @@ int port_computer(int process)
 bool port_is_crowded(void)
 {
     return is_crowded;
+}
+
+bool port_spans_computers(void)
+{
+    return spans_computers;
 }
 
 static COLD _Noreturn void fail(int error)

@@ -21,6 +21,7 @@ int port_tid(int process);
 int port_computer(int process);
 /* True if the ranks on this computer outnumber its processors. */
 bool port_is_crowded(void);
+bool port_spans_computers(void);
 
 /* Sends a packet without waiting for the receiver. |tag| is not negative. A process may send to
  * itself, unless it runs without a daemon. */

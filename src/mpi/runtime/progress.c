@@ -9,8 +9,7 @@
 
 #include <sched.h>
 
-/* Hosts may share processors without knowing it, so even a rank that seems to have its own yields
- * now and then. */
+/* A rank that seems to have a processor of its own yields only now and then. */
 enum { POLLS_PER_YIELD = 16 };
 
 static struct list chores = {&chores, &chores};
@@ -86,10 +85,12 @@ void progress_poll(void)
         handle(&packet);
 }
 
+/* A message from another computer may need the daemon or ssh to run here first. */
 void progress_relax(void)
 {
     static unsigned polls;
-    if (!port_is_crowded() && !is_listening && ++polls % POLLS_PER_YIELD != 0)
+    const bool may_be_in_the_way = port_is_crowded() || port_spans_computers() || is_listening;
+    if (!may_be_in_the_way && ++polls % POLLS_PER_YIELD != 0)
         return;
     if (!library.has_lock) {
         sched_yield();

@@ -6,7 +6,8 @@ import pytest
 import pvmtest
 from mpi_tools import copy_sources, library_of, open_mpi_library
 
-OPEN_MPI = "mpirun.openmpi --oversubscribe --bind-to none --mca mpi_yield_when_idle 1"
+OPEN_MPI = ("mpirun.openmpi --allow-run-as-root --oversubscribe --bind-to none "
+            "--mca mpi_yield_when_idle 1")
 HOSTS = {"one host": "--oversubscribe", "three hosts": "--oversubscribe -S local:3 --map-by node"}
 on_each_placement = pytest.mark.parametrize("where", HOSTS.values(), ids=HOSTS)
 
