@@ -116,7 +116,8 @@ def test_help_lists_the_commands_by_group(running):
                           "Syntax:  help [ command ]\nCommands are:\n")
     described = re.findall(r"(?m)^  (\w+)", out)
     named = " ".join(re.findall(r"(?m)^[A-Z][\w ]+: (\w.*)", out)).split()
-    assert len(described) == 17 and described[0] == "run" and described + named == everything
+    assert len(described) == 18 and described[:2] == ["mpirun", "run"]
+    assert described + named == everything
     listed = json.loads(running.sh("pvm help --json").out)["commands"]
     assert [row["name"] for row in listed] == everything
 

@@ -40,6 +40,11 @@ VALUES = {
 }
 # Where a name means something else, or a form needs more than it shows: (pattern, replacement).
 SPECIAL = [
+    (r"^(pvm mpi(?:run|exec)).* : .*", r"\1 -n 1 {program} : -n 1 {program}"),
+    (r"^(pvm mpi(?:run|exec)) \{option\}", r"\1 -q"),
+    (r"(mpirun -\S+) \{(list|lines)\}", r"\1 localhost"), (r"\{policy\}", "node"),
+    (r"(mpirun -\S+) \{file\}", r"\1 hosts"), (r"\{directories\}", "/bin"),
+    (r"mpirun --nolocal", "mpirun -S local --nolocal"),
     (r"run \{option\}", "run -k"), (r"run --resume", "run --log log --resume"),
     (r"run --no-local", "run -S local --no-local"), (r"run --slurm", "run --dry-run --slurm"),
     (r"(run --(basefile|transferfile|return|trc)) \{(file|path)\}", r"\1 hosts"),
@@ -111,7 +116,8 @@ def template_of(form):
     if form.heading == "Policies":
         return "pvmd -policy %s", form.tokens
     others = {"pvm-mpp": "pvmd %s", "pvm_hostfile": "pvm add 'local %s'",
-              "pvm-np": "pvm %s -np 1 {program}", "pvm-run": "pvm run %s {program}"}
+              "pvm-np": "pvm %s -np 1 {program}", "pvm-run": "pvm run %s {program}",
+              "pvm-mpirun": "pvm mpirun %s {program}"}
     return others.get(program, program + " %s"), form.tokens
 
 

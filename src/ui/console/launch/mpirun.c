@@ -9,6 +9,7 @@
 #include "base/ranks.h"
 #include "base/version.h"
 #include "console/commands/cmds.h"
+#include "console/commands/syntax.h"
 #include "console/launch/options.h"
 #include "libpvm/private.h"
 #include "publish/host_table.h"
@@ -93,6 +94,10 @@ enum mpirun_outcome mpirun_read(struct launch *launch, char **words)
     struct mpirun *mpirun = launch->mpirun = allocate(1, sizeof(*mpirun));
     struct mpirun_command *command = &mpirun->command;
     mpirun->words = words;
+    if (!words[1]) {
+        syntax_explain_missing(row);
+        return MPIRUN_REFUSED;
+    }
     if (mpirun_parse(command, words + 1, environ, take_launch_option, launch, &error) < 0) {
         out_explain("%s", error.text);
         strbuf_fini(&error);

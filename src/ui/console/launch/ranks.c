@@ -169,7 +169,7 @@ static void take_join(struct ranks *ranks, int rank, int tid)
     if (item->waiting_tid || item->running_tid) {
         fail_rank(ranks, rank, 1,
                   " started another MPI program before the first had called MPI_Finalize; run "
-                  "them one after the other, or unset " RANKS_VARIABLE " for one that is to run "
+                  "them one after the other, or set " RANKS_VARIABLE "= for one that is to run "
                   "alone");
         return;
     }

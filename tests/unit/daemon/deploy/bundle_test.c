@@ -66,6 +66,8 @@ static void test_list(void)
     bundles.count = 0;
     bundles_add(&bundles, HASH " pvm-bundle-2 x 5 0 0 0 0 0 7");
     EQUAL(bundles.items[0].member_bytes[BUNDLE_CONSOLE], 7, "version 2 has the console");
+    bundles_add(&bundles, HASH " pvm-bundle-3 x 5 0 0 0 0 0 7 9 0 0 0 0 0 0 0 0 0 0");
+    EQUAL(bundles.items[1].member_bytes[BUNDLE_FIRST_MPI], 9, "version 3 has the MPI library");
 }
 
 static void test_cache(void)
