@@ -164,6 +164,25 @@ def test_a_start_method_that_only_the_client_knows(box):
     """) == "None\n"
 
 
+def test_type_variables_with_defaults_arrive_as_one_object_each(box):
+    """Before Python 3.13, typing_extensions provides defaults by attributes of the instances."""
+    assert box.python("""
+        import sys, typing, pvm
+        if sys.version_info >= (3, 13):
+            T, P = typing.TypeVar("T", default=int), typing.ParamSpec("P", default=...)
+        else:
+            T, P = typing.TypeVar("T"), typing.ParamSpec("P")
+            for it, default in (T, int), (P, ...):
+                it.has_default, it.__default__ = lambda: True, default
+                vars(it)["__infer_variance__"] = False
+        class Box(typing.Generic[T]): pass
+        def wrap(function: typing.Callable[P, T]) -> T:
+            return Box.__parameters__[0] is wrap.__annotations__["return"] is T
+        with pvm.Executor(1) as ex:
+            print(ex.submit(wrap, abs).result())
+    """) == "True\n"
+
+
 if sys.version_info >= (3, 12):
     def test_only_an_alias_that_contains_itself_goes_as_text(box):
         assert box.python("""

@@ -13,6 +13,8 @@ from types import (CellType, CodeType, FunctionType, GetSetDescriptorType, Membe
                    ModuleType)
 from typing import Any
 
+from cloudpickle import CloudPickler, cloudpickle  # type: ignore[import]
+
 from .._api import _pickling
 from .._api._pickling import Namespace, Reduced, Reduction
 from . import _remote_main
@@ -164,7 +166,7 @@ def _typing_name(it: Any) -> Any:
         value = _late_part(it, "__value__")
         return (functools.partial(kind, type_params=it.__type_params__),
                 (name, repr(value) if _leads_to(it, value, []) else value))
-    options = {"default": _late_part(it, "__default__")} if hasattr(it, "has_default") else {}
+    options = {"default": _late_part(it, "__default__")} if hasattr(kind, "has_default") else {}
     args = [it.__supertype__] if kind is typing.NewType else []
     if kind is typing.TypeVar:
         args, bound = _late_part(it, "__constraints__"), _late_part(it, "__bound__")
@@ -174,10 +176,16 @@ def _typing_name(it: Any) -> Any:
 
 
 def _type_variable(it: Any) -> Any:
-    """cloudpickle keeps the identity of a plain one, but knows no default and no late bound."""
-    if getattr(it, "__infer_variance__", False) or getattr(it, "has_default", bool)():
-        return _typing_name(it)
-    return sys.modules["cloudpickle"].CloudPickler.dispatch_table[typing.TypeVar](it)
+    """cloudpickle knows no default and no late bound, but its registry keeps the identity. Only the
+    class shows what this Python supports, since typing_extensions adds attributes to instances."""
+    kind = type(it)
+    if not (hasattr(kind, "__infer_variance__") and it.__infer_variance__ or
+            hasattr(kind, "has_default") and it.has_default()):
+        return CloudPickler.dispatch_table[kind](it)
+    if isinstance(reduced := _typing_name(it), str):
+        return reduced
+    return cloudpickle._lookup_class_or_track, (cloudpickle._get_or_create_tracker_id(it),
+                                                Reduced(reduced[0], *reduced[1]))
 
 
 def _dataclass_marker(marker: object) -> Reduction:
