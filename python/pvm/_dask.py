@@ -304,7 +304,8 @@ def warn_of_ignored(executor: "Submitter", graph: Any, options: dict[str, Any],
         asked += _annotations_of(each)
     for name, value in asked:
         if name in _REMEDIES and value and not (name == "retries" and executor._options.retry_on):
-            executor._loop.warn_once(name, f"dask's {name}= has no effect here; {_REMEDIES[name]}")
+            executor._loop.notify_once(name,
+                                       f"dask's {name}= has no effect here; {_REMEDIES[name]}")
 
 
 class _Finder(pickle.Pickler):

@@ -350,8 +350,9 @@ class Submitter(concurrent.futures.Executor):
         loop.check_open()
         if isinstance(loop, Client):
             if buffersize or chunksize > 1:
-                loop.warn_once("map", "buffersize= and chunksize= have no effect with job=, which "
-                               "stores all items at once and runs each by itself; leave them out")
+                loop.notify_once("map", (
+                    "buffersize= and chunksize= have no effect with job=, which stores all items "
+                    "at once and runs each by itself; leave them out"))
             calls = loop.submit(packer, function, ((args, {}) for args in zip(*iterables)),
                                 self._options)
             results = Results(calls, len(calls))

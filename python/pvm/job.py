@@ -208,7 +208,7 @@ class Client(Loop):
     def _change_needs(self, stored: Batch, options: Options) -> None:
         self._store.append(CALLS, Batch(stored.first, [], b"", stored.name, b"", b"", options,
                                         self._setup._replace(initializer=None, versions={}), {}))
-        self.warn_once("needs", (
+        self.notify_once("needs", (
             f"job {self._store.job!r} takes the new needs of {stored.name}(), except for calls "
             "that it has already queued or finished; if those fail, run the script again with "
             "retry_failed=True"))

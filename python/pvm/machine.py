@@ -73,7 +73,7 @@ def warn_of_logout() -> None:
     if {host.name for host in hosts()} <= set(_session.local_sockets()):
         for record in _session.inquire("host", _session.state.host):
             if "logout" in record:
-                _logs.warn(record["logout"])
+                _logs.notify(record["logout"])
 
 
 def start(hosts: Hosts = ()) -> None:
@@ -208,9 +208,9 @@ def _add_hosts(wanted: list[Wanted], job: str | None = None,
                                    f'"{name} id=NAME" to begin beside it', "addhosts",
                                    lib.PvmDupHost)
         if reason.code in (_reasons.HOST_IS_BESIDE, _reasons.HOST_IS_BESIDE_JOB):
-            _logs.warn(f"{name} was added, although {other}")
+            _logs.notify(f"{name} was added, although {other}")
         elif reason.code == _reasons.HOST_WARNS:
-            _logs.warn(f"{name}: {rest.removeprefix('warning: ')}")
+            _logs.notify(f"{name}: {rest.removeprefix('warning: ')}")
     if error:
         raise error
     _check_python(wanted)
@@ -234,7 +234,7 @@ def _await_drained(drains: list[_core.Drain]) -> None:
         if waited_s > QUIET_S or not is_awaited:
             lines = {line for _, text in looks for line in text.splitlines()}
             for line in sorted(lines - told):
-                _logs.warn(line)
+                _logs.notify(line)
             told = lines
         if not is_awaited:
             return

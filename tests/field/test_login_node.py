@@ -7,6 +7,8 @@ from test_cluster import login, slurm  # noqa: F401
 HEAD = """
     import os, pvm
     def where(_=None): return os.getenv("SLURMD_NODENAME", "login")
+    class Probe:
+        def where(self): return where()
     def start(): open("started on " + where(), "w").close()
 """
 
@@ -67,3 +69,38 @@ def test_inside_a_slurm_job_its_own_computer_works(vm, slurm):  # noqa: F811
     with pvm.Executor() as ex:
         assert ex.submit(where).result() == "login"
     """)
+
+
+@pytest.mark.full
+def test_actors_prefer_the_cluster_and_leave_an_allocation_for_calls(vm, slurm):  # noqa: F811
+    done = vm.python(HEAD + """
+    with pvm.Executor(hosts=["local slurm=2"]) as ex:
+        actors = [pvm.actor(Probe, host=host) for host in (None, pvm.me().host, None, None)]
+        print(*(actor.where().result()[0] for actor in actors), ex.submit(where).result()[0])
+    """)
+    assert done.out == "c l l l c\n" and done.err.count("Probe runs on the login node") == 1
+    slurm.await_empty()
+
+
+@pytest.mark.full
+def test_an_actor_takes_the_last_allocation_if_the_login_node_is_taken(vm, slurm):  # noqa: F811
+    vm.python(HEAD + """
+    os.sched_setaffinity(0, [min(os.sched_getaffinity(0))])
+    pvm.add_hosts("local slurm=1")
+    actors = [pvm.ActorOptions(cpus=1).actor(Probe) for _ in range(2)]
+    assert [actor.where().result() for actor in actors] == ["login", "c1"]
+    """)
+    slurm.await_empty()
+
+
+@pytest.mark.full
+def test_only_the_cluster_is_large_enough(vm, login):  # noqa: F811
+    vm.start().add("gate slurm=1")
+    vm.python(HEAD + """
+    os.sched_setaffinity(0, [min(os.sched_getaffinity(0))])
+    with pvm.ActorOptions(cpus=4).actor(Probe) as actor:
+        assert actor.where().result() != "login"
+    with pvm.Executor(cpus=4) as ex:
+        assert ex.submit(where).result() != "login"
+    """)
+    login.await_empty()

@@ -33,3 +33,14 @@ def test_warnings_of_the_client_and_of_a_worker(vm, in_script, in_module, on_std
     for words in "a copy of the generator", "own.waiting cannot be pickled":
         assert (done.err.count(words), log.read_text().count(words)) == (on_stderr, in_file), done
     assert not in_file or "Stream" in in_script or "of the user" not in done.err
+
+
+def test_a_notice_goes_only_to_the_log(vm):
+    done = vm.run([sys.executable, vm.write("script.py", f"""
+        import logging, pvm
+        {TO_FILE}
+        with pvm.Executor(1, job="j", store="store") as ex:
+            print(*ex.map(abs, [-1], chunksize=2))
+    """)])
+    assert (done.status, done.out, done.err) == (0, "1\n", ""), done
+    assert "have no effect with job=" in (vm.tmp / "log").read_text()

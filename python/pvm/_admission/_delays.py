@@ -51,7 +51,7 @@ class Delays:
     def warn(self, text: str, topic: str = "") -> None:
         if (topic := topic or text) not in self._told:
             self._told.add(topic)
-            self._engine.post(self._engine.warn, text)
+            self._engine.post(self._engine.notify_once, text, text)
 
     def explain(self) -> str:
         """Empty unless calls wait while workers are delayed."""

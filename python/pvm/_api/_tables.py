@@ -57,6 +57,6 @@ class SlowGlobals:
         (times_s := self._times_s.setdefault(name, [])).append(cpu_s)
         if len(times_s) >= SLOW_LOOKS and sum(times_s) >= SLOW_TOTAL_S:
             self._told.add(name)
-            _logs.warn(f"each submit takes {1000 * min(times_s):.0f} ms to see whether the "
-                       f"variable {name.replace(':', '.')!r} has changed; if it never does, "
-                       "replace its data by a reference from put(), or use one map()")
+            _logs.notify(f"each submit takes {1000 * min(times_s):.0f} ms to see whether the "
+                         f"variable {name.replace(':', '.')!r} has changed; if it never does, "
+                         "replace its data by a reference from put(), or use one map()")

@@ -7,7 +7,7 @@ off. It creates no logger, since a library may choose the class of its own. So t
 count by Logger.getEffectiveLevel.
 
 warn() is for anything that may affect results, so its text also reaches stderr if the program logs
-to a file. Mere notices go straight to the logger "pvm".
+to a file. notify() is for waits, speed and hosts, and goes only where the log goes.
 """
 import os
 import sys
@@ -88,8 +88,13 @@ def _reaches_root(logger: "Logger") -> bool:
     return logger.parent is None or (logger.propagate and _reaches_root(logger.parent))
 
 
-def warn(text: str, *args: object, **extra: object) -> None:
+def notify(text: str) -> None:
     import logging  # late, so that a worker which logs nothing starts faster
+    logging.getLogger("pvm").warning("%s", text)
+
+
+def warn(text: str, *args: object, **extra: object) -> None:
+    import logging
     logger = logging.getLogger("pvm")
     _emit(logger, logger.makeRecord("pvm", logging.WARNING, "", 0, text, args, None, extra=extra),
           [])

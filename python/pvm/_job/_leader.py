@@ -174,7 +174,7 @@ class JobEngine(Engine):
     def show(self, tag: int, content: Any) -> None:
         self.leader.tell_clients(tag, (content,))
 
-    def warn(self, text: str) -> None:
+    def warn(self, text: str, is_notice: bool = False) -> None:
         self.show(p.TEXT, (2, f"{text}\n".encode()))
 
     def home(self) -> Home:

@@ -24,11 +24,11 @@ from .._worker import _needs
 from ..task import Ended, how_ended
 from . import _loop
 from ._call import Call, are_done
-from ._cluster import explain_full
+from ._cluster import actors_on, explain_full
 from ._engine import Engine
 from ._loop import Broken, log
 from ._pending_calls import PendingCalls
-from ._records import State, Worker
+from ._records import Host, State, Worker
 
 END_S = 10.0  # with one call at the end, before the user is told or the actor is killed
 STAY_S = 0.5  # on a host whose resources are taken; doubled when all hosts have been tried
@@ -38,6 +38,12 @@ _serials = itertools.count()
 
 class ActorEngine(Engine):
     life: "Life | None" = None
+    login_nodes: frozenset[str] = frozenset()
+
+    def mark_login(self, host: Host, is_login: bool) -> None:
+        """All calls of an actor are bound, so Life chooses the host, and the pool need not know."""
+        if is_login:
+            self.login_nodes |= {host.name}
 
     def withdraw(self, call: Call, error: BaseException, keeps_worker: bool = False) -> None:
         pool = self.pool
@@ -147,12 +153,22 @@ class Life(PendingCalls):
         return [name for name, host in self.engine.pool.hosts.items()
                 if host.takes_calls() and name in (self._hosts or [name])]
 
+    def _first_choice(self, names: list[str]) -> list[str]:
+        """Avoids a login node that was not named. But the actor rather runs there than takes a
+        cluster's last allocation, since an executor's calls can run nowhere else."""
+        logins = [name for name in names if name in self.engine.login_nodes]
+        if self._hosts or self._moves or not logins:
+            return names
+        others = (self.engine.pool.hosts[name] for name in names if name not in logins)
+        return [host.name for host in others if not host.cluster or
+                not 0 < host.cluster.size <= len(actors_on(host)) + 1] or logins
+
     def _start_birth(self) -> None:
         """Actors go to the hosts in turn."""
         if self.engine.failure or not self._copy_birth:
             return
         with self.engine.lock:
-            names = self._usable_hosts() or self._hosts
+            names = self._first_choice(self._usable_hosts()) or self._hosts
         self._birth = birth = self._copy_birth()
         birth.name = self.name
         birth.host = names[(self.serial + self._moves) % len(names)] if names else None
@@ -170,6 +186,10 @@ class Life(PendingCalls):
         if error is None:
             self.worker = self.engine.pool.workers[birth.result()]
             self.worker.actor = self.name
+            if birth.host in self.engine.login_nodes and not (self._hosts or "login" in _logs.told):
+                _logs.told.add("login")
+                _logs.notify(f"the actor {self.name} runs on the login node, since the cluster has "
+                             "no allocation to spare; raise slurm=, or choose a host with host=")
             if not self._restarts:
                 self._copy_birth = None
             return

@@ -86,12 +86,13 @@ class Cluster:
             self._due_at = math.inf
             self._engine.request(self.state_demand)
         if self.queue and not self._workers():
-            self._engine.warn_once((self._host, self._needs), self.queue)
+            self._engine.notify_once((self._host, self._needs), self.queue)
         if self._memory_note:
-            self._engine.warn_once((self._host, "memory"), (
+            self._engine.notify_once((self._host, "memory"), (
                 f"{self._host.name}: {self._memory_note}; say what a call needs by memory="))
         if self._shortage:
-            self._engine.warn_once((self._host, "shortage"), f"{self._host.name}: {self._shortage}")
+            self._engine.notify_once((self._host, "shortage"),
+                                     f"{self._host.name}: {self._shortage}")
         return self._due_at - now
 
     def _count_jobs(self) -> int:
@@ -236,12 +237,18 @@ def describe_holders(pool: Pool) -> str:
                      if worker.state < State.RETIRING and (holder := _holder(worker)))
 
 
+def actors_on(host: Host) -> list[str]:
+    """The names of this process's living actors on that host."""
+    return sorted(worker.actor for loop in list(_loop.running)
+                  if not loop.is_closing and (pool := getattr(loop, "pool", None))
+                  for worker in list(pool.workers.values())
+                  if worker.actor and worker.host.name == host.name and
+                  worker.state < State.RETIRING)
+
+
 def explain_full(host: Host) -> str:
     """Empty unless the actors of this process have all allocations of that host."""
-    actors = sorted(worker.actor for loop in list(_loop.running)
-                    if not loop.is_closing and (pool := getattr(loop, "pool", None))
-                    for worker in list(pool.workers.values())
-                    if worker.actor and worker.host.name == host.name)
+    actors = actors_on(host)
     if not host.cluster or not 0 < host.cluster.size <= len(actors):
         return ""
     return (f"each actor has an allocation of its own, and your actors ({', '.join(actors)}) have "

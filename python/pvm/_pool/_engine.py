@@ -342,6 +342,9 @@ class Engine(Loop):
             self.channel.send(tid, p.DEMAND, is_wanted)
         self.wake()  # for _watch_wait()
 
+    def mark_login(self, host: Host, is_login: bool) -> None:
+        host.is_login = is_login
+
     def give_up(self, host: Host) -> None:
         if self.pool.is_hopeless():
             self.post(self.fail_all, Broken(self._refusal() or host.problem or (
@@ -633,7 +636,7 @@ class Engine(Loop):
             reason = self.explain_wait()
             is_queued = any(cluster.queue for cluster in self.pool.clusters())
         if reason and not is_queued:  # a cluster tells that itself
-            self.warn_once("wait", f"the {reason}. `pvm runs` lists those runs")
+            self.notify_once("wait", f"the {reason}. `pvm runs` lists those runs")
         return math.inf if reason else max(self._tell_wait_at - time.monotonic(), 0)
 
     def try_to_end(self) -> bool:
@@ -674,7 +677,7 @@ class Engine(Loop):
                 room = min(room, slots)
             self.pool.parked(tid, room, amounts)
         if warning:
-            self.warn_once((host, warning), f"{host.name}: {warning}")
+            self.notify_once((host, warning), f"{host.name}: {warning}")
 
     def _take_begun(self, tid: int, number: int) -> None:
         if call := self.pool.calls.get(number):

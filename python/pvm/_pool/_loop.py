@@ -105,13 +105,20 @@ class Loop(ABC):
             thread.join()
             self._thread = None
 
-    def warn(self, text: str) -> None:
-        _logs.warn(text)
+    def warn(self, text: str, is_notice: bool = False) -> None:
+        """A notice has no bearing on results: _logs.py."""
+        if is_notice:
+            _logs.notify(text)
+        else:
+            _logs.warn(text)
 
-    def warn_once(self, topic: object, text: str) -> None:
+    def warn_once(self, topic: object, text: str, is_notice: bool = False) -> None:
         if topic not in self._told:
             self._told.add(topic)
-            self.warn(text)
+            self.warn(text, is_notice)
+
+    def notify_once(self, topic: object, text: str) -> None:
+        self.warn_once(topic, text, is_notice=True)
 
     def abort(self, cause: BaseException | None) -> None:
         """Interrupts all calls, and waits for the end. Ctrl-C meanwhile kills the workers."""

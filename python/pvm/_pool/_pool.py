@@ -712,8 +712,10 @@ class Pool:
         return all(host.cpus or host.cluster for host in self.hosts.values() if host.is_present)
 
     def has_ready_worker(self) -> bool:
-        """Also true on a login node, where no worker starts before the first call."""
-        return any(host.is_login for host in self.hosts.values()) or any(
+        """Also true if only clusters are left, where no worker starts before the first call."""
+        fit = [host for host in self.hosts.values() if host.is_present and not host.problem]
+        return any(host.is_login for host in fit) or (
+            bool(fit) and all(host.cluster for host in fit)) or any(
             worker.state is State.READY or worker.is_parked or worker.delays
             for worker in self.workers.values())
 

@@ -72,13 +72,11 @@ class Spawner:
         return partial(self._take_counts, cpus, clusters)
 
     def _take_counts(self, cpus: dict[str, int], clusters: dict[str, Cluster]) -> None:
-        """An actor chooses its own host."""
-        is_in_job = any(b"=SLURM_JOB_ID=" in entry for entry in self._engine.origin.variables)
-        if not (self._engine.setup.is_actor or is_in_job):
+        if not any(b"=SLURM_JOB_ID=" in entry for entry in self._engine.origin.variables):
             self._is_on_login_node |= not self._on_client.isdisjoint(clusters)
         for name in list(self._on_client) if self._is_on_login_node else ():
             host = self._pool.hosts[name]
-            host.is_login = not (name in clusters or host.cluster or host.has_nodes)
+            self._engine.mark_login(host, not (name in clusters or host.cluster or host.has_nodes))
         self._pool.set_cpus(cpus, clusters)
 
     def spawn(self, channel: p.Channel, spawn: Spawn) -> Event | None:
