@@ -9,7 +9,7 @@ Some rows need Ray or Dask, in the Python that pools.py uses.
 """
 import dataclasses
 import pathlib
-from typing import Any, Iterator, Mapping, Optional, Sequence, Union
+from typing import Any, Callable, Iterator, Mapping, Optional, Sequence, Union
 
 import goals
 import kernels
@@ -129,11 +129,12 @@ PERFORMANCE: Table = {
         row("adding a host that only ssh reaches", "long_lines", "add", unit="s"),
         HOSTS),
 }
+# README shows at most five rows, rounded to two digits. Each title must make sense on its own.
+HEADLINES: Table = {"": (JOBS[0], CALLS, SMALL, LONG_SUM, START)}
 # By file and section.
 TABLES: dict[tuple[str, str], Table] = {
     ("docs/performance.md", "figures"): PERFORMANCE,
-    ("README.md", "figures"): {"": (
-        *JOBS, CALLS, FUTURES[0], SMALL, *TEAM_COUNTS, LONG_SUM, START)},
+    ("README.md", "figures"): HEADLINES,
     ("docs/mpp.md", "streams"): {"": (
         beside("200 MB through standard input and output", "streams", "ours", "srun", "srun",
                "MB/s"),)},
@@ -164,16 +165,21 @@ def result_of(goal: Goal, samples: Samples) -> Optional[goals.Result]:
     return result if result and result.judged is not None else None
 
 
-def cells(goal: Goal, samples: Samples) -> list[str]:
+def rounded(value: float, unit: str) -> str:
+    """Formats a figure with two significant digits."""
+    return number(float(f"{value:.2g}"), unit)
+
+
+def cells(goal: Goal, samples: Samples, show: Callable[[float, str], str] = number) -> list[str]:
     """The better of two figures is bold, if it was the better one in each of several rounds."""
     result = result_of(goal, samples)
     if not result:
         return [goal.title, "not measured", "", "", ""]
-    ours = number(result.ours, goal.unit)
+    ours = show(result.ours, goal.unit)
     if not result.other:
         return [goal.title, ours, "", "", ""]
     figure, name = result.other
-    ratio, other = result.ours / figure, number(figure, goal.unit)
+    ratio, other = result.ours / figure, show(figure, goal.unit)
     if goal.unit == MULTIPLE:
         return [goal.title, f"{report.ratio(ratio)} {MULTIPLE}", name, report.ratio(ratio),
                 report.spread(result)]
@@ -197,11 +203,12 @@ def is_crowded(goal: Goal, cores: int) -> bool:
 def rows_of(table: Table, results: Results) -> Iterator[list[str]]:
     """Only the table with headings has the ratios."""
     columns = 3 if "" in table else 5
+    show = rounded if table is HEADLINES else number
     yield ["", "PVM", "compared with", "ratio", "spread"][:columns]
     for heading, rows in table.items():
         yield from [[heading]] if heading else []
         for goal in rows:
-            title, *figures = cells(goal, results["samples"])[:columns]
+            title, *figures = cells(goal, results["samples"], show)[:columns]
             if is_crowded(goal, results["machine"]["cores"]):
                 title += " " + CROWDED
             yield [title, *figures]

@@ -117,13 +117,28 @@ def test_the_load_is_refused_before_anything_is_measured():
     assert run.returncode == 1 and run.stderr.startswith("--write-docs: the load is 1.1")
 
 
+def test_readme_gets_two_digits_and_the_manual_more():
+    results = made_up()
+    results["samples"]["psend"]["p50_us"] = {goals.OURS: [0.191], "Open MPI": [1423]}
+    for table, expected in ((figures.HEADLINES, ["0.19 µs", "1,400 µs, Open MPI"]),
+                            (figures.PERFORMANCE, ["0.191 µs", "1,423 µs, Open MPI"])):
+        row, = (row for row in figures.rows_of(table, results) if row[0] == figures.SMALL.title)
+        assert [cell.strip("*") for cell in row[1:3]] == expected
+
+
+def figures_in(text):
+    """PVM's figure and the peer's, by the title of their row."""
+    rows = re.findall(r"(?m)^\| (.+?) \| \**(\d[\d,.]*) [^|]*\| \**(\d[\d,.]*) ", text)
+    return {title: [float(one.replace(",", "")) for one in pair] for title, *pair in rows}
+
+
 def test_readme_repeats_figures_of_the_manual():
     pages = texts(SOURCE)
-    known = pages["docs/performance.md"]
-    repeated = re.findall(r"\| \**(\d[\d,.]* [\w/]+)", re.search(SECTION, pages["README.md"])[0])
-    assert repeated, "README.md has no figures"
-    for figure in repeated:
-        assert re.search(r"\| \**" + re.escape(figure), known), figure
+    known, repeated = figures_in(pages["docs/performance.md"]), figures_in(pages["README.md"])
+    assert len(repeated) == len(figures.HEADLINES[""]) <= 5
+    for title, pair in repeated.items():
+        assert pair == [float(f"{one:.2g}") for one in pair], title
+        assert pair == pytest.approx(known[title], rel=0.05), title
 
 
 def lacking():

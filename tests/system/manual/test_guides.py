@@ -40,7 +40,6 @@ def until(command, text):
 
 
 GIVENS = {
-    "README.md": {"pvm -np 4 -S east ./sum >sum.txt": Given(obstacle=NO_OWN_DISKS)},
     "docs/troubleshooting.md": {
         "./solver": Given(["cc '%s/tests/system/console/waits.c' -o solver -lgpvm3 "
                            "$(pkg-config --cflags --libs pvm3)" % SOURCE], 1),
