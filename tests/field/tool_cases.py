@@ -34,8 +34,8 @@ FAILED = [Accepted(RUN, "A job that fails is reported and logged.",
 CLEANED = Accepted(MAN, "If another cleaner removes old files from it, the jobs of that host are "
                    "repeated in new copies", said="pvm run: north: (a cleaner has removed files .*|"
                    r"lost; \d jobs? (is|are) back in the queue .*)")
-GATED = Accepted(MAN, "An argument that names another place, such as `~/results`, means the host's "
-                 "own, and a line says so.", said=r"pvm run: north: \$HOME/(came|go) lies .*")
+GATED = Accepted(MAN, "Any other path in an argument, such as `~/results`, refers to the host's "
+                 "own disk", said=r"pvm run: north: \$HOME/(came|go) lies .*")
 
 
 class Case(NamedTuple):
@@ -93,7 +93,7 @@ CASES = [
          accepted=[Accepted(RUN, "A job that fails is reported and logged.",
                             said=r"job \d failed on north .*|    tar: .*|.* jobs failed; .*")],
          # Only the archive tells that 1.tar makes p1, and no job in a copy makes such files.
-         beside=[Accepted(MAN, "All other files of these jobs are named like your edits.",
+         beside=[Accepted(MAN, "files that these jobs write are reported as if you had edited them",
                           said="pvm run: (p1/(broken|link|bin/go),? ){3}have changed here during "
                                "the run, which jobs in a copy have not seen")]),
     Case("rsync", "rsync", "mkdir -p data/sub; seq 5 >data/a; seq 6 >data/sub/b; ln -s a data/l",
