@@ -210,13 +210,15 @@ static struct area *find_unused(struct shm_heap *heap, int size_index)
 }
 
 /* Adds an area for this block size. Large blocks prefer an empty area, which is populated already.
- * Small blocks avoid one, because a few of them would pin all its memory. */
+ * Small blocks avoid one unless much memory is free, because a few of them would pin all of it. */
 static int heap_widen(struct shm_heap *heap, int size_index)
 {
-    const bool is_large = block_bytes(size_index) >= RUN_BYTES_MAX;
-    struct area *area = is_large ? find_empty(heap, size_index) : find_unused(heap, size_index);
+    enum { MUCH_FREE_BYTES = 16 * SHM_AREA_BYTES };
+    const bool reuses = block_bytes(size_index) >= RUN_BYTES_MAX ||
+                        heap->populated_bytes - heap->used_bytes > MUCH_FREE_BYTES;
+    struct area *area = reuses ? find_empty(heap, size_index) : find_unused(heap, size_index);
     if (!area)
-        area = is_large ? find_unused(heap, size_index) : find_empty(heap, size_index);
+        area = reuses ? find_unused(heap, size_index) : find_empty(heap, size_index);
     return area ? area_resize(area, size_index) : -1;
 }
 

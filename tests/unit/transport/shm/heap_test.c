@@ -428,6 +428,21 @@ static void test_at_random(void)
     OK(ground.is_gone, "gone");
 }
 
+static void test_bursts_share_memory(void)
+{
+    enum { BURST_BYTES = 64 * SHM_AREA_BYTES };
+    static struct buf *bufs[BURST_BYTES / 4096];
+    open_ground(160);
+    for (size_t bytes = 4096; bytes <= 16384; bytes *= 4) {
+        for (size_t i = 0; i < BURST_BYTES / bytes; i++)
+            bufs[i] = shm_heap_get(ground.heap, bytes);
+        for (size_t i = 0; i < BURST_BYTES / bytes; i++)
+            buf_drop(bufs[i]);
+    }
+    OK(populated() < BURST_BYTES * 3 / 2, "a burst takes over the areas of an earlier size");
+    ground_close(&ground);
+}
+
 int main(void)
 {
     TEST(test_sizes);
@@ -442,6 +457,7 @@ int main(void)
     TEST(test_trim);
     TEST(test_trim_of_used_again);
     TEST(test_trim_burst);
+    TEST(test_bursts_share_memory);
     TEST(test_close);
     TEST(test_at_random);
     return tap_done();
