@@ -23,7 +23,7 @@ struct pvmi_packet {
 
 /* The purpose of a wait. */
 struct pvmi_packet_wait {
-    int tid;          /* the likely sender, or -1 */
+    int tid; /* the likely sender, or -1 */
     /* For `pvm why`. A number is -1 if there is none. */
     int rank, peer, tag;
     const char *call; /* a string constant, or NULL */

@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Debian's MPI programs in C, C++, Fortran and Python, on hosts with separate homes. Each must
+print the numbers that it prints under Open MPI."""
+import os
+import shutil
+import textwrap
+
+import pytest
+
+MELT = """
+    lattice fcc 0.8442
+    region box block 0 6 0 6 0 6
+    create_box 1 box
+    create_atoms 1 box
+    mass 1 1.0
+    velocity all create 3.0 87287 loop geom
+    pair_style lj/cut 2.5
+    pair_coeff 1 1 1.0 1.0
+    fix 1 all nve
+    run 100
+    print "result $(pe:%.8f) $(temp:%.8f)"
+"""
+
+SILICON = """
+    &control
+      pseudo_dir = '/usr/share/espresso/pseudo', disk_io = 'none'
+    /
+    &system
+      ibrav = 2, celldm(1) = 10.2, nat = 2, ntyp = 1, ecutwfc = 12
+    /
+    &electrons
+    /
+    ATOMIC_SPECIES
+    Si 28.086 Si.pz-vbc.UPF
+    ATOMIC_POSITIONS alat
+    Si 0 0 0
+    Si 0.25 0.25 0.25
+    K_POINTS automatic
+    2 2 2 1 1 1
+"""
+
+OBJECTS = """
+    from mpi4py import MPI
+
+    world = MPI.COMM_WORLD
+    half = world.Split(world.rank % 2)
+    words = world.gather(half.allreduce([world.rank]))
+    squares = world.alltoall([world.rank * other for other in range(world.size)])
+    if world.rank == 0:
+        print("result", words, squares)
+"""
+
+HPCC_INPUT = "/usr/share/doc/hpcc/examples/_hpccinf.txt"
+# The program or file that a case needs, its input, its command, and a filter for the result.
+CASES = {
+    "hpcc": (HPCC_INPUT, "", "hpcc", "grep -E '^(Success|CommWorldProcs)=' hpccoutf.txt"),
+    "lammps": ("lmp", MELT, "lmp -log none -in input", "grep ^result out"),
+    "espresso": ("/usr/share/espresso/pseudo/Si.pz-vbc.UPF", SILICON, "pw.x -in input",
+                 "grep '^!' out"),
+    "mpi4py": ("/usr/lib/python3/dist-packages/mpi4py", OBJECTS, "/usr/bin/python3 input",
+               "grep ^result out")}
+
+
+@pytest.mark.parametrize("needed, text, command, result", CASES.values(), ids=CASES)
+def test_a_program_gives_the_result_of_open_mpi(vm, hosts, needed, text, command, result):
+    if not (vm.build.lib / "pvm3/mpi").is_dir() or vm.build.is_sanitized():
+        pytest.skip("the MPI library needs 64-bit Linux and a build without sanitizers")
+    if not shutil.which(needed) and not os.path.exists(needed):
+        pytest.skip(f"{needed} is not installed")
+    vm.write("input", textwrap.dedent(text))
+    if command == "hpcc":  # a smaller matrix and smaller blocks
+        vm.sh(f"sed -e '6s/^[0-9]*/200/' -e '8s/^[0-9]*/20/' {HPCC_INPUT} >hpccinf.txt")
+    vm.env |= {"OMP_NUM_THREADS": "1", "OPENBLAS_NUM_THREADS": "1"}
+    peer = "mpirun.openmpi --allow-run-as-root --oversubscribe -n 4"
+    expected = vm.sh(f"cp -r . ../peer && cd ../peer && {peer} {command} >out && {result}").out
+    hosts.make("north")
+    hosts.make("south")
+    vm.sh(f"pvm mpirun --host localhost,north:2,south {command} >out && {result}", out=expected)
