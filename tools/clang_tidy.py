@@ -33,7 +33,8 @@ class ClangTidy:
         self.headers = {os.path.basename(name) for name in files}
         self.flags = ["-H", "-Wno-unknown-warning-option", "-Wno-ignored-optimization-argument",
                       *(f"-I{folder}" for pattern in INCLUDED_FOLDERS
-                        for folder in sorted(root.glob(pattern)) if folder.is_dir())]
+                        for folder in sorted(root.glob(pattern)) if folder.is_dir()),
+                      f"-I{build / 'src/mpi/interface'}"]  # the generated mpi.h
         self.version = self._run("--version").stdout + blob_id(str(root / ".clang-tidy"))
         self.commands: dict[str, list[str]] = collections.defaultdict(list)
         database = build / "compile_commands.json"

@@ -720,6 +720,7 @@ static void add_part(struct parts *parts, const char *name, struct inventory_siz
         return;
     if (is_top)
         parts->items[parts->count++] = (struct part){.name = name};
+    CHECK(parts->count > 0); /* a directory comes before its entries */
     struct part *part = &parts->items[parts->count - 1];
     part->size.count += size.count;
     part->size.bytes += size.bytes;

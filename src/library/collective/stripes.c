@@ -415,6 +415,7 @@ static void mark_reused(struct plan *plan, size_t turn)
 static void plan_by_stripes(struct tree *tree)
 {
     struct plan *plan = tree->planner->plan;
+    CHECK(tree->leaf);
     planner_meet(tree->planner);
     for (const struct node *node = tree->leaf; node->parent; node = node->parent) {
         give_items(tree, node);

@@ -85,7 +85,7 @@ static const int combiners[] = {
 
 static int shown_types(const struct datatype *type)
 {
-    return datatype_is_permanent(type) ? 0 : type->contents->type_count;
+    return type->contents && !datatype_is_permanent(type) ? type->contents->type_count : 0;
 }
 
 int api_type_get_envelope(struct datatype *datatype, int *num_integers, int *num_addresses,

@@ -57,6 +57,7 @@ struct datatype {
     ptrdiff_t lb, extent, true_lb, true_extent;
     bool is_dense; /* any number of items are their own stream, from |true_lb| on */
     bool is_committed;
+    bool has_lb, has_ub; /* the bound was set by a marker or by resizing, and is inherited */
     struct attributes *attributes;
     char name[DATATYPE_NAME_BYTES];
 
@@ -74,7 +75,6 @@ struct datatype {
     size_t elements;        /* the number of basic datatypes in an item */
     size_t external_size;   /* of an item in external32 */
     size_t alignment;
-    bool has_lb, has_ub;       /* the bound was set by a marker or by resizing, and is inherited */
     struct contents *contents; /* the arguments of its constructor; NULL if it is predefined */
 };
 

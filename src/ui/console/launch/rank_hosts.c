@@ -216,7 +216,8 @@ static void note_host(struct rank_hosts *hosts, struct search *search, struct fa
         .sockets = (uint32_t)facts_number(facts, "sockets", 0),
         .cores = (uint32_t)facts_number(facts, "cores", 0),
         .threads = (uint32_t)facts_number(facts, "slots", 0)};
-    need_memory(host.name && MEM_GROW(&search->hosts, &search->capacity, search->count + 1) == 0);
+    need_memory(MEM_GROW(&search->hosts, &search->capacity, search->count + 1) == 0);
+    need_memory(host.name);
     search->hosts[search->count++] = host;
     if (facts_number(facts, "mpi", 0) <= 0)
         set_add(&search->unable, (uint32_t)tid);
