@@ -83,13 +83,27 @@ int api_comm_get_info(struct comm *comm, struct info **info)
     return *info ? MPI_SUCCESS : FAIL_NO_MEMORY();
 }
 
+static int check_freeable(const struct comm *comm)
+{
+    if (!comm || object_is_predefined(&comm->object))
+        return FAIL(MPI_ERR_COMM, "a null or predefined communicator cannot be freed");
+    return MPI_SUCCESS;
+}
+
 int api_comm_free(struct comm **slot)
 {
     struct comm *comm = *slot;
-    if (!comm || object_is_predefined(&comm->object))
-        return FAIL(MPI_ERR_COMM, "a null or predefined communicator cannot be freed");
+    TRY(check_freeable(comm));
     TRY(attributes_delete(&comm->object, &comm->attributes));
     comm_release(comm);
     *slot = NULL;
     return MPI_SUCCESS;
+}
+
+/* The barrier keeps this rank until the others have received all that it has only offered. */
+int api_comm_disconnect(struct comm **slot)
+{
+    TRY(check_freeable(*slot));
+    TRY(api_barrier(*slot));
+    return api_comm_free(slot);
 }

@@ -4,6 +4,7 @@
 #include "calls/api.h"
 #include "calls/arguments.h"
 #include "runtime/buffered.h"
+#include "runtime/library.h"
 #include "runtime/progress.h"
 #include "runtime/request.h"
 #include "runtime/world.h"
@@ -20,13 +21,32 @@ static inline int check_posting(const struct posting *posting)
 
 /* ---- blocking ---- */
 
+/* While a call waits, another thread may free its type or its communicator. */
+static inline void pin(const struct posting *posting)
+{
+    if (library.has_lock)
+        posting_hold(posting);
+}
+
+/* Returns |error|, for whose handler the communicator stays a little longer. */
+static inline int unpin(const struct posting *posting, int error)
+{
+    if (library.has_lock) {
+        if (error != MPI_SUCCESS)
+            error_blame(&posting->comm->object);
+        posting_release(posting);
+    }
+    return error;
+}
+
 static int run_blocking(const struct posting *posting, MPI_Status *status)
 {
     struct transfer transfer;
     TRY(check_posting(posting));
     TRY(posting_start(posting, &transfer, NULL));
+    pin(posting);
     progress_finish(&transfer);
-    return posting_outcome(posting, &transfer, status);
+    return unpin(posting, posting_outcome(posting, &transfer, status));
 }
 
 int api_send(const void *items, int count, struct datatype *type, int dest, int tag,
@@ -76,9 +96,12 @@ int api_sendrecv(const void *from, int from_count, struct datatype *from_type, i
     TRY(check_posting(&in));
     posting_start(&out, &send, NULL); /* only a buffered send can fail here */
     posting_start(&in, &receive, NULL);
+    pin(&out);
+    pin(&in);
     progress_finish(&receive);
     progress_finish(&send);
-    return posting_outcome(&in, &receive, status);
+    unpin(&out, MPI_SUCCESS);
+    return unpin(&in, posting_outcome(&in, &receive, status));
 }
 
 int api_sendrecv_replace(void *items, int count, struct datatype *type, int dest, int send_tag,

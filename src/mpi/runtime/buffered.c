@@ -17,31 +17,20 @@ static struct {
 
 static void free_copy(struct transfer *copy)
 {
-    mem_free(copy);
-}
-
-static void free_limited_copy(struct transfer *copy)
-{
     attached.used -= copy->bytes;
     mem_free(copy);
 }
 
-static void offer_copy(const struct transfer *send, void (*on_done)(struct transfer *))
+static void offer_copy(const struct transfer *send)
 {
     struct transfer *copy = world_alloc(sizeof(*copy) + send->bytes);
     datatype_pack(send->type, send->items, 0, copy + 1, send->bytes);
     transfer_init(copy, send->entry.envelope, copy + 1, send->bytes, datatype_byte());
-    copy->on_done = on_done;
+    copy->on_done = free_copy;
     message_offer(copy);
 }
 
-void buffered_send(const struct transfer *send)
-{
-    if (!message_try_send(send))
-        offer_copy(send, free_copy);
-}
-
-int buffered_send_within_limit(const struct transfer *send)
+int buffered_send(const struct transfer *send)
 {
     if (message_try_send(send))
         return MPI_SUCCESS;
@@ -52,7 +41,7 @@ int buffered_send_within_limit(const struct transfer *send)
                     "MPI_Buffer_attach",
                     send->bytes, attached.size - attached.used);
     attached.used += send->bytes;
-    offer_copy(send, free_limited_copy);
+    offer_copy(send);
     return MPI_SUCCESS;
 }
 

@@ -5,12 +5,10 @@
 
 #include "runtime/message.h"
 
-/* Sends a copy, and does not touch |send|. */
-void buffered_send(const struct transfer *send);
-
-/* The same for MPI_Bsend(). The copies are in the library's memory, and the program's buffer only
- * limits their size. Returns MPI_SUCCESS or an error class, as the next two do. */
-int buffered_send_within_limit(const struct transfer *send);
+/* Sends a copy, and does not touch |send|. The copies are in the library's memory, and the
+ * program's buffer only limits their size. Returns MPI_SUCCESS or an error class, as the next two
+ * do. */
+int buffered_send(const struct transfer *send);
 int buffered_attach(void *buffer, int size);
 /* Waits until those copies have been sent. */
 int buffered_detach(void **buffer, int *size);

@@ -5,8 +5,8 @@
 #include "base/check.h"
 #include "base/each.h"
 #include "base/mem.h"
-#include "runtime/buffered.h"
 #include "runtime/error.h"
+#include "runtime/library.h"
 #include "runtime/progress.h"
 #include "runtime/world.h"
 
@@ -68,7 +68,8 @@ void collective_keep(struct schedule *schedule, struct comm *comm)
     CONTAINER_OF(schedule, struct collective, schedule)->kept = comm;
 }
 
-/* The program may free the objects of a nonblocking call before it has ended. */
+/* The program may free the objects of a call before it has ended: those of a blocking call from
+ * another thread. */
 static void hold_objects(const struct collective *call)
 {
     ARRAY_EACH(step, call->schedule.steps, call->schedule.count) {
@@ -126,6 +127,24 @@ static void on_sent(struct transfer *send)
         progress_defer(&call->chore);
 }
 
+static void on_copy_sent(struct transfer *send)
+{
+    mem_free(send->items);
+    on_sent(send);
+}
+
+/* The call waits for the copy as for any send. Otherwise the peer could not go on until this rank's
+ * next call, and the copies of a rank that only sends would pile up. */
+static void offer_copy(struct collective *call, struct transfer *send)
+{
+    void *copy = world_alloc(send->bytes);
+    datatype_pack(send->type, send->items, 0, copy, send->bytes);
+    transfer_init(send, send->entry.envelope, copy, send->bytes, datatype_byte());
+    call->sends++;
+    send->on_done = on_copy_sent;
+    message_offer(send);
+}
+
 static void on_received(struct transfer *receive)
 {
     struct collective *call = owner_of(receive);
@@ -152,9 +171,10 @@ static void begin_transfer(struct collective *call, const struct step *step,
         call->sends++;
         transfer->on_done = on_sent;
         message_send(transfer);
-    } else {
-        buffered_send(transfer);
+    } else if (message_try_send(transfer)) {
         transfer->is_done = true;
+    } else {
+        offer_copy(call, transfer);
     }
 }
 
@@ -239,8 +259,12 @@ int collective_run(struct schedule *schedule, struct request **request)
         advance(call);
         return MPI_SUCCESS;
     }
+    if (library.has_lock)
+        hold_objects(call);
     for (advance(call); !is_finished(call);)
         progress_wait(find_awaited(call));
+    if (library.has_lock)
+        release_objects(call);
     const int status = collective_outcome(&call->mismatch);
     free_call(call);
     return status;

@@ -40,7 +40,7 @@ static int start_send(const struct posting *posting, struct transfer *send)
     if (posting->kind == REQUEST_SYNCHRONOUS_SEND) {
         message_offer(send);
     } else if (posting->kind == REQUEST_BUFFERED_SEND) {
-        status = buffered_send_within_limit(send);
+        status = buffered_send(send);
         finish_now(send);
     } else if (message_try_send(send)) {
         finish_now(send);
@@ -119,6 +119,22 @@ int posting_outcome(const struct posting *posting, const struct transfer *transf
     return MPI_SUCCESS;
 }
 
+void posting_hold(const struct posting *posting)
+{
+    if (posting->type)
+        object_hold(&posting->type->object);
+    if (posting->comm)
+        object_hold(&posting->comm->object);
+}
+
+void posting_release(const struct posting *posting)
+{
+    if (posting->type)
+        datatype_release(posting->type);
+    if (posting->comm)
+        comm_release(posting->comm);
+}
+
 /* ---- requests ---- */
 
 struct request *request_new(const struct posting *posting)
@@ -130,10 +146,7 @@ struct request *request_new(const struct posting *posting)
     request->hooks = NULL;
     transfer_init(&request->transfer, (struct envelope){CONTEXT_COLLECTIVE, MATCH_ANY, MATCH_ANY},
                   NULL, 0, datatype_byte());
-    if (posting->type)
-        object_hold(&posting->type->object);
-    if (posting->comm)
-        object_hold(&posting->comm->object);
+    posting_hold(posting);
     return request;
 }
 
@@ -168,10 +181,7 @@ int request_release(struct request *request)
     if (!object_release(&request->object))
         return MPI_SUCCESS;
     const int status = request->hooks ? request->hooks->release(request->hooks) : MPI_SUCCESS;
-    if (request->posting.type)
-        datatype_release(request->posting.type);
-    if (request->posting.comm)
-        comm_release(request->posting.comm);
+    posting_release(&request->posting);
     mem_free(request->hooks);
     mem_free(request);
     return status;

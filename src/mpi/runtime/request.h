@@ -59,6 +59,9 @@ void posting_start_claimed(const struct posting *posting, struct message *messag
 /* Fills the status of a transfer that is done. Returns MPI_SUCCESS or an error class. */
 int posting_outcome(const struct posting *posting, const struct transfer *transfer,
                     MPI_Status *status);
+/* Take and drop a reference to the type and to the communicator. */
+void posting_hold(const struct posting *posting);
+void posting_release(const struct posting *posting);
 
 /* Returns an inactive request, which holds the type and the communicator of |posting|. */
 struct request *request_new(const struct posting *posting);

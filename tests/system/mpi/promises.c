@@ -6,6 +6,7 @@
 #include <mpi.h>
 #include <poll.h>
 #include <pthread.h>
+#include <semaphore.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -167,6 +168,128 @@ static void threads(void)
         pthread_join(ids[i], NULL);
 }
 
+/* The objects that the main thread frees while another one waits in a call with them. */
+static struct {
+    MPI_Datatype type;
+    MPI_Op op;
+    MPI_Comm comm;
+    sem_t has_added;
+} doomed;
+
+/* An item is the first and the last of three ints. */
+static void create_doomed(void)
+{
+    MPI_Type_vector(2, 1, 2, MPI_INT, &doomed.type);
+    MPI_Type_commit(&doomed.type);
+    MPI_Comm_dup(WORLD, &doomed.comm);
+    MPI_Comm_set_errhandler(doomed.comm, MPI_ERRORS_RETURN);
+}
+
+static void *send_doomed(void *unused)
+{
+    MPI_Ssend((int[]){1, 0, 2}, 1, doomed.type, rank, 0, WORLD);
+    return NULL;
+}
+
+/* The message is too long, so that the call also needs the communicator's error handler. */
+static void *receive_doomed(void *unused)
+{
+    int got[3] = {0};
+    MPI_Status status;
+    EXPECT(MPI_Sendrecv(NULL, 0, MPI_INT, rank, 0, got, 1, doomed.type, MPI_ANY_SOURCE, 1,
+                        doomed.comm, &status) == MPI_ERR_TRUNCATE);
+    EXPECT(got[0] == 1 && got[2] == 2 && status.MPI_SOURCE == (rank + size - 1) % size);
+    return NULL;
+}
+
+static void freed_in_messages(void)
+{
+    pthread_t id;
+    int got[2];
+    create_doomed();
+    EXPECT(pthread_create(&id, NULL, send_doomed, NULL) == 0);
+    MPI_Probe(rank, 0, WORLD, MPI_STATUS_IGNORE);
+    MPI_Type_free(&doomed.type);
+    MPI_Recv(got, 2, MPI_INT, rank, 0, WORLD, MPI_STATUS_IGNORE);
+    pthread_join(id, NULL);
+    EXPECT(got[0] == 1 && got[1] == 2);
+
+    create_doomed();
+    EXPECT(pthread_create(&id, NULL, receive_doomed, NULL) == 0);
+    MPI_Recv(NULL, 0, MPI_INT, rank, 0, doomed.comm, MPI_STATUS_IGNORE);
+    MPI_Type_free(&doomed.type);
+    MPI_Barrier(WORLD);
+    MPI_Send((int[]){1, 2, 3}, 3, MPI_INT, (rank + 1) % size, 1, doomed.comm);
+    MPI_Comm_free(&doomed.comm);
+    pthread_join(id, NULL);
+}
+
+static void add_items(void *in, void *inout, int *count, MPI_Datatype *type)
+{
+    ((int *)inout)[0] += ((int *)in)[0];
+    ((int *)inout)[2] += ((int *)in)[2];
+    sem_post(&doomed.has_added);
+}
+
+static void *scan_doomed(void *unused)
+{
+    int sums[3] = {1, 0, 2};
+    MPI_Scan(MPI_IN_PLACE, sums, 1, doomed.type, doomed.op, doomed.comm);
+    EXPECT(sums[0] == rank + 1 && sums[2] == 2 * (rank + 1));
+    return NULL;
+}
+
+/* Rank 2 of 3 has added the item of rank 1, and still waits for that of rank 0. */
+static void freed_in_scan(void)
+{
+    pthread_t id;
+    create_doomed();
+    sem_init(&doomed.has_added, 0, 0);
+    MPI_Op_create(add_items, 1, &doomed.op);
+    if (rank == 0)
+        MPI_Recv(NULL, 0, MPI_INT, 2, 0, WORLD, MPI_STATUS_IGNORE);
+    EXPECT(pthread_create(&id, NULL, scan_doomed, NULL) == 0);
+    if (rank == 2) {
+        sem_wait(&doomed.has_added);
+        MPI_Op_free(&doomed.op);
+        MPI_Type_free(&doomed.type);
+        MPI_Send(NULL, 0, MPI_INT, 0, 0, WORLD);
+    }
+    pthread_join(id, NULL);
+}
+
+/* Rank 0 only sends in a scan. It piles up no copies, and rank 1 needs no later call of it. */
+static void scanned(void)
+{
+    for (int i = 0; i < 150; i++)
+        MPI_Scan(MPI_IN_PLACE, bytes, MIB, MPI_BYTE, MPI_BOR, WORLD);
+    EXPECT(peak_mib() < 100);
+    char *flag = getenv("FLAG");
+    EXPECT(flag != NULL);
+    if (rank == 1)
+        EXPECT(symlink(".", flag) == 0);
+    while (access(flag, F_OK) != 0)
+        poll(NULL, 0, 10);
+}
+
+/* mpi4py.futures ends in this way, also when it has spawned nothing. */
+static void disconnected(void)
+{
+    MPI_Comm comm;
+    MPI_Request request;
+    MPI_Intercomm_create(MPI_COMM_SELF, 0, WORLD, other, 0, &comm);
+    memset(bytes, rank, MIB);
+    if (rank == 0) {
+        MPI_Isend(bytes, MIB, MPI_CHAR, 0, 0, comm, &request);
+        MPI_Request_free(&request);
+    } else {
+        MPI_Recv(bytes, MIB, MPI_CHAR, 0, 0, comm, MPI_STATUS_IGNORE);
+    }
+    MPI_Comm_disconnect(&comm);
+    EXPECT(comm == MPI_COMM_NULL && bytes[MIB - 1] == 0);
+    memset(bytes, 1, MIB);
+}
+
 static void huge(void)
 {
     const int count = 300 * 1000 * 1000;
@@ -211,10 +334,21 @@ int main(int argc, char **argv)
     static const struct {
         const char *name;
         void (*run)(void);
-    } cases[] = {{"buffering", buffering}, {"held_back", held_back}, {"synchronous", synchronous},
-                 {"truncated", truncated}, {"cancelled", cancelled}, {"probed", probed},
-                 {"buffered", buffered},   {"threads", threads},     {"huge", huge},
-                 {"bits", bits},           {"deadlock", deadlock}};
+    } cases[] = {{"buffering", buffering},
+                 {"held_back", held_back},
+                 {"synchronous", synchronous},
+                 {"truncated", truncated},
+                 {"cancelled", cancelled},
+                 {"probed", probed},
+                 {"buffered", buffered},
+                 {"threads", threads},
+                 {"huge", huge},
+                 {"bits", bits},
+                 {"deadlock", deadlock},
+                 {"scanned", scanned},
+                 {"disconnected", disconnected},
+                 {"freed_in_messages", freed_in_messages},
+                 {"freed_in_scan", freed_in_scan}};
     const int level = strcmp(argv[1], "threads") == 0 ? MPI_THREAD_MULTIPLE : MPI_THREAD_SINGLE;
     int provided, found = 0;
     MPI_Init_thread(&argc, &argv, level, &provided);

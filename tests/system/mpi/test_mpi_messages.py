@@ -44,14 +44,18 @@ def test_generated_programs_agree_with_open_mpi(vm, ranks):
 @on_each_placement
 def test_modes_errors_probes_and_threads(vm, where):
     build(vm, "promises")
-    vm.sh(f"pvm mpirun {where} -n 2 ./promises synchronous truncated cancelled probed buffered")
-    vm.sh(f"pvm mpirun {where} -n 3 ./promises threads")
+    vm.sh(f"pvm mpirun {where} -n 2 ./promises synchronous truncated cancelled probed buffered "
+          "disconnected")
+    # glibc then overwrites all memory that is freed.
+    scrub = "-x GLIBC_TUNABLES=glibc.malloc.perturb=165:glibc.malloc.tcache_count=0"
+    vm.sh(f"pvm mpirun {where} {scrub} -n 3 ./promises threads freed_in_messages freed_in_scan")
 
 
 @on_each_placement
 def test_programs_may_rely_on_buffering_and_memory_stays_bounded(vm, where):
     build(vm, "promises")
     vm.sh(f"pvm mpirun {where} -n 2 ./promises buffering held_back")
+    vm.sh(f"pvm mpirun {where} -x FLAG=$PWD/flag -n 2 ./promises scanned")
 
 
 @pytest.mark.full
