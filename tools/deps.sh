@@ -5,7 +5,7 @@
 # probes for programs and libraries, not packages, so any installation counts.
 #
 #   deps.sh demo|build|check|ci|check-all              each has all of the one before it
-#   deps.sh format|lint|fuzz|cross|bench|field|python|dist|debian|agents
+#   deps.sh format|lint|fuzz|cross|bench|field|python|dist|debian|agents|slurm13
 #   deps.sh absent                                     prints the missing things of all targets
 #
 # OFFLINE=1 only says what is missing. Needed things that stay missing end it with 1. Optional ones
@@ -36,7 +36,7 @@ field) groups='demo build check field' ;;
 lint) groups='demo lint format?' ;;
 fuzz | python | dist | agents) groups="demo $target" ;;
 bench | cross) groups="demo build $target" ;;
-format | debian | absent) groups=$target ;;
+format | debian | slurm13 | absent) groups=$target ;;
 *)
     say "there is no target $target; the top of $0 lists them"
     exit 2
@@ -186,9 +186,10 @@ cmd  qemu-system-x86_64 qemu-system-x86 all?        | the tests in guests with t
 cmd  mmdebstrap     mmdebstrap          all?
 cmd  mke2fs         e2fsprogs           all?
 cmd  runsc          runsc               all?        | the conformance programs under gVisor
-cmd  debootstrap    debootstrap  dist debian field? | the check on a bare Debian
-file /usr/share/keyrings/debian-archive-keyring.* debian-archive-keyring debian?
+cmd  debootstrap    debootstrap  dist debian slurm13 field? | the check on a bare Debian
+file /usr/share/keyrings/debian-archive-keyring.* debian-archive-keyring debian? slurm13?
 cmd  xz             xz-utils            dist
+file /usr/lib/*/libmariadb.so.3 libmariadb3 slurm13
 cmd  mpirun.openmpi openmpi-bin         ci? bench?  | the test and the benchmarks with MPI
 cmd  mpirun.mpich   mpich               ci? bench?
 cmd  NPopenmpi      netpipe-openmpi     all? bench? | the columns of other systems in the benchmark

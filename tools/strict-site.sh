@@ -7,6 +7,7 @@
 set -eu
 cd "$(dirname "$0")/.."
 if [ "${1:-}" = make ]; then
+    tools/deps.sh slurm13
     DEBIAN_SUITE=trixie packaging/root.sh make slurm13 slurmctld slurmd slurm-client slurmdbd \
         munge mariadb-server-core environment-modules openssh-server openssh-client iproute2 \
         python3-pytest python3-cloudpickle gcc libc6-dev procps libsodium23 libxxhash0 libzstd1 \
