@@ -118,7 +118,18 @@ def test_held_back_processors_are_awaited_until_a_small_node_is_idle(vm, slurm):
 
 
 @pytest.mark.full
-def test_with_a_list_of_partitions_only_the_small_request_is_reduced(vm, slurm):
+def test_with_a_list_of_partitions_the_request_of_an_initializer_is_reduced(vm, slurm):
+    slurm.write("listed", "all,short")
+    slurm.write("hooks/submit", "[ $cpus -le 2 ] || reason=QOSMaxCpuPerJobLimit")
+    vm.python(POOL.replace('=1"]', '=1"], initializer=int') +
+              "        list(there.map(size, [0] * 9))")
+    assert slurm.requests() == ["-n 1 -c 4", "-n 1 -c 2"]
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("state, idle", [("idle", 8), ("alloc", 0)])
+def test_with_a_list_of_partitions_only_the_small_request_is_reduced(vm, slurm, state, idle):
+    slurm.write("parts", node(state, idle))
     slurm.write("listed", "all,short")
     slurm.write("hooks/submit", "[ $cpus -le 2 ] || reason=QOSMaxCpuPerJobLimit")
     vm.write("job", JOB)
@@ -127,7 +138,7 @@ def test_with_a_list_of_partitions_only_the_small_request_is_reduced(vm, slurm):
     assert len(slurm.jobs()) == 2
     vm.write("go", "")
     vm.end(run)
-    assert slurm.requests() == ["-n 1 -c 4", "-n 1 -c 4", "-n 1 -c 2"]
+    assert slurm.requests() == [f"-n 1 -c {size}" for size in (8, 8, 4, 2)]
 
 
 def test_no_place_is_claimed_where_the_jobs_of_others_are_hidden(vm, slurm):

@@ -6,6 +6,8 @@
 
 enum {
     TRY_ANEW_S = 1800,
+    YOUNG_S = 300, /* Slurm's backfill may take some rounds to test a new job against the limits */
+    DOUBLINGS_MAX = 6,
     UNKNOWN_MINUTES = 8 * 24 * 60, /* its shrinks are the usual limits */
     CROWD_TASKS = 8                /* on one processor, if other users may be the cause */
 };
@@ -33,7 +35,8 @@ static bool is_on_size(const struct slurm_request *request, const char *limit)
            (request->tasks && SLURM_MENTIONS(limit, "Node"));
 }
 
-bool slurm_limits_may_exceed(const struct slurm_request *request, const char *reason)
+/* True if a smaller or shorter request might avoid this |reason|. */
+static bool may_exceed(const struct slurm_request *request, const char *reason)
 {
     return is_on_one_job(reason) || (slurm_limits_is_on_sum(reason) && is_on_size(request, reason));
 }
@@ -155,10 +158,31 @@ void slurm_limits_passed(struct slurm_limits *limits, struct slurm_request *requ
 
 /* ---- in the queue ---- */
 
-void slurm_limits_granted(struct slurm_limits *limits, uint32_t held)
+void slurm_limits_granted(struct slurm_limits *limits, uint32_t count, uint32_t held)
 {
-    if (held >= limits->too_many)
+    limits->granted = MAX_OF(limits->granted, count);
+    if (held + count >= limits->too_many)
         limits->too_many = 0;
+}
+
+/* True if |count| jobs have passed this |limit| before. A budget of minutes shrinks with use. */
+static bool has_passed(const struct slurm_limits *limits, uint32_t count, const char *limit)
+{
+    return count > 0 && count <= limits->granted && !is_on_product(limit);
+}
+
+/* For a |request| that may exceed a limit by itself, or may only wait for its turn. */
+static bool is_patient(struct slurm_limits *limits, struct slurm_request *request, uint64_t now_s)
+{
+    if (now_s < request->queued_s + YOUNG_S)
+        return false;
+    if (!request->trade_at_s)
+        request->trade_at_s = now_s + ((uint64_t)TRY_ANEW_S << limits->trades);
+    if (now_s < request->trade_at_s)
+        return true;
+    request->trade_at_s = 0;
+    limits->trades = MIN_OF(limits->trades + 1, (uint32_t)DOUBLINGS_MAX);
+    return false;
 }
 
 /* Tasks that share processors are slow, so they rather wait for other jobs. */
@@ -198,6 +222,17 @@ static enum slurm_move submit_with(struct slurm_request *request, uint32_t count
     return is_changed ? SLURM_SUBMIT_AGAIN : SLURM_WAIT;
 }
 
+/* The user's other jobs may never end, so a request waits for them only as for an unknown cause. */
+static bool keeps_place(struct slurm_limits *limits, struct slurm_request *request,
+                        const char *limit, bool has_siblings, uint64_t now_s)
+{
+    const bool is_own = is_own_limit(request, limit);
+    const bool has_turn = is_own ? has_siblings : !SLURM_MENTIONS(limit, "PerUser");
+    if (has_turn && has_passed(limits, request->count, limit))
+        return now_s >= request->queued_s + YOUNG_S;
+    return !is_own && is_patient(limits, request, now_s);
+}
+
 static enum slurm_move meet_sum(struct slurm_limits *limits, struct slurm_request *request,
                                 const struct slurm_status *status,
                                 const struct slurm_siblings *siblings, uint64_t now_s)
@@ -212,6 +247,8 @@ static enum slurm_move meet_sum(struct slurm_limits *limits, struct slurm_reques
         return SLURM_WAIT;
     }
     learn_sum(limits, request, status, siblings->held, now_s);
+    if (keeps_place(limits, request, status->reason, has_siblings, now_s))
+        return SLURM_WAIT;
     const uint32_t room = slurm_limits_room(limits, request->count, siblings->held, now_s);
     if (room)
         return submit_with(request, room);
@@ -223,15 +260,20 @@ static enum slurm_move meet_sum(struct slurm_limits *limits, struct slurm_reques
     return submit_with(request, successor_count(request, siblings->held));
 }
 
-enum slurm_move slurm_limits_held(struct slurm_limits *limits, struct slurm_request *request,
-                                  const struct slurm_status *status,
-                                  const struct slurm_siblings *siblings, uint64_t now_s)
+/* An allocation counts until it has completed, and the reason that it causes stays even longer. */
+static bool may_be_stale(const struct slurm_limits *limits, const struct slurm_request *request,
+                         const struct slurm_status *status, uint64_t now_s)
+{
+    return now_s < limits->stale_until_s ||
+           (!status->running_count && has_passed(limits, request->count, status->reason) &&
+            now_s < request->queued_s + SLURM_STALE_S);
+}
+
+static enum slurm_move meet_reason(struct slurm_limits *limits, struct slurm_request *request,
+                                   const struct slurm_status *status,
+                                   const struct slurm_siblings *siblings, uint64_t now_s)
 {
     const char *limit = status->reason;
-    if (slurm_limits_is_on_sum(limit) && siblings->can_be_shared)
-        return is_on_size(request, limit) && shrink(request) ? SLURM_SUBMIT_AGAIN : SLURM_GIVE_UP;
-    if (status->has_partition_list)
-        return SLURM_WAIT;
     if (is_on_one_job(limit) && reduce(request, limit, minutes_of(status))) {
         learn_most(limits, request);
         return SLURM_SUBMIT_AGAIN;
@@ -239,18 +281,52 @@ enum slurm_move slurm_limits_held(struct slurm_limits *limits, struct slurm_requ
     if (slurm_reason_is_final(limit))
         return SLURM_GIVE_UP;
     if (slurm_limits_is_on_sum(limit) && is_on_size(request, limit)) {
-        const bool is_certain = !siblings->unseen && now_s >= limits->stale_until_s;
+        const bool is_certain = !siblings->unseen && !may_be_stale(limits, request, status, now_s);
         return is_certain ? meet_sum(limits, request, status, siblings, now_s) : SLURM_WAIT;
     }
     request->had_rivals = false;
     return SLURM_WAIT;
 }
 
+/* The user has chosen the size of a spawn, but not that of a demand. */
+static bool may_fit_no_partition(const struct slurm_limits *limits,
+                                 const struct slurm_request *request, const char *limit)
+{
+    return request->demand.jobs && may_exceed(request, limit) &&
+           !has_passed(limits, request->count, limit);
+}
+
+bool slurm_limits_needs_extra(const struct slurm_limits *limits,
+                              const struct slurm_request *request,
+                              const struct slurm_status *status)
+{
+    return status->has_partition_list && request->demand.can_drain && !limits->has_lost_extra &&
+           may_fit_no_partition(limits, request, status->reason);
+}
+
+enum slurm_move slurm_limits_held(struct slurm_limits *limits, struct slurm_request *request,
+                                  const struct slurm_status *status,
+                                  const struct slurm_siblings *siblings, uint64_t now_s)
+{
+    const char *limit = status->reason;
+    if (slurm_limits_is_on_sum(limit) && siblings->can_be_shared)
+        return is_on_size(request, limit) && shrink(request) ? SLURM_SUBMIT_AGAIN : SLURM_GIVE_UP;
+    if (!may_exceed(request, limit) && now_s >= request->trade_at_s)
+        request->trade_at_s = 0;
+    if (!status->has_partition_list)
+        return meet_reason(limits, request, status, siblings, now_s);
+    if (!may_fit_no_partition(limits, request, limit) ||
+        slurm_limits_needs_extra(limits, request, status) ||
+        (is_on_one_job(limit) && is_patient(limits, request, now_s)))
+        return SLURM_WAIT;
+    const enum slurm_move move = meet_reason(limits, request, status, siblings, now_s);
+    return move == SLURM_GIVE_UP ? SLURM_WAIT : move;
+}
+
 enum slurm_move slurm_limits_held_extra(struct slurm_request *request,
                                         const struct slurm_status *status)
 {
-    if (slurm_limits_may_exceed(request, status->reason) &&
-        reduce(request, status->reason, minutes_of(status)))
+    if (may_exceed(request, status->reason) && reduce(request, status->reason, minutes_of(status)))
         return SLURM_SUBMIT_AGAIN;
     return slurm_reason_is_final(status->reason) && !status->has_partition_list ? SLURM_GIVE_UP
                                                                                 : SLURM_WAIT;

@@ -10,8 +10,12 @@
  * after all. If other jobs may be the cause, it is also forgotten when the user's last other job
  * has ended, and after half an hour.
  *
- * A request for a list of partitions always waits, since it may fit another one than its reason
- * describes. */
+ * A new size costs a request its place in the queue. So one that has waited keeps its size if the
+ * run has been granted as much before. Otherwise it may exceed the limit by itself, and if other
+ * jobs may be the cause too, it tries smaller sizes only after a pause that doubles each time.
+ *
+ * A request for a list of partitions may fit another one than its reason describes. It is never
+ * given up, and the extra allocation tries the smaller sizes, if the run can have one. */
 #ifndef POOL_SLURM_LIMITS_H
 #define POOL_SLURM_LIMITS_H
 
@@ -27,6 +31,9 @@ struct slurm_limits {
     uint32_t accepted;           /* a request up to this size needs no test */
     uint32_t most, most_minutes; /* of one request */
     uint32_t too_many;           /* for all allocations together */
+    uint32_t granted;            /* the largest allocation so far */
+    uint32_t trades;             /* of a place in the queue for a smaller size */
+    bool has_lost_extra;         /* a limit has ended it, so the run gets no other */
     uint64_t forget_s;           /* when |too_many| lapses */
     uint64_t stale_until_s;      /* a limit may be named only for jobs that have ended since */
 };
@@ -56,8 +63,8 @@ bool slurm_limits_refused(struct slurm_request *request, const char *error);
 /* A test has passed. |error| is that of the test before, or "". */
 void slurm_limits_passed(struct slurm_limits *limits, struct slurm_request *request,
                          const char *error);
-/* Slurm has started an allocation, and the run now has |held| jobs. */
-void slurm_limits_granted(struct slurm_limits *limits, uint32_t held);
+/* Slurm has started an allocation for |count| jobs, beside |held| ones. */
+void slurm_limits_granted(struct slurm_limits *limits, uint32_t count, uint32_t held);
 /* The request is pending. */
 enum slurm_move slurm_limits_held(struct slurm_limits *limits, struct slurm_request *request,
                                   const struct slurm_status *status,
@@ -65,8 +72,11 @@ enum slurm_move slurm_limits_held(struct slurm_limits *limits, struct slurm_requ
 /* The same for the request of an extra allocation, which teaches the run nothing. */
 enum slurm_move slurm_limits_held_extra(struct slurm_request *request,
                                         const struct slurm_status *status);
-/* True if a smaller or shorter request might avoid this |reason|. */
-bool slurm_limits_may_exceed(const struct slurm_request *request, const char *reason);
+/* True if the pending |request| may exceed a limit in all its partitions, and leaves the smaller
+ * sizes to the extra allocation. */
+bool slurm_limits_needs_extra(const struct slurm_limits *limits,
+                              const struct slurm_request *request,
+                              const struct slurm_status *status);
 /* True if a job that is pending for |reason| waits under a limit, and not for nodes. */
 bool slurm_limits_is_on_sum(const char *reason);
 

@@ -27,6 +27,8 @@ struct slurm_request {
     uint32_t cut_minutes; /* replaces any other time limit; 0 = none */
     uint32_t beside;      /* the most jobs of its run that may have kept it from starting */
     bool had_rivals;      /* a limit held it while other jobs of the user ran */
+    uint64_t queued_s;    /* when it entered the queue with this size */
+    uint64_t trade_at_s;  /* until then a limit does not cost it its place; 0 = not set */
 };
 
 /* Sizes the request of a demand for as many jobs as the largest node holds. If the run

@@ -231,8 +231,8 @@ void allocation_note_start(struct allocation *allocation)
         pool_check_within(allocation->pool, POOL_UNSEEN_NS);
         return;
     }
-    slurm_limits_granted(&allocation->run->limits,
-                         pool_siblings(allocation).held + allocation->order.request.count);
+    slurm_limits_granted(&allocation->run->limits, allocation->order.request.count,
+                         pool_siblings(allocation).held);
     SIBLINGS_EACH(other, allocation) {
         if (!was_held_before(other, allocation))
             note_beside(other);
@@ -308,6 +308,7 @@ static void holder_printed(void *context, enum command_stream stream, const char
         take_id(allocation, line);
     } else if (str_equal(line, SCHEDULER_QUEUED)) {
         allocation->queued_at_ns = clock_now_ns();
+        allocation->order.request.queued_s = pool_now_s();
         allocation_enter(allocation, ALLOCATION_QUEUED, allocation->patience_ns);
         allocation->is_seen = allocation->is_under_limit = pool_is_successor(allocation);
         pool_check_within(allocation->pool, allocation->is_seen ? LATE_LOOK_NS : FIRST_LOOK_NS);

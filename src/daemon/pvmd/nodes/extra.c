@@ -23,8 +23,8 @@ static const struct allocation *find_waiting(const struct allocation *extra)
     return oldest;
 }
 
-/* If the request may exceed a limit in all its partitions, any idle part will do, and the extra one
- * is then reduced in its place. */
+/* If the request may exceed a limit in all its partitions, the extra one is reduced in its place,
+ * and so is submitted even if nothing is idle. */
 static void submit_extra(struct allocation *extra, const struct allocation *waiting,
                          const struct slurm_site *site)
 {
@@ -33,6 +33,8 @@ static void submit_extra(struct allocation *extra, const struct allocation *wait
     uint32_t count = slurm_request_idle(&request, site, SLURM_IDLE_PART, most);
     if (!count)
         count = slurm_request_idle(&request, site, SLURM_PLANNED_PART, most);
+    if (!count && waiting->may_exceed)
+        count = request.count;
     if (!count)
         return;
     request.demand.jobs = extra->order.request.demand.jobs;
@@ -81,11 +83,13 @@ static void room_answered(void *context, const char *output, const char *error)
 
 static void end_extra(struct allocation *extra)
 {
-    if (extra->state == ALLOCATION_HELD)
+    if (extra->state == ALLOCATION_HELD) {
+        extra->run->limits.has_lost_extra = true;
         daemon_event(extra->pool->daemon,
                      &(struct event){.kind = EVENT_POOL_LIMITED, .ticket = extra->ticket});
-    else if (extra->state > ALLOCATION_DEFERRED && extra->state < ALLOCATION_HELD)
+    } else if (extra->state > ALLOCATION_DEFERRED && extra->state < ALLOCATION_HELD) {
         allocation_fail(extra, "a limit holds a larger request");
+    }
 }
 
 void extra_review(const struct allocation *waiting)

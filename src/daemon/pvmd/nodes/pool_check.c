@@ -68,9 +68,8 @@ static void note_status(struct allocation *allocation, const struct slurm_status
     if (allocation->pool->question == SCHEDULER_QUEUE)
         allocation->place = status->place;
     if (!allocation->is_extra)
-        allocation->may_exceed = status->has_partition_list &&
-                                 slurm_limits_may_exceed(&allocation->order.request,
-                                                         status->reason);
+        allocation->may_exceed = slurm_limits_needs_extra(&allocation->run->limits,
+                                                          &allocation->order.request, status);
     allocation->is_under_limit = slurm_limits_is_on_sum(status->reason);
     allocation->is_seen = !str_equal(status->reason, "None") ||
                           clock_now_ns() >= allocation->queued_at_ns + POOL_UNSEEN_NS;

@@ -55,7 +55,7 @@ struct allocation {
     bool is_retested;       /* after an error that may have been a slow answer */
     bool is_seen;           /* it is known why it waits */
     bool is_under_limit;    /* and not for nodes */
-    bool may_exceed;        /* a limit, in one of several partitions: slurm_limits_may_exceed() */
+    bool may_exceed;        /* a limit, in one of several partitions: slurm_limits_needs_extra() */
     bool is_extra;          /* pool/coverage.h */
     bool has_started;
     bool is_refused;        /* it has failed, and another try would be of no use */

@@ -149,10 +149,14 @@ static const char *hold(struct slurm_request *request, const char *reason, bool 
                reason, has_rivals);
     const struct slurm_siblings siblings = {.can_be_shared = can_do_without};
     slurm_status_read(&status, queue, "7");
+    if (!request->queued_s)
+        request->queued_s = now_s;
     while ((move = slurm_limits_held(&limits, request, &status, &siblings, now_s)) ==
                SLURM_SUBMIT_AGAIN &&
-           used < 99)
+           used < 99) {
         used += str_format(story + used, sizeof(story) - used, "%u ", request->count);
+        request->queued_s = now_s;
+    }
     str_copy(story + used, sizeof(story) - used, move == SLURM_WAIT ? "waits" : "ends");
     return story;
 }
@@ -176,8 +180,6 @@ static void test_held_demands(void)
         SAME_TEXT(hold(&request, cases[i][0], false, false), cases[i][1], cases[i][0]);
     }
     SAME_TEXT(hold(&request, "AssocGrpCpuLimit", false, false), "waits", "it is remembered");
-    now_s += 3600;
-    SAME_TEXT(hold(&request, "AssocGrpCpuLimit", false, false), "4 2 1 6 waits", "and tried anew");
     request = fit(IDLE, "6 99", "", 0);
     limits = (struct slurm_limits){0};
     SAME_TEXT(hold(&request, "QOSMaxCpuPerUserLimit", true, false), "4 2 1 6 waits", "used up");
@@ -191,9 +193,54 @@ static void test_held_demands(void)
     partition = "all,short";
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         request = fit(IDLE, "6 99", "", 0);
+        request.demand.can_drain = true;
         SAME_TEXT(hold(&request, cases[i][0], false, false), "waits", "for another partition");
     }
+    limits = (struct slurm_limits){.has_lost_extra = true};
+    SAME_TEXT(hold(&request, "QOSMaxGRESPerUser", false, false), "4 2 1 waits", "no more extra");
+    request = fit(IDLE, "6 99", "", 0);
+    limits = (struct slurm_limits){0};
+    SAME_TEXT(hold(&request, "QOSMaxMemoryPerJob", false, false), "4 2 1 waits", "or not allowed");
     partition = "all";
+}
+
+/* Returns how often |reason| costs a request that has waited for an hour its place in |minutes|. */
+static uint32_t count_trades(const char *reason, bool has_rivals, uint32_t granted, int minutes)
+{
+    struct slurm_request request = fit(IDLE, "6 99", "", 0);
+    uint32_t count = 0;
+    limits = (struct slurm_limits){.granted = granted};
+    hold(&request, "Priority", has_rivals, false);
+    now_s += 3600;
+    for (int i = 0; i < minutes; i++, now_s += 60)
+        count += !str_equal(hold(&request, reason, has_rivals, false), "waits");
+    return count;
+}
+
+static void test_kept_places(void)
+{
+    EQUAL(count_trades("AssocGrpCpuLimit", false, 6, 1440), 0, "the size is known to be allowed");
+    EQUAL(count_trades("AssocGrpCpuLimit", false, 0, 29), 0, "colleagues fill the limit briefly");
+    EQUAL(count_trades("AssocGrpCpuLimit", false, 0, 1440), 5, "the pauses double");
+    EQUAL(count_trades("QOSMaxCpuPerUserLimit", true, 6, 29), 0, "so do the user's other jobs");
+    EQUAL(count_trades("QOSMaxCpuPerUserLimit", true, 6, 31), 1, "which may never end");
+    EQUAL(count_trades("QOSMaxCpuPerUserLimit", false, 0, 1), 1, "it exceeds the limit by itself");
+
+    const struct slurm_status status = {.reason = "QOSMaxCpuPerUserLimit", .running_count = 1};
+    const struct slurm_siblings siblings = {.held = 16, .started_count = 1};
+    struct slurm_request request = {
+        .count = 16, .first_count = 16, .beside = 16, .queued_s = now_s - 3600};
+    limits = (struct slurm_limits){.granted = 16};
+    EQUAL(slurm_limits_held(&limits, &request, &status, &siblings, now_s), SLURM_WAIT,
+          "it waits for an allocation of its run");
+    EQUAL(slurm_limits_room(&limits, 16, 16, now_s), 8, "while a new request tries the rest");
+
+    request = fit(IDLE, "2 99", "", 0);
+    limits = (struct slurm_limits){.granted = 2};
+    SAME_TEXT(hold(&request, "QOSMaxCpuPerUserLimit", false, false), "waits",
+              "an allocation has just ended");
+    now_s += SLURM_STALE_S;
+    SAME_TEXT(hold(&request, "QOSMaxCpuPerUserLimit", false, false), "1 waits", "a lower limit");
 }
 
 static void test_held_spawns(void)
@@ -213,15 +260,23 @@ static void test_held_spawns(void)
     SAME_TEXT(hold(&request, "QOSMaxCpuPerUserLimit", false, false), "ends", "whole nodes");
 }
 
+static void grant(const struct slurm_request *request, struct slurm_siblings *siblings)
+{
+    slurm_limits_granted(&limits, request->count, siblings->held);
+    siblings->held += request->count;
+    siblings->started_count++;
+}
+
 /* A run fills a limit of |allowed| jobs with requests of |size|. Returns its submissions. */
 static uint32_t fill_limit(uint32_t allowed, uint32_t size, struct slurm_siblings *siblings)
 {
-    const struct slurm_status status = {.reason = "QOSMaxCpuPerUserLimit"};
+    struct slurm_status status = {.reason = "QOSMaxCpuPerUserLimit"};
     struct slurm_request request = {0};
     uint32_t submissions = 0;
     *siblings = (struct slurm_siblings){0};
     while (!slurm_limits_defer(&limits, &request, siblings, now_s) && submissions < 9999) {
-        request = (struct slurm_request){.first_count = size, .beside = siblings->held};
+        request = (struct slurm_request){
+            .first_count = size, .beside = siblings->held, .queued_s = now_s};
         slurm_limits_apply(&limits, &request, siblings->held, now_s);
         do
             submissions++;
@@ -231,8 +286,8 @@ static uint32_t fill_limit(uint32_t allowed, uint32_t size, struct slurm_sibling
         if (siblings->held + request.count > allowed)
             siblings->pending += request.count;
         else
-            siblings->held += request.count;
-        slurm_limits_granted(&limits, siblings->held);
+            grant(&request, siblings);
+        status.running_count = siblings->started_count;
     }
     return submissions;
 }
@@ -357,6 +412,7 @@ int main(void)
     TEST(test_warnings);
     TEST(test_refusals);
     TEST(test_held_demands);
+    TEST(test_kept_places);
     TEST(test_held_spawns);
     TEST(test_remembered_limits);
     TEST(test_idle_room);
