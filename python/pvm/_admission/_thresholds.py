@@ -4,12 +4,15 @@ import os
 import shlex
 import time
 from collections.abc import Iterable
+from contextlib import suppress
 from typing import Any
 
-from .. import _core
+from .. import _core, errors
 from .._api import _protocol as p
+from .._base import _session
 
-VARIABLE = "PVMTHRESHOLDS"  # a line for each host of hosts=: its name, then these two options
+VARIABLE = "PVMTHRESHOLDS"  # a line for each host of hosts=: its name, then the options below
+DESTINATION, LIMITS = ("lo=", "ip=", "port=", "via=", "ssh="), ("load=", "memfree=")
 VERDICT_S = 0.02  # for which short calls share one measurement
 LOOKS, LOOK_S = 4, 0.01  # the load may be that of the daemon which has just brought the call
 
@@ -23,8 +26,8 @@ def variables_for(lines: Iterable[str]) -> list[bytes]:
                 name, *words = shlex.split(line)
             except ValueError:  # the daemon refuses the line
                 continue
-            rows.append(" ".join([name, *(word for word in words
-                                          if word.startswith(("load=", "memfree=")))]))
+            rows.append(shlex.join([name, *(word for word in words
+                                            if word.startswith(DESTINATION + LIMITS))]))
     return [os.fsencode(VARIABLE + "=" + "\n".join(rows))] if rows else []
 
 
@@ -58,12 +61,25 @@ class Thresholds:
             self._channel.tell(p.DELAYED, p.Delay.THRESHOLD, cause)
 
 
+def _means_host(name: str, words: list[str], host: str, is_clients: bool) -> bool:
+    """Several hosts may have a line's name, and only the master knows which one it means."""
+    fits = name in (host, host.partition("+")[0]) or (name == "localhost" and is_clients)
+    if not fits or (name == "localhost" and is_clients and not words):
+        return fits
+    with suppress(errors.Error):
+        for record in _session.inquire("line " + shlex.join([name, *words]), 0):
+            if "host" in record:
+                return bool(record["host"] == host)
+    return name == host
+
+
 def of_host(channel: Any, host: str, is_clients: bool) -> Thresholds | None:
     """If they can never be met, it tells the pool, which ends this worker."""
     values = {"load": _core.setting("PVM_HOST_LOAD"), "memfree": _core.setting("PVM_HOST_MEMFREE")}
-    for name, *words in map(str.split, os.environ.pop(VARIABLE, "").splitlines()):
-        if name == host or (name == "localhost" and is_clients):
-            values.update(word.partition("=")[::2] for word in words)
+    for name, *words in map(shlex.split, os.environ.pop(VARIABLE, "").splitlines()):
+        destination = [word for word in words if word.startswith(DESTINATION)]
+        if _means_host(name, destination, host, is_clients):
+            values.update(word.partition("=")[::2] for word in words if word.startswith(LIMITS))
     if not any(values.values()) or "PVM_NODE" in os.environ:
         return None
     load, memfree, problem = _core.thresholds(values["load"] or None, values["memfree"] or None)

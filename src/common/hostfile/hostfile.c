@@ -205,6 +205,14 @@ static const struct host_spec *find_line_of(const struct hostfile *hostfile,
     return found ? found : usual;
 }
 
+const struct host_spec *hostfile_find_namesake(const struct hostfile *hostfile,
+                                               const struct host_spec *spec)
+{
+    const struct host_spec *line = find_line_of(hostfile, spec);
+    const bool differs = line && host_specs_conflict(line, spec) && !is_same_host(line, spec);
+    return differs && !line->deferred ? line : NULL;
+}
+
 int hostfile_complete(const struct hostfile *hostfile, struct host_spec *spec)
 {
     const struct host_spec *known = find_line_of(hostfile, spec);

@@ -50,6 +50,9 @@ int hostfile_read(struct hostfile *hostfile, const char *name, const char *text,
                   const struct log_sink *log);
 /* The entry for |name|, or NULL. Among several, one that states no login or port comes first. */
 const struct host_spec *hostfile_find(const struct hostfile *hostfile, const char *name);
+/* The line that would complete |spec| although it starts another destination, or NULL. */
+const struct host_spec *hostfile_find_namesake(const struct hostfile *hostfile,
+                                               const struct host_spec *spec);
 /* Completes a host that is added later: from its line when it has one, else from the defaults
  * (HF-3, HF-4). 0, or -1 without memory. */
 int hostfile_complete(const struct hostfile *hostfile, struct host_spec *spec);

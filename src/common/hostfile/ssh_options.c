@@ -19,6 +19,12 @@ enum ssh_option_kind ssh_option_kind(char letter)
     return letter && strchr(with_value, letter) ? SSH_OPTION_WITH_VALUE : SSH_OPTION_REFUSED;
 }
 
+bool ssh_word_needs_value(const char *word)
+{
+    const char *letter = word + strcspn(word, with_value);
+    return *letter && !letter[1];
+}
+
 /* If |setting| is "KEYWORD=VALUE" or "KEYWORD VALUE" in any letter case, returns VALUE. */
 static const char *value_of(const char *setting, const char *keyword)
 {

@@ -21,6 +21,8 @@ struct ssh_options {
 };
 
 enum ssh_option_kind ssh_option_kind(char letter);
+/* True if the next word is the value of the last option in |word|, such as -Cp. */
+bool ssh_word_needs_value(const char *word);
 /* Adds one option to |options| or |spec|. |value| is "" for a flag. As in ssh, the first login and
  * the first port count. Returns 0, or -1 without memory. */
 int ssh_option_take(struct ssh_options *options, struct host_spec *spec, char letter,

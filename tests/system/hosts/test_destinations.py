@@ -225,6 +225,52 @@ def test_a_destination_that_fails_is_not_replaced_by_its_namesake(lab):
     assert "Connection refused" in refusal.err and not refusal.out
 
 
+def test_a_line_takes_no_login_or_port_from_a_namesake_in_the_hostfile(lab):
+    lab.sh("pvm halt; echo bob@box:2201 >hosts.txt; pvm hosts.txt </dev/null")
+    assert lab.places(f"pvm run --nonall -S box:2202,ada@box '{WHERE}'") == ["ada@box", "ada@two"]
+    lab.sh("pvm delete box; pvm add box:2202")  # in its place
+    assert lab.places(f"pvm run --nonall -S box '{WHERE}'") == ["bob@two"]
+
+
+def test_a_run_waits_for_its_own_host_when_another_takes_the_name(lab):
+    """box:2203 is not up at first, and the only job on one lasts until all others are done."""
+    lab.bed.sh("one", "rm -f /tmp/begun /tmp/done")
+    wait = "touch /tmp/begun; until test -e /tmp/done; do sleep 0.1; done"
+    job = shlex.quote(f"if test {{}} = 1; then {wait}; else {WHERE}; fi")
+    lab.sh(f"(pvm run --only-hosts -j1 -S box:2203,one {job} ::: 1 2 3 >out; touch ended) "
+           "</dev/null >/dev/null 2>&1 &")
+    pvmtest.wait_until(lab.bed.path("one", "/tmp/begun").exists, "the first job runs")
+    lab.sh("pvm add box:2202")
+    lab.bed.sh("box", "ssh -Ng -L 2203:box:22 box </dev/null >/dev/null 2>&1 & echo $! >pid")
+    try:
+        out = lab.bed.home("laptop") / "out"
+        pvmtest.wait_until(lambda: out.read_text().count("\n") == 2, "two jobs are done", 90)
+        assert out.read_text() == "ada@box\n" * 2
+    finally:
+        lab.bed.sh("one", "touch /tmp/done")
+        pvmtest.wait_until((lab.bed.home("laptop") / "ended").exists, "the run ends")
+        lab.bed.sh("box", "kill $(cat pid)")
+    assert "box" in lab.names()
+
+
+def test_a_threshold_of_an_executor_holds_for_the_host_of_its_line(lab):
+    lab.sh("pvm add box:2201")
+    script = """if True:
+        import pvm
+        with pvm.Executor(hosts=["box:2202 memfree=900T"]) as pool:
+            print(pool.options(host="box").submit(abs, -1).result())
+        """
+    outcome = lab.sh(shlex.join([sys.executable, "-c", script]), status=None)
+    assert re.search(r"box\+2202.*900 TiB", outcome.err), outcome
+
+
+def test_add_takes_an_ssh_command_without_quotes(lab):
+    lab.sh("pvm add ssh root@box -Cp 2202 -L 8080:localhost:80 slots=3 one "
+           "ssh -o 'ProxyCommand=ssh -W %h:%p box' bob@two")
+    assert lab.places(f"pvm run --nonall --no-local -S box,one,two '{WHERE}'") == [
+        "ada@one", "bob@two", "root@two"]
+
+
 def test_a_default_login_is_not_for_the_own_computer(lab):
     lab.sh(r"printf '* lo=bob\nlaptop\nlocalhost\none\n' >hosts.txt")
     assert lab.places(f"pvm run --nonall -H hosts.txt '{WHERE}'") == [HOME, "bob@one"]
@@ -266,6 +312,27 @@ def test_a_resumed_run_returns_to_its_destination(lab, option):
     lab.sh(f"pvm runs {name} retry && pvm runs {name} wait")
     assert set(lab.places(f"pvm runs {name} fetch")) == {"ada@two"}
     lab.sh(f"pvm runs {name} remove", status=None)
+
+
+def test_a_run_resumes_on_the_own_computer_without_the_default_login(lab):
+    lab.sh(r"printf '* lo=bob\nlaptop\ntwo\n' >hosts.txt")
+    lab.sh(f"pvm run --detach --name own -H hosts.txt --no-local --once '{WHERE}; test -e /tmp/own'"
+           "; pvm runs own wait; pvm halt", status=None)
+    lab.bed.await_empty("two")
+    lab.bed.sh("two", "touch /tmp/own")
+    lab.sh("pvm runs own retry && pvm runs own wait")
+    assert lab.places("pvm runs own fetch") == ["bob@two"]
+    lab.sh("pvm runs own remove", status=None)
+
+
+def test_a_run_is_not_resumed_on_a_namesake(lab):
+    lab.sh("pvm run --detach --name taken --no-local -S box:2202 --once 'sleep 999'")
+    lab.sh("pvm halt")
+    lab.bed.await_empty("two")
+    lab.sh("pvm add box:2201")
+    refusal = lab.sh("pvm runs taken resume --force", status=255)
+    assert "another host has that name now" in refusal.err
+    lab.sh("pvm delete box; pvm runs taken remove", status=None)
 
 
 def test_a_daemon_of_root_serves_no_other_user(lab):

@@ -200,7 +200,7 @@ def test_lines_with_ports_work_beside_a_release_that_knows_hosts_by_name(vm, hos
     north, south = "north@127.0.0.2:2201", "south@127.0.0.2:2202"
     old_pvm = f"env -u PVM_DPATH -u LD_LIBRARY_PATH {sides.old.pvm}"
     vm.sh(f"{old_pvm} add {north}")
-    vm.sh(f"pvm run -S {north} --nonall hostname", "north\n")
+    vm.sh(f"pvm run -S {north} --nonall hostname", "north\n", err="too old to check")
     vm.sh(f"pvm run -S {north},{south} --nonall hostname", "", 255, "too old to tell")
     vm.sh("pvm halt")
     vm.write("hosts", f"* dx={sides.old.pvmd}\n{north}\n{south}\n")

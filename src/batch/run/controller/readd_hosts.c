@@ -76,6 +76,8 @@ void readd_fini(struct readd_hosts *readd)
 
 void readd_came(struct readd_hosts *readd, const char *name, int tid)
 {
+    if (!options_pin_jobs(readd->machine->options)) /* those runs do not wait for a host */
+        named_hosts_avoid_namesake(&readd->machine->hosts, name);
     MISSING_EACH(host, readd) {
         if (readd->look_us == NEVER || !host_list_can_return(host->listed) ||
             !str_equal(host->listed->name.text, name))

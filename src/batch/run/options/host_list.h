@@ -27,6 +27,7 @@ struct listed_host {
     uint32_t slots;      /* of slots=, or else |processors| */
     char load[THRESHOLD_TEXT_BYTES], memfree[THRESHOLD_TEXT_BYTES]; /* "" = not given */
     bool is_of_file;
+    bool is_origin; /* a journal's entry for the host on which the run was started */
 };
 
 struct host_list {

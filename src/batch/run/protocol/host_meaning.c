@@ -31,21 +31,27 @@ static void ask_by_name(const struct listed_host *host, struct host_meaning *mea
     strbuf_fini(&word);
 }
 
+static int inquire_line(const struct strbuf *line, char **report)
+{
+    struct strbuf topic = {0};
+    text_addf(&topic, "line %s", strbuf_text(line));
+    const int reports_errors = pvm_setopt(PvmAutoErr, 0);
+    const int status = pvm_inquire ? pvm_inquire(topic.text, 0, 0, report) : PvmNotFound;
+    pvm_setopt(PvmAutoErr, reports_errors);
+    strbuf_fini(&topic);
+    return status;
+}
+
 void host_meaning_ask(const struct host_list *list, size_t index, struct host_meaning *meaning)
 {
     const struct listed_host *host = &list->hosts[index];
     const struct strbuf *line = host->is_of_file ? &host->line : &host->spec;
-    struct strbuf topic = {0};
     char *report = NULL;
     bool is_known = false;
     *meaning = (struct host_meaning){0};
     str_copy(meaning->name, sizeof(meaning->name), strbuf_text(&host->name));
 
-    text_addf(&topic, "line %s", strbuf_text(line));
-    const int reports_errors = pvm_setopt(PvmAutoErr, 0);
-    const int status = pvm_inquire ? pvm_inquire(topic.text, 0, 0, &report) : PvmNotFound;
-    pvm_setopt(PvmAutoErr, reports_errors);
-    strbuf_fini(&topic);
+    const int status = inquire_line(line, &report);
     if (status == PvmNotFound || line->length == 0) {
         ask_by_name(host, meaning);
         return;
@@ -63,6 +69,20 @@ void host_meaning_ask(const struct host_list *list, size_t index, struct host_me
     if (!is_known && !host_list_is_bare(host) && find_tid(meaning->name))
         str_format(meaning->name, sizeof(meaning->name), "%.200s+line%zu", host->name.text,
                    index + 1);
+}
+
+bool host_meaning_is_renamed(const struct host_list *list, size_t index,
+                             char name[HOST_NAME_BYTES_MAX + 1])
+{
+    const struct listed_host *host = &list->hosts[index];
+    char *report = NULL;
+    *name = '\0';
+    if (host_list_is_bare(host) ||
+        inquire_line(host->spec.length > 0 ? &host->spec : &host->line, &report) < 0)
+        return false;
+    FACTS_EACH(facts, report)
+        str_copy(name, HOST_NAME_BYTES_MAX + 1, facts_text(&facts, "host", ""));
+    return *name && !str_equal(name, strbuf_text(&host->name));
 }
 
 bool host_meaning_bind(const struct host_list *list, size_t index,

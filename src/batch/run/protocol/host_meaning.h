@@ -18,6 +18,10 @@ struct host_meaning {
 
 /* For the entry |index| of |list|, which is LISTED_NAMED. */
 void host_meaning_ask(const struct host_list *list, size_t index, struct host_meaning *meaning);
+/* Writes the name that the master has for the host of that entry, and returns true if the entry has
+ * another. It leaves the result of pvm_config() alone. */
+bool host_meaning_is_renamed(const struct host_list *list, size_t index,
+                             char name[HOST_NAME_BYTES_MAX + 1]);
 /* Applies |meaning| to that entry by host_list_bind(), and returns its result. */
 bool host_meaning_bind(const struct host_list *list, size_t index,
                        const struct host_meaning *meaning);

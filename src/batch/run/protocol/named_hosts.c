@@ -112,11 +112,17 @@ static void list_hosts(struct strbuf *names, const struct strbuf *known)
             words_add(names, host->hi_name);
 }
 
+/* Such an entry may have a login or port from a line with *, which is meant for other computers. */
+static bool is_own_origin(const struct listed_host *host)
+{
+    return host->is_origin && str_equal(host->name.text, host_table_name(pvm_mytid()));
+}
+
 static bool needs_request(const struct host_list *list, size_t index)
 {
     const struct listed_host *host = &list->hosts[index];
     struct host_meaning meaning;
-    if (host->is_of_file || host->kind == LISTED_HERE)
+    if (host->is_of_file || host->kind == LISTED_HERE || is_own_origin(host))
         return false;
     if (host->kind == LISTED_NAMELESS || host_list_has_option(host, "slurm=") ||
         host_list_has_option(host, "setup=")) /* the master compares these */
@@ -147,8 +153,9 @@ static void add_named_hosts(const struct named_hosts *hosts)
     strbuf_fini(&names);
 }
 
-/* An older daemon would serve both lines with one computer. */
-static void refuse_namesake(const struct named_hosts *hosts, size_t index)
+/* An older daemon would serve two lines of one name with one computer, and cannot say how it has
+ * logged in to a host that |was_present|. */
+static void check_by_name(const struct named_hosts *hosts, size_t index, bool was_present)
 {
     const struct listed_host *host = &hosts->list->hosts[index];
     ARRAY_EACH(earlier, hosts->list->hosts, index) {
@@ -159,6 +166,11 @@ static void refuse_namesake(const struct named_hosts *hosts, size_t index)
                  strbuf_text(&host->line), strbuf_text(&earlier->line));
         return;
     }
+    if (was_present && host->line.length > 0 && !host_list_is_bare(host))
+        say_line(hosts, REASON_OTHER,
+                 "the running daemon is too old to check that its host %s is \"%s\". If it may be "
+                 "another, run `pvm halt` first",
+                 host->name.text, host->line.text);
 }
 
 /* The journal of a detached run knows its hosts by their names, so these cannot change. */
@@ -175,7 +187,7 @@ static void refuse_displaced(const struct named_hosts *hosts, const struct liste
 }
 
 /* Another run, or a console, may have asked for the same host a moment before us. */
-static void bind_host(const struct named_hosts *hosts, size_t index)
+static void bind_host(const struct named_hosts *hosts, size_t index, const struct strbuf *before)
 {
     struct host_meaning meaning;
     host_meaning_ask(hosts->list, index, &meaning);
@@ -188,7 +200,7 @@ static void bind_host(const struct named_hosts *hosts, size_t index)
         say_line(hosts, REASON_OTHER,
                  "host \"%s\" was being added, but has not joined; see `pvm log`", meaning.name);
     if (meaning.is_by_name)
-        refuse_namesake(hosts, index);
+        check_by_name(hosts, index, words_have(before, meaning.name));
     refuse_displaced(hosts, &hosts->list->hosts[index], &meaning);
     if (host_meaning_bind(hosts->list, index, &meaning) && hosts->bound)
         hosts->bound(hosts->context, index, hosts->list->hosts[index].name.text, meaning.line);
@@ -242,8 +254,8 @@ static void add_all(struct named_hosts *hosts, bool is_new)
     add_named_hosts(hosts);
     list_hosts(&came, &before);
     for (size_t i = 0; i < hosts->list->count; i++) {
-        if (hosts->list->hosts[i].kind == LISTED_NAMED)
-            bind_host(hosts, i);
+        if (hosts->list->hosts[i].kind == LISTED_NAMED && !is_own_origin(&hosts->list->hosts[i]))
+            bind_host(hosts, i, &before);
     }
     WORDS_EACH(name, &came) {
         if (may_be_ours(hosts->list, name))
@@ -287,6 +299,32 @@ void named_hosts_add(struct named_hosts *hosts, bool is_new)
         add_all(hosts, is_new);
     if (!hosts->is_exclusive)
         host_marks_keep_clusters(hosts->list);
+}
+
+static void rename_added(struct named_hosts *hosts, const char *name, const char *new_name)
+{
+    struct strbuf added = {0};
+    WORDS_EACH(word, &hosts->added)
+        words_add(&added, str_equal(word, name) ? new_name : word);
+    strbuf_fini(&hosts->added);
+    hosts->added = added;
+}
+
+void named_hosts_avoid_namesake(struct named_hosts *hosts, const char *name)
+{
+    char new_name[HOST_NAME_BYTES_MAX + 1];
+    for (size_t i = 0; i < hosts->list->count; i++) {
+        const struct listed_host *host = &hosts->list->hosts[i];
+        if (host->kind != LISTED_NAMED || !str_equal(host->name.text, name) ||
+            !host_meaning_is_renamed(hosts->list, i, new_name))
+            continue;
+        host_list_bind(hosts->list, i, new_name, "");
+        rename_added(hosts, name, new_name);
+        if (hosts->is_exclusive)
+            host_mark_put(new_name);
+        if (hosts->bound)
+            hosts->bound(hosts->context, i, new_name, "");
+    }
 }
 
 /* ---- deleting ---- */

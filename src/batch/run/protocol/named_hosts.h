@@ -30,6 +30,9 @@ void named_hosts_explain(const struct named_hosts *hosts);
 /* Adds those that are missing, says why any does not come, and binds each entry of the list to its
  * host. |is_new|: the caller has just started the daemon, with the hostfile. */
 void named_hosts_add(struct named_hosts *hosts, bool is_new);
+/* Call it when a host joins as |name|. If that is another destination than an entry of this name
+ * asks for, the entry gets a new name, so that it neither selects nor deletes the newcomer. */
+void named_hosts_avoid_namesake(struct named_hosts *hosts, const char *name);
 /* Deletes those that were added, unless others use them or the machine is temporary. */
 void named_hosts_release(const struct named_hosts *hosts);
 

@@ -32,6 +32,12 @@ static bool is_elsewhere(const struct locator *locator, const char *host)
     return *host && locator_burden(locator, host) == 0;
 }
 
+static void mark_origin(const struct locator *locator, struct host_list *list)
+{
+    ARRAY_EACH(host, list->hosts, list->count)
+        host->is_origin = str_equal(strbuf_text(&host->name), locator->origin);
+}
+
 void remote_query_hosts(const struct locator *locator, bool wants_all, struct options *options)
 {
     struct strbuf logins = {0};
@@ -45,6 +51,7 @@ void remote_query_hosts(const struct locator *locator, bool wants_all, struct op
             words_add(&options->hosts, locator->holders[i]);
         }
     }
+    mark_origin(locator, &options->host_list);
 }
 
 static void choose_hosts(const struct remote_visit *visit, struct options *options)
@@ -56,6 +63,7 @@ static void choose_hosts(const struct remote_visit *visit, struct options *optio
         if (!visit->refused || !words_have(visit->refused, strbuf_text(&host->name)))
             spec_put_hosts(&chosen, &(struct host_list){.hosts = host, .count = 1});
     spec_read_hosts(&chosen, false, options);
+    mark_origin(visit->locator, &options->host_list);
     strbuf_fini(&chosen);
     options_fini(&all);
 }

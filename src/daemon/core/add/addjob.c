@@ -177,6 +177,18 @@ static int add_all(struct node *node, struct add_job *job, const struct host_spe
     return failed;
 }
 
+/* A host may replace that of a line in the founder's hostfile, and then takes the line's options.
+ * Beside that host it is another one, and must not get its login or port. */
+static int complete_spec(const struct node *node, struct host_spec *spec)
+{
+    const struct host_spec *namesake = hostfile_find_namesake(&node->hostfile, spec);
+    HOSTS_EACH(host, &node->hosts) {
+        if (namesake && host->login.key == host_spec_key(namesake))
+            return host_spec_inherit(spec, &node->hostfile.defaults);
+    }
+    return hostfile_complete(&node->hostfile, spec);
+}
+
 int addjob_add_spec(struct node *node, struct add_job *job, const struct host_spec *spec)
 {
     return add_all(node, job, spec, spec);
@@ -195,8 +207,7 @@ int addjob_add_name(struct node *node, struct add_job *job, const char *text)
         job->asked_count++;
         return 0;
     }
-    const bool failed = host_spec_copy(&spec, &asked) < 0 ||
-                        hostfile_complete(&node->hostfile, &spec) < 0 ||
+    const bool failed = host_spec_copy(&spec, &asked) < 0 || complete_spec(node, &spec) < 0 ||
                         add_all(node, job, &asked, &spec) < 0;
     host_spec_fini(&asked);
     host_spec_fini(&spec);

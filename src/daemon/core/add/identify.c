@@ -22,7 +22,7 @@
     "other commands; `pvm delete` it first. For your own computer, write setup='' and type the "   \
     "commands in your shell"
 
-enum { TWINS_MAX = 8, MEANINGS_MAX = 4 * HOST_NUMBER_MAX };
+enum { TWINS_MAX = 8, SUFFIX_BYTES = 33, MEANINGS_MAX = 4 * HOST_NUMBER_MAX };
 
 /* ---- names ---- */
 
@@ -37,63 +37,88 @@ bool identify_are_namesakes(const char *name, const char *other)
     return length == stem_length(other) && memcmp(name, other, length) == 0;
 }
 
-/* A host of the same request keeps its name even if it fails, so that its line selects no other. */
-static bool is_name_taken(const struct node *node, const struct add_item *item, const char *name)
+/* A host of the same |job| keeps its name even if it fails, so that its line selects no other. */
+static bool is_name_taken(const struct node *node, const struct add_job *job, const char *name)
 {
     if (host_by_name(&node->hosts, name))
         return true;
     ADD_ITEMS_EACH(other, node)
     {
-        const bool counts = !add_item_is_over(other) || other->job == item->job;
-        if (other != item && other->is_named && counts && str_equal(other->name, name))
+        const bool counts = !add_item_is_over(other) || other->job == job;
+        if (other->is_named && counts && str_equal(other->name, name))
             return true;
     }
     return false;
 }
 
-/* Writes the name of |item|, or if that is taken, one with its port, its login or a number. */
-static void find_free_name(const struct node *node, const struct add_item *item,
-                           char name[HOST_NAME_BYTES_MAX + 1])
+/* The port or login that tells a host from its namesakes, or "". */
+static const char *suffix_of(const struct host_spec *spec)
 {
     static const char allowed[] = "abcdefghijklmnopqrstuvwxyz0123456789_-.";
-    const char *suffix = item->spec.port ? item->spec.port : item->spec.login;
+    const char *suffix = spec->port ? spec->port : spec->login;
+    return suffix && !suffix[strspn(suffix, allowed)] ? suffix : "";
+}
+
+/* Writes the name of |item|, or if that is taken, one with |suffix| or a number. */
+static void find_free_name(const struct node *node, const struct add_item *item, const char *suffix,
+                           char name[HOST_NAME_BYTES_MAX + 1])
+{
     const int stem = (int)MIN_OF(stem_length(item->name), 200U);
     str_copy(name, HOST_NAME_BYTES_MAX + 1, item->name);
-    if (is_name_taken(node, item, name) && suffix && !suffix[strspn(suffix, allowed)])
+    if (is_name_taken(node, item->job, name) && *suffix)
         str_format(name, HOST_NAME_BYTES_MAX + 1, "%.*s+%.32s", stem, item->name, suffix);
-    for (unsigned number = 2; is_name_taken(node, item, name); number++)
+    for (unsigned number = 2; is_name_taken(node, item->job, name); number++)
         str_format(name, HOST_NAME_BYTES_MAX + 1, "%.*s+%u", stem, item->name, number);
 }
 
 /* ---- the meanings of earlier lines ---- */
 
-/* Without memory the line stays unknown, and so selects no host. */
-static void remember(struct node *node, const struct add_item *item, const char *name)
+struct meaning {
+    char name[HOST_NAME_BYTES_MAX + 1];
+    char suffix[SUFFIX_BYTES];       /* for another name, if a different host gets this one */
+    uint64_t destination, addresses; /* of struct host_login; 0 if unknown */
+};
+
+static bool leads_to(const struct host_login *login, uint64_t destination, uint64_t addresses)
+{
+    return login->destination == destination || (addresses && login->addresses == addresses);
+}
+
+/* Notes that the line of |item| means the host |name|, which has |login|. Without memory the line
+ * stays unknown, and so selects no host. */
+static void remember(struct node *node, const struct add_item *item, const char *name,
+                     const struct host_login *login)
 {
     struct map *meanings = &node->adding.meanings;
     if (meanings->count >= MEANINGS_MAX)
         map_free_values(meanings);
     mem_free(map_remove(meanings, item->login.key));
-    char *copy = mem_strdup(name);
-    if (copy && map_put(meanings, item->login.key, copy) < 0)
-        mem_free(copy);
+    struct meaning *meaning = mem_alloc(sizeof(*meaning));
+    if (!meaning)
+        return;
+    *meaning = (struct meaning){.destination = login->destination, .addresses = login->addresses};
+    str_copy(meaning->name, sizeof(meaning->name), name);
+    str_copy(meaning->suffix, sizeof(meaning->suffix), suffix_of(&item->spec));
+    if (map_put(meanings, item->login.key, meaning) < 0)
+        mem_free(meaning);
 }
 
-/* Replaces the meaning |name| of all lines by |new_name|, or forgets it if that is NULL. */
-static void redirect_lines(struct node *node, const char *name, const char *new_name)
+/* Gives |item| its name for good. A line that has meant an absent host of this name now means
+ * another name, unless it leads to the same destination. */
+static void take_name(struct node *node, struct add_item *item)
 {
     struct map *meanings = &node->adding.meanings;
+    item->is_named = true;
     for (size_t i = meanings->count; i-- > 0;) {
-        struct map_entry *entry = &meanings->entries[i];
-        if (!str_equal(entry->value, name))
+        struct meaning *meaning = meanings->entries[i].value;
+        if (!str_equal(meaning->name, item->name))
             continue;
-        char *copy = new_name ? mem_strdup(new_name) : NULL;
-        mem_free(entry->value);
-        if (copy)
-            entry->value = copy;
-        else
-            map_remove(meanings, entry->key);
+        if (!meaning->destination || !item->login.destination)
+            mem_free(map_remove(meanings, meanings->entries[i].key));
+        else if (!leads_to(&item->login, meaning->destination, meaning->addresses))
+            find_free_name(node, item, meaning->suffix, meaning->name);
     }
+    remember(node, item, item->name, &item->login);
 }
 
 /* ---- a line that means a present host ---- */
@@ -132,7 +157,7 @@ static bool has_wanted_nodes(const struct add_item *item, const struct host *pre
 static void mean_host(struct node *node, struct add_item *item, const struct host *present)
 {
     const bool is_namesake = identify_are_namesakes(item->name, present->info.name);
-    remember(node, item, present->info.name);
+    remember(node, item, present->info.name, &present->login);
     if (!has_wanted_nodes(item, present))
         add_item_fail_as(node, item, STATUS_BAD_PARAM, REASON_HOST_DIFFERS, HOST_LACKS_NODES);
     else if (!check_setup(node, item, present))
@@ -144,9 +169,10 @@ static void mean_host(struct node *node, struct add_item *item, const struct hos
                          is_namesake ? SAME_NAME : SAME_ADDRESS);
 }
 
-static void mean_coming_host(struct node *node, struct add_item *item, const char *name)
+static void mean_coming_host(struct node *node, struct add_item *item, const char *name,
+                             const struct host_login *login)
 {
-    remember(node, item, name);
+    remember(node, item, name, login);
     if (item->job->kind == ADD_HOSTFILE && identify_are_namesakes(item->name, name))
         item->state = ADD_DONE;
     else
@@ -161,7 +187,13 @@ void identify_as_twin(struct node *node, struct add_item *item, const char *name
         add_item_fail(node, item, STATUS_CANT_START, "its daemon is just leaving; add it again");
         return;
     }
-    redirect_lines(node, item->name, name);
+    MAP_EACH(struct meaning, meaning, &node->adding.meanings) {
+        if (!str_equal(meaning->name, item->name))
+            continue;
+        str_copy(meaning->name, sizeof(meaning->name), name);
+        meaning->destination = twin->login.destination;
+        meaning->addresses = twin->login.addresses;
+    }
     timer_stop(node, &item->timer);
     item->epoch = 0;
     mean_host(node, item, twin);
@@ -210,8 +242,8 @@ static void refuse_ambiguous(struct node *node, struct add_item *item)
         separator = ",";
     }
     strbuf_addf(&text, ". Write the login, port or gateway of the one that you mean");
-    find_free_name(node, item, name);
-    remember(node, item, name);
+    find_free_name(node, item, suffix_of(&item->spec), name);
+    remember(node, item, name, &item->login);
     add_item_fail_as(node, item, STATUS_BAD_PARAM, REASON_HOST_DIFFERS, strbuf_text(&text));
     strbuf_fini(&text);
 }
@@ -229,7 +261,10 @@ static const struct host *find_by_heard_line(const struct node *node, uint64_t k
 const struct host *identify_surely(const struct node *node, const struct host_spec *spec)
 {
     const struct host *found;
-    if (spec->is_plain && str_equal(spec->name, node->config.name))
+    /* A master that was added as box:2201 has no better claim to "box" than its namesakes. */
+    const bool may_be_namesake = node->config.login_record && host_spec_is_bare(spec) &&
+                                 !str_equal(spec->name, "localhost");
+    if (spec->is_plain && !may_be_namesake && str_equal(spec->name, node->config.name))
         return own_host(node);
     if (!host_spec_is_bare(spec))
         return find_by_heard_line(node, host_spec_key(spec));
@@ -260,11 +295,9 @@ void identify_by_name(struct node *node, struct add_item *item, const struct hos
         if (host_spec_is_bare(asked) && find_by_bare_name(node, item->name, &present) > 1)
             refuse_ambiguous(node, item);
     } else if (addjob_name_is_taken(node, item->name, item)) {
-        mean_coming_host(node, item, item->name);
+        mean_coming_host(node, item, item->name, &item->login);
     } else {
-        item->is_named = true;
-        redirect_lines(node, item->name, NULL);
-        remember(node, item, item->name);
+        take_name(node, item);
     }
 }
 
@@ -321,8 +354,7 @@ static bool is_same_login(const struct add_item *item, const struct host_login *
 {
     if (item->spec.duplicate_allowed && !identify_are_namesakes(item->name, name))
         return false;
-    return login->destination == item->login.destination ||
-           (login->addresses && login->addresses == item->login.addresses);
+    return leads_to(&item->login, login->destination, login->addresses);
 }
 
 static const struct host *find_by_destination(const struct node *node, const struct add_item *item)
@@ -408,16 +440,14 @@ static int name_new_host(struct node *node, struct add_item *item)
 {
     const struct host_login *login = &item->login;
     char name[sizeof(item->name)];
-    find_free_name(node, item, name);
+    find_free_name(node, item, suffix_of(&item->spec), name);
     item->twins = list_twins(node, item);
     item->record = arena_format(&item->job->arena, "%" PRIx64 " %" PRIx64 " %" PRIx64 " %s",
                                 login->key, login->destination, login->addresses, login->line);
     if (!item->twins || !item->record ||
         (!str_equal(name, item->name) && rename_item(item, name) < 0))
         return -1;
-    item->is_named = true;
-    redirect_lines(node, name, NULL);
-    remember(node, item, name);
+    take_name(node, item);
     return 0;
 }
 
@@ -428,7 +458,7 @@ bool identify_by_destination(struct node *node, struct add_item *item, bool logs
     if (present)
         mean_host(node, item, present);
     else if (coming)
-        mean_coming_host(node, item, coming->name);
+        mean_coming_host(node, item, coming->name, &coming->login);
     else if (name_new_host(node, item) < 0)
         add_item_fail(node, item, STATUS_NO_MEM, "no memory");
     else if (is_doubtful(node, item, logs_in))
@@ -446,7 +476,9 @@ void identify_report(const struct node *node, const char *line, struct strbuf *r
         return;
     const struct host *sure = identify_surely(node, &spec);
     const uint64_t key = host_spec_key(&spec);
-    const char *name = sure ? sure->info.name : map_get(&node->adding.meanings, key);
+    const struct meaning *meaning = map_get(&node->adding.meanings, key);
+    const char *remembered = meaning ? meaning->name : NULL;
+    const char *name = sure ? sure->info.name : remembered;
     const char *awaited = !name && host_spec_is_bare(&spec) ? spec.name : name;
     bool is_adding = awaited && !host_by_name(&node->hosts, awaited) &&
                      addjob_name_is_taken(node, awaited, NULL);

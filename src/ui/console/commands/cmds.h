@@ -44,8 +44,8 @@ void command_suggest(const char *word, const char *complaint);
 bool command_asks_help(int argc, char **argv);
 /* Prints the usage of |command|; for help also the list of commands. */
 void help_print(const struct command *command);
-/* Appends the first of |words| and the options that follow it as words of their own. Returns how
- * many words it took. */
+/* Appends the host or ssh command with which |words| begin, and the options that follow it as words
+ * of their own. Returns how many words it took. */
 int host_words_join(struct strbuf *host, int count, char **words);
 /* True if |word| names a file, and so probably no host. */
 bool word_is_hostfile(const char *word);

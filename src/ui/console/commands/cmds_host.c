@@ -15,6 +15,7 @@
 #include "console/common/versions.h"
 #include "publish/host_table.h"
 #include "hostfile/hostspec.h"
+#include "hostfile/ssh_options.h"
 
 #include <poll.h>
 #include <string.h>
@@ -118,10 +119,27 @@ static void add_option(struct strbuf *host, const char *word)
         strbuf_addf(host, "%s", word);
 }
 
+/* Appends what follows ssh in `ssh [OPTIONS] HOST [OPTIONS]`. Returns the number of all words. */
+static int add_ssh_words(struct strbuf *host, int count, char **words)
+{
+    bool has_host = false, is_value = false;
+    int taken = 1;
+    for (; taken < count && (is_value || *words[taken] == '-' || !has_host); taken++) {
+        const char *word = words[taken];
+        has_host |= !is_value && *word != '-';
+        is_value = !is_value && *word == '-' && ssh_word_needs_value(word);
+        strbuf_addf(host, " ");
+        host_word_format(word, host);
+    }
+    return taken;
+}
+
 int host_words_join(struct strbuf *host, int count, char **words)
 {
-    int taken = 1;
     strbuf_addf(host, "%s", words[0]);
+    const bool is_ssh_command = str_equal(words[0], "ssh") && count > 1 &&
+                                (*words[1] == '-' || !strchr(words[1], '='));
+    int taken = is_ssh_command ? add_ssh_words(host, count, words) : 1;
     for (; taken < count && words[taken][strcspn(words[taken], "= \t")] == '='; taken++)
         add_option(host, words[taken]);
     return taken;

@@ -105,7 +105,8 @@ static bool word_read(const struct command *command, const char *word, struct sy
         return word[1] == '-' ? long_option_read(command, word, scan)
                               : letters_read(command, word, scan);
     scan->operand_count++;
-    scan->has_program = command->manner == MANNER_OWN;
+    scan->has_program |= command->manner == MANNER_OWN ||
+                         (command->words == WORDS_LOGINS && str_equal(word, "ssh"));
     return command->words != WORDS_NONE;
 }
 
