@@ -285,10 +285,10 @@ void pvmjobs_worker_delay(struct pvmjobs *queue, uint64_t id, bool is_delayed)
     worker_relist(queue, worker);
 }
 
-bool pvmjobs_worker_is_delayed(const struct pvmjobs *queue, uint64_t id)
+bool pvmjobs_worker_is_withheld(const struct pvmjobs *queue, uint64_t id)
 {
     const struct worker *worker = map_get(&queue->workers, id);
-    return worker && worker->is_delayed;
+    return worker && worker->is_withheld;
 }
 
 void pvmjobs_worker_resize(struct pvmjobs *queue, uint64_t id, uint32_t slots)

@@ -21,7 +21,8 @@ void pvmjobs_worker_ration(struct pvmjobs *queue, uint64_t worker, uint32_t coun
 /* A delayed worker gets no job for an unknown time, so no retry waits for it. Unlike a drained
  * worker it still counts. An unknown worker is ignored. */
 void pvmjobs_worker_delay(struct pvmjobs *queue, uint64_t worker, bool is_delayed);
-bool pvmjobs_worker_is_delayed(const struct pvmjobs *queue, uint64_t worker);
+/* True if it is delayed, or if pvmjobs_withhold() means it. */
+bool pvmjobs_worker_is_withheld(const struct pvmjobs *queue, uint64_t worker);
 /* Assigns no job while the workers have |count| together, and fills no backlog. 0 = no limit. */
 void pvmjobs_limit(struct pvmjobs *queue, size_t count);
 /* True if |worker| would get a job if it had a free slot. */

@@ -365,7 +365,7 @@ static struct jury jury_of(struct health *health)
     struct jury jury = {.is_idle = counts.running == 0 && !health->expects_workers &&
                                    (counts.waiting == 0 || counts.workers == 0)};
     MAP_EACH(struct standing, worker, &health->workers) {
-        if (pvmjobs_worker_is_delayed(health->queue, worker->id))
+        if (pvmjobs_worker_is_withheld(health->queue, worker->id))
             continue;
         if (worker->state != RESTING && worker->state != GONE)
             jury.awake_count++;

@@ -20,6 +20,7 @@ struct outcome {
 };
 
 static bool leaves_traces;
+static uint64_t drained_host;
 static struct outcome outcome;
 static struct attempt running[HOSTS_MAX + 1];
 static uint64_t ends_us[HOSTS_MAX + 1];
@@ -52,11 +53,17 @@ static void act(struct pvmjobs *queue, const struct story *story, uint64_t now_u
     }
 }
 
+static bool is_drained(const void *context, uint64_t host)
+{
+    return host == drained_host;
+}
+
 static void play(struct story story)
 {
     struct pvmjobs *queue = pvmjobs_create(&(struct pvmjobs_config){.keep_order = true});
     struct health health = {.queue = queue, .tell = tell};
     outcome = (struct outcome){0};
+    pvmjobs_withhold(queue, is_drained, NULL);
     for (uint64_t host = 1; host <= story.host_count; host++) {
         pvmjobs_worker_add(queue, host, 1, 0);
         health_add(&health, host, "host", 1);
@@ -232,6 +239,11 @@ static void test_failures_with_traces(void)
         OK(outcome.end_us <= (JOBS - bad_count + 1) / 2 * 400 * US_PER_S + 40 * (uint64_t)US_PER_S,
            "a few bad inputs in a row idle a healthy host only briefly");
     }
+    drained_host = 2;
+    bad_count = 20;
+    play((struct story){2, inputs_after_first, 0, US_PER_S});
+    OK(outcome.end_us <= JOBS * (uint64_t)US_PER_S, "no host pauses for one that is being drained");
+    drained_host = 0;
     play((struct story){3, stretches_of_inputs, 0, US_PER_S});
     OK(outcome.failed == 650 && outcome.attempts == JOBS, "bad inputs count, and run once");
     EQUAL(outcome.rests, 0, "no host is blamed for them");
