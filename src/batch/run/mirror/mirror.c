@@ -37,6 +37,8 @@
 
 enum { FIELD_BYTES = 17, VERSION_LENGTH = 3 * FIELD_BYTES - 1 };
 
+enum { TALLY_UNIT = 16 << 10 }; /* bytes; each file takes at least one, which limits their number */
+
 enum { RETURNED_SHARE = 4 }; /* returned files take at most a quarter of the free space */
 enum { REMOVALS_MIN = 256 }; /* that a pruner makes however late it is */
 
@@ -465,21 +467,33 @@ static const char *returned_path(const struct mirror *mirror, const char *name,
 }
 
 /* Results may be endless, and the next jobs need the disk. A quota does not show as free space, so
- * no more is copied there than a run may send unasked. */
+ * all processes together keep no more than a run may send unasked. */
+static bool reserve_returned(const struct mirror *mirror, uint64_t bytes)
+{
+    char path[PATH_BYTES];
+    mkdir(path_format(path, "%s" RETURNED, mirror->path), S_IRWXU);
+    const int fd = open(path_format(path, "%s" RETURNED "/tally", mirror->path),
+                        O_WRONLY | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR);
+    if (fd < 0)
+        return false;
+    const uint64_t limit = MIN_OF(tree_free_bytes(mirror->path) / RETURNED_SHARE,
+                                  INVENTORY_LIMIT.bytes);
+    const uint64_t units = (uint64_t)lseek(fd, 0, SEEK_END) + bytes / TALLY_UNIT + 1;
+    const bool fits = units <= limit / TALLY_UNIT && ftruncate(fd, (off_t)units) == 0;
+    close(fd);
+    return fits;
+}
+
 void mirror_keep_returned(struct mirror *mirror, const char *source, const char *name)
 {
     char path[PATH_BYTES];
     struct stat status;
-    if (!*mirror->path || lstat(source, &status) < 0 || status.st_size == 0)
+    if (!*mirror->path || lstat(source, &status) < 0 || status.st_size == 0 ||
+        !reserve_returned(mirror, (uint64_t)status.st_size))
         return;
-    const uint64_t bytes = mirror->returned_bytes + (uint64_t)status.st_size;
-    if (bytes > tree_free_bytes(mirror->path) / RETURNED_SHARE)
-        return;
-    mkdir(path_format(path, "%s" RETURNED, mirror->path), S_IRWXU);
     unlink(returned_path(mirror, name, path));
-    if (link(source, path) == 0 ||
-        (bytes <= INVENTORY_LIMIT.bytes && file_copy(source, path, S_IRUSR, 0) == 0))
-        mirror->returned_bytes = bytes;
+    if (link(source, path) == 0 || file_copy(source, path, S_IRUSR, 0) == 0)
+        mirror->returned_bytes += (uint64_t)status.st_size;
     else
         unlink(path);
 }

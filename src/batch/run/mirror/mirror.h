@@ -5,6 +5,7 @@
  *     files/NAME-DIGEST-KEY        one version of a file, with the user's time. It never changes.
  *     files/NAME-DIGEST-KEY.OFFER  the part of a version that has come so far
  *     returned/NAME                a file that a job has returned, as a base for the next download
+ *     returned/tally               its length measures the room that these files take
  *     checked                      the stamps of the versions whose content was compared
  *     pins/                        lists of the keys that must stay: one for each process that uses
  *                                  the mirror, and some for the next run

@@ -224,6 +224,29 @@ static void late_pruning(void)
     end(&run);
 }
 
+/* The result is sparse. Like a quota, the limit does not show as a lack of free space. */
+static void many_results(void)
+{
+    char name[16];
+    struct mirror nodes[2] = {0};
+    edit("../result", 0, 0, 1);
+    OK(truncate("../result", 100 << 20) == 0, "a result of 100 MiB");
+    mirror_open(&nodes[0], project, 0, top);
+    mirror_open(&nodes[1], project, 0, top);
+    for (size_t i = 0; i < 50; i++) {
+        str_format(name, sizeof(name), "%zu", i);
+        mirror_keep_returned(&nodes[i % 2], "../result", name);
+    }
+    const uint64_t kept_bytes = nodes[0].returned_bytes + nodes[1].returned_bytes;
+    OK(kept_bytes > 0 && kept_bytes <= INVENTORY_LIMIT.bytes, "nodes with one home share a limit");
+    mirror_commit(&nodes[0], false, NEVER);
+    nodes[0].returned_bytes = nodes[1].returned_bytes = 0;
+    mirror_keep_returned(&nodes[0], "../result", "0");
+    OK(nodes[0].returned_bytes > 0, "which begins anew in the next run");
+    mirror_close(&nodes[0]);
+    mirror_close(&nodes[1]);
+}
+
 static size_t draw_size(void)
 {
     return (size_t)rng_below(&rng, UINT64_C(1) << rng_below(&rng, 22));
@@ -293,6 +316,7 @@ int main(void)
     TEST(too_large);
     TEST(late_pruning);
     TEST(drawn);
+    TEST(many_results);
     file_remove_tree(top);
     return tap_done();
 }
