@@ -83,6 +83,15 @@ def test_a_retry_inherits_no_remains_of_a_broken_host(vm, north, way, host, fail
     vm.sh("cat ?.out" + "*" * ("false" in failure), "whole\n" * 2)
 
 
+@full
+@pytest.mark.parametrize("way", WAYS)
+def test_a_returned_file_is_not_called_that_of_a_failed_attempt_here(vm, north, way):
+    gate = write_job(vm, north, vm.home, "until [ -e ?.out ]; do sleep .02; done; false >$1")
+    assert "have not changed" not in run(vm, way, "-S :,north --retries 2 ./job {}.out ::: a b")
+    vm.end(gate)
+    vm.sh("cat ?.out*", "whole\n" * 2)
+
+
 @pytest.mark.parametrize("way", WAYS)
 @pytest.mark.parametrize("host", pvmtest.size(["north"], ["north", ":"]))
 def test_the_last_line_names_a_file_that_a_retry_has_left_unchanged(vm, north, way, host):

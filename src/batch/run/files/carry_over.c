@@ -452,9 +452,9 @@ static const char *find_gap(const struct carry_over *carry, const struct attempt
 const char *carry_over_send(struct carry_over *carry, struct site *site, const struct job *job)
 {
     const uint64_t number = job->binding.number;
-    if (job->is_in_place) {
-        carry->is_crowded |= carry->job_in_place && carry->job_in_place != number;
-        carry->job_in_place = number;
+    if (job->is_in_place || carry->plan->root) {
+        carry->is_crowded |= carry->writer && carry->writer != number;
+        carry->writer = number;
     }
     recall_earlier_run(carry, site, job);
     struct attempts *attempts = map_get(&carry->jobs, number);

@@ -23,7 +23,9 @@ struct carry_over {
     const struct renewal *copies;
     struct map jobs;
     struct spool_file changes;
-    uint64_t job_in_place; /* the latest that was sent to the folder itself */
+    /* The latest job that was sent to the folder itself. In a detached run any job counts, because
+     * its controller cannot tell the files that the fetcher stores there from others. */
+    uint64_t writer;
     bool is_crowded; /* several were, and the times of files do not tell their writers apart */
 };
 
