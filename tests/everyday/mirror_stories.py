@@ -27,6 +27,7 @@ STORIES = [
            "cp -p fast settings; each ./job y"], places="sshfs", quick="run-sshfs"),
     Story("compress_until_the_disk_is_full", "run", {"job": "#!/bin/sh\ngzip -n $1\n"},
           ["seq 50000 | tee a >b; each ./job a", "touch ~/full; each ./job b"], places="sshfs",
+          warnings=["pvm run: jobs have removed 1 file; .*"],
           error="No space.*Backups .* 0.3 MiB; `pvm clean --backups`"),
     Story("send_a_script_to_a_named_folder", "run detached", {"job": "#!/bin/sh\necho $1 >&2\n"},
           ["OPTIONS='--basefile job --workdir named' each ./job x y"], places="unasked",

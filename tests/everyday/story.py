@@ -53,7 +53,8 @@ def verdict(story, wanted, got):
     stops at an error, so the first step that differs decides."""
     for step, plain, ours in zip(story.steps, wanted, got, strict=True):
         if found := differences(plain, ours):
-            is_loud = story.error and 0 < ours.status < 128 and re.search(story.error, ours.err)
+            has_failed = 0 < ours.status < 128 or ours.status == 255  # and not by a signal
+            is_loud = story.error and has_failed and re.search(story.error, ours.err)
             return LOUD if is_loud else WRONG, [f"after `{step}`:", *found, ours.err]
     return RIGHT, []
 

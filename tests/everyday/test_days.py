@@ -74,6 +74,7 @@ REFUSED = Result(1, "", "pvm: no room; free some\n", {})
     (REFUSED, REFUSED, True),
     (REFUSED, GOOD, False),
     (REFUSED._replace(status=0), REFUSED, False),
+    (REFUSED._replace(status=255), REFUSED, True),
     (REFUSED._replace(status=139), REFUSED, False),
     (REFUSED._replace(err="pvm: another error\n"), REFUSED, False)])
 def test_the_judge(ours, released, passes):
