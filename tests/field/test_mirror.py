@@ -152,6 +152,17 @@ def test_only_files_that_jobs_have_added_below_that_path_are_writable(vm):
     assert writable("data --read-only data/index") == "data/here\n"
 
 
+@full
+def test_a_detached_run_can_rewrite_the_files_that_its_jobs_have_added(vm):
+    vm.write("job", "#!/bin/sh\ncat settings >$1.out; ! grep -q old settings")
+    vm.sh(f"mkdir data; echo old >settings; {DETACH} --read-only data ./job ::: data/a\n"
+          "pvm runs a wait", status=1)
+    for text, verb in ("new", "retry"), ("newer", "add data/a"):
+        vm.sh(f"echo {text} >settings; pvm runs a {verb} >&2 && pvm runs a wait >&2 && "
+              "cat data/a.out", f"{text}\n")
+    vm.sh("pvm runs a remove --force")
+
+
 # ---- with --copy-folder ----
 
 def test_a_later_run_reads_no_unchanged_file(vm, north):
@@ -192,6 +203,23 @@ def test_a_long_transfer_is_shown_and_holds_up_nothing(vm, north):
         while next_message(run):
             pass
         assert run.wait() == 3
+
+
+@full
+@pytest.mark.parametrize("way", ["", "--detach --name a"])
+def test_neither_jobs_nor_the_end_wait_for_a_large_first_transfer(vm, north, way):
+    end = " && pvm runs a wait && pvm runs a remove" * bool(way)
+    vm.sh("truncate -s 201M raw")
+    with stalled(vm, north) as next_message:
+        run = vm.begin(f"pvm run -j1 -S :,north {way} "
+                       f"'until [ -e ../go ]; do sleep 0.1; done; hostname >{{}}' ::: x y z{end}")
+        while "of 201.0 MiB" not in (message := next_message(run)):
+            assert message
+        (vm.home / "go").touch()
+        while next_message(run):
+            pass
+        assert run.wait() == 0
+    vm.sh("cat x y z", vm.sh("hostname").out * 3)
 
 
 @full
@@ -249,6 +277,20 @@ def test_a_detached_run_keeps_large_files_out_of_its_journal(vm, north):
     vm.sh("pvm runs a add y >&2 && pvm runs a wait >&2 && cat x y", first + second)
     assert int(vm.sh(f"du -sk {north.home}/.local/state").out.split()[0]) < 1000
     vm.sh("pvm runs a remove")
+
+
+@full
+def test_a_detached_run_sends_a_large_folder_only_when_a_host_lacks_it(vm, hosts, north):
+    north.write("project/raw", "")
+    hosts.make("south").write("go", "")
+    said = vm.sh(f"truncate -s 201M raw; {DETACH} 'until [ -e ~/go ]; do sleep 0.1; done;"
+                 "wc -c <raw >{}' ::: x y").err
+    assert "own folder" in said and "sending" not in said
+    assert int(north.sh("du -sm ~").out.split()[0]) < 10
+    vm.sh("pvm add south")
+    pvmtest.wait_until((vm.folder / "y").exists, "south has run a job")
+    assert vm.read("y") == f"{201 << 20}\n"
+    vm.sh("pvm runs a remove --force")
 
 
 @full

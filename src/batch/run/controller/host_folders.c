@@ -220,6 +220,8 @@ bool host_folders_decide(struct host_folders *folders, struct site *site)
     }
     if (site->shortage.length > 0 || !plan_concerns_folder(plan, site))
         return true;
+    folders->is_compared |= !wants_copy;
+    folders->is_copy_wanted |= wants_copy;
     if (!obstacle && wants_copy && !folders->hashing.inventory && !folders->is_fresh &&
         awaits_files(folders, site))
         return false;

@@ -48,6 +48,7 @@ struct host_folders {
     bool is_outdated;        /* the inventory is to be read or made anew */
     bool is_late;            /* set by a detached run: the inventory cannot come just now */
     bool has_jobs_here, has_jobs_away, has_jobs_in_copy; /* so far */
+    bool is_compared, is_copy_wanted;                    /* on any host, so far */
     bool has_result_of_copy; /* a job that was sent may be taken back unrun */
     uint64_t copy_count;     /* of the trees that were made without reflinks */
     struct map opened;       /* for run/files/stale.h */

@@ -693,10 +693,23 @@ void plan_send_inventory(struct site *site)
     site->unanswered_count++;
 }
 
+/* The folder of a detached run may since have got files that its own jobs have added. */
+static void send_staged_read_only(const struct plan *plan, struct site *site)
+{
+    char path[PATH_BYTES];
+    struct strbuf names = {0};
+    if (plan->root && plan->options->read_only.length > 0)
+        read_file(path_format(path, "%s" PLAN_STAGED_READ_ONLY, plan->root), &names);
+    if (names.length > 0)
+        record_put(sender_tail(&site->sender), RECORD_READ_ONLY, 0, names.text, names.length);
+    strbuf_fini(&names);
+}
+
 int plan_send_files(const struct plan *plan, struct site *site, struct strbuf *problem)
 {
     char source[PATH_BYTES];
     const bool sends_itself = copies_first(plan) && !is_brought(site, 0);
+    send_staged_read_only(plan, site);
     plan_send_inventory(site);
     if (sends_itself && !shares_folder(plan, site) && !is_program_an_input(plan, site))
         sender_add_tree(&site->sender, source_of(plan, plan->program_path, source), 0,

@@ -21,6 +21,7 @@
 /* Below the root of a detached run: the files of its folder, by their keys, and its inventory. */
 #define PLAN_STAGED_FOLDER "/.pvm-folder"
 #define PLAN_STAGED_INVENTORY PLAN_STAGED_FOLDER "/inventory"
+#define PLAN_STAGED_READ_ONLY PLAN_STAGED_FOLDER "/read-only"
 
 enum { PLAN_PROGRAMS = 1 + NAMED_CODE_MAX }; /* the first word, then the named code */
 

@@ -115,10 +115,16 @@ static void add_matches(const struct search *search, const char *pattern, bool m
     strbuf_fini(&paths);
 }
 
+void read_only_list_added(const char *folder, struct strbuf *words)
+{
+    char state[PATH_BYTES], path[PATH_BYTES];
+    if (folder_state_find(folder, FOLDER_STATE_ADDED, state))
+        read_file(path_format(path, "%s/" ADDED_LIST, state), words);
+}
+
 void read_only_find(struct read_only *data, const struct strbuf *given, bool may_come,
                     struct strbuf *error)
 {
-    char state[PATH_BYTES], path[PATH_BYTES];
     struct strbuf added = {0};
     struct search search = {.data = data, .error = error};
     if (given->length == 0 || !realpath(".", search.folder))
@@ -127,8 +133,7 @@ void read_only_find(struct read_only *data, const struct strbuf *given, bool may
     WORDS_EACH(pattern, given)
         add_matches(&search, pattern, may_come);
     strbuf_fini(&search.ignored);
-    if (folder_state_find(".", FOLDER_STATE_ADDED, state))
-        read_file(path_format(path, "%s/" ADDED_LIST, state), &added);
+    read_only_list_added(".", &added);
     read_only_take(data, text_reader(&added));
     strbuf_fini(&added);
 }

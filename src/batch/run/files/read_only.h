@@ -30,6 +30,8 @@ void read_only_find(struct read_only *data, const struct strbuf *given, bool may
  * the files that have appeared since. |first_names| (run/util/first_names.h) may be empty. */
 void read_only_note_added(const struct strbuf *given, uint64_t since_us,
                           const struct strbuf *first_names);
+/* Reads the notes on |folder| into the empty word list |words|, for read_only_take(). */
+void read_only_list_added(const char *folder, struct strbuf *words);
 /* Adds the |names| that another process has found. */
 void read_only_take(struct read_only *data, struct rd names);
 /* True if |entry| is a file at or below one of the names, and no job has added it there. */

@@ -349,10 +349,33 @@ static void pack_snapshot(struct packing *packing, const struct locator *locator
     strbuf_fini(&snapshot.first_names);
 }
 
+static void pack_text(struct packing *packing, const char *name, const struct strbuf *text)
+{
+    const uint32_t old_stamp = catalog_stamp(packing->catalog, name);
+    const uint32_t stamp = (uint32_t)hash_bytes(HASH_BEGIN, text->text, text->length) | 1;
+    if (packing->error->length > 0 || (stamp == old_stamp && !packing->catalog->is_sending))
+        return;
+    for (size_t at = 0; at < text->length; at += CHUNK_BYTES)
+        put_piece(packing, name, &(struct stat){0}, at,
+                  rd_init(text->text + at, MIN_OF(text->length - at, CHUNK_BYTES)));
+    put_stamp(packing, name, stamp, old_stamp != 0);
+    packing->count++;
+}
+
+/* The run has the names of its start. Only the files that jobs have added are news to it. */
+static void pack_added(struct packing *packing, const struct plan *plan)
+{
+    struct strbuf added = {0};
+    if (plan->options->read_only.length > 0)
+        read_only_list_added(packing->folder, &added);
+    if (added.length > 0)
+        pack_text(packing, PLAN_STAGED_READ_ONLY, &added);
+    strbuf_fini(&added);
+}
+
 void stage_pack_folder(struct packing *packing, const struct locator *locator,
                        struct snapshot snapshot)
 {
-    const uint32_t old_stamp = catalog_stamp(packing->catalog, PLAN_STAGED_INVENTORY);
     struct strbuf listed = {0}, inventory = {0};
     snapshot.run_us = locator->id;
     pack_snapshot(packing, locator, snapshot, &listed);
@@ -360,14 +383,8 @@ void stage_pack_folder(struct packing *packing, const struct locator *locator,
         text_addf(&inventory, STAGE_MIRRORED);
     text_append(&inventory, &listed);
     strbuf_fini(&listed);
-    const uint32_t stamp = (uint32_t)hash_bytes(HASH_BEGIN, inventory.text, inventory.length) | 1;
-    if (packing->error->length == 0 && (stamp != old_stamp || packing->catalog->is_sending)) {
-        for (size_t at = 0; at < inventory.length; at += CHUNK_BYTES)
-            put_piece(packing, PLAN_STAGED_INVENTORY, &(struct stat){0}, at,
-                      rd_init(inventory.text + at, MIN_OF(inventory.length - at, CHUNK_BYTES)));
-        put_stamp(packing, PLAN_STAGED_INVENTORY, stamp, old_stamp != 0);
-        packing->count++;
-    }
+    pack_added(packing, snapshot.plan);
+    pack_text(packing, PLAN_STAGED_INVENTORY, &inventory);
     strbuf_fini(&inventory);
 }
 

@@ -45,16 +45,19 @@ static void hold_files(struct staged_folder *folder, const struct strbuf *invent
     strbuf_fini(&ignored);
 }
 
+static void drop_push(struct staged_folder *folder, struct received_push *push)
+{
+    mirror_download_fini(&push->download);
+    strbuf_fini(&push->problem);
+    mem_free(map_remove(&folder->pushes, push->next_number));
+}
+
 /* Drops the pushes that have ended, or were last heard before |heard_us|. */
 static void drop_pushes(struct staged_folder *folder, uint64_t heard_us)
 {
-    MAP_EACH_BACKWARDS(struct received_push, push, &folder->pushes) {
-        if (push->heard_us >= heard_us && push->download.state != DOWNLOAD_DONE)
-            continue;
-        mirror_download_fini(&push->download);
-        strbuf_fini(&push->problem);
-        mem_free(map_remove(&folder->pushes, push->next_number));
-    }
+    MAP_EACH_BACKWARDS(struct received_push, push, &folder->pushes)
+        if (push->heard_us < heard_us || push->download.state == DOWNLOAD_DONE)
+            drop_push(folder, push);
 }
 
 static uint64_t silent_since_us(void)
@@ -177,6 +180,10 @@ enum push_answer staged_folder_take(struct staged_folder *folder, const struct r
     need_memory(map_put(&folder->pushes, push->next_number, push) == 0);
     for (struct record record; record_next(&records, &record);)
         mirror_download_take(&push->download, &record, body);
+    if (folder->is_only_compared && push->download.offer.total > INVENTORY_SMALL.bytes) {
+        drop_push(folder, push);
+        return PUSH_DONE;
+    }
     mirror_download_advance(&push->download, body);
     return judge_push(folder, push, body);
 }

@@ -212,6 +212,7 @@ int resend_changed(const struct resend *resend)
     if (former >= 0) {
         store_results(resend);
         warn_of_stale(resend, false);
+        note_added_here(resend);
         WORDS_EACH(path, &common)
             stage_pack(&packing, path, true);
         stage_pack_lists(&packing, &resend->spec->plan);
