@@ -6,8 +6,9 @@ from judge import Accepted
 
 RUN, FILES, MAN = "run.md", "files.md", "reference/pvm-files.7.md"
 ALWAYS = [
-    Accepted(RUN, "If a host does not share your folder, `pvm run` says on standard error where "
-             "the jobs run.", said=r"pvm run: north: jobs run in a copy of this folder \(.*"),
+    Accepted(RUN, "If a host does not share your directory, `pvm run` reports on standard error "
+             "where the jobs run.",
+             said=r"pvm run: north: jobs run in a copy of this folder \(.*"),
     Accepted(RUN, "`fetch` prints the output of the jobs.",
              said=r"pvm run: sweep: (\d) of \1 jobs have ended, \d failed(; their .*)?"),
     Accepted(RUN, "If the run still needs your computer, the command prints a warning.",
@@ -17,7 +18,7 @@ ALWAYS = [
     Accepted(RUN, "A job that fails is reported and logged.",
              said=r"pvm run: (job \d failed on \w+ \(exit status \d+\)|"
                   r"\d/\d done, \d failed, 0 lost).*"),
-    Accepted(FILES, "PVM then moves your old file into the folder `.pvm-replaced`",
+    Accepted(FILES, "PVM moves your old file into the directory `.pvm-replaced`",
              files=".pvm-replaced .pvm-replaced/.gitignore .pvm-replaced/2???-*",
              said=r"pvm run: jobs have removed \d+ files?; .* kept in .pvm-replaced/.*"),
 ]
