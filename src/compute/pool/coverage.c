@@ -15,6 +15,7 @@ struct coverage coverage_of(struct pool *pool, uint32_t key)
         } else {
             coverage.asked += node->jobs;
             coverage.is_queued |= node->is_submitted;
+            coverage.is_submitting |= !node->is_submitted;
         }
     }
     return coverage;

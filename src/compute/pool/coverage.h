@@ -14,6 +14,7 @@
 struct coverage {
     uint32_t held, asked;    /* jobs that fit on its nodes, and into its requests */
     bool is_queued;          /* Slurm has one of these requests */
+    bool is_submitting;      /* Slurm lacks one */
     struct pool_node *extra; /* NULL unless the demand has or wants it */
 };
 

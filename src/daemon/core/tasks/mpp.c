@@ -209,8 +209,8 @@ static void demands_review(struct node *node)
         timer_set(node, &mpp->review, node->now_ns + NS_PER_S);
         review_extra(node, demand, &coverage);
         ARRAY_EACH(each, mpp->pool.nodes, pool_size(&mpp->pool)) {
-            if (each->state == POOL_NODE_AWAY && covered < jobs && !mpp->ticket &&
-                demand->tries_left >= 0 && node->now_ns >= demand->retry_at_ns) {
+            if (each->state == POOL_NODE_AWAY && covered < jobs && !coverage.is_submitting &&
+                !mpp->ticket && demand->tries_left >= 0 && node->now_ns >= demand->retry_at_ns) {
                 request_node(node, demand, each, jobs - covered);
                 break;
             }

@@ -110,6 +110,17 @@ static void test_deferred_request(void)
     fake_destroy(fake);
 }
 
+static void test_one_submission_at_a_time(void)
+{
+    begin();
+    demand(1, 14);
+    demand(1, 15);
+    OK(!nodes[1].demand, "no request for one job queues up behind a request that Slurm lacks");
+    queue(0, 8);
+    EQUAL(nodes[1].jobs, 7, "the next is for all the rest");
+    fake_destroy(fake);
+}
+
 static void test_the_older_request_stays(void)
 {
     begin();
@@ -176,6 +187,7 @@ int main(void)
     TEST(test_requests_follow_the_jobs);
     TEST(test_refusals);
     TEST(test_deferred_request);
+    TEST(test_one_submission_at_a_time);
     TEST(test_the_older_request_stays);
     TEST(test_extra_allocation);
     TEST(test_extra_allocation_under_a_limit);
