@@ -6,7 +6,7 @@ from typing import NamedTuple
 import judge
 
 RIGHT, LOUD, WRONG = "right", "loud", "wrong"
-BACKUPS = judge.Accepted("files.md", "PVM then moves your old file into the folder `.pvm-replaced`",
+BACKUPS = judge.Accepted("files.md", "PVM moves your old file into the directory `.pvm-replaced`",
                          files=".pvm-replaced .pvm-replaced/*")
 # These lines say where work runs, where it starts and where its results are. Others are warnings.
 NOTICES = [
