@@ -30,7 +30,7 @@ VALUES = {
     "function": "1", "group": "all", "host": "h0-1", "hostfile": "hosts", "identity": "0",
     "index": "0", "kind": "local", "lines": "5", "login": "guest", "mask": "0x10",
     "mode": "integrity", "name": "word", "nodes": "16", "number": "1", "option": "PvmAutoErr",
-    "outfile": "out", "partition": "main", "path": "pvmd", "pattern": "box",
+    "options": "-C", "outfile": "out", "partition": "main", "path": "pvmd", "pattern": "box",
     "ports": "41000-41999", "commands": "true",
     "program": "/bin/true", "seconds": "30", "signal": "CONT", "sortedfile": "sorted",
     "tracefile": "trace", "value": "1", "vmid": "t", "word": "echo",
