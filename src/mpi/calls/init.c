@@ -4,6 +4,7 @@
 #include "calls/arguments.h"
 #include "fileio/file.h"
 #include "runtime/attributes.h"
+#include "runtime/collective.h"
 #include "runtime/library.h"
 #include "runtime/message.h"
 #include "runtime/world.h"
@@ -23,6 +24,7 @@ int api_init_thread(int *argc, char ***argv, int required, int *provided)
     port_open();
     messages_open();
     comms_open();
+    collectives_open();
     main_thread = pthread_self();
     *provided = thread_level = required;
     library.has_lock = required == MPI_THREAD_MULTIPLE;

@@ -9,6 +9,7 @@
 #include "runtime/library.h"
 #include "runtime/progress.h"
 #include "runtime/world.h"
+#include "schedule/reduction.h"
 
 struct collective;
 
@@ -34,6 +35,7 @@ struct collective {
 
 /* Most programs have one call at a time, which then allocates nothing. */
 static struct collective *spare;
+static bool have_cores;
 
 static void resume(struct chore *chore);
 
@@ -58,6 +60,7 @@ struct schedule *collective_begin(struct comm *comm, struct op *op)
     schedule->rank = comm->group->rank;
     schedule->size = comm->group->size;
     schedule->remote_size = comm_remote_size(comm);
+    schedule->has_cores = have_cores;
     schedule->op = op;
     return schedule;
 }
@@ -268,4 +271,17 @@ int collective_run(struct schedule *schedule, struct request **request)
     const int status = collective_outcome(&call->mismatch);
     free_call(call);
     return status;
+}
+
+/* Only plans for several computers depend on the answer. */
+void collectives_open(void)
+{
+    if (!port_spans_computers())
+        return;
+    int is_crowded = port_is_crowded() ? 1 : 0;
+    const struct region flag = {(char *)&is_crowded, 1, datatype_int()};
+    struct schedule *schedule = collective_begin(&comm_world, op_max());
+    schedule_allreduce(schedule, flag, flag);
+    collective_run(schedule, NULL);
+    have_cores = !is_crowded;
 }

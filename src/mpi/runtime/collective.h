@@ -6,6 +6,8 @@
 #include "runtime/request.h"
 #include "schedule/schedule.h"
 
+/* The first collective call of a run. The ranks learn whether each has a processor of its own. */
+void collectives_open(void);
 /* Returns an empty schedule for the next collective call on |comm|. |op| may be NULL. */
 struct schedule *collective_begin(struct comm *comm, struct op *op);
 /* Keeps |comm| until the schedule has ended, because it writes there. */

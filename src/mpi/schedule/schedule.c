@@ -104,6 +104,7 @@ bool schedule_plan(struct schedule *schedule, struct plan_task *task, struct pla
         task->position = schedule->position;
     }
     task->skips_meeting = task->may_be_lean = task->may_shortcut = true;
+    task->has_cores = schedule->has_cores;
     if (plan_make(plan, task))
         return true;
     plan_free(plan);

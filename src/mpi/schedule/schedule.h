@@ -39,6 +39,7 @@ struct schedule {
     int position;            /* of this rank in the line */
     int rank, size;
     int remote_size; /* 0 in an intracommunicator */
+    bool has_cores;  /* each rank has a processor of its own */
     struct op *op;
     struct step *steps;
     size_t count, capacity;

@@ -227,6 +227,8 @@ static int draw_job(enum call call)
     const bool has_blocks = call == ALLGATHER || call == ALLGATHERV || call == ALLTOALL ||
                             call == REDUCE_SCATTER;
     job.count = below(2) ? below(9) : below(has_blocks ? 20000 / job.size : 6000);
+    if (call == ALLREDUCE && below(6) == 0)
+        job.count += 33000;
     job.is_in_place = below(2);
     job.op = (struct op){.commutes = below(2), .invoke = invoke};
     job.total = 0;
@@ -240,7 +242,7 @@ static int draw_job(enum call call)
 static bool try_call(enum call call)
 {
     const int room = draw_job(call), hosts = 1 + below(below(2) ? 5 : job.size);
-    const bool are_blocked = below(2);
+    const bool are_blocked = below(2), has_cores = below(2);
     int tids[RANKS_MAX];
     struct line line;
     for (int own = 0; own < job.size; own++)
@@ -253,6 +255,7 @@ static bool try_call(enum call call)
                                            .position = line_position(&line, own),
                                            .rank = own,
                                            .size = job.size,
+                                           .has_cores = has_cores,
                                            .op = &job.op},
                               .own = calloc((size_t)room + 1, sizeof(uint32_t)),
                               .result = calloc((size_t)room + 1, sizeof(uint32_t))};
