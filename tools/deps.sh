@@ -159,6 +159,10 @@ cmd  makeblastdb    ncbi-blast+         field?
 cmd  rrdtool        rrdtool             field?
 cmd  h5import       hdf5-tools          field?
 cmd  ncgen          netcdf-bin          field?
+cmd  hpcc           hpcc                field?
+cmd  lmp            lammps              field?
+cmd  pw.x           quantum-espresso    field?
+file /usr/share/espresso/pseudo quantum-espresso-data field?
 cmd  ncmpidump      pnetcdf-bin         field?
 lib  pnetcdf        libpnetcdf-dev      field?
 lib  hdf5-openmpi   libhdf5-openmpi-dev field?
@@ -199,7 +203,7 @@ lib  mpich          libmpich-dev        all? bench?
 cmd  ucx_perftest   ucx-utils           bench?
 cmd  fi_pingpong    libfabric-bin       bench?
 py   distributed    python3-distributed bench?
-py   mpi4py         python3-mpi4py      all? bench?
+py   mpi4py         python3-mpi4py      all? bench? field?
 END
 }
 

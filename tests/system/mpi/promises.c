@@ -174,30 +174,30 @@ static struct {
     MPI_Op op;
     MPI_Comm comm;
     sem_t has_added;
-} doomed;
+} shared;
 
 /* An item is the first and the last of three ints. */
-static void create_doomed(void)
+static void create_shared(void)
 {
-    MPI_Type_vector(2, 1, 2, MPI_INT, &doomed.type);
-    MPI_Type_commit(&doomed.type);
-    MPI_Comm_dup(WORLD, &doomed.comm);
-    MPI_Comm_set_errhandler(doomed.comm, MPI_ERRORS_RETURN);
+    MPI_Type_vector(2, 1, 2, MPI_INT, &shared.type);
+    MPI_Type_commit(&shared.type);
+    MPI_Comm_dup(WORLD, &shared.comm);
+    MPI_Comm_set_errhandler(shared.comm, MPI_ERRORS_RETURN);
 }
 
-static void *send_doomed(void *unused)
+static void *send_shared(void *unused)
 {
-    MPI_Ssend((int[]){1, 0, 2}, 1, doomed.type, rank, 0, WORLD);
+    MPI_Ssend((int[]){1, 0, 2}, 1, shared.type, rank, 0, WORLD);
     return NULL;
 }
 
 /* The message is too long, so that the call also needs the communicator's error handler. */
-static void *receive_doomed(void *unused)
+static void *receive_shared(void *unused)
 {
     int got[3] = {0};
     MPI_Status status;
-    EXPECT(MPI_Sendrecv(NULL, 0, MPI_INT, rank, 0, got, 1, doomed.type, MPI_ANY_SOURCE, 1,
-                        doomed.comm, &status) == MPI_ERR_TRUNCATE);
+    EXPECT(MPI_Sendrecv(NULL, 0, MPI_INT, rank, 0, got, 1, shared.type, MPI_ANY_SOURCE, 1,
+                        shared.comm, &status) == MPI_ERR_TRUNCATE);
     EXPECT(got[0] == 1 && got[2] == 2 && status.MPI_SOURCE == (rank + size - 1) % size);
     return NULL;
 }
@@ -206,21 +206,21 @@ static void freed_in_messages(void)
 {
     pthread_t id;
     int got[2];
-    create_doomed();
-    EXPECT(pthread_create(&id, NULL, send_doomed, NULL) == 0);
+    create_shared();
+    EXPECT(pthread_create(&id, NULL, send_shared, NULL) == 0);
     MPI_Probe(rank, 0, WORLD, MPI_STATUS_IGNORE);
-    MPI_Type_free(&doomed.type);
+    MPI_Type_free(&shared.type);
     MPI_Recv(got, 2, MPI_INT, rank, 0, WORLD, MPI_STATUS_IGNORE);
     pthread_join(id, NULL);
     EXPECT(got[0] == 1 && got[1] == 2);
 
-    create_doomed();
-    EXPECT(pthread_create(&id, NULL, receive_doomed, NULL) == 0);
-    MPI_Recv(NULL, 0, MPI_INT, rank, 0, doomed.comm, MPI_STATUS_IGNORE);
-    MPI_Type_free(&doomed.type);
+    create_shared();
+    EXPECT(pthread_create(&id, NULL, receive_shared, NULL) == 0);
+    MPI_Recv(NULL, 0, MPI_INT, rank, 0, shared.comm, MPI_STATUS_IGNORE);
+    MPI_Type_free(&shared.type);
     MPI_Barrier(WORLD);
-    MPI_Send((int[]){1, 2, 3}, 3, MPI_INT, (rank + 1) % size, 1, doomed.comm);
-    MPI_Comm_free(&doomed.comm);
+    MPI_Send((int[]){1, 2, 3}, 3, MPI_INT, (rank + 1) % size, 1, shared.comm);
+    MPI_Comm_free(&shared.comm);
     pthread_join(id, NULL);
 }
 
@@ -228,13 +228,13 @@ static void add_items(void *in, void *inout, int *count, MPI_Datatype *type)
 {
     ((int *)inout)[0] += ((int *)in)[0];
     ((int *)inout)[2] += ((int *)in)[2];
-    sem_post(&doomed.has_added);
+    sem_post(&shared.has_added);
 }
 
-static void *scan_doomed(void *unused)
+static void *scan_shared(void *unused)
 {
     int sums[3] = {1, 0, 2};
-    MPI_Scan(MPI_IN_PLACE, sums, 1, doomed.type, doomed.op, doomed.comm);
+    MPI_Scan(MPI_IN_PLACE, sums, 1, shared.type, shared.op, shared.comm);
     EXPECT(sums[0] == rank + 1 && sums[2] == 2 * (rank + 1));
     return NULL;
 }
@@ -243,16 +243,16 @@ static void *scan_doomed(void *unused)
 static void freed_in_scan(void)
 {
     pthread_t id;
-    create_doomed();
-    sem_init(&doomed.has_added, 0, 0);
-    MPI_Op_create(add_items, 1, &doomed.op);
+    create_shared();
+    sem_init(&shared.has_added, 0, 0);
+    MPI_Op_create(add_items, 1, &shared.op);
     if (rank == 0)
         MPI_Recv(NULL, 0, MPI_INT, 2, 0, WORLD, MPI_STATUS_IGNORE);
-    EXPECT(pthread_create(&id, NULL, scan_doomed, NULL) == 0);
+    EXPECT(pthread_create(&id, NULL, scan_shared, NULL) == 0);
     if (rank == 2) {
-        sem_wait(&doomed.has_added);
-        MPI_Op_free(&doomed.op);
-        MPI_Type_free(&doomed.type);
+        sem_wait(&shared.has_added);
+        MPI_Op_free(&shared.op);
+        MPI_Type_free(&shared.type);
         MPI_Send(NULL, 0, MPI_INT, 0, 0, WORLD);
     }
     pthread_join(id, NULL);
