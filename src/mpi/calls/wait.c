@@ -34,7 +34,7 @@ static int query_generalized(const struct request *request, MPI_Status *status)
 /* Fills the status of a request that is not pending, and returns its error. */
 static int outcome_of(const struct request *request, MPI_Status *status)
 {
-    if (!is_active(request)) {
+    if (!request || !request->is_active) {
         set_empty(status);
         return MPI_SUCCESS;
     }

@@ -9,6 +9,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+/* The analyzer knows only a few of the calls that start or complete a request.
+ * NOLINTBEGIN(clang-analyzer-optin.mpi.MPI-Checker) */
 enum { CALLS = 25, COMMS = 4, RANKS_MAX = 16, COUNT_MAX = 40000, ROOM = 2 * RANKS_MAX * COUNT_MAX };
 
 static uint64_t state, digest;
@@ -193,7 +195,7 @@ static unsigned *block_of(int rank)
 static void messages(void)
 {
     MPI_Request sends[RANKS_MAX], receives[RANKS_MAX];
-    MPI_Status statuses[RANKS_MAX], status;
+    MPI_Status statuses[RANKS_MAX] = {{0}}, status;
     const int way = call.variant / 3 % 3;
     for (int rank = 0; way == 0 && rank < call.size; rank++)
         MPI_Irecv(block_of(rank), call.count, call.to_type, rank, MPI_ANY_TAG, call.comm,
@@ -354,3 +356,4 @@ int main(int argc, char **argv)
     }
     return MPI_Finalize();
 }
+/* NOLINTEND(clang-analyzer-optin.mpi.MPI-Checker) */

@@ -11,6 +11,8 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+/* The analyzer knows only a few of the calls that start or complete a request.
+ * NOLINTBEGIN(clang-analyzer-optin.mpi.MPI-Checker) */
 enum { KIB = 1024, MIB = 1024 * KIB, EAGER = 64 * KIB, AHEAD = 128 * MIB / EAGER, THREADS = 4 };
 #define WORLD MPI_COMM_WORLD
 
@@ -367,3 +369,4 @@ int main(int argc, char **argv)
     EXPECT(provided == level && found == argc - 1);
     return MPI_Finalize();
 }
+/* NOLINTEND(clang-analyzer-optin.mpi.MPI-Checker) */
