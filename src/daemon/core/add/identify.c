@@ -440,6 +440,7 @@ static int name_new_host(struct node *node, struct add_item *item)
 {
     const struct host_login *login = &item->login;
     char name[sizeof(item->name)];
+    item->is_named = false; /* a host without a login has reserved its name already */
     find_free_name(node, item, suffix_of(&item->spec), name);
     item->twins = list_twins(node, item);
     item->record = arena_format(&item->job->arena, "%" PRIx64 " %" PRIx64 " %" PRIx64 " %s",

@@ -65,7 +65,8 @@ static int request_hosts(char **names, int count)
 {
     struct word_list lines = {0};
     bool failed = false;
-    for (int i = 0; !failed && names && i < count && names[i]; i++) {
+    const bool is_array = names && count <= HOST_NUMBER_MAX;
+    for (int i = 0; !failed && is_array && i < count && names[i]; i++) {
         struct strbuf line = {0};
         anchor_lines(names[i], &line);
         failed = line.failed || word_list_add(&lines, strbuf_text(&line)) < 0;
