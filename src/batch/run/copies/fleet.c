@@ -192,6 +192,8 @@ static void announce_copies(struct fleet *fleet)
     }
     if (line.length > 0)
         describe_copies(&origin->offer.inventory, &line);
+    if (line.length > 0 && offer_holds_home(&origin->offer))
+        text_addf(&line, "; the hidden entries of your home directory are not sent");
     if (owners.length > 0)
         text_addf(&line,
                   "; on %s absolute paths still lead to the host's own folder (`pip install -e` "

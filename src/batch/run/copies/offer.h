@@ -30,6 +30,8 @@ struct offer {
 
 /* Makes |inventory| fresh. Returns NULL, or why the folder cannot be sent. */
 const char *offer_list(struct offer *offer);
+/* True if the user's home is sent, which is without its hidden entries. */
+bool offer_holds_home(const struct offer *offer);
 /* True if the file |name| was listed in just this state. */
 bool offer_has_state(const struct offer *offer, const char *name, const struct stat *status);
 /* A task has written |name|. It goes out again, even if .pvmignore lists it. */
