@@ -61,6 +61,11 @@ def test_only_rank_0_reads_the_input_and_lines_can_be_tagged(vm):
 
 @pytest.mark.parametrize("words, message", [
     ("--rankfile ranks true", "--rankfile is not supported; place"),
+    ("-ppn 2 true", "-ppn is not supported; use --npernode"),
+    ("-genv A 1 true", "-genv is not supported; use -x"),
+    ("-f hosts.txt true", "-f is not supported; use --hostfile"),
+    ("--output tag true", "--output is not supported; use --tag-output"),
+    ("--display=map true", "--display=map is not supported; use --display-map"),
     ("--frobnicate true", "unknown option --frobnicate"),
     ("-H ./hosts.txt true", "write `--hostfile ./hosts.txt`"),
     ("--wdir nowhere true", "--wdir nowhere: there is no such directory"),
@@ -69,6 +74,12 @@ def test_only_rank_0_reads_the_input_and_lines_can_be_tagged(vm):
 def test_a_mistake_is_refused_by_name(vm, words, message):
     vm.write("hosts.txt", "north\n")
     vm.sh(f"pvm mpirun {words}", out="", status=1, err=message)
+
+
+@pytest.mark.parametrize("name, ours", [("mpic++", "mpicxx"), ("mpif77", "mpifort"),
+                                        ("mpif90", "mpifort")])
+def test_another_name_of_a_compiler_leads_to_ours(vm, name, ours):
+    vm.sh(f"pvm {name} -O2 source -o program", out="", status=1, err=f"did you mean `{ours}`?")
 
 
 def test_every_option_of_open_mpi_is_known(vm):

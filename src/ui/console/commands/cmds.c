@@ -39,8 +39,9 @@ void command_suggest(const char *word, const char *complaint)
 {
     /* Names that other tools use for our commands. */
     static const char *const synonyms[][2] = {
-        {"map", "run"},    {"exec", "spawn"}, {"stop", "halt"},     {"shutdown", "halt"},
-        {"hosts", "conf"}, {"ls", "ps"},      {"remove", "delete"}, {"rm", "delete"}};
+        {"map", "run"},       {"exec", "spawn"},     {"stop", "halt"},     {"shutdown", "halt"},
+        {"hosts", "conf"},    {"ls", "ps"},          {"remove", "delete"}, {"rm", "delete"},
+        {"mpic++", "mpicxx"}, {"mpif77", "mpifort"}, {"mpif90", "mpifort"}};
     struct spelling spelling = {.typed = word};
     ARRAY_EACH(command, command_table, command_count)
         spelling_offer(&spelling, command->name);
