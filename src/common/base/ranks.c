@@ -132,3 +132,13 @@ bool ranks_replace_library(const char *name)
                     "libmpi_mpifh-gfortran.so.40", "libmpi_usempi_ignore_tkr-gfortran.so.40",
                     "libmpi_usempif08-gfortran.so.40", "libopen-rte.so.40", "libopen-pal.so.40"));
 }
+
+void ranks_drop_replaced(struct program *program)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < program->count; i++) {
+        if (!ranks_replace_library(program->files[i].name))
+            program->files[kept++] = program->files[i];
+    }
+    program->count = kept;
+}

@@ -58,6 +58,8 @@ void ranks_add_variables(const struct rank_place *place, struct strbuf *variable
 const char *ranks_other_launcher(char *(*variable)(const char *name));
 /* True if PVM has a library that takes the place of Open MPI's library |name|. */
 bool ranks_replace_library(const char *name);
+/* Takes those libraries out of the files of |program|. */
+void ranks_drop_replaced(struct program *program);
 
 /* The exit status for the code of an abort. It is never 0. */
 static inline int ranks_abort_status(int code)

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from mpi_tools import library_of
+from mpi_tools import HERE, library_of, need
 from mpirun_programs import build_for_other_library, build_rank
 
 pytestmark = pytest.mark.faults
@@ -60,6 +60,23 @@ def test_the_home_is_sent_when_asked_for(vm, pair):
     assert vm.read("out").endswith("mine\n")
 
 
+@pytest.mark.parametrize("home", [".", "ann"])
+def test_the_hidden_entries_of_the_home_stay_here(vm, pair, home):
+    for name in ".ssh/id_ed25519", ".netrc", "code/.settings":
+        vm.write(f"{home}/{name}", "text\n")
+    vm.sh("pvm add north")
+    done = vm.sh(f"HOME=$PWD/{home} pvm mpirun --copy-folder --host north find {home} -type f",
+                 out=f"{home}/code/.settings\n", err="hidden entries of your home directory")
+    assert done.err.count("\n") == 1
+
+
+def test_a_program_in_a_hidden_directory_of_the_home_runs(vm, pair):
+    build_rank(vm)
+    vm.sh("mkdir -p .local/bin && mv rank .local/bin && pvm add north")
+    vm.sh("HOME=$PWD PATH=$PWD/.local/bin:$PATH pvm mpirun --copy-folder --host north:2 rank",
+          out="size 2 sum 1\n")
+
+
 def test_a_directory_above_the_limit_is_not_sent_unasked(vm, pair):
     vm.sh("truncate -s 3G large && pvm mpirun --host north echo ran", out="", status=1,
           err="--copy-folder")
@@ -76,3 +93,37 @@ def test_a_detached_run_has_the_same_ranks(vm, pair):
     vm.sh("pvm mpirun --detach --name sum --hostfile hosts -n 1 ./rank : -n 2 ./rank </dev/null")
     vm.sh("pvm runs sum wait")
     assert "size 3 sum 3\n" in vm.sh("pvm runs sum fetch").out
+
+
+def run_detached(vm, words):
+    """Returns all that the user sees."""
+    return vm.sh(f"exec 2>&1; pvm mpirun --detach --name sum {words} </dev/null && "
+                 "pvm runs sum wait && pvm runs sum fetch").out
+
+
+def test_a_detached_run_does_not_send_the_users_own_open_mpi(vm, pair):
+    build_for_other_library(vm, "program")
+    assert "size 2 sum 1\n" in run_detached(vm, "-n 2 --host north,south ./program")
+    assert not [path for host in pair for path in host.home.rglob("*")
+                if path.is_file() and b"decoy" in path.read_bytes()]
+
+
+def test_a_detached_run_sends_the_libraries_that_hosts_lack_except_open_mpi(vm, hosts, pair):
+    need("mpicc.openmpi")
+    vm.write("rank.c", (HERE / "rank.c").read_text())
+    vm.sh("mpicc.openmpi rank.c -o rank -Wl,--no-as-needed -lgfortran && cp rank unused")
+    three = [*pair, hosts.make("west")]
+    for host in three:
+        host.as_root("for name in libmpi.so.40 libgfortran.so.5; do "
+                     "mount --bind /dev/null /usr/lib/*/$name; done")
+    seen = run_detached(vm, "-n 3 --host north,south,west ./rank")
+    assert "size 3 sum 3\n" in seen and "LD_PRELOAD" not in seen and "libmpi" not in seen
+    assert not [path for host in three for path in host.home.rglob("libopen-*")
+                if path.parent.name != "stubs"]
+
+
+def test_a_detached_run_needs_an_installed_program_on_its_first_host(vm, pair):
+    pair[0].as_root("mount --bind /dev/null /usr/bin/factor")
+    vm.sh("pvm mpirun --detach -n 2 --host north,south factor 6 </dev/null", status=255,
+          err="there is no program factor; install it there, or leave out --detach")
+    vm.sh("pvm mpirun -n 2 --host north,south factor 6", out="6: 2 3\n" * 2)

@@ -3,6 +3,7 @@
 #include "run/loader/ask_program.h"
 
 #include "base/command_words.h"
+#include "base/ranks.h"
 #include "os/fitted.h"
 #include "settings/settings.h"
 #include "wire/tid.h"
@@ -31,14 +32,15 @@ int ask_program(const struct program_asking *asking, struct pvmi_program *progra
     const bool is_on_node = tid_is_node((uint32_t)pvm_mytid()) || settings_text(SETTING_PVMAGENT);
     char folder[PATH_BYTES + 32], how[64] = PROGRAM_CALLER_STARTS;
     const char *variables[] = {
-        asking->library_path, asking->preload, folder, how, asking->copy, NULL};
+        (RANKS_PLAN), asking->library_path, asking->preload, folder, how, asking->copy, NULL};
+    const char **asked = asking->is_for_ranks ? variables : variables + 1;
     str_format(folder, sizeof(folder), PROGRAM_CALLER_FOLDER "%s", asking->folder);
     for (enum loader_verdict lacked = LOADER_ACCEPTS, verdict;; lacked = verdict) {
         if (is_on_node || !asking->is_direct)
             str_format(how, sizeof(how), PROGRAM_CALLER_LACKS "%d", (int)lacked);
         *program = question;
         /* NOLINTNEXTLINE(performance-no-int-to-ptr): only drops the const, as for execve() */
-        const int status = pvmi_program(program, asking->own, asking->origin, (char **)variables);
+        const int status = pvmi_program(program, asking->own, asking->origin, (char **)asked);
         if (status < 0)
             return status;
         if (*program->text)

@@ -13,6 +13,7 @@ struct program_asking {
     const char *folder;
     const char *library_path, *preload, *copy; /* whole variables; the last may be NULL */
     bool is_direct;                            /* no shell can change them before the start */
+    bool is_for_ranks;                         /* of `pvm mpirun`, which have PVM's own MPI */
     struct strbuf *warnings;                   /* word list that is appended to */
 };
 

@@ -43,6 +43,11 @@ void launch_add_words(const char *options, bool is_in_copy, struct strbuf *words
         text_addf(words, "%.*s%c", (int)(end - options), options, 0);
 }
 
+bool launch_has_ranks(const char *options)
+{
+    return options && strstr(options, "\n--detached-mpirun=");
+}
+
 /* ---- the test of clusters ---- */
 
 static bool ask_host(int host, const char *topic, struct facts *facts)

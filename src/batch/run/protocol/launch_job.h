@@ -21,6 +21,8 @@ const char *launch_first_host(const struct locator *locator, const struct host_l
 void launch_add_variable(const struct locator *locator, const char *options, struct strbuf *list);
 /* Appends the path of `pvm` and the |options| of the variable to the word list. */
 void launch_add_words(const char *options, bool is_in_copy, struct strbuf *words);
+/* True if the |options|, which may be NULL, are those of `pvm mpirun`. */
+bool launch_has_ranks(const char *options);
 /* Asks each of the |hosts| that has slurm= whether Slurm would take the job with these |options|.
  * Sets |error| if not. It blocks, and tells |channel| of a failure that may pass. */
 void launch_test_clusters(const char *options, const struct host_list *hosts,

@@ -10,6 +10,7 @@
 #include "os/spawn.h"
 #include "run/files/intake.h"
 #include "run/options/variables.h"
+#include "run/protocol/launch_job.h"
 #include "run/util/folder.h"
 #include "run/util/same_path.h"
 #include "run/util/tree.h"
@@ -53,6 +54,11 @@ struct hello workplace_probe(struct workplace *place, const struct record *probe
 const char *workplace_variable(const struct workplace *place, const char *prefix)
 {
     return environment_value((const char *const *)place->environment, prefix);
+}
+
+bool workplace_has_ranks(const struct workplace *place)
+{
+    return place->setup.is_launch && launch_has_ranks(workplace_variable(place, LAUNCH_VARIABLE));
 }
 
 void workplace_set_variable(struct workplace *place, const char *variable)
@@ -335,6 +341,15 @@ static bool find_spawnable(const char *name, char path[PATH_BYTES])
     return search && spawn_find(name, search, path, PATH_BYTES) == 0;
 }
 
+static const char *missing_remedy(const struct workplace *place, const char *name)
+{
+    if (program_interpreter_folder(name))
+        return "install it there: PVM does not send an interpreter or a venv";
+    if (workplace_has_ranks(place))
+        return "install it there, or leave out --detach so that PVM sends it";
+    return "install it there, or send it: write --copy and the program's path";
+}
+
 static void find_program(struct workplace *place, const char *name)
 {
     char path[PATH_BYTES];
@@ -355,10 +370,7 @@ static void find_program(struct workplace *place, const char *name)
         text_fail(&place->problem, "there is no program %s; check its name%s", name,
                   strchr(name, '/') ? "" : "; a function of bash needs `export -f NAME` first");
     } else {
-        text_fail(&place->problem, "there is no program %s; %s", name,
-                  program_interpreter_folder(name)
-                      ? "install it there: PVM does not send an interpreter or a venv"
-                      : "install it there, or send it: write --copy and the program's path");
+        text_fail(&place->problem, "there is no program %s; %s", name, missing_remedy(place, name));
     }
 }
 

@@ -79,6 +79,8 @@ int workplace_admit(struct workplace *place, const struct binding *job,
                     struct collection *collection);
 /* The jobs' value of the variable that begins with |prefix|, such as "PATH="; or NULL. */
 const char *workplace_variable(const struct workplace *place, const char *prefix);
+/* True if the job is a detached `pvm mpirun`. */
+bool workplace_has_ranks(const struct workplace *place);
 /* Puts |variable| into the jobs' environment, without copying it. */
 void workplace_set_variable(struct workplace *place, const char *variable);
 /* Finds the program |name| as a job does that runs in |folder|, "" for the worker's. 0 or -1. */

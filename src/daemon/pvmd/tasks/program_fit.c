@@ -54,17 +54,6 @@ static const char *path_in(const char *folder, const char *name, char path[PLACE
 
 /* ---- getting the files ---- */
 
-/* A lender that has not described the program does not know that it is for ranks. */
-static void drop_open_mpi(struct program *offer)
-{
-    size_t kept = 0;
-    ARRAY_EACH(file, offer->files, offer->count) {
-        if (!ranks_replace_library(file->name))
-            offer->files[kept++] = *file;
-    }
-    offer->count = kept;
-}
-
 /* The first name of a description is a path. */
 static bool take_offer(struct fitting *fitting)
 {
@@ -76,8 +65,9 @@ static bool take_offer(struct fitting *fitting)
         program_lend_offer(fitting->question, fitting->program, true, text);
     if (!program_read(&fitting->offer, text->text, text->length))
         return false;
+    /* A lender that has not described the program does not know that it is for ranks. */
     if (fitting->question->is_for_rank)
-        drop_open_mpi(&fitting->offer);
+        ranks_drop_replaced(&fitting->offer);
     ARRAY_EACH(file, fitting->offer.files, fitting->offer.count) {
         const bool is_of_libc = file == fitting->offer.files || loader_is_of_libc(file->name);
         struct program *list = is_of_libc ? &fitting->libc.list : &fitting->libraries.list;

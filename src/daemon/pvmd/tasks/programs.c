@@ -268,8 +268,8 @@ static bool is_for_rank(const struct program_query *query)
     const char *path = environment_value(query->environment, LOADER_PATH);
     if (!rank_libraries_exist())
         return false;
-    return query->is_for_task ? path && strstr(path, "/" RANKS_LIBRARIES)
-                              : environment_value(query->environment, RANKS_PLAN) != NULL;
+    return environment_value(query->environment, RANKS_PLAN) ||
+           (query->is_for_task && path && strstr(path, "/" RANKS_LIBRARIES));
 }
 
 static enum loader_verdict verdict_of_node(const char *const *environment)
