@@ -4,6 +4,8 @@ import shutil
 
 import pytest
 
+pytestmark = pytest.mark.full
+
 # These are not files, because clang-tidy would need headers that only `make field` installs.
 HDF5 = r"""
 /* Four ranks write columns of a matrix with parallel HDF5, in three layouts, and read its rows. */

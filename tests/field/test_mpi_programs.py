@@ -7,6 +7,8 @@ import textwrap
 
 import pytest
 
+pytestmark = pytest.mark.full
+
 MELT = """
     lattice fcc 0.8442
     region box block 0 6 0 6 0 6

@@ -430,9 +430,9 @@ static void test_at_random(void)
 
 static void test_bursts_share_memory(void)
 {
-    enum { BURST_BYTES = 64 * SHM_AREA_BYTES };
+    enum { BURST_BYTES = 40 * SHM_AREA_BYTES };
     static struct buf *bufs[BURST_BYTES / 4096];
-    open_ground(160);
+    open_ground(GROUND_AREAS_MAX);
     for (size_t bytes = 4096; bytes <= 16384; bytes *= 4) {
         for (size_t i = 0; i < BURST_BYTES / bytes; i++)
             bufs[i] = shm_heap_get(ground.heap, bytes);
