@@ -203,7 +203,9 @@ def is_crowded(goal: Goal, cores: int) -> bool:
 def rows_of(table: Table, results: Results) -> Iterator[list[str]]:
     """Only the table with headings has the ratios."""
     columns = 3 if "" in table else 5
-    show: Callable[[float, str], str] = rounded if table is HEADLINES else number
+    show: Callable[[float, str], str] = number
+    if table is HEADLINES:
+        show = rounded
     yield ["", "PVM", "compared with", "ratio", "spread"][:columns]
     for heading, rows in table.items():
         yield from [[heading]] if heading else []
