@@ -173,8 +173,9 @@ bool slurm_take_row(const char **at, char separator, slurm_column *row, size_t c
 {
     if (!**at)
         return false;
+    const char ends[] = {separator, '\n', '\0'};
     ARRAY_EACH(column, row, count) {
-        const size_t length = strcspn(*at, (const char[]){separator, '\n', '\0'});
+        const size_t length = strcspn(*at, ends);
         str_format(*column, sizeof(*column), "%.*s", (int)length, *at);
         *at += length + ((*at)[length] == separator);
         *at += strspn(*at, " ");

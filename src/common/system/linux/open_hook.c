@@ -17,6 +17,10 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#if defined(__x86_64__) && !defined(SYS_statx) /* the headers that come with glibc 2.17 */
+#define SYS_statx 332
+#endif
+
 #define AS(name) __asm__(name) __attribute__((visibility("default")))
 
 /* Declares hook_|name|, which the program calls as |name|, and begins its definition. The address
