@@ -2,6 +2,7 @@
 """Each story of the files *_stories.py, in each of its ways and in each of its places."""
 import functools
 import importlib
+import sysconfig
 
 import pytest
 
@@ -33,7 +34,9 @@ def last_release(build, way):
     if reason := releases.missing(build, release):
         pytest.skip(reason)
     old = releases.make(build, release)
-    if way == "pool":
+    if way == "pool":  # a build without tests has the package only with this option
+        headers = sysconfig.get_path("include")
+        releases.run(["meson", "configure", old.folder, f"-Dpython_headers={headers}"])
         releases.run(["ninja", "-C", old.folder, "python-package"])
     return old
 
