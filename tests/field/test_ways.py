@@ -31,7 +31,8 @@ FEATURES = ("folder", "same_path", "cluster", "late", "lost", "restart", "detach
 # An executor that is detached is the way `job`, and an actor has no such option.
 ABSENT = {("executor", "detach"), ("actor", "detach")}
 ABSENT |= {(way, "needs") for way in ("run", "np", "actor")}  # their steps are all alike
-# pvm-np(1): "The run waits while the first host is lost", and here that host never comes back.
+# pvm-np(1): "If the first host is lost and no standby can take over, the run waits". Here that host
+# never comes back, and it may be lost before the standby has a checkpoint.
 WAITING = {"np-lost-detach"}
 # With a part of the refusal.
 REFUSED = {("job", "folder"): "job=", ("job", "same_path"): "job="}
