@@ -10,7 +10,7 @@ import sys
 import folder_judge as rules
 from folder_drawing import Case
 from folder_judge import Wrong
-from folder_case import HERE, HOSTS, TMPFS_HOST, Entry, differences, key_of, read_tree
+from folder_case import COMMON, HERE, HOSTS, TMPFS_HOST, Entry, differences, key_of, read_tree
 
 WAYS = "tasks", "executor"
 COPIES = "pvm-work/copies"  # below the home; the site mounts the host's TMPDIR there
@@ -90,11 +90,25 @@ def check_others(trial, host):
     return keys
 
 
+def judge_pieces(trial):
+    """pvm-checkpoint(5): "If several hosts write different contents to one file, a checkpoint has
+    only one piece of it under its name. PVM warns of that, and does not resume"."""
+    if trial.got.status == 0:
+        raise Wrong("a team has resumed from one piece of a file")
+    trial.expect(f"does not resume from .*: several hosts wrote {COMMON}, ",
+                 "a failure with another message")
+    rules.check_new_contents(trial)
+    rules.check_strangers(trial)
+    return {"failed: a checkpoint has one piece of a file"}
+
+
 def judge(site, case, before, wanted, got):
     """Returns the kinds of loud outcome, or raises Wrong. All copies lie below |site|."""
     trial = rules.Trial(case, before, wanted, got, {})
     rules.check_old_contents(trial)
     written = set(trial.written)
+    if case.turn == "restart" and trial.events("struck") and COMMON in trial.changes:
+        return judge_pieces(trial)
     if got.status == 0:
         if trial.events("cleaned") or case.hazard == "full host":
             raise Wrong("a damaged or missing copy is no failure")

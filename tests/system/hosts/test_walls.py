@@ -20,6 +20,10 @@ def kill_ssh(site):
         pvmtest.end_pid(pid)
 
 
+def control_masters(site):
+    return [pid for pid in site.bed.processes("home") if "[mux]" in " ".join(pvmtest.words_of(pid))]
+
+
 def log_in_by_hand(site):
     site.configure("Host north\n    ControlMaster auto\n    ControlPath /tmp/login\n"
                    "    ControlPersist yes")
@@ -72,7 +76,8 @@ def test_the_notice_of_a_killed_master_goes_through_ssh_even_late_and_its_ssh_en
     site = make_site(HOSTS, {"PVM_DEAD_AFTER": "20"})
     start_walled(site, "north")
     Rounds(site, HOSTS, 100000).expect_more()
-    daemon, ssh = site.daemon("home"), site.pids("home", "ssh")[0]
+    # Where the daemon was copied, the logins share one connection, whose master does the writing.
+    daemon, ssh = site.daemon("home"), (control_masters(site) or site.pids("home", "ssh"))[0]
     watchdog, = set(site.pids("home", "pvmd")) - {daemon}
     descriptors = len(pvmtest.open_files(ssh))
     pvmtest.end_pid(watchdog, signal.SIGSTOP)
@@ -111,8 +116,7 @@ def test_one_login_by_hand_is_enough_and_when_it_has_expired_add_tries_again(mak
 def test_a_login_passes_by_a_control_master_that_has_stalled(make_site):
     site = make_site(HOSTS, NEVER_SILENT)
     log_in_by_hand(site)
-    master, = [pid for pid in site.bed.processes("home")
-               if "[mux]" in " ".join(pvmtest.words_of(pid))]
+    master, = control_masters(site)
     start_walled(site, "north")
     rounds = Rounds(site, HOSTS)
     pvmtest.end_pid(master, signal.SIGSTOP)

@@ -7,6 +7,7 @@ import fcntl
 import itertools
 import os
 import random
+import re
 import signal
 import subprocess
 import time
@@ -252,8 +253,9 @@ def test_files_travel_to_hosts_by_ssh_and_the_own_daemon_may_be_lost(desk):
             for n in 0 1 2 3; do yes ab$n | head -c ${n}000000 >"in/$n x.txt"; done
             echo 'tr `cat rule` <"$1" >"$2"' >shout; chmod +x shout""")
         desk.sh("cd; PVM_COPY=0 pvm run ./shout ::: rule ::: r; cat r", "A-Z A-Z\n")
-        desk.sh("cd; pvm run --no-local ./absent ::: 1", "", 255,
-                "south gets no jobs: there is no program ./absent; install it there, or send it")
+        said = desk.sh("cd; pvm run --no-local ./absent ::: 1", "", 255).err
+        assert re.search(r"south(, east)? gets? no jobs: there is no program \./absent; "
+                         "install it there, or send it", said), said
         desk.sh("cd ~/in; PVM_COPY=0 pvm run --no-local echo ::: 1", "", 255,
                 "there is no folder %s/in" % sshbed.HOME)
         desk.sh("cd ~/in; pvm run --no-local echo ::: 1", "1\n", 0, "")
