@@ -84,7 +84,7 @@ def virtual_machine(commands="add local:2"):
     expect_no_process()
 
 
-def documented(page, word):
-    """The first block of shell commands on the page that has the word."""
-    blocks = re.findall(r"(?ms)^```sh\n(.*?)^```", (SOURCE / page).read_text())
+def documented(page, word, language="sh"):
+    """The first block in that language on the page that has the word."""
+    blocks = re.findall(rf"(?ms)^```{language}\n(.*?)^```", (SOURCE / page).read_text())
     return next(block for block in blocks if word in block)

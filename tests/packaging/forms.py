@@ -83,6 +83,21 @@ def run_debians_programs(prefix, lib, pvmd):
               f"PVM_TEST_INCLUDE={prefix}/include PVM_TEST_LIB={prefix}/{lib} PVM_TEST_PVMD={pvmd}")
 
 
+def run_ranks():
+    step("pvm mpicc builds a program that also calls PVM, and pvm mpirun runs it on 3 hosts")
+    (WORK / "count.c").write_text(documented("docs/mpi.md", "count.c", "c"))
+    user("pvm mpicc count.c -o count")
+    with virtual_machine():  # the state of a run is the user's, and outlives the package
+        user(f"XDG_STATE_HOME={WORK}/state pvm mpirun --host fresh,fresh-1,fresh-2 ./count",
+             "total 135")
+
+
+def expect_private_mpi(paths):
+    step("no file has the place of one of Open MPI or MPICH")
+    public = re.findall(r"(?m)^(?!.*/(?:pvm3/mpi|doc/pvm)(?:/|$)).*/(?:lib)?(?:mpi|open-).*", paths)
+    assert "/pvm3/mpi/libmpi.so.40" in paths and not public, public
+
+
 def run_programs(prefix, lib, installed_by):
     step("the demo's program compiles, and draws on 3 hosts")
     with virtual_machine():
@@ -92,6 +107,7 @@ def run_programs(prefix, lib, installed_by):
     with virtual_machine():
         user("pvm run -k echo job {} ::: 1 2", "job 1\njob 2\n")
         user("pvm version", installed_by)
+    run_ranks()
     run_debians_programs(prefix, lib, f"{prefix}/bin/pvmd")
 
 
@@ -173,12 +189,15 @@ def deb():
     step("apt installs it over Debian's version")
     root("apt-get install ./*.deb; apt-get check", "3 upgraded, .* 0 to remove")
     run_system_programs(f"lib/{MACHINE}-linux-gnu", "Debian package")
+    expect_private_mpi(root(f"dpkg -L {DEBIANS} pvm-agents"))
     step("users have their manual pages without pvm-dev")
-    for page in ("pvm-faults pvm-files pvm-mpp pvm-parallel pvm-python pvm-settings "
+    for page in ("pvm-faults pvm-files pvm-mpi pvm-mpp pvm-parallel pvm-python pvm-settings "
                  "pvm_fabric").split():
         root(f"dpkg -S /usr/share/man/man7/{page}.7.gz", r"\Apvm: ")
     step("pkg-config serves Fortran")
     user(f"gfortran {SOURCE}/examples/hello.f90 $(pkg-config --cflags --libs fpvm3)")
+    step("pvm mpifort has the module mpi")
+    user("echo 'use mpi; call MPI_Init(i); end' >init.f90; pvm mpifort init.f90")
     step("a job outlives an upgrade, and a new host joins after it")
     with virtual_machine():
         upgrade_under_job()
@@ -197,6 +216,8 @@ def rpm():
     needs = root("rpm -qp --requires *.rpm")
     assert max(map(int, re.findall(r"GLIBC_2\.(\d+)", needs))) <= 17, needs
     assert not re.search(r"(?m)^lib(?!(c|m|dl|rt|pthread|[fg]?pvm3)\.so)", needs), needs
+    assert "libmpi" not in root("rpm -qp --provides *.rpm")
+    expect_private_mpi(root("rpm -qpl *.rpm"))
     step("rpm installs it")  # its database knows none of Debian's packages
     root("rpm -U --nodeps *.rpm; rpm -V --nodeps pvm")
     user.env["PKG_CONFIG_PATH"] = "/usr/lib64/pkgconfig"
@@ -281,6 +302,7 @@ def wheel():
     step("pvm version names the form")
     user("pvm version", "Python wheel")
     serve_page()
+    run_ranks()
     step("it brings only the libraries that it must, each with its licence")
     runtime, = HOME.glob("env/lib/*/site-packages/pvm/_runtime")
     brought = {path.name.partition("-pvm")[0] for path in runtime.glob("lib/*-pvm.so*")}

@@ -91,6 +91,18 @@ def test_libraries_need_glibc_2_17_and_no_folder_of_the_build_machine(trees, pro
 
 
 @on_each_processor
+def test_mpi_libraries_need_no_more_than_that_and_are_among_the_agents(trees, processor):
+    folder = trees[processor] / "lib/pvm3/mpi"
+    agents = trees["x86_64"] / f"lib/pvm3/agent/lib-{processor}/pvm3/mpi"
+    stubs = [f"stubs/libopen-{name}.so.40" for name in ("pal", "rte")]
+    companions = [path.name for path in folder.glob("libmpi_*.so.40")]
+    for name in "libmpi.so.40", "libpvm-rank.so", "libpvm-opens.so", *companions, *stubs:
+        said = sh(f"readelf -dV {folder}/{name} {agents}/{name}")
+        assert all(int(minor) <= 17 for minor in re.findall(r"GLIBC_2\.(\d+)", said)), said
+        assert not re.search(r"PATH.*[\[:]/|NEEDED.*(/|crypto|libgfortran)", said), said
+
+
+@on_each_processor
 def test_sbom_agrees_with_the_daemon_and_each_part_has_its_licence(trees, processor):
     tree = trees[processor]
     listed = json.loads((tree / "SBOM.spdx.json").read_text())["packages"][1:]
