@@ -61,15 +61,15 @@ static bool find_log(void)
 const char *result_log_writers(void)
 {
     static char writers[WRITERS_BYTES];
-    struct process process = {.parent = getpid()};
+    struct process process = {.parent = getppid()};
     if (*writers)
         return writers;
-    size_t length = 1;
-    *writers = ',';
+    str_format(writers, sizeof(writers), ",%ld,", (long)getpid());
+    size_t length = strlen(writers);
     while (process.parent > 1 && length + PID_BYTES < sizeof(writers)) {
         str_format(writers + length, PID_BYTES, "%ld,", (long)process.parent);
         length = strlen(writers);
-        if (!proctable_is_direct() || !proctable_read(process.parent, &process))
+        if (!proctable_read(process.parent, &process))
             break;
     }
     return writers;
