@@ -44,6 +44,8 @@ def test_files_arrive_when_a_run_goes_on_whose_output_was_not_fetched(desk):
 
 
 def test_more_jobs_than_any_memory_holds_are_refused_at_once(desk):
+    if not desk.build.is_linux():
+        pytest.skip("POSIX does not tell the size of the memory")
     many = "::: {1..1000} ::: {1..1000} ::: {1..1000} ::: {1..1000}"
     desk.sh(DETACH + f"echo {many}", "", 255, "1000000000000 jobs are too many")
     assert not journals(desk)

@@ -75,7 +75,9 @@ def test_a_job_that_has_read_what_another_run_replaces_gets_a_warning(vm, pair):
     child = start_held(vm, pair[0], f"pvm run -S north --only-hosts --once 'cat ret*; {HOLD}'")
     vm.sh(OTHERS, err="")
     release(pair[0])
-    vm.end(child, "old\n", err="returned-x has changed here during the run, but jobs")
+    # Only Linux tells which files a job has opened.
+    rest = "but jobs in a copy had" if vm.build.is_linux() else "which jobs in a copy have not seen"
+    vm.end(child, "old\n", err=f"returned-x has changed here during the run, {rest}")
 
 
 @pytest.mark.parametrize("is_child", [False, pytest.param(True, marks=pytest.mark.full)])
