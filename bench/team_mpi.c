@@ -104,14 +104,16 @@ void team_all_to_all_uneven(double *in, double *out, const int *counts)
 void team_all_to_all_by_sends(double *in, double *out, int count)
 {
     MPI_Request requests[2 * TEAM_MAX];
+    int used = 0; /* the analyzer of clang 14 crashes on an index that depends on |ranks| */
     const size_t part = (size_t)count;
     for (int i = 0; i < ranks; i++) {
         const int to = (rank + i) % ranks, from = (rank + ranks - i) % ranks;
         MPI_Irecv(in + (size_t)from * part, count, MPI_DOUBLE, from, TAG_PARTS, MPI_COMM_WORLD,
-                  &requests[i]);
+                  &requests[used++]);
         MPI_Isend(out + (size_t)to * part, count, MPI_DOUBLE, to, TAG_PARTS, MPI_COMM_WORLD,
-                  &requests[ranks + i]);
+                  &requests[used++]);
     }
-    MPI_Waitall(2 * ranks, requests, MPI_STATUSES_IGNORE);
+    /* NOLINTNEXTLINE(clang-analyzer-optin.mpi.MPI-Checker): it ignores the count */
+    MPI_Waitall(used, requests, MPI_STATUSES_IGNORE);
 }
 #endif
