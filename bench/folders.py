@@ -10,6 +10,7 @@ virtual machine that stands, and after a run that has made the copies.
 """
 # mypy: allow-untyped-calls
 import contextlib
+import os
 import pathlib
 import random
 import re
@@ -152,6 +153,7 @@ def floor_of_transfer(player: Any, files: large_folders.Project) -> dict[str, fl
     with contextlib.ExitStack() as stack:
         folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(dir="/var/tmp")))
         large_folders.make_project(folder, files)
+        os.chown(folder, os.geteuid(), -1)  # the floor runs as the caller, not as the hosts' user
         command, environment = stack.enter_context(network.by_tcp(
             player, network.Network(stack, 2, player), "floor_transfer", "floor_transfer.c",
             "../src/common/base/digest.c"))
