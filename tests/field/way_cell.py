@@ -84,7 +84,8 @@ class Cell:
             options += " --load 4" * ("busy" in self.features)
             line = f"pvm run -kj1 --name work {options} ./work ::: 1 2 3"
         if "detach" in self.features:
-            return f"{line} >&2 && pvm runs work wait >&2 && pvm runs work fetch"
+            return (f"{line} >&2 && touch {self.gate}/detached && pvm runs work wait >&2 && "
+                    "pvm runs work fetch")
         return line
 
     def command_in_python(self) -> str:
@@ -138,6 +139,8 @@ class Cell:
             self.begin("exec sleep 1000")
         if "restart" in self.features:
             self.cut_step(self.arrivals("own.2")[-1].pid)
+        if {"lost", "detach"} <= self.features and self.way == "run":
+            self.reaches((self.gate / "detached").exists)  # a job may start before the standby
         if "lost" in self.features and self.client.poll() is None:
             victim = self.arrivals("own.2")[-1].host
             write(self.gate / "last", "south" if victim == "north" else "north")
