@@ -168,7 +168,7 @@ def judge(outcome, flag, states, fault, new):
     status, results, said = outcome
     for host, build in results:
         if build == "old":
-            assert not flag and re.search(host + r"\"?: it uses its own ", said), outcome
+            assert not flag and re.search(host + r'(, \w+)*"?: it uses its own ', said), outcome
         else:  # here the task may have begun before the compiler, and read its files later
             assert build == new or (host, fault) == ("here", "compiled again"), outcome
     if status and fault in ERRORS:
