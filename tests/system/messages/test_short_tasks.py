@@ -13,9 +13,10 @@ import pvmtest
 
 pytestmark = pytest.mark.generic
 
-TASKS = max(1000, pvmtest.setting("TASKS", pvmtest.size(1000, 5000, 30000)))
+TASKS = max(1000, pvmtest.setting("TASKS", pvmtest.size(1000, 10000, 30000)))
 CHECKPOINTS = 20
-# Records of ended tasks go in batches, so the peaks of the two halves of the run are compared.
+# Records of ended tasks go in batches, so the peaks of the two halves of the run are compared. The
+# master reaches its first peak after up to 4,300 tasks, so a long run needs more in its first half.
 GROWTH_MAX = {"KiB": 1024, "descriptors": 150}
 # The daemons' tables of ended tasks are bounded, but fill during the first tasks.
 WARMING_TASKS, WARMING_KIB = 10000, 2048
