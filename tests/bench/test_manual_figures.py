@@ -19,7 +19,7 @@ import reach
 import report
 import same_binary
 
-pytestmark = pytest.mark.root
+pytestmark = [pytest.mark.root, pytest.mark.seconds(10)]
 
 SOURCE = pvmtest.Build().source
 PAGES = sorted({name for name, _ in figures.TABLES})

@@ -15,7 +15,7 @@ import sshbed
 import wallbed
 from test_quick_run import bench
 
-pytestmark = [pytest.mark.full, pytest.mark.root]
+pytestmark = [pytest.mark.full, pytest.mark.root, pytest.mark.seconds(110)]
 
 
 def test_each_row_of_reach_has_its_figure_and_that_of_its_peer(build):

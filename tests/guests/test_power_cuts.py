@@ -16,7 +16,7 @@ import pytest
 import guestbed
 import pvmtest
 
-SERIES, CUTS = 4, 5  # of each series
+CUTS = 5  # of each series
 JOBS = 40
 NUMBERS = [str(number) for number in range(1, JOBS + 1)]
 PADDING = 700  # so that results straddle the blocks of a file
@@ -155,7 +155,7 @@ def guest(build):
         yield made
 
 
-@pytest.mark.parametrize("seed", pvmtest.seeds(SERIES, SERIES))
+@pytest.mark.parametrize("seed", pvmtest.seeds(2, 2, 4))
 def test_each_result_is_whole_and_once_after_the_cuts(guest, seed):
     series = Series(guest, f"series{seed}", random.Random(seed))
     for _ in range(CUTS):

@@ -36,7 +36,7 @@ def test_generated_programs_agree_with_open_mpi(vm, ranks):
     vm.sh("mpicc.openmpi -O1 drawn.c -o drawn")
     vm.write("forbid.c", FORBID_READING)
     vm.sh("cc -shared -fPIC forbid.c -o forbid.so")
-    seeds = pvmtest.size(8, 60)
+    seeds = pvmtest.size(8, 20, 60)
     command = f"-n {ranks} ./drawn {100 * ranks} {seeds}"
     expected = vm.sh(f"{OPEN_MPI} {command}").out
     assert expected.count("\n") == 25 * seeds
