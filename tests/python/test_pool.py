@@ -356,6 +356,20 @@ def test_workers_are_replaced_once_although_old_and_new_calls_take_turns():
         assert not world.pool.calls and len(world.places) <= 2 * world.pool.size, seed
 
 
+def test_a_call_that_a_lone_worker_gives_back_keeps_its_turn():
+    world = next(world for world in map(World, itertools.count(0, 2)) if world.limit == 1)
+    world.settle()
+    world.draw.random = lambda: 1  # no call is cancelled
+    tid, = world.hands
+    for claim in None, Claim({}, 1, 1, 0):
+        world.pool.add(types.SimpleNamespace(epoch=0, retries=1, allowed=1, losses=0, host=None,
+                                             hosts=()), claim)
+        world.pool.dispatch()
+    world.pool.returned(tid, [world.hands[tid].pop()])
+    world.pool.dispatch()
+    assert world.hands[tid] == [1]
+
+
 @pytest.mark.parametrize("kind", [World, MixedWorld, LoginWorld, MixedLoginWorld])
 def test_each_item_is_answered_once(kind):
     for number in range(pvmtest.size(40, 3000, 10_000)):

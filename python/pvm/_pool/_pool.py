@@ -113,7 +113,7 @@ class Pool:
         self._index_count = 0
         self._ends: dict[int, End] = {}  # by index, of the last worker that had it
         self._placement = Placement(keeps_order=max_workers == 1)
-        self._last_begun = 0  # the highest number that the queue has assigned
+        self._last_begun = 0  # the queue has assigned the calls up to this number
         self.last_number = 0
         self.is_closed = self.is_mixed = False
         self.winding_down: set[int] = set()  # workers that are paused, outdated or retiring
@@ -202,6 +202,7 @@ class Pool:
         """A worker in a long call gives back its backlog. Call dispatch() afterwards."""
         for number in reversed(numbers):
             self.queue.returned(tid, number)
+            self._last_begun = min(self._last_begun, number - 1)  # so that it keeps its turn
         self._wind_down(self.workers[tid], State.PAUSED)
 
     def withdraw(self, number: int, keeps_worker: bool = False) -> Call | None:
