@@ -356,18 +356,50 @@ def test_workers_are_replaced_once_although_old_and_new_calls_take_turns():
         assert not world.pool.calls and len(world.places) <= 2 * world.pool.size, seed
 
 
-def test_a_call_that_a_lone_worker_gives_back_keeps_its_turn():
+def start_lone_worker(claims, retries=1):
+    """Submits a call for each claim. Returns the world, and the worker that runs call 1."""
     world = next(world for world in map(World, itertools.count(0, 2)) if world.limit == 1)
     world.settle()
     world.draw.random = lambda: 1  # no call is cancelled
-    tid, = world.hands
-    for claim in None, Claim({}, 1, 1, 0):
-        world.pool.add(types.SimpleNamespace(epoch=0, retries=1, allowed=1, losses=0, host=None,
-                                             hosts=()), claim)
+    for claim in claims:
+        world.calls.append(types.SimpleNamespace(epoch=0, retries=retries, allowed=retries,
+                                                 losses=0, host=None, hosts=()))
+        world.pool.add(world.calls[-1], claim)
         world.pool.dispatch()
-    world.pool.returned(tid, [world.hands[tid].pop()])
+    return world, *world.hands
+
+
+def next_call(world):
     world.pool.dispatch()
-    assert world.hands[tid] == [1]
+    while not any(world.hands.values()):
+        assert world.progress()
+    (number,), = world.hands.values()
+    return number
+
+
+def give_back(world, tid):
+    world.pool.returned(tid, [world.hands[tid].pop()])
+
+
+def fail(world, tid):
+    world.pool.repeat(tid, world.hands[tid][0])
+    world.pool.result(tid, world.hands[tid].pop(), 1)
+
+
+@pytest.mark.parametrize("requeue", [give_back, fail, World.end])
+def test_a_call_of_a_lone_worker_keeps_its_turn_when_it_runs_again(requeue):
+    world, tid = start_lone_worker([None, Claim({}, 1, 1, 0)])
+    requeue(world, tid)
+    assert next_call(world) == 1
+
+
+@pytest.mark.parametrize("retries", [0, 1], ids=["lost", "cancelled"])
+def test_a_call_that_will_not_run_again_holds_back_no_other(retries):
+    world, tid = start_lone_worker([None, None, Claim({}, 1, 1, 0)], retries)
+    world.end(tid)
+    if retries:
+        world.pool.withdraw(1)
+    assert next_call(world) == 3  # it was submitted before call 2, but entered the pool later
 
 
 @pytest.mark.parametrize("kind", [World, MixedWorld, LoginWorld, MixedLoginWorld])

@@ -125,6 +125,7 @@ class MixedPool(Pool):
     def _pop(self, number: int) -> Call:
         if not self.calls[number].options.needs:
             return super()._pop(number)
+        self._end_turn(number)
         line = _line_of(call := self.calls.pop(number))
         del self._lines[line][number]
         self._special_count -= 1

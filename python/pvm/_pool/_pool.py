@@ -183,6 +183,16 @@ class Pool:
     def repeat(self, tid: int, number: int) -> None:
         """The result that follows does not count, and the call runs again before waiting ones."""
         self.queue.returned(tid, number)
+        self._keep_turn(number)
+
+    def _keep_turn(self, number: int) -> None:
+        """Keeps later calls with large arguments behind a call that is in the queue again."""
+        self._last_begun = min(self._last_begun, number - 1)
+
+    def _end_turn(self, number: int) -> None:
+        """Stops holding calls back for one that leaves the pool."""
+        if number == self._last_begun + 1:
+            self._last_begun = number
 
     def result(self, tid: int, number: int, run_us: int) -> Call | None:
         """The call, if this result counts. Call dispatch() after a series of results."""
@@ -202,7 +212,7 @@ class Pool:
         """A worker in a long call gives back its backlog. Call dispatch() afterwards."""
         for number in reversed(numbers):
             self.queue.returned(tid, number)
-            self._last_begun = min(self._last_begun, number - 1)  # so that it keeps its turn
+            self._keep_turn(number)
         self._wind_down(self.workers[tid], State.PAUSED)
 
     def withdraw(self, number: int, keeps_worker: bool = False) -> Call | None:
@@ -348,6 +358,7 @@ class Pool:
         self._effects.refuse(self._pop(number), reason)
 
     def _pop(self, number: int) -> Call:
+        self._end_turn(number)
         if self._placement.calls:
             self._placement.discard(number)
         return self._by_epoch[self.calls.pop(number).epoch].pop(number)
@@ -514,6 +525,8 @@ class Pool:
             is_loss, call = worker.state is not State.ENDING, self.call_of(worker.tid)
             if is_loss and call is not None and call.hosts:
                 call.retries -= 1  # the queue forgets the loss if the call is bound anew
+            if call is not None:
+                self._keep_turn(call.number)
             self.queue.worker_remove(worker.tid, is_loss)
             self._mark_ending(worker)
         self.dispatch()
