@@ -45,6 +45,14 @@ def test_a_column_whose_name_has_a_blank_is_no_shell_code(vm):
     vm.sh(run + "'{Sample Name} | wc'", "ann | wc\n", err="as an argument")
 
 
+def test_a_column_that_the_shell_has_split_is_refused(vm):
+    vm.write("table", "Sample Name,size\nann,3\n")
+    run = "pvm run --csv --header : -a table echo "
+    for column in "{Sample Name}", "out/{Sample Name.}.txt":
+        vm.sh(run + column + " {size}", "", status=255, err="put it in quotes")
+    vm.sh(run + "{Sample Size} {size}", "{Sample Size} 3\n", err="")
+
+
 def start_held(vm, north, command):
     """Returns when the job of |command| runs in a copy on north. It ends after release()."""
     child = vm.begin(command)

@@ -199,6 +199,27 @@ static void check_names(struct input *input, const char *word)
     }
 }
 
+/* Refuses a column such as {Sample Name} that the user's shell has split for lack of quotes. */
+static void check_split_names(struct input *input)
+{
+    const struct template *template = &input->reader.options->template;
+    struct strbuf line = {0};
+    WORDS_EACH(word, &template->words)
+        text_addf(&line, "%s ", word);
+    for (const char *at = strbuf_text(&line); (at = strchr(at, '{')); at++) {
+        const char *in_word = template->words.text + (at - line.text);
+        struct field field;
+        if (template_field(template, line.text, at, &field) && memchr(in_word, 0, field.length))
+            WORDS_EACH(known, &template->names)
+                if (strchr(known, ' ') && str_has_prefix(at + 1, known))
+                    text_fail(input->reader.error,
+                              "your shell has split the column %.*s into several words; put it "
+                              "in quotes",
+                              (int)field.length, at);
+    }
+    strbuf_fini(&line);
+}
+
 /* ---- begin and end ---- */
 
 /* Other hosts are not there yet; each that the options name is taken to be like this one. */
@@ -221,6 +242,8 @@ static void complete_template(struct input *input)
         if (template->names.length > 0)
             check_names(input, pattern);
     strbuf_fini(&patterns);
+    if (template->names.length > 0)
+        check_split_names(input);
     if (!options_use(options).any && !options_pin_jobs(options) && !options->is_once &&
         template->words.length > 0)
         words_add(&template->words, template->hides_braces ? template->mark.text : "{}");
