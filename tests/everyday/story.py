@@ -15,7 +15,7 @@ NOTICES = [
     r"pvm( run)?: [\w, ]+: absolute paths still lead to the host's own folder, .*",
     r"pvm run: sweep: (\d+) of \1 jobs have ended, 0 failed(; their .*)?",
     r"pvm run: the results are kept on [\w, ]+; `pvm runs sweep fetch` brings them",
-    r"pvm run: the run continues without this terminal, but not this computer; .*",
+    r"pvm run: the run continues without this terminal, but this computer must stay on; .*",
     r"pvm run: two hosts have no majority after a loss: .*; you may close this computer",
     r"pvm: \S+ has no checkpoint yet, so the job starts from the beginning",
     r"pvm: the job resumes from commit \d+ in \S+, which is [\d.]+ \w+ old",

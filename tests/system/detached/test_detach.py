@@ -55,7 +55,7 @@ def test_more_jobs_than_any_memory_holds_are_refused_at_once(desk):
 
 
 def test_on_one_host_the_run_outlives_its_terminal_delivers_and_is_listed_until_removed(desk):
-    desk.sh(DETACH + "-j2 --results out --log log ./mark ::: a b c", err="not this computer")
+    desk.sh(DETACH + "-j2 --results out --log log ./mark ::: a b c", err="must stay on")
     desk.wait_for("a.on", "b.on")
     assert "s " in desk.sh("pvm runs").out and journals(desk)[0].parent.stat().st_mode & 0o77 == 0
     assert ", detached runs (s)\n" in desk.sh("pvm status").out

@@ -315,7 +315,7 @@ static void describe_reliance(const struct run_client *client, struct strbuf *te
                   controller, locator->name);
     else if (locator_burden(locator, controller) > 0)
         text_addf(text,
-                  "the run continues without this terminal, but not this computer; after "
+                  "the run continues without this terminal, but this computer must stay on; after "
                   "a reboot `pvm runs %s resume` resumes it",
                   locator->name);
     else if (client->found.needs_origin)
