@@ -67,6 +67,9 @@ if is_variable('pvm3_dep')
                                   c_args: ['-D_GNU_SOURCE'], include_directories: src_inc,
                                   dependencies: [link_dep, wire_dep, base_dep, crypto_dep, o0])
   endif
+  system_programs += executable('killed_sender', 'faults/killed_sender.c', c_args: '-D_GNU_SOURCE',
+                                dependencies: [pvm3_dep, o0,
+                                               cc.find_library('dl', required: false)])
   # These check every byte of much data, which takes longer than to optimise them.
   optimised = ['across', 'direct', 'late', 'local_route', 'mailbox_size', 'native', 'soak']
   foreach path : ['console/traced', 'daemon/again', 'daemon/own_host', 'faults/chaos',

@@ -73,7 +73,7 @@ static void take_wants(void)
         if (pair_of_tid(pairs.wants[i]) || pair_is_abandoned(pairs.wants[i]) ||
             pairs_open_segment() < 0)
             continue;
-        struct pair *pair = pair_create(pairs.wants[i], pair_send);
+        struct pair *pair = pair_create(pairs.wants[i], pair_sender_for(pairs.wants[i]));
         if (!pair)
             continue;
         pair->must_attach = true;
@@ -179,7 +179,7 @@ static void accept_peer(const struct wire_tm_peer *peer, int *fds)
     if ((pair && pair->is_joined) || !is_index_free(peer->index) ||
         is_daemon != (peer->index == SHM_INDEX_DAEMON) || pairs.watchers || pairs.is_refused ||
         (task_conn.is_leaving && !is_daemon) || pairs_open_segment() < 0 ||
-        (!pair && !(pair = pair_create((int)peer->tid, pair_send)))) {
+        (!pair && !(pair = pair_create((int)peer->tid, pair_sender_for((int)peer->tid))))) {
         fds_close(fds);
         return;
     }

@@ -3,6 +3,7 @@
 #include "libpvm/memory/pairs_out.h"
 
 #include "base/mem.h"
+#include "libpvm/common/conn.h"
 #include "libpvm/common/moment.h"
 #include "libpvm/common/state.h"
 #include "libpvm/memory/pipeline.h"
@@ -191,6 +192,20 @@ HOT FLATTEN int pair_send(struct client_route *route, const struct msg_desc *des
     if (pair == pairs.daemon && pairs.routed < pairs.by_tid.count)
         route_set_busy(ROUTE_SHM, true);
     return 1;
+}
+
+/* The pair outlives a killed task, but the outbox does not. If a message overtook its fence there,
+ * the exit notice would wait for that fence for ever. A full socket leaves both to the outbox. */
+static int send_behind_outbox(struct client_route *route, const struct msg_desc *desc)
+{
+    if (!client_out_is_empty(routes.client) && task_conn.xport)
+        conn_write(); /* the flush after the send reports a lost daemon */
+    return client_out_is_empty(routes.client) ? pair_send(route, desc) : 0;
+}
+
+client_send_f pair_sender_for(int tid)
+{
+    return tid == client_identity(routes.client)->daemon_tid ? send_behind_outbox : pair_send;
 }
 
 void pairs_callbacks(struct client_routes *callbacks)

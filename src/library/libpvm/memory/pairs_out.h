@@ -15,6 +15,8 @@ bool pairs_may_share(int tid);
 struct buf *pairs_room(size_t wanted);
 /* A client_send_f. */
 int pair_send(struct client_route *route, const struct msg_desc *desc);
+/* The function that sends through the pair with |tid|, a task or the daemon. */
+client_send_f pair_sender_for(int tid);
 
 #pragma GCC visibility pop
 
