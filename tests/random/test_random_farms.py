@@ -349,6 +349,13 @@ def test_a_held_word_outlasts_its_sender(ours, network):
     play(ours, network, LastWordFarm, [(0, order.Scale(bytes=SILENT_BYTES))])
 
 
+def test_collectors_that_lag_behind_their_master_miss_no_result(ours, network):
+    """In these farms the reports overtake long results to collectors that poll in turn."""
+    slow_down(network)
+    play(ours, network, Farm, [(3, order.Scale(bytes=131068))] * 4 +
+         [(3, order.Scale(bytes=65536))] * pvmtest.size(2, 30))
+
+
 @pytest.mark.night
 def test_the_order_holds_beside_the_last_library_without_causes(ours, network, build):
     def mixed(seed, scale):

@@ -10,6 +10,8 @@
 
 enum { EXACT_MAX = 32 }; /* of one sender's missing messages; the others count by their labels */
 
+static bool is_heard_of(const struct client *client, const struct msg *hold);
+
 /* ---- beginning and ending ---- */
 
 /* A fence without a time from the daemon goes between the messages before and after it. */
@@ -55,6 +57,8 @@ NOINLINE void holds_release(struct client *client, struct peer *peer)
         if (is_missing(peer, hold))
             return;
         client->held_time = client->queue.latest_time;
+        if (!is_heard_of(client, hold))
+            client->held_heard_time = client->chain.heard_time;
         end_hold(client, peer, hold);
     }
     list_remove(&peer->held_link);
@@ -166,11 +170,14 @@ void client_end_poll(struct client *client, bool is_content)
 }
 
 /* True if a message for another poll of the loop has come late, and gone ahead of |msg|. A late
- * result that the program has taken tells nothing of |msg|, although its time may be later. */
+ * result that the program has taken tells nothing of |msg|, although its time may be later. Nor
+ * does what it had heard while |msg| was still held. */
 static bool yields_to_other_poll(const struct client *client, const struct msg *msg)
 {
     const struct client_polls *polls = &client->thread->polls;
-    if (msg->time > client->held_time || msg->time <= client->chain.heard_time || !polls->others)
+    const uint64_t heard_time = client->chain.heard_time;
+    const bool is_due = msg->time <= heard_time && heard_time != client->held_heard_time;
+    if (msg->time > client->held_time || is_due || !polls->others)
         return false;
     for (const struct list *node = msg->link.prev; node != &client->queue.messages;
          node = node->prev) {
@@ -210,6 +217,11 @@ static bool precedes(const struct client *client, const struct msg *hold, struct
            (event.cause && cause_covers(event.cause, (uint32_t)hold->source, hold->reported));
 }
 
+static bool is_heard_of(const struct client *client, const struct msg *hold)
+{
+    return precedes(client, hold, all_heard(client));
+}
+
 static bool poll_matches(const struct client_poll *poll, int source, uint32_t label)
 {
     return (poll->tid == -1 || poll->tid == source) &&
@@ -221,7 +233,7 @@ static bool could_take(const struct client *client, const struct search *search,
                        const struct msg *hold, uint32_t label)
 {
     ARRAY_EACH(poll, client->thread->polls.items + 1, search->others) {
-        if (poll_matches(poll, hold->source, label) && !precedes(client, hold, all_heard(client)))
+        if (poll_matches(poll, hold->source, label) && !is_heard_of(client, hold))
             return true;
     }
     return poll_matches(&search->own, hold->source, label) ||
