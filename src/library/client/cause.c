@@ -20,6 +20,15 @@ bool cause_covers(const struct cause *cause, uint32_t source, uint64_t time)
     return false;
 }
 
+bool cause_includes(const struct cause *cause, const struct cause *other)
+{
+    ARRAY_EACH(entry, other->entries, other->count) {
+        if (!cause_covers(cause, entry->source, entry->time))
+            return false;
+    }
+    return true;
+}
+
 /* Returns false if there is no room. */
 static bool insert(struct cause *cause, struct cause_entry entry)
 {

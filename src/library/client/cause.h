@@ -23,6 +23,8 @@ struct cause {
 
 /* True if |cause| has a report of |source| from |time| or later. */
 bool cause_covers(const struct cause *cause, uint32_t source, uint64_t time);
+/* True if |cause| covers all reports of |other|. */
+bool cause_includes(const struct cause *cause, const struct cause *other);
 /* These return true if |cause| has changed. */
 bool cause_add(struct cause *cause, uint32_t source, uint64_t time);
 bool cause_join(struct cause *cause, const struct cause *other);

@@ -129,6 +129,7 @@ enum { CLIENT_POLLS_KEPT = 8 };
 struct client_polls {
     struct client_poll {
         int tid, tag, context;
+        uint64_t missed_time; /* chain.heard_time when it last found nothing */
     } items[CLIENT_POLLS_KEPT];
     int count;
     int others;    /* during a call: so many were made since the same one */
@@ -368,9 +369,10 @@ struct client_times {
 struct client_times client_times(const struct client *client);
 /* All messages up to |time| are delivered. A new client has no horizon. */
 void client_set_horizon(struct client *client, uint64_t time);
-/* These bracket a poll, or a receive with a timeout. |is_content|: it has left a match waiting. */
+/* These bracket a poll, or a receive with a timeout. |status| is its result. A probe leaves its
+ * match in the queue. */
 void client_begin_poll(struct client *client, int tid, int tag);
-void client_end_poll(struct client *client, bool is_content);
+void client_end_poll(struct client *client, int status, bool is_probe);
 /* True if a message for this receive is on its way, and comes before one that the program has got
  * (client/hold.h). */
 bool client_lacks_older(const struct client *client, int tid, int tag);

@@ -10,8 +10,6 @@
 
 enum { EXACT_MAX = 32 }; /* of one sender's missing messages; the others count by their labels */
 
-static bool is_heard_of(const struct client *client, const struct msg *hold);
-
 /* ---- beginning and ending ---- */
 
 /* A fence without a time from the daemon goes between the messages before and after it. */
@@ -57,8 +55,6 @@ NOINLINE void holds_release(struct client *client, struct peer *peer)
         if (is_missing(peer, hold))
             return;
         client->held_time = client->queue.latest_time;
-        if (!is_heard_of(client, hold))
-            client->held_heard_time = client->chain.heard_time;
         end_hold(client, peer, hold);
     }
     list_remove(&peer->held_link);
@@ -148,11 +144,13 @@ static bool is_same_poll(const struct client_poll *poll, const struct client_pol
 void client_begin_poll(struct client *client, int tid, int tag)
 {
     struct client_polls *polls = &client->thread->polls;
-    const struct client_poll poll = {tid, tag, client->thread->context};
+    struct client_poll poll = {tid, tag, client->thread->context, 0};
     int at = 0;
     while (at < polls->count && !is_same_poll(&polls->items[at], &poll))
         at++;
     polls->is_first = at == polls->count;
+    if (!polls->is_first)
+        poll = polls->items[at];
     polls->others = MIN_OF(at, CLIENT_POLLS_KEPT - 1);
     polls->count = MAX_OF(polls->count, polls->others + 1);
     for (int i = polls->others; i > 0; i--)
@@ -160,30 +158,56 @@ void client_begin_poll(struct client *client, int tid, int tag)
     polls->items[0] = poll;
 }
 
-void client_end_poll(struct client *client, bool is_content)
+void client_end_poll(struct client *client, int status, bool is_probe)
 {
     struct client_polls *polls = &client->thread->polls;
     polls->others = 0;
     polls->is_first = false;
-    if (is_content && polls->count > 0)
+    if (status == 0)
+        polls->items[0].missed_time = client->chain.heard_time;
+    else if (status > 0 && is_probe && polls->count > 0)
         memmove(polls->items, polls->items + 1, (size_t)--polls->count * sizeof(polls->items[0]));
 }
 
+/* True if |msg| follows from a report that the program has not heard of. Then nothing that it has
+ * taken follows from |msg|, since that would have brought the report. A blind task cannot tell. */
+static bool brings_report(const struct client *client, const struct msg *msg)
+{
+    return msg->cause && !msg->cause->is_far && !chain_is_blind(client) &&
+           !cause_includes(&client->chain.heard, &msg->cause->cause);
+}
+
+/* True if this poll has a match, from |msg| on, that the program may count on. */
+static bool has_due_match(const struct client *client, const struct msg *msg)
+{
+    const struct client_poll *own = client->thread->polls.items;
+    for (const struct list *node = &msg->link; node != &client->queue.messages; node = node->next)
+        if (queue_matches(msg_at(node), own->tid, own->tag, own->context) &&
+            !brings_report(client, msg_at(node)))
+            return true;
+    return false;
+}
+
 /* True if a message for another poll of the loop has come late, and gone ahead of |msg|. A late
- * result that the program has taken tells nothing of |msg|, although its time may be later. Nor
- * does what it had heard while |msg| was still held. */
+ * result that the program has taken tells nothing of |msg|, although its time may be later.
+ *
+ * Once the program has taken a later message of this host, one poll must find |msg|. The exception
+ * is when every match of this poll brings a report, and the other has since missed its result. */
 static bool yields_to_other_poll(const struct client *client, const struct msg *msg)
 {
     const struct client_polls *polls = &client->thread->polls;
-    const uint64_t heard_time = client->chain.heard_time;
-    const bool is_due = msg->time <= heard_time && heard_time != client->held_heard_time;
-    if (msg->time > client->held_time || is_due || !polls->others)
+    const bool took_later = msg->time <= client->chain.heard_time;
+    if (msg->time > client->held_time || !polls->others)
+        return false;
+    if (took_later && !brings_report(client, msg))
         return false;
     for (const struct list *node = msg->link.prev; node != &client->queue.messages;
          node = node->prev) {
         ARRAY_EACH(poll, polls->items + 1, polls->others) {
+            if (took_later && poll->missed_time < msg->time)
+                continue;
             if (queue_matches(msg_at(node), poll->tid, poll->tag, poll->context))
-                return true;
+                return !took_later || !has_due_match(client, msg);
         }
     }
     return false;
@@ -217,11 +241,6 @@ static bool precedes(const struct client *client, const struct msg *hold, struct
            (event.cause && cause_covers(event.cause, (uint32_t)hold->source, hold->reported));
 }
 
-static bool is_heard_of(const struct client *client, const struct msg *hold)
-{
-    return precedes(client, hold, all_heard(client));
-}
-
 static bool poll_matches(const struct client_poll *poll, int source, uint32_t label)
 {
     return (poll->tid == -1 || poll->tid == source) &&
@@ -233,7 +252,7 @@ static bool could_take(const struct client *client, const struct search *search,
                        const struct msg *hold, uint32_t label)
 {
     ARRAY_EACH(poll, client->thread->polls.items + 1, search->others) {
-        if (poll_matches(poll, hold->source, label) && !is_heard_of(client, hold))
+        if (poll_matches(poll, hold->source, label) && !precedes(client, hold, all_heard(client)))
             return true;
     }
     return poll_matches(&search->own, hold->source, label) ||
@@ -285,7 +304,7 @@ static bool is_held(const struct client *client, const struct search *search, co
            must_wait(client, search, (struct event){NULL, msg->time});
 }
 
-static const struct search any_message = {.own = {-1, -1, -1}};
+static const struct search any_message = {.own = {-1, -1, -1, 0}};
 
 bool hold_keeps(const struct client *client, const struct msg *msg)
 {
@@ -297,7 +316,7 @@ struct msg *holds_skip(const struct client *client, struct msg *msg, int tid, in
 {
     const struct queue *queue = &client->queue;
     const struct client_thread *thread = client->thread;
-    const struct search search = {{tid, tag, thread->context}, thread->polls.others, true};
+    const struct search search = {{tid, tag, thread->context, 0}, thread->polls.others, true};
     for (struct list *node = &msg->link; node != &queue->messages; node = node->next) {
         struct msg *next = msg_at(node);
         if (!queue_matches(next, tid, tag, thread->context))
@@ -311,6 +330,6 @@ struct msg *holds_skip(const struct client *client, struct msg *msg, int tid, in
 
 bool client_lacks_older(const struct client *client, int tid, int tag)
 {
-    const struct search search = {.own = {tid, tag, client->thread->context}};
+    const struct search search = {.own = {tid, tag, client->thread->context, 0}};
     return must_wait(client, client->matcher ? &any_message : &search, all_heard(client));
 }

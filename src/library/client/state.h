@@ -172,7 +172,6 @@ struct client {
     /* hold.c */
     struct list held_peers;
     uint64_t held_time; /* no later message was there when a hold ended */
-    uint64_t held_heard_time; /* chain.heard_time then, if the program had not heard of the hold */
 
     struct chain chain; /* chain.c */
 

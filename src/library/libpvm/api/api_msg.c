@@ -268,7 +268,7 @@ static NOINLINE int receive_by(const struct receive *call)
         client_begin_poll(routes.client, call->want.tid, call->want.tag);
     const int status = search_and_wait(call);
     if (is_timed && routes.client)
-        client_end_poll(routes.client, false);
+        client_end_poll(routes.client, status, false);
     want_end();
     task_update_fd();
     return status;
@@ -437,7 +437,7 @@ static int poll_by(int (*search)(struct client *, int, int), int tid, int tag)
     if (status >= 0)
         status = poll_in_order(search, tid, tag);
     if (routes.client) /* a handler may have forked */
-        client_end_poll(routes.client, status > 0 && search == client_probe);
+        client_end_poll(routes.client, status, search == client_probe);
     task_update_fd();
     return status;
 }

@@ -292,7 +292,7 @@ static int poll_for(int tag)
 {
     client_begin_poll(task, -1, tag);
     const int mid = client_nrecv(task, -1, tag);
-    client_end_poll(task, false);
+    client_end_poll(task, mid, false);
     return mid;
 }
 
@@ -335,6 +335,76 @@ static void test_second_late_result(void)
     arrive(WORKER, 2, 1, 50);
     EQUAL(poll_for(2), 0, "which the word does not pass");
     OK(poll_for(1) > 0 && poll_for(2) > 0, "both come in their order");
+}
+
+/* A later message of this host tells nothing of the two results. A poll for them may follow it. */
+static void test_word_behind_unrelated_message(void)
+{
+    for (int has_missed = 0; has_missed <= 1; has_missed++) {
+        fresh();
+        close_behind(WORKER, 2, 1, 20);
+        follow_report(1, 21);
+        arrive(NEAR, 2, 2, 30);
+        arrive(NEAR + 1, 1, 3, 35);
+        EQUAL(poll_for(1) + poll_for(2) + poll_for(1), 0, "the loop waits for the results");
+        OK(client_receive(task, NEAR + 1, 3) > 0, "the later message is taken");
+        if (has_missed)
+            EQUAL(poll_for(1), 0, "a poll misses the results");
+        arrive(WORKER, 1, 1, 40);
+        arrive(WORKER, 2, 1, 50);
+        for (int i = 0; has_missed && i < 2; i++)
+            OK(poll_for(2) == 0 && poll_for(1) > 0, "so the word passes neither of them");
+        if (!has_missed)
+            OK(poll_for(1) > 0, "without a miss, the first result is found");
+        OK(poll_for(2) > 0, "and then one poll finds the word");
+    }
+}
+
+/* NEAR sends the tags 2 and 3, and then passes a barrier or says that it is done. */
+static void test_due_message_beside_late_result(void)
+{
+    for (int form = 0; form < 8; form++) {
+        const bool has_barrier = form & 1, follows_report = form & 2;
+        const int other_tag = form & 4 ? 1 : 2;
+        uint64_t sequence = 1;
+        fresh();
+        set_state(FENCES_SEEN);
+        poll_for(3);
+        poll_for(other_tag);
+        close_behind(WORKER, 1, 1, 20);
+        if (follows_report)
+            follow_report(sequence++, 21);
+        for (int tag = 2; tag <= 4; tag++)
+            arrive(NEAR, sequence++, tag, 30 + (uint64_t)tag);
+        if (has_barrier)
+            client_barrier_passed(task, true);
+        else
+            client_receive(task, NEAR, 4);
+        if (other_tag == 1)
+            poll_for(1);
+        close_behind(WORKER, 2, 1, 50);
+        arrive(WORKER, 1, 1, 60);
+        arrive(WORKER, 2, 1, 70);
+        OK(poll_for(3) > 0, "one poll finds a message that is due, whatever else has come late");
+    }
+}
+
+static void test_due_message_behind_word(void)
+{
+    for (int is_far = 0; is_far <= 1; is_far++) {
+        const int sender = is_far ? WRITER : NEAR + 1;
+        fresh();
+        poll_for(2);
+        finish_before_result();
+        arrive(NEAR + 2, 1, 3, 32);
+        arrive(sender, 1, 2, 34);
+        arrive(sender, 2, 3, 36);
+        OK(client_receive(task, NEAR + 2, 3) > 0 && client_receive(task, sender, 3) > 0,
+           "two later messages are taken");
+        EQUAL(poll_for(1), 0, "a poll misses the result");
+        arrive(WORKER, 1, 1, 40);
+        OK(poll_for(2) > 0, "the word hides no message that is due");
+    }
 }
 
 static void test_poll_before_fence(void)
@@ -478,6 +548,9 @@ int main(void)
     TEST(test_fence_read_late);
     TEST(test_polls);
     TEST(test_second_late_result);
+    TEST(test_word_behind_unrelated_message);
+    TEST(test_due_message_beside_late_result);
+    TEST(test_due_message_behind_word);
     TEST(test_poll_before_fence);
     TEST(test_part_before_its_fences);
     TEST(test_result_for_handler);
