@@ -16,6 +16,7 @@
 #include <pvmall.h>
 
 #include <dlfcn.h>
+#include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
@@ -186,6 +187,28 @@ static void direct(void)
     talk(TRIPS_TO_OPEN);
 }
 
+/* Lets a message in shared memory overtake its fence, which is behind a request in the socket. The
+ * daemon of member 2 is stopped meanwhile, so that it finds all three at once. */
+static void overtake(void)
+{
+    enum { TRIPS_TO_SHARE = 20 };
+    INSIST(pvm_setopt(PvmRoute, PvmDontRoute));
+    for (int step = 0; step < TRIPS_TO_SHARE && me != 1; step++) {
+        (me == 2 ? give : take)(2 - me, step, 1);
+        (me == 2 ? take : give)(2 - me, step, 1);
+    }
+    if (me == 1)
+        take(2, 0, 1);
+    if (me != 2)
+        return;
+    const pid_t daemon = board->roles[MEMBERS + 1].pid;
+    kill(daemon, SIGSTOP);
+    pvm_notify(PvmTaskExit, TAG, 1, &board->tids[1]);
+    fill(0, 1);
+    send_step(1, 0, 1);
+    kill(daemon, SIGCONT);
+}
+
 /* ---- groups ---- */
 
 static int sum_of_first_items(int step)
@@ -323,15 +346,11 @@ static const struct scene {
     void (*play)(void);
     const char *hosts; /* of each member */
     bool is_frozen;
-} scenes[] = {{"ping", ping, "01", false},
-              {"near", near, "00", false},
-              {"far", by_daemons, "01", false},
-              {"direct", direct, "01", false},
-              {"spawn", spawner, "0", false},
-              {"root", with_root, "0011", false},
-              {"root-frozen", with_root, "0011", true},
-              {"all", for_all, "0011", false},
-              {"all-frozen", for_all, "0011", true}};
+} scenes[] = {{"ping", ping, "01", false},          {"near", near, "00", false},
+              {"far", by_daemons, "01", false},     {"direct", direct, "01", false},
+              {"overtake", overtake, "001", false}, {"spawn", spawner, "0", false},
+              {"root", with_root, "0011", false},   {"root-frozen", with_root, "0011", true},
+              {"all", for_all, "0011", false},      {"all-frozen", for_all, "0011", true}};
 
 static void leave(void)
 {

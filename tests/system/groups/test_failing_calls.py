@@ -246,9 +246,26 @@ def sweep(build, points):
                 + stage.describe(outcome))
 
 
-def test_each_run_ends_with_the_right_result_or_an_error(build):
+def need_failing_calls(build):
     if not (build.helpers / "libfailing.so").exists():
         pytest.skip("it needs Linux and the GNU C library")
+
+
+def test_a_failed_notify_leaves_no_gap_in_the_messages_of_its_task(build):
+    need_failing_calls(build)
+    with Stage(build) as stage:
+        sites = [site for site in stage.record("overtake").values() if site.role == MEMBERS + 1]
+    names = name_frames(build, [frame for site in sites for frame in site.frames])
+    sites = [site for site in sites if callers(names, site).startswith("watch_create")]
+    if not sites:
+        pytest.skip("it needs addr2line and the daemon's symbols")
+    points = [[Point("overtake", site, nth + 1, errno.ENOMEM, False)]
+              for site in sites for nth in range(site.calls)]
+    assert set(sweep(build, points)) <= set(GOOD)
+
+
+def test_each_run_ends_with_the_right_result_or_an_error(build):
+    need_failing_calls(build)
     draw = random.Random(pvmtest.setting("SEED", 1))
     points = find_points(build, draw)
     if SAMPLE:

@@ -7,7 +7,6 @@
 #include "core/messages/fences.h"
 #include "core/messages/route.h"
 #include "core/messages/unknown_host.h"
-#include "core/tasks/life.h"
 #include "wire/reserved.h"
 
 /* ---- finding watches ---- */
@@ -283,9 +282,11 @@ void notify_request(struct node *node, struct conn *conn, const struct message *
         else if (what == NOTIFY_HOST_DELETE)
             failed = watch_host(node, task, request, request->tids.items[i]);
     }
-    /* TM_NOTIFY has no answer, and a notice that never comes would be worse than this. */
+    /* Nobody may be left waiting, and TM_NOTIFY has no answer. Closing the connection would drop
+     * the rest of the socket, while later messages may have come through shared memory. Their
+     * receivers would wait for ever at that gap. */
     if (failed)
-        conn_close(node, conn, "no memory for its pvm_notify()");
+        node_fatal(node, "no memory for a watch");
 }
 
 void notify_ended(struct node *node, uint64_t peer, const struct message *message)
