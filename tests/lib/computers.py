@@ -81,8 +81,7 @@ class VirtualMachine(pvmtest.Machine):
     def end(self, child, out=None, status=0, err=None):
         """Waits for a Popen, and returns its Outcome, which must pass checked()."""
         __tracebackhide__ = True
-        texts = (text.decode(errors="replace") for text in child.communicate(timeout=LINE_LIMIT_S))
-        return checked(pvmtest.Outcome(child.returncode, *texts), out, status, err)
+        return checked(self.communicate(child, child.args[-1], LINE_LIMIT_S), out, status, err)
 
     def python(self, text, status=0, interpreter=sys.executable, **options):
         """Runs the text as the script main.py, which can import pvm."""

@@ -23,7 +23,7 @@ from processes import (Peaks, await_end, await_sleep, can_run, children_of,  # n
                        count_descriptors, cpu_ticks, descendants_of, end_pid, executable_of,
                        has_signal, is_alive, is_asleep, is_stopped, number_of, open_files,
                        own_bytes, parent_of, pids, program_of, proportional_bytes, read_proc,
-                       snapshot, threads_of, variables_of, wakes, words_of)
+                       snapshot, stat_of, threads_of, variables_of, wakes, words_of)
 from waiting import STEP_LIMIT_S, Failure, eventually, wait_until  # noqa: F401
 
 FOLDER_DEPTH_MAX = 2  # of a host's own PVM_TMP, below that of its Machine
@@ -32,6 +32,7 @@ NIGHT = os.environ.get("PVM_TEST_NIGHT") == "1"  # FULL holds then, too
 # A PVM_DEAD_AFTER that outlasts every deadline: a host that goes was not removed for silence.
 NEVER_SILENT = {"PVM_DEAD_AFTER": "3600"}
 VOTERS_MAX = 7
+PROCESSES_SHOWN_MAX = 40  # after a hang
 PATIENCE = 20  # so no run is silent on a busy computer; a test of such a deadline sets 1
 # The user who runs the product. A test with the marker `root` puts AS_USER before each command that
 # is not meant for root; Machine does so itself. In `unshare --map-root-user` uid 0 is that user.
@@ -313,13 +314,21 @@ class Machine:
     def run(self, command, limit_s=STEP_LIMIT_S, text=None, **more):
         """Runs a program to its end; Failure when that does not come in time."""
         child = self.popen(command, stdin=subprocess.PIPE if text else subprocess.DEVNULL, **more)
+        return self.communicate(child, command[0], limit_s, text)
+
+    def communicate(self, child, name, limit_s, text=None):
+        """Waits for a Popen. If it hangs, the Failure has its output and all processes."""
         try:
             out, err = child.communicate(text.encode() if text else None, timeout=limit_s)
         except subprocess.TimeoutExpired as late:
+            lines = [text[-2000:] for text in (late.stdout, late.stderr) if text]
+            for pid in self.processes()[:PROCESSES_SHOWN_MAX]:
+                lines.append(b"%d, child of %d, %s in %s: %s" % (
+                    pid, parent_of(pid), b"".join(stat_of(pid)[:1]), read_proc(pid, "wchan"),
+                    read_proc(pid, "cmdline")[:200].replace(b"\0", b" ")))
             child.kill()
-            said = b"\n".join(text[-2000:] for text in (late.stdout, late.stderr) if text)
             raise Failure("%s: not done after %g s\n%s" % (
-                command[0], limit_s, said.decode(errors="replace"))) from None
+                name, limit_s, b"\n".join(lines).decode(errors="replace"))) from None
         return Outcome(child.returncode, out.decode(errors="replace"),
                        err.decode(errors="replace"))
 
