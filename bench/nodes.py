@@ -24,7 +24,10 @@ import slurmbed  # type: ignore  # noqa: E402
 SOURCE = page.ROOT / "bench" / "nodes.c"
 TIMEOUT_S = 5  # after which both Slurm and PVM give up a silent node
 SCRIPTS = {"pvm": ["#SBATCH -N3 --no-kill", "pvm ./with_pvm farm half"],
-           "srun, Open MPI": ["#SBATCH -N3", "srun --mpi=pmix ./with_mpi farm half"]}
+           "srun, Open MPI": ["#SBATCH -N3",
+                              "srun --mpi=pmix --kill-on-bad-exit ./with_mpi farm half"]}
+# A rank of Open MPI sometimes crashes at its start under srun, which spoils the trial.
+TRIALS = {"pvm": 1, "srun, Open MPI": 4}
 
 
 def values(text: str) -> dict[str, float]:
@@ -73,13 +76,10 @@ def submit(machine: Any, bed: Any, loses_node: bool) -> dict[str, float]:
         times = values(out.read_text())
         if "done" in times:
             return {name: at - begin for name, at in times.items()}
-    raise SystemExit(out.read_text())
+    raise pvmtest.Failure(out.read_text())
 
 
-def batch_seconds(build: Any, name: str) -> dict[str, float]:
-    reason = slurmbed.reason_not() if shutil.which("mpicc.openmpi") else "Open MPI is not installed"
-    if reason:
-        raise SystemExit(f"batch: {reason}")
+def batch_trial(build: Any, name: str) -> dict[str, float]:
     tempfile.tempdir = "/var/tmp"  # each node has a /tmp of its own
     with pvmtest.Machine(build, {"PVM_DEAD_AFTER": str(TIMEOUT_S)}) as machine, \
             slurmbed.Cluster("s0", ["n1", "n2", "n3", "n4"], [], shared=[machine.tmp],
@@ -96,6 +96,19 @@ def batch_seconds(build: Any, name: str) -> dict[str, float]:
         calm, hurt = submit(machine, bed, False), submit(machine, bed, True)
     return {"first": calm["first"] - calm["script"], "whole": calm["done"] - calm["script"],
             "lost": hurt["done"] - calm["done"]}
+
+
+def batch_seconds(build: Any, name: str) -> dict[str, float]:
+    """Returns the figures of the first trial that succeeds. Each trial has a new cluster."""
+    reason = slurmbed.reason_not() if shutil.which("mpicc.openmpi") else "Open MPI is not installed"
+    if reason:
+        raise SystemExit(f"batch: {reason}")
+    for _ in range(TRIALS[name]):
+        try:
+            return batch_trial(build, name)
+        except pvmtest.Failure as failure:
+            print(f"batch, {name}: {failure}", file=sys.stderr)
+    raise SystemExit(f"batch: no trial of {name} succeeded")
 
 
 def batch(build: Any) -> page.Rows:

@@ -169,6 +169,24 @@ def test_readme_repeats_figures_of_the_manual():
         assert pair == pytest.approx(known[title], rel=0.05), title
 
 
+def test_only_open_mpi_gets_another_trial_of_the_batch_job(monkeypatch, capsys):
+    tried = []
+
+    def crash_at_first(_, name):
+        tried.append(name)
+        if tried.count(name) == 1:
+            raise pvmtest.Failure("a rank has crashed")
+        return {"whole": 1}
+
+    monkeypatch.setattr(nodes, "batch_trial", crash_at_first)
+    monkeypatch.setattr(nodes.shutil, "which", lambda name: name)
+    monkeypatch.setattr(nodes.slurmbed, "reason_not", lambda: None)
+    assert nodes.batch_seconds(None, "srun, Open MPI") == {"whole": 1}
+    assert capsys.readouterr().err == "batch, srun, Open MPI: a rank has crashed\n"
+    with pytest.raises(SystemExit, match="no trial of pvm"):
+        nodes.batch_seconds(None, "pvm")
+
+
 def lacking():
     programs = [name for name in ("mpicc.openmpi", "NPpvm", "NPopenmpi", "parallel")
                 if not shutil.which(name)]
