@@ -146,7 +146,7 @@ static void job_keep_notice(struct job *job, const char *line)
     if (!job->starters->handler.waits || start >= NOTICES_BYTES_MAX || !line[strspn(line, " \t\r")])
         return;
     if (!job_has_notices(job))
-        job->notices_due_ns = clock_now_ns() + STARTER_NOTICE_NS;
+        job->notices_due_ns = clock_now_ns() + job->starters->handler.notice_ns;
     strbuf_add(&job->notices, line, strlen(line) + 1);
     for (size_t i = start; i + 1 < job->notices.length; i++) {
         if ((unsigned char)job->notices.text[i] < ' ' || job->notices.text[i] == '\x7f')

@@ -22,7 +22,6 @@
 enum { STARTERS_AT_ONCE_MAX = 5, STARTER_TRIES = 7, STARTER_WORDS_BYTES = 1024 };
 #define STARTER_LIMIT_NS (UINT64_C(60) * 1000000000)
 #define STARTER_PROBE_NS (UINT64_C(3) * 1000000000)
-#define STARTER_NOTICE_NS UINT64_C(1000000000)
 #define STARTER_INPUT_NS (UINT64_C(20) * 1000000000)
 /* A command that is silent for this long releases its slot. */
 #define STARTER_SLOW_NS (UINT64_C(2) * 1000000000)
@@ -35,9 +34,10 @@ struct starter_handler {
     /* Receives a line of stdout. Return true if it is the answer, which ends the ticket. */
     bool (*line)(void *context, uint64_t ticket, const char *line);
     /* May be NULL. Receives the other lines of both streams, without control characters, if
-     * STARTER_NOTICE_NS later the command still waits: the user may have to act on them. The first
-     * renews the time limit. */
+     * the command still waits |notice_ns| later: the user may have to act on them. The first renews
+     * the time limit. */
     void (*waits)(void *context, uint64_t ticket, const char *line);
+    uint64_t notice_ns;
     /* The command could not start, or ended without an answer. This ends the ticket.
      * |has_logged_in|: its status shows that a command ran on the host. */
     void (*failed)(void *context, uint64_t ticket, const char *words, bool has_logged_in);

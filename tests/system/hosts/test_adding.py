@@ -130,6 +130,7 @@ def test_a_job_without_any_of_its_hosts_ends_the_machine_that_it_has_started(vm)
     "check north", pytest.param("-np 1 -H hosts /bin/true", marks=pytest.mark.full),
     "run -S north true ::: 1", pytest.param("add north", marks=pytest.mark.full)])
 def test_what_a_login_says_is_shown_while_it_waits(vm, words):
+    vm.env["PVM_PATIENCE"] = "1"
     vm.write("north.env", NOTICE)
     os.mkfifo(vm.tmp / "gate")
     child, said = vm.begin("pvm " + words), b""
@@ -140,3 +141,8 @@ def test_what_a_login_says_is_shown_while_it_waits(vm, words):
     (vm.tmp / "gate").write_text("")
     said += vm.end(child).err.encode()
     assert b'"north"' in said and b"\033" not in said
+
+
+def test_patience_keeps_the_banner_of_a_slow_login_quiet(vm):
+    vm.write("north.env", "echo Welcome >&2; sleep 2")
+    assert "Welcome" not in vm.said("pvm add north")

@@ -32,6 +32,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* A login that prints a line and then waits this long may be waiting for the user. */
+#define NOTICE_NS UINT64_C(1000000000)
+
 /* ---- answers ---- */
 
 static void report_failure_as(void *context, uint64_t ticket, enum reason_code code,
@@ -156,10 +159,12 @@ static void got_process(void *context, pid_t pid, bool runs)
 
 int hosts_start(struct daemon *daemon)
 {
+    const uint64_t patience = (uint64_t)settings_get(SETTING_PVM_PATIENCE).number;
     struct starter_handler handler = {.context = daemon,
                                       .progress = deploy_progress,
                                       .line = got_line,
                                       .waits = got_wait,
+                                      .notice_ns = NOTICE_NS * patience,
                                       .failed = got_no_answer,
                                       .process = got_process};
     struct manual_handler manual_handler = {
