@@ -16,6 +16,7 @@ from ._api import _protocol as p
 from ._api._failure import Failure, ValueLost, class_names
 from ._api._pickling import Parts
 from ._base import _imported, _launch, _logs, _process, _session
+from ._base._locks import Lock
 from ._serialize import _sources
 from ._worker import _children, _instance, _origin
 from ._worker._eviction import Eviction
@@ -132,6 +133,7 @@ class HostRunner(Runner):
 
 class Worker:
     attempt = 0  # as in the environment
+    is_in_call = False  # only then are waiting items a backlog; `backlog_lock` guards its end
 
     def __init__(self) -> None:
         self.channel = _session.to_parent = channel = Parent()
@@ -167,6 +169,8 @@ class Worker:
             _logs.warn_once(problem, f"{host} {origin.folder}")  # unless the client has told it
         if self.setup.output:
             _replace_streams(channel)
+        self.backlog_lock = Lock()
+        os.register_at_fork(after_in_child=lambda: setattr(self, "backlog_lock", Lock()))
         _process.start_thread(self.watch_parent)
         _process.start_thread(self.return_backlog)
 
@@ -181,7 +185,9 @@ class Worker:
         with suppress(errors.Error):
             while True:
                 _core.await_long_call(LONG_CALL_MS)
-                self.return_items()
+                with self.backlog_lock:
+                    if self.is_in_call:  # the call may have ended while this thread woke up
+                        self.return_items()
                 self.runner.give_back()
                 for question in self.channel.receive(tag=p.SEEK, timeout=0):
                     self.seek(question.obj)
@@ -198,6 +204,7 @@ class Worker:
         if attempt != self.attempt:
             self.attempt, os.environ["PVM_ATTEMPT"] = attempt, str(attempt)
         began_ns, raised = perf_counter_ns(), b""
+        self.is_in_call = True
         try:
             result = self.runner.run(parts, number, key, flags)
         except BaseException as error:
@@ -205,6 +212,9 @@ class Worker:
                 return _flush()
             result = _core.dumps(self.runner.failure(error))
             raised = "\n".join(class_names(type(error))).encode()
+        finally:
+            with self.backlog_lock:
+                self.is_in_call = False
         if result is None:
             return
         if is_interrupted := _core.was_interrupted():  # the next items are probably withdrawn too

@@ -20,6 +20,7 @@ import pvm
 import work
 from helpers import need, only_in_full
 from pvm._base import _locks
+from pvm._pool import _pool
 from pvmtest import await_end, size, wait_until
 
 pytestmark = [pytest.mark.generic, pytest.mark.newer]
@@ -287,6 +288,42 @@ def test_a_forked_child_forgets_the_executors(box):
                         sys.exit(own.submit(abs, -7).result())
             print(os.waitstatus_to_exitcode(os.wait()[1]), ex.submit(abs, -8).result())
     """) == "7 8\n"
+
+
+def test_an_idle_worker_returns_no_call(vm, monkeypatch):
+    """A returned call would lose its place near its arguments."""
+    def always_look_for_a_backlog():
+        has_looked = threading.Event()
+        pvm._core.await_long_call = lambda _: has_looked.set() or time.sleep(0)
+        return has_looked.wait(60)
+
+    numbers, returned = [], _pool.Pool.returned
+    monkeypatch.setattr(_pool.Pool, "returned",
+                        lambda *args: numbers.extend(args[2]) or returned(*args))
+    with pvm.Executor(1) as ex:
+        assert ex.submit(always_look_for_a_backlog).result(60)
+        assert [ex.submit(abs, -i).result(60) for i in range(100)] == [*range(100)]
+    assert numbers == []
+
+
+def test_a_child_can_exit_if_its_call_forked_while_the_worker_returned_a_backlog(vm):
+    def fork():
+        def take_items():
+            is_returning.set()
+            has_ended.wait(60)
+            return []
+
+        is_returning, has_ended = threading.Event(), threading.Event()
+        pvm._base._session.to_parent.take_items = take_items
+        assert is_returning.wait(60)
+        if not (child := os.fork()):
+            sys.exit()
+        ended, _ = os.waitpid(child, 0)
+        has_ended.set()
+        return ended == child
+
+    with pvm.Executor(1) as ex:
+        assert ex.submit(fork).result(30)
 
 
 def test_a_dropped_executor_finishes_and_ends(box):
