@@ -123,6 +123,11 @@ def test_kept_results_are_references(box):
         "(3, True, True) (3, True, True) [50000, 1]"]
 
 
+def await_engine(ex):
+    """Returns when the executor's thread has done all that was posted to it."""
+    ex._loop.wait_until(lambda: not ex._loop._posted)
+
+
 def await_start(*names):
     """A call that is let go before it starts is short, so its worker gets a backlog."""
     wait_until(lambda: all(map(os.path.exists, names)), "the held calls run")
@@ -140,7 +145,7 @@ def test_a_value_is_used_before_the_next_is_made(vm):
         xs, ys = ([ex.submit(work.noted_block, f"{name}{i}") for i in range(3)] for name in "xy")
         zs = [ex.submit(work.noted_block, f"z{i}", xs.pop(0), ys.pop(0)) for i in range(3)]
         ends = [ex.submit(work.note, f"end{i}", zs.pop(0)) for i in range(3)]
-        ex._loop.wait_until(lambda: True)
+        await_engine(ex)
         await_start("a", "b")
         vm.write("go", "")
         assert [end.result(60) for end in ends] == [1] * 3
@@ -151,7 +156,7 @@ def test_a_value_is_used_before_the_next_is_made(vm):
         xs = [ex.submit(work.noted_block, f"x{i}") for i in range(2)]
         ex.submit(work.note, "end0", xs[0])
         ex.submit(work.note, "later", 0)
-        ex._loop.wait_until(lambda: True)
+        await_engine(ex)
         await_start("c")
         vm.write("go on", "")
     assert order() == "x0 x1 end0 later"
@@ -167,14 +172,14 @@ def test_a_host_gets_a_branch_of_a_tree_but_only_one_link_of_a_chain(vm):
         leaves += [ex.submit(work.noted_block, number) for number in range(1, 8)]
         ex.submit(work.note, "other", 0)
         total = ex.submit(len, join(ex, leaves))
-        ex._loop.wait_until(lambda: True)
+        await_engine(ex)
         reader = leaves[0].last_reader()
         del leaves
         await_start(f"{name} first", f"{name} held")
         vm.write(f"{name} go", "")
         wait_until(lambda: os.path.exists(f"{name} slow") and reader.has_hurried,
                    "the first leaf is made, and its reader knows")
-        ex._loop.wait_until(lambda: True)
+        await_engine(ex)
         vm.write(f"{name} fast", "")
         assert total.result(60) == 300_000
         vm.write(f"{name} end", "")
