@@ -117,6 +117,22 @@ def test_no_checkpoint_passes_over_lost_output(vm):
     assert "standard output could not be written" in done.err and stored(vm) == 0
 
 
+def test_no_checkpoint_overtakes_output_that_waits_for_a_busy_pvm(vm):
+    """The lost line waits behind more messages than pvm takes in one turn."""
+    vm.write("gate", "")
+    job = vm.begin(f"exec {RESTART} -np 20 ./restarts gate 2 print 2 touch 3 <<<'5 4'")
+    await_gate(vm, job, 2)
+    job.send_signal(signal.SIGSTOP)
+    try:
+        job.stdout.close()
+        (vm.folder / "gate").unlink()
+        pvmtest.wait_until((vm.folder / "touched").exists, "all have made commit 3")
+    finally:
+        job.send_signal(signal.SIGCONT)
+    job.stderr.read()
+    assert job.wait(timeout=pvmtest.STEP_LIMIT_S) == -signal.SIGPIPE and stored(vm) == 2
+
+
 def test_a_wrapper_does_not_hide_the_loss_of_all_members(vm):
     vm.write("gate", "")
     job = vm.begin(f"exec {RESTART} -np 2 sh -c './restarts gate 4 | cat' <<<'5 9'")

@@ -71,6 +71,7 @@ struct saver {
     struct map ended;            /* the seats that have announced their end */
     int handling;                /* the highest enum checkpoint_handling of the members */
     int round;
+    int full_round;  /* the last one whose draft got all its pieces */
     int wanted;      /* the version of this round; 0 = none is under way */
     int misses;      /* rounds in a row in which a member was ahead */
     uint32_t behind; /* members that have nothing newer than |stored| */
@@ -616,10 +617,24 @@ static void got_piece(struct saver *saver, int source)
         saver->draft_sum += (uint64_t)(saver->bytes[i] * saver->bytes[i] + 1);
     const int status = store_add(&saver->store, &saver->job, (uint64_t)saver->wanted, &piece);
     if (status > 0)
-        complete_draft(saver);
-    if (status != 0)
+        saver->full_round = saver->round;
+    else if (status < 0)
         note_outcome(saver);
     saver->heard_ms = clock_monotonic_ms();
+}
+
+bool saver_has_full_draft(const struct saver *saver)
+{
+    return saver && saver->wanted && saver->full_round == saver->round;
+}
+
+void saver_store_draft(struct saver *saver)
+{
+    const int context = pvm_setcontext(saver->context);
+    complete_draft(saver);
+    note_outcome(saver);
+    saver->heard_ms = clock_monotonic_ms();
+    pvm_setcontext(context);
 }
 
 static void got_warned(struct saver *saver)
@@ -636,7 +651,7 @@ int saver_take_messages(struct saver *saver)
     if (!saver)
         return 0;
     const int context = pvm_setcontext(saver->context);
-    for (int mid; (mid = pvmi_take_arrived()) > 0; count++) {
+    for (int mid; !saver_has_full_draft(saver) && (mid = pvmi_take_arrived()) > 0; count++) {
         if (pvm_bufinfo(mid, &length, &tag, &source) < 0)
             tag = 0;
         if (tag == CHECKPOINT_TAG_FETCH)

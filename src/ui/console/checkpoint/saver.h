@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The console's side of base/checkpoint.h: gives the members their stored state at the start, and
  * collects a committed version now and then. It prints what the user must know. All calls but
- * saver_open(), saver_pass_signal() and those for --restart do nothing for a |saver| that is
- * NULL. */
+ * saver_open(), saver_store_draft(), saver_pass_signal() and those for --restart do nothing for a
+ * |saver| that is NULL. */
 #ifndef CONSOLE_CHECKPOINT_SAVER_H
 #define CONSOLE_CHECKPOINT_SAVER_H
 
@@ -38,8 +38,13 @@ void saver_take_input(struct saver *saver, const void *bytes, size_t length);
 void saver_seated(struct saver *saver, const int *tids);
 /* Begins a checkpoint if one is due, and ends a hurry in which the members are silent. */
 void saver_tick(struct saver *saver);
-/* Handles its messages that have arrived, and reads no new ones. Returns how many. */
+/* Handles its messages that have arrived, and reads no new ones. It stops at a full draft. Returns
+ * how many. */
 int saver_take_messages(struct saver *saver);
+/* True if all pieces of a version have arrived and wait to be stored. */
+bool saver_has_full_draft(const struct saver *saver);
+/* Makes the full draft the checkpoint. Call it when the output before that commit is written. */
+void saver_store_draft(struct saver *saver);
 
 /* Slurm will end members in |left_ms|. Plans a checkpoint shortly before that. */
 void saver_expect_end(struct saver *saver, int64_t left_ms);

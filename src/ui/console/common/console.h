@@ -20,6 +20,7 @@ enum {
     CONSOLE_TAG_HOST_ADDED = 1,
     CONSOLE_TAG_HOST_GONE = 2,
     CONSOLE_TAG_TASK_GONE = 3,
+    CONSOLE_TAG_MARKER = 4, /* to itself: launch/follow.c */
     CONSOLE_TAG_JOB = TO_STATUS_FIRST,
     CONSOLE_TAG_EVENTS = 0x40000000
 };

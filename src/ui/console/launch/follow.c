@@ -7,7 +7,12 @@
  * without a pause would keep Ctrl-C and the input from being served.
  *
  * Output is written with blocking calls, so a slow reader pauses the tasks and does not fill the
- * console's memory. Signals are therefore also served between two writes. */
+ * console's memory. Signals are therefore also served between two writes.
+ *
+ * A resumed job does not repeat the output before its commit, so that output must be written before
+ * the checkpoint is stored. The pieces of a checkpoint can overtake it. When the last piece has
+ * arrived, the console therefore sends itself a marker, which it receives after all older messages,
+ * and stores the checkpoint only then. */
 #include "console/launch/follow.h"
 
 #include "base/owner.h"
@@ -65,6 +70,7 @@ struct follower {
     bool has_input;    /* its end is not sent */
     bool has_failed;   /* input or output is incomplete */
     bool has_seen_repeat;
+    bool awaits_marker;
     bool was_heard; /* a message has come since the last look for a prompt */
     int64_t heard_ms, asked_ms;
     int64_t kill_ms;          /* 0 = no SIGKILL is planned */
@@ -263,25 +269,51 @@ static void read_input(struct follower *follower)
 static void take_message(struct follower *follower, int mid)
 {
     int tag, source;
-    if (pvm_bufinfo(mid, NULL, &tag, &source) >= 0 && !ranks_handle(follower->ranks, tag, source))
-        owned_handle(&follower->owned, tag, source);
+    if (pvm_bufinfo(mid, NULL, &tag, &source) < 0)
+        return;
+    if (tag == CONSOLE_TAG_MARKER && source == follower->owned.console->tid) {
+        follower->awaits_marker = false;
+    } else {
+        if (!ranks_handle(follower->ranks, tag, source))
+            owned_handle(&follower->owned, tag, source);
+        follower->heard_ms = clock_monotonic_ms();
+        follower->was_heard = true;
+    }
     pvm_freebuf(mid);
+}
+
+/* Returns how many of the saver's messages it has handled. */
+static int serve_saver(struct follower *follower)
+{
+    struct saver *saver = follower->launch->saver;
+    if (follower->streams[0].fd < 0 || follower->awaits_marker)
+        return 0;
+    if (saver_has_full_draft(saver))
+        saver_store_draft(saver);
+    const int count = saver_take_messages(saver);
+    follower->awaits_marker = saver_has_full_draft(saver);
+    if (follower->awaits_marker)
+        need_memory(pvm_psend(follower->owned.console->tid, CONSOLE_TAG_MARKER, &(int){0}, 1,
+                              PVM_INT) != PvmNoMem);
+    return count;
+}
+
+/* The saver's messages stay queued while the marker is awaited, and pvm_nrecv() can miss a message
+ * behind them. */
+static int receive_now(const struct follower *follower)
+{
+    return follower->awaits_marker ? pvm_trecv(-1, -1, &(struct timeval){0}) : pvm_nrecv(-1, -1);
 }
 
 /* Returns how many it has handled, or -1 if the daemon is gone. */
 static int take_messages(struct follower *follower)
 {
     int count = 0, mid = 0;
-    while (count < MESSAGES_PER_TURN && (mid = pvm_nrecv(-1, -1)) > 0) {
+    while (count < MESSAGES_PER_TURN && (mid = receive_now(follower)) > 0) {
         take_message(follower, mid);
         count++;
     }
-    if (count > 0) {
-        follower->heard_ms = clock_monotonic_ms();
-        follower->was_heard = true;
-    }
-    if (follower->streams[0].fd >= 0)
-        count += saver_take_messages(follower->launch->saver);
+    count += serve_saver(follower);
     detach_lock_folder(false); /* a checkpoint that has brought files is complete by now */
     return mid < 0 ? -1 : count;
 }
@@ -399,7 +431,8 @@ static int take_last_messages(struct follower *follower)
 /* Returns -1 if the daemon is gone. */
 static int run_loop(struct follower *follower)
 {
-    while ((!is_over(&follower->owned) || !ranks_are_settled(follower->ranks)) &&
+    while ((!is_over(&follower->owned) || !ranks_are_settled(follower->ranks) ||
+            follower->awaits_marker) &&
            !abandon_paused_tasks(follower)) {
         allocations_watch(follower->launch);
         saver_tick(follower->launch->saver);
