@@ -1,7 +1,10 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """`pvm --restart`, late regions, the last commit, and the places of `pvm -np`. The program is
 system/teams/restarts.c; system/teams/test_team_losses.py draws the moments of losses."""
+import contextlib
+import itertools
 import os
+import pathlib
 import re
 import shutil
 import signal
@@ -117,20 +120,43 @@ def test_no_checkpoint_passes_over_lost_output(vm):
     assert "standard output could not be written" in done.err and stored(vm) == 0
 
 
-def test_no_checkpoint_overtakes_output_that_waits_for_a_busy_pvm(vm):
-    """The lost line waits behind more messages than pvm takes in one turn."""
+@contextlib.contextmanager
+def falling_behind(vm, step):
+    """Stops pvm after commit 2 until the team has reached |step|. A line of standard output then
+    waits before commit 3, behind more messages than pvm takes in one turn."""
     vm.write("gate", "")
-    job = vm.begin(f"exec {RESTART} -np 20 ./restarts gate 2 print 2 touch 3 <<<'5 4'")
+    job = vm.begin(f"exec {RESTART} -np 20 ./restarts gate 2 print 2 stay {step} <<<'5 9'")
     await_gate(vm, job, 2)
     job.send_signal(signal.SIGSTOP)
     try:
-        job.stdout.close()
         (vm.folder / "gate").unlink()
-        pvmtest.wait_until((vm.folder / "touched").exists, "all have made commit 3")
+        pvmtest.wait_until((vm.folder / "stays").exists, "the team has made its commits")
+        yield job
     finally:
         job.send_signal(signal.SIGCONT)
+
+
+def test_no_checkpoint_overtakes_output(vm):
+    with falling_behind(vm, 3) as job:
+        job.stdout.close()
     job.stderr.read()
     assert job.wait(timeout=pvmtest.STEP_LIMIT_S) == -signal.SIGPIPE and stored(vm) == 2
+
+
+def test_a_signal_stores_the_last_commit_while_an_earlier_one_waits_for_the_reader(vm):
+    with falling_behind(vm, 4) as job:
+        with open(f"/proc/{job.pid}/fd/1", "wb", buffering=0) as pipe:
+            os.set_blocking(pipe.fileno(), False)
+            while pipe.write(bytes(4096)):
+                pass
+    notes = (line for line in job.stderr if line == b"a note\n")
+    assert len(list(itertools.islice(notes, 20))) == 20
+    job.terminate()
+    status = pathlib.Path(f"/proc/{job.pid}/status")
+    pvmtest.wait_until(lambda: re.search(r"ShdPnd:\s+0+\n", status.read_text()),
+                       "pvm has caught the signal")
+    out, _ = job.communicate(timeout=pvmtest.STEP_LIMIT_S)
+    assert out.endswith(b"a result\n") and stored(vm) == 4
 
 
 def test_a_wrapper_does_not_hide_the_loss_of_all_members(vm):

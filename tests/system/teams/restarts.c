@@ -8,7 +8,7 @@
  *   crash   member 1 is killed, at every try; revoke, quit: it calls pvm_revoke(), or exit(0)
  *   again   the team commits once more before that step
  *   print   all print a line on standard error, and then member 0 prints one on standard output
- *   touch   member 0 creates the file "touched" when all have come to that step
+ *   stay    when all have come to that step, member 0 creates the file "stays", and none goes on
  *   leave   all exit with status 75
  *   late    member 1 ends, and then member 2 is killed, if it can remove the file "late" */
 #include <pvmteam.h>
@@ -44,17 +44,21 @@ static void wait_at_gate(void)
     }
 }
 
-static void show_progress(void)
+static void print_lines(void)
 {
-    int unused = 0;
-    if (is_at("print"))
-        (void)fputs("a note\n", stderr);
-    if (is_at("print") || is_at("touch"))
-        pvm_allreduce(PvmMax, &unused, 1, PVM_INT, 1, team);
-    if (me == 0 && is_at("print"))
+    (void)fputs("a note\n", stderr);
+    pvm_barrier(team, size);
+    if (me == 0)
         puts("a result");
-    if (me == 0 && is_at("touch"))
-        close(creat("touched", 0644));
+}
+
+static void stay(void)
+{
+    pvm_barrier(team, size);
+    if (me == 0)
+        close(creat("stays", 0644));
+    for (;;)
+        pvm_recv(-1, -1);
 }
 
 static void make_faults(void)
@@ -108,7 +112,10 @@ int main(int argc, char **argv)
     while (step < input[1]) {
         if (is_at("again"))
             pvm_commit(team);
-        show_progress();
+        if (is_at("print"))
+            print_lines();
+        if (is_at("stay"))
+            stay();
         make_faults();
         int sum = items[step % input[0]] + me + (count > 0 ? extra[count - 1] : 1);
         pvm_allreduce(PvmSum, &sum, 1, PVM_INT, 1, team);

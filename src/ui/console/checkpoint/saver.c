@@ -79,7 +79,8 @@ struct saver {
     int64_t limit_ms; /* before which a checkpoint is still to begin; 0 = none */
     int64_t took_ms;  /* by the last one */
     bool is_hurried, is_last;
-    bool stops; /* this hurry does: base/checkpoint.h */
+    bool hurries_next; /* a signal has come while the draft was full */
+    bool stops;        /* this hurry does: base/checkpoint.h */
     bool was_hurried, has_advanced;
     bool is_failing, has_refused, has_warned_of_regions, has_warned_of_library;
     uint8_t bytes[CHECKPOINT_PIECE_BYTES];
@@ -616,10 +617,12 @@ static void got_piece(struct saver *saver, int source)
     for (size_t i = 0; i < head[CHECKPOINT_LENGTH]; i++)
         saver->draft_sum += (uint64_t)(saver->bytes[i] * saver->bytes[i] + 1);
     const int status = store_add(&saver->store, &saver->job, (uint64_t)saver->wanted, &piece);
-    if (status > 0)
+    if (status > 0) {
         saver->full_round = saver->round;
-    else if (status < 0)
+        saver->hurries_next = false;
+    } else if (status < 0) {
         note_outcome(saver);
+    }
     saver->heard_ms = clock_monotonic_ms();
 }
 
@@ -628,11 +631,18 @@ bool saver_has_full_draft(const struct saver *saver)
     return saver && saver->wanted && saver->full_round == saver->round;
 }
 
+/* The members may have gone on while the draft waited, so a signal that came meanwhile gets a round
+ * of its own. */
 void saver_store_draft(struct saver *saver)
 {
     const int context = pvm_setcontext(saver->context);
+    const bool hurries_next = saver->is_hurried && saver->hurries_next;
+    if (hurries_next)
+        saver->is_hurried = false;
     complete_draft(saver);
     note_outcome(saver);
+    if (hurries_next)
+        saver_hurry(saver, false);
     saver->heard_ms = clock_monotonic_ms();
     pvm_setcontext(context);
 }
@@ -753,6 +763,7 @@ void saver_hurry(struct saver *saver, bool is_last)
         return;
     saver->was_hurried = true;
     saver->is_last |= is_last;
+    saver->hurries_next = saver_has_full_draft(saver);
     if (saver->is_hurried || !saver->tids)
         return;
     saver->is_hurried = true;

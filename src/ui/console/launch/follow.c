@@ -425,6 +425,7 @@ static int take_last_messages(struct follower *follower)
 {
     for (int mid; pvmi_take_arrived && (mid = pvmi_take_arrived()) > 0;)
         take_message(follower, mid);
+    serve_saver(follower);
     return is_over(&follower->owned) ? 0 : -1;
 }
 
@@ -435,7 +436,8 @@ static int run_loop(struct follower *follower)
             follower->awaits_marker) &&
            !abandon_paused_tasks(follower)) {
         allocations_watch(follower->launch);
-        saver_tick(follower->launch->saver);
+        if (!follower->awaits_marker) /* or a slow reader would count as a silent member */
+            saver_tick(follower->launch->saver);
         serve_signals(follower);
         check_tasks(follower);
         const int count = take_messages(follower);
