@@ -104,22 +104,6 @@ static void send_to_members(const struct saver *saver, int tag, int first, int s
 
 /* ---- start and end ---- */
 
-static void explain_start(const struct saver *saver)
-{
-    const struct checkpoint_store *store = &saver->store;
-    char age[DURATION_BYTES];
-    duration_text(MAX_OF((double)time(NULL) - (double)store->found.time_s, 0), age);
-    if (saver->stored)
-        out_explain("the job resumes from commit %d in %s, which is %s old", saver->stored,
-                    store->folder, age);
-    else if (access(store->ended_path, F_OK) == 0)
-        out_explain("the last job in %s has succeeded, so this job starts from the beginning",
-                    store->folder);
-    else
-        out_explain("%s has no checkpoint yet, so the job starts from the beginning",
-                    store->folder);
-}
-
 static bool export_variable(struct saver *saver)
 {
     char value[STORE_MARK_BYTES];
@@ -171,7 +155,7 @@ struct saver *saver_open(const struct checkpoint_request *request, int size)
     saver->syncs.has_job_files = true;
     sync_batch_begin(&saver->syncs, NULL);
     sync_batch_watch(&saver->syncs, STDOUT_FILENO);
-    explain_start(saver);
+    store_explain_start(&saver->store);
     if (*saver->store.mark)
         out_explain(
             "the last pvm in %s has not seen the end of its job; that job was not found, but "

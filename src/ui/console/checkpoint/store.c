@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "console/common/out.h"
+#include "health/words.h"
 #include "system/clock.h"
 #include "system/disk.h"
 
@@ -188,6 +189,21 @@ bool store_explain(struct checkpoint_store *store, const char *prefix)
         out_explain("%s%s", prefix, store->error.text);
     strbuf_fini(&store->error);
     return has_failed;
+}
+
+void store_explain_start(const struct checkpoint_store *store)
+{
+    char age[DURATION_BYTES];
+    duration_text(MAX_OF((double)time(NULL) - (double)store->found.time_s, 0), age);
+    if (store->found.version)
+        out_explain("the job resumes from commit %d in %s, which is %s old",
+                    (int)store->found.version, store->folder, age);
+    else if (access(store->ended_path, F_OK) == 0)
+        out_explain("the last job in %s has succeeded, so this job starts from the beginning",
+                    store->folder);
+    else
+        out_explain("%s has no checkpoint yet, so the job starts from the beginning",
+                    store->folder);
 }
 
 int store_retire(struct checkpoint_store *store)

@@ -36,6 +36,8 @@ int store_find(struct checkpoint_store *store);
 void store_close(struct checkpoint_store *store);
 /* Prints the error, if there is one, behind |prefix|, and forgets it. Returns true if it has. */
 bool store_explain(struct checkpoint_store *store, const char *prefix);
+/* Prints whether the job resumes from the checkpoint that was found, or starts afresh. */
+void store_explain_start(const struct checkpoint_store *store);
 
 /* Puts the |mark| of the running job on the disk. */
 int store_mark(struct checkpoint_store *store, const char *mark);
