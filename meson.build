@@ -1,5 +1,5 @@
 project('pvm', 'c', version: '4.5.0', license: 'BSD-3-Clause', meson_version: '>=1.0',
-        default_options: ['c_std=c11', 'libdir=lib', 'warning_level=3', 'b_ndebug=false',
+        default_options: ['c_std=c2x', 'libdir=lib', 'warning_level=3', 'b_ndebug=false',
                           'buildtype=debugoptimized'])
 
 fs = import('fs')
@@ -52,6 +52,9 @@ shared_suffix = is_darwin ? '.3.dylib' : '.so.3'
 exports_option = is_darwin ? '-Wl,-exported_symbols_list,' : '-Wl,--version-script='
 exports_script = (is_darwin ? '/^[a-zA-Z]/ { print "_" $1 }' :
   'BEGIN { print "{ global:" } /^[a-zA-Z]/ { print $1 ";" } END { print "local: *; };" }')
+# Linkers differ in their default. DT_RUNPATH yields to LD_LIBRARY_PATH, as the manual promises.
+runpath_option = is_darwin ? [] : ['-Wl,--enable-new-dtags']
+add_project_link_arguments(runpath_option, language: 'c')
 system_libraries = '-lpthread ' + (is_bsd ? '-lrt' : '-ldl') # for programs that link an archive
 
 # Every installed program uses these options and is added to the list. It finds its own library,

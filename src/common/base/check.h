@@ -13,7 +13,7 @@
 typedef void (*check_handler_f)(const char *condition, const char *file, int line);
 void check_set_handler(check_handler_f handler);
 
-__attribute__((noreturn)) void check_failed(const char *condition, const char *file, int line);
+[[noreturn]] void check_failed(const char *condition, const char *file, int line);
 
 #define ARRAY_LEN(a) (sizeof(a) / sizeof((a)[0]))
 

@@ -31,7 +31,7 @@ struct udp;
 struct udp_handler {
     void *context;
     void (*datagram)(void *context, const struct net_address *from, uint8_t *bytes, size_t length);
-    void (*unreachable)(void *context, const struct net_address *to);
+    void (*undeliverable)(void *context, const struct net_address *to);
 };
 
 /* Returns NULL with a message in |error| on failure. */

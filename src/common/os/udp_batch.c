@@ -80,7 +80,7 @@ static void drain_errors(struct udp *udp, int fd)
     struct net_address address;
     for (int i = 0; i < ERRORS_MAX && datagrams_take_error(fd, &to); i++)
         if (net_address_from_socket(&address, (const struct sockaddr *)&to) == 0)
-            udp->handler.unreachable(udp->handler.context, &address);
+            udp->handler.undeliverable(udp->handler.context, &address);
 }
 
 bool udp_batch_receive(struct udp *udp, int fd)

@@ -39,7 +39,7 @@ static void socket_turned(void *context)
 int peers_start(struct daemon *daemon)
 {
     struct udp_handler handler = {
-        .context = daemon, .datagram = got_datagram, .unreachable = got_unreachable};
+        .context = daemon, .datagram = got_datagram, .undeliverable = got_unreachable};
     return udp_start(daemon->udp, daemon->loop, &handler, socket_turned);
 }
 

@@ -191,7 +191,7 @@ static int begin(struct attempt *attempt, const struct log_sink *log)
 {
     struct udp_config config = {.loopback_only = attempt->config->loopback_only};
     struct udp_handler handler = {
-        .context = attempt, .datagram = got_datagram, .unreachable = got_unreachable};
+        .context = attempt, .datagram = got_datagram, .undeliverable = got_unreachable};
     attempt->loop = loop_create();
     attempt->timer = attempt->loop ? loop_timer_open(attempt->loop, timer_ready, attempt) : NULL;
     if (!attempt->timer)

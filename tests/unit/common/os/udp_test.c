@@ -21,7 +21,7 @@ struct listener {
     size_t wanted;
     uint16_t from_port;
     bool intact;
-    size_t unreachable;
+    size_t undeliverable;
     size_t turns;
     struct udp *speaker; /* flushed when it can go on */
 };
@@ -41,7 +41,7 @@ static void got_datagram(void *context, const struct net_address *from, uint8_t 
 static void got_unreachable(void *context, const struct net_address *to)
 {
     (void)to;
-    ((struct listener *)context)->unreachable++;
+    ((struct listener *)context)->undeliverable++;
 }
 
 static void got_turn(void *context)
@@ -56,7 +56,7 @@ static struct udp *open_udp(struct listener *listener, uint16_t port)
     struct udp *udp = udp_open(&config, error, sizeof(error));
     OK(udp != NULL, "a socket");
     struct udp_handler handler = {
-        .context = listener, .datagram = got_datagram, .unreachable = got_unreachable};
+        .context = listener, .datagram = got_datagram, .undeliverable = got_unreachable};
     *listener = (struct listener){.intact = true};
     EQUAL(udp_start(udp, loop, &handler, got_turn), 0, "is watched");
     return udp;
@@ -76,7 +76,7 @@ static bool heard(void *context)
 
 static bool was_unreachable(void *context)
 {
-    return ((struct listener *)context)->unreachable > 0;
+    return ((struct listener *)context)->undeliverable > 0;
 }
 
 static void send_one(struct udp *udp, uint16_t port, size_t length, uint8_t fill)

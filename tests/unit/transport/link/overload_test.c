@@ -77,7 +77,7 @@ static void keys_of_silent_peer(void)
     }
 }
 
-static void unreachable(void)
+static void unreachable_host(void)
 {
     start(MANY);
     mesh_unreachable(net.nodes[0].mesh, &net.nodes[1].address, net.now_ns);
@@ -90,6 +90,6 @@ int main(void)
 {
     TEST(fewer_retries);
     TEST(keys_of_silent_peer);
-    TEST(unreachable);
+    TEST(unreachable_host);
     return tap_done();
 }
