@@ -21,6 +21,10 @@ if get_option('fuzz') # so that libFuzzer sees which paths an input takes in the
   add_project_arguments('-fsanitize=fuzzer-no-link', language: 'c')
 endif
 
+# For each target that uses #embed. Older versions of ccache do not know the directive, and would
+# miss a change of the embedded file. With -Xpreprocessor they compare the preprocessed source.
+embed_args = ['-Xpreprocessor', '-DEMBEDS']
+
 pub_inc = include_directories('include')
 system_name = host_machine.system()
 is_darwin = system_name == 'darwin'

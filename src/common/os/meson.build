@@ -11,7 +11,7 @@ if have_os
     'fitted.c', 'program_files.c', 'program_owner.c', 'revalidate.c', 'node_notice.c',
     'locale_files.c', 'rank_files.c',
     'udp_batch.c', 'unixsock.c', 'watchpid.c', 'child_input.c', 'linger.c', 'process_attributes.c'),
-    hook_bytes,
+    link_whole: load_hook_lib,
     c_args: os_args + (platform == 'linux' ? [] : ['-D_DEFAULT_SOURCE']),
     include_directories: common_inc, dependencies: os_deps)
   os_dep = declare_dependency(link_with: os_lib, include_directories: common_inc,

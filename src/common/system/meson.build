@@ -32,7 +32,6 @@ if platform == 'linux'
   system_sources += files('linux/scope.c')
 endif
 # The libraries of load_hook.h. Before glibc 2.34, dlsym() is in libdl. dlopen() needs a tail call.
-hook_libraries = []
 if platform == 'linux'
   hook_options = {'include_directories': common_inc, 'implicit_include_directories': false,
     'c_args': ['-D_GNU_SOURCE', '-fno-stack-protector', '-fno-sanitize=all', '-fno-builtin', '-O2',
@@ -40,13 +39,21 @@ if platform == 'linux'
     'link_args': ['-nostdlib', '-s', '-Wl,-Bsymbolic'] +
                  (glibc_minor == '' ? [] : ['-Wl,--no-as-needed', '-l:libdl.so.2']),
     'override_options': ['b_sanitize=none', 'b_coverage=false', 'b_lto=false']}
-  hook_libraries += shared_module('hook', 'linux/hook_library.c', kwargs: hook_options)
-  hook_libraries += shared_module('stub', 'linux/stub_library.c', c_args: '-fno-sanitize=all',
+  hook = shared_module('hook', 'linux/hook_library.c', kwargs: hook_options)
+  stub = shared_module('stub', 'linux/stub_library.c', c_args: '-fno-sanitize=all',
     link_args: ['-nostdlib', '-s', '-Wl,--build-id,-z,norelro'], # elf_fit() replaces the note
     override_options: ['b_sanitize=none', 'b_coverage=false', 'b_lto=false'])
+  # A source can wait for a generated file, but not for a library.
+  hook_sources = files('linux/load_hook.c')
+  foreach library : [hook, stub]
+    hook_sources += custom_target(input: library, output: library.name() + '.bin',
+                                  command: ['cp', '@INPUT@', '@OUTPUT@'])
+  endforeach
+else
+  hook_sources = files('posix/load_hook.c')
 endif
-hook_bytes = custom_target('load_hook.c', output: 'load_hook.c', capture: true,
-  command: [find_program('python3'), files('embed_hook.py'), hook_libraries])
+load_hook_lib = static_library('load_hook', hook_sources, include_directories: common_inc,
+  c_args: embed_args + ['--embed-dir=' + meson.current_build_dir()])
 system_lib = static_library('system_layer', system_sources, include_directories: common_inc,
                             pic: true,
   gnu_symbol_visibility: 'hidden', implicit_include_directories: false,

@@ -34,10 +34,7 @@ if have_pvmd
                direct_dep, deploy_dep, settings_dep, share_dep, accounting_dep]
   configure_file(input: 'root.h.in', output: 'root.h',
                  configuration: {'root': get_option('pvm_root'), 'libdir': get_option('libdir')})
-  scheduler = fs.read('nodes/scheduler.sh').replace('\\', '\\\\').replace('"', '\\"')
-  configure_file(input: 'scheduler_text.h.in', output: 'scheduler_text.h',
-                 configuration: {'text': scheduler.replace('\n', '\\n')})
-  pvmd_lib = static_library('pvmd', pvmd_sources, c_args: pvmd_args,
+  pvmd_lib = static_library('pvmd', pvmd_sources, c_args: pvmd_args + embed_args,
                             include_directories: daemon_inc,
     dependencies: pvmd_deps)
   pvmd_dep = declare_dependency(link_with: pvmd_lib,

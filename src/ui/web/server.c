@@ -8,6 +8,7 @@
 #include "web/actions.h"
 #include "web/answers.h"
 #include "web/model.h"
+#include "web/page_files.h"
 
 #include <microhttpd.h>
 #include <stdlib.h>
@@ -47,14 +48,6 @@ static unsigned refuse_request(struct exchange *exchange, unsigned status, const
 {
     strbuf_addf(&exchange->answer, "%s\n", why);
     return status;
-}
-
-static const struct page_file *find_file(const char *path)
-{
-    for (const struct page_file *file = page_files; file->path; file++)
-        if (str_equal(file->path, path))
-            return file;
-    return NULL;
 }
 
 /* ---- guards ---- */
@@ -115,7 +108,7 @@ static unsigned check_request(struct exchange *exchange)
         return refuse_request(exchange, 403,
                               "Requests from other pages are refused; paste the address "
                               "into the address bar.");
-    if (!find_file(exchange->path) && !str_equal(exchange->path, "/login") &&
+    if (!page_files_find(exchange->path) && !str_equal(exchange->path, "/login") &&
         !access_has_key(get_header(exchange, "Authorization")))
         return refuse_request(exchange, 401,
                               "This tab has no valid key: press Enter in the terminal for a "
@@ -161,7 +154,7 @@ static unsigned serve_post(struct exchange *exchange)
 
 static unsigned serve_get(struct exchange *exchange)
 {
-    const struct page_file *file = find_file(exchange->path);
+    const struct page_file *file = page_files_find(exchange->path);
     if (file) {
         exchange->type = file->type;
         strbuf_add(&exchange->answer, (const char *)file->bytes, file->length);

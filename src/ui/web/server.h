@@ -4,17 +4,6 @@
 #ifndef WEB_SERVER_H
 #define WEB_SERVER_H
 
-#include <stddef.h>
-
-/* The files of page/, which embed.py compiles in. The last entry has no path. */
-struct page_file {
-    const char *path;
-    const char *type;
-    const unsigned char *bytes;
-    size_t length;
-};
-extern const struct page_file page_files[];
-
 /* Returns 0 or -1. */
 int server_start(void);
 /* Accepts a connection from the non-blocking |listener|, and serves or refuses it. */

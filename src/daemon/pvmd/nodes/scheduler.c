@@ -5,7 +5,6 @@
 #include "base/mem.h"
 #include "os/spawn.h"
 #include "pool/slurm_end.h"
-#include "pvmd/scheduler_text.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -13,11 +12,22 @@
 
 extern char **environ;
 
-/* The shell gets its text in a variable, so that `ps` on a login host shows one short line. */
-__extension__ static const char script_variable[] =
-    "pvm_script=QUEUE_FORMAT='" SLURM_QUEUE_FORMAT "' SITE_COLUMNS=" SLURM_SITE_COLUMNS
-    " END_COLUMNS=" SLURM_END_COLUMNS "\n" SCHEDULER_TEXT;
 #define SHELL_WORDS "/bin/sh", "-c", "eval \"$pvm_script\"", "pvm-nodes"
+
+/* The shell gets its text in a variable, so that `ps` on a login host shows one short line. */
+static const char *script_variable(void)
+{
+    static const char head[] =
+        "pvm_script=QUEUE_FORMAT='" SLURM_QUEUE_FORMAT "' SITE_COLUMNS=" SLURM_SITE_COLUMNS
+        " END_COLUMNS=" SLURM_END_COLUMNS "\n";
+    static const char text[] = {
+#embed "scheduler.sh" suffix(, 0)
+    };
+    static char variable[sizeof(head) + sizeof(text)];
+    if (!*variable)
+        str_format(variable, sizeof(variable), "%s%s", head, text);
+    return variable;
+}
 
 bool scheduler_is_slurm(const struct daemon *daemon)
 {
@@ -92,7 +102,7 @@ static struct command *run(struct daemon *daemon, const struct script *script,
     char partition[1024];
     str_format(partition, sizeof(partition), "PVM_PARTITION=%s", name ? name : "");
     const char *const *const lists[] = {script->variables,
-                                        (const char *[]){partition, script_variable, NULL}};
+                                        (const char *[]){partition, script_variable(), NULL}};
     char **environment = spawn_environment(environ, lists, 2, without);
     struct command *command = NULL;
     int failure = ENOMEM;
@@ -245,7 +255,7 @@ char **scheduler_host_argv(const struct daemon *daemon, const struct slurm_node 
                            const char *command)
 {
     char component[16], unset[256];
-    const char *const words[] = {"-uPVMSOCK", script_variable, SHELL_WORDS, "load_daemon",
+    const char *const words[] = {"-uPVMSOCK", script_variable(), SHELL_WORDS, "load_daemon",
                                  daemon->config->pool.job.id, node->name,
                                  component_text(node->component, component), "1", gpus_text(),
                                  command};
