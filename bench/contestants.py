@@ -30,7 +30,9 @@ UCX_PORT = 13337
 # All contestants use this provider and this interface as the network of the compute nodes.
 FABRIC = "tcp;ofi_rxm"
 ON_LOOPBACK = {"FI_TCP_IFACE": "lo"}
-COMPILER = ["-D_GNU_SOURCE", "-std=c11", "-O2"]
+CC = os.environ.get("CC", "cc")
+# Some programs include our private headers, which are C23. An older mpicc knows only this spelling.
+COMPILER = ["-D_GNU_SOURCE", "-std=c2x", "-O2"]
 CORES = sorted(os.sched_getaffinity(0))
 
 
@@ -180,7 +182,7 @@ class Contestant:
             finally:
                 neighbour.kill()
 
-    def compile(self, target, sources, *more, compiler="cc"):
+    def compile(self, target, sources, *more, compiler=CC):
         path = self.work / target
         if not path.exists():
             run([compiler, *COMPILER, "-o", str(path), *[str(HERE / s) for s in sources], *more])

@@ -21,7 +21,7 @@ import time
 from typing import Any, Callable, Iterator, Optional
 
 import page
-from contestants import COMPILER, HERE, Failed, run, values
+from contestants import CC, COMPILER, HERE, Failed, run, values
 import pvmtest  # type: ignore  # contestants has put it on the path
 import sshbed  # type: ignore
 import wallbed  # type: ignore
@@ -58,7 +58,7 @@ class Bench:
                             ("tcp", ["reach.c", "world_tcp.c", f"-I{build.source}/src/transport",
                                      f"-I{build.source}/src/common", "-ldl"]),
                             ("small.so", ["small_buffer.c", "-shared", "-fPIC"])):
-            run(["cc", *COMPILER, "-o", self.folder / name, *words], cwd=HERE)
+            run([CC, *COMPILER, "-o", self.folder / name, *words], cwd=HERE)
 
     @contextlib.contextmanager
     def line(self, site: Any, trip_ms: int) -> Iterator[None]:

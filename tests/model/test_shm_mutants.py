@@ -77,7 +77,7 @@ def test_orders_pair_finds(tmp_path, name, old, new):
     folders = "src/common", "src/transport", "tests/lib", SHM
     others = ("src/common/base/buf.c", "src/common/base/check.c", "tests/model/orders.c",
               "tests/model/orders_pair.c", *(path for path in SHM.glob("*.c") if path.name != name))
-    subprocess.run([os.environ.get("CC", "cc"), "-std=c11", "-O1", "-g", "-w", "-D_GNU_SOURCE",
+    subprocess.run([os.environ.get("CC", "cc"), "-std=c23", "-O1", "-g", "-w", "-D_GNU_SOURCE",
                     "-DSHM_POINTS", *(f"-I{folder}" for folder in folders), "-o",
                     tmp_path / "mutant", tmp_path / name, *others], cwd=SOURCE, check=True)
     try:

@@ -72,7 +72,8 @@ def build_mutant(work, mutant):
     files = (SOURCE / mutant.path).parent.glob("*.c") if changed.suffix == ".h" else [changed]
     archives = [path for pattern in ARCHIVES for path in BUILD.glob(pattern)]
     folders = work, SOURCE, *filter(os.path.isdir, SOURCE.glob("src/*")), SOURCE / "include"
-    subprocess.run(["cc", "-std=c11", "-pipe", "-w", *LINKER, *(f"-I{path}" for path in folders),
+    subprocess.run([os.environ.get("CC", "cc"), "-std=c23", "-pipe", "-w", *LINKER,
+                    *(f"-I{path}" for path in folders),
                     "-o", work / "mutant", *BUILD.glob("sim/pvmsim.p/*.o"), *sorted(files),
                     "-Wl,--start-group", *archives, "-Wl,--end-group"], check=True)
     return work / "mutant"
