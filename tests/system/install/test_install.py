@@ -122,8 +122,15 @@ def test_the_programs_that_configure_scripts_look_for_are_in_their_old_places(us
 
 @pytest.mark.skipif(not shutil.which("cmake") or not shutil.which("c++"),
                     reason="cmake or c++ is not installed")
-def test_cmake_finds_it_and_cpp_with_string_literals_compiles_with_werror(compiler, user, prefix):
-    source = pathlib.Path(__file__).parent / "cmake"
+@pytest.mark.parametrize("is_old", [False, True], ids=["our project", "a user's old project"])
+def test_cmake_finds_it_and_cpp_with_string_literals_compiles_with_werror(compiler, user, prefix,
+                                                                          is_old):
+    source = shutil.copytree(pathlib.Path(__file__).parent / "cmake", user.folder / "source")
+    lines = source / "CMakeLists.txt"
+    if is_old:
+        lines.write_text(lines.read_text().replace("(VERSION 4.4)", "(VERSION 3.13)"))
+    elif [*map(int, re.findall(r"\d+", user.sh("cmake --version").out)[:2])] < [4, 4]:
+        pytest.skip("needs CMake 4.4")
     user.sh(f"cmake -S {source} -B . -DCMAKE_PREFIX_PATH={prefix} && cmake --build .")
     user.sh("./literals", "instance 0\n")
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-cmake_minimum_required(VERSION 3.13)
+cmake_minimum_required(VERSION 4.4)
 project(literals CXX)
 find_package(PVM3 3.4 REQUIRED)
 add_executable(literals literals.cc)
