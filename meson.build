@@ -7,6 +7,14 @@ if fs.is_samepath(get_option('prefix') / get_option('includedir'), 'include')
   error('installing in this prefix would overwrite the source folder; choose another --prefix')
 endif
 cc = meson.get_compiler('c')
+compiler_check = run_command('tools/compiler.sh', cc.cmd_array(), check: false)
+if compiler_check.returncode() != 0
+  error(compiler_check.stdout() + 'A build directory keeps its compiler; run `make clean` first.')
+endif
+if get_option('c_std') not in ['c2x', 'gnu2x', 'c23', 'gnu23']
+  error('PVM is written in C23, but this build directory is set to ' + get_option('c_std') +
+        '. Run `make clean`, and try again.')
+endif
 warnings = cc.get_supported_arguments(
   '-Wshadow', '-Wstrict-prototypes', '-Wmissing-prototypes', '-Wpointer-arith', '-Wundef',
   '-Wvla', '-Wimplicit-fallthrough', '-Wformat=2', '-Wno-format-nonliteral',

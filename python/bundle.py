@@ -16,7 +16,7 @@ import sys
 from pathlib import Path
 
 LEFT_OUT = "python/", "tests/", "bench/", "examples/", "docs/", "tools/", "."
-NEEDED = r"tests/abi/.*\.symbols|docs/python\.md"
+NEEDED = r"tests/abi/.*\.symbols|docs/python\.md|tools/compiler\.sh"
 IS_LINUX = sys.platform == "linux"
 SHARED = ".3.dylib" if sys.platform == "darwin" else ".so.3"
 # Each file of the wheel, by the target that stages it.
@@ -55,8 +55,8 @@ def files_of(build: Path) -> dict[str, str]:
 def compile_pvm(source: Path, build: Path) -> None:
     options = ("-Ddebug=false", "-Dtests=false", "-Ddaemon=enabled", "-Dfabric=disabled")
     if subprocess.call(["meson", "setup", build, source, *options]):
-        sys.exit("PVM needs a C compiler, pkg-config, libuv and OpenSSL 3; on Debian and Ubuntu: "
-                 "apt-get install gcc pkg-config libuv1-dev libssl-dev libedit-dev "
+        sys.exit("PVM needs pkg-config, libuv, OpenSSL 3 and xxHash; on Debian and Ubuntu: "
+                 "apt-get install pkg-config libuv1-dev libssl-dev libxxhash-dev libedit-dev "
                  "libmicrohttpd-dev")
     subprocess.check_call(["ninja", "-C", build, *(name + ".staged" for name in files_of(build)),
                            *(targets_of(build) & {"mpi-staged"})])

@@ -10,6 +10,10 @@ is_darwin = host_machine.system() == 'darwin'
 origin = is_darwin ? '@loader_path' : '$ORIGIN'
 python_package_dir = python.get_install_dir() / 'pvm'
 pvm_source = fs.is_dir('runtime') ? 'runtime' : '..'
+compiler_check = run_command(pvm_source / 'tools/compiler.sh', cc.cmd_array(), check: false)
+if compiler_check.returncode() != 0
+  error(compiler_check.stdout())
+endif
 bundle = [python.full_path(), meson.current_source_dir() / 'bundle.py']
 meson.add_dist_script(bundle, 'source', meson.current_source_dir() / pvm_source)
 

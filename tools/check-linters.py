@@ -21,7 +21,7 @@ import sys
 from collections.abc import Callable, Iterator
 
 import sources
-from clang_tidy import ClangTidy
+from clang_tidy import CLANG_TIDY, ClangTidy
 from lint_scope import Scope, blobs_of, git
 from points import Points
 from stamps import Stamps, blob_id
@@ -63,15 +63,16 @@ class Tree:
         return scope
 
 
-def run_on_changed(points: Points, tree: Tree, command: list[str], files: list[str]) -> None:
-    """For a linter that reads nothing but each file and its own settings, in .NAME."""
+def run_on_changed(points: Points, tree: Tree, command: list[str], settings_file: str,
+                   files: list[str]) -> None:
+    """For a linter that reads nothing but each file and its own |settings_file|."""
     tool = command[0]
     if not shutil.which(tool):
         points.run(*command)
         return
     stamps = Stamps(tree.build / "stamps" / f"{tool}.json")
     version = subprocess.run([tool, "--version"], text=True, capture_output=True, check=True).stdout
-    settings = " ".join([version, *command, blob_id(str(tree.root / f".{tool}"))])
+    settings = " ".join([version, *command, blob_id(str(tree.root / settings_file))])
     stale = [name for name in files if not stamps.holds(name, settings)]
     for name in stale:
         stamps.add(name, settings, [str(tree.root / name)])
@@ -95,10 +96,10 @@ def as_released(tree: Tree) -> Callable[[list[str]], bool]:
 
 def lint_c(points: Points, tree: Tree) -> None:
     files, scope = tree.unlisted("C"), tree.scope()
-    run_on_changed(points, tree, ["clang-format", "--dry-run", "--Werror"],
+    run_on_changed(points, tree, ["clang-format-22", "--dry-run", "--Werror"], ".clang-format",
                    scope.choose(files, ".clang-format"))
-    if not shutil.which("clang-tidy"):
-        points.run("clang-tidy")
+    if not shutil.which(CLANG_TIDY):
+        points.run(CLANG_TIDY)
         return
     scope.add_includers(tree.files("C") + tree.files("table"))
     here = [name for name in scope.choose(files, ".clang-tidy")
@@ -106,7 +107,7 @@ def lint_c(points: Points, tree: Tree) -> None:
     findings = []
     if here:
         findings = ClangTidy(tree.root, tree.build, files).findings(here, as_released(tree))
-    points.ok(findings, "clang-tidy finds no fault")
+    points.ok(findings, CLANG_TIDY + " finds no fault")
 
 
 def run_on_all(points: Points, scope: Scope, command: list[str], files: list[str],
@@ -136,7 +137,7 @@ def generate_constants(tree: Tree) -> None:
 def lint_python(points: Points, tree: Tree) -> None:
     generate_constants(tree)
     files, scope = tree.files("Python"), tree.scope()
-    run_on_changed(points, tree, ["flake8"],
+    run_on_changed(points, tree, ["flake8"], ".flake8",
                    scope.choose([name for name in files if not name.endswith(".pyi")], ".flake8"))
     source = [name for name in files if not name.startswith("tests/")]
     mypy = ["mypy", "--strict", "--follow-imports=silent", "--scripts-are-modules",

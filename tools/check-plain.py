@@ -23,6 +23,7 @@ import sources
 from lint_scope import Scope
 from points import Points
 
+CLANG_QUERY = "clang-query-22"
 PRODUCT = "src/", "python/", "include/"
 OTHER_SYSTEMS = "src/common/system/darwin/", "src/common/system/bsd/"
 # These files are older than this check, and stay outside it.
@@ -47,7 +48,7 @@ PLACE = re.compile(r'^.*?:(\d+):\d+: note: "(nested|number)" binds here', re.M)
 
 def faults_in_c(path: pathlib.Path, build: pathlib.Path) -> Iterator[tuple[int, str]]:
     query = f"match expr(isExpansionInMainFile(), anyOf({', '.join(MATCHERS)}))"
-    done = subprocess.run(["clang-query", f"-p={build}", "--extra-arg=-w", "-c", query, path],
+    done = subprocess.run([CLANG_QUERY, f"-p={build}", "--extra-arg=-w", "-c", query, path],
                           text=True, capture_output=True, check=False)
     if done.returncode:
         yield 1, "clang-query failed: " + done.stdout + done.stderr
@@ -113,8 +114,8 @@ def main() -> int:
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         for language, suffixes in ("C", (".c", ".h")), ("Python", (".py",)):
             what = f"the {language} is plain"
-            if language == "C" and not shutil.which("clang-query"):
-                points.skip(what, "clang-tools is not installed")
+            if language == "C" and not shutil.which(CLANG_QUERY):
+                points.skip(what, "clang-tools-22 is not installed")
                 continue
             found = pool.map(judge, [name for name in files if name.endswith(suffixes)])
             points.ok((line for lines in found for line in lines), what)

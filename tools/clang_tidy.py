@@ -19,6 +19,7 @@ from collections.abc import Callable
 
 from stamps import Stamps, blob_id
 
+CLANG_TIDY = "clang-tidy-22"
 # Programs that Meson does not compile have no command of their own in the build folder.
 INCLUDED_FOLDERS = "include", "src/*", "tests/lib"
 ANALYZER = "clang-analyzer-"
@@ -42,7 +43,7 @@ class ClangTidy:
             self.commands[os.path.normpath(build / entry["file"])].append(entry["command"])
 
     def _run(self, *words: str) -> subprocess.CompletedProcess[str]:
-        return subprocess.run(["clang-tidy", *words], cwd=self.root, text=True, check=False,
+        return subprocess.run([CLANG_TIDY, *words], cwd=self.root, text=True, check=False,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
 
     def _flags(self, name: str) -> list[str]:

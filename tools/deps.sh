@@ -10,6 +10,7 @@
 #
 # OFFLINE=1 only says what is missing. Needed things that stay missing end it with 1. Optional ones
 # are fetched where that needs no password; otherwise it says what is lost without them.
+# CC names the compiler, and BUILD the build directory, which gets the linters from npm.
 set -eu
 
 say() { printf '%s\n' "deps: $*" >&2; }
@@ -21,6 +22,13 @@ FreeBSD) where='as root' installer='pkg install' ;;
 NetBSD) where='as root' installer='pkgin install' ;;
 *) system=Linux where='on Debian and Ubuntu' installer='apt-get install' ;;
 esac
+
+# A configured build directory keeps its compiler, so `sudo make install` needs no CC.
+tools=${0%/*} build=${BUILD:-build} compiler=cc
+if [ -e "$build/build.ninja" ] && [ -e "$build/compiler" ]; then
+    compiler=$(cat "$build/compiler")
+fi
+compiler=${CC:-$compiler}
 
 # The groups of a target. With a ? even the needed things of a group are optional.
 target=${1:-build}
@@ -57,16 +65,20 @@ things() {
     cat <<END
 cmd  meson          meson               demo
 cmd  ninja          ninja-build         demo
-cmd  cc             gcc                 demo
 hdr  stdio.h        libc6-dev           demo
+cmd  objcopy        binutils            demo
 cmd  pkg-config     pkg-config          demo
 cmd  python3        python3             demo
 lib  libuv          libuv1-dev          demo
 lib  libcrypto      libssl-dev          demo
 lib  libedit        libedit-dev         demo
+hdr  xxhash.h       libxxhash-dev       demo
 lib  libfabric      libfabric-dev       build?      | the fabric, the fast network between nodes
 lib  libmicrohttpd  libmicrohttpd-dev   build?      | \`pvm web\`
+cmd  cc             gcc                 check bench
 cmd  gfortran       gfortran            ci? field?  | the Fortran module and the tests of Fortran
+cmd  gcc-12         gcc-12              ci?         | the tests with an old compiler
+cmd  g++-12         g++-12              ci?
 cmd  c++            g++                 ci?         | the tests of C++ and CMake
 cmd  cmake          cmake               ci? field?
 lib  netcdf         libnetcdf-dev       ci?         | the tests with netCDF and SQLite
@@ -119,20 +131,18 @@ file /usr/share/slsh/local-packages/pvm.sl slang-pvm ci?
 cmd  tablix2        tablix2             ci?
 cmd  Xvfb           xvfb                ci?
 file /usr/share/fonts/X11/misc/6x13.pcf.gz xfonts-base ci?
-cmd  clang-format   clang-format        format      | the checks of these linters
-cmd  clang-tidy     clang-tidy          lint?
-cmd  clang-query    clang-tools         lint?
+cmd  clang-format-22 clang-format-22    format      | the checks of these linters
+cmd  clang-tidy-22  clang-tidy-22       lint?
+cmd  clang-query-22 clang-tools-22      lint?
 cmd  shellcheck     shellcheck          lint?
 cmd  flake8         flake8              lint?
 cmd  mypy           mypy                lint?
-cmd  eslint         eslint              lint?
-cmd  tsc            node-typescript     lint?
 cmd  yamllint       yamllint            lint?
 cmd  mandoc         mandoc              lint?
-cmd  clang          clang               fuzz cross  | the builds with clang, and fuzzing
-file /usr/lib/llvm-*/lib/clang/*/lib/*/libclang_rt.asan*.a libclang-rt-dev fuzz?
-cmd  ld.lld         lld                 cross       | the builds for macOS and the BSDs
-cmd  llvm-ar        llvm                cross
+cmd  clang-22       clang-22 fuzz cross agents all? | the builds with clang, and fuzzing
+file /usr/lib/llvm-22/lib/clang/*/lib/*/libclang_rt.asan*.a libclang-rt-22-dev fuzz?
+cmd  ld.lld-22      lld-22              cross       | the builds for macOS and the BSDs
+cmd  llvm-ar-22     llvm-22             cross
 cmd  strace         strace              all?        | the test that counts system calls
 cmd  valgrind       valgrind            all?        | the tests that count instructions or leaks
 cmd  slurmctld      slurmctld           field? service | the tests with a real Slurm
@@ -226,6 +236,7 @@ rename_package() {
     Darwin/libssl-dev) package=openssl@3 ;;
     */libssl-dev) package=openssl ;;
     NetBSD/libedit-dev) package=editline ;;
+    */libxxhash-dev) package=xxhash ;;
     */libedit-dev | */libmicrohttpd-dev) package=${package%-dev} ;;
     Darwin/libfabric-dev | FreeBSD/libfabric-dev) package=libfabric ;;
     *) return 1 ;;
@@ -236,7 +247,7 @@ is_there() { # kind, probe
     case $1 in
     cmd) PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin command -v "$2" >/dev/null 2>&1 ;;
     lib) command -v pkg-config >/dev/null 2>&1 && pkg-config --exists "$2" ;;
-    hdr) echo "#include <$2>" | cc -E - >/dev/null 2>&1 ;;
+    hdr) echo "#include <$2>" | $compiler -E - >/dev/null 2>&1 ;;
     py) [ -e "/usr/lib/python3/dist-packages/$2" ] ;;
     mod)
         interpreter=python3 # as in tests/meson.build; macOS's own is too old
@@ -406,12 +417,49 @@ bring() { # needed|wanted, packages
     look
 }
 
+# Debian's package gcc is too old, so only a compiler that CC names by its package is installed.
+# That comes first, so that nothing else is installed in vain.
+# shellcheck disable=SC2086 # CC may have several words
+require_compiler() {
+    case " $groups " in *' demo '*) ;; *) return 0 ;; esac
+    case $compiler in
+    gcc-16 | clang-22) is_there cmd "$compiler" || bring needed "$compiler" ;;
+    esac
+    problem=$("$tools/compiler.sh" $compiler) && return
+    printf '%s\n' "$problem" | while read -r line; do say "$line"; done
+    exit 1
+}
+
+# npm installs them in the build directory, where no linter and no archive meets them.
+bring_page_linters() {
+    from=$tools/page-lint into=$build/page-lint
+    if cmp -s "$from/package-lock.json" "$into/installed.json" 2>/dev/null; then
+        return
+    elif ! is_there cmd npm ||
+        ! node -e 'process.exitCode = parseInt(process.versions.node) >= 26 ? 0 : 1'; then
+        say "left out: the linters of the page; install Node.js 26 or newer, with npm"
+    elif [ "${OFFLINE:-0}" = 1 ]; then
+        say "left out: the linters of the page, which npm installs without OFFLINE=1"
+    else
+        say "installing ESLint and TypeScript in $into, with npm"
+        mkdir -p "$into"
+        rm -f "$into/installed.json"
+        cp "$from/package.json" "$from/package-lock.json" "$into"
+        if npm ci --prefix "$into" --ignore-scripts --no-audit --no-fund --loglevel=error >&2; then
+            cp "$from/package-lock.json" "$into/installed.json"
+        else
+            say "left out: the linters of the page, because npm has failed"
+        fi
+    fi
+}
+
 look
 if [ "$target" = absent ]; then
     echo "$absent"
     exit 0
 fi
 refuse_old_versions
+require_compiler
 # shellcheck disable=SC2086
 [ -z "$needed" ] || bring needed $needed
 if [ -n "$needed" ]; then
@@ -423,3 +471,4 @@ fi
 # shellcheck disable=SC2086
 [ -z "$wanted" ] || bring wanted $wanted
 [ -z "$losses" ] || printf '%s\n' "$losses" >&2
+case " $groups " in *' lint '*) bring_page_linters ;; esac

@@ -6,9 +6,9 @@ set -eu
 cd "$(dirname "$0")/.."
 if [ $# -eq 0 ]; then
     # Its status is 1 when it changed something.
-    git clang-format --quiet --force --extensions c,h HEAD -- ':!include' || true
+    git clang-format-22 --quiet --force --extensions c,h HEAD -- ':!include' || true
     # shellcheck disable=SC2046
     set -- $(git ls-files --cached --others --exclude-standard '*.[ch]' |
         awk 'NR == FNR { listed[$1]; next } !($0 in listed)' tools/unlinted.txt -)
 fi
-[ $# -eq 0 ] || clang-format -i "$@"
+[ $# -eq 0 ] || clang-format-22 -i "$@"

@@ -14,7 +14,8 @@ if ! mkdir -p "$dir" 2>/dev/null || ! [ -w "$dir" ]; then
     echo "make: build elsewhere: make BUILD=\$HOME/pvm-build ..." >&2
     exit 1
 fi
-absent=$(tools/deps.sh absent)
+[ -e "$dir/build.ninja" ] || echo "${CC:-cc}" >"$dir/compiler" # for deps.sh
+absent=$(BUILD=$dir tools/deps.sh absent)
 options=$* options_before=$(cat "$dir/options" 2>/dev/null || true)
 if [ -e "$dir/build.ninja" ]; then
     if [ -e "$dir/absent" ] && [ "$absent" = "$(cat "$dir/absent")" ] &&

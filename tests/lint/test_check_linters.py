@@ -23,9 +23,9 @@ PARTS = "static inline int parts(void)\n{\n    return %d;\n}\n"
 UNTYPED = "def twice(number):\n    return 2 * number\n"
 # Part, the linter that objects, file, its text.
 FAULTS = [
-    ("C", "clang-format", "src/crooked.c", "int twice(int number) {return 2*number;}\n"),
-    ("C", "clang-tidy", "tests/redundant.c", REDUNDANT_C),
-    ("C", "clang-tidy", "src/redundant.h", "static inline " + REDUNDANT_C),
+    ("C", "clang-format-22", "src/crooked.c", "int twice(int number) {return 2*number;}\n"),
+    ("C", "clang-tidy-22", "tests/redundant.c", REDUNDANT_C),
+    ("C", "clang-tidy-22", "src/redundant.h", "static inline " + REDUNDANT_C),
     ("shell", "shellcheck", "tools/unquoted", "#!/bin/sh\nrm $1\n"),
     ("Python", "mypy", "tools/untyped.py", UNTYPED),
 ]
@@ -100,10 +100,10 @@ def test_a_linter_objects_to_a_new_file_but_not_to_a_listed_one(tree, part, lint
 
 
 @pytest.mark.full
-@needs("git", "clang-tidy", "flake8")
+@needs("git", "clang-tidy-22", "flake8")
 def test_no_stamp_hides_a_finding(tree, tmp_path_factory):
     copy = Tree(tmp_path_factory.mktemp("copy"))
-    finding = ["clang-tidy finds no fault"]
+    finding = ["clang-tidy-22 finds no fault"]
     tree.write("src/transport/share.c", DIVIDES)
     tree.write("src/common/parts.h", PARTS % 2)
     # A file that has passed is read again only when it or its header changes.
@@ -148,9 +148,9 @@ def test_no_stamp_hides_a_finding(tree, tmp_path_factory):
     assert tree.objections("Python") == tree.objections("Python") == ["flake8 finds no fault"]
 
 
-@needs("git", "clang-tidy", "shellcheck")
+@needs("git", "clang-tidy-22", "shellcheck")
 def test_only_ci_reads_what_is_committed(tree):
-    finding = ["clang-tidy finds no fault"]
+    finding = ["clang-tidy-22 finds no fault"]
     tree.write("src/transport/share.c", DIVIDES.replace("parts.h", "between.h"))
     tree.write("src/common/between.h", '#include "parts.h"\n')
     tree.write("src/common/parts.h", PARTS % 0)

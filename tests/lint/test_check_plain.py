@@ -27,8 +27,8 @@ a: list[bool] = [a < b, row[b - 1] if is_set else 0]
 
 @pytest.mark.parametrize("name, text", [("f.c", C), ("f.py", PYTHON)], ids=["C", "Python"])
 def test_the_compressed_lines_are_found_and_no_others(run_tool, tmp_path, name, text):
-    if name == "f.c" and not shutil.which("clang-query"):
-        pytest.skip("clang-tools is not installed")
+    if name == "f.c" and not shutil.which("clang-query-22"):
+        pytest.skip("clang-tools-22 is not installed")
     done = run_tool("check-plain.py", {name: text, "compile_flags.txt": "-xc\n"}, tmp_path, name)
     found = [int(line) for line in re.findall(rf"^# {name}:(\d+):", done.stdout, re.M)]
     assert found == [n for n, line in enumerate(text.splitlines(), 1) if line.endswith("bad")]

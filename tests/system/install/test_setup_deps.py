@@ -6,9 +6,12 @@ import pytest
 
 pytestmark = pytest.mark.newer
 
+# It answers with the values of __clang_major__ and __GNUC__.
+COMPILER = 'cat >/dev/null; cat "version.${0##*/}" 2>/dev/null || echo __clang_major__ 16'
 # The files of the current folder are the state: lacks.LIBRARY, offers.PACKAGE, lists, stale, ...
 MOCKS = {
-    "meson": "cat version.meson", "ninja": "", "cc": "cat >/dev/null", "clang-format": "",
+    "meson": "cat version.meson", "ninja": "", "objcopy": "", "clang-format-22": "",
+    "cc": COMPILER,
     "python3": "! [ -e lacks.pytest ]",
     "id": "if [ -e root ]; then echo 0; else echo 1000; fi",
     "uname": "cat system 2>/dev/null || echo Linux",
@@ -36,6 +39,7 @@ MOCKS = {
         words=$*
         echo "install ${words#* install }" >>calls
         if [ -e stale ]; then echo 'E: 404 Not Found'; exit 100; fi
+        case $* in *clang-22) cp bin/cc bin/clang-22 ;; esac
         for name; do rm -f "lacks.${name%-dev}" "lacks.${name%1-dev}"; done""",
 }
 WEB = ["lacks.libmicrohttpd", "offers.libmicrohttpd-dev"]
@@ -47,7 +51,7 @@ NO_WEB = "deps: left out: `pvm web`; install libmicrohttpd-dev\n"
 def mocks(vm):
     for name, text in MOCKS.items():
         vm.write(f"bin/{name}", f"#!/bin/sh\n{text}\n")
-    for name in "awk", "cat", "env", "readlink", "rm", "tail":
+    for name in "awk", "cat", "cmp", "cp", "env", "mkdir", "readlink", "rm", "tail":
         (vm.folder / "bin" / name).symlink_to(shutil.which(name))
 
 
@@ -80,6 +84,56 @@ def test_a_version_that_is_too_old_is_told_before_any_install(vm, thing, version
     assert words in said and set(calls) <= {"update"}
 
 
+@pytest.mark.parametrize("macros, words", [
+    ("__clang_major__ 12", "`cc` is GCC 12"), ("__clang_major__ 15", "`cc` is GCC 15"),
+    ("21 4", "`cc` is clang 21"), ("__clang_major__ __GNUC__", "`cc` is neither"),
+    (None, "there is no `cc`")])
+def test_without_a_new_compiler_it_stops_before_any_install(vm, macros, words):
+    if macros:
+        vm.write("version.cc", macros)
+    else:
+        (vm.folder / "bin/cc").unlink()
+    said, calls = deps(vm, "check", "lists", "offers.gcc", *UV, status=1)
+    assert f"needs GCC 16 or clang 22, or newer, but {words}.\n" in said and not calls
+    assert "On Debian 12 and 13, run `export CC=clang-22`" in said
+
+
+def test_a_new_compiler_beside_an_old_one_is_named_and_the_build_directory_keeps_it(vm):
+    vm.write("version.cc", "__clang_major__ 12")
+    vm.write("bin/gcc-16", f"#!/bin/sh\n{COMPILER}\n")
+    assert "run `export CC=gcc-16` and try again" in deps(vm, "demo", status=1)[0]
+    assert deps(vm, "demo", CC="gcc-16") == ("", [])
+    vm.write("build/compiler", "gcc-16")
+    assert deps(vm, "demo", "build/build.ninja") == ("", [])
+
+
+def test_the_compiler_that_cc_names_is_installed_first_or_nothing_is(vm):
+    said, calls = deps(vm, "demo", "lists", "offers.clang-22", *UV, CC="gcc-16", status=1)
+    assert "has no gcc-16" in said and "CC=clang-22" in said and calls == ["update"]
+    vm.write("version.clang-22", "22 4")
+    assert deps(vm, "demo", CC="clang-22")[1] == ["install clang-22", "install libuv1-dev"]
+
+
+@pytest.mark.parametrize("project", [".", "python"])
+def test_meson_refuses_an_old_compiler_too(vm, project):
+    vm.write("old", '#!/bin/sh\nexec cc -U__clang_major__ -U__GNUC__ -D__GNUC__=15 "$@"\n')
+    done = vm.sh(f"CC=$PWD/old meson setup build {vm.build.source / project}", status=1)
+    assert "needs GCC 16 or clang 22, or newer" in done.out and "old` is GCC 15" in done.out
+
+
+def test_npm_installs_the_linters_of_the_page_once_and_only_with_a_new_node(vm):
+    vm.write("bin/node", "#!/bin/sh\n! [ -e old-node ]\n")
+    vm.write("bin/npm", '#!/bin/sh\necho "npm $1 $3" >>calls; ! [ -e stale ]\n')
+    said, calls = deps(vm, "lint", "password", "old-node")
+    assert "left out: the linters of the page; install Node.js 26" in said and not calls
+    (vm.folder / "old-node").unlink()
+    assert deps(vm, "lint", OFFLINE="1")[1] == []
+    assert "because npm has failed" in deps(vm, "lint", "stale", BUILD="out")[0]
+    (vm.folder / "stale").unlink()
+    assert deps(vm, "lint", BUILD="out")[1] == ["npm ci out/page-lint"]
+    assert deps(vm, "lint", BUILD="out")[1] == []
+
+
 def test_the_demo_installs_nothing_optional(vm):
     assert deps(vm, "demo", "lists", *WEB, *UV)[1] == ["install libuv1-dev"]
 
@@ -96,7 +150,7 @@ def test_offline_it_installs_nothing_and_says_what_is_lost(vm, target):
 
 @pytest.mark.parametrize("target, count", [("build", 0), ("check", 1), ("ci", 3), ("check-all", 5)])
 def test_each_check_wants_more_than_the_one_before_it(vm, target, count):
-    names = ["patchelf", "chromium", "clang-tidy", "valgrind", "qemu-user"]
+    names = ["patchelf", "chromium", "clang-tidy-22", "valgrind", "qemu-user"]
     said = deps(vm, target, "password")[0].split()
     assert [name for name in names if name in said] == names[:count]
 

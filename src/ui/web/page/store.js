@@ -61,9 +61,9 @@ export const hasJournal = (/** @type {Run} */ run) => Boolean(run.detached) && r
 const withoutTwins = jobs => [...groupBy(jobs, job => `${job.job} ${job.outcome}`).values()]
   .map(twins => twins.reduce((old, job) => ({...job, command: job.command || old.command})));
 
-/** @param {KeptRun} news @returns {[string, KeptRun]} */
+/** @param {RunNews} news @returns {[string, KeptRun]} */
 function mergeRun(news) {
-  const old = store.runs.get(news.id), kept = {...old, ...news};
+  const old = store.runs.get(news.id), kept = /** @type {KeptRun} */ ({...old, ...news});
   const run = {...NO_REPORT, ...kept.run}, all = [...old ? old.jobs : [], ...news.jobs];
   const jobs = (hasJournal(run) ? withoutTwins(all) : all).slice(-JOBS_MAX);
   return [news.id, {...kept, run, jobs}];

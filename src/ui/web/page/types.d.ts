@@ -45,20 +45,23 @@ interface Journal {
   at: number; delivery: string; arrived: boolean; can_fetch: boolean; notes: string;
 }
 
-/** With the jobs that have ended. An answer has only the new ones, and all from |run| on if it has
- * changed. A |stored| run is known by its files. The times in |run| are |shift| too low. */
+/** With the jobs that have ended. A |stored| run is known by its files. The times in |run| are
+ * |shift| too low. */
 interface KeptRun {
   id: string; ended: number; jobs: Job[];
   run: Run; stored: boolean; journal?: Journal; trouble: string; shift: number;
   controllers: Controller[];
 }
 
+/** An answer has only the new jobs, and the fields from |run| on only if the run has changed. */
+type RunNews = Pick<KeptRun, "id" | "ended" | "jobs"> & Partial<KeptRun>;
+
 /** Tid, step (0: a window closed, 1: entry, 2: exit), call, time, then peers and sequences. */
 type TraceEvent = [number, number, string, number, ...number[]];
 
 interface Now {
   serial: number; forgotten: number; now: number; wall_us: number; over: number; name: string;
-  joined: boolean; hosts: Host[]; tasks: Task[]; runs: KeptRun[]; waits: Wait[];
+  joined: boolean; hosts: Host[]; tasks: Task[]; runs: RunNews[]; waits: Wait[];
   problems: Problem[]; problem_count: number; failed_jobs: number; cycles: string[][];
   teams: {state: string; text: string; members: string; committed?: number; stored?: number}[];
   counts: number[][]; lines: string[][]; events: TraceEvent[];
