@@ -17,8 +17,8 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent
 FOLDERS = layers.folders()
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]')
 ISO_C_PURE = {"assert.h", "ctype.h", "errno.h", "float.h", "inttypes.h", "limits.h", "math.h",
-              "stdalign.h", "stdarg.h", "stdatomic.h", "stdbool.h", "stddef.h", "stdint.h",
-              "stdlib.h", "string.h"}
+              "stdalign.h", "stdarg.h", "stdatomic.h", "stdbool.h", "stdckdint.h", "stddef.h",
+              "stdint.h", "stdlib.h", "string.h"}
 # These format with vsnprintf, which is declared in stdio.h; the symbol check holds them to that.
 STDIO_ALLOWED = {"src/common/base/str.c", "src/common/base/arena.c"}
 GENERATED = {"calls/api.h"}

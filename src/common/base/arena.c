@@ -6,6 +6,7 @@
 #include "base/mem.h"
 
 #include <stdarg.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -77,9 +78,10 @@ void *arena_alloc(struct arena *arena, size_t size_bytes)
 
 void *arena_calloc(struct arena *arena, size_t count, size_t size_bytes)
 {
-    if (size_bytes != 0 && count > SIZE_MAX / size_bytes)
-        return NULL;
-    return arena_alloc(arena, count * size_bytes);
+    size_t total_bytes;
+    if (ckd_mul(&total_bytes, count, size_bytes))
+        return nullptr;
+    return arena_alloc(arena, total_bytes);
 }
 
 char *arena_strndup(struct arena *arena, const char *text, size_t length)

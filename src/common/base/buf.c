@@ -5,15 +5,17 @@
 #include "base/check.h"
 #include "base/mem.h"
 
+#include <stdckdint.h>
 #include <string.h>
 
 static _Thread_local uint64_t live_count;
 
 struct buf *buf_create(size_t capacity)
 {
-    if (capacity > SIZE_MAX - sizeof(struct buf))
+    size_t total_bytes;
+    if (ckd_add(&total_bytes, sizeof(struct buf), capacity))
         return NULL;
-    struct buf *buf = mem_alloc(sizeof(*buf) + capacity);
+    struct buf *buf = mem_alloc(total_bytes);
     if (!buf)
         return NULL;
     *buf = (struct buf){.references = 1, .capacity = capacity, .data = (uint8_t *)(buf + 1)};

@@ -2,6 +2,7 @@
 /* Wraps malloc() so that tests can make it fail. */
 #include "base/mem.h"
 
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -36,9 +37,8 @@ void *mem_alloc(size_t size_bytes)
 
 void *mem_calloc(size_t count, size_t size_bytes)
 {
-    if (size_bytes != 0 && count > SIZE_MAX / size_bytes)
-        return NULL;
-    if (mem_must_fail())
+    size_t total_bytes;
+    if (ckd_mul(&total_bytes, count, size_bytes) || mem_must_fail())
         return NULL;
     return calloc(count ? count : 1, size_bytes ? size_bytes : 1);
 }
@@ -55,12 +55,13 @@ int mem_grow(void **items, size_t *capacity, size_t need, size_t size_bytes)
     if (need <= *capacity)
         return 0;
     size_t wanted = *capacity ? *capacity : 8;
-    while (wanted < need) {
-        if (wanted > SIZE_MAX / 2 / size_bytes)
+    while (wanted < need)
+        if (ckd_mul(&wanted, wanted, 2))
             return -1;
-        wanted *= 2;
-    }
-    void *grown = mem_realloc(*items, wanted * size_bytes);
+    size_t total_bytes;
+    if (ckd_mul(&total_bytes, wanted, size_bytes))
+        return -1;
+    void *grown = mem_realloc(*items, total_bytes);
     if (!grown)
         return -1;
     *items = grown;

@@ -4,6 +4,8 @@
 #include "client/bufs.h"
 #include "client/state.h"
 
+#include <stdckdint.h>
+
 /* One parsed item of a format. */
 struct packf_item {
     int count;
@@ -31,7 +33,8 @@ static int number_at(const char **at, struct packf_args *args)
     int value = 0;
     while (**at >= '0' && **at <= '9') {
         const int digit = *(*at)++ - '0';
-        value = value > (INT32_MAX - digit) / 10 ? INT32_MAX : value * 10 + digit;
+        if (ckd_mul(&value, value, 10) || ckd_add(&value, value, digit))
+            value = INT32_MAX;
     }
     return *at == start ? 1 : value;
 }

@@ -13,6 +13,7 @@
 #include "pvm3.h"
 
 #include <stdatomic.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 
 _Static_assert(RUN_MISMATCH == PvmMismatch && RUN_NO_TASK == PvmNoTask &&
@@ -305,9 +306,9 @@ static bool provide_memory(struct memory *memory, struct run *run, const struct 
     memory->safe_first = safe.first * run->item_bytes;
     memory->safe_end = (safe.first + safe.count) * run->item_bytes;
     const size_t kept = memory->part_bytes, work_items = run->plan->work_items;
-    if (work_items > (SIZE_MAX - kept) / run->item_bytes)
+    size_t bytes;
+    if (ckd_mul(&bytes, work_items, run->item_bytes) || ckd_add(&bytes, bytes, kept))
         return false;
-    const size_t bytes = kept + work_items * run->item_bytes;
     memory->block = bytes <= sizeof(memory->few) ? memory->few : malloc(bytes);
     if (!memory->block)
         return false;

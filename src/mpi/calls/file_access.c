@@ -14,6 +14,8 @@
 #include "runtime/status.h"
 #include "runtime/error.h"
 
+#include <stdckdint.h>
+
 enum positioning { EXPLICIT_OFFSET, INDIVIDUAL_POINTER, SHARED_POINTER };
 
 struct access {
@@ -38,7 +40,7 @@ static int check(const struct access *access, int64_t *bytes)
     if (access->positioning != SHARED_POINTER)
         TRY(file_check_seekable(file));
     TRY(datarep_measure(file->view.datarep, access->type, &item_bytes));
-    if (__builtin_mul_overflow(access->count, item_bytes, bytes))
+    if (ckd_mul(bytes, access->count, item_bytes))
         return FAIL(MPI_ERR_COUNT, "the size of the items does not fit in an MPI_Offset");
     if (access->writes)
         return file_check_writable(file);

@@ -8,13 +8,14 @@
 #include "runtime/types.h"
 
 #include <limits.h>
+#include <stdckdint.h>
 #include <string.h>
 
 static int measure(int count, size_t item_bytes, MPI_Aint *bytes)
 {
     if (count < 0)
         return FAIL(MPI_ERR_COUNT, "the count is %d, and must not be negative", count);
-    if (__builtin_mul_overflow(count, item_bytes, bytes))
+    if (ckd_mul(bytes, count, item_bytes))
         return FAIL(MPI_ERR_COUNT, "the size of %d items does not fit in an MPI_Aint", count);
     return MPI_SUCCESS;
 }

@@ -8,6 +8,7 @@
 #include "runtime/attributes.h"
 #include "runtime/types.h"
 
+#include <stdckdint.h>
 #include <string.h>
 
 _Static_assert(ORDER_C == MPI_ORDER_C && ORDER_FORTRAN == MPI_ORDER_FORTRAN, "orders");
@@ -37,7 +38,7 @@ static int create(const struct arguments *arguments, struct datatype **newtype)
     for (int i = 0; i < INTEGER_ARGUMENTS_MAX; i++) {
         if (arguments->integers[i].count > 0 && !arguments->integers[i].values)
             return FAIL(MPI_ERR_ARG, "an array is NULL");
-        if (__builtin_add_overflow(count, arguments->integers[i].count, &count))
+        if (ckd_add(&count, count, arguments->integers[i].count))
             return FAIL(MPI_ERR_COUNT, "the datatype has too many blocks");
     }
     if (arguments->address_count > 0 && !arguments->addresses)

@@ -3,6 +3,7 @@
 #include "datatype/construct.h"
 
 #include "base/mem.h"
+#include <stdckdint.h>
 #include <string.h>
 
 static enum derive_result make_vector(struct datatype *old, ptrdiff_t at, size_t count,
@@ -23,7 +24,7 @@ static enum derive_result make_resized(struct datatype *old, ptrdiff_t lb, ptrdi
                                        struct datatype **made)
 {
     ptrdiff_t ub;
-    if (__builtin_add_overflow(lb, extent, &ub))
+    if (ckd_add(&ub, lb, extent))
         return DERIVE_TOO_LARGE;
     const enum derive_result result = make_vector(old, 0, 1, 1, 0, made);
     if (result == DERIVE_DONE)
@@ -49,7 +50,7 @@ static enum derive_result make_list(const struct contents *contents, struct data
         block->length = (size_t)lengths[has_one_length ? 0 : i];
         if (contents->address_count > 0)
             block->at = contents->addresses[i];
-        else if (__builtin_mul_overflow(indexes[i], block->type->extent, &block->at))
+        else if (ckd_mul(&block->at, indexes[i], block->type->extent))
             result = DERIVE_TOO_LARGE;
     }
     if (result == DERIVE_DONE)
@@ -68,7 +69,7 @@ static enum derive_result make_share(struct datatype *old, struct share share,
                                      struct datatype **made)
 {
     ptrdiff_t extent;
-    if (__builtin_mul_overflow(share.size, old->extent, &extent))
+    if (ckd_mul(&extent, share.size, old->extent))
         return DERIVE_TOO_LARGE;
     const long long room = share.size - share.first;
     long long whole = 0;
@@ -155,7 +156,7 @@ static enum derive_result make(const struct contents *contents, struct datatype 
     case COMBINER_CONTIGUOUS:
         return make_vector(types[0], 0, 1, (size_t)integers[0], 0, made);
     case COMBINER_VECTOR:
-        if (__builtin_mul_overflow(integers[2], types[0]->extent, &stride))
+        if (ckd_mul(&stride, integers[2], types[0]->extent))
             return DERIVE_TOO_LARGE;
         return make_vector(types[0], 0, (size_t)integers[0], (size_t)integers[1], stride, made);
     case COMBINER_HVECTOR:

@@ -5,6 +5,8 @@
 #include "base/mem.h"
 #include "datatype/strips.h"
 
+#include <stdckdint.h>
+
 /* The lowest or highest of some places. A marked bound overrides all that are not. */
 struct bound {
     enum { BOUND_NONE, BOUND_PLAIN, BOUND_MARKED } rank;
@@ -20,7 +22,7 @@ struct measure {
 static ptrdiff_t plus(struct measure *measure, ptrdiff_t a, ptrdiff_t b)
 {
     ptrdiff_t sum;
-    if (__builtin_add_overflow(a, b, &sum))
+    if (ckd_add(&sum, a, b))
         measure->has_overflowed = true;
     return sum;
 }
@@ -28,7 +30,7 @@ static ptrdiff_t plus(struct measure *measure, ptrdiff_t a, ptrdiff_t b)
 static ptrdiff_t times(struct measure *measure, size_t count, ptrdiff_t each)
 {
     ptrdiff_t product;
-    if (__builtin_mul_overflow(count, each, &product))
+    if (ckd_mul(&product, count, each))
         measure->has_overflowed = true;
     return product;
 }
@@ -36,7 +38,7 @@ static ptrdiff_t times(struct measure *measure, size_t count, ptrdiff_t each)
 static ptrdiff_t distance(struct measure *measure, struct bound low, struct bound high)
 {
     ptrdiff_t difference;
-    if (__builtin_sub_overflow(high.at, low.at, &difference))
+    if (ckd_sub(&difference, high.at, low.at))
         measure->has_overflowed = true;
     return difference;
 }

@@ -5,6 +5,8 @@
 #include "datatype/strips.h"
 #include "runtime/error.h"
 
+#include <stdckdint.h>
+
 struct ascent {
     ptrdiff_t last; /* where the latest run begins */
     bool has_descended;
@@ -80,9 +82,9 @@ static bool is_in_range(const struct view *view, int64_t position)
 {
     const struct datatype *layout = view->layout;
     int64_t end;
-    return !__builtin_mul_overflow(position / (int64_t)layout->size, layout->extent, &end) &&
-           !__builtin_add_overflow(end, layout->true_lb + layout->true_extent, &end) &&
-           !__builtin_add_overflow(end, view->displacement, &end);
+    return !ckd_mul(&end, position / (int64_t)layout->size, layout->extent) &&
+           !ckd_add(&end, end, layout->true_lb + layout->true_extent) &&
+           !ckd_add(&end, end, view->displacement);
 }
 
 int view_check(const struct view *view, int64_t position, int64_t bytes)
@@ -91,7 +93,8 @@ int view_check(const struct view *view, int64_t position, int64_t bytes)
         return MPI_SUCCESS;
     if (view->layout->size == 0)
         return FAIL(MPI_ERR_IO, "the filetype of the view is empty");
-    if (position > INT64_MAX - bytes || !is_in_range(view, position + bytes - 1))
+    int64_t end;
+    if (ckd_add(&end, position, bytes) || !is_in_range(view, end - 1))
         return FAIL(MPI_ERR_ARG, "the access ends beyond the largest MPI_Offset");
     return MPI_SUCCESS;
 }
@@ -99,8 +102,7 @@ int view_check(const struct view *view, int64_t position, int64_t bytes)
 int view_position(const struct view *view, int64_t base, int64_t offset, int64_t *position)
 {
     int64_t sum;
-    if (__builtin_mul_overflow(offset, view->etype_bytes, &sum) ||
-        __builtin_add_overflow(sum, base, &sum) || sum < 0)
+    if (ckd_mul(&sum, offset, view->etype_bytes) || ckd_add(&sum, sum, base) || sum < 0)
         return FAIL(MPI_ERR_ARG, "the offset %lld is outside the view", (long long)offset);
     *position = sum;
     return MPI_SUCCESS;

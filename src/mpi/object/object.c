@@ -4,7 +4,7 @@
 
 #include "base/mem.h"
 
-#include <limits.h>
+#include <stdckdint.h>
 
 /* Numbers below this one are reserved for predefined objects and null handles. */
 enum { FIRST_NUMBER = 128 };
@@ -21,9 +21,9 @@ static struct numbers {
 
 static bool grow(struct numbers *table)
 {
-    if (table->capacity > INT_MAX / 2)
+    int capacity = FIRST_NUMBER;
+    if (table->capacity > 0 && ckd_mul(&capacity, table->capacity, 2))
         return false;
-    int capacity = table->capacity > 0 ? 2 * table->capacity : FIRST_NUMBER;
     struct slot *slots = mem_realloc(table->slots, (size_t)capacity * sizeof(*slots));
     if (!slots)
         return false;

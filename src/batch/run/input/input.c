@@ -13,6 +13,7 @@
 #include "system/rand.h"
 
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -95,7 +96,8 @@ static uint64_t count_combinations(struct input *input)
         const bool is_longest = !period || input->reader.options->is_linked;
         source->period = period = is_longest ? MAX_OF(period, items) : MIN_OF(period, items);
         if (!source->is_linked) {
-            total = total > UINT64_MAX / period ? UINT64_MAX : total * period;
+            if (ckd_mul(&total, total, period))
+                total = UINT64_MAX;
             period = 0;
         }
     }
