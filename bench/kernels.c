@@ -246,8 +246,8 @@ static void relax(int steps, bool has_barrier)
     for (int row = 1; row <= HALO_ROWS; row++)
         fill_row(grids[0][row], top + row);
     for (int step = 0; step < steps; step++) {
-        double(*const old)[HALO_WIDTH] = grids[step % 2],
-                      (*const new)[HALO_WIDTH] = grids[1 - step % 2];
+        double (*const old)[HALO_WIDTH] = grids[step % 2],
+                       (*const new)[HALO_WIDTH] = grids[1 - step % 2];
         if (rank == 0)
             fill_row(old[0], step);
         if (rank == ranks - 1)

@@ -12,7 +12,7 @@ enum {
 
 #define PLACES_EACH(place, gpus)                                                                   \
     for (uint32_t place = 0; (place) < GPUS_MAX && (gpus) >> (place); (place)++)                   \
-        if ((gpus) >> (place)&1)
+        if ((gpus) >> (place) & 1)
 
 static bool is_thriving(const struct gpu_record *record)
 {

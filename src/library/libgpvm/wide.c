@@ -5,7 +5,7 @@
 #include "pvmall.h"
 
 #define EACH(number, item, value)                                                                  \
-    for (size_t i = 0; operator==(number) && i < count; i++)                                       \
+    for (size_t i = 0; operator == (number) && i < count; i++)                                     \
     a[i] = (item)(value)
 
 /* Integers wrap around. Unsigned arithmetic makes that defined behaviour. */

@@ -460,7 +460,7 @@ void member_revoke(struct member *member)
 
 int member_advance(struct member *member)
 {
-    static int (*const phases[PHASES])(struct member * member) = {
+    static int (*const phases[PHASES])(struct member *member) = {
         [PHASE_JOIN] = join_team,      [PHASE_GATHER] = gather_members,
         [PHASE_COMMIT] = begin_commit, [PHASE_TRANSFER] = transfer_images,
         [PHASE_VOTE] = collect_votes,  [PHASE_VERDICT] = await_verdict,

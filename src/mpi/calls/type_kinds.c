@@ -31,7 +31,7 @@ static const struct {
 static struct kind {
     struct kind *next;
     struct datatype *type;
-} * kinds;
+} *kinds;
 
 static int find_kind(enum combiner combiner, int arguments[], int count, enum datatype_index index,
                      struct datatype **newtype)

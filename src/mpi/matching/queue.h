@@ -36,9 +36,7 @@ struct match_queue {
 };
 
 #define MATCH_QUEUE_INIT(queue, receives)                                                          \
-    {                                                                                              \
-        .entries = {&(queue).entries, &(queue).entries}, .has_receives = (receives)                \
-    }
+    {.entries = {&(queue).entries, &(queue).entries}, .has_receives = (receives)}
 
 void match_add(struct match_queue *queue, struct match_entry *entry);
 /* Returns the oldest entry that matches, or NULL. */

@@ -28,9 +28,7 @@ struct object {
 
 /* Initialises the member |object| of the static variable |variable|. */
 #define OBJECT_STATIC(variable, its_kind)                                                          \
-    {                                                                                              \
-        .self = &(variable).object, .kind = (its_kind), .references = 1, .number = -1              \
-    }
+    {.self = &(variable).object, .kind = (its_kind), .references = 1, .number = -1}
 
 static inline void object_init(struct object *object, enum object_kind kind)
 {

@@ -496,10 +496,7 @@ static void hang_at_root(void)
     pvm_barrier(group, members);
 }
 
-#define STORY(name)                                                                                \
-    {                                                                                              \
-#name, name                                                                                \
-    }
+#define STORY(name) {#name, name}
 static const struct {
     const char *name;
     void (*play)(void);

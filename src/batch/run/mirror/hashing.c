@@ -29,7 +29,7 @@ bool hashing_read(struct digest *digest, const char *path, uint64_t end_bytes,
     const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0)
         return false;
-    while (got > 0 && digest->length<end_bytes && * budget_bytes> 0) {
+    while (got > 0 && digest->length < end_bytes && *budget_bytes > 0) {
         got = pread(fd, bytes, (size_t)MIN_OF(end_bytes - digest->length, sizeof(bytes)),
                     (off_t)digest->length);
         digest_update(digest, bytes, (size_t)MAX_OF(got, 0));

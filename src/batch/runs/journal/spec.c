@@ -12,17 +12,15 @@
 
 /* pvm-journal(5) has these in this order. New ones go behind all that is stored now. */
 #define SPEC_TEXTS(options, plan)                                                                  \
-    {                                                                                              \
-        &(options)->template.words, &(options)->template.names, &(options)->template.mark,         \
-            &(plan)->folders, &(plan)->program, &(plan)->basefiles, &(plan)->variables.here,       \
-            &(plan)->variables.elsewhere, &(plan)->variables.named                                 \
-    }
+    {&(options)->template.words, &(options)->template.names,                                       \
+     &(options)->template.mark,  &(plan)->folders,                                                 \
+     &(plan)->program,           &(plan)->basefiles,                                               \
+     &(plan)->variables.here,    &(plan)->variables.elsewhere,                                     \
+     &(plan)->variables.named}
 #define SPEC_FLAGS(options)                                                                        \
-    {                                                                                              \
-        &(options)->template.is_shell, &(options)->template.hides_braces,                          \
-            &(options)->template.keeps_words, &(options)->template.repeats,                        \
-            &(options)->template.has_plus, &(options)->no_local                                    \
-    }
+    {&(options)->template.is_shell,    &(options)->template.hides_braces,                          \
+     &(options)->template.keeps_words, &(options)->template.repeats,                               \
+     &(options)->template.has_plus,    &(options)->no_local}
 
 static void put_text(struct wr *out, const struct strbuf *text)
 {
