@@ -30,10 +30,9 @@ def on_one_computer(build, name):
 
 
 def last_release(build, way):
-    release = releases.RELEASES[(build.source / "tools/last-release.txt").read_text().strip()]
-    if reason := releases.missing(build, release):
+    if reason := releases.missing(build):
         pytest.skip(reason)
-    old = releases.make(build, release)
+    old = releases.make(build)
     if way == "pool":  # a build without tests has the package only with this option
         headers = sysconfig.get_path("include")
         releases.run(["meson", "configure", old.folder, f"-Dpython_headers={headers}"])

@@ -1,19 +1,14 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The code that the client has is the code that runs, also in a job."""
-import io
 import os
 import pathlib
 import shutil
 import sys
-import tarfile
 
 import pytest
 
-import pvm
-import releases
-import work
 from helpers import only_in_full
-from pvmtest import size, wait_until
+from pvmtest import size
 
 pytestmark = pytest.mark.newer
 
@@ -214,63 +209,28 @@ def test_a_job_notices_changed_helpers(vm):
         assert run(**{change: 2}) == f"job 'j' was started with other code in {name}"
 
 
-OLD_JOB = """
-    import dataclasses, pvm, work
-    table = None
-    def start():
-        global table
-        table = 10
-    @dataclasses.dataclass
-    class Case:
-        x: int
-    def simulate(case):
-        work.hold(f"ran{case.x}", "go" if case.x else ".")
-        return Case(table // (2 - case.x))
-    with pvm.Executor(1, initializer=start, job="j", store="store") as ex:
-        futures = [ex.submit(simulate, Case(x)) for x in range(3)]
-        print(futures[0].result() == Case(5), flush=True)
-        print(futures[1].result() == Case(10), type(futures[2].exception()).__name__,
-              ex.submit(lambda: table).result())
-"""
+STORED = pathlib.Path(__file__).with_name("stored")
+of_python_3_11 = pytest.mark.skipif(sys.version_info[:2] != (3, 11),
+                                    reason="the store has code of Python 3.11")
 
 
-@only_in_full
-def test_a_job_that_an_earlier_release_began(box):
-    """That release's Python files write the store. They run on today's extension, and so without
-    the thread by which a worker ended with its parent."""
-    if reason := releases.missing(box.build, releases.RELEASES["ad275017"]):
-        pytest.skip(reason)
-    archive = releases.git(box.build, "archive", "ad275017:python", "pvm")
-    with tarfile.open(fileobj=io.BytesIO(archive)) as files:
-        for member in filter(tarfile.TarInfo.isfile, files):
-            text = files.extractfile(member).read().decode()
-            box.write("old/" + member.name, text.replace("_core.exit_on_message", "lambda *_: 0"))
-    os.symlink(pvm._core.__file__, "old/pvm/" + os.path.basename(pvm._core.__file__))
-    shutil.copy(work.__file__, "work.py")
-    path = box.env["PYTHONPATH"]
-    box.env.update(PYTHONPATH=str(box.tmp / "old"),
-                   PYTHONWARNINGS="ignore:The global interpreter lock",  # free-threaded Pythons
-                   LD_LIBRARY_PATH=str(box.build.lib))
-    box.start()
-    client, lines = box.background(OLD_JOB)
-    assert lines.next() == "True"
-    wait_until(lambda: os.path.exists("store/j/calls.2"), "all calls are stored")
-    client.kill()
-    box.halt()
-    box.env["PYTHONPATH"] = path
-    box.start()
+@of_python_3_11
+def test_the_first_store_goes_on_with_its_initializer(box):
+    shutil.copytree(STORED / "ad275017", "store")
+    shutil.copy(STORED / "table.py", ".")
     box.write("go", "")
-    assert box.python(OLD_JOB) == "True\nTrue ZeroDivisionError 10\n"
-    assert len(work.runs("ran0")) == 1
+    outcome = box.run([sys.executable, "table.py"], 120)
+    assert outcome.out == "True\nTrue ZeroDivisionError 10\n", outcome
+    assert pathlib.Path("ran").read_text() == "1\n2\n"
 
 
-@pytest.mark.skipif(sys.version_info[:2] != (3, 11), reason="the store has code of Python 3.11")
-@pytest.mark.parametrize("release", ["cb905f9f", pytest.param("e3ef5487", marks=pytest.mark.full)])
+@of_python_3_11
+@pytest.mark.parametrize("release", [
+    "cb905f9f", *(pytest.param(name, marks=pytest.mark.full) for name in ("e3ef5487", "7646cfd9"))])
 def test_the_store_that_a_release_has_left(box, release):
     """Its pickles name private modules of that release."""
-    stored = pathlib.Path(__file__).with_name("stored")
-    shutil.copytree(stored / release, "store")
-    shutil.copy(stored / "sweep.py", ".")
+    shutil.copytree(STORED / release, "store")
+    shutil.copy(STORED / "sweep.py", ".")
     box.write("go", "")
     outcome = box.run([sys.executable, "sweep.py"], 120)
     assert [line.split(",")[0].split("('")[0] for line in outcome.out.splitlines()] == [

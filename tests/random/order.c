@@ -65,8 +65,7 @@ enum manner {
     HANDLER = 4,
     MATCHER = 8,
     IN_GROUP = 16,
-    ENDS_EARLY = 32,
-    OLD_LIBRARY = 64 /* that in the folder PVM_TEST_OLD_LIB */
+    ENDS_EARLY = 32
 };
 
 struct step {
@@ -475,14 +474,7 @@ int main(int argc, char **argv)
     read_script(argv[1]);
     map_flags(argv[1]);
     if (argc > 2) {
-        const int task = (int)strtol(argv[2], NULL, 10);
-        const char *old = getenv("PVM_TEST_OLD_LIB");
-        if (old && (manners[task] & OLD_LIBRARY)) {
-            setenv("LD_LIBRARY_PATH", old, 1);
-            unsetenv("PVM_TEST_OLD_LIB");
-            check(execv("/proc/self/exe", argv));
-        }
-        play_task(task);
+        play_task((int)strtol(argv[2], NULL, 10));
     } else {
         spawn_tasks(argv[0], argv[1]);
         print_logs();

@@ -11,7 +11,6 @@ import pytest
 import netbed
 import order
 import pvmtest
-import releases
 import thresholds
 from planting import accepts
 
@@ -27,8 +26,8 @@ HEARTBEAT, RESULT = order.OPEN_TAGS
 WAYS = {"a barrier": order.BY_BARRIER, "a barrier with the collector": order.BY_LATE_BARRIER,
         "a frozen reduction": order.BY_REDUCE, "joining": order.BY_JOIN, "leaving": order.BY_LEAVE,
         "a mailbox": order.BY_BOX, "an exit": order.BY_EXIT}
-# How a collector awaits the word to finish. Libraries before 4.4.0 keep the order in the old forms.
-OLD_FORMS, NAMED_FORMS = ("any", "any", "polls afterwards"), ("polls in turn", "handler")
+# How a collector awaits the word to finish.
+FORMS = "any", "any", "polls afterwards", "polls in turn", "handler"
 # Under PVM 3.4.6 a barrier, joining and leaving overtake a long result.
 KEPT_BY_ORIGINAL = order.BY_REDUCE, order.BY_BOX, order.BY_EXIT
 
@@ -37,8 +36,7 @@ class Farm(order.Program):
     """In each scene, workers send results to collectors on another host, and then report to a
     master beside those. After the last report the master tells the collectors to finish."""
 
-    def __init__(self, seed, scale, forms=OLD_FORMS + NAMED_FORMS):
-        self.forms = forms
+    def __init__(self, seed, scale):
         rng = random.Random(f"tasks {seed}")
         usual = [0] * 4 + [order.DONT_ROUTE, order.NO_MEMORY_SHARED, order.HANDLER, order.MATCHER]
         manners = [order.ENDS_EARLY | (rng.choice(usual) if seed % 2 else 0) for _ in HOST_OF_TASK]
@@ -85,7 +83,7 @@ class Farm(order.Program):
         rng, site = self.rng, self.rng.randrange(2)
         master, *others = rng.sample([task for task in self.tasks if self.hosts[task] == site], 3)
         collectors = others[:rng.randint(1, 2)]
-        form = rng.choice(self.forms)
+        form = rng.choice(FORMS)
         tag = rng.choice(order.OPEN_TAGS) if form == "any" else own_tag
         workers = rng.sample([task for task in self.tasks if self.hosts[task] != site], 2)
         for collector in collectors if form == "handler" else []:
@@ -354,24 +352,6 @@ def test_collectors_that_lag_behind_their_master_miss_no_result(ours, network):
     slow_down(network)
     play(ours, network, Farm, [(3, order.Scale(bytes=131068))] * 4 +
          [(3, order.Scale(bytes=65536))] * pvmtest.size(2, 30))
-
-
-@pytest.mark.night
-def test_the_order_holds_beside_the_last_library_without_causes(ours, network, build):
-    def mixed(seed, scale):
-        farm = (SilentFarm(order.BY_REDUCE, seed, scale) if seed % 3 == 2
-                else Farm(seed, scale, OLD_FORMS))
-        for task in farm.rng.sample(farm.tasks, farm.rng.randint(1, 4)):
-            farm.manners[task] |= order.OLD_LIBRARY
-        return farm
-
-    release = releases.RELEASES["e3ef5487"]
-    if reason := releases.missing(build, release):
-        pytest.skip(reason)
-    slow_down(network)
-    play(ours, network, mixed,
-         [(seed, order.Scale(bytes=SILENT_BYTES // 4)) for seed in pvmtest.seeds(30, 30, 300)],
-         PVM_TEST_OLD_LIB=str(releases.make(build, release).lib), PVM_EXPORT="PVM_TEST_OLD_LIB")
 
 
 def test_others_go_on_while_a_link_or_a_neighbour_stands_still(side, network):

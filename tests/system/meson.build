@@ -80,7 +80,8 @@ if is_variable('pvm3_dep')
                   'messages/direct_often', 'messages/echoes', 'messages/idle', 'messages/lent',
                   'messages/local_route', 'messages/mailbox_size', 'messages/no_descriptors',
                   'messages/short_tasks', 'messages/soak', 'messages/spawn_many', 'releases/mixed',
-                  'releases/wordsize', 'run/run_copy', 'run/run_old_worker']
+                  'releases/mailboxes', 'releases/wordsize',
+                  'run/run_copy', 'run/run_old_worker']
     name = fs.name(path)
     system_programs += executable(name, path + '.c',
                                   dependencies: [pvm3_dep] + (name in optimised ? [] : [o0]),
@@ -91,7 +92,7 @@ if is_variable('pvm3_dep')
                   'groups/late_messages', 'groups/long_sum', 'hosts/separate_hosts',
                   'launch/launched',
                   'messages/descriptors', 'nodes/native', 'nodes/node', 'releases/mixed_groups',
-                  'releases/old_members', 'releases/releases', 'teams/checked', 'teams/listed',
+                  'releases/releases', 'teams/checked', 'teams/listed',
                   'teams/refused_threads', 'teams/seats']
     name = fs.name(path)
     system_programs += executable(name, path + '.c',
@@ -146,7 +147,7 @@ if is_variable('pvm3_dep')
                                   dependencies: [os_dep, base_dep, o0])
   endif
   foreach path : ['groups/large_group', 'groups/misuse', 'groups/open_tree', 'groups/ported',
-                  'groups/reduce', 'groups/rejoin', 'groups/roll', 'releases/team_bits']
+                  'groups/reduce', 'groups/rejoin', 'groups/roll']
     name = fs.name(path)
     system_programs += executable(name, path + '.c',
                                   dependencies: [gpvm3_dep, pvm3_dep, dependency('threads'), o0],

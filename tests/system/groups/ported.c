@@ -3,8 +3,7 @@
  *
  *   ported right    results and refusals, in a team
  *   ported team     a member is lost between the steps of a team, and replaced
- *   ported open     members of an open group are lost, one before each kind of call
- *   ported old      beside a daemon that cannot split */
+ *   ported open     members of an open group are lost, one before each kind of call */
 #include "want.h"
 
 #include <pvmcoll.h>
@@ -159,10 +158,6 @@ int main(int argc, char **argv)
         recover_and_go_on();
     } else if (strcmp(argv[1], "open") == 0) {
         lose_members(siblings);
-    } else if (strcmp(argv[1], "old") == 0) {
-        me = pvm_recover(world, size, tids);
-        FAILS(pvm_split(world, 0, 0, row), PvmBadVersion, "on all hosts");
-        check_calls();
     } else {
         me = pvm_recover(world, size, tids);
         check_split();

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A program that test_mixed_versions.py links with the libraries of each release.
+/* Uses every route and collective call, for the tests that mix builds in tests/generic.
  *
- *   releases talk PROGRAM...   starts each PROGRAM on each host; all pairs exchange messages
- *   releases put NAME BYTES    stores a persistent message and prints the result
- *   releases get NAME BYTES    checks it */
+ *   releases talk PROGRAM...   starts each PROGRAM on each host; all pairs exchange messages */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -59,7 +57,7 @@ static void collect(char *group, int count, int self, int root, int items)
     static int mine[2000], all[2000 * MEMBERS_MAX];
     const int last = items - 1;
     mine[last] = self;
-    /* Releases send nothing for a refused call, and must get nothing that they would misread. */
+    /* A refused call must send nothing that a later one would misread. */
     const int printing = pvm_setopt(PvmAutoErr, 0);
     MUST(pvm_gather(all, mine, 0, PVM_INT, TAG_GROUP, group, root) == PvmBadParam);
     MUST(pvm_scatter(mine, all, 0, PVM_INT, TAG_GROUP, group, root) == PvmBadParam);
@@ -121,14 +119,8 @@ int main(int argc, char **argv)
     MUST(argc > 2 && pvm_mytid() > 0);
     if (!strcmp(argv[1], "talk")) {
         talk(argv + 2, argc - 2);
-    } else if (!strcmp(argv[1], "member")) {
-        member(argv[2], atoi(argv[3]), atoi(argv[4]));
-    } else if (!strcmp(argv[1], "put")) {
-        pack(PvmDataDefault, 0, atoi(argv[3]));
-        printf("%d\n", pvm_putinfo(argv[2], pvm_getsbuf(), PvmMboxPersistent));
     } else {
-        MUST(pvm_recvinfo(argv[2], 0, 0) > 0);
-        check(0, atoi(argv[3]));
+        member(argv[2], atoi(argv[3]), atoi(argv[4]));
     }
     MUST(pvm_pstat(pvm_mytid()) == 0);
     return pvm_exit() < 0;

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The files that 4.1.0 to 4.4.0 have left serve this release; see docs/dev/formats.md.
+"""The files that 4.1.0 to 4.5.0 have left serve this release; see docs/dev/formats.md.
 
 With PVM_TEST_RELEASE=PREFIX and `-k COMMIT` that installation writes them anew. A stored run knows
 its folder by the path. So Ada works on a host, in whose /tmp each test has the same paths."""
@@ -49,7 +49,10 @@ class Ada:
         self.tmp = self.host.tmp
         write(self.tmp / "ssh", SSH)
         write(self.tmp / "addresses", fakessh.host_lines(["north", "south", "alias"], "&"))
-        (self.tmp / "pvm").symlink_to(RELEASE or vm.build.stage)
+        if RELEASE:  # a link would put the installation's own path into the sample
+            self.host.as_root(f"mount --bind -o X-mount.mkdir {RELEASE} /tmp/pvm")
+        else:
+            (self.tmp / "pvm").symlink_to(vm.build.stage)
 
     def sh(self, folder, line, status=0):
         """The sample gets none of the test's variables."""
@@ -76,7 +79,8 @@ def ada(vm, hosts, request):
     ada, sample = Ada(vm, hosts), STORED / f"{request.param}.tar.gz"
     if RELEASE:
         recorders = {"": record, "cancelled": record_cancelled, "links": record_links,
-                     "state": record_state, "mirror": record_mirror}
+                     "state": record_state, "mirror": record_mirror,
+                     "digests": record_digests}
         recorders[request.param.partition("-")[2]](vm, ada, sample)
         pytest.exit("the sample is written", 0)
     subprocess.run(["tar", "xf", sample, "-C", ada.tmp], check=True)
@@ -132,6 +136,28 @@ def record_state(vm, ada, sample):
 
 def record_mirror(vm, ada, sample):
     ada.sh("work", f"yes sent | head -n 400000 >data; {AWAY} --copy-folder uniq ::: data")
+    pack(vm, ada, sample, has_caches=True)
+
+
+PIPE = ("seq 300000 | pvm run -j1 -k --pipe --block 500k --log log %s "
+        "'[ {#} -lt 3 -o -e mended ] && wc -l | tee -a counts'")
+RANK = "echo $PVM_INDEX >>/tmp/ranks; until [ -e /tmp/go ]; do sleep 0.1; done; uniq data"
+
+
+def record_digests(vm, ada, sample):
+    """All that holds a digest of data, or the name of a file that does."""
+    ada.sh("pipe", PIPE % "--halt now,fail=1" + " || :")
+    ada.sh("kept", f"echo old | tee a >b; {AWAY} 'echo {{}} >a; rm b' ::: new")
+    boot = write(ada.tmp / "boot", "00000000-0000-4000-8000-000000000001\n")
+    ada.host.as_root(f"mount --bind /tmp/{boot.name} /proc/sys/kernel/random/boot_id")
+    write(ada.tmp / "ada/work/job", JOB.replace("cat data", "uniq data"))
+    ada.sh("", f"""pvm </dev/null; for name in ended work launched; do
+            mkdir -p $name; yes sent | head -n 400000 >$name/data; done
+        cd ended; {AWAY} --detach --name e -k 'uniq data | tee {{}}.out' ::: a b; pvm runs e wait
+        cd ../work; {AWAY} --detach --name s -j1 -k ./job ::: a b c
+        until pvm runs s | grep 2/3; do sleep 0.1; done; pvm runs s fetch
+        cd ../launched; pvm --detach --name p -S south --no-local -np 2 sh -c '{RANK}'
+        until [ "$(wc -l </tmp/ranks)" = 2 ]; do sleep 0.1; done""")
     pack(vm, ada, sample, has_caches=True)
 
 
@@ -246,6 +272,45 @@ def test_a_mirror_names_its_project_and_serves_the_next_run(ada):
     assert "/tmp/ada/work" in ada.sh("", "pvm clean -n -S south").out
     done = ada.sh("work", f"echo more >>data; {AWAY} --copy-folder uniq ::: data")
     assert done.out == "sent\nmore\n"
+
+
+DIGESTS = pytest.mark.parametrize("ada", ["7646cfd9-digests"], indirect=True)
+
+
+@DIGESTS
+def test_a_log_of_4_5_0_knows_the_blocks_of_its_pipe(ada):
+    done = ada.sh("pipe", "touch mended; " + PIPE % "--resume-failed" + " >&2; cat counts")
+    assert sum(map(int, done.out.split())) == 300000 and "differ" not in done.err
+
+
+@DIGESTS
+def test_an_interrupted_run_of_4_5_0_goes_on_with_its_large_file(ada):
+    """That file is in the mirror, and the journal has only its digest."""
+    ada.sh("", "touch /tmp/south/.cache/pvm/folders/*/used")  # or it expires with the sample's age
+    done = ada.sh("work", "touch /tmp/go; pvm runs s resume; pvm runs s wait")
+    assert "changed" not in done.err and (ada.tmp / "starts").read_text() == "c\n"
+    assert ada.sh("work", "pvm runs s fetch; cat ?.out").out == "a sent\nb sent\nc sent\n" * 2
+    assert not (ada.tmp / "ada/work/.pvm-replaced").exists()
+
+
+@DIGESTS
+def test_a_finished_run_of_4_5_0_gives_its_output_and_its_files(ada):
+    done = ada.sh("ended", "rm a.out; pvm runs e fetch --all; cat a.out b.out; ls -A")
+    assert done.out == "sent\n" * 4 + "a.out\nb.out\ndata\n"
+
+
+@pytest.mark.full
+@DIGESTS
+def test_a_detached_program_of_4_5_0_starts_again(ada):
+    done = ada.sh("launched", "touch /tmp/go; pvm runs p resume >&2; pvm runs p follow")
+    assert done.out == "sent\nsent\n"
+
+
+@pytest.mark.full
+@DIGESTS
+def test_backups_of_4_5_0_open_beside_new_ones(ada):
+    line = f"touch .pvm-replaced/*/used; {AWAY} 'echo {{}} >a' ::: newer; cat .pvm-replaced/*/*/?"
+    assert sorted(ada.sh("kept", line).out.split()) == ["new", "old", "old"]
 
 
 def test_returned_files_are_known(ada):

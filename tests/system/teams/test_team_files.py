@@ -194,11 +194,13 @@ def test_a_copy_of_the_project_leaves_the_original_alone(vm):
 
 
 @pytest.mark.skipif(sys.byteorder != "little", reason="its state is in little-endian bytes")
-@pytest.mark.parametrize("later", ["", pytest.param("other\n", marks=pytest.mark.full)])
-def test_a_project_of_4_3_0_goes_on_with_its_outputs_and_inputs(vm, later):
+@pytest.mark.parametrize("release, later", [
+    ("7646cfd9", ""), ("d4f1ba1f", ""),
+    pytest.param("d4f1ba1f", "other\n", marks=pytest.mark.full)])
+def test_a_project_of_a_release_goes_on_with_its_outputs_and_inputs(vm, release, later):
     """That release has run `FAIL=5` and this command. Its lock tells the end only by its time."""
     vm.write("start", "#!/bin/sh\nexec ../team_files a own%\n")
-    vm.sh(f"mv team_files ..; cp -r {TESTS}/system/releases/stored/d4f1ba1f-team/* .; "
+    vm.sh(f"mv team_files ..; cp -r {TESTS}/system/releases/stored/{release}-team/* .; "
           "chmod -R u+w .; touch -d '-2 hours' *; touch -d '-1 hour' saved/*; "
           f"echo 2 >deck; printf '{later}' >>own1")
     done = vm.sh(f"{PVM} -np 2 ./start", err="own0 is cut back to commit 1")
