@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The table of segments stays where it is, because kernels before 5.18 tell the loader a wrong
- * address for one that has moved. The new strings follow a copy of the old ones, so the symbols and
- * versions keep their offsets. */
+/* The new segment's header replaces that of a note. In a file without a note, the table of segments
+ * moves into the new segment, where it can grow. The new strings follow a copy of the old ones, so
+ * the symbols and versions keep their offsets. */
 #include "base/elf_fit.h"
 
 #include "base/elf.h"
@@ -9,17 +9,18 @@
 #include <string.h>
 
 enum { SEGMENT_LOAD = 1, SEGMENT_DYNAMIC = 2, SEGMENT_INTERPRETER = 3, SEGMENT_NOTE = 4 };
-enum { ENTRY_STRINGS = 5 };
-enum { READ_AND_WRITE = 6, LARGEST_PAGE_BYTES = 65536 };
+enum { SEGMENT_TABLE = 6, ENTRY_STRINGS = 5 };
+enum { READ_AND_WRITE = 6, LARGEST_PAGE_BYTES = 65536, PADDING_BYTES_MAX = 64 << 20 };
+enum { HEADER_BYTES_MAX = 56 };
 /* The fields of a segment's header, counted in words. */
 enum { FIELD_OFFSET = 1, FIELD_ADDRESS, FIELD_PHYSICAL, FIELD_FILE_BYTES, FIELD_MEMORY_BYTES };
 
 struct fitting {
     struct elf elf;
     size_t table, table_end, step; /* of the segments' headers */
-    size_t note;                   /* the header that gives way */
+    size_t note;                   /* the header that gives way; 0 = the table moves */
     uint64_t offset, address;      /* of the new segment */
-    struct strbuf strings, entries;
+    struct strbuf strings, entries, headers;
     size_t loader_at; /* in |strings| */
 };
 
@@ -30,8 +31,9 @@ static uint64_t round_up(uint64_t value, uint64_t unit)
 
 static void pad_to(struct strbuf *bytes, uint64_t length)
 {
+    static const char zeros[256];
     while (bytes->length < length && !bytes->failed)
-        strbuf_add(bytes, "", 1);
+        strbuf_add(bytes, zeros, (size_t)MIN_OF(length - bytes->length, sizeof(zeros)));
 }
 
 static void put_value(const struct elf *elf, char *at, size_t size_bytes, uint64_t value)
@@ -45,6 +47,21 @@ static uint64_t word_at(const struct elf *elf, uint64_t offset, uint64_t index)
     return elf_value(elf, offset + index * elf->word, elf->word);
 }
 
+/* A table that moves starts a new page of the file, or glibc may seek it in the zeroed end of the
+ * last old segment. For a program, kernels before 5.18 add the table's offset to |base|, the address
+ * of the file's first byte. So the file is padded to the size of its image in memory. */
+static bool place_moved_table(struct fitting *fitting, uint64_t base, uint64_t end)
+{
+    const struct elf *elf = &fitting->elf;
+    fitting->offset = round_up(elf->length, LARGEST_PAGE_BYTES);
+    fitting->address = round_up(end, LARGEST_PAGE_BYTES);
+    if (elf->interpreter) {
+        fitting->offset = MAX_OF(fitting->offset, round_up(end - base, LARGEST_PAGE_BYTES));
+        fitting->address = base + fitting->offset;
+    }
+    return fitting->offset - elf->length <= PADDING_BYTES_MAX;
+}
+
 /* The first note may name the instruction set that the program needs, so the last is taken. */
 static bool find_room(struct fitting *fitting)
 {
@@ -52,8 +69,9 @@ static bool find_room(struct fitting *fitting)
     const uint64_t word = elf->word, table = word_at(elf, 24, 1);
     const uint64_t step = elf_value(elf, 30 + 3 * word, 2);
     const uint64_t table_bytes = step * elf_value(elf, 32 + 3 * word, 2);
-    uint64_t end = 0;
-    if (step != 8 + 6 * word || table > elf->length || table_bytes > elf->length - table)
+    uint64_t base = 0, end = 0;
+    if (step != 8 + 6 * word || table == 0 || table > elf->length ||
+        table_bytes > elf->length - table)
         return false;
     fitting->table = (size_t)table;
     fitting->table_end = (size_t)(table + table_bytes);
@@ -61,12 +79,17 @@ static bool find_room(struct fitting *fitting)
     for (size_t at = fitting->table; at < fitting->table_end; at += fitting->step) {
         if (elf_value(elf, at, 4) == SEGMENT_NOTE)
             fitting->note = at;
-        if (elf_value(elf, at, 4) == SEGMENT_LOAD)
-            end = word_at(elf, at, FIELD_ADDRESS) + word_at(elf, at, FIELD_MEMORY_BYTES);
+        if (elf_value(elf, at, 4) != SEGMENT_LOAD)
+            continue;
+        if (end == 0)
+            base = word_at(elf, at, FIELD_ADDRESS) - word_at(elf, at, FIELD_OFFSET);
+        end = word_at(elf, at, FIELD_ADDRESS) + word_at(elf, at, FIELD_MEMORY_BYTES);
     }
+    if (fitting->note == 0)
+        return place_moved_table(fitting, base, end);
     fitting->offset = round_up(elf->length, 16);
     fitting->address = round_up(end, LARGEST_PAGE_BYTES) + fitting->offset % LARGEST_PAGE_BYTES;
-    return fitting->note > 0;
+    return true;
 }
 
 /* ---- the new segment ---- */
@@ -134,22 +157,54 @@ static void aim_header(const struct fitting *fitting, char *header, size_t begin
         put_value(&fitting->elf, header + i * word, word, fields[i]);
 }
 
-/* Loaded segments must stand in the order of their addresses, so the new one comes last. */
-static void change_headers(const struct fitting *fitting, char *bytes, const char *loader)
+/* The new segment holds the strings, the entries, and the table if that moves. Loaded segments must
+ * stand in the order of their addresses, so its header comes last. */
+static void make_headers(struct fitting *fitting, const char *loader)
 {
     const struct elf *elf = &fitting->elf;
-    const size_t last = fitting->table_end - fitting->step;
-    memmove(bytes + fitting->note, bytes + fitting->note + fitting->step, last - fitting->note);
-    for (size_t at = fitting->table; at < last; at += fitting->step) {
-        if (elf_value(elf, at, 4) == SEGMENT_DYNAMIC)
-            aim_header(fitting, bytes + at, fitting->strings.length, fitting->entries.length);
-        if (elf_value(elf, at, 4) == SEGMENT_INTERPRETER && loader)
-            aim_header(fitting, bytes + at, fitting->loader_at, strlen(loader) + 1);
+    const size_t dynamic_end = fitting->strings.length + fitting->entries.length;
+    const size_t moved_bytes = fitting->note ? 0
+                                             : fitting->table_end - fitting->table + fitting->step;
+    char header[HEADER_BYTES_MAX] = {};
+    for (size_t at = fitting->table; at < fitting->table_end; at += fitting->step) {
+        const uint64_t type = elf_value(elf, at, 4);
+        memcpy(header, elf->bytes + at, fitting->step);
+        if (type == SEGMENT_DYNAMIC)
+            aim_header(fitting, header, fitting->strings.length, fitting->entries.length);
+        if (type == SEGMENT_INTERPRETER && loader)
+            aim_header(fitting, header, fitting->loader_at, strlen(loader) + 1);
+        if (type == SEGMENT_TABLE && moved_bytes > 0)
+            aim_header(fitting, header, dynamic_end, moved_bytes);
+        if (at != fitting->note)
+            strbuf_add(&fitting->headers, header, fitting->step);
     }
-    aim_header(fitting, bytes + last, 0, fitting->strings.length + fitting->entries.length);
-    put_value(elf, bytes + last, 4, SEGMENT_LOAD);
-    put_value(elf, bytes + last + (elf->word == 8 ? 4 : 24), 4, READ_AND_WRITE);
-    put_value(elf, bytes + fitting->table_end - elf->word, elf->word, LARGEST_PAGE_BYTES);
+    aim_header(fitting, header, 0, dynamic_end + moved_bytes);
+    put_value(elf, header, 4, SEGMENT_LOAD);
+    put_value(elf, header + (elf->word == 8 ? 4 : 24), 4, READ_AND_WRITE);
+    put_value(elf, header + fitting->step - elf->word, elf->word, LARGEST_PAGE_BYTES);
+    strbuf_add(&fitting->headers, header, fitting->step);
+}
+
+/* ---- the file ---- */
+
+static bool write_file(const struct fitting *fitting, struct strbuf *file)
+{
+    const struct elf *elf = &fitting->elf;
+    const struct strbuf *headers = &fitting->headers;
+    const size_t word = elf->word;
+    if (fitting->strings.failed || fitting->entries.failed || headers->failed)
+        return false;
+    pad_to(file, fitting->offset);
+    strbuf_add(file, fitting->strings.text, fitting->strings.length);
+    strbuf_add(file, fitting->entries.text, fitting->entries.length);
+    if (fitting->note) {
+        memcpy(file->text + fitting->table, headers->text, headers->length);
+    } else {
+        put_value(elf, file->text + 24 + word, word, file->length);
+        put_value(elf, file->text + 32 + 3 * word, 2, headers->length / fitting->step);
+        strbuf_add(file, headers->text, headers->length);
+    }
+    return !file->failed;
 }
 
 bool elf_fit(struct strbuf *file, const struct elf_fit *fit)
@@ -160,13 +215,11 @@ bool elf_fit(struct strbuf *file, const struct elf_fit *fit)
                      find_room(&fitting) && copy_dynamic(&fitting);
     if (is_fitted) {
         extend_dynamic(&fitting, fit);
-        change_headers(&fitting, file->text, fit->loader);
-        pad_to(file, fitting.offset);
-        strbuf_add(file, strbuf_text(&fitting.strings), fitting.strings.length);
-        strbuf_add(file, strbuf_text(&fitting.entries), fitting.entries.length);
-        is_fitted = !file->failed && !fitting.strings.failed && !fitting.entries.failed;
+        make_headers(&fitting, fit->loader);
+        is_fitted = write_file(&fitting, file);
     }
     strbuf_fini(&fitting.strings);
     strbuf_fini(&fitting.entries);
+    strbuf_fini(&fitting.headers);
     return is_fitted;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Gives a dynamic ELF program another loader, run path and list of libraries. No address of the
- * program moves: the new texts and a new dynamic section are appended as one more segment, whose
- * header takes the place of that of a note. Any bytes are safe. */
+ * program moves: the new texts and a new dynamic section are appended as one more segment. Any
+ * bytes are safe. */
 #ifndef BASE_ELF_FIT_H
 #define BASE_ELF_FIT_H
 
@@ -21,7 +21,7 @@ struct elf_fit {
 };
 
 /* Changes |file|. Returns false, and may leave it spoilt, without memory or if it is no dynamic
- * program with a note. */
+ * file. A program without a note may have at most 64 MiB of zeroed data. */
 bool elf_fit(struct strbuf *file, const struct elf_fit *fit);
 
 #endif

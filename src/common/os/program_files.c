@@ -11,6 +11,7 @@
 #include "system/capture.h"
 #include "system/clock.h"
 #include "system/machine.h"
+#include "system/mapped_file.h"
 #include "system/self.h"
 #include "system/target.h"
 #include "system/walk.h"
@@ -387,21 +388,33 @@ static int list_libraries(const char *path, const char *loader, const struct pro
 
 /* ---- the list; these return 0 or an errno value ---- */
 
+/* The table of segments may be anywhere in the file, as after patchelf or elf_fit(). */
+static bool read_loader(const char *path, char loader[PATH_BYTES])
+{
+    struct mapped_file file = mapped_file_open(path);
+    struct elf elf;
+    const bool has_loader = elf_open(&elf, file.bytes, file.length) && elf.interpreter > 0 &&
+                            elf.interpreter < file.length;
+    if (has_loader)
+        memcpy(loader, file.bytes + elf.interpreter,
+               (size_t)MIN_OF(file.length - elf.interpreter, (uint64_t)PATH_BYTES - 1));
+    mapped_file_close(&file);
+    return has_loader;
+}
+
 /* Notes the status of |file|. With |loader|, writes the path of the file's loader there if it has
  * one, and clears the |kind| of a script: a file that is not ELF and begins without a NUL. */
 static int examine_file(const char **kind, struct program_file *file, char *loader)
 {
-    char head[PATH_BYTES];
-    struct elf elf;
+    char head[64];
     const int fd = open(file->source, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return errno;
     program_file_stat(file);
     const ssize_t got = loader ? read(fd, head, sizeof(head)) : 0;
     const int failure = got < 0 ? errno : 0;
-    if (got > 0 && elf_open(&elf, head, (size_t)got) && elf.interpreter)
-        (void)!pread(fd, loader, PATH_BYTES - 1, (off_t)elf.interpreter);
-    else if (got >= 0 && loader && !memchr(head, '\0', (size_t)MIN_OF(got, 64)))
+    if (got >= 0 && loader && !read_loader(file->source, loader) &&
+        !memchr(head, '\0', (size_t)got))
         *kind = "";
     close(fd);
     return failure;

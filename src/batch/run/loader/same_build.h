@@ -5,8 +5,9 @@
 
 #include "run/util/text.h"
 
-/* True if two ELF files have the same size, the same needs, and the same first page, which holds
- * the linker's build id. So the libraries of one serve the other. */
+/* True if two ELF files have the same size, the same needs, and the same first page. So the
+ * libraries of one serve the other. Their code may differ, since not every linker writes a build id
+ * there. */
 bool is_same_build(const char *path, const char *other);
 /* Appends a few other files below |folder| with the build of |path| to the word list |found|. They
  * are those that have been there longest, since a job may have made the rest. */
