@@ -105,7 +105,8 @@ LATE_WRITER = """
     {
         if (remove("../trigger") == 0 && system("echo late >>log") != 0)
             abort();
-        return ((int (*)())dlsym(RTLD_NEXT, __func__))(a, b, c, d, e);
+        int (*real)(long, long, long, long, long) = dlsym(RTLD_NEXT, __func__);
+        return real(a, b, c, d, e);
     }
 """
 

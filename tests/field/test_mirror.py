@@ -10,6 +10,7 @@ import pty
 import random
 import re
 import select
+import shlex
 import shutil
 import signal
 import sys
@@ -119,8 +120,12 @@ def test_a_detached_run_names_them_too(vm):
 
 
 def make_small(host):
-    for folder in "$HOME/.cache", "$HOME/pvm-work", "$HOME/.local", "/var/tmp":
+    for folder in "$HOME/.cache", "$HOME/pvm-work", "$HOME/.local", "/dev/shm/var/tmp":
         host.as_root(f"mount -t tmpfs -o X-mount.mkdir,size=20m,mode=700 none {folder}")
+    for ours in map(str, (host.vm.build.source, host.vm.build.folder)):
+        if ours.startswith("/var/tmp/"):
+            host.as_root("mount --rbind -o X-mount.mkdir " + shlex.join([ours, "/dev/shm" + ours]))
+    host.as_root("mount --rbind /dev/shm/var/tmp /var/tmp")
     host.as_root(sites.NEW_TMP % "size=20m")
 
 
