@@ -13,7 +13,7 @@ folders = {
   'libdir': '${prefix}' / libdir,
   'includedir': '${prefix}' / get_option('includedir'),
   'system_libraries': system_libraries,
-  'rpath': is_system ? '' : '-Wl,-rpath,${libdir}',
+  'rpath': is_system ? '' : ' '.join(runpath_option + ['-Wl,-rpath,${libdir}']),
 }
 foreach name : ['pvm3.pc', 'fpvm3.pc']
   configure_file(input: name + '.in', output: name, configuration: folders,
@@ -24,7 +24,7 @@ cmake_prefix = (fs.is_absolute(libdir) ? get_option('prefix')
                                        : '${_pvm3_here}/..' / up_to_prefix)
 configure_file(input: 'PVM3Config.cmake.in', output: 'PVM3Config.cmake',
                configuration: {'includedir': cmake_prefix / get_option('includedir'),
-                               'suffix': shared_suffix},
+                               'runpath_option': ';'.join(runpath_option), 'suffix': shared_suffix},
                install_dir: libdir / 'cmake/PVM3')
 install_data('PVM3ConfigVersion.cmake', install_dir: libdir / 'cmake/PVM3')
 

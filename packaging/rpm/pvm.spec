@@ -39,7 +39,7 @@ ln -sr lib/pvm3/*.so lib64/pvm3
 # The MPI library and its compilers find libpvm3 two folders up. The programs look in /usr/lib/pvm3.
 mv lib/pvm3/mpi lib64/pvm3
 ln -sr lib64/pvm3/mpi lib/pvm3
-sed -i 's|^prefix=.*|prefix=/usr|; s|^libdir=.*|libdir=${prefix}/lib64|; s| -Wl,-rpath,[^ ]*||' \
+sed -i 's|^prefix=.*|prefix=/usr|; s|^libdir=.*|libdir=${prefix}/lib64|; s| -Wl,[^ ]*||g' \
     lib64/pkgconfig/*.pc
 echo 'RPM package; update it with dnf or zypper' >lib/pvm3/installed_by
 

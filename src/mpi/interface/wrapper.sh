@@ -7,6 +7,8 @@ name=${0##*/}
 bindir=$(dirname "$(readlink -f "$0")")
 libdir=${bindir%/*}
 pvm_libdir=${libdir%/pvm3/mpi}
+# Linkers differ in their default. It precedes the user's options, which may override it.
+runpath_option=-Wl,--enable-new-dtags
 
 start_ranks() {
     for pvm in "$libdir/../../../bin/pvm" "$libdir/../../../../bin/pvm"; do
@@ -61,7 +63,7 @@ with_libraries() {
 answer() {
     case $1 in
     compile) show "-I$libdir/include" ;;
-    link) with_libraries show ;;
+    link) with_libraries show $runpath_option ;;
     incdirs) show "$libdir/include" ;;
     libdirs) show "$libdir" ;;
     libs) echo mpi ;;
@@ -119,11 +121,10 @@ if [ $action = exec ] && ! command -v "${compiler%% *}" >/dev/null; then
         "another one." >&2
     exit 127
 fi
-# shellcheck disable=SC2086 # the compiler may have several words, as in "ccache gcc"
-set -- $action $compiler "-I$libdir/include" "$@"
 # A library would turn a question such as -v into an attempt to link.
+# shellcheck disable=SC2086 # the compiler may have several words, as in "ccache gcc"
 if $has_input && $links; then
-    with_libraries "$@"
+    with_libraries $action $compiler "-I$libdir/include" $runpath_option "$@"
 else
-    "$@"
+    $action $compiler "-I$libdir/include" "$@"
 fi

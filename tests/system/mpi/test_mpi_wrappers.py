@@ -68,10 +68,18 @@ def test_the_compiler_gets_its_words_and_gives_its_status(user):
     assert words[:1] + words[2:] == ["first", "-c", "-DA=b  c", "", "*", "--json"]
     assert "-lmpi" not in user.sh(line + "--version", status=3).out
     shown = shlex.split(user.sh(line + "--showme '-DA=\"b c\"' a.c").out)
-    assert shown[:2] + shown[3:5] == ["./compiler", "first", '-DA="b c"', "a.c"]
+    assert shown[:2] + shown[4:6] == ["./compiler", "first", '-DA="b c"', "a.c"]
     assert shown[-1] == "-lmpi"
     user.sh("OMPI_CC=absent pvm mpicc a.c", status=127, err="the compiler absent is missing")
     user.sh("pvm mpicc --showme:all", status=1, err="--showme:all is unknown")
+
+
+def test_the_run_path_yields_to_the_library_path_with_any_linker(user):
+    user.env["OMPI_CC"] = "cc -Wl,--disable-new-dtags"
+    for line, tag in (("pvm mpicc hello.c", "RUNPATH"),
+                      ("$OMPI_CC hello.c $(pvm mpicc -showme:compile; pvm mpicc -showme:link)",
+                       "RUNPATH"), ("pvm mpicc hello.c -Wl,--disable-new-dtags", "RPATH")):
+        user.sh(f"{line} && readelf -d a.out | grep -oE 'R(UN)?PATH' && ./a.out", f"{tag}\nPVM 1\n")
 
 
 def test_one_setting_makes_cmake_build_and_test_with_pvm(user):
