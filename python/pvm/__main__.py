@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Calls a script's function for many items, or checks that hosts can run Python workers."""
 import argparse
-import codecs
 import importlib.util
 import io
 import json
@@ -43,8 +42,7 @@ def load_script(path: str) -> ModuleType:
 
 def read_items(file: io.BufferedReader, name: str) -> Iterator[str]:
     """The lines that are not blank, without the blanks around them."""
-    is_utf16 = file.peek(2)[:2] in (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
-    lines = io.TextIOWrapper(file, "utf-16" if is_utf16 else "utf-8-sig", "replace")
+    lines = io.TextIOWrapper(file, encoding="utf-8-sig", errors="replace")
     for number, line in enumerate(lines, 1):
         if "\0" in line or "\ufffd" in line:
             raise errors.BadParam(f"{name}:{number}: this is not UTF-8 text; save it as UTF-8")

@@ -89,11 +89,14 @@ def test_map_as_a_job_with_a_host(vm):
 
 
 def test_files_as_people_save_them():
-    for encoding in "utf-8", "utf-8-sig", "utf-16":
+    for encoding in "utf-8", "utf-8-sig":
         for end in "\n", "\r\n", "\r", " \n\n":
             assert items_in(end.join(["a b", "ü"]).encode(encoding)) == ["a b", "ü"]
     with pytest.raises(ValueError, match="items.txt:2: this is not UTF-8"):
         items_in("a\nü\n".encode("cp1252"))
+    for encoding in "utf-16", "utf-16-le":
+        with pytest.raises(ValueError, match="items.txt:1: .* save it as UTF-8"):
+            items_in("a\nb\n".encode(encoding))
     draw = random.Random(1)
     for _ in range(2000):
         try:

@@ -23,7 +23,7 @@ def _of_file(path: str) -> Iterator[Wanted]:
     with open(path, "rb") as file:
         data = file.read()
     if fault := _core.calls["hostfile_fault"](data, len(data)):
-        raise errors.BadParam(f"the hostfile {path} {fault}", "addhosts")
+        raise errors.BadParam(f"the hostfile {path}: {fault}", "addhosts")
     for number, name, line, python, error in _core.calls["read_hosts"](os.fsdecode(data)):
         if not error:
             yield Wanted(name, line, python)

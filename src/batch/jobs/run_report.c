@@ -5,6 +5,7 @@
 
 #include "base/each.h"
 #include "base/str.h"
+#include "base/utf8.h"
 
 #include <string.h>
 
@@ -40,11 +41,8 @@ static void write_cut(struct wr *out, const char *text, size_t bytes_max)
     static const char dots[] = "...";
     size_t length = text ? strlen(text) : 0;
     const size_t dots_length = length > bytes_max ? strlen(dots) : 0;
-    if (dots_length > 0) {
-        length = bytes_max - dots_length;
-        for (int i = 0; i < 3 && ((unsigned char)text[length] & 0xc0) == 0x80; i++)
-            length--;
-    }
+    if (dots_length > 0)
+        length = utf8_cut(text, bytes_max - dots_length);
     wr_u16(out, (uint16_t)(length + dots_length));
     wr_bytes(out, text, length);
     wr_bytes(out, dots, dots_length);

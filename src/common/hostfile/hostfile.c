@@ -5,6 +5,7 @@
 #include "base/each.h"
 #include "base/mem.h"
 #include "base/str.h"
+#include "base/utf8.h"
 
 #include <string.h>
 
@@ -82,14 +83,9 @@ static void leave_out(struct hostfile *hostfile, const struct place *place, cons
 
 const char *hostfile_fault(const void *bytes, size_t length)
 {
-    const uint8_t *at = bytes;
-    const bool has_mark = length >= 2 && (!memcmp(at, "\xff\xfe", 2) || !memcmp(at, "\xfe\xff", 2));
-    const bool is_wide = length >= 4 && !at[0] != !at[1] && !at[0] == !at[2] && !at[1] == !at[3];
     if (length > HOSTFILE_BYTES_MAX)
-        return "is longer than 4 MiB";
-    if (has_mark || is_wide)
-        return "is written in UTF-16: save it as UTF-8, or convert it with iconv(1)";
-    return length > 0 && memchr(at, '\0', length) ? "is no text" : NULL;
+        return "it is longer than 4 MiB";
+    return utf8_text_problem(bytes, length);
 }
 
 /* Lines with one name and different logins, ports or gateways may be different hosts, which the

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "base/thresholds.h"
 #include "base/str.h"
+#include "base/utf8.h"
 #include "hostfile/ssh_options.h"
 
 #include <stdlib.h>
@@ -69,7 +70,7 @@ static size_t prefix_length(const char *at, const char *const *texts, size_t cou
  * space, the zero-width space and the byte order mark. */
 static size_t blank_length(const char *at)
 {
-    static const char *const unseen[] = {"\x1a", "\xc2\xa0", "\xe2\x80\x8b", "\xef\xbb\xbf"};
+    static const char *const unseen[] = {"\x1a", "\xc2\xa0", "\xe2\x80\x8b", UTF8_MARK};
     return *at && strchr(" \t\r\n\v\f", *at) ? 1 : prefix_length(at, unseen, ARRAY_LEN(unseen));
 }
 

@@ -2,6 +2,7 @@
 /* Whole files and folders, by the calls of POSIX. */
 #include "system/file.h"
 
+#include "base/utf8.h"
 #include "system/disk.h"
 #include "system/walk.h"
 
@@ -39,6 +40,18 @@ int file_read(const char *path, size_t bytes_max, struct strbuf *text)
     const int failure = read_to_end(fd, bytes_max, text);
     close(fd);
     return failure;
+}
+
+const char *file_read_text(const char *path, size_t bytes_max, struct strbuf *text)
+{
+    strbuf_add(text, "", 0);
+    errno = text->failed ? ENOMEM : file_read(path, bytes_max, text);
+    if (errno)
+        return strerror(errno);
+    const size_t mark_bytes = (size_t)(utf8_skip_mark(text->text) - text->text);
+    text->length -= mark_bytes;
+    memmove(text->text, text->text + mark_bytes, text->length + 1);
+    return utf8_text_problem(text->text, text->length);
 }
 
 /* A regular file takes a write in part only if it has no more room. A file server may report that

@@ -14,6 +14,9 @@
 /* Appends the file to |text|. Returns 0 or an errno value; after a failure |text| may have a part.
  * EFBIG means that |text| has grown longer than |bytes_max|. */
 int file_read(const char *path, size_t bytes_max, struct strbuf *text);
+/* Reads a file that the user has written into the empty |text|, by the rules of base/utf8.h.
+ * Returns NULL, or a static message that says why not; errno is then ENOENT if there is no file. */
+const char *file_read_text(const char *path, size_t bytes_max, struct strbuf *text);
 
 enum file_flags {
     FILE_SYNCED = 1,    /* the content is on the disk before it gets the name */

@@ -7,6 +7,7 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "base/program.h"
+#include "base/utf8.h"
 #include "health/waits.h"
 #include "health/words.h"
 
@@ -371,9 +372,7 @@ static void quote_last_line(const struct cause *cause, struct strbuf *text)
     const char *line = end;
     while (line > cause->last_lines && line[-1] != '\n')
         line--;
-    size_t length = MIN_OF((size_t)(end - line), QUOTED_BYTES_MAX);
-    while (length && (line[length] & 0xc0) == 0x80) /* inside a character */
-        length--;
+    const size_t length = utf8_cut(line, MIN_OF((size_t)(end - line), QUOTED_BYTES_MAX));
     if (length && strncmp(line, cause->status, length) != 0)
         strbuf_addf(text, " (%s printed \"%.*s%s\")", cause->count > 1 ? "the last" : "it",
                     (int)length, line, line + length < end ? "..." : "");

@@ -2,6 +2,8 @@
 /* Lines and columns of input, as editors and spreadsheets write them. */
 #include "run/input/table.h"
 
+#include "base/utf8.h"
+
 #include <ctype.h>
 #include <string.h>
 
@@ -51,7 +53,6 @@ static void finish_line(struct lines *lines)
 
 const char *lines_next(struct lines *lines, const char **problem)
 {
-    static const char mark[] = "\xef\xbb\xbf";
     *problem = NULL;
     finish_line(lines);
     if (lines->offset == lines->buffer.length)
@@ -72,7 +73,7 @@ const char *lines_next(struct lines *lines, const char **problem)
         lines->end = line[length];
     lines->offset += length + (has_end ? end_length(lines) : 0);
     line[length] = '\0';
-    return !lines->delimiter && str_has_prefix(line, mark) ? line + strlen(mark) : line;
+    return lines->delimiter ? line : utf8_skip_mark(line);
 }
 
 uint64_t lines_left(const struct lines *lines)

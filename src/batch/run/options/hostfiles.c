@@ -2,7 +2,8 @@
 /* Finds and reads files of hosts, and writes the one that the daemon gets. */
 #include "run/options/hostfiles.h"
 
-#include "hostfile/hostline.h"
+#include "hostfile/hostfile.h"
+#include "system/file.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -51,14 +52,15 @@ static void read_hosts(struct hostfiles *files, const char *name, struct host_li
     const char *path = find_hostfile(name, files->path);
     struct strbuf text = {0};
     struct stat status;
-    if (read_file(path, &text) < 0 || stat(path, &status) < 0) {
-        text_fail(error, "hostfile %s: %s; -H takes a file, -S takes names", path, strerror(errno));
-    } else if (strlen(strbuf_text(&text)) < text.length) {
-        text_fail(error, "hostfile %s is not plain text, perhaps UTF-16; save it as UTF-8", path);
+    const char *problem = file_read_text(path, HOSTFILE_BYTES_MAX, &text);
+    if (problem) {
+        text_fail(error, "hostfile %s: %s%s", path, problem,
+                  errno == ENOENT ? "; -H takes a file, -S takes names" : "");
     } else {
         host_list->is_rewritten |= anchor_text(&text);
         host_list_add_file(host_list, path, strbuf_text(&text));
-        host_list->is_rewritten |= !S_ISREG(status.st_mode) || str_has_prefix(path, "/dev/");
+        host_list->is_rewritten |= stat(path, &status) < 0 || !S_ISREG(status.st_mode) ||
+                                   str_has_prefix(path, "/dev/");
     }
     strbuf_fini(&text);
 }

@@ -3,6 +3,7 @@
 #include "run/output/escape.h"
 
 #include "base/json.h"
+#include "base/utf8.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -41,10 +42,7 @@ static int add_json_piece(void *context, const char *bytes, size_t length)
 {
     struct escaper *line = context;
     text_add(&line->undecided, bytes, length);
-    size_t last = line->undecided.length - 1;
-    for (int i = 0; i < 3 && last > 0 && (line->undecided.text[last] & 0xc0) == 0x80; i++)
-        last--;
-    move_into_json(line, last);
+    move_into_json(line, utf8_cut(line->undecided.text, line->undecided.length - 1));
     return write_if_long(line, CHUNK_BYTES);
 }
 

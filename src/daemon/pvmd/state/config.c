@@ -11,7 +11,6 @@
 #include "system/rand.h"
 #include "wire/holders.h"
 
-#include <errno.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -284,11 +283,7 @@ static void read_services(struct config *config)
 static int read_hostfile(struct config *config, char *error)
 {
     struct strbuf text = {0};
-    strbuf_add(&text, "", 0); /* an empty file has a text too */
-    const int failure = text.failed ? ENOMEM
-                                    : file_read(config->hostfile_name, HOSTFILE_BYTES_MAX, &text);
-    const char *problem = failure && failure != EFBIG ? strerror(failure)
-                                                      : hostfile_fault(text.text, text.length);
+    const char *problem = file_read_text(config->hostfile_name, HOSTFILE_BYTES_MAX, &text);
     if (problem) {
         strbuf_fini(&text);
         return config_fail(error, "hostfile \"%s\": %s", config->hostfile_name, problem);

@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "base/str.h"
+#include "base/utf8.h"
 
 #include <dirent.h>
 #include <limits.h>
@@ -176,7 +177,5 @@ size_t candidates_common(const struct candidates *candidates)
     const char *first = list->words[0], *last = list->words[list->count - 1];
     while (first[common] && first[common] == last[common])
         common++;
-    while (common > 0 && ((unsigned char)first[common] & 0xc0) == 0x80)
-        common--;
-    return common;
+    return utf8_cut(first, common);
 }

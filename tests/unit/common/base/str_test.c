@@ -3,6 +3,7 @@
 #include "base/str.h"
 
 #include "base/mem.h"
+#include "base/utf8.h"
 #include "tap.h"
 
 static void test_bounds(void)
@@ -58,8 +59,17 @@ static void test_strbuf(void)
     strbuf_fini(&text);
 }
 
+static void cuts_between_characters(void)
+{
+    static const char text[] = "a\360\237\230\200b\200\200\200\200\200";
+    static const size_t cuts[] = {0, 1, 1, 1, 1, 5, 5, 5, 5, 6, 7, 11};
+    for (size_t offset = 0; offset < sizeof(text); offset++)
+        EQUAL(utf8_cut(text, offset), cuts[offset], "a cut moves back by at most three bytes");
+}
+
 int main(void)
 {
+    TEST(cuts_between_characters);
     TEST(test_bounds);
     TEST(test_numbers);
     TEST(test_hex);

@@ -39,6 +39,26 @@ static void reading(void)
     strbuf_fini(&text);
 }
 
+static void reading_text(void)
+{
+    static const char marked[] = "\357\273\277M\374ller\r\n\357\273\277";
+    struct strbuf text = {0};
+    OK(file_read_text("list", 99, &text) && errno == ENOENT, "a missing file can be told apart");
+    file_replace("list", "", 0, 0);
+    OK(!file_read_text("list", 99, &text) && text.text, "an empty one has a text");
+    file_replace("list", marked, strlen(marked), 0);
+    OK(!file_read_text("list", 99, &text), "one with a byte order mark is read");
+    SAME_TEXT(text.text, marked + 3, "and loses nothing but that mark");
+    EQUAL(text.length, strlen(marked) - 3, "which does not count");
+    strbuf_fini(&text);
+    OK(file_read_text("list", 5, &text), "a file above the limit is refused");
+    strbuf_fini(&text);
+    file_replace("list", "\377\376a\0", 4, 0);
+    OK(strstr(file_read_text("list", 99, &text), "save it as UTF-8") && errno != ENOENT,
+       "and so is UTF-16");
+    strbuf_fini(&text);
+}
+
 static void replacing(void)
 {
     EQUAL(file_replace("a/b/script", "x", 1, 0), -1, "a file needs its folder");
@@ -66,6 +86,7 @@ int main(void)
     if (!mkdtemp(folder) || chdir(folder) < 0)
         return 1;
     TEST(reading);
+    TEST(reading_text);
     TEST(replacing);
     TEST(removing);
     file_remove_tree(folder);

@@ -261,8 +261,7 @@ static void test_encodings(void)
 {
     static const char wide[][5] = {"\377\376a\0", "\376\377\0a", "a\0b\0", "\0a\0b"};
     for (size_t i = 0; i < ARRAY_LEN(wide); i++)
-        OK(strstr(hostfile_fault(wide[i], 4), "UTF-16"), "UTF-16 is called so");
-    SAME_TEXT(hostfile_fault("\177ELF\0", 5), "is no text", "a program is not");
+        OK(strstr(hostfile_fault(wide[i], 4), "save it as UTF-8"), "UTF-16 is refused");
     OK(!hostfile_fault("a # M\374ller", 10) && !hostfile_fault("", 0), "Latin-1 and nothing pass");
 }
 

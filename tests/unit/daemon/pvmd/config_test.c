@@ -62,7 +62,7 @@ static void test_hostfile(void)
     SAME_TEXT(config.hostfile_text, "node1\nnode2\n", "is read too");
     unsetenv("PVMHOSTFILE");
     OK(write(fd, "a\0b", 3) == 3, "with a NUL in it");
-    bad(READ(path), "is no text", "it is refused");
+    bad(READ(path), "save it as UTF-8", "it is refused");
     close(fd);
     unlink(path);
     bad(READ("/no/such/file"), "No such file", "a missing one");
