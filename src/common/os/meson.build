@@ -7,7 +7,7 @@ if have_os
     'dirwatch.c', 'expand.c', 'fds.c', 'freezer.c', 'limits.c', 'logfile.c', 'loop.c',
     'outqueue.c', 'presence.c', 'resolve.c', 'session.c', 'spill.c', 'spill_process.c',
     'spawn.c', 'starter.c', 'starter_manual.c', 'starter_ssh.c', 'stream.c', 'udp.c',
-    'cache.c', 'child_find.c', 'child_request.c', 'ignore.c', 'inventory.c',
+    'cache.c', 'child_find.c', 'child_request.c', 'ignore.c', 'inventory.c', 'inventory_listing.c',
     'fitted.c', 'program_files.c', 'program_owner.c', 'revalidate.c', 'node_notice.c',
     'locale_files.c', 'rank_files.c',
     'udp_batch.c', 'unixsock.c', 'watchpid.c', 'child_input.c', 'linger.c', 'process_attributes.c'),

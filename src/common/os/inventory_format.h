@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* What inventory_listing.c, which writes an inventory, shares with inventory.c, which reads it. */
+#ifndef OS_INVENTORY_FORMAT_H
+#define OS_INVENTORY_FORMAT_H
+
+#include "os/inventory.h"
+
+#include <inttypes.h>
+
+#define REMEDY "to send all of it, write `pvm run --copy-folder ...`"
+#define LIST_END "//"
+#define LIMIT_FORMAT "%" PRIu64 " MiB or %" PRIu64 " files"
+
+enum { NAMED_MAX = 5, DIGEST_DIGITS = 16, PATH_BYTES = WALK_PATH_BYTES };
+
+static inline bool is_above(struct inventory_size size, struct inventory_size limit)
+{
+    return size.count > limit.count || size.bytes > limit.bytes;
+}
+
+#endif

@@ -1,0 +1,400 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Lists a folder in one walk, and reads the files only if the whole is within the limits. */
+#include "os/inventory.h"
+
+#include "base/hash.h"
+#include "os/ignore.h"
+#include "os/inventory_format.h"
+#include "system/clock.h"
+#include "system/folder_mark.h"
+#include "system/walk.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum {
+    WALKED_BEYOND_LIMIT = 40000,             /* entries, to name the large parts */
+    WEIGHED_MAX = 2 * INVENTORY_ENTRIES_MAX, /* a folder that comes later counts as too large */
+    LARGE_PARTS = 10                         /* a part is named if it takes a tenth of a limit */
+};
+
+struct listing {
+    struct walk walk;
+    const struct inventory_source *source;
+    struct strbuf patterns; /* of os/ignore.h */
+    struct strbuf entries;  /* an inventory whose first two strings are empty */
+    struct strbuf large_parts, too_large, left_out;
+    bool keeps_links, has_links; /* to the outside */
+    struct map first_names;      /* inode_key() of a file with hard links -> a string */
+    bool has_ignored_folder, has_outward_folder;
+    uint64_t left_out_count;
+    struct inventory_size limit, size, before_part;
+    size_t part_start; /* in |entries| */
+    bool may_be_link;  /* the next entry; its status may be that of the target */
+    uid_t uid;
+};
+
+static const char *name_of(const struct listing *listing, const char *path)
+{
+    path += strlen(listing->source->folder);
+    return *path ? path + 1 : path;
+}
+
+static bool lies_in_ignored(const struct listing *listing, const char *name)
+{
+    char path[PATH_BYTES];
+    for (const char *slash = strchr(name, '/'); slash; slash = strchr(slash + 1, '/')) {
+        str_format(path, sizeof(path), "%s/%.*s", listing->source->folder, (int)(slash - name),
+                   name);
+        if (ignore_matches(&listing->patterns, path, name_of(listing, path), true))
+            return true;
+    }
+    return false;
+}
+
+/* Returns the rest of the absolute |path| behind any name of the folder, or NULL. */
+static const char *rest_in_folder(const struct listing *listing, const char *path)
+{
+    char head[PATH_BYTES], real[PATH_BYTES];
+    for (size_t end = 0; path[end];) {
+        end += 1 + strcspn(path + end + 1, "/");
+        str_format(head, sizeof(head), "%.*s", (int)end, path);
+        if (realpath(head, real) && str_equal(real, listing->source->folder))
+            return path + end + strspn(path + end, "/");
+    }
+    return NULL;
+}
+
+/* True if |path| is an absolute link to a |name| that a copy of the folder can have. */
+static bool is_absolute_inside(const struct listing *listing, const char *path,
+                               char name[PATH_BYTES])
+{
+    char target[PATH_BYTES] = "", real[PATH_BYTES];
+    struct stat status;
+    if (readlink(path, target, sizeof(target) - 1) <= 0 || *target != '/')
+        return false;
+    const char *rest = strstr(target, "/..") ? NULL : rest_in_folder(listing, target);
+    if (!rest && realpath(path, real))
+        rest = rest_in_folder(listing, real);
+    if (!rest)
+        return false;
+    str_copy(name, PATH_BYTES, rest);
+    return stat(path, &status) < 0 || !*name ||
+           (!lies_in_ignored(listing, name) &&
+            !ignore_matches(&listing->patterns, target, name, S_ISDIR(status.st_mode)));
+}
+
+/* Writes the |target| of the link |path| for a copy, and returns its further permissions. */
+static unsigned read_target(const struct listing *listing, const char *path,
+                            char target[PATH_BYTES])
+{
+    char name[PATH_BYTES];
+    size_t length = 0;
+    if (!is_absolute_inside(listing, path, name)) {
+        (void)!readlink(path, target, PATH_BYTES - 1);
+        return 0;
+    }
+    for (const char *at = name_of(listing, path); (at = strchr(at, '/')); at++)
+        length += str_format(target + length, PATH_BYTES - length, "../");
+    str_copy(target + length, PATH_BYTES - length, *name ? name : ".");
+    return INVENTORY_ABSOLUTE;
+}
+
+const char *inode_first_name(struct map *names, const struct stat *status, const char *name)
+{
+    char *first = map_make(names, inode_key(status), strlen(name) + 1);
+    if (first && !*first)
+        memcpy(first, name, strlen(name) + 1);
+    return first ? first : "";
+}
+
+/* A link is as any other if it means the same in a copy, dangles, or leads to a folder above
+ * itself. */
+static bool leads_outside(const struct listing *listing, const char *path, char real[PATH_BYTES])
+{
+    char first = '\0';
+    return readlink(path, &first, 1) > 0 && !is_absolute_inside(listing, path, real) &&
+           realpath(path, real) && !path_lies_in(path, real) &&
+           (first == '/' || !path_lies_in(real, listing->source->folder));
+}
+
+/* An absolute link into the folder must not lead a job out of its copy. */
+static bool is_outward(const struct listing *listing, const char *path, char real[PATH_BYTES])
+{
+    return leads_outside(listing, path, real) && !path_lies_in(real, listing->source->folder);
+}
+
+static bool is_named_in(const struct map *names, const char *name)
+{
+    return names && map_get_flags(names, hash_text(HASH_BEGIN, name));
+}
+
+static bool keeps_link(const struct listing *listing, const char *path)
+{
+    return listing->keeps_links && !is_named_in(listing->source->followed, name_of(listing, path));
+}
+
+static bool choose_to_follow(void *context, const char *path, const char *below,
+                             const struct stat *status)
+{
+    struct listing *listing = context;
+    char real[PATH_BYTES];
+    listing->may_be_link = true;
+    return leads_outside(listing, path, real) &&
+           !(keeps_link(listing, path) && is_outward(listing, path, real));
+}
+
+uint64_t inode_key(const struct stat *status)
+{
+    return hash_number(hash_number(HASH_BEGIN, status->st_dev), status->st_ino);
+}
+
+/* An ignored folder that is listed for its results has nothing else. */
+static bool is_ignored(struct listing *listing, const char *path, bool is_folder)
+{
+    const char *name = name_of(listing, path);
+    const struct map *results = listing->source->results;
+    const bool matches = ignore_matches(&listing->patterns, path, name, is_folder);
+    if (results && map_get_flags(results, hash_text(HASH_BEGIN, name))) {
+        listing->has_ignored_folder |= matches && is_folder;
+        return false;
+    }
+    return matches || (listing->has_ignored_folder && lies_in_ignored(listing, name));
+}
+
+static struct inventory_size size_of_part(const struct listing *listing)
+{
+    const uint64_t count = listing->size.count - listing->before_part.count;
+    const bool is_late = listing->source->may_be_partial && count > 1 &&
+                         listing->size.count > WEIGHED_MAX;
+    return (struct inventory_size){is_late ? WEIGHED_MAX : count,
+                                   listing->size.bytes - listing->before_part.bytes};
+}
+
+static bool is_part_too_large(const struct listing *listing)
+{
+    return listing->source->may_be_partial && is_above(size_of_part(listing), listing->limit);
+}
+
+static bool may_read(const struct listing *listing, const char *path, const struct stat *status)
+{
+    return (status->st_uid == listing->uid && status->st_mode & S_IRUSR) || access(path, R_OK) == 0;
+}
+
+/* No job misses Python's caches, or PVM's own files, so these are not named. */
+static bool is_listed(void *context, const char *path, const char *below, const struct stat *status)
+{
+    struct listing *listing = context;
+    const struct inventory_source *source = listing->source;
+    const char *name = name_of(listing, path), *last = strrchr(path, '/') + 1;
+    const bool is_folder = S_ISDIR(status->st_mode);
+    const bool is_readable = S_ISLNK(status->st_mode) || ((is_folder || S_ISREG(status->st_mode)) &&
+                                                          may_read(listing, path, status));
+    if (is_part_too_large(listing))
+        return false;
+    if (*name && source->apart && map_get_flags(source->apart, inode_key(status)))
+        return false;
+    if (!*name || (is_readable && !is_ignored(listing, path, is_folder) &&
+                   !(source->lacks && source->lacks(source->context, path, name, status))))
+        return true;
+    if (!str_equal(last, IGNORE_PYTHON_CACHE) && !str_has_prefix(last, ".pvm-") &&
+        !ignore_waives_version_control(&listing->patterns, name, is_folder) &&
+        ++listing->left_out_count <= NAMED_MAX)
+        strbuf_addf(&listing->left_out, "%s%.100s", listing->left_out_count > 1 ? ", " : "", name);
+    return false;
+}
+
+static void end_part(void *context, const char *path, const char *below, const struct stat *status)
+{
+    struct listing *listing = context;
+    const char *name = name_of(listing, path);
+    const struct inventory_size size = size_of_part(listing);
+    const bool has_many = size.count > listing->limit.count / LARGE_PARTS;
+    if (!*name || strchr(name, '/'))
+        return;
+    if (is_part_too_large(listing)) {
+        strbuf_addf(&listing->too_large, "/%s", name);
+        listing->entries.length = MIN_OF(listing->part_start, listing->entries.length);
+    } else if (has_many || size.bytes > listing->limit.bytes / LARGE_PARTS) {
+        strbuf_addf(&listing->large_parts, ", %s has %s%" PRIu64 " %s", name,
+                    has_many && listing->walk.is_over ? "over " : "",
+                    has_many ? size.count : size.bytes >> 20, has_many ? "files" : "MiB");
+    }
+    listing->before_part = listing->size;
+    listing->part_start = listing->entries.length;
+}
+
+static void add_entry(void *context, const char *path, const char *below, const struct stat *status)
+{
+    struct listing *listing = context;
+    const char *name = name_of(listing, path);
+    char target[PATH_BYTES] = "", real[PATH_BYTES], mark[FOLDER_MARK_BYTES];
+    enum inventory_kind kind = S_ISDIR(status->st_mode) ? INVENTORY_FOLDER : INVENTORY_FILE;
+    if (!*name)
+        return;
+    struct stat link;
+    const bool leads_out = listing->may_be_link && is_outward(listing, path, real) &&
+                           lstat(path, &link) == 0;
+    listing->may_be_link = false;
+    const uint64_t link_ns = leads_out ? (uint64_t)timespec_ns(link.st_mtim) : 0;
+    if (leads_out && listing->source->marks_links) {
+        folder_mark(real, mark);
+        strbuf_addf(&listing->entries, "%c 0 0 %" PRIx64 " 0 %s%c%s%s%c", INVENTORY_OUTSIDE,
+                    link_ns, name, 0, mark, real, 0);
+        listing->has_links = true;
+        if (keeps_link(listing, path))
+            return;
+    }
+    listing->has_outward_folder |= leads_out && kind == INVENTORY_FOLDER;
+    unsigned permissions = status->st_mode & (kind == INVENTORY_FOLDER ? 07777 : 0777);
+    if (S_ISLNK(status->st_mode)) {
+        kind = INVENTORY_LINK;
+        permissions |= read_target(listing, path, target);
+    } else if (leads_out) {
+        (void)!readlink(path, target, 1);
+        str_format(target, sizeof(target), "/%" PRIx64 "%s%s", link_ns, *target == '/' ? "" : ".",
+                   real);
+    } else if (kind == INVENTORY_FILE && status->st_nlink > 1) {
+        str_copy(target, sizeof(target), inode_first_name(&listing->first_names, status, name));
+    }
+    if (kind == INVENTORY_FILE)
+        listing->size.bytes += (uint64_t)status->st_size;
+    if (kind == INVENTORY_FILE && listing->source->sees_file)
+        listing->source->sees_file(listing->source->context, name, status);
+    const bool is_unlimited = listing->source->may_be_partial || listing->source->follows_links ||
+                              (listing->source->has_any_size &&
+                               (listing->keeps_links || !listing->has_outward_folder));
+    listing->walk.is_over = ++listing->size.count >= listing->limit.count + WALKED_BEYOND_LIMIT &&
+                            !is_unlimited;
+    strbuf_addf(&listing->entries, "%c %x %" PRIx64 " %" PRIx64 " %0*d %s%c%s%c", (int)kind,
+                permissions, (uint64_t)status->st_size, (uint64_t)timespec_ns(status->st_mtim),
+                DIGEST_DIGITS, 0, name, 0, target, 0);
+    if (kind != INVENTORY_FOLDER)
+        end_part(listing, path, below, status);
+}
+
+static void begin_listing(struct listing *listing, const struct inventory_source *source)
+{
+    *listing = (struct listing){.walk = {.visit = add_entry,
+                                         .context = listing,
+                                         .follows = choose_to_follow,
+                                         .admits = is_listed,
+                                         .leave = end_part},
+                                .source = source,
+                                .limit = source->limit.count ? source->limit : INVENTORY_SMALL,
+                                .part_start = 2,
+                                .uid = getuid()};
+    ignore_read(&listing->patterns, source->folder);
+    strbuf_add(&listing->entries, "\0", 2);
+}
+
+static void end_listing(struct listing *listing)
+{
+    strbuf_fini(&listing->patterns);
+    strbuf_fini(&listing->entries);
+    strbuf_fini(&listing->large_parts);
+    strbuf_fini(&listing->too_large);
+    strbuf_fini(&listing->left_out);
+    map_free_values(&listing->first_names);
+}
+
+static void list_only_named(struct listing *listing)
+{
+    const struct strbuf *words = listing->source->words;
+    char path[PATH_BYTES];
+    struct stat status;
+    listing->entries.length = MIN_OF(listing->entries.length, 2);
+    listing->size.count = 0;
+    for (size_t at = 0; at < words->length && listing->size.count < INVENTORY_SMALL.count;) {
+        const char *word = words->text + at;
+        at += strlen(word) + 1;
+        str_format(path, sizeof(path), "%s/%s", listing->source->folder, word);
+        listing->may_be_link = true;
+        if (*word != '/' && stat(path, &status) == 0 && S_ISREG(status.st_mode))
+            add_entry(listing, path, "", &status);
+    }
+}
+
+/* A file that changes before its digest is whole gets none. */
+static void add_digests(struct strbuf *inventory, const char *folder)
+{
+    char path[PATH_BYTES];
+    struct stat status;
+    uint64_t total_bytes = 0;
+    INVENTORY_EACH(entry, inventory) {
+        total_bytes += entry.kind == INVENTORY_FILE ? entry.size_bytes : 0;
+        str_format(path, sizeof(path), "%s/%s", folder, entry.name);
+        if (total_bytes > INVENTORY_SMALL.bytes || entry.kind == INVENTORY_OUTSIDE ||
+            !inventory_is_current(&entry, path, &status))
+            continue;
+        const uint64_t digest = inventory_digest(path, &status);
+        if (inventory_is_current(&entry, path, &status))
+            inventory_set_digest(inventory, &entry, digest);
+    }
+}
+
+static void explain_size(const struct listing *listing, struct strbuf *text)
+{
+    strbuf_addf(text, "it is above the limit of " LIMIT_FORMAT " (list parts in .pvmignore%.400s)",
+                listing->limit.bytes >> 20, listing->limit.count,
+                strbuf_text(&listing->large_parts));
+    if (listing->source->is_for_copy)
+        strbuf_addf(text, "; " REMEDY);
+}
+
+static bool holds_home(const struct inventory_source *source)
+{
+    char home[PATH_BYTES];
+    return source->home && realpath(source->home, home) && path_lies_in(home, source->folder);
+}
+
+void inventory_make(struct strbuf *inventory, const struct inventory_source *source)
+{
+    struct listing listing;
+    begin_listing(&listing, source);
+    if (holds_home(source))
+        strbuf_addf(inventory, "it holds your home");
+    else
+        walk_tree(&listing.walk, source->folder);
+    if (is_above(listing.size, listing.limit) && listing.has_links && !source->follows_links) {
+        end_listing(&listing);
+        begin_listing(&listing, source);
+        listing.keeps_links = true;
+        walk_tree(&listing.walk, source->folder);
+    }
+    if (is_above(listing.size, listing.limit) && !source->has_any_size && !source->may_be_partial)
+        explain_size(&listing, inventory);
+    else if (listing.entries.length > source->text_bytes_max)
+        strbuf_addf(inventory, "it has too many files (list parts in .pvmignore)");
+    if (inventory->length > 0)
+        list_only_named(&listing);
+    if (listing.left_out_count > NAMED_MAX)
+        strbuf_addf(&listing.left_out, " and %" PRIu64 " more", listing.left_out_count - NAMED_MAX);
+    strbuf_addf(inventory, "%c%s%s%s%c", 0, strbuf_text(&listing.too_large),
+                listing.too_large.length > 0 ? LIST_END : "", strbuf_text(&listing.left_out), 0);
+    inventory->failed |= listing.too_large.failed;
+    inventory->failed |= listing.patterns.failed | listing.entries.failed;
+    if (!inventory->failed)
+        strbuf_add(inventory, listing.entries.text + 2, listing.entries.length - 2);
+    if (source->may_be_partial && is_above(listing.size, listing.limit))
+        inventory_shrink(inventory, listing.limit, NULL);
+    if (*strbuf_text(inventory) || !source->is_for_copy)
+        add_digests(inventory, source->folder);
+    end_listing(&listing);
+}
+
+bool inventory_make_part(struct strbuf *inventory, const struct inventory_source *source,
+                         const char *name)
+{
+    char path[PATH_BYTES];
+    struct listing listing;
+    begin_listing(&listing, source);
+    str_format(path, sizeof(path), "%s%s%s", source->folder, *name ? "/" : "", name);
+    if (!lies_in_ignored(&listing, name))
+        walk_tree(&listing.walk, path);
+    strbuf_add(inventory, listing.entries.text, listing.entries.length);
+    inventory->failed |= listing.patterns.failed | listing.entries.failed;
+    end_listing(&listing);
+    return !listing.walk.is_over;
+}
