@@ -25,7 +25,7 @@ if have_os
     'util/name_shape.c', 'util/outward_links.c', 'util/same_path.c',
     'util/spool.c', 'util/system.c', 'util/termseq.c', 'util/tree.c',
     'options/cells.c', 'options/field.c', 'options/unsupported.c', 'options/host_options.c',
-    'options/options.c', 'options/script.c', 'options/separator.c',
+    'options/options.c', 'options/script.c', 'options/secrets.c', 'options/separator.c',
     'options/shell.c', 'options/placeholders.c', 'options/template.c', 'options/variables.c',
     'protocol/block.c', 'protocol/channel.c', 'protocol/display.c', 'protocol/machine.c',
     'protocol/copy_records.c', 'protocol/live_run.c', 'protocol/protocol.c',

@@ -4,6 +4,7 @@
 
 #include "system/file.h"
 
+#include <errno.h>
 #include <fnmatch.h>
 #include <string.h>
 #include <unistd.h>
@@ -12,15 +13,26 @@
 
 enum { PATH_BYTES = 4096, FILE_BYTES_MAX = 1 << 20 };
 
-/* Editors may write a byte order mark, carriage returns, and blanks at the end of a line. */
-void ignore_read(struct strbuf *patterns, const char *folder)
+/* A link that dangles is no missing file. A directory that cannot be searched has nothing to
+ * send. */
+static bool is_absent(const char *path)
+{
+    struct stat status;
+    return lstat(path, &status) < 0 && (errno == ENOENT || errno == ENOTDIR || errno == EACCES);
+}
+
+/* Editors may write carriage returns, and blanks at the end of a line. */
+const char *ignore_read(struct strbuf *patterns, const char *folder)
 {
     char path[PATH_BYTES];
     struct strbuf text = {0};
     str_format(path, sizeof(path), "%s/.pvmignore", folder);
-    file_read(path, FILE_BYTES_MAX, &text);
-    const char *line = strbuf_text(&text);
-    for (line += str_has_prefix(line, "\xef\xbb\xbf") ? 3 : 0; *(line += strspn(line, BLANKS));) {
+    if (is_absent(path))
+        return NULL;
+    const char *problem = file_read_text(path, FILE_BYTES_MAX, &text);
+    if (problem && errno == ENOENT)
+        problem = "it is a link to a missing file; repair or remove the link";
+    for (const char *line = problem ? "" : text.text; *(line += strspn(line, BLANKS));) {
         int length = (int)strcspn(line, "\r\n");
         while (strchr(BLANKS, line[length - 1]) && line[length - 2] != '\\') /* a quoted blank */
             length--;
@@ -29,6 +41,7 @@ void ignore_read(struct strbuf *patterns, const char *folder)
         line += length;
     }
     strbuf_fini(&text);
+    return problem;
 }
 
 static const char *next_part(const char *text)

@@ -17,8 +17,12 @@
 /* In the folder: the files that runs have replaced or removed. */
 #define IGNORE_REPLACED ".pvm-replaced"
 
-/* Appends the patterns for |folder| to |patterns|, each with its NUL. */
-void ignore_read(struct strbuf *patterns, const char *folder);
+/* Precedes the result of ignore_read(). Journals have it, so it never changes. */
+#define IGNORE_UNREADABLE ".pvmignore cannot be read: "
+
+/* Appends the patterns for |folder| to |patterns|, each with its NUL. Returns NULL, or why they
+ * cannot be read. They may list secrets, so nothing may be sent then. */
+const char *ignore_read(struct strbuf *patterns, const char *folder);
 /* |name| is the end of |path| below the folder, as in "a/b". Folders above it are not looked at. */
 bool ignore_matches(const struct strbuf *patterns, const char *path, const char *name,
                     bool is_folder);

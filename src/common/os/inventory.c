@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "base/mem.h"
 #include "base/program.h"
+#include "os/ignore.h"
 #include "os/inventory_format.h"
 #include "system/clock.h"
 #include "system/folder_mark.h"
@@ -91,6 +92,11 @@ void inventory_list_too_large(const struct strbuf *inventory, struct strbuf *nam
     const char *at = second_string(inventory);
     for (size_t length; *at == '/' && (length = strcspn(at + 1, "/")) > 0; at += 1 + length)
         strbuf_addf(names, "%.*s%c", (int)length, at + 1, 0);
+}
+
+bool inventory_lacks_patterns(const struct strbuf *inventory)
+{
+    return str_has_prefix(strbuf_text(inventory), IGNORE_UNREADABLE);
 }
 
 bool inventory_is_partial(const struct strbuf *inventory)

@@ -3,7 +3,8 @@
  * The inventory of a folder: its files, folders and links, each folder before its content. By it
  * another host makes a copy of the folder, or compares its own (pvm-run(1), "Hosts and files").
  *
- * It leaves out the entries of os/ignore.h, and those that cannot be read. An absolute link into
+ * It leaves out the entries of os/ignore.h, the keys of os/ssh_keys.h, those that cannot be read,
+ * and the content of a directory that is or holds the user's home. An absolute link into
  * the folder is listed as a relative one, with INVENTORY_ABSOLUTE. A link that leads out of the
  * folder is listed as its target: see inventory_followed(). With |marks_links| an INVENTORY_OUTSIDE
  * of the same name comes first, by which a host that sees that target keeps the link. In a folder
@@ -52,7 +53,7 @@ struct inventory_entry {
 
 struct inventory_source {
     const char *folder;         /* a real path */
-    const char *home;           /* may be NULL */
+    const char *home;           /* NULL = HOME */
     const struct strbuf *words; /* a list of strings */
     size_t text_bytes_max;      /* of the inventory */
     walk_test_f lacks;          /* may be NULL; true leaves out a further entry, such as "a/b" */
@@ -68,6 +69,7 @@ struct inventory_source {
     bool may_be_partial;         /* above the limit, as after inventory_shrink() */
     bool follows_links;          /* as if all were in |followed| */
     bool is_for_copy;  /* if it is whole, the caller adds its digests: inventory_set_digest() */
+    bool may_be_home;  /* the home is listed, but for its hidden entries that are no |results| */
     bool has_any_size; /* the limits only decide about links to the outside */
 };
 
@@ -78,9 +80,11 @@ uint64_t inode_key(const struct stat *status);
 const char *inode_first_name(struct map *names, const struct stat *status, const char *name);
 
 /* Lists the folder into the empty |inventory|. If the folder is too large, or is or holds the home,
- * only those of the words are listed that name a file in the folder. */
+ * only those of the words are listed that name a file in the folder.
+ * Nothing is listed if its .pvmignore cannot be read. */
 void inventory_make(struct strbuf *inventory, const struct inventory_source *source);
-/* Lists only the entry |name| and all below it, without digests. False if these are too many. */
+/* Lists only the entry |name| and all below it, without digests. False if these are too many, or
+ * if inventory_lacks_patterns(). */
 bool inventory_make_part(struct strbuf *inventory, const struct inventory_source *source,
                          const char *name);
 /* True if |path| still has the size and time of |entry|. It sets |status| if |path| exists. */
@@ -91,6 +95,8 @@ const char *inventory_left_out(const struct strbuf *inventory);
 /* Leaves out the largest entries of the top folder until the rest is within |limit|. The user is
  * told the |cause|, or with NULL that limit. */
 void inventory_shrink(struct strbuf *inventory, struct inventory_size limit, const char *cause);
+/* True if it is not whole because .pvmignore cannot be read. */
+bool inventory_lacks_patterns(const struct strbuf *inventory);
 /* True if the largest entries are left out. */
 bool inventory_is_partial(const struct strbuf *inventory);
 /* Appends the names of all these entries to the list of strings |names|. */

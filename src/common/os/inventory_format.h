@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What inventory_listing.c, which writes an inventory, shares with inventory.c, which reads it. */
+/* The parts of the format that inventory_listing.c writes and inventory.c reads. */
 #ifndef OS_INVENTORY_FORMAT_H
 #define OS_INVENTORY_FORMAT_H
 

@@ -3,8 +3,10 @@
 #include "os/inventory.h"
 
 #include "base/hash.h"
+#include "base/program.h"
 #include "os/ignore.h"
 #include "os/inventory_format.h"
+#include "os/ssh_keys.h"
 #include "system/clock.h"
 #include "system/folder_mark.h"
 #include "system/walk.h"
@@ -23,7 +25,13 @@ struct listing {
     struct walk walk;
     const struct inventory_source *source;
     struct strbuf patterns; /* of os/ignore.h */
-    struct strbuf entries;  /* an inventory whose first two strings are empty */
+    const char *patterns_problem;
+    struct ssh_keys keys;
+    char home[PATH_BYTES]; /* its real path, or "" */
+    struct map homes;      /* inode_key() of the directories with private entries */
+    struct map home_names; /* hash_text() of the names under which the walk has met these */
+    bool failed;           /* no memory */
+    struct strbuf entries; /* an inventory whose first two strings are empty */
     struct strbuf large_parts, too_large, left_out;
     bool keeps_links, has_links; /* to the outside */
     struct map first_names;      /* inode_key() of a file with hard links -> a string */
@@ -182,27 +190,105 @@ static bool may_read(const struct listing *listing, const char *path, const stru
     return (status->st_uid == listing->uid && status->st_mode & S_IRUSR) || access(path, R_OK) == 0;
 }
 
+/* ---- the home ---- */
+
+static void find_homes(struct listing *listing)
+{
+    char path[PATH_BYTES];
+    struct stat status;
+    const char *home = listing->source->home ? listing->source->home : getenv("HOME");
+    if (!home || !realpath(home, path))
+        return;
+    str_copy(listing->home, sizeof(listing->home), path);
+    for (char *end = path + strlen(path); end; end = strrchr(path, '/')) {
+        *end = '\0';
+        if (stat(path, &status) == 0)
+            listing->failed |= map_put_flags(&listing->homes, inode_key(&status), 1) < 0;
+        if (listing->source->may_be_home)
+            break;
+    }
+}
+
+/* Returns true if the directory |name| has private entries. Where the home may not be sent, the
+ * top is exempt, because inventory_make() refuses it as a whole. */
+static bool note_if_home(struct listing *listing, const char *name, const struct stat *status)
+{
+    if (!S_ISDIR(status->st_mode) || !map_get_flags(&listing->homes, inode_key(status)) ||
+        (!*name && !listing->source->may_be_home))
+        return false;
+    listing->failed |= map_put_flags(&listing->home_names, hash_text(HASH_BEGIN, name), 1) < 0;
+    return true;
+}
+
+/* The hidden entries of the home hold keys, tokens, caches and PVM's state. */
+static bool is_private(const struct listing *listing, const char *name)
+{
+    const char *last = program_last_name(name);
+    const size_t parent_length = last == name ? 0 : (size_t)(last - name) - 1;
+    return listing->home_names.count > 0 &&
+           map_get_flags(&listing->home_names, hash_bytes(HASH_BEGIN, name, parent_length)) &&
+           (*last == '.' || !listing->source->may_be_home) &&
+           !is_named_in(listing->source->results, name);
+}
+
+/* For a walk that begins at |name|: looks at the directories above, as if it had passed them. */
+static bool lies_in_private(struct listing *listing, const char *name)
+{
+    char path[PATH_BYTES];
+    struct stat status;
+    for (const char *end = name; end && *end; end = strchr(end + 1, '/')) {
+        str_format(path, sizeof(path), "%s/%.*s", listing->source->folder, (int)(end - name), name);
+        if (is_private(listing, name_of(listing, path)))
+            return true;
+        if (stat(path, &status) == 0)
+            note_if_home(listing, name_of(listing, path), &status);
+    }
+    return false;
+}
+
+/* ---- the walk ---- */
+
+static void name_left_out(struct listing *listing, const char *name, const char *explanation)
+{
+    if (++listing->left_out_count <= NAMED_MAX)
+        strbuf_addf(&listing->left_out, "%s%.100s%s", listing->left_out_count > 1 ? ", " : "", name,
+                    explanation);
+}
+
+static bool is_wanted(struct listing *listing, const char *path, const struct stat *status)
+{
+    const struct inventory_source *source = listing->source;
+    const char *name = name_of(listing, path);
+    const bool is_folder = S_ISDIR(status->st_mode);
+    const bool is_readable = S_ISLNK(status->st_mode) || ((is_folder || S_ISREG(status->st_mode)) &&
+                                                          may_read(listing, path, status));
+    return is_readable && !is_private(listing, name) && !is_ignored(listing, path, is_folder) &&
+           !(source->lacks && source->lacks(source->context, path, name, status));
+}
+
 /* No job misses Python's caches, or PVM's own files, so these are not named. */
 static bool is_listed(void *context, const char *path, const char *below, const struct stat *status)
 {
     struct listing *listing = context;
     const struct inventory_source *source = listing->source;
     const char *name = name_of(listing, path), *last = strrchr(path, '/') + 1;
-    const bool is_folder = S_ISDIR(status->st_mode);
-    const bool is_readable = S_ISLNK(status->st_mode) || ((is_folder || S_ISREG(status->st_mode)) &&
-                                                          may_read(listing, path, status));
-    if (is_part_too_large(listing))
+    if (is_part_too_large(listing) || (!source->may_be_home && is_private(listing, name)))
         return false;
     if (*name && source->apart && map_get_flags(source->apart, inode_key(status)))
         return false;
-    if (!*name || (is_readable && !is_ignored(listing, path, is_folder) &&
-                   !(source->lacks && source->lacks(source->context, path, name, status))))
-        return true;
-    if (!str_equal(last, IGNORE_PYTHON_CACHE) && !str_has_prefix(last, ".pvm-") &&
-        !ignore_waives_version_control(&listing->patterns, name, is_folder) &&
-        ++listing->left_out_count <= NAMED_MAX)
-        strbuf_addf(&listing->left_out, "%s%.100s", listing->left_out_count > 1 ? ", " : "", name);
-    return false;
+    if (*name && !is_wanted(listing, path, status)) {
+        if (!str_equal(last, IGNORE_PYTHON_CACHE) && !str_has_prefix(last, ".pvm-") &&
+            !ignore_waives_version_control(&listing->patterns, name, S_ISDIR(status->st_mode)))
+            name_left_out(listing, name, "");
+        return false;
+    }
+    if (ssh_keys_include(&listing->keys, path, status)) {
+        name_left_out(listing, name, " (your key for ssh)");
+        return false;
+    }
+    if (note_if_home(listing, name, status) && !source->may_be_home)
+        name_left_out(listing, name, "/* (your home; link to the parts of it that you need)");
+    return true;
 }
 
 static void end_part(void *context, const char *path, const char *below, const struct stat *status)
@@ -285,12 +371,23 @@ static void begin_listing(struct listing *listing, const struct inventory_source
                                 .limit = source->limit.count ? source->limit : INVENTORY_SMALL,
                                 .part_start = 2,
                                 .uid = getuid()};
-    ignore_read(&listing->patterns, source->folder);
+    listing->patterns_problem = ignore_read(&listing->patterns, source->folder);
+    ssh_keys_load(&listing->keys);
+    find_homes(listing);
     strbuf_add(&listing->entries, "\0", 2);
+}
+
+static bool has_failed(const struct listing *listing)
+{
+    return listing->failed || listing->keys.failed || listing->patterns.failed ||
+           listing->entries.failed || listing->too_large.failed;
 }
 
 static void end_listing(struct listing *listing)
 {
+    ssh_keys_fini(&listing->keys);
+    map_fini(&listing->homes);
+    map_fini(&listing->home_names);
     strbuf_fini(&listing->patterns);
     strbuf_fini(&listing->entries);
     strbuf_fini(&listing->large_parts);
@@ -343,38 +440,37 @@ static void explain_size(const struct listing *listing, struct strbuf *text)
         strbuf_addf(text, "; " REMEDY);
 }
 
-static bool holds_home(const struct inventory_source *source)
-{
-    char home[PATH_BYTES];
-    return source->home && realpath(source->home, home) && path_lies_in(home, source->folder);
-}
-
 void inventory_make(struct strbuf *inventory, const struct inventory_source *source)
 {
     struct listing listing;
     begin_listing(&listing, source);
-    if (holds_home(source))
-        strbuf_addf(inventory, "it holds your home");
-    else
+    const bool holds_home = *listing.home && !source->may_be_home &&
+                            path_lies_in(listing.home, source->folder);
+    if (!listing.patterns_problem && !holds_home)
         walk_tree(&listing.walk, source->folder);
     if (is_above(listing.size, listing.limit) && listing.has_links && !source->follows_links) {
         end_listing(&listing);
         begin_listing(&listing, source);
         listing.keeps_links = true;
-        walk_tree(&listing.walk, source->folder);
+        if (!listing.patterns_problem)
+            walk_tree(&listing.walk, source->folder);
     }
-    if (is_above(listing.size, listing.limit) && !source->has_any_size && !source->may_be_partial)
+    if (listing.patterns_problem)
+        strbuf_addf(inventory, IGNORE_UNREADABLE "%s", listing.patterns_problem);
+    else if (holds_home)
+        strbuf_addf(inventory, "it holds your home");
+    else if (is_above(listing.size, listing.limit) && !source->has_any_size &&
+             !source->may_be_partial)
         explain_size(&listing, inventory);
     else if (listing.entries.length > source->text_bytes_max)
         strbuf_addf(inventory, "it has too many files (list parts in .pvmignore)");
-    if (inventory->length > 0)
+    if (inventory->length > 0 && !listing.patterns_problem)
         list_only_named(&listing);
     if (listing.left_out_count > NAMED_MAX)
         strbuf_addf(&listing.left_out, " and %" PRIu64 " more", listing.left_out_count - NAMED_MAX);
     strbuf_addf(inventory, "%c%s%s%s%c", 0, strbuf_text(&listing.too_large),
                 listing.too_large.length > 0 ? LIST_END : "", strbuf_text(&listing.left_out), 0);
-    inventory->failed |= listing.too_large.failed;
-    inventory->failed |= listing.patterns.failed | listing.entries.failed;
+    inventory->failed |= has_failed(&listing);
     if (!inventory->failed)
         strbuf_add(inventory, listing.entries.text + 2, listing.entries.length - 2);
     if (source->may_be_partial && is_above(listing.size, listing.limit))
@@ -391,10 +487,12 @@ bool inventory_make_part(struct strbuf *inventory, const struct inventory_source
     struct listing listing;
     begin_listing(&listing, source);
     str_format(path, sizeof(path), "%s%s%s", source->folder, *name ? "/" : "", name);
-    if (!lies_in_ignored(&listing, name))
+    if (listing.patterns_problem)
+        strbuf_addf(inventory, IGNORE_UNREADABLE "%s", listing.patterns_problem);
+    else if (!lies_in_ignored(&listing, name) && !lies_in_private(&listing, name))
         walk_tree(&listing.walk, path);
     strbuf_add(inventory, listing.entries.text, listing.entries.length);
-    inventory->failed |= listing.patterns.failed | listing.entries.failed;
+    inventory->failed |= has_failed(&listing);
     end_listing(&listing);
-    return !listing.walk.is_over;
+    return !listing.walk.is_over && !listing.patterns_problem;
 }

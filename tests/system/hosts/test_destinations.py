@@ -31,6 +31,13 @@ Host admin
 Host other
     HostName localhost
     User bob
+Host left right
+    HostName localhost
+    ProxyJump %n.gate
+Host left.gate
+    HostName one
+Host right.gate
+    HostName two
 """
 # A name, a port and a gateway.
 WAYS = [("one", "", ""), ("one", "22", ""), ("10.78.0.11", "", ""), ("two", "", ""),
@@ -217,6 +224,14 @@ def test_the_own_computer_is_one_host_under_any_name_but_a_container_is_another(
     assert lab.places(f"pvm run --nonall -S {lines} '{WHERE}'") == [HOME, "ada@one", "bob@laptop"]
     assert lab.places(f"pvm run --only-hosts -S localhost:2222 -j1 '{WHERE} #' ::: 1 2 3 4") == [
         "ada@one"] * 4
+
+
+def test_one_text_of_a_proxy_can_lead_to_several_hosts(lab):
+    lab.sh(r"""for host in one two; do
+        printf 'Host gate\n HostName %s\nHost *\n Include config\n' $host >$host.conf; done""")
+    by_files = ",".join(f"'ssh -F {host}.conf -J gate localhost'" for host in ("one", "two"))
+    for lines in "left,right", by_files:
+        assert lab.places(f"pvm run --nonall -S {lines} '{WHERE}'") == ["ada@one", "ada@two"]
 
 
 def test_a_destination_that_fails_is_not_replaced_by_its_namesake(lab):

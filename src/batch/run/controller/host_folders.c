@@ -3,6 +3,7 @@
 #include "run/controller/host_folders.h"
 
 #include "os/clock.h"
+#include "os/ssh_keys.h"
 #include "run/files/read_only_advice.h"
 #include "run/util/first_names.h"
 #include "run/files/intake.h"
@@ -111,11 +112,35 @@ static void read_inventory(struct host_folders *folders)
     folders->is_outdated = false;
 }
 
+/* A host that joins during the run may log in with a key that was an ordinary file until then. */
+static void look_for_new_keys(struct host_folders *folders)
+{
+    struct ssh_keys keys;
+    struct stat status;
+    ssh_keys_load(&keys);
+    need_memory(!keys.failed);
+    if (keys.count != folders->key_count) {
+        INVENTORY_EACH(entry, &folders->copies.inventory) {
+            if (stat(entry.name, &status) < 0 || !ssh_keys_include(&keys, entry.name, &status))
+                continue;
+            folders->is_outdated = true;
+            display_say(folders->display,
+                        "%s is the key of a new host, but earlier hosts may have got it as an "
+                        "ordinary file; consider replacing that key",
+                        entry.name);
+        }
+    }
+    folders->key_count = keys.count;
+    ssh_keys_fini(&keys);
+}
+
 /* Makes the inventory current for |site|. Returns false if that takes further turns. */
 static bool provide_inventory(struct host_folders *folders, const struct site *site)
 {
     const struct plan *plan = folders->snapshot.plan;
     const struct strbuf *old = &folders->copies.inventory;
+    if (!folders->supplier.read && !folders->hashing.inventory && !*strbuf_text(old))
+        look_for_new_keys(folders);
     const bool is_needed = folders->is_outdated || old->length == 0;
     if (folders->supplier.read) {
         if (is_needed)
@@ -222,7 +247,9 @@ bool host_folders_decide(struct host_folders *folders, struct site *site)
     const char *reason = obstacle ? obstacle : site->inventory->text;
     site->has_copy = wants_copy && !*reason;
     site->is_refused = wants_copy && *reason &&
-                       (plan->options->copies_folder || (plan->was_copied && !obstacle));
+                       (plan->options->copies_folder ||
+                        (site->inventory && inventory_lacks_patterns(site->inventory)) ||
+                        (plan->was_copied && !obstacle));
     if (site->has_copy) {
         describe_copy(folders->snapshot.plan->options, site->inventory,
                       has_own && !plan->options->has_same_path, &site->remark);

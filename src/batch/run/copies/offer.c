@@ -17,7 +17,6 @@ struct listing {
     struct strbuf words;
     const char *left_out; /* the beginning of last names */
     struct map apart;
-    char home[PATH_BYTES]; /* its real path */
 };
 
 static uint64_t state_key(const char *name, const struct stat *status)
@@ -32,33 +31,18 @@ static void set_apart(void *context, const char *path, const char *name, const s
         set_add(&listing->apart, inode_key(status));
 }
 
-static bool find_home(const struct offer *offer, char home[PATH_BYTES])
+bool offer_holds_home(const struct offer *offer)
 {
+    char home[PATH_BYTES];
     const char *given = getenv("HOME");
     return offer->may_be_home && given && realpath(given, home) &&
            path_lies_in(home, offer->folder);
-}
-
-bool offer_holds_home(const struct offer *offer)
-{
-    return find_home(offer, (char[PATH_BYTES]){0});
-}
-
-/* The hidden entries at the top of the home directory hold keys, tokens, caches and PVM's state.
- * Only what the tasks have written there goes out. */
-static bool is_private(void *context, const char *path, const char *name, const struct stat *status)
-{
-    const struct listing *listing = context;
-    return str_has_prefix(path, listing->home) &&
-           str_has_prefix(path + strlen(listing->home), "/.") &&
-           !map_get_flags(listing->source.results, path_key(name));
 }
 
 static void begin_listing(struct listing *listing, const struct offer *offer)
 {
     char folder[PATH_BYTES];
     *listing = (struct listing){.source = {.folder = offer->folder,
-                                           .home = offer->may_be_home ? NULL : getenv("HOME"),
                                            .words = &listing->words,
                                            .text_bytes_max = SIZE_MAX,
                                            .apart = &listing->apart,
@@ -67,13 +51,10 @@ static void begin_listing(struct listing *listing, const struct offer *offer)
                                            .followed = &offer->followed,
                                            .follows_links = offer->follows_links,
                                            .is_for_copy = true,
+                                           .may_be_home = offer->may_be_home,
                                            .has_any_size = !offer->is_limited}};
     if (offer->is_limited)
         listing->source.limit = INVENTORY_LIMIT;
-    if (find_home(offer, listing->home)) {
-        listing->source.lacks = is_private;
-        listing->source.context = listing;
-    }
     if (!offer->left_out)
         return;
     listing->left_out = program_last_name(offer->left_out);

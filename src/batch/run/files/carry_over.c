@@ -8,6 +8,7 @@
 #include "os/ignore.h"
 #include "os/inventory.h"
 #include "run/files/in_place.h"
+#include "run/files/snapshot.h"
 #include "run/storing/folder_modes.h"
 #include "run/storing/placement.h"
 #include "run/util/outward_links.h"
@@ -328,7 +329,7 @@ static void list_changes_here(const struct carry_over *carry, struct attempts *a
     struct period *period = is_broken ? &attempts->unlisted_broken : &attempts->unlisted;
     struct strbuf now = {0}, changed = {0};
     struct stat status;
-    plan_list_part(carry->plan, "", &now);
+    snapshot_list_part(carry->plan, "", &now);
     in_place_list(&now, period->from_us, period->until_us, &changed);
     WORDS_EACH(name, &changed) {
         if (lstat(name, &status) < 0 || placement_has_file(&status) ||

@@ -19,6 +19,7 @@
 #include "os/clock.h"
 #include "os/inventory.h"
 #include "os/spawn.h"
+#include "run/options/secrets.h"
 #include "run/util/folder_state.h"
 #include "run/protocol/launch_job.h"
 #include "run/util/folder.h"
@@ -240,7 +241,8 @@ int plan_init(struct plan *plan, const struct options *options, struct strbuf *e
         take_tmpdir(options->tmpdir, error);
     if (options->host_list.warning.length > 0)
         words_add(&plan->warnings, options->host_list.warning.text);
-    variables_init(&plan->variables, options, &plan->warnings);
+    variables_init(&plan->variables, options, &plan->warnings, error);
+    secrets_prepare(options, plan_wants_copy(plan, false), error);
     plan->began_us = clock_wall_us();
     find_basefiles(plan, error);
     read_only_find(&plan->read_only, &options->read_only,
@@ -478,16 +480,6 @@ void plan_make_inventory(const struct plan *plan, struct inventory_source source
     map_fini(&apart);
     need_memory(!inventory->failed);
     strbuf_fini(&words);
-}
-
-bool plan_list_part(const struct plan *plan, const char *name, struct strbuf *inventory)
-{
-    const struct inventory_source source = {plan->folders.text, .apart = &plan->apart,
-                                            .limit = plan_limit(plan),
-                                            .has_any_size = plan->options->copies_folder};
-    const bool is_whole = inventory_make_part(inventory, &source, name);
-    need_memory(!inventory->failed);
-    return is_whole;
 }
 
 bool plan_is_log(const struct plan *plan, const char *name)

@@ -104,8 +104,6 @@ struct inventory_size plan_limit(const struct plan *plan);
 /* Lists the run's folder, for run/files/snapshot.h. |source| has that caller's members. */
 void plan_make_inventory(const struct plan *plan, struct inventory_source source,
                          struct strbuf *inventory);
-/* As inventory_make_part(); the |name| "" is the whole folder. */
-bool plan_list_part(const struct plan *plan, const char *name, struct strbuf *inventory);
 /* True if the run itself writes a file of this name, for --log. */
 bool plan_is_log(const struct plan *plan, const char *name);
 /* False if |site| sees the run's very folder, or if the options say which files its jobs get. */

@@ -4,6 +4,7 @@
 
 #include "base/hash.h"
 #include "os/inventory.h"
+#include "run/files/snapshot.h"
 #include "run/storing/placement.h"
 #include "run/util/outward_links.h"
 #include "run/util/tree.h"
@@ -189,7 +190,10 @@ static void compare_name(struct search *search, const char *name)
     if (stat(name, &status) == 0 && S_ISDIR(status.st_mode) &&
         (search->is_common || !has_live_input(plan->options)))
         return;
-    if (!plan_list_part(plan, name, &part))
+    const bool is_whole = snapshot_list_part(plan, name, &part);
+    if (inventory_lacks_patterns(&part))
+        text_fail(search->problem, "%s", part.text);
+    else if (!is_whole)
         text_fail(search->problem, "%s has too many files for a copy; list parts in .pvmignore",
                   name);
     INVENTORY_EACH(entry, &part)

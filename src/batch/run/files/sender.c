@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "os/inventory.h"
+#include "os/ssh_keys.h"
 #include "run/util/tree.h"
 
 #include <errno.h>
@@ -97,6 +98,7 @@ struct source {
     const char *name;
     enum file_role role;
     uint64_t total_bytes;
+    struct ssh_keys keys;
     struct strbuf failure;
 };
 
@@ -120,6 +122,8 @@ static void check_entry(void *context, const char *path, const char *below,
     struct source *source = context;
     if (S_ISREG(status->st_mode) && access(path, R_OK) < 0)
         text_fail(&source->failure, "%s: %s", path, strerror(errno));
+    else if (ssh_keys_include(&source->keys, path, status))
+        text_fail(&source->failure, "%s: it is your key for ssh, which PVM never sends", path);
     else if (S_ISREG(status->st_mode))
         source->total_bytes += (uint64_t)status->st_size;
     else if (!*below && !S_ISDIR(status->st_mode))
@@ -144,7 +148,10 @@ void sender_add_tree(struct sender *sender, const char *path, uint64_t job, cons
 uint64_t sender_check(const char *path, struct strbuf *error)
 {
     struct source source = {0};
+    ssh_keys_load(&source.keys);
+    need_memory(!source.keys.failed);
     walk_source(path, &source, error);
+    ssh_keys_fini(&source.keys);
     return source.total_bytes;
 }
 

@@ -40,7 +40,8 @@ void sender_take_over(struct sender *sender, struct sender *other);
 /* Fills |batch| as far as the window allows. A file that cannot be read sets |error| and gets no
  * RECORD_FILE_END. */
 void sender_fill(struct sender *sender, struct strbuf *error);
-/* The bytes of |path| and all below it. Sets |error| if they cannot be sent. */
+/* The bytes of |path| and all below it. Sets |error| if they cannot be sent, or include one of
+ * os/ssh_keys.h. */
 uint64_t sender_check(const char *path, struct strbuf *error);
 
 #endif

@@ -73,15 +73,20 @@ static void note_stamp(void *context, const char *name, const struct stat *statu
         hashing_note_listed(choice->snapshot->stamps, name, status);
 }
 
-/* Returns true if the inventory is whole. The file of --log is set apart, since reading it would
- * release the run's lock on it. */
+/* The file of --log is set apart, since reading it would release the run's lock on it. */
+static void set_log_apart(const struct options *options, struct map *apart)
+{
+    struct stat log;
+    if (options->log && !options->detaches && stat(options->log, &log) == 0)
+        set_add(apart, inode_key(&log));
+}
+
+/* Returns true if the inventory is whole. */
 static bool try_listing(struct choice *choice, struct strbuf *inventory)
 {
     const struct plan *plan = choice->snapshot->plan;
     struct map apart = {0};
-    struct stat log;
-    if (plan->options->log && !plan->options->detaches && stat(plan->options->log, &log) == 0)
-        set_add(&apart, inode_key(&log));
+    set_log_apart(plan->options, &apart);
     strbuf_fini(inventory);
     strbuf_fini(&choice->unfinished);
     plan_make_inventory(plan,
@@ -179,6 +184,22 @@ bool snapshot_may_be_partial(const struct plan *plan, const struct strbuf *earli
 void snapshot_make(const struct snapshot *snapshot, struct strbuf *inventory)
 {
     choose_files(snapshot, inventory, NULL);
+}
+
+bool snapshot_list_part(const struct plan *plan, const char *name, struct strbuf *inventory)
+{
+    struct map apart = {0};
+    for (size_t i = 0; i < plan->apart.count; i++)
+        set_add(&apart, plan->apart.entries[i].key);
+    set_log_apart(plan->options, &apart);
+    const struct inventory_source source = {.folder = plan->folders.text,
+                                            .apart = &apart,
+                                            .limit = plan_limit(plan),
+                                            .has_any_size = plan->options->copies_folder};
+    const bool is_whole = inventory_make_part(inventory, &source, name);
+    need_memory(!inventory->failed);
+    map_fini(&apart);
+    return is_whole;
 }
 
 void snapshot_list_unfinished(const struct snapshot *snapshot, struct strbuf *names)

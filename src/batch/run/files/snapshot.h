@@ -39,8 +39,10 @@ void snapshot_note_copied(const struct plan *plan, const struct strbuf *inventor
 bool snapshot_may_be_partial(const struct plan *plan, const struct strbuf *earlier);
 /* Lists the folder anew into |inventory| (os/inventory.h), for run/mirror/hashing.h. */
 void snapshot_make(const struct snapshot *snapshot, struct strbuf *inventory);
-/* Appends the files that this would leave out although nobody has them open, to the word list
- * |names|. They may just as well be the user's, so a late host waits for them. */
+/* Lists a part of the folder as it is, by inventory_make_part(). The |name| "" is all of it. */
+bool snapshot_list_part(const struct plan *plan, const char *name, struct strbuf *inventory);
+/* Appends the files that snapshot_make() would leave out although nobody has them open, to the
+ * word list |names|. They may just as well be the user's, so a late host waits for them. */
 void snapshot_list_unfinished(const struct snapshot *snapshot, struct strbuf *names);
 /* Returns one of these that still counts as unfinished, or NULL. A file that was written again
  * after |listed_us| is taken to be a job's, so the wait ends within a minute. */

@@ -6,6 +6,7 @@
 #include "base/names.h"
 #include "base/program.h"
 #include "os/inventory.h"
+#include "run/files/snapshot.h"
 #include "run/storing/failed_files.h"
 #include "run/storing/placement.h"
 #include "run/storing/replaced.h"
@@ -200,7 +201,7 @@ static void survey_folder(struct findings *findings)
     const struct stale_search *search = findings->search;
     if (!search->copies)
         return;
-    plan_list_part(search->plan, "", &findings->now);
+    snapshot_list_part(search->plan, "", &findings->now);
     need_memory(inventory_index(&findings->now, &findings->index) == 0);
     find_aliases(search, &search->copies->inventory, &findings->aliases);
     find_aliases(search, &findings->now, &findings->aliases);

@@ -6,7 +6,9 @@
 #include "base/environment.h"
 #include "resources/job_environment.h"
 #include "run/util/system.h"
+#include "system/file.h"
 
+#include <errno.h>
 #include <fnmatch.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -38,12 +40,16 @@ static void split(const char *text, struct strbuf *names)
     }
 }
 
-static void read_ignored(struct strbuf *names)
+/* The list may keep secrets at home, so it is an error if it cannot be read. */
+static void read_ignored(struct strbuf *names, struct strbuf *error)
 {
     char path[PATH_BYTES];
     struct strbuf text = {0};
-    if (read_file(parallel_file("ignored_vars", path), &text) == 0)
-        split(strbuf_text(&text), names);
+    const char *problem = file_read_text(parallel_file("ignored_vars", path), SIZE_MAX, &text);
+    if (!problem)
+        split(text.text, names);
+    else if (errno != ENOENT)
+        text_fail(error, "--env _ cannot read %s: %s", path, problem);
     strbuf_fini(&text);
 }
 
@@ -101,7 +107,7 @@ static void hide_thread_counts_of_hosts(struct strbuf *list)
 }
 
 void variables_init(struct variables *variables, const struct options *options,
-                    struct strbuf *warnings)
+                    struct strbuf *warnings, struct strbuf *error)
 {
     struct strbuf names = {0}, ignored = {0};
     const int own_nice = getpriority(PRIO_PROCESS, 0);
@@ -115,7 +121,7 @@ void variables_init(struct variables *variables, const struct options *options,
             text_addf(warnings, "--env %s passes nothing: %s%c", name, trouble, 0);
         if (str_equal(name, "_")) {
             passes_all = true;
-            read_ignored(&ignored);
+            read_ignored(&ignored, error);
         }
     }
     for (char **variable = environ; *variable && passes_all; variable++) {

@@ -21,7 +21,7 @@ struct variables {
 
 /* Appends to the word list |warnings|. */
 void variables_init(struct variables *variables, const struct options *options,
-                    struct strbuf *warnings);
+                    struct strbuf *warnings, struct strbuf *error);
 void variables_fini(struct variables *variables);
 
 #endif

@@ -135,6 +135,9 @@ void stage_pack(struct packing *packing, const char *path, bool is_common)
         !set_add(&packing->seen, path_key(name_of(packing, path, name))) ||
         !stage_differs(packing, path))
         return;
+    sender_check(path, packing->error);
+    if (packing->error->length > 0)
+        return;
     const uint32_t stamp = stamp_of(path);
     if (packing->tells || catalog_stamp(packing->catalog, name))
         fprintf(stderr, "pvm run: %s has changed, and is sent for the jobs that start now%s\n",

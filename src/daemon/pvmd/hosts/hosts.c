@@ -419,6 +419,8 @@ static int start_daemon(struct daemon *daemon, const struct effect *effect, cons
     };
     if (start->starter == HOST_STARTER_MANUAL || start->starter == HOST_STARTER_HOSTER)
         return hand_out_command(daemon, effect, &target);
+    if (spec->via && lookup_gateway_keys(daemon, effect->ticket, spec) < 0)
+        return -1;
     if (!is_local && may_copy(daemon, &target)) {
         /* ssh hides the messages of a proxy from a login that stays open, and the first login is
          * the one that may need them. */
