@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The tasks get the table of the present hosts too. By it daemons find a relative program, and
- * those of release 4.2.0 the copy. */
+/* The tasks get the table of the present hosts too, by which daemons find a relative program. */
 #include "console/launch/folder_copies.h"
 
 #include "base/hash.h"
 #include "console/commands/cmds.h"
-#include "console/common/inquire.h"
+#include "console/common/out.h"
 #include "console/launch/detach.h"
 #include "console/launch/mpirun.h"
 #include "console/launch/shared_files.h"
@@ -16,8 +15,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-enum { LEVEL_WITH_TABLE = 12 }; /* of the daemons: base/owner.h */
 
 static struct folder_client client;
 static struct strbuf results; /* word list: the names that have come back */
@@ -56,17 +53,6 @@ static bool ask_copies(const char *request, struct strbuf *error)
     return is_done;
 }
 
-static bool check_level(int level, const char *options, const char *release)
-{
-    if (inquire_level() >= level)
-        return true;
-    out_explain(
-        "%s needs PVM %s on all hosts; `pvm conf` shows their versions, and after `pvm halt` "
-        "the next start has this one",
-        options, release);
-    return false;
-}
-
 /* True if this console is a task in such a folder, and its own tasks can follow it there. */
 static bool can_pass_folder_on(void)
 {
@@ -74,25 +60,19 @@ static bool can_pass_folder_on(void)
     char here[PATH_BYTES];
     struct folder_address address;
     const bool can = folder_address_parse(&address, value) && getcwd(here, sizeof(here)) &&
-                     folder_address_rest(value, here) && inquire_level() >= FOLDER_LEVEL &&
-                     pvm_pstat(address.tid) == PvmOk;
+                     folder_address_rest(value, here) && pvm_pstat(address.tid) == PvmOk;
     folder_address_fini(&address);
     return can;
 }
 
-bool folder_copies_check(struct launch *launch)
+void folder_copies_prepare(struct launch *launch)
 {
     if (launch->copies_folder || launch->checkpoint.folder || !can_pass_folder_on())
         unsetenv(FOLDER_VARIABLE);
     if (!launch->copies_folder)
-        return true;
+        return;
     launch->checkpoint.ask_copies = ask_copies;
     launch->checkpoint.returned = &results;
-    if (launch->has_same_path)
-        return check_level(FOLDER_LEVEL, "--same-path", "4.3.0");
-    if (launch->checkpoint.folder)
-        return check_level(FOLDER_LEVEL, "--copy-folder with --checkpoint", "4.3.0");
-    return check_level(LEVEL_WITH_TABLE, "--copy-folder", "4.2.0");
 }
 
 static void execute_service(char **words)

@@ -8,7 +8,7 @@
 #include "console/launch/launch.h"
 
 /* Call it before the checkpoint is opened. */
-bool folder_copies_check(struct launch *launch);
+void folder_copies_prepare(struct launch *launch);
 /* Gives each present host a copy unless it shares the folder, and sets |launch->folders|. */
 bool folder_copies_open(struct launch *launch);
 /* Brings the changes back, when the tasks have ended with |status|. A lost copy is no failure if

@@ -20,7 +20,6 @@
 #include "console/launch/linked.h"
 #include "console/launch/mpirun.h"
 #include "console/launch/options.h"
-#include "console/launch/own_folders.h"
 #include "console/launch/shared_files.h"
 #include "libpvm/private.h"
 #include "run/util/text.h"
@@ -469,8 +468,12 @@ int launch_run(struct console *console, struct launch *launch)
     detach_enter(launch);
     const int count = count_tasks(console, launch);
     shared_files_begin(launch, count);
-    if (!count || (launch->checks_restart && !own_folders_protect(launch)) ||
-        !folder_copies_check(launch) || !open_saver(launch, count))
+    if (!count)
+        return 1;
+    /* The tasks of a test must not change the hosts' real files. */
+    launch->copies_folder |= launch->checks_restart;
+    folder_copies_prepare(launch);
+    if (!open_saver(launch, count))
         return 1;
     warn_of_cgroup(console);
     if (!launch->mpirun) {

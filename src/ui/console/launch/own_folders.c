@@ -5,9 +5,7 @@
 #include "base/folder_service.h"
 #include "console/common/inquire.h"
 #include "console/common/out.h"
-#include "publish/host_table.h"
 #include "run/protocol/ask.h"
-#include "run/protocol/host_marks.h"
 #include "run/util/text.h"
 #include "system/folder_mark.h"
 #include "wire/reason.h"
@@ -47,38 +45,6 @@ static const char *compare_host(const struct owned *owned, int host, struct strb
                    "write stay there; the comparison with your folder took too long";
 }
 
-/* False if a host that may get tasks reports that it does not see the current directory. */
-static bool is_shared_by_all(const struct launch *launch)
-{
-    char folder[SPAWN_WHERE_BYTES_MAX], mark[FOLDER_MARK_BYTES];
-    struct strbuf hosts = {0}, topic = {0};
-    bool is_shared = getcwd(folder, sizeof(folder)) != NULL;
-    text_addf(&hosts, " ");
-    host_marks_list_usable(&launch->hosts.list, launch->hosts.users_host, &hosts);
-    for (char *rest, *name = strtok_r(hosts.text, " ", &rest); name && is_shared;
-         name = strtok_r(NULL, " ", &rest)) {
-        const int host = host_table_tid(name);
-        machine_mark_folder(host, mark);
-        text_cut(&topic, 0);
-        text_addf(&topic, "folder %s" FOLDER_SEPARATOR "%s" FOLDER_SEPARATOR, folder, mark);
-        is_shared = !*inquire_quietly(topic.text, host);
-    }
-    strbuf_fini(&hosts);
-    strbuf_fini(&topic);
-    return is_shared;
-}
-
-bool own_folders_protect(struct launch *launch)
-{
-    launch->copies_folder |= inquire_level() >= FOLDER_LEVEL;
-    if (launch->copies_folder || is_shared_by_all(launch))
-        return true;
-    out_explain(
-        "--check-restart without a shared disk needs PVM 4.3.0 on all hosts. Use `pvm conf` "
-        "to see their versions, and `pvm halt` to start again with this one");
-    return false;
-}
-
 /* Neighbours in the line share their sentence if that is the same. */
 void own_folders_compare(const struct owned *owned, struct launch *launch)
 {
@@ -99,10 +65,7 @@ void own_folders_compare(const struct owned *owned, struct launch *launch)
         text_addf(&line, "%s", notice_host_name(owned->console, host));
     }
     if (line.length > 0)
-        out_explain("%s: %s. Use %s if they read or write files", line.text, last.text,
-                    launch->checkpoint.folder && inquire_level() < FOLDER_LEVEL
-                        ? "a directory that all hosts share"
-                        : "--copy-folder");
+        out_explain("%s: %s. Use --copy-folder if they read or write files", line.text, last.text);
     strbuf_fini(&topic);
     strbuf_fini(&line);
     strbuf_fini(&last);

@@ -249,7 +249,7 @@ void owned_fini(struct owned *owned)
 
 /* ---- starts and ends ---- */
 
-/* The task's daemon knows no owners, so the start has none of the fields of base/owner.h. */
+/* A tasker has started the task, so the start has none of the fields of base/owner.h. */
 static void got_plain_start(struct owned *owned, struct owned_task *task)
 {
     task->is_plain = true;
@@ -257,8 +257,8 @@ static void got_plain_start(struct owned *owned, struct owned_task *task)
     if (task->index < 0 || owned->has_told_plain)
         return;
     owned->has_told_plain = true;
-    out_explain("host \"%s\" runs an older PVM or a tasker, so its tasks get no standard input, "
-                "PVM_INDEX or limits of yours, and their errors come with their output",
+    out_explain("host \"%s\" has a tasker, so its tasks get no standard input, PVM_INDEX or limits "
+                "of yours, and their errors come with their output",
                 notice_host_name(owned->console, task->tid));
 }
 
@@ -479,14 +479,11 @@ static bool was_owner_killed(int tid)
     return !machine_lists("absent", "deleted", host, false);
 }
 
-/* A daemon before 4.4.0 cannot list the tasks of an owner. */
 static void explain_orphan(const char *group, int orphan, int owner)
 {
-    const bool can_list = *inquire_quietly("owner", orphan) != '\0';
     out_explain("group \"%s\" still has task t%x of a `pvm` that was killed or lost, so this run "
-                "fails; end the old tasks by `pvm kill %st%x`, and start again",
-                group, (unsigned)orphan, can_list ? "-c " : "",
-                (unsigned)(can_list ? owner : orphan));
+                "fails; end the old tasks by `pvm kill -c t%x`, and start again",
+                group, (unsigned)orphan, (unsigned)owner);
 }
 
 /* A group has tasks of two owners. Programs may meet on purpose, and one may leave servers behind

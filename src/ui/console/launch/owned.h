@@ -20,7 +20,7 @@ struct owned_task {
     int index; /* -1 = a descendant */
     bool is_awaited;
     bool is_announced; /* by its parent's daemon, which may be later than its end */
-    bool is_plain;     /* its daemon knows no owners */
+    bool is_plain;     /* a tasker has started it */
     bool is_member;    /* of a team that was whole */
     bool is_candidate; /* a replacement with which its team has not been whole yet */
     bool is_replaced;  /* or stopped; so its end, which is still to come, does not count */

@@ -344,7 +344,7 @@ static void find_computers(struct rank_hosts *hosts, struct search *search)
     ARRAY_EACH(computer, hosts->computers, hosts->count) {
         if (map_get_flags(&search->unable, (uint32_t)computer->host_tid))
             text_fail(&search->error,
-                      "the PVM on %s is older, or was built without its MPI library; update it, "
+                      "the PVM on %s was built without its MPI library; install one that has it, "
                       "and stop its running daemon with `pvm halt`",
                       computer->name);
     }

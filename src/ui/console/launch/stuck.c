@@ -76,7 +76,7 @@ static bool is_stuck(const struct owned *owned, const struct owned_task *task, d
     const double asked_s = now_s();
     bool is_waiting = false;
     if (task->is_plain)
-        return false; /* an older daemon does not tell of notices */
+        return false; /* its descendants are not reported */
     const char *text = inquire_quietly("wait", task->tid);
     keep_answer(waits, task->tid, asked_s, text);
     FACTS_EACH(facts, text) {
@@ -238,7 +238,7 @@ static bool explain_without_failure(struct owned *owned, const struct waits *wai
 /* True if the master or a host of the tasks does not answer. Without the master a team cannot
  * learn of a break, and its members seem to be stuck. A question to such a host waits until
  * that host is removed, and without a majority for a day. No signal is served meanwhile. The topic
- * "versions" has a time limit, but the first release lacks it. */
+ * "versions" has a time limit. */
 static bool is_needed_host_silent(const struct owned *owned)
 {
     const char *report = inquire_quietly("versions", 0);

@@ -136,8 +136,7 @@ static int run_undisturbed(struct check *check)
         return -1;
     if (trial->commits.last == 0)
         text_fail(&check->findings.doubt,
-                  "the program has ended without a commit; it must call pvm_commit(), and use the "
-                  "library of PVM 4.4.0 or later%s",
+                  "the program has ended without a commit; it must call pvm_commit()%s",
                   check->launch->mpirun
                       ? ". --check-restart cannot test a program's own restart files"
                       : "");
