@@ -170,7 +170,8 @@ static void follow_jobs(struct console *console)
         ends_print_running(console);
     else if (signal_pending())
         out_explain("stopped by signal %d before the job finished; `pvm ps -a` shows whether its "
-                    "tasks still run", signal_pending());
+                    "tasks still run",
+                    signal_pending());
     else if (console->exit_status == 0)
         console->exit_status = console->jobs.exit_status;
 }
@@ -218,7 +219,7 @@ int main(int argc, char **argv)
     }
     if (startup.launch.checks_restart)
         console.exit_status = restart_check_run(&console, &startup.launch);
-    else if (startup.launch.argv)
+    else if (startup.launch.parts)
         console.exit_status = launch_run(&console, &startup.launch);
     else if (startup.command_argc > 0)
         run_single_command(&console, &startup);
@@ -227,7 +228,7 @@ int main(int argc, char **argv)
     if (startup.launch.is_cut_off)
         end_by_signal(startup.launch.end_signal);
     fflush(stdout);
-    if (startup.launch.argv && !startup.launch.has_lost_daemon)
+    if (startup.launch.parts && !startup.launch.has_lost_daemon)
         detach_leave();
     startup_release(&startup);
     if (console.tid > 0 && !(console.leaving && signal_pending()))

@@ -288,7 +288,7 @@ static void set_options(void)
 /* `pvm PROGRAM` holds its virtual machine, and one that it starts is temporary. */
 static bool holds_machine(const struct startup *startup)
 {
-    return startup->launch.argv && pvmi_hold;
+    return startup->launch.parts && pvmi_hold;
 }
 
 static void add_hostfile(const char *path)
@@ -385,7 +385,7 @@ void startup_release(const struct startup *startup)
 
 static bool starts_tasks(const struct startup *startup)
 {
-    return startup->launch.argv ||
+    return startup->launch.parts ||
            (startup->command_argc > 0 &&
             command_find(startup->command_argv[0])->function == command_spawn);
 }
@@ -513,7 +513,7 @@ static enum startup_result start_for_command(struct startup *startup, struct con
 
 static enum startup_result start_for_console(struct startup *startup, struct console *console)
 {
-    const bool reads_commands = !startup->launch.argv;
+    const bool reads_commands = !startup->launch.parts;
     console->terminal = reads_commands && isatty(STDIN_FILENO);
     if (!options_are_for_daemon(startup) || is_unwanted_root())
         return STARTUP_FAILED;

@@ -11,7 +11,6 @@
 #include "console/commands/cmds.h"
 #include "console/common/inquire.h"
 #include "console/launch/inherit.h"
-#include "console/launch/mpirun.h"
 #include "os/ignore.h"
 #include "publish/host_table.h"
 #include "run/options/launch_description.h"
@@ -42,32 +41,9 @@ static int folder_fd = -1;
  * unknown. It outlives the loss of the console's host; "" = none. */
 static char mailbox[32];
 
-static bool leaves_folder(const char *path)
+bool detach_leaves_folder(const char *path)
 {
     return path && (*path == '/' || str_equal(path, "..") || strstr(path, "../"));
-}
-
-static bool names_other_computer(const struct host_list *list)
-{
-    ARRAY_EACH(host, list->hosts, list->count)
-        if (host->kind == LISTED_NAMED)
-            return true;
-    return false;
-}
-
-/* The job reads the command line again, on the first host. */
-static const char *find_mpirun_problem(const struct launch *launch)
-{
-    const struct mpirun *mpirun = launch->mpirun;
-    if (mpirun->hosts.names_own && names_other_computer(&launch->hosts.list))
-        return "this computer may be closed, so it can have no rank; leave it out of the hosts";
-    ARRAY_EACH(program, mpirun->command.programs, mpirun->command.count) {
-        WORDS_EACH(path, &program->hostfiles)
-            if (leaves_folder(path))
-                return "only this directory is copied; move the hostfile into it, and use a "
-                       "relative path";
-    }
-    return NULL;
 }
 
 static const char *find_problem(const struct launch *launch)
@@ -75,22 +51,22 @@ static const char *find_problem(const struct launch *launch)
     int64_t count;
     if (launch->checks_restart)
         return "--check-restart needs this terminal; test first, and then leave that option out";
-    if (launch->count ? str_to_i64(launch->count, &count) < 0 || count < 1 : !launch->mpirun)
+    if (launch->count ? str_to_i64(launch->count, &count) < 0 || count < 1 : !launch->has_ranks)
         return "the number of tasks is unknown; write `-np N` before the program";
-    if (leaves_folder(launch->checkpoint.folder) || leaves_folder(launch->input_path))
+    if (detach_leaves_folder(launch->checkpoint.folder) || detach_leaves_folder(launch->input_path))
         return "only this folder travels; give --checkpoint and --input a relative path inside it";
     if (launch->has_same_path && launch->checkpoint.folder)
         return "a restart could not cut the files back under --same-path; let the program use "
                "relative paths, or leave out --detach";
-    return launch->mpirun ? find_mpirun_problem(launch) : NULL;
+    return launch->detach_problem;
 }
 
 /* The run adds the other computers. The job gets them too, because it must claim a cluster, and
  * adds a lost host again. Without such computers the job adds its hosts itself. */
-static void add_job_hosts(const struct host_list *list, struct strbuf *options)
+static void add_job_hosts(const struct job_hosts *hosts, struct strbuf *options)
 {
-    const bool has_others = names_other_computer(list);
-    ARRAY_EACH(host, list->hosts, list->count) {
+    const bool has_others = job_hosts_name_others(hosts);
+    ARRAY_EACH(host, hosts->list.hosts, hosts->list.count) {
         if (host->kind != (has_others ? LISTED_NAMED : LISTED_NAMELESS) || host->spec.length == 0)
             continue;
         text_addf(options, "--hosts=");
@@ -100,18 +76,13 @@ static void add_job_hosts(const struct host_list *list, struct strbuf *options)
     }
 }
 
-/* The job of `pvm mpirun` gets all options, because its hosts decide where each rank runs. */
+/* The options of `pvm mpirun` name its hosts themselves. */
 static void list_job_options(const struct launch *launch, struct strbuf *options)
 {
-    const struct mpirun *mpirun = launch->mpirun;
     words_add(options, "--copy-folder");
-    if (mpirun) {
-        for (char **word = mpirun->words + 1; word < mpirun->command.first_argv; word++)
-            words_add(options, *word);
-    } else {
-        add_job_hosts(&launch->hosts.list, options);
-        text_append(options, &launch->job_options);
-    }
+    if (!launch->has_ranks)
+        add_job_hosts(&launch->hosts, options);
+    text_append(options, &launch->job_options);
 }
 
 static void add_description(const struct launch *launch, struct strbuf *words)
@@ -119,7 +90,7 @@ static void add_description(const struct launch *launch, struct strbuf *words)
     struct launch_description description = {
         .id = rand_u64() | 1,
         .count = launch->count ? (uint32_t)strtoul(launch->count, NULL, 10) : 0,
-        .has_ranks = launch->mpirun != NULL,
+        .has_ranks = launch->has_ranks,
         .has_checkpoints = launch->checkpoint.folder != NULL};
     if (launch->checkpoint.restarts && launch->checkpoint.folder)
         text_addf(&description.restart_directory, "%s", launch->checkpoint.folder);
@@ -135,22 +106,22 @@ static void add_description(const struct launch *launch, struct strbuf *words)
  * or a tool that starts another program. */
 static bool must_copy_program(const struct launch *launch)
 {
-    const char *path = launch->program;
-    if (!launch->mpirun)
+    const char *path = launch->parts->program;
+    if (!launch->has_ranks)
         return launch->always_copies;
     return file_is_executable(path) && !(program_is_in_system(path) && is_text_file(path)) &&
            !program_interpreter_folder(path) && !program_is_of_pvm(path) &&
            command_read(&(struct command_reader){0}, path) != WORD_RUNNER &&
-           (*path == '/' || !launch->mpirun->command.programs->directory);
+           (*path == '/' || !launch->parts->directory);
 }
 
 /* Each host looks for the system's programs in its own PATH, and the job applies --wdir itself. */
 static const char *program_word(const struct launch *launch)
 {
-    const bool is_of_host = program_is_in_system(launch->program) ||
-                            program_interpreter_folder(launch->program);
-    const bool has_directory = launch->mpirun && launch->mpirun->command.programs->directory;
-    return is_of_host || has_directory ? launch->argv[-1] : launch->program;
+    const struct launch_part *part = launch->parts;
+    const bool is_of_host = program_is_in_system(part->program) ||
+                            program_interpreter_folder(part->program);
+    return is_of_host || part->directory ? part->argv[-1] : part->program;
 }
 
 static void add_run_options(const struct launch *launch, struct strbuf *words)
@@ -163,7 +134,7 @@ static void add_run_options(const struct launch *launch, struct strbuf *words)
         words_add(words, "--same-path");
     WORDS_EACH(path, &launch->read_only)
         text_addf(words, "--read-only=%s%c", path, 0);
-    if (!names_other_computer(&launch->hosts.list))
+    if (!job_hosts_name_others(&launch->hosts))
         return;
     WORDS_EACH(path, &launch->hosts.paths)
         text_addf(words, "--hostfile=%s%c", path, 0);
@@ -179,8 +150,7 @@ static void list_words(const struct launch *launch, struct strbuf *words)
     add_description(launch, words);
     words_add(words, "--");
     words_add(words, program_word(launch));
-    char **arguments = launch->mpirun ? launch->mpirun->command.first_argv + 1 : launch->argv;
-    for (char **word = arguments; *word; word++)
+    for (char **word = launch->job_arguments; *word; word++)
         words_add(words, *word);
 }
 
@@ -191,7 +161,7 @@ void detach_execute(struct launch *launch, int daemon_argc, char **daemon_argv)
         out_explain("--detach: %s", find_problem(launch));
         return;
     }
-    if (mpirun_reruns(launch) && names_other_computer(&launch->hosts.list))
+    if (launch_reruns(launch) && job_hosts_name_others(&launch->hosts))
         out_explain("without --checkpoint, the run stops if its first host is lost; no standby "
                     "takes the ranks over");
     list_words(launch, &words);
@@ -232,8 +202,8 @@ static void follow_earlier_console(const struct launch *launch)
     int owner = 0;
     if (pvm_recvinfo(mailbox, 0, PvmMboxDefault) < 0 || pvm_upkint(&owner, 1, 1) < 0)
         return;
-    for (size_t i = 0; launch->mpirun && i < launch->mpirun->hosts.request_count; i++)
-        pvm_upkuint(&launch->mpirun->hosts.requests[i].count, 1, 1);
+    ARRAY_EACH(part, launch->parts, launch->part_count)
+        pvm_upkuint(&part->count, 1, 1);
     end_earlier_tasks(owner);
 }
 
@@ -244,8 +214,8 @@ void detach_register(const struct launch *launch)
     int own = pvm_mytid();
     const int report = pvm_setopt(PvmAutoErr, 0);
     bool is_packed = pvm_initsend(PvmDataDefault) > 0 && pvm_pkint(&own, 1, 1) == 0;
-    for (size_t i = 0; launch->mpirun && i < launch->mpirun->hosts.request_count; i++)
-        is_packed &= pvm_pkuint(&launch->mpirun->hosts.requests[i].count, 1, 1) == 0;
+    ARRAY_EACH(part, launch->parts, launch->part_count)
+        is_packed &= pvm_pkuint(&part->count, 1, 1) == 0;
     if (is_packed)
         pvm_putinfo(mailbox, pvm_getsbuf(), PvmMboxPersistent | PvmMboxOverWritable);
     pvm_setopt(PvmAutoErr, report);
@@ -265,19 +235,19 @@ static void await_lock(const char *directory)
 }
 
 /* A checkpoint also outlives the virtual machine, and so the mailbox. */
-static void take_count(struct map_request *request, const char *directory)
+static void take_count(struct launch_part *part, const char *directory)
 {
     struct checkpoint_store store;
     if (store_open(&store, directory) == 0 && store.found.version)
-        request->count = store.found.job.size;
+        part->count = store.found.job.size;
     store_close(&store);
 }
 
 /* Without -n the hosts decide the number of ranks, so none may be missing while it is unknown. */
-static bool knows_counts(const struct rank_hosts *hosts)
+static bool knows_counts(const struct launch *launch)
 {
-    ARRAY_EACH(request, hosts->requests, hosts->request_count)
-        if (request->count == 0)
+    ARRAY_EACH(part, launch->parts, launch->part_count)
+        if (part->count == 0)
             return false;
     return true;
 }
@@ -288,14 +258,11 @@ static void continue_attempt(struct launch *launch)
     job_files_continue_job();
     if (directory)
         await_lock(directory);
-    if (!launch->mpirun)
-        return;
-    struct rank_hosts *hosts = &launch->mpirun->hosts;
-    if (mpirun_reruns(launch))
+    if (launch_reruns(launch))
         inherit_set_resumed(true);
-    if (directory && !knows_counts(hosts))
-        take_count(hosts->requests, directory);
-    hosts->may_lack_hosts = knows_counts(hosts);
+    if (directory && !knows_counts(launch))
+        take_count(launch->parts, directory);
+    launch->may_lack_hosts = knows_counts(launch);
 }
 
 static void begin_attempt(struct launch *launch, uint64_t id)
@@ -329,8 +296,6 @@ void detach_enter(struct launch *launch)
         return;
     if (str_equal(launch->hosts.users_host, host_table_name(pvm_mytid())))
         launch->hosts.users_host = NULL;
-    else if (launch->mpirun) /* --nolocal meant the user's computer */
-        launch->mpirun->command.policy.skips_local = false;
     launch_description_read(&description, getenv(LAUNCH_VARIABLE));
     if (description.traits.length > 0)
         inherit_take_traits(description.traits.text, strbuf_text(&description.computer));

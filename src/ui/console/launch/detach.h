@@ -6,6 +6,8 @@
 
 #include "console/launch/launch.h"
 
+/* True if the job could not find |path|, which may be NULL, in its copy of the directory. */
+bool detach_leaves_folder(const char *path);
 /* Call after launch_prepare(). Returns only after printing an error. */
 void detach_execute(struct launch *launch, int daemon_argc, char **daemon_argv);
 

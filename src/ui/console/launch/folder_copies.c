@@ -6,7 +6,6 @@
 #include "console/commands/cmds.h"
 #include "console/common/out.h"
 #include "console/launch/detach.h"
-#include "console/launch/mpirun.h"
 #include "console/launch/shared_files.h"
 #include "run/protocol/host_marks.h"
 #include "run/protocol/folder_client.h"
@@ -89,13 +88,13 @@ static bool start_service(const struct launch *launch, struct strbuf *answer)
         words_add(&options, "--read-only");
         words_add(&options, path);
     }
-    if (launch->mpirun)
+    if (launch->has_ranks)
         words_add(&options, launch->is_copy_implied ? "--limited" : "--may-be-home");
     if (launch->is_in_detached_copy)
         words_add(&options, "--all-copy");
-    if (mpirun_reruns(launch))
+    if (launch_reruns(launch))
         words_add(&options, "--watch");
-    if (mpirun_reruns(launch) && results.length > 0)
+    if (launch_reruns(launch) && results.length > 0)
         words_add(&options, "--warned");
     if (launch->hosts.users_host)
         words_add(&options, "--detached");
@@ -109,7 +108,7 @@ static bool start_service(const struct launch *launch, struct strbuf *answer)
         words_add(&options, "--no-edits");
     shared_files_add_options(&options);
     words_add(&options, "--");
-    for (char **word = launch->argv; *word; word++)
+    for (char **word = launch->parts->argv; *word; word++)
         words_add(&options, *word);
     const bool is_started = folder_client_start(&client, &options, execute_service, answer);
     strbuf_fini(&options);
@@ -141,10 +140,8 @@ bool folder_copies_open(struct launch *launch)
         return true;
     detach_tell_backups();
     detach_lock_folder(false);
-    text_addf(&request, "prepare");
-    if (launch->mpirun)
-        mpirun_list_hosts(launch->mpirun, &request);
-    else
+    text_addf(&request, "prepare%s", strbuf_text(&launch->rank_hosts));
+    if (!launch->has_ranks)
         host_marks_list_usable(&launch->hosts.list, launch->hosts.users_host, &request);
     const bool is_ready = start_service(launch, &answer) && tell_results(launch, &answer) &&
                           folder_client_ask(&client, request.text, &answer);

@@ -320,7 +320,7 @@ static int take_messages(struct follower *follower)
 
 static bool is_over(const struct owned *owned)
 {
-    const bool needs_all = owned->is_ending || owned->launch->ending == LAUNCH_END_AT_ONCE ||
+    const bool needs_all = owned->is_ending || owned->launch->policy.ending == LAUNCH_END_AT_ONCE ||
                            owned->launch->copies_folder;
     return (needs_all ? owned->living : owned->awaited) == 0 && owned->replacing.count == 0;
 }
@@ -340,7 +340,7 @@ static int64_t next_ask_ms(const struct follower *follower)
 static bool is_hopeless(struct follower *follower)
 {
     struct owned *owned = &follower->owned;
-    const enum launch_ending ending = follower->launch->ending;
+    const enum launch_ending ending = follower->launch->policy.ending;
     if (owned->has_lost) {
         out_explain("no memory to follow the tasks, so they are ended");
         return true;
@@ -480,7 +480,7 @@ int follow(struct console *console, struct launch *launch, int *tids, int count)
     const bool has_lost_output = owned->lines[0].has_lost || owned->lines[1].has_lost;
     if (has_lost_output)
         out_explain("output is missing: memory ran out, or TMPDIR could not be read");
-    if (!owned->verdict.status && launch->ending == LAUNCH_END_AT_ONCE)
+    if (!owned->verdict.status && launch->policy.ending == LAUNCH_END_AT_ONCE)
         owned->verdict.status = owned->verdict.culprit_status;
     if (*owned->stop_reason && !owned->verdict.status && !launch->end_signal &&
         !launch->taken.end.cause)

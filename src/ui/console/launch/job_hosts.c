@@ -25,6 +25,14 @@ bool job_hosts_are_named(const struct job_hosts *hosts)
     return hosts->paths.length > 0 || hosts->names.length > 0;
 }
 
+bool job_hosts_name_others(const struct job_hosts *hosts)
+{
+    ARRAY_EACH(host, hosts->list.hosts, hosts->list.count)
+        if (host->kind == LISTED_NAMED)
+            return true;
+    return false;
+}
+
 static void print_complaint(void *context, enum reason_code code, const char *line)
 {
     struct job_hosts *hosts = context;

@@ -24,6 +24,8 @@ struct job_hosts {
 bool job_hosts_are_named(const struct job_hosts *hosts);
 /* Reads the files. Returns false after printing why it cannot. |hosts| must not move afterwards. */
 bool job_hosts_open(struct job_hosts *hosts);
+/* After that: true if a host is another computer. */
+bool job_hosts_name_others(const struct job_hosts *hosts);
 /* As pvmi_start_temporary(), with the hostfile. */
 int job_hosts_start(const struct job_hosts *hosts, int argc, char **argv);
 /* Adds the missing hosts. |is_new|: job_hosts_start() has started the virtual machine. */

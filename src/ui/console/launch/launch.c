@@ -4,6 +4,7 @@
 
 #include "base/checkpoint.h"
 #include "base/commit_digest.h"
+#include "base/each.h"
 #include "base/mem.h"
 #include "base/names.h"
 #include "base/owner.h"
@@ -41,7 +42,8 @@
 
 bool launch_parse(struct launch *launch, char **words)
 {
-    struct launch read = {0};
+    struct launch read = {.part_count = 1};
+    struct launch_part part = {0};
     bool is_certain = false;
     words = launch_take_options(&read, words, &is_certain);
     if (!read.detaches)
@@ -49,13 +51,15 @@ bool launch_parse(struct launch *launch, char **words)
     if (!is_certain && !read.count && (**words == '-' || !getenv("SLURM_JOB_ID")))
         return false;
     /* A file here that is no program is a hostfile, whatever PATH holds. */
-    const bool is_found = *words && paths_find(*words, read.program);
+    const bool is_found = *words && paths_find(*words, part.program);
     const bool is_command = is_found && command_find(*words) &&
                             !(read.count && command_is_mpirun(*words));
     if (!is_certain &&
         (!is_found || is_command || (access(*words, F_OK) == 0 && !file_is_program(*words))))
         return false;
-    read.argv = *words ? words + 1 : words;
+    part.argv = read.job_arguments = *words ? words + 1 : words;
+    read.parts = allocate(1, sizeof(part));
+    *read.parts = part;
     *launch = read;
     return true;
 }
@@ -98,14 +102,14 @@ static bool open_input(const struct launch *launch)
 }
 
 /* mpirun reads a colon as the start of a further program. */
-static void warn_of_colon(const struct launch *launch)
+static void warn_of_colon(const struct launch_part *part)
 {
-    for (char **word = launch->argv; *word && word[1]; word++) {
+    for (char **word = part->argv; *word && word[1]; word++) {
         if (str_equal(*word, ":") &&
             (launch_count_in(word + 1) || (strchr(word[1], '/') && file_is_program(word[1])))) {
             out_explain("only %s is started, with \":\" and the rest as its arguments; let it "
                         "spawn the other program, or choose by PVM_INDEX in a script",
-                        launch->program);
+                        part->program);
             return;
         }
     }
@@ -153,13 +157,13 @@ static bool check_program(const struct launch *launch, const char *program)
         out_explain("the program is missing; name it after the options");
     else if (*program == '-')
         launch_explain_option(program);
-    else if (!launch->count && !launch->mpirun && command_find(program))
+    else if (!launch->count && !launch->has_ranks && command_find(program))
         explain_late_command(program);
     else if (has_path && *program != '/' && access(program, F_OK) != 0)
         out_explain("there is no such program: %s; check the path", program);
     else if (has_path && access(program, F_OK) == 0 && !file_is_executable(program))
         explain_unfit(program);
-    else if (has_path && !launch->mpirun && is_mpi_program(program))
+    else if (has_path && !launch->has_ranks && is_mpi_program(program))
         out_explain("%s is an MPI program, and each copy would run alone; start it with `pvm "
                     "mpirun`",
                     program);
@@ -170,31 +174,20 @@ static bool check_program(const struct launch *launch, const char *program)
 
 static bool check_programs(const struct launch *launch)
 {
-    char path[SPAWN_WHERE_BYTES_MAX];
-    for (size_t i = 1; launch->mpirun && i < launch->mpirun->command.count; i++) {
-        mpirun_find_program(launch->mpirun, i, path);
-        if (!check_program(launch, path))
+    ARRAY_EACH(part, launch->parts, launch->part_count) {
+        if (!check_program(launch, part->program))
             return false;
     }
-    return check_program(launch, launch->program);
-}
-
-static bool open_hosts(struct launch *launch)
-{
-    if (!job_hosts_open(&launch->hosts))
-        return false;
-    if (launch->mpirun)
-        rank_hosts_link(&launch->mpirun->hosts, &launch->hosts.list);
     return true;
 }
 
 bool launch_prepare(struct launch *launch)
 {
-    const bool has_count = launch->count || launch->mpirun || getenv("SLURM_JOB_ID");
+    const bool has_count = launch->count || launch->has_ranks || getenv("SLURM_JOB_ID");
     fill_closed_streams();
     /* With a count the words are the program's, and the explanation is a warning. */
-    if (!request_check(&launch->checkpoint, launch->mpirun != NULL) ||
-        (launch_explain_inputs(launch->argv) && !has_count) || !check_programs(launch))
+    if (!request_check(&launch->checkpoint, launch->policy.may_rerun) ||
+        (launch_explain_inputs(launch->parts->argv) && !has_count) || !check_programs(launch))
         return false;
     if (!open_input(launch))
         out_explain("--input \"%s\": %s; check the path", launch->input_path, strerror(errno));
@@ -204,9 +197,10 @@ bool launch_prepare(struct launch *launch)
         out_explain("--check-%s belongs to a test; add --check-restart",
                     launch->check_commits ? "commits" : "ignore");
     else if ((job_hosts_are_named(&launch->hosts) || launch->checkpoint.folder) && !has_count)
-        out_explain("the number of tasks is unknown; write `-np N` before %s", launch->program);
+        out_explain("the number of tasks is unknown; write `-np N` before %s",
+                    launch->parts->program);
     else
-        return open_hosts(launch);
+        return job_hosts_open(&launch->hosts) && (!launch->mpirun || mpirun_take_hosts(launch));
     return false;
 }
 
@@ -234,8 +228,10 @@ static int count_tasks(const struct console *console, struct launch *launch)
     FACTS_EACH(facts, report)
         count = (int64_t)facts_number(&facts, "job_tasks", 0);
     if ((!launch->count || str_to_i64(launch->count, &count) == 0) && count >= 1 &&
-        count <= SPAWN_COUNT_MAX)
+        count <= SPAWN_COUNT_MAX) {
+        launch->parts->count = (uint32_t)count;
         return (int)count;
+    }
     out_explain("the number of tasks is unknown; write -np and a number from 1 to %d",
                 SPAWN_COUNT_MAX);
     return 0;
@@ -274,7 +270,7 @@ static void explain_python(const struct launch *launch, const char *program)
     if (!program_interpreter_folder(program) ||
         !str_has_prefix(program_last_name(program), "python"))
         return;
-    if (launch->mpirun)
+    if (launch->has_ranks)
         out_explain("PVM does not send Python and its packages; install them on each host");
     else
         out_explain("PVM does not send Python and its venv; make that venv on each host, or start "
@@ -285,8 +281,8 @@ static void explain_python(const struct launch *launch, const char *program)
 static void explain_unstarted(const struct launch *launch, const struct launch_part *part,
                               int started, int error)
 {
-    out_explain("%s: %d of %d %s did not start, so none runs: %s", part->program,
-                part->count - started, part->count, launch->mpirun ? "ranks" : "tasks",
+    out_explain("%s: %d of %u %s did not start, so none runs: %s", part->program,
+                (int)part->count - started, part->count, launch->has_ranks ? "ranks" : "tasks",
                 pvm_text(error));
     if (error == PvmNoFile && file_is_executable(part->program))
         explain_python(launch, part->program);
@@ -295,35 +291,39 @@ static void explain_unstarted(const struct launch *launch, const struct launch_p
 }
 
 /* As pvm_spawn(). |folder| is the console's, or "" if each daemon knows the folder. */
-static int request_spawn(const struct launch *launch, struct launch_part *part, const char *folder,
+static int request_spawn(struct launch *launch, struct launch_part *part, const char *folder,
                          int *tids)
 {
     char where[2 * SPAWN_WHERE_BYTES_MAX], path[2 * SPAWN_WHERE_BYTES_MAX];
-    const char *left_out = launch->mpirun ? NULL : job_hosts_left_out(&launch->hosts);
+    const char *left_out = launch->has_ranks ? NULL : job_hosts_left_out(&launch->hosts);
     const int flags = PvmNoSpawnParent | (left_out ? PvmTaskHost | PvmHostCompl : 0);
-    const char *base = *part->directory == '/' ? "" : folder;
+    const char *directory = part->directory ? part->directory : "";
+    const char *base = *directory == '/' ? "" : folder;
     str_format(where, sizeof(where), "%s:%s%s%s", left_out ? left_out : ".", base,
-               *base && *part->directory ? "/" : "", part->directory);
+               *base && *directory ? "/" : "", directory);
     const bool is_relative = program_is_relative_path(part->program) && !launch->copies_folder;
     str_format(path, sizeof(path), "%s/%s", folder, part->program);
     char *file = is_relative ? path : part->program;
-    if (part->variables.length == 0)
-        return pvm_spawn(file, part->argv, flags, where, part->count, tids);
-    char **variables = words_array(&part->variables);
-    const int started = pvmi_spawn_with(file, part->argv, flags, where, part->count, tids,
+    if (!launch->mpirun)
+        return pvm_spawn(file, part->argv, flags, where, (int)part->count, tids);
+    struct strbuf words = {0};
+    mpirun_begin_part(launch, (size_t)(part - launch->parts), &words);
+    char **variables = words_array(&words);
+    const int started = pvmi_spawn_with(file, part->argv, flags, where, (int)part->count, tids,
                                         variables);
     mem_free((void *)variables);
+    mpirun_end_part(launch->mpirun, &words);
     return started;
 }
 
 /* Returns how many tasks have started. If some have not, their first error follows in |tids|. */
-static int spawn_part(const struct launch *launch, struct launch_part *part, const char *folder,
+static int spawn_part(struct launch *launch, struct launch_part *part, const char *folder,
                       int *tids)
 {
     if (launch->copies_folder)
         lead_into_copy(part->program, folder);
     /* A program may have the name of a command, and only the daemons can find that out. */
-    const bool is_command = !launch->mpirun && command_find(part->program);
+    const bool is_command = !launch->has_ranks && command_find(part->program);
     pvm_setopt(PvmAutoErr, is_command ? 0 : 1);
     int started = request_spawn(launch, part, launch->copies_folder ? "" : folder, tids);
     if (started < 0) {
@@ -334,34 +334,18 @@ static int spawn_part(const struct launch *launch, struct launch_part *part, con
         explain_late_command(part->program);
     else if (is_command)
         reasons_explain();
-    if (started < part->count)
+    if (started < (int)part->count)
         explain_unstarted(launch, part, started, tids[started]);
     return started;
 }
 
-/* As spawn_part(), for each program in turn. */
-static int spawn_ranks(struct launch *launch, const char *folder, int *tids)
-{
-    struct launch_part part;
-    int started = 0, wanted = 0;
-    for (size_t i = 0; i < launch->mpirun->command.count && started == wanted; i++) {
-        mpirun_begin_part(launch, i, &part);
-        wanted += part.count;
-        started += spawn_part(launch, &part, folder, tids + started);
-        mpirun_end_part(launch->mpirun, &part);
-    }
-    return started;
-}
-
-/* As spawn_part(), for the whole launch. */
-static int spawn_tasks(const struct console *console, struct launch *launch, int count, int *tids)
+/* As spawn_part(), for each part in turn. */
+static int spawn_tasks(const struct console *console, struct launch *launch, int *tids)
 {
     char folder[SPAWN_WHERE_BYTES_MAX];
-    struct launch_part part = {.argv = launch->argv, .directory = "", .count = count};
+    int started = 0, wanted = 0;
     if (!getcwd(folder, sizeof(folder)))
         *folder = '\0';
-    if (launch->copies_folder)
-        lead_into_copy(launch->program, folder);
     if (launch->saver)
         inherit_set_resumed(saver_has_checkpoint(launch->saver));
     if (!launch->has_loss) /* a restart finds the variables set */
@@ -371,11 +355,13 @@ static int spawn_tasks(const struct console *console, struct launch *launch, int
     pvm_setopt(PvmOutputTid, console->tid);
     pvm_setopt(PvmOutputContext, 0);
     pvm_setopt(PvmOutputCode, OWNER_TAG);
-    if (launch->mpirun)
-        return spawn_ranks(launch, folder, tids);
-    job_hosts_export_slots(&launch->hosts);
-    str_copy(part.program, sizeof(part.program), launch->program);
-    return spawn_part(launch, &part, folder, tids);
+    if (!launch->has_ranks)
+        job_hosts_export_slots(&launch->hosts);
+    for (size_t i = 0; i < launch->part_count && started == wanted; i++) {
+        wanted += (int)launch->parts[i].count;
+        started += spawn_part(launch, &launch->parts[i], folder, tids + started);
+    }
+    return started;
 }
 
 static void ask_for_digests(int until)
@@ -392,10 +378,10 @@ static bool open_saver(struct launch *launch, int count)
     unsetenv(CHECKPOINT_VARIABLE); /* this console may be a task of another */
     if (!launch->checkpoint.folder)
         return true;
-    launch->checkpoint.program = launch->program;
-    launch->checkpoint.arguments = launch->argv;
+    launch->checkpoint.program = launch->parts->program;
+    launch->checkpoint.arguments = launch->parts->argv;
     launch->saver = saver_open(&launch->checkpoint, count);
-    if (launch->mpirun) /* no rank is replaced singly */
+    if (launch->policy.replaces_nobody)
         need_memory(setenv(setting_name(SETTING_PVM_RECOVERIES), "0", 1) == 0);
     if (!inherit_has_input())
         saver_take_input(launch->saver, "", 0);
@@ -410,7 +396,7 @@ static int run_tasks(struct console *console, struct launch *launch, int count, 
     launch->taken = (struct taken){0};
     launch->ask_limits_ms = 0;
     catch_prepare();
-    const int started = spawn_tasks(console, launch, count, tids);
+    const int started = spawn_tasks(console, launch, tids);
     pvm_setopt(PvmAutoErr, 0); /* the daemon may get the same signal as we */
     if (started == count && launch->checkpoint.restarts)
         job_hosts_note_lost(&launch->hosts);
@@ -425,13 +411,29 @@ static int run_tasks(struct console *console, struct launch *launch, int count, 
     return 1;
 }
 
+/* Call when the files are back. Returns false if no restart is left. */
+static bool begin_rerun(struct launch *launch)
+{
+    const int limit = (int)settings_get(SETTING_PVM_RECOVERIES).number;
+    if (launch->rerun_count == limit) {
+        out_explain("the command has used up its restarts (PVM_RECOVERIES=%d); to resume it, run "
+                    "it again with PVM_RESUMED=1",
+                    limit);
+        return false;
+    }
+    out_explain("the command runs again, to resume from its own files (restart %d of %d)",
+                ++launch->rerun_count, limit);
+    inherit_set_resumed(true);
+    return true;
+}
+
 /* Returns false after printing why the tasks must not start again. */
 static bool begin_restart(struct launch *launch)
 {
     if (!allocations_allow_restart(launch))
         return false;
-    if (mpirun_reruns(launch))
-        return mpirun_begin_rerun(launch->mpirun);
+    if (launch_reruns(launch))
+        return begin_rerun(launch);
     return saver_restart(launch->saver, taken_is_routine(launch->taken.end.cause));
 }
 
@@ -456,8 +458,7 @@ static int run_until_done(struct console *console, struct launch *launch, int co
         job_hosts_readd(&launch->hosts);
         if (launch->saver)
             saver_roll_back(launch->saver);
-        if (launch->mpirun &&
-            !rank_hosts_place_again(&launch->mpirun->hosts, &launch->mpirun->command.policy))
+        if (launch->mpirun && !mpirun_place_again(launch))
             return 1;
     }
     return 1;
@@ -476,10 +477,10 @@ int launch_run(struct console *console, struct launch *launch)
     if (!open_saver(launch, count))
         return 1;
     warn_of_cgroup(console);
-    if (!launch->mpirun) {
-        warn_of_colon(launch);
-        paths_warn_of_hidden(launch->argv[-1]);
-        need_memory(paths_export_name(launch->argv[-1], launch->program) == 0);
+    if (!launch->has_ranks) {
+        warn_of_colon(launch->parts);
+        paths_warn_of_hidden(launch->parts->argv[-1]);
+        need_memory(paths_export_name(launch->parts->argv[-1], launch->parts->program) == 0);
     }
     int *tids = allocate((size_t)count, sizeof(*tids));
     keep_arrived(true);
@@ -496,5 +497,8 @@ void launch_fini(struct launch *launch)
     strbuf_fini(&launch->input);
     strbuf_fini(&launch->check_ignored);
     map_fini(&launch->used_hosts);
+    strbuf_fini(&launch->job_options);
+    strbuf_fini(&launch->rank_hosts);
+    mem_free(launch->parts);
     mpirun_destroy(launch->mpirun);
 }

@@ -21,6 +21,23 @@
 /* When the tasks are ended after one has failed. */
 enum launch_ending { LAUNCH_END_IF_STUCK, LAUNCH_END_AT_ONCE, LAUNCH_END_NEVER };
 
+/* What a failure means. Zeros are the rules of `pvm -np`. */
+struct launch_policy {
+    enum launch_ending ending;
+    bool blames_first;       /* later failures are effects of the first, and do not count */
+    bool replaces_nobody;    /* the loss of a member ends its team */
+    bool may_rerun;          /* --restart needs no checkpoint: launch_reruns() */
+    bool needs_single_files; /* it is a failure if tasks share a file between copies */
+};
+
+/* One program of a launch, and one spawn. */
+struct launch_part {
+    char program[SPAWN_WHERE_BYTES_MAX];
+    char **argv;           /* after the user's word for the program */
+    const char *directory; /* NULL = that of the console */
+    uint32_t count;        /* 0 = the hosts have yet to decide */
+};
+
 /* For a run of --check-restart, whose members send the digests of base/commit_digest.h. */
 struct launch_trial {
     int until; /* 0 = it is an ordinary run */
@@ -30,16 +47,24 @@ struct launch_trial {
 };
 
 struct launch {
-    char program[SPAWN_WHERE_BYTES_MAX];
-    char **argv;           /* after the program; NULL = this form was not used */
-    const char *count;     /* NULL = as many as the Slurm job has */
-    struct mpirun *mpirun; /* NULL = the command is not `pvm mpirun` */
+    struct launch_part *parts; /* NULL = this form was not used */
+    size_t part_count;
+    struct launch_policy policy;
+    const char *count;     /* of all tasks, as the user has written it; NULL = not given */
+    bool has_ranks;        /* the tasks are those of base/ranks.h */
+    struct mpirun *mpirun; /* places them; NULL = the slots of |hosts| do */
+    /* After it has placed them: */
+    struct strbuf rank_hosts; /* the names of their hosts and of this one, each after a blank */
+    size_t computer_count;    /* at most */
     struct job_hosts hosts;
     struct checkpoint_request checkpoint;
     const char *input_path; /* NULL = standard input */
     bool detaches, is_in_detached_copy;
     const char *name;
-    struct strbuf job_options; /* word list: those that --detach passes on as they are */
+    struct strbuf job_options;  /* word list: those that --detach passes on as they are */
+    char **job_arguments;       /* all words after the first program */
+    const char *detach_problem; /* NULL, or why --detach cannot work */
+    bool may_lack_hosts;        /* the tasks have run before, so a missing host counts as lost */
     bool checks_restart;
     const char *check_commits;   /* NULL = the default */
     struct strbuf check_ignored; /* word list */
@@ -54,6 +79,8 @@ struct launch {
     struct strbuf per_host;  /* word list: patterns */
     struct strbuf folders;   /* then the table of base/owner.h */
     bool has_labels;
+    bool has_tags; /* the labels are those of Open MPI */
+    int rerun_count;
     bool has_read_input;  /* up to its end */
     bool has_loss;        /* after follow(): under --restart, the tasks must start again */
     struct strbuf input;  /* read from standard input; under --restart all so far */
@@ -63,9 +90,15 @@ struct launch {
     struct taken taken;
     struct map node_hosts; /* the tids of the daemons that have a task on a compute node */
     int64_t ask_limits_ms;
-    enum launch_ending ending;
     int end_signal; /* after launch_run(): the signal by which the console must end, or 0 */
 };
+
+/* True for --restart without --checkpoint, where the command resumes from its own files. PVM cannot
+ * see its progress, so only a lost host or allocation is a cause, and every restart counts. */
+static inline bool launch_reruns(const struct launch *launch)
+{
+    return launch->checkpoint.restarts && !launch->checkpoint.folder;
+}
 
 /* Returns true and fills |launch| if the NULL-terminated |words| have this form. Outside of a
  * Slurm job the form needs an option. */

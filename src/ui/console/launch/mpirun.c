@@ -11,8 +11,8 @@
 #include "console/commands/cmds.h"
 #include "console/commands/syntax.h"
 #include "console/launch/detach.h"
-#include "console/launch/inherit.h"
 #include "console/launch/options.h"
+#include "console/launch/rank_hosts.h"
 #include "libpvm/private.h"
 #include "publish/host_table.h"
 #include "settings/settings.h"
@@ -26,6 +26,13 @@
 #pragma weak pvmi_spawn_with /* the original's library lacks it */
 
 extern char **environ;
+
+struct mpirun {
+    struct mpirun_command command;
+    struct rank_hosts hosts;
+    struct strbuf replaced; /* word list: the variables that -x has hidden, or their bare names */
+    char count[16];         /* for |launch->count| */
+};
 
 /* ---- the command line ---- */
 
@@ -61,15 +68,20 @@ static void apply_options(struct launch *launch)
     need_memory(setenv("PYTHONUNBUFFERED", "1", 0) == 0);
     unsetenv("OMPI_COMMAND"); /* this console may be a rank of Open MPI */
     launch->has_labels |= command->tags_output;
-    launch->always_copies = true;
-    launch->ending = LAUNCH_END_AT_ONCE;
+    launch->has_tags = command->tags_output;
+    launch->has_ranks = launch->always_copies = true;
+    launch->policy = (struct launch_policy){.ending = LAUNCH_END_AT_ONCE,
+                                            .blames_first = true,
+                                            .replaces_nobody = true,
+                                            .may_rerun = true,
+                                            .needs_single_files = true};
 }
 
 static const char *find_conflict(const struct launch *launch)
 {
     if (!pvmi_spawn_with)
         return "`pvm mpirun` needs the library of this PVM; see `ldd` and LD_LIBRARY_PATH";
-    if (launch->ending == LAUNCH_END_NEVER)
+    if (launch->policy.ending == LAUNCH_END_NEVER)
         return "-K0 is not supported, because the ranks cannot go on without one of them; leave "
                "it out";
     if (launch->mpirun->command.count > 1 && (launch->checkpoint.folder || launch->checks_restart))
@@ -78,15 +90,48 @@ static const char *find_conflict(const struct launch *launch)
     return NULL;
 }
 
-/* Only the hosts can tell a count that the command line lacks. */
-static void note_count(struct launch *launch)
+/* As in Open MPI, a name is sought along --path and PATH, and last in the working directory. */
+static void find_program(const struct mpirun_program *program, char path[SPAWN_WHERE_BYTES_MAX])
 {
-    struct mpirun *mpirun = launch->mpirun;
+    const char *word = *program->argv.words;
+    const bool has_slash = strchr(word, '/') != NULL;
+    if (!has_slash && (paths_find_along(program->search_path, word, path) ||
+                       paths_find_along(getenv("PATH"), word, path)))
+        return;
+    if (*word == '/' || (has_slash && !program->directory))
+        str_copy(path, SPAWN_WHERE_BYTES_MAX, word);
+    else
+        str_format(path, SPAWN_WHERE_BYTES_MAX, "%s/%s",
+                   program->directory ? program->directory : ".",
+                   word + (str_has_prefix(word, "./") ? 2 : 0));
+    if (!has_slash && !file_is_executable(path))
+        str_copy(path, SPAWN_WHERE_BYTES_MAX, word);
+}
+
+/* Only the hosts can tell a count that the command line lacks. */
+static void make_parts(struct launch *launch, struct mpirun *mpirun)
+{
     uint64_t count = 0;
-    ARRAY_EACH(program, mpirun->command.programs, mpirun->command.count)
+    launch->parts = allocate(mpirun->command.count, sizeof(*launch->parts));
+    ARRAY_EACH(program, mpirun->command.programs, mpirun->command.count) {
+        struct launch_part *part = &launch->parts[launch->part_count++];
+        find_program(program, part->program);
+        part->argv = program->argv.words + 1;
+        part->directory = program->directory;
+        part->count = program->count;
         count += program->count;
+    }
     str_format(mpirun->count, sizeof(mpirun->count), "%u", (unsigned)MIN_OF(count, INT32_MAX));
     launch->count = count > 0 ? mpirun->count : NULL;
+}
+
+/* The job of --detach gets all options, because its hosts decide where each rank runs. */
+static void describe_job(struct launch *launch, const struct mpirun_command *command, char **words)
+{
+    text_cut(&launch->job_options, 0);
+    while (words < command->first_argv)
+        words_add(&launch->job_options, *words++);
+    launch->job_arguments = words + 1;
 }
 
 enum mpirun_outcome mpirun_read(struct launch *launch, char **words)
@@ -95,7 +140,6 @@ enum mpirun_outcome mpirun_read(struct launch *launch, char **words)
     struct strbuf error = {0};
     struct mpirun *mpirun = launch->mpirun = allocate(1, sizeof(*mpirun));
     struct mpirun_command *command = &mpirun->command;
-    mpirun->words = words;
     if (!words[1]) {
         syntax_explain_missing(row);
         return MPIRUN_REFUSED;
@@ -120,30 +164,30 @@ enum mpirun_outcome mpirun_read(struct launch *launch, char **words)
         launch->name = NULL;
     }
     apply_options(launch);
-    note_count(launch);
-    launch->argv = command->programs->argv.words + 1;
-    mpirun_find_program(mpirun, 0, launch->program);
+    make_parts(launch, mpirun);
+    describe_job(launch, command, words + 1);
     return rank_hosts_read(&mpirun->hosts, command, &launch->hosts) ? MPIRUN_READ : MPIRUN_REFUSED;
 }
 
-/* As in Open MPI, a name is sought along --path and PATH, and last in the working directory. */
-void mpirun_find_program(const struct mpirun *mpirun, size_t index,
-                         char path[SPAWN_WHERE_BYTES_MAX])
+/* The job reads the command line again, on the first host. */
+static const char *find_detach_problem(const struct mpirun *mpirun, const struct job_hosts *hosts)
 {
-    const struct mpirun_program *program = &mpirun->command.programs[index];
-    const char *word = *program->argv.words;
-    const bool has_slash = strchr(word, '/') != NULL;
-    if (!has_slash && (paths_find_along(program->search_path, word, path) ||
-                       paths_find_along(getenv("PATH"), word, path)))
-        return;
-    if (*word == '/' || (has_slash && !program->directory))
-        str_copy(path, SPAWN_WHERE_BYTES_MAX, word);
-    else
-        str_format(path, SPAWN_WHERE_BYTES_MAX, "%s/%s",
-                   program->directory ? program->directory : ".",
-                   word + (str_has_prefix(word, "./") ? 2 : 0));
-    if (!has_slash && !file_is_executable(path))
-        str_copy(path, SPAWN_WHERE_BYTES_MAX, word);
+    if (mpirun->hosts.names_own && job_hosts_name_others(hosts))
+        return "this computer may be closed, so it can have no rank; leave it out of the hosts";
+    ARRAY_EACH(program, mpirun->command.programs, mpirun->command.count) {
+        WORDS_EACH(path, &program->hostfiles)
+            if (detach_leaves_folder(path))
+                return "only this directory is copied; move the hostfile into it, and use a "
+                       "relative path";
+    }
+    return NULL;
+}
+
+bool mpirun_take_hosts(struct launch *launch)
+{
+    rank_hosts_link(&launch->mpirun->hosts, &launch->hosts.list);
+    launch->detach_problem = find_detach_problem(launch->mpirun, &launch->hosts);
+    return true;
 }
 
 /* ---- places ---- */
@@ -186,11 +230,39 @@ static void show_map(const struct rank_hosts *hosts)
     fflush(stdout);
 }
 
+/* Each rank whose node Slurm has yet to choose may get a computer of its own. */
+static void note_hosts(struct launch *launch, const struct rank_hosts *hosts)
+{
+    struct map used = {0};
+    launch->computer_count = hosts->count;
+    for (uint32_t rank = 0; rank < hosts->mapping.size; rank++) {
+        set_add(&used, (uint32_t)rank_computer(hosts, rank)->host_tid);
+        if (rank_computer(hosts, rank)->is_cluster)
+            launch->computer_count++;
+    }
+    text_cut(&launch->rank_hosts, 0);
+    HOST_TABLE_EACH(host) {
+        if (map_get_flags(&used, (uint32_t)host->hi_tid) ||
+            host->hi_tid == pvm_tidtohost(pvm_mytid()))
+            text_addf(&launch->rank_hosts, " %s", host->hi_name);
+    }
+    map_fini(&used);
+}
+
 int mpirun_place(struct launch *launch)
 {
     struct mpirun *mpirun = launch->mpirun;
+    struct map_request *requests = mpirun->hosts.requests;
+    if (launch->hosts.users_host) /* --nolocal meant the user's computer */
+        mpirun->command.policy.skips_local = false;
+    mpirun->hosts.may_lack_hosts = launch->may_lack_hosts;
+    for (size_t i = 0; i < launch->part_count; i++)
+        requests[i].count = launch->parts[i].count;
     if (!rank_hosts_place(&mpirun->hosts, &mpirun->command.policy, &launch->hosts.list))
         return 0;
+    for (size_t i = 0; i < launch->part_count; i++)
+        launch->parts[i].count = requests[i].count;
+    note_hosts(launch, &mpirun->hosts);
     detach_register(launch);
     if (!launch->copies_folder && has_remote_ranks(&mpirun->hosts))
         launch->copies_folder = launch->is_copy_implied = true;
@@ -201,17 +273,13 @@ int mpirun_place(struct launch *launch)
     return (int)mpirun->hosts.mapping.size;
 }
 
-void mpirun_list_hosts(const struct mpirun *mpirun, struct strbuf *text)
+bool mpirun_place_again(struct launch *launch)
 {
-    struct map used = {0};
-    for (uint32_t rank = 0; rank < mpirun->hosts.mapping.size; rank++)
-        set_add(&used, (uint32_t)rank_computer(&mpirun->hosts, rank)->host_tid);
-    HOST_TABLE_EACH(host) {
-        if (map_get_flags(&used, (uint32_t)host->hi_tid) ||
-            host->hi_tid == pvm_tidtohost(pvm_mytid()))
-            text_addf(text, " %s", host->hi_name);
-    }
-    map_fini(&used);
+    struct mpirun *mpirun = launch->mpirun;
+    if (!rank_hosts_place_again(&mpirun->hosts, &mpirun->command.policy))
+        return false;
+    note_hosts(launch, &mpirun->hosts);
+    return true;
 }
 
 bool mpirun_check_places(const struct launch *launch, const int *tids)
@@ -227,28 +295,6 @@ bool mpirun_check_places(const struct launch *launch, const int *tids)
             return false;
         }
     }
-    return true;
-}
-
-/* ---- restarts without a checkpoint ---- */
-
-bool mpirun_reruns(const struct launch *launch)
-{
-    return launch->mpirun && launch->checkpoint.restarts && !launch->checkpoint.folder;
-}
-
-bool mpirun_begin_rerun(struct mpirun *mpirun)
-{
-    const int limit = (int)settings_get(SETTING_PVM_RECOVERIES).number;
-    if (mpirun->rerun_count == limit) {
-        out_explain("the command has used up its restarts (PVM_RECOVERIES=%d); to resume it, run "
-                    "it again with PVM_RESUMED=1",
-                    limit);
-        return false;
-    }
-    out_explain("the command runs again, to resume from its own files (restart %d of %d)",
-                ++mpirun->rerun_count, limit);
-    inherit_set_resumed(true);
     return true;
 }
 
@@ -278,11 +324,10 @@ static void add_runs(const struct rank_hosts *hosts, rank_key_f *key, uint32_t r
     }
 }
 
-static void describe_places(const struct mpirun *mpirun, size_t index, struct launch_part *part)
+static void describe_places(const struct mpirun *mpirun, size_t index, struct strbuf *variables)
 {
     const struct rank_hosts *hosts = &mpirun->hosts;
-    const uint32_t first = first_rank_of(mpirun, index), end = first + (uint32_t)part->count;
-    struct strbuf *variables = &part->variables;
+    const uint32_t first = first_rank_of(mpirun, index), end = first + hosts->requests[index].count;
     text_addf(variables, OWNER_SLOTS "=");
     add_runs(hosts, host_key, first, end, variables);
     text_addf(variables, "%c" RANKS_PLAN "%u %u %zu ", 0, first, hosts->mapping.size, index);
@@ -328,29 +373,22 @@ static void export_variables(struct mpirun *mpirun, const struct strbuf *variabl
     strbuf_fini(&names);
 }
 
-/* --check-restart may have changed the first program in |launch|. */
-void mpirun_begin_part(const struct launch *launch, size_t index, struct launch_part *part)
+void mpirun_begin_part(const struct launch *launch, size_t index, struct strbuf *variables)
 {
     struct mpirun *mpirun = launch->mpirun;
     const struct mpirun_program *program = &mpirun->command.programs[index];
-    *part = (struct launch_part){.argv = index == 0 ? launch->argv : program->argv.words + 1,
-                                 .directory = program->directory ? program->directory : "",
-                                 .count = (int)mpirun->hosts.requests[index].count};
-    if (index == 0)
-        str_copy(part->program, sizeof(part->program), launch->program);
-    else
-        mpirun_find_program(mpirun, index, part->program);
-    describe_places(mpirun, index, part);
+    const struct launch_part *part = &launch->parts[index];
+    describe_places(mpirun, index, variables);
     unsetenv(OWNER_SLOTS);
     need_memory(paths_export_name(part->argv[-1], part->program) == 0);
     if (getenv(PROGRAM_CALLER_NAME))
-        text_addf(&part->variables, PROGRAM_CALLER_NAME "=%s%c", part->argv[-1], 0);
+        text_addf(variables, PROGRAM_CALLER_NAME "=%s%c", part->argv[-1], 0);
     unsetenv(PROGRAM_CALLER_NAME);
     export_variables(mpirun, &mpirun->command.variables);
     export_variables(mpirun, &program->variables);
 }
 
-void mpirun_end_part(struct mpirun *mpirun, struct launch_part *part)
+void mpirun_end_part(struct mpirun *mpirun, struct strbuf *variables)
 {
     struct strbuf name = {0};
     WORDS_EACH(variable, &mpirun->replaced) {
@@ -364,7 +402,7 @@ void mpirun_end_part(struct mpirun *mpirun, struct launch_part *part)
     }
     strbuf_fini(&name);
     strbuf_fini(&mpirun->replaced);
-    strbuf_fini(&part->variables);
+    strbuf_fini(variables);
 }
 
 void mpirun_destroy(struct mpirun *mpirun)

@@ -35,7 +35,7 @@ static const char *compare_host(const struct owned *owned, int host, struct strb
         return brief;
     }
     text_addf(&question, "inventory %s", folder);
-    for (char **word = owned->launch->argv; *word; word++)
+    for (char **word = owned->launch->parts->argv; *word; word++)
         text_addf(&question, FOLDER_SEPARATOR "%s", *word);
     text_addf(topic, "%s", inquire_quietly(question.text, pvm_tidtohost(owned->console->tid)));
     strbuf_fini(&question);

@@ -9,7 +9,6 @@
 #include "console/tasks/ends.h"
 #include "console/launch/allocations.h"
 #include "console/launch/inherit.h"
-#include "console/launch/mpirun.h"
 #include "console/launch/recoveries.h"
 #include "console/common/inquire.h"
 #include "console/common/out.h"
@@ -81,7 +80,7 @@ const char *owned_name(const struct owned *owned, const struct owned_task *task,
                        char name[OWNED_NAME_BYTES])
 {
     const char *place = task->node ? task->node : notice_host_name(owned->console, task->tid);
-    if (owned->launch->mpirun && task->index >= 0) {
+    if (owned->launch->has_ranks && task->index >= 0) {
         str_format(name, OWNED_NAME_BYTES, "rank %d%s%s", task->index, *place ? " on " : "", place);
         return name;
     }
@@ -106,10 +105,9 @@ void owned_name_member(const struct owned *owned, struct owned_task task,
 static const char *label_of(const struct owned *owned, const struct owned_task *task, bool is_error,
                             char label[LABEL_BYTES])
 {
-    const struct mpirun *mpirun = owned->launch->mpirun;
     if (!owned->launch->has_labels)
         return "";
-    if (mpirun && mpirun->command.tags_output && task->index >= 0) {
+    if (owned->launch->has_tags && task->index >= 0) {
         str_format(label, LABEL_BYTES, "[1,%d]<%s>:", task->index, is_error ? "stderr" : "stdout");
         return label;
     }
@@ -308,7 +306,7 @@ static bool calls_for_restart(const struct owned *owned, const struct owned_task
 {
     if (!owned->launch->checkpoint.restarts || task->index < 0)
         return false;
-    if (!mpirun_reruns(owned->launch))
+    if (!launch_reruns(owned->launch))
         return task->is_cut || was_lost(task);
     return !owned->verdict.culprit_status &&
            (task->is_cut || task->how == JOB_END_HOST_LOST || task->how == JOB_END_NODE_LOST);
@@ -318,7 +316,7 @@ static bool calls_for_restart(const struct owned *owned, const struct owned_task
  * ends the others only where the user has asked for that. */
 static bool may_end_others(const struct owned *owned, const struct owned_task *task)
 {
-    if (task->has_left && owned->launch->ending != LAUNCH_END_AT_ONCE)
+    if (task->has_left && owned->launch->policy.ending != LAUNCH_END_AT_ONCE)
         return false;
     return task->index >= 0 || !is_by_signal(task->how, SIGTERM);
 }
@@ -364,7 +362,7 @@ static void note_failure(struct owned *owned, const struct owned_task *task)
 
 static bool has_failed(const struct owned *owned, const struct owned_task *task)
 {
-    const bool is_effect = owned->launch->mpirun && owned->verdict.culprit_status != 0;
+    const bool is_effect = owned->launch->policy.blames_first && owned->verdict.culprit_status != 0;
     return task->has_ended && job_exit_status(task->how) != 0 && !task->is_replaced &&
            !owned->is_ending && !is_effect;
 }

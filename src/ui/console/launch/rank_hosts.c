@@ -128,7 +128,6 @@ static void inherit_lines(struct map_request *request)
 static void read_request(struct map_request *request, const struct mpirun_program *program,
                          const char *default_hostfile, struct strbuf *error)
 {
-    request->count = program->count;
     WORDS_EACH(list, &program->hosts) {
         if (strpbrk(list, "./") && is_text_file(list))
             text_fail(error, "-H and --host take names of hosts; write `--hostfile %s`", list);

@@ -34,7 +34,7 @@ struct ranks {
 
 struct ranks *ranks_create(struct owned *owned)
 {
-    if (!owned->launch->mpirun)
+    if (!owned->launch->has_ranks)
         return NULL;
     struct ranks *ranks = allocate(1, sizeof(*ranks));
     ranks->owned = owned;

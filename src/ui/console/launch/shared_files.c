@@ -8,7 +8,6 @@
 #include "console/checkpoint/store.h"
 #include "console/common/out.h"
 #include "console/launch/linked.h"
-#include "console/launch/mpirun.h"
 #include "run/protocol/folder_client.h"
 #include "run/options/per_host.h"
 #include "system/file.h"
@@ -60,32 +59,19 @@ static void tell(const struct strbuf *answer, enum folder_answer code, const cha
  * whose user has set that variable. */
 static bool wants_hook(const struct launch *launch)
 {
-    if (launch->mpirun || launch->checks_restart)
+    if (launch->has_ranks || launch->checks_restart)
         return true;
-    struct mapped_file file = mapped_file_open(launch->program);
+    struct mapped_file file = mapped_file_open(launch->parts->program);
     const bool is_linked = linked_to_shared_pvm((const uint8_t *)file.bytes, file.length);
     mapped_file_close(&file);
     return is_linked && !getenv("LD_PRELOAD");
 }
 
-/* Each computer is a site, and so may each rank be whose node Slurm has yet to choose. Only MPI
- * passes the sites' counters on. */
-static size_t count_sites(const struct mpirun *mpirun)
-{
-    if (!mpirun)
-        return 1;
-    size_t count = mpirun->hosts.count + SPARE_SITES;
-    for (uint32_t rank = 0; rank < mpirun->hosts.mapping.size; rank++) {
-        if (rank_computer(&mpirun->hosts, rank)->is_cluster)
-            count++;
-    }
-    return count;
-}
-
+/* Each computer is a site. Only MPI passes the sites' counters on. */
 void shared_files_add_options(struct strbuf *options)
 {
     text_addf(options, "--tasks%c%d%c--sites%c%zu%c", 0, run.count, 0, 0,
-              count_sites(run.launch->mpirun), 0);
+              run.launch->has_ranks ? run.launch->computer_count + SPARE_SITES : 1, 0);
     if (wants_hook(run.launch))
         words_add(options, "--record-opens");
     WORDS_EACH(pattern, &run.launch->per_host) {
@@ -147,7 +133,8 @@ bool shared_files_judge(const struct strbuf *answer, int status)
     const struct launch *launch = run.launch;
     const char *stale = folder_answer_find(answer, FOLDER_STALE);
     const char *doubt = folder_answer_find(answer, FOLDER_DOUBT);
-    const bool fails = launch->mpirun && (*stale || *folder_answer_find(answer, FOLDER_SEVERAL));
+    const bool fails = launch->policy.needs_single_files &&
+                       (*stale || *folder_answer_find(answer, FOLDER_SEVERAL));
     tell(answer, FOLDER_STALE, fails ? "" : "warning: ");
     tell(answer, FOLDER_SEVERAL, fails ? "" : "warning: ");
     tell(answer, FOLDER_DOUBT, "warning: ");

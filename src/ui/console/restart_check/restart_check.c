@@ -137,7 +137,7 @@ static int run_undisturbed(struct check *check)
     if (trial->commits.last == 0)
         text_fail(&check->findings.doubt,
                   "the program has ended without a commit; it must call pvm_commit()%s",
-                  check->launch->mpirun
+                  check->launch->policy.may_rerun
                       ? ". --check-restart cannot test a program's own restart files"
                       : "");
     /* A resumed run may repeat one commit, and with a second one it has missed the end. */
@@ -326,13 +326,13 @@ static int open_check(struct check *check)
     launch->checkpoint = (struct checkpoint_request){
         .folder = check->checkpoints, .restarts = true, .every_s = -1};
     launch->has_labels = true;
-    work_folder_add_word(&check->work, launch->program, &check->words);
-    str_copy(launch->program, sizeof(launch->program), check->words.text);
+    work_folder_add_word(&check->work, launch->parts->program, &check->words);
+    str_copy(launch->parts->program, sizeof(launch->parts->program), check->words.text);
     text_cut(&check->words, 0);
-    for (char **word = launch->argv - 1; *word; word++)
+    for (char **word = launch->parts->argv - 1; *word; word++)
         work_folder_add_word(&check->work, *word, &check->words);
     check->argv = words_array(&check->words);
-    launch->argv = check->argv + 1;
+    launch->parts->argv = check->argv + 1;
     return 0;
 }
 
@@ -360,7 +360,7 @@ static void free_check(struct check *check)
 
 int restart_check_run(struct console *console, struct launch *launch)
 {
-    char **argv = launch->argv;
+    char **argv = launch->parts->argv;
     struct check *check = allocate(1, sizeof(*check));
     check->console = console;
     check->launch = launch;
@@ -378,6 +378,6 @@ int restart_check_run(struct console *console, struct launch *launch)
         printf("The files of each run stay in %s; remove that folder afterwards.\n",
                check->work.results);
     free_check(check);
-    launch->argv = argv;
+    launch->parts->argv = argv;
     return status;
 }
