@@ -20,9 +20,8 @@ enum fault {
     FAULT_BLACKOUT,
     FAULT_CUT,
     FAULT_CLOG,
-    FAULT_GUEST,    /* a task joins, and leaves soon */
-    FAULT_OLD_HOST, /* the level falls */
-    FAULT_MASTER,   /* its daemon is killed */
+    FAULT_GUEST,  /* a task joins, and leaves soon */
+    FAULT_MASTER, /* its daemon is killed */
     FAULT_TASK,
     FAULT_HOST,
     FAULTS
@@ -31,7 +30,6 @@ enum fault {
 struct result {
     bool is_called, is_answered;
     bool has_passed, has_failed;
-    bool is_by_tokens;
     uint64_t view; /* a hash of its number and members */
     uint64_t called_ns;
     uint32_t receiver; /* of a message before it */
@@ -69,7 +67,7 @@ struct run {
     /* A guest would take the seat of a lost member, and the barrier would wait for ever. */
     bool has_guests;
     struct member guest;
-    bool has_killed_host, has_old_host;
+    bool has_killed_host;
     uint32_t fault_ppm; /* for each call */
     uint64_t fault_at;  /* in events; 0 = none is planned */
     struct sim_barrier_outcome *outcome;
@@ -132,14 +130,13 @@ static void check_pass(struct run *run, const struct member *member, int step,
 static void check_messages(struct run *run, const struct member *member, int step)
 {
     const uint64_t now_ns = run->world->now_ns;
-    const bool has_changed = has_loss(run) || run->has_had_guest || run->has_old_host;
+    const bool has_changed = has_loss(run) || run->has_had_guest;
     if (!run->is_disturbed && now_ns - member->results[step].called_ns > SIM_NS_PER_S / 2)
         sim_promise_broken(run->world, "t%x waits long in step %d", member->tid, step);
     for (uint32_t i = 0; i < run->size; i++) {
         const struct member *other = &run->members[i];
         const struct result *sent = &other->results[step];
-        const bool is_awaited = !has_changed || (now_ns - sent->called_ns < SIM_NS_PER_S &&
-                                                 (sent->is_by_tokens || !run->has_old_host));
+        const bool is_awaited = !has_changed || now_ns - sent->called_ns < SIM_NS_PER_S;
         if (sent->receiver == member->tid && !is_lost(other) && is_awaited &&
             !receipt_is_met(task_of(member)->client, (int)other->tid, sent->sequence))
             sim_promise_broken(run->world, "step %d of t%x overtakes a message of t%x", step,
@@ -227,8 +224,7 @@ static void send_and_meet(struct member *member, struct result *result)
         result->receiver = to->tid;
     }
     member->waits = true;
-    result->is_by_tokens = sim_call_begin(task->call);
-    run->outcome->by_tokens += result->is_by_tokens;
+    run->outcome->by_tokens += sim_call_begin(task->call);
 }
 
 static void call_step(struct member *member)
@@ -353,27 +349,13 @@ static void lose_task(struct run *run)
 {
     struct member *member = &run->members[rng_below(run->rng, run->size)];
     struct sim_task *task = task_of(member);
-    if (!task || run->has_guests || member->is_finished || run->has_old_host)
+    if (!task || run->has_guests || member->is_finished)
         return;
     run->has_dying = task->call != NULL;
     if (task->call)
         sim_call_die_after(task->call, swarm_draw(run->rng, 0, 8));
     else
         die(member);
-}
-
-static void add_old_host(struct run *run)
-{
-    char old[] = "old", *names[] = {old};
-    struct sim_task *task = task_of(&run->guest);
-    /* Below RULE_VIEWS, the last barrier of a broken group may pass on some hosts alone. */
-    if (!task || run->has_old_host || run->has_dying || has_loss(run))
-        return;
-    run->has_old_host = run->has_killed_host = true;
-    run->world->settings.old_protocol = RULE_VIEWS - 1;
-    task->listen = NULL; /* it joins no more */
-    run->guest.tid = 0;
-    sim_task_addhosts(task, names, 1);
 }
 
 static void disturb_network(struct run *run, enum fault fault)
@@ -408,8 +390,6 @@ static void strike(struct run *run)
     else if (fault == FAULT_GUEST && run->has_guests && is_done(&run->guest))
         run->guest = (struct member){
             .run = run, .host = run->guest.host, .tid = run->guest.tid, .turn = -1};
-    else if (fault == FAULT_OLD_HOST && is_done(&run->guest) && !run->has_killed_host)
-        add_old_host(run);
     else if (fault == FAULT_MASTER)
         lose_host(run, swarm_leader(&(struct swarm){.world = run->world}));
     else if (fault == FAULT_TASK)

@@ -7,7 +7,7 @@
 #include "sim/host.h"
 #include "sim/world.h"
 
-enum { SIGNAL_KILL = 9, MEMBERS_WANTED = 4, LEVEL_OF_GIFTS = 6 };
+enum { SIGNAL_KILL = 9, MEMBERS_WANTED = 4 };
 
 struct gift {
     uint64_t joined; /* the moment at which the giver had joined; 0 = it was no member then */
@@ -75,16 +75,6 @@ static bool may_be_replaced(const struct sim_groups *groups, uint32_t number,
     return groups->joined[number][member->instance % SIM_GROUP_SEATS] > member->joined;
 }
 
-/* Below level 6 a root does not learn that a part is on its way. */
-static bool has_had_old_daemons(const struct sim_world *world)
-{
-    LIST_EACH(pos, following, &world->hosts) {
-        if (LIST_ENTRY(pos, struct sim_host, link)->version.newest < LEVEL_OF_GIFTS)
-            return true;
-    }
-    return false;
-}
-
 /* Returns why a result must not lack |tid|, or NULL. */
 static const char *claim_of(struct sim_world *world, uint32_t number, uint32_t tid,
                             const struct sim_member *member)
@@ -104,7 +94,7 @@ static const char *claim_of(struct sim_world *world, uint32_t number, uint32_t t
     if (stays && !member->is_exiting)
         return "which was lost";
     const bool has_given = gift && gift->joined == member->joined;
-    return has_given && !has_had_old_daemons(world) ? "which gave its part" : NULL;
+    return has_given ? "which gave its part" : NULL;
 }
 
 static void check_result(struct sim_task *root, uint32_t number)

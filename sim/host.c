@@ -8,7 +8,6 @@
 #include "sim/proc.h"
 #include "sim/shell.h"
 #include "sim/starter.h"
-#include "sim/release.h"
 #include "sim/world.h"
 
 #include "sim/toycrypto.h"
@@ -144,7 +143,6 @@ int sim_host_begin(struct sim_host *host, struct node_config *config)
     struct wire_address own;
     sim_host_address(host, &own);
     config->name = host->name;
-    config->version = host->version = sim_release_next(host->world);
     config->arch = SIM_ARCH;
     config->signature = SIM_SIGNATURE;
     config->speed = config->speed ? config->speed : 1000;

@@ -44,7 +44,6 @@ struct sim_host {
     uint64_t serial;
     uint64_t life;       /* counts rejoins; events from before the last one are dropped */
     uint64_t epoch;
-    struct version version;
     uint32_t tid;        /* number in the host part of a tid */
     struct mesh_address address;
     bool has_moved; /* from the address that the host table has */

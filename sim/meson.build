@@ -11,7 +11,7 @@ if is_variable('core_dep') and is_variable('link_dep') and is_variable('client_d
       'context.c', 'detached.c', 'fault.c', 'group.c', 'host.c', 'mbox.c', 'net.c', 'outage.c',
       'message_text.c', 'page.c', 'plans.c', 'processor.c',
       'pool.c', 'proc.c', 'program.c', 'promise.c', 'promise_host.c', 'random_faults.c',
-      'release.c', 'scale.c', 'script.c', 'shell.c', 'soak.c', 'spawn.c', 'starter.c',
+      'scale.c', 'script.c', 'shell.c', 'soak.c', 'spawn.c', 'starter.c',
       'ssh.c', 'swarm.c', 'task.c', 'team.c', 'team_check.c', 'team_member.c',
       'trace.c', 'watchdog.c', 'workload.c', 'world.c', '../tests/lib/core_probe.c'),
     include_directories: [src_inc, include_directories('..')],

@@ -24,8 +24,6 @@ const struct log_voters *node_voters(const struct node *node);
  * index have the same hash. */
 uint64_t node_applied_index(const struct node *node);
 uint64_t node_table_hash(const struct node *node);
-/* The protocol that the virtual machine speaks at that index. */
-uint32_t node_level(const struct node *node);
 /* A hash of only the mailboxes and the applied requests. */
 uint64_t node_mbox_hash(const struct node *node);
 /* The id of the group |name|, or 0. */

@@ -8,7 +8,6 @@
 #include "sim/host.h"
 #include "sim/proc.h"
 #include "sim/task.h"
-#include "sim/release.h"
 #include "sim/world.h"
 
 /* The state after a log index, at the first host that applied it. */
@@ -182,7 +181,6 @@ void sim_promise_stepped(struct sim_world *world, struct sim_host *host)
     check_leader(world, host);
     check_step_is_short(world, host);
     check_suspended(world, host);
-    sim_release_check(world, host);
     const uint64_t index = node_applied_index(host->node);
     if (index == host->applied)
         return;
@@ -323,7 +321,6 @@ static void check_suspended(struct sim_world *world, struct sim_host *host)
 void sim_promise_gives_up(struct sim_world *world, const struct sim_host *host)
 {
     world->promises.rejoins++;
-    if (!host->removed && host->dropped_epoch != host->epoch &&
-        level_has(node_level(host->node), RULE_SUSPENSION))
+    if (!host->removed && host->dropped_epoch != host->epoch)
         sim_promise_broken(world, "%s gives itself up, and nobody has removed it", host->name);
 }

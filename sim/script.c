@@ -159,7 +159,6 @@ static int world_set(struct command *command)
         {"flow-window-bytes", &settings->flow_window_bytes, 1},
         {"tid-count", &settings->tid_count, 1},
         {"numbers-left", &settings->numbers_left, 1},
-        {"old-protocol", &settings->old_protocol, 1},
         {"carries", &settings->carries, 1},
         {"mobile", &settings->mobile, 1},
         {"temporary", &settings->temporary, 1},

@@ -109,7 +109,7 @@ static void write_answer(const struct sim_host *host, struct strbuf *line)
 {
     struct wire_address address;
     sim_host_address(host, &address);
-    struct host_answer answer = {.protocol = host->version.oldest, .version = host->version,
+    struct host_answer answer = {.version = version_own(),
                                  .signature = SIM_SIGNATURE, .addresses = &address,
                                  .address_count = 1};
     str_copy(answer.arch, sizeof(answer.arch), SIM_ARCH);

@@ -50,20 +50,11 @@ static void draw_settings(struct swarm *swarm)
         swarm->world->settings.flow_window_bytes = swarm_draw(rng, 100, 20000);
     if (rng_chance(rng, 300000))
         swarm->world->settings.numbers_left = swarm_draw(rng, 1, 12);
-    if (rng_chance(rng, 300000) && !swarm->world->settings.old_protocol)
+    if (rng_chance(rng, 300000))
         swarm->world->settings.tid_count = swarm_draw(rng, 6, 24);
     swarm->world->settings.mobile = swarm->world->seed % 8 == 1;
     if (swarm->world->seed % 8 == 5)
         swarm->world->settings.mcast_chains = swarm->world->seed % 32 == 29 ? 2 : 1;
-}
-
-/* Few old daemons make the level rise and fall as they come and go. */
-static void draw_releases(struct swarm *swarm)
-{
-    struct sim_settings *settings = &swarm->world->settings;
-    settings->old_protocol = swarm_draw(swarm->rng, LEVEL_OLDEST, LEVEL_NEWEST - 1);
-    settings->updated_ppm = swarm_draw(swarm->rng, 500000, 900000);
-    swarm->drawn.mix = (enum sim_mix)swarm_draw(swarm->rng, SIM_MIX_CALM, SIM_MIX_SPLITS);
 }
 
 static void draw_parameters(struct swarm *swarm, enum sim_mix mix)
@@ -74,8 +65,6 @@ static void draw_parameters(struct swarm *swarm, enum sim_mix mix)
     const uint32_t any = swarm_draw(rng, SIM_MIX_CALM, SIM_MIX_ANY - 1);
     if (mix == SIM_MIX_ANY)
         drawn->mix = (enum sim_mix)any;
-    if (mix == SIM_MIX_VERSIONS)
-        draw_releases(swarm);
     drawn->hosts = swarm_draw(rng, HOSTS_MIN, HOSTS_MAX);
     drawn->actions = swarm_draw(rng, 40, 250);
     if (rng_chance(rng, 20000))
@@ -200,7 +189,6 @@ static enum sim_verdict run_calls(struct swarm *swarm, struct sim_swarm_result *
         return SIM_FINE;
     str_format(name, sizeof(name), "h%u", (unsigned)++swarm->host_names);
     sim_mbox_fulfil_all(task);
-    world->settings.old_protocol = 0; /* the mailboxes may be too large for an old daemon */
     sim_task_addhosts(task, names, 1);
     sim_task_spawn(task, "exit", 0, "", 2);
     sim_mbox_ask(task, SIM_MBOX_BAG_PUT, 0, 100);

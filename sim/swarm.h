@@ -15,7 +15,6 @@
     M(SIM_MIX_SPLITS, "splits")   /* partitions and cut paths */                      \
     M(SIM_MIX_OUTAGES, "outages") /* hosts pause or are cut off for up to 10 h, and come back */  \
     M(SIM_MIX_ANY, "any")         /* one of these */                                          \
-    M(SIM_MIX_VERSIONS, "versions") /* the first four, with some daemons of an earlier release */ \
     M(SIM_MIX_WALLS, "walls") /* only ssh passes to some hosts, with the faults of all kinds */
 
 enum sim_mix {

@@ -465,7 +465,7 @@ void sim_task_enrol(struct sim_task *task)
     struct sim_proc *proc = task->proc;
     CHECK(sim_proc_connect(proc) == 0);
     task->asked = true;
-    client_enrol(task->client, PROTOCOL_TASK_VERSION, proc->pid, proc->cookie, NULL);
+    client_enrol(task->client, proc->pid, proc->cookie, NULL);
     pump(task);
 }
 

@@ -59,8 +59,6 @@ struct sim_settings {
     uint64_t mobile;               /* 1: founders are mobile */
     uint64_t temporary;            /* 1: masters found a temporary virtual machine */
     uint64_t carries;              /* 1: new daemons have carriers (carrier.h) */
-    uint64_t old_protocol;         /* the only one that new daemons speak; 0 = all */
-    uint32_t updated_ppm;          /* the chance that one speaks all nevertheless */
     uint32_t nodes;       /* compute nodes that each host has; 0 = it is an ordinary one */
     const char *policy;   /* for the compute nodes: pool/pool.h */
     uint32_t tasks_max;

@@ -21,7 +21,8 @@ static void answer_again(const struct host_answer *answer)
     CHECK(answer_parse(strbuf_text(&line), &again, addresses, ips, &status) == 0);
     CHECK(again.address_count == answer->address_count && again.signature == answer->signature);
     CHECK(strcmp(again.arch, answer->arch) == 0);
-    CHECK(!answer->version.newest || version_equal(&again.version, &answer->version));
+    CHECK(again.version.protocol == answer->version.protocol);
+    CHECK(strcmp(again.version.release, answer->version.release) == 0);
     strbuf_fini(&line);
 }
 

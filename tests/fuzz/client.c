@@ -41,7 +41,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     struct client_config config = {.signature = client_signature_native()};
     struct client *client = client_create(&config);
     CHECK(client);
-    (void)client_enrol(client, PROTOCOL_TASK_VERSION, 1, 0, "fuzz");
+    (void)client_enrol(client, 1, 0, "fuzz");
     while (size > 1) {
         size_t length = MIN_OF(size - 1, (size_t)bytes[0] + 1);
         frame_feed(client, bytes + 1, length);

@@ -82,7 +82,7 @@ static void enrol(struct shell *shell)
     struct frame frame = {.kind = FRAME_CONTROL};
     struct wr wr;
     message.tm_enrol = (struct wire_tm_enrol){
-        .version = PROTOCOL_TASK_VERSION, .pid = 100, .signature = SIGNATURE, .name = "good"};
+        .version = PROTOCOL_VERSION, .pid = 100, .signature = SIGNATURE, .name = "good"};
     wr_init(&wr);
     message_encode(&wr, &message);
     CHECK(!wr.bad);

@@ -147,9 +147,8 @@ static uint64_t teams_hash(const struct teams *teams)
 
 uint64_t node_table_hash(const struct node *node)
 {
-    uint64_t hash = hash_number(hosts_hash(&node->hosts), node->level);
+    uint64_t hash = hosts_hash(&node->hosts);
 
-    hash = hash_number(hash, node->is_mixed);
     hash = hash_number(hash, node->master);
     hash = hash_number(hash, node->master_term);
     for (size_t i = 0; i < node->lost.count; i++) {
@@ -208,11 +207,6 @@ uint64_t node_group_id(const struct node *node, const char *name)
 {
     const struct group *group = group_find(&node->groups, name);
     return group ? group->id : 0;
-}
-
-uint32_t node_level(const struct node *node)
-{
-    return node->level;
 }
 
 bool node_is_suspended(const struct node *node)

@@ -64,6 +64,11 @@ def seeds(short, full, night=None):
     return range(size(short, full, night))
 
 
+def protocol_version():
+    header = pathlib.Path(__file__).resolve().parents[2] / "src/common/wire/msgs.h"
+    return int(re.search(r"#define PROTOCOL_VERSION (\d+)", header.read_text())[1])
+
+
 def figure(name, value):
     """Prints a measured value. Only bench/faults.py judges it."""
     print("\n# figure %s %g" % (name, value), flush=True)

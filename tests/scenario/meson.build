@@ -8,8 +8,7 @@ if is_variable('pvmsim')
   # Each mix and each workload has its own line in the report. Its seeds end at the first number in
   # `make check`, at the second in `make check-all`, and at the third in `make night`.
   mixes = {'calm': [3, 40, 120], 'wire': [3, 40, 120], 'crashes': [3, 50, 170],
-           'splits': [3, 50, 170], 'outages': [3, 30, 170], 'versions': [3, 60, 120],
-           'walls': [3, 50, 170]}
+           'splits': [3, 50, 170], 'outages': [3, 30, 170], 'walls': [3, 50, 170]}
   workloads = {'detached': [300, 5000, 10000], 'barriers': [35, 500, 3200],
                'tokens': [20, 300, 1040], 'teams': [40, 400, 1000], 'plans': [300, 6000, 22000]}
   foreach name, ends : mixes + workloads

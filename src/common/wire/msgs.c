@@ -2,42 +2,10 @@
 /* Expands wire/msgs.def into encoders and decoders. */
 #include "wire/msgs.h"
 
-#include "wire/level.h"
-
 #include <string.h>
 
 /* The minimum encoded size of a list item. It bounds the allocation that a count can cause. */
 enum { ITEM_BYTES_MIN = 4 };
-
-/* ---- fields of some levels ---- */
-
-/* A message or record. */
-enum owner {
-#define MESSAGE_OWNER(TYPE, message, number) OWNER_##message = number,
-#define RECORD_OWNER(record) OWNER_##record,
-    MSG_TABLE(MESSAGE_OWNER) OWNER_LAST_MESSAGE = UINT16_MAX, RECORD_TABLE(RECORD_OWNER)
-};
-
-static inline bool depends_on_level(enum owner owner)
-{
-#define IS_OWNER(name, field, first, last) | (owner == OWNER_##name)
-#define IS_HOLDER(name) | (owner == OWNER_##name)
-    return 0 LEVEL_FIELDS(IS_OWNER) LEVEL_HOLDERS(IS_HOLDER);
-}
-
-static bool field_exists(enum owner owner, const void *value, const void *field, uint8_t level)
-{
-    const size_t offset = (size_t)((const char *)field - (const char *)value);
-#define CHECK_FIELD(name, member, first, last)                                                    \
-    if (owner == OWNER_##name && offset == offsetof(struct wire_##name, member))                  \
-        return first <= level && level <= last;
-    LEVEL_FIELDS(CHECK_FIELD)
-    return true;
-}
-
-/* The compiler removes this test from all messages that have one layout. */
-#define IF_ON_WIRE(name, level)                                                                   \
-    if (!depends_on_level(owner) || field_exists(owner, value, &value->name, level))
 
 /* ---- writing ---- */
 
@@ -110,11 +78,10 @@ static void write_U32S(struct wr *wr, const struct wire_u32s *value)
 WRITE_LIST(write_I32S, write_I32, struct wire_i32s)
 WRITE_LIST(write_TEXTS, write_TEXT, struct wire_texts)
 
-#define WRITE_FIELD(kind, name) IF_ON_WIRE(name, wr->level) write_##kind(wr, &value->name);
+#define WRITE_FIELD(kind, name) write_##kind(wr, &value->name);
 #define WRITE_RECORD(record)                                                                       \
     static void write_record_##record(struct wr *wr, const struct wire_##record *value)            \
     {                                                                                              \
-        const enum owner owner = OWNER_##record;                                                   \
         RECORD_##record(WRITE_FIELD)                                                               \
     }                                                                                              \
     WRITE_LIST(write_LIST_##record, write_record_##record, struct wire_##record##_list)
@@ -123,14 +90,12 @@ RECORD_TABLE(WRITE_RECORD)
 #define WRITE_MESSAGE(TYPE, message, number)                                                      \
     static void write_##message(struct wr *wr, const struct wire_##message *value)                \
     {                                                                                             \
-        const enum owner owner = OWNER_##message;                                                 \
         MSG_##message(WRITE_FIELD)                                                                \
     }
 MSG_TABLE(WRITE_MESSAGE)
 
 void message_encode(struct wr *wr, const struct message *message)
 {
-    wr->level = message->level ? message->level : LEVEL_NEWEST;
     wr_u16(wr, (uint16_t)message->type);
     switch (message->type) {
 #define WRITE_CASE(TYPE, member, number)                                                          \
@@ -243,12 +208,11 @@ static void read_U32S(struct rd *rd, struct arena *arena, struct wire_u32s *valu
 READ_LIST(read_I32S, read_I32, struct wire_i32s, int32_t)
 READ_LIST(read_TEXTS, read_TEXT, struct wire_texts, const char *)
 
-#define READ_FIELD(kind, name) IF_ON_WIRE(name, rd->level) read_##kind(rd, arena, &value->name);
+#define READ_FIELD(kind, name) read_##kind(rd, arena, &value->name);
 #define READ_RECORD(record)                                                                        \
     static void read_record_##record(struct rd *rd, struct arena *arena,                           \
                                      struct wire_##record *value)                                  \
     {                                                                                              \
-        const enum owner owner = OWNER_##record;                                                   \
         RECORD_##record(READ_FIELD)                                                                \
     }                                                                                              \
     READ_LIST(read_LIST_##record, read_record_##record, struct wire_##record##_list,               \
@@ -258,18 +222,15 @@ RECORD_TABLE(READ_RECORD)
 #define READ_MESSAGE(TYPE, message, number)                                                       \
     static void read_##message(struct rd *rd, struct arena *arena, struct wire_##message *value)  \
     {                                                                                             \
-        const enum owner owner = OWNER_##message;                                                 \
         MSG_##message(READ_FIELD)                                                                 \
     }
 MSG_TABLE(READ_MESSAGE)
 
-int message_decode_at(uint8_t level, const void *bytes, size_t length, struct arena *arena,
-                      struct message *message)
+int message_decode(const void *bytes, size_t length, struct arena *arena, struct message *message)
 {
     struct decoder decoder = {.rd = rd_init(bytes, length)};
     struct rd *rd = &decoder.rd;
     memset(message, 0, sizeof(*message));
-    message->level = rd->level = level;
     uint16_t type = rd_u16(rd);
     switch (type) {
 #define READ_CASE(TYPE, member, number)                                                           \
@@ -285,19 +246,6 @@ int message_decode_at(uint8_t level, const void *bytes, size_t length, struct ar
         return 0;
     message->type = MESSAGE_NONE;
     return decoder.lacks_memory ? MESSAGE_NO_MEMORY : -1;
-}
-
-int message_decode(const void *bytes, size_t length, struct arena *arena, struct message *message)
-{
-    for (uint8_t level = LEVEL_NEWEST; level >= LEVEL_OLDEST; level--) {
-        const int status = message_decode_at(level, bytes, length, arena, message);
-        if (status != -1)
-            return status;
-        struct rd rd = rd_init(bytes, length);
-        if (!depends_on_level((enum owner)rd_u16(&rd)))
-            break;
-    }
-    return -1;
 }
 
 /* ---- names ---- */

@@ -14,6 +14,11 @@
 #include "wire/msgs.def"
 #include "wire/rw.h"
 
+/* All live parts of a virtual machine have this number: daemons, node agents, libraries and
+ * workers. Raise it when anything that they exchange changes (docs/dev/protocol.md, "The number").
+ * The build reads this line. */
+#define PROTOCOL_VERSION 15
+
 /* Set in a request's wait number by a library that understands TM_REASON and TM_PIECE. Older
  * daemons just echo it. */
 #define WIRE_WAIT_WANTS_REASONS UINT32_C(0x80000000)
@@ -40,7 +45,6 @@ enum wire_seat_state {
 #define WIRE_REASON_WAITING "waiting: "
 
 enum {
-    PROTOCOL_TASK_OLDEST = 2,    /* never rises */
     PROTOCOL_TASK_FORGETS = 3,   /* the first with TM_FORGET */
     PROTOCOL_TASK_AGENTS = 4,    /* the first with TM_AGENT */
     PROTOCOL_TASK_VIEWS = 5,     /* the first with TM_JOIN_VIEWING and TM_VIEW */
@@ -53,8 +57,6 @@ enum {
     PROTOCOL_TASK_CAUSES = 9,    /* the first with TM_FENCES and TM_CAUSE */
     PROTOCOL_TASK_SPLITS = 9,    /* the first with TM_SPLIT */
     PROTOCOL_TASK_CODES = 9,     /* the first with the codes of wire/reason.h */
-    PROTOCOL_TASK_VERSION = 9,
-    PROTOCOL_DAEMON_VERSION = 14, /* the newest: wire/level.h */
     WIRE_KEY_BYTES = 32,
     WIRE_TEXT_BYTES_MAX = 1024 * 1024,
     WIRE_MESSAGE_BYTES_MAX = 16 * 1024 * 1024,
@@ -124,7 +126,6 @@ enum message_type {
 
 struct message {
     enum message_type type;
-    uint8_t level; /* selects the fields on the wire (wire/levels.def); 0 = the newest */
     union {
 #define WIRE_MEMBER(TYPE, message, number) struct wire_##message message;
         MSG_TABLE(WIRE_MEMBER)
@@ -139,9 +140,6 @@ void message_encode(struct wr *wr, const struct message *message);
 /* Decodes exactly |length| bytes. Returns 0, MESSAGE_NO_MEMORY, or -1 if they are invalid. After a
  * failure *message has the type MESSAGE_NONE. */
 int message_decode(const void *bytes, size_t length, struct arena *arena, struct message *message);
-/* The same for the layout of one level. message_decode() takes the newest layout that fits. */
-int message_decode_at(uint8_t level, const void *bytes, size_t length, struct arena *arena,
-                      struct message *message);
 /* "DM_SPAWN", or "?" */
 const char *message_name(enum message_type type);
 

@@ -20,6 +20,8 @@ enum reason_code {
     REASON_DAEMON_REJOINS = 12,
     REASON_DAEMON_IS_SILENT = 13,
     REASON_DAEMON_WAS_FASTER = 14, /* than the one that the caller has started */
+    REASON_DAEMON_DIFFERS = 15,    /* it has an older protocol than the library */
+    REASON_LIBRARY_IS_OLDER = 16,  /* or a newer one */
 
     REASON_HOST_NOT_ADDED = 19, /* for another cause than the next four */
     REASON_HOST_HAS_NO_LOGIN = 20,

@@ -15,7 +15,6 @@ struct rd {
     const uint8_t *at;
     const uint8_t *end;
     bool bad;
-    uint8_t level; /* of the message that is being read: wire/msgs.c */
 };
 
 static inline struct rd rd_init(const void *bytes, size_t length)
@@ -60,7 +59,6 @@ struct wr {
     size_t capacity;
     bool fixed;
     bool bad;
-    uint8_t level; /* of the message that is being written */
 };
 
 void wr_init(struct wr *wr);

@@ -439,8 +439,7 @@ static size_t cpu_bytes(const struct bidder *bidder)
     return bidder->needs.cpus ? CPUS_MAX / 8 : 0;
 }
 
-/* Earlier releases share the file, and lack the fields between mark and needs. They read these,
- * up to one of the two NULs, as the end of a longer mark, and write them back unchanged. */
+/* Frozen: the virtual machines of all releases on a computer share the file. */
 static void write_bidder(const struct bidder *bidder, struct wr *wr)
 {
     wr_u64(wr, bidder->id);

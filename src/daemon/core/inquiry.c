@@ -99,8 +99,8 @@ static void report_host(const struct node *node, const char *seen, struct strbuf
     report_number(report, "ended", (int64_t)node->ended.total);
     report_number(report, "requests", (int64_t)(node->waits.by_number.count - 1));
     report_number(report, "queued_bytes", (int64_t)node->queued_bytes);
-    report_text(report, "version", node->config.version.release);
-    report_number(report, "level", node->level);
+    report_text(report, "version", version_own().release);
+    report_number(report, "level", PROTOCOL_VERSION);
     holders_report(node, report);
     mpp_report(node, report);
     strbuf_addf(report, "%s", seen);
@@ -184,9 +184,10 @@ static void report_teams(const struct node *node, struct strbuf *report)
     teams_report(&node->teams, node->now_ns, report);
 }
 
+/* pvm_inquire(3) promises this topic. */
 static void report_mixed(const struct node *node, struct strbuf *report)
 {
-    report_number(report, "mixed", node->is_mixed);
+    report_number(report, "mixed", 0);
     report_end(report);
 }
 
@@ -664,12 +665,12 @@ static int ask_host(struct node *node, struct wait *wait, const struct topic *to
                     const struct host *host, const struct question *question)
 {
     struct wait_part *part = wait_expect(wait, host->info.epoch, question->tid, 0);
-    /* "versions" is "host" with a timeout at the asker, so older daemons can answer it. */
-    const struct question known_to_all = {"host", question->tid, question->limit};
+    /* "versions" is "host" with a timeout at the asker. */
+    const struct question as_host = {"host", question->tid, question->limit};
     if (!part)
         return -1;
     if (topic->look == versions_look)
-        question = &known_to_all;
+        question = &as_host;
     if (host->info.epoch == node->config.epoch && topic->write) {
         struct strbuf report = {0};
 

@@ -9,7 +9,7 @@ core_sources = files(
   'state/lenders.c',
   'state/reason.c', 'state/sources.c', 'state/task.c', 'state/timer.c', 'state/wait.c',
   'replicated/all_applied.c', 'replicated/command.c', 'replicated/holders.c',
-  'replicated/mbox_request.c', 'replicated/negotiate.c', 'replicated/replicate.c',
+  'replicated/mbox_request.c', 'replicated/replicate.c',
   'replicated/service.c',
   'messages/conn.c', 'messages/contact.c', 'messages/flow.c', 'messages/full.c', 'messages/mcast.c',
   'messages/mcast_tree.c', 'messages/route.c', 'messages/service_msg.c', 'messages/peer.c',

@@ -157,7 +157,7 @@ static const struct peer_rule {
     [DM_MEMBERS] = {join_members, FROM_WELCOMER | FROM_HOST}, /* may arrive after the join */
     [DM_READY] = {ready_message, FROM_JOINER | FROM_HOST},
     [DM_REJOIN] = {rejoin_message, FROM_LOST | FROM_HOST | FROM_WELCOMER},
-    [DM_VERSION] = {version_message, FROM_HOST | FROM_TOKEN | FROM_LOST | FROM_WELCOMER},
+    [DM_VERSION] = {version_message, FROM_TOKEN},
     [DM_ARRIVED] = {arrived_message, FROM_TOKEN},
     [DM_REJOINED] = {rejoined_message, FROM_WELCOMER},
     [DM_REMOVED] = {removed_message, FROM_HOST | FROM_WELCOMER},
@@ -515,9 +515,6 @@ static int copy_config(struct node *node, const struct node_config *config)
         if (*text && !node->hostfile_text.buf)
             return -1;
     }
-    if (!config->version.newest)
-        node->config.version = version_make(LEVEL_OLDEST, LEVEL_NEWEST, "");
-    replica_set_level(node, node->config.version.newest, false);
     if (node->config.dead_after_ns == 0)
         node->config.dead_after_ns = DEAD_AFTER_NS;
     if (node->config.majority_wait_ns == 0)
@@ -572,7 +569,7 @@ struct node *node_create(const struct node_config *config)
     commands_init(&node->commands);
     mboxes_init(&node->mboxes);
     groups_init(&node->groups);
-    teams_init(&node->teams, &node->groups, &node->hosts, &node->level);
+    teams_init(&node->teams, &node->groups, &node->hosts);
     group_calls_init(&node->group_calls);
     list_init(&node->shm_barriers);
     holders_init(&node->holders);

@@ -36,7 +36,6 @@ struct node_config {
     bool is_temporary;           /* that machine: core/replicated/holders.h */
     const char *name;            /* of this host in the table */
     const char *arch;            /* "LINUX64" */
-    struct version version;      /* unknown = all protocols, and no name for the release */
     uint32_t signature;
     int32_t speed;
     uint32_t number;             /* 1 for a founder; otherwise provisional until it has joined */

@@ -147,7 +147,6 @@ int accept_snapshot(struct log *log, uint64_t from, const struct message *messag
         struct image *image = parts_take(log, from, snapshot);
         if (!image)
             return 0;
-        image->level = message->level;
         snapshot_install(log, snapshot, &voters, image);
     }
     answer(log, from, true, snapshot->index);

@@ -83,14 +83,13 @@ bool log_next_committed(const struct log *log, struct log_entry *next)
     if (log->applied_index < log->base_index) {
         const struct image *image = log->snapshot.image;
         *next = (struct log_entry){log->snapshot.index, log->snapshot.term, true,
-                                   image->state.bytes, image->state.length, &image->attachments,
-                                   image->level};
+                                   image->state.bytes, image->state.length, &image->attachments};
         return true;
     }
     const struct entry *entry = entry_at(log, log->applied_index + 1);
     *next = (struct log_entry){log->applied_index + 1, entry->term, false,
                                entry->voters ? NULL : entry->command,
-                               entry->voters ? 0 : entry->length, NULL, 0};
+                               entry->voters ? 0 : entry->length, NULL};
     return true;
 }
 

@@ -159,7 +159,6 @@ struct log_entry {
     const uint8_t *command; /* NULL for CMD_VOTERS: nothing to apply */
     size_t length;
     const struct slices *attachments; /* of a snapshot */
-    uint8_t level;                    /* of the DM_SNAPSHOT that brought it */
 };
 /* Gets the next entry to apply, or returns false. It stays the same until log_applied(); its
  * pointers are valid until the next call on |log|. Each term starts with a CMD_NOOP, from which
@@ -182,9 +181,6 @@ uint64_t log_deadline(const struct log *log);
  * nothing. */
 int log_compact(struct log *log, const void *state, size_t length,
                 const struct slices *attachments);
-/* Later calls of log_compact() make snapshots that travel as at |level| (wire/level.h). A received
- * snapshot travels on as it came. */
-void log_set_level(struct log *log, uint8_t level);
 /* The size of the newest snapshot's attachments. */
 uint64_t log_attached_bytes(const struct log *log);
 /* True if there are too many entries, or a new follower should get the current state instead of the

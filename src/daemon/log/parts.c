@@ -4,7 +4,6 @@
  * attachments. */
 #include "log/state.h"
 
-#include "wire/level.h"
 
 size_t parts_bytes(const struct log *log)
 {
@@ -86,10 +85,7 @@ int parts_next(const struct log *log, struct follower *follower, struct arena *a
         .old_tie = fields.old_tie,
         .offset = (uint32_t)follower->sending_offset,
     };
-    message->level = snapshot->image->level ? snapshot->image->level : LEVEL_NEWEST;
-    const size_t bytes = level_has(message->level, RULE_SNAPSHOT_PARTS) ? parts_bytes(log)
-                                                                        : SIZE_MAX;
-    return fill(&message->dm_snapshot, snapshot->image, bytes, arena);
+    return fill(&message->dm_snapshot, snapshot->image, parts_bytes(log), arena);
 }
 
 /* Ignores a duplicate request, which would double all later parts. */

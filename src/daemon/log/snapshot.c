@@ -80,11 +80,6 @@ static void forget_entries(struct log *log)
     entries_forget(log, index);
 }
 
-void log_set_level(struct log *log, uint8_t level)
-{
-    log->level = level;
-}
-
 int log_compact(struct log *log, const void *state, size_t length,
                 const struct slices *attachments)
 {
@@ -92,7 +87,6 @@ int log_compact(struct log *log, const void *state, size_t length,
     struct image *image = image_create(log->applied_index);
     if (!image)
         return -1;
-    image->level = log->level;
     wr_bytes(&image->state, state, length);
     if (image->state.bad || (attachments && slices_add(&image->attachments, attachments->items,
                                                        attachments->count) < 0)) {

@@ -32,7 +32,6 @@ struct entry {
 /* The bytes of a snapshot. The log shares them with the transfers that are under way. */
 struct image {
     uint32_t references;
-    uint8_t level; /* of its DM_SNAPSHOT; 0 = the newest */
     uint64_t index;
     struct wr state;
     struct slices attachments;
@@ -113,7 +112,6 @@ struct log {
     uint64_t base_index;
     uint64_t base_term;
     struct snapshot snapshot;
-    uint8_t level; /* for the next one */
     size_t spared_count; /* entries that the last compaction kept for followers, beyond the tail */
     uint64_t spared_bytes;
     struct map arriving; /* sender -> incomplete struct image */

@@ -34,7 +34,6 @@
 #include "pvmd/conns/share.h"
 #include "pvmd/hosts/bundle_cache.h"
 #include "pvmd/hosts/bundle_file.h"
-#include "pvmd/hosts/old_master.h"
 #include "pvmd/hosts/own_addresses.h"
 #include "pvmd/hosts/token_join.h"
 #include "pvmd/hosts/visit.h"
@@ -65,6 +64,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+/* Frozen, because the masters of all releases read it. */
+#define VERSION_LINE "pvmd " PVM_VERSION_WORDS " " PROTOCOL_WORDS "\n"
+
 #define JOIN_TIMEOUT_NS (300 * NS_PER_S) /* DMN-4 */
 #define WELCOME_TIMEOUT_NS (30 * NS_PER_S)
 #define REKEY_AFTER_NS (3600 * NS_PER_S)
@@ -78,8 +80,6 @@ struct parts {
     struct config config;
     char name[HOST_NAME_BYTES_MAX + 1];
     char own_path[PATH_MAX];
-    struct version version;
-    uint32_t old_master_protocol; /* of a new host */
     struct host_dir dir;
     enum occupant_verdict occupant;
     const char *occupant_reason; /* why another daemon keeps |dir|, or NULL */
@@ -181,8 +181,8 @@ static void print_versions(const struct parts *parts, int argc, char **argv)
 {
     char stamp[32];
     clock_stamp(stamp, sizeof(stamp));
-    printf("pvmd: PVM 3.4.6 compatible, protocol %d (tasks %d), %s, %s\n", PROTOCOL_DAEMON_VERSION,
-           PROTOCOL_TASK_VERSION, arch_name(), stamp);
+    printf("pvmd: PVM 3.4.6 compatible, protocol %d, %s, %s\n", PROTOCOL_VERSION, arch_name(),
+           stamp);
     printf("name \"%s\", arguments:", parts->name);
     for (int i = 1; i < argc; i++)
         printf(" %s", argv[i]);
@@ -364,8 +364,7 @@ static bool takes_carriers(const struct config *config)
 /* Prints the answer line for the starter, or with a token sends it to the master. */
 static int give_answer(const struct parts *parts)
 {
-    struct host_answer answer = {.protocol = parts->old_master_protocol,
-                                 .version = parts->version,
+    struct host_answer answer = {.version = version_own(),
                                  .carry = takes_carriers(&parts->config) ? CARRY_VERSION : 0,
                                  .signature = arch_signature(),
                                  .addresses = parts->wire_addresses,
@@ -466,7 +465,6 @@ static int run_daemon(struct parts *parts)
         .is_mobile = config->is_mobile,
         .is_temporary = config->is_temporary,
         .name = parts->name,
-        .version = parts->version,
         .arch = config->pool.provider ? arch_name_of_nodes() : arch_name(),
         .mpp = {.policy = config->pool.provider ? config->pool.policy : NULL,
                 .cubes_max = config->pool.cubes_max,
@@ -651,7 +649,7 @@ int main(int argc, char **argv)
     find_own_path(parts.own_path, argv[0]);
     if (argc >= 3 && str_equal(argv[1], "-bundle"))
         return bundle_file_main(parts.own_path, argv + 2);
-    const char *answer = version_or_help(argc, argv, "pvmd " PVM_VERSION_WORDS "\n", config_help);
+    const char *answer = version_or_help(argc, argv, VERSION_LINE, config_help);
     if (answer)
         return fputs(answer, stdout) < 0 ? 1 : 0;
     if (!profile_read(config_read_site(argc, argv)))
@@ -672,9 +670,6 @@ int main(int argc, char **argv)
         return clean_up(&parts, 0);
     }
     name_bad_settings(NULL);
-    parts.version = version_make(LEVEL_OLDEST, LEVEL_NEWEST, PVM_RELEASE);
-    if (parts.config.is_new_host)
-        parts.old_master_protocol = old_master_protocol(&parts.config);
     if (bundle_cache_enter(parts.own_path, parts.config.machine) < 0 || open_resources(&parts) < 0)
         return clean_up(&parts, 1);
     limits_raise_files();

@@ -21,7 +21,7 @@ if have_pvmd
     'hosts/bundle_cache.c', 'hosts/bundle_file.c', 'hosts/bundle_make.c', 'hosts/deploy.c',
     'hosts/bundle_libc.c', 'hosts/launcher.c',
     'hosts/hosts.c',
-    'hosts/lookup.c', 'hosts/old_master.c', 'hosts/own_addresses.c', 'hosts/peers.c',
+    'hosts/lookup.c', 'hosts/own_addresses.c', 'hosts/peers.c',
     'hosts/token_join.c', 'hosts/visit.c',
     'tasks/descendants.c', 'tasks/folder_entry.c',
   'tasks/kept_file.c', 'tasks/look.c', 'tasks/owned.c',

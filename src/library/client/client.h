@@ -162,10 +162,9 @@ struct client *client_create(const struct client_config *config);
 /* Replaces config.routes. */
 void client_set_routes(struct client *client, const struct client_routes *routes);
 void client_destroy(struct client *client);
-/* Queues TM_ENROL, the first frame of a connection, in the task protocol |version|. |cookie| is
- * from PVMEPID or 0; |name| may be NULL. */
-int client_enrol(struct client *client, uint32_t version, uint32_t pid, uint64_t cookie,
-                 const char *name);
+/* Queues TM_ENROL, the first frame of a connection. |cookie| is from PVMEPID or 0;
+ * |name| may be NULL. */
+int client_enrol(struct client *client, uint32_t pid, uint64_t cookie, const char *name);
 /* Returns 1 if enrolled, 0 before the answer, or the daemon's error with its text in *error.
  * |error| may be NULL. */
 int client_enrolled(struct client *client, const char **error);

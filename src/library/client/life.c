@@ -13,6 +13,7 @@
 #include "client/seq.h"
 #include "client/view.h"
 #include "wire/signature.h"
+#include "wire/version.h"
 
 #include <string.h>
 
@@ -141,14 +142,13 @@ void client_destroy(struct client *client)
     mem_free(client);
 }
 
-int client_enrol(struct client *client, uint32_t version, uint32_t pid, uint64_t cookie,
-                 const char *name)
+int client_enrol(struct client *client, uint32_t pid, uint64_t cookie, const char *name)
 {
     const struct message message = {
         .type = TM_ENROL,
         .tm_enrol =
             {
-                .version = version,
+                .version = PROTOCOL_VERSION,
                 .signature = client->config.signature,
                 .pid = pid,
                 .cookie = cookie,
@@ -173,18 +173,43 @@ static int enrol_refused(struct client *client, int status, const char *error)
     return 0;
 }
 
+#define ADVICE_TO_RELINK "link a static program again, or reinstall the Python package"
+#define ADVICE_TO_HALT                                                                             \
+    "set PVM_VMID to start a second one beside it, or end it with `pvm halt`.\n"                   \
+    "A halt interrupts detached runs, and destroys the results of Python jobs without store=. So " \
+    "first wait for the runs with `pvm runs NAME wait`, and collect such results with the "        \
+    "Python package that started the jobs"
+
+/* A daemon before 5.0.0 accepts any later library, and does not name its release. */
+static int refuse_version(struct client *client, const struct wire_tm_enrolled *answer)
+{
+    const bool is_older = answer->version > PROTOCOL_VERSION;
+    const char *daemon =
+        str_has_prefix(answer->error, "PVM ") ? answer->error : "a PVM before 5.0.0";
+    char own[VERSION_WORDS_BYTES];
+    struct strbuf text = {0};
+    strbuf_addf(&text, "this program has the library of %s, and the virtual machine runs %s; %s",
+                version_words(version_own(), own), daemon,
+                is_older ? ADVICE_TO_RELINK : ADVICE_TO_HALT);
+    client->enrol_code = is_older ? REASON_LIBRARY_IS_OLDER : REASON_DAEMON_DIFFERS;
+    const int status =
+        text.failed ? CLIENT_PvmNoMem : enrol_refused(client, CLIENT_PvmBadVersion, text.text);
+    strbuf_fini(&text);
+    return status;
+}
+
 int life_enrolled(struct client *client, const struct wire_tm_enrolled *answer)
 {
     if (!client->enrol_pending) {
         client->stats.frames_bad++;
         return 0;
     }
+    if (answer->version != PROTOCOL_VERSION)
+        return refuse_version(client, answer);
     client->enrol_code =
         answer->status < 0 ? reason_code_of(answer->share_index, answer->error) : REASON_OTHER;
     if (answer->status < 0)
         return enrol_refused(client, answer->status, answer->error);
-    if (answer->version < PROTOCOL_TASK_OLDEST || answer->version > PROTOCOL_TASK_VERSION)
-        return enrol_refused(client, CLIENT_PvmBadVersion, "the daemon speaks another version");
     if (!tid_is_task((int)answer->tid))
         return enrol_refused(client, CLIENT_PvmSysErr,
                              "the daemon assigned an invalid task id");

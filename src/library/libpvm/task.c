@@ -545,12 +545,24 @@ static int connect_daemon(void)
     return PvmSysErr;
 }
 
+/* A program that must be linked again says so once whatever PvmAutoErr is, since old programs
+ * often ignore the result of their first call. */
+static void explain_version(const char *text)
+{
+    static bool has_noted;
+    const enum reason_code code = client_refusal(routes.client);
+    if (code == REASON_LIBRARY_IS_OLDER && !has_noted) {
+        has_noted = true;
+        note("%s", text);
+    }
+    explain_as(0, code, "%s", text);
+}
+
 /* Sends TM_ENROL and waits for the answer. */
-static int send_enrol(uint32_t version)
+static int send_enrol(void)
 {
     struct timeout timeout = {.length_ns = (int64_t)ENROL_WAIT_S * 1000000000};
-    int status = client_enrol(routes.client, version, (uint32_t)getpid(), read_cookie(),
-                              pvmmytaskname);
+    int status = client_enrol(routes.client, (uint32_t)getpid(), read_cookie(), pvmmytaskname);
     if (status == 0)
         status = push_to_daemon();
     const char *error = "";
@@ -567,22 +579,11 @@ static int send_enrol(uint32_t version)
                               "pvmd is stopped",
                               ENROL_WAIT_S);
     }
-    if (status < 0 && *error && (status != PvmBadVersion || version == PROTOCOL_TASK_OLDEST))
+    if (status == PvmBadVersion)
+        explain_version(error);
+    else if (status < 0 && *error)
         explain_as(0, client_refusal(routes.client), "the daemon refused: %s", error);
     return status;
-}
-
-/* Daemons of 0.1.0 refuse a task protocol that is newer than theirs. */
-static int connect_and_enrol(void)
-{
-    int status = connect_daemon();
-    if (status == 0)
-        status = send_enrol(PROTOCOL_TASK_VERSION);
-    if (status != PvmBadVersion)
-        return status;
-    close_connection();
-    status = connect_daemon();
-    return status == 0 ? send_enrol(PROTOCOL_TASK_OLDEST) : status;
 }
 
 /* Waits for the enrolment that another thread has begun. */
@@ -648,7 +649,9 @@ static COLD int enrol_process(void)
     control_start(client);
     if (!task.is_fork_watched)
         task.is_fork_watched = pthread_atfork(NULL, NULL, forget_in_child) == 0;
-    const int status = connect_and_enrol();
+    int status = connect_daemon();
+    if (status == 0)
+        status = send_enrol();
     if (status < 0) {
         close_connection();
         return status == PvmBadVersion || status == PvmNoMem ? status : PvmSysErr;

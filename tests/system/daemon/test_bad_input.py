@@ -4,17 +4,12 @@ daemon survives them."""
 import os
 import signal
 import socket
-import struct
 
 import pytest
 
 import pvmtest
 
 pytestmark = [pytest.mark.sanitize, pytest.mark.generic, pytest.mark.newer, pytest.mark.faults]
-
-TM_ENROL, TM_ENROLLED = 1, 2
-FRAME_CONTROL = 1
-BAD_VERSION = -26
 
 
 # ---- the daemon's start ----
@@ -119,19 +114,6 @@ def connection(vm):
         yield client
     vm.halt()
     vm.expect_nothing_left()
-
-
-def test_a_library_of_another_version_is_told_so(connection):
-    name = b"stranger"  # the frame is as in docs/dev/protocol.md
-    body = struct.pack(">HIIIQI", TM_ENROL, 1, 0, os.getpid(), 0, len(name)) + name
-    connection.sendall(struct.pack(">IBBHIIQ", len(body), FRAME_CONTROL, 0, 0, 0, 0, 0) + body)
-    stream = connection.makefile("rb")
-    head = stream.read(24)
-    assert len(head) == 24, "the daemon closed without an answer"
-    answer = stream.read(int.from_bytes(head[:4], "big"))
-    kind, status, length = struct.unpack(">HiI", answer[:10])
-    assert (kind, status) == (TM_ENROLLED, BAD_VERSION)
-    assert b"version" in answer[10:10 + length]
 
 
 def test_what_is_no_frame_ends_only_its_own_connection(vm, connection):

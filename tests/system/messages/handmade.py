@@ -9,7 +9,7 @@ import struct
 
 import pvmtest
 
-VERSION = 2
+VERSION = pvmtest.protocol_version()
 TM_ENROL, TM_ENROLLED, TM_EXIT, TM_DONE, TM_CONFIG, TM_HOSTS = 1, 2, 3, 4, 5, 6
 TM_ATTACH, TM_PEER, TM_GONE, TM_WAKE = 26, 27, 28, 29
 CONTROL, DATA = 1, 2

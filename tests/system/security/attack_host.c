@@ -120,8 +120,7 @@ static void ask_to_rejoin(void)
     mesh_peer_remove(mesh, master_epoch, false, now_ns());
     meet_master();
     say(&(struct message){.type = DM_REJOIN,
-                          .dm_rejoin = {.version = PROTOCOL_DAEMON_VERSION,
-                                        .old_epoch = self_epoch, .epoch = epoch, .name = "byhand",
+                          .dm_rejoin = {.old_epoch = self_epoch, .epoch = epoch, .name = "byhand",
                                         .arch = "LINUX64", .speed = 1000,
                                         .addresses = {1, &own_address}}});
 }
@@ -135,7 +134,7 @@ static void take(const struct slice *payload)
         printf("got %s\n", message_name(message.type));
         if (message.type == DM_WELCOME)
             say(&(struct message){.type = DM_READY,
-                                  .dm_ready = {.version = PROTOCOL_DAEMON_VERSION, .error = ""}});
+                                  .dm_ready = {.error = ""}});
         if (message.type == DM_REJOINED)
             printf("rejoined %d\n", message.dm_rejoined.status);
         fflush(stdout);
@@ -185,7 +184,7 @@ int main(int argc, char **argv)
     read_arguments(argv);
     open_all();
     meet_master();
-    printf("ddpro<%d> arch<LINUX64> dsig<4230209> key<", PROTOCOL_DAEMON_VERSION);
+    printf("ddpro<%d> arch<LINUX64> dsig<4230209> key<", PROTOCOL_VERSION);
     for (int i = 0; i < SEAL_KEY_BYTES; i++)
         printf("%02x", mesh_public_key(mesh)[i]);
     printf("> addr<[::ffff:127.0.0.1]:%u>\n", own_address.port);

@@ -152,7 +152,7 @@ class Formats:
         text = (source / "src" / "common" / "wire" / "msgs.def").read_text()
         text = re.sub(r"/\*.*?\*/", "", text, flags=re.S).replace("\\\n", " ")
         header = (source / "src/common/wire/msgs.h").read_text()
-        self.version = int(re.search(r"PROTOCOL_TASK_VERSION = (\d+)", header)[1])
+        self.version = int(re.search(r"define PROTOCOL_VERSION (\d+)", header)[1])
         self.fields = {}
         for kind, name, body in re.findall(r"^#define (MSG|RECORD)_(\w+)\(F\)(.*)$", text, re.M):
             self.fields[(kind, name)] = re.findall(r"F\((\w+), (\w+)\)", body)

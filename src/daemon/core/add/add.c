@@ -23,15 +23,13 @@
 #define GATHER_NS (2 * NS_PER_S)
 /* A daemon that has answered its starter but sends no packet within this time is unreachable. */
 #define FIRST_PACKET_NS (8 * NS_PER_S)
-/* For the hosts to tell their versions and to change the level. */
-#define NEGOTIATE_NS (5 * NS_PER_S)
 /* A ready host waits this long for the batch jobs that were asked for with it. */
 #define QUEUE_NS (90 * NS_PER_S)
 
 static const char *const state_names[ADD_STATES] = {
     [ADD_NEW] = "new",           [ADD_RESOLVING] = "resolving", [ADD_STARTING] = "starting",
     [ADD_WELCOMED] = "welcomed", [ADD_READY] = "ready",         [ADD_PROPOSED] = "proposed",
-    [ADD_DONE] = "done",         [ADD_FAILED] = "failed",       [ADD_ANSWERED] = "answered",
+    [ADD_DONE] = "done",         [ADD_FAILED] = "failed",
 };
 
 static void set_state(struct node *node, struct add_item *item, enum add_state state)
@@ -246,9 +244,7 @@ void add_resolved(struct node *node, const struct event *event)
 static void send_welcome(struct node *node, struct add_item *item)
 {
     struct message message = {.type = DM_WELCOME};
-    struct wire_dm_welcome *text = &message.dm_welcome;
-    *text = (struct wire_dm_welcome){
-        .version = node->level,
+    message.dm_welcome = (struct wire_dm_welcome){
         .majority_wait_ns = node->config.majority_wait_ns,
         .epoch = item->epoch,
         .path = item->spec.path,
@@ -257,10 +253,6 @@ static void send_welcome(struct node *node, struct add_item *item)
         .slots = item->spec.slots,
         .gpus = item->spec.gpus,
     };
-    if ((text->slots || text->gpus) && !level_has(node->level, RULE_RESOURCES))
-        node_log(node, LOG_LEVEL_WARN, "host \"%s\": slots= and gpus= have no effect while a host "
-                 "runs an older release; update it, or set PVM_HOST_SLOTS and PVM_HOST_GPUS there",
-                 item->name);
     set_state(node, item, ADD_WELCOMED);
     node_send(node, item->epoch, &message);
 }
@@ -286,7 +278,6 @@ static void begin_link(struct node *node, struct add_item *item)
         add_item_fail(node, item, STATUS_NO_MEM, "no memory");
         return;
     }
-    peer->version = item->version;
     peer->is_indirect = item->is_indirect;
     item->is_peer = true;
     send_welcome(node, item);
@@ -299,32 +290,34 @@ static void set_limit(struct node *node, struct add_item *item, uint64_t limit_n
         add_item_fail(node, item, STATUS_NO_MEM, "no memory");
 }
 
-/* Welcomes the daemon of |item| as soon as the level suits it. */
-static void admit_daemon(struct node *node, struct add_item *item, bool may_wait)
+static void admit_daemon(struct node *node, struct add_item *item)
 {
-    char why[LOG_LINE_BYTES_MAX];
-    const enum admission admission = negotiate_admit(node, item->name, &item->version, why);
-    if (admission == ADMISSION_GRANTED) {
-        begin_link(node, item);
-        set_limit(node, item, item->awaits_link ? FIRST_PACKET_NS : ADD_ITEM_NS);
-    } else if (admission == ADMISSION_REFUSED || !may_wait) {
-        add_item_fail(node, item, STATUS_BAD_VERSION, why);
-    } else if (item->state != ADD_ANSWERED) {
-        set_state(node, item, ADD_ANSWERED);
-        set_limit(node, item, NEGOTIATE_NS);
-    }
+    begin_link(node, item);
+    set_limit(node, item, item->awaits_link ? FIRST_PACKET_NS : ADD_ITEM_NS);
+}
+
+static void refuse_version(struct node *node, struct add_item *item, struct version version)
+{
+    char theirs[VERSION_WORDS_BYTES], ours[VERSION_WORDS_BYTES], why[LOG_LINE_BYTES_MAX];
+    const struct version own = version_own();
+    str_format(why, sizeof(why),
+               "its pvmd is %s, which cannot join a virtual machine of %s; install PVM %s there, "
+               "or name the pvmd of that release with dx=",
+               version_words(version, theirs), version_words(own, ours), own.release);
+    add_item_fail(node, item, STATUS_BAD_VERSION, why);
 }
 
 static void take_answer(struct node *node, struct add_item *item, const struct host_answer *answer)
 {
-    item->version = version_or_protocol(&answer->version, answer->protocol);
     item->awaits_link = host_spec_starter(&item->spec) != HOST_STARTER_LOCAL;
-    if (answer->address_count == 0 && version_common(&node->config.version, &item->version))
+    if (answer->version.protocol != PROTOCOL_VERSION)
+        refuse_version(node, item, answer->version);
+    else if (answer->address_count == 0)
         add_item_fail(node, item, STATUS_CANT_START, "its daemon named no address");
     else if (keep_answer(item, answer) < 0)
         add_item_fail(node, item, STATUS_NO_MEM, "no memory");
     else
-        admit_daemon(node, item, true);
+        admit_daemon(node, item);
 }
 
 void add_progressed(struct node *node, const struct event *event)
@@ -430,12 +423,19 @@ static struct add_item *item_by_token(const struct node *node, uint64_t token)
 
 static int fill_answer(struct host_answer *answer, const struct wire_dm_arrived *arrived)
 {
-    *answer = (struct host_answer){.protocol = arrived->version,
+    *answer = (struct host_answer){.version.protocol = arrived->version,
                                    .signature = arrived->signature,
                                    .addresses = arrived->addresses.items,
                                    .address_count = arrived->addresses.count};
     memcpy(answer->public_key, arrived->public_key.bytes, WIRE_KEY_BYTES);
     return *arrived->arch ? str_copy(answer->arch, sizeof(answer->arch), arrived->arch) : -1;
+}
+
+void version_message(struct node *node, uint64_t peer, const struct message *message)
+{
+    struct add_item *item = item_by_token(node, peer);
+    if (item)
+        item->version = version_of_message(message);
 }
 
 /* A token works once, even if the attempt fails: its file is removed and its key revoked. */
@@ -451,7 +451,8 @@ void arrived_message(struct node *node, uint64_t peer, const struct message *mes
         add_item_fail(node, item, STATUS_CANT_START, "its daemon came with a damaged token");
     } else {
         node_effect(node, EFFECT_HOST_CANCEL)->ticket = item->ticket;
-        host.version = peer_find(node, peer)->version;
+        if (item->version.protocol)
+            host.version = item->version;
         take_answer(node, item, &host);
     }
     answer.dm_rejoined = (struct wire_dm_rejoined){
@@ -469,10 +470,8 @@ void ready_message(struct node *node, uint64_t peer, const struct message *messa
         replicate_announce_parents(node, &peer, 1);
     if (!item || item->state != ADD_WELCOMED)
         return; /* DM_READY is repeated */
-    if (ready->status < 0 || !version_speaks(&item->version, ready->version)) {
-        bool says_why = ready->status < 0 && *ready->error;
-        add_item_fail(node, item, ready->status < 0 ? ready->status : STATUS_BAD_VERSION,
-                      says_why ? ready->error : "its daemon speaks another version");
+    if (ready->status < 0) {
+        add_item_fail(node, item, ready->status, ready->error);
         return;
     }
     set_state(node, item, ADD_READY);
@@ -551,7 +550,7 @@ static uint64_t append_entry(struct node *node, struct add_job *job, struct wire
                              const struct wire_added *results)
 {
     struct message command = {.type = CMD_HOSTS_ADD};
-    struct message answer = {.type = TM_ADDED, .level = negotiate_log_level(node)};
+    struct message answer = {.type = TM_ADDED};
     command.cmd_hosts_add.hosts = hosts;
     if (job->kind != ADD_ASKED)
         return hosts.count ? command_propose(node, &command) : 0;
@@ -659,10 +658,6 @@ static void complete_applied_items(struct node *node, struct add_job *job)
 void add_run(struct node *node)
 {
     ADD_JOBS_EACH(job, node) {
-        ARRAY_EACH(item, job->items, job->count) {
-            if (item->state == ADD_ANSWERED)
-                admit_daemon(node, item, true);
-        }
         /* A proposal that fails would make the requester start the same daemons again. */
         if (should_propose(job) && !log_is_transferring(node->log))
             propose_job(node, job);
@@ -694,8 +689,6 @@ void add_timer(struct node *node, struct timer *timer)
     struct add_item *item = CONTAINER_OF(timer, struct add_item, timer);
     if (item->state == ADD_READY) {
         item->job->is_due = true;
-    } else if (item->state == ADD_ANSWERED) {
-        admit_daemon(node, item, false);
     } else if (is_cut_off(node, item)) {
         fail_cut_off(node, item);
     } else if (item->awaits_link) {
@@ -762,9 +755,7 @@ int32_t add_rejoined(struct node *node, const struct wire_dm_rejoin *request,
         return STATUS_NO_MEM;
     }
     struct add_item *item = &job->items[0];
-    item->version =
-        version_or_protocol(&peer_find(node, request->old_epoch)->version, request->version);
-    admit_daemon(node, item, true);
+    admit_daemon(node, item);
     job->is_begun = true;
     *why = item->error;
     return item->status;

@@ -14,8 +14,9 @@
 struct add_item;
 struct add_job;
 
-/* DM_READY, DM_ARRIVED. */
+/* DM_READY, DM_VERSION, DM_ARRIVED. */
 void ready_message(struct node *node, uint64_t peer, const struct message *message);
+void version_message(struct node *node, uint64_t peer, const struct message *message);
 void arrived_message(struct node *node, uint64_t peer, const struct message *message);
 
 /* Admits a removed host again. Returns 0, PvmBadParam (its epoch is in use), or PvmDupHost or

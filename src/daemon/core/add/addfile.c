@@ -175,11 +175,6 @@ void addfile_request(struct node *node, struct conn *conn, const struct message 
     }
     const struct message question = {.type = DM_HOSTFILE,
                                      .dm_hostfile = {wait->number, request->name, request->text}};
-    if (master != node->config.epoch && !level_allows(node->level, &question)) {
-        negotiate_explain(node, &asker, "a hostfile for a running virtual machine");
-        wait_fail(node, wait, STATUS_BAD_VERSION);
-        return;
-    }
     if (master == node->config.epoch)
         addfile_question(node, master, &question);
     else

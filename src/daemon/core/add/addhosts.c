@@ -89,7 +89,7 @@ void addhosts_for_manager(struct node *node, struct service_msg *service_msg)
 int added_answer(struct node *node, struct command_origin *origin,
                  const struct wire_cmd_hosts_add *add)
 {
-    struct message answer = {.type = TM_ADDED, .level = node->level};
+    struct message answer = {.type = TM_ADDED};
     struct wire_added *results =
         arena_calloc(&node->scratch, add->results.count, sizeof(*results));
     if (!origin->id.asker)

@@ -11,7 +11,6 @@ enum add_state {
     ADD_NEW,
     ADD_RESOLVING, /* waits for EVENT_RESOLVED */
     ADD_STARTING,  /* waits for EVENT_HOST_STARTED, or for the token's use */
-    ADD_ANSWERED,  /* waits for a level that its daemon speaks */
     ADD_WELCOMED,  /* DM_WELCOME is sent */
     ADD_READY,     /* DM_READY has arrived */
     ADD_PROPOSED,  /* CMD_HOSTS_ADD is proposed */
@@ -53,7 +52,7 @@ struct add_item {
     const char *lookup_error;           /* NULL if the lookup has succeeded */
     struct wire_address_list addresses; /* resolved; later also those that its daemon reports */
     struct wire_address_list resolved;
-    struct version version;
+    struct version version;             /* that came under its token */
     const char *arch;
     uint32_t signature;
     struct wire_key public_key;

@@ -520,7 +520,6 @@ void identify_tell_again(struct node *node)
     node->adding.told_term = 0;
 }
 
-/* Earlier releases ignore a report for which they do not wait. */
 void identify_tell_master(struct node *node)
 {
     const uint64_t master = node_master(node);

@@ -539,16 +539,10 @@ static bool expects_local_members(const struct node *node, struct local_arrivals
 
 static void send_to_master(struct node *node, const struct message *batch)
 {
-    struct message message = *batch;
-    /* The level has fallen since the call. Any answer makes its caller ask again. */
-    if (batch->dm_barrier.kind == GROUP_CALL_AGREE && !level_has(node->level, RULE_VIEWS)) {
-        message.dm_barrier.kind = GROUP_CALL_BARRIER;
-        message.dm_barrier.count = 1;
-    }
     if (node_is_master(node))
-        barrier_message(node, node->config.epoch, &message);
+        barrier_message(node, node->config.epoch, batch);
     else
-        node_send(node, node_master(node), &message);
+        node_send(node, node_master(node), batch);
 }
 
 /* Consecutive calls of the same kind and count go in one message. */
@@ -689,8 +683,7 @@ static void propose_pass(struct node *node, struct pending_barrier *pending)
     struct message command = {.type = CMD_GROUP_PASS};
     /* An older library asks for no receipts (client/receipt.h), so its barriers stay slow. */
     const struct group *group = group_by_id(&node->groups, pending->group);
-    const bool opens_view =
-        pending->status >= 0 && group && group_is_viewing(group) && views_may_open(node);
+    const bool opens_view = pending->status >= 0 && group && group_is_viewing(group);
     command.cmd_group_pass = (struct wire_cmd_group_pass){
         .group = pending->group,
         .status = pending->status,

@@ -259,7 +259,7 @@ static int apply_join(struct node *node, struct command_origin *origin,
     int32_t instance;
     if (groups_join(&node->groups, join->tid, join->name, &instance) < 0)
         return -1;
-    if (instance >= 0 && join->is_viewing && level_has(node->level, RULE_VIEWS))
+    if (instance >= 0 && join->is_viewing)
         group_set_viewing(group_find(&node->groups, join->name), (size_t)instance, true);
     owner_joined(node, join->name, join->tid);
     return answer_changed(node, origin, instance);

@@ -14,10 +14,6 @@
 static int32_t check_join(struct node *node, const struct asker *asker)
 {
     const struct task *task = asker->conn->task;
-    if (!level_has(node->level, RULE_TEAMS)) {
-        negotiate_explain(node, asker, "a team");
-        return STATUS_BAD_VERSION;
-    }
     if (!task->was_forked) {
         reason_tell(node, asker,
                     "no daemon has started this task, so none could stop or replace it; start the "

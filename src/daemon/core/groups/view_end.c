@@ -6,8 +6,6 @@
 #include "base/mem.h"
 #include "core/state/state.h"
 
-#define NO_VIEWS_NS UINT64_C(1000000000)
-
 struct waiting_call {
     struct wire_group_call name;
     uint64_t passed; /* by its host */
@@ -111,8 +109,7 @@ static bool propose_step(struct node *node, struct view_end *end, uint64_t group
     const struct message command = {
         .type = CMD_GROUP_PASS,
         .cmd_group_pass = {.group = group, .view = end->view, .calls = released, .step = step}};
-    /* While the level is about to fall, commands lack their |step|. */
-    if (!level_has(negotiate_log_level(node), RULE_VIEWS) || !command_propose(node, &command))
+    if (!command_propose(node, &command))
         return false;
     end->proposed = step;
     return true;
@@ -182,21 +179,4 @@ bool view_ends_run(struct node *node)
             is_done &= advance_end(node, end, group);
     }
     return is_done;
-}
-
-/* ---- levels ---- */
-
-bool views_end_all(struct node *node)
-{
-    ends_of(node)->none_until_ns = node->now_ns + NO_VIEWS_NS;
-    LIST_EACH_ENTRY(struct group, group, &node->groups.all, link) {
-        if (group->view.state != VIEW_ENDED)
-            end_of(node, group);
-    }
-    return !groups_have_views(&node->groups);
-}
-
-bool views_may_open(const struct node *node)
-{
-    return node->now_ns >= node->group_calls.view_ends.none_until_ns;
 }

@@ -16,8 +16,7 @@
 
 /* A part of struct group_calls, initially zero. */
 struct view_ends {
-    struct map by_group;    /* id -> struct view_end */
-    uint64_t none_until_ns; /* no view opens before */
+    struct map by_group; /* id -> struct view_end */
 };
 
 /* DM_STOPPED. */
@@ -26,10 +25,5 @@ peer_handler stopped_message;
 bool view_ends_run(struct node *node);
 /* Call when this daemon stops being the master. */
 void view_ends_fini(struct node *node);
-
-/* A level below RULE_VIEWS needs all views ended. This begins to end them, and keeps new ones from
- * opening for a while. Returns true if all have ended. */
-bool views_end_all(struct node *node);
-bool views_may_open(const struct node *node);
 
 #endif

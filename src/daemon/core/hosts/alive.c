@@ -226,11 +226,10 @@ void alive_poll(struct node *node)
 
 void alive_send_note(struct node *node, uint64_t to, const struct message *message)
 {
-    struct slice bytes = node_encode_at(node->level, message);
+    struct slice bytes = node_encode(message);
     if (!bytes.buf) {
         node_fatal(node, "no memory");
-    } else if (host_by_epoch(&node->hosts, to) && peer_find(node, to) &&
-               level_allows(node->level, message)) {
+    } else if (host_by_epoch(&node->hosts, to) && peer_find(node, to)) {
         struct effect *effect = node_effect(node, EFFECT_PEER_NOTE);
         effect->peer = to;
         effect->bytes = slice_hold(bytes);

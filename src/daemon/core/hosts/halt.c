@@ -47,8 +47,7 @@ void halt_send_order(struct node *node, uint64_t peer)
 
 void halt_send_leave(struct node *node, uint64_t peer)
 {
-    const uint8_t order = level_has(node->level, RULE_ORDER_TO_LEAVE) ? ORDER_LEAVE : ORDER_ONE;
-    node_send(node, peer, &(struct message){.type = DM_HALT, .dm_halt.order = order});
+    node_send(node, peer, &(struct message){.type = DM_HALT, .dm_halt.order = ORDER_LEAVE});
 }
 
 /* A removed host counts only while it has a link, because it is asking to rejoin. */
@@ -229,8 +228,7 @@ static void await_order(struct node *node)
 static void announce_order(struct node *node, uint64_t orderer)
 {
     struct message halt = {.type = DM_HALT, .dm_halt = {.order = ORDER_ANNOUNCED}};
-    if (node->state != NODE_RUNNING || !log_is_voter(node->log, node->config.epoch) ||
-        !level_has(node->level, RULE_HALT_ANNOUNCED))
+    if (node->state != NODE_RUNNING || !log_is_voter(node->log, node->config.epoch))
         return;
     MAP_EACH(const struct peer, peer, &node->peers) {
         if (peer->epoch != orderer && peer->was_up && !peer->is_down && !peer->is_silent &&

@@ -103,7 +103,7 @@ static void plan_ready(struct node *node)
 /* Repeating DM_READY keeps the link busy, so the link notices if the welcomer dies. */
 static void send_ready(struct node *node)
 {
-    struct message ready = {.type = DM_READY, .dm_ready = {.version = node->level}};
+    struct message ready = {.type = DM_READY};
     node_send(node, node->joining.welcomer, &ready);
     plan_ready(node);
 }
@@ -168,8 +168,7 @@ void join_peer_down(struct node *node, uint64_t peer)
 
 static void refuse_welcome(struct node *node, uint64_t peer, int32_t status, const char *why)
 {
-    struct message ready = {.type = DM_READY,
-                            .dm_ready = {.version = node->level, .status = status, .error = why}};
+    struct message ready = {.type = DM_READY, .dm_ready = {.status = status, .error = why}};
     node_log(node, LOG_LEVEL_ERROR, "cannot join: %s", why);
     node_send(node, peer, &ready);
     node_stop(node, EXIT_STATUS_FAILED);
@@ -180,21 +179,12 @@ void join_welcome(struct node *node, uint64_t peer, const struct message *messag
     const struct wire_dm_welcome *welcome = &message->dm_welcome;
     if (node->state != NODE_JOINING || node->joining.welcomer)
         return;
-    if (!version_speaks(&node->config.version, welcome->version)) {
-        char own[VERSION_WORDS_BYTES];
-        const char *words = arena_format(
-            &node->scratch, "the master speaks version %u of the daemon protocol, and this host "
-            "runs %s; update the older one", welcome->version,
-            version_words(&node->config.version, own));
-        refuse_welcome(node, peer, STATUS_BAD_VERSION,
-                       words ? words : "another version of the daemon protocol");
-    } else if (welcome->epoch != node->config.epoch) {
+    if (welcome->epoch != node->config.epoch) {
         refuse_welcome(node, peer, STATUS_CANT_START, "the welcome is for another host");
     } else {
         node->joining.welcomer = peer;
         if (node->rejoin)
             node->joining.until_ns = node->rejoin->until_ns;
-        node->level = (uint8_t)welcome->version;
         if (welcome->majority_wait_ns)
             node->config.majority_wait_ns = welcome->majority_wait_ns;
         configure_shell(node, welcome->path, welcome->directory, welcome->debugger, welcome->slots,

@@ -81,8 +81,7 @@ static bool file_needs_login(struct node *node, const struct wire_tm_hostfile *f
 static bool may_claim(const struct node *node)
 {
     return (node->config.is_founder || node->config.was_founder) && node->state == NODE_RUNNING &&
-           level_has(node->level, RULE_LAPTOP) && !node_is_master(node) &&
-           !service_tid(node, SERVICE_HOSTER);
+           !node_is_master(node) && !service_tid(node, SERVICE_HOSTER);
 }
 
 /* ---- at the laptop ---- */
@@ -146,8 +145,7 @@ void laptop_timer(struct node *node, struct timer *timer)
 /* Sends |message| once to the master of each term. */
 static void tell_master_once(struct node *node, uint64_t *told_term, const struct message *message)
 {
-    if (*told_term == node->master_term || !node_master(node) ||
-        !level_has(node->level, RULE_LAPTOP))
+    if (*told_term == node->master_term || !node_master(node))
         return;
     *told_term = node->master_term;
     node_send(node, node_master(node), message);
@@ -169,8 +167,7 @@ void laptop_run(struct node *node)
 void laptop_claim(struct node *node)
 {
     const struct message claim = {.type = DM_CLAIM, .dm_claim = {node->master_term}};
-    if (level_has(node->level, RULE_LAPTOP))
-        node_send(node, node_master(node), &claim);
+    node_send(node, node_master(node), &claim);
 }
 
 void laptop_tell_again(struct node *node)

@@ -49,7 +49,6 @@ void master_read_hostfile(struct node *node, const struct log_sink *log)
 static void begin(struct node *node)
 {
     node->lead.is_begun = true;
-    node->negotiation.is_due = true;
     leave_master_began(node);
     all_applied_master_began(node);
     node->members_changed = true;
@@ -249,7 +248,6 @@ void master_run(struct node *node)
 {
     node->master_has_work = false;
     update_role(node);
-    negotiate_tell_master(node);
     identify_tell_master(node);
     laptop_run(node);
     if (!node->lead.is_begun || halt_is_for_all(node))
@@ -259,7 +257,6 @@ void master_run(struct node *node)
     leave_run(node);
     add_run(node);
     laptop_yield(node);
-    negotiate_raise(node);
     all_applied_run(node);
     pending_barriers_run(node);
 }

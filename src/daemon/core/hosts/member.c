@@ -187,25 +187,13 @@ static void table_changed(struct node *node, const struct hosts_change *change)
 
 /* ---- the log ---- */
 
-/* The states of levels 3 and 4 can be the same bytes, but their DM_SNAPSHOT differ. */
-static int decode_state(struct node *node, const struct log_entry *entry, struct message *state)
-{
-    if (!level_has(entry->level, RULE_SNAPSHOT_PARTS))
-        return message_decode_at(entry->level, entry->command, entry->length, &node->scratch,
-                                 state);
-    if (message_decode(entry->command, entry->length, &node->scratch, state) < 0)
-        return -1;
-    return level_has(state->level, RULE_SNAPSHOT_PARTS) ? 0 : -1;
-}
-
 static int restore_snapshot(struct node *node, const struct log_entry *entry)
 {
     struct message state;
     struct hosts_change change;
-    if (decode_state(node, entry, &state) < 0 || state.type != CMD_STATE)
+    if (message_decode(entry->command, entry->length, &node->scratch, &state) < 0 ||
+        state.type != CMD_STATE)
         return -1;
-    if (!level_has(state.level, RULE_NEGOTIATION))
-        state.cmd_state.level = state.level;
     hosts_change_init(&change);
     int failed = replica_restore(node, &state.cmd_state, entry->attachments, &change) < 0;
     if (!failed) {
@@ -247,14 +235,11 @@ static void apply_committed(struct node *node)
 {
     struct log_entry entry;
     while (!node->is_broken && log_next_committed(node->log, &entry)) {
-        const uint8_t level = node->level;
         node->applying = entry.index;
         if (apply_entry(node, &entry) < 0)
             node_fatal(node, "a command of the log could not be applied");
         else
             log_applied(node->log);
-        if (node->level != level && !entry.is_snapshot && member_compact(node) < 0)
-            node_fatal(node, "no memory to change the protocol");
     }
 }
 
@@ -263,7 +248,6 @@ int member_compact(struct node *node)
     struct wr wr = {0};
     struct slices attachments = {0};
     int failed = -1;
-    log_set_level(node->log, node->level);
     replica_encode(node, &wr, &attachments);
     if (!wr.bad)
         failed = log_compact(node->log, wr.bytes, wr.length, &attachments);
@@ -390,7 +374,6 @@ void member_peer_up(struct node *node, const struct event *event)
     if (node->log)
         log_follower_retry(node->log, event->peer);
     if (event->peer == node->master) {
-        node->negotiation.told_term = 0;
         identify_tell_again(node);
         laptop_tell_again(node);
     }

@@ -21,10 +21,9 @@ void rejoin_lost(struct node *node)
 {
     if (!node_move(node, NODE_LOST))
         return; /* it is stopping anyway */
-    node_log(node, LOG_LEVEL_WARN, "%s: its tasks end, and it joins again as a new host",
-             level_has(node->level, RULE_SUSPENSION)
-                 ? "the other hosts removed this one while they could not hear it"
-                 : "this host has lost its lease, and hosts with an older PVM cannot renew it");
+    node_log(node, LOG_LEVEL_WARN,
+             "the other hosts removed this one while they could not hear it: its tasks end, and it "
+             "joins again as a new host");
     node_effect(node, EFFECT_REJOIN);
 }
 
@@ -49,7 +48,6 @@ static void send_rejoin(struct node *node, uint64_t to)
     struct message message = {
         .type = DM_REJOIN,
         .dm_rejoin = {
-            .version = node->level,
             .old_epoch = node->rejoin->old_epoch,
             .epoch = config->epoch,
             .name = config->name,
@@ -58,7 +56,6 @@ static void send_rejoin(struct node *node, uint64_t to)
             .signature = config->signature,
             .addresses = {.count = config->address_count, .items = config->addresses},
         }};
-    negotiate_tell(node, to);
     node_send(node, to, &message);
 }
 
@@ -195,7 +192,6 @@ int rejoin_remember_hosts(struct node *node, const struct node *old)
     if (!rejoin)
         return -1;
     node->rejoin = rejoin;
-    node->level = old->level;
     rejoin->old_epoch = old->config.epoch;
     rejoin->capacity = old->hosts.count + REJOIN_MASTERS_MAX;
     rejoin->hosts = arena_calloc(&node->keep, rejoin->capacity, sizeof(*rejoin->hosts));
@@ -259,8 +255,6 @@ void rejoin_message(struct node *node, uint64_t peer, const struct message *mess
     }
     if (node->state == NODE_JOINING)
         return;
-    if (!lost && !level_has(request->version, RULE_SUSPENSION))
-        alive_dead(node, peer, "it has lost its lease and ended its tasks");
     if (lost && lost->reason == REMOVAL_DELETED) {
         halt_send_order(node, peer);
     } else if (!lost || node->state != NODE_RUNNING) {

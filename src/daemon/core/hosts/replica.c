@@ -11,36 +11,6 @@
 #include "core/replicated/service.h"
 #include "core/teams/rules.h"
 
-/* ---- the level ---- */
-
-void replica_set_level(struct node *node, uint32_t level, bool is_mixed)
-{
-    node->level = (uint8_t)level;
-    node->is_mixed = is_mixed || !level_has(level, RULE_NEGOTIATION);
-    node->mboxes.are_small = !level_has(level, RULE_LARGE_MAILBOXES);
-    if (!level_has(level, RULE_DELETED_KEYS))
-        lost_forget_deleted(&node->lost);
-    if (!level_has(level, RULE_VIEWS))
-        groups_forget_views(&node->groups);
-    if (!level_has(level, RULE_TEAMS))
-        node->teams.last_id = 0;
-}
-
-static int apply_level(struct node *node, const struct wire_cmd_level *command)
-{
-    if (!version_speaks(&node->config.version, command->level))
-        return -1;
-    if (!negotiate_state_fits(node, command->level))
-        return 0; /* the state has grown since the proposal */
-    if (command->level != node->level)
-        node_log(node, LOG_LEVEL_INFO, "the virtual machine speaks protocol %u now, after %u",
-                 command->level, node->level);
-    replica_set_level(node, command->level, command->is_mixed);
-    group_calls_changed(node);
-    node->members_changed = true;
-    return 0;
-}
-
 /* ---- commands ---- */
 
 /* Drops the requests, mailbox entries and group members of removed hosts, and keeps their keys. */
@@ -51,12 +21,10 @@ static void forget_removed(struct node *node, const struct hosts_change *change)
         commands_host_removed(node, info->epoch);
         mboxes_host_gone(&node->mboxes, info->number, info->epoch);
         teams_host_gone(&node->teams, info);
-        if (level_has(node->level, RULE_LOST_LEAVERS))
-            groups_lose_leavers(&node->groups, info->number);
+        groups_lose_leavers(&node->groups, info->number);
         groups_host_gone(&node->groups, info->number);
         group_calls_changed(node);
-        if (change->reason == REMOVAL_FAILED ||
-            (change->reason == REMOVAL_DELETED && level_has(node->level, RULE_DELETED_KEYS)))
+        if (change->reason == REMOVAL_FAILED || change->reason == REMOVAL_DELETED)
             lost_note(&node->lost, info->epoch, &info->public_key, change->reason);
     }
     LIST_EACH_ENTRY(struct host, host, &change->added, added)
@@ -91,8 +59,6 @@ static int apply_command(struct node *node, struct command_origin *origin,
                          const struct message *command, struct hosts_change *change)
 {
     holders_note(node, command);
-    if (command->type == CMD_LEVEL)
-        return apply_level(node, &command->cmd_level);
     if (command->type == CMD_TEAM || command->type == CMD_VACANCY)
         return apply_team(node, origin, command);
     if (command->type == CMD_NOOP) {
@@ -130,12 +96,10 @@ int replica_apply(struct node *node, const struct message *command, struct hosts
 
 void replica_encode(const struct node *node, struct wr *wr, struct slices *attachments)
 {
-    struct message message = {.type = CMD_STATE, .level = node->level};
+    struct message message = {.type = CMD_STATE};
     struct wire_cmd_state *state = &message.cmd_state;
     struct arena arena = {0};
 
-    state->level = node->level;
-    state->is_mixed = node->is_mixed;
     state->chain = node->chain;
     state->master = node->master;
     state->master_term = node->master_term;
@@ -155,13 +119,6 @@ void replica_encode(const struct node *node, struct wr *wr, struct slices *attac
     arena_fini(&arena);
 }
 
-static void restore_lost(struct node *node, const struct wire_cmd_state *state)
-{
-    lost_restore(&node->lost, &state->lost);
-    for (size_t i = 0; !level_has(node->level, RULE_DELETED_KEYS) && i < node->lost.count; i++)
-        node->lost.hosts[i].reason = REMOVAL_FAILED;
-}
-
 static int restore_hostfile(struct node *node, const struct wire_cmd_state *state)
 {
     if (node->hostfile_name)
@@ -173,20 +130,17 @@ static int restore_hostfile(struct node *node, const struct wire_cmd_state *stat
     return 0;
 }
 
-/* Hosts and level come first, because other parts may look them up. */
+/* The hosts come first, because other parts may look them up. */
 int replica_restore(struct node *node, const struct wire_cmd_state *state,
                     const struct slices *attachments, struct hosts_change *change)
 {
     if (hosts_restore(&node->hosts, state, change) < 0)
         return -1;
     forget_removed(node, change);
-    if (!version_speaks(&node->config.version, state->level))
-        return -1;
-    replica_set_level(node, state->level, state->is_mixed);
     node->chain = state->chain;
     node->master = state->master;
     node->master_term = state->master_term;
-    restore_lost(node, state);
+    lost_restore(&node->lost, &state->lost);
     if (restore_hostfile(node, state) < 0 ||
         applied_restore(&node->commands.applied, &state->applied) < 0 ||
         groups_restore(&node->groups, state) < 0 || teams_restore(&node->teams, state) < 0)

@@ -19,7 +19,5 @@ void replica_encode(const struct node *node, struct wr *wr, struct slices *attac
  * commands_restored(). */
 int replica_restore(struct node *node, const struct wire_cmd_state *state,
                     const struct slices *attachments, struct hosts_change *change);
-/* Puts the rules of |level| in force. The state must fit it. */
-void replica_set_level(struct node *node, uint32_t level, bool is_mixed);
 
 #endif

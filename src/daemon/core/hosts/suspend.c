@@ -117,8 +117,6 @@ void suspend_begin(struct node *node)
     if (suspension->is_on)
         return;
     suspension->is_on = true;
-    if (!level_has(node->level, RULE_SUSPENSION))
-        return; /* see suspend_run() */
     suspension->since_ns = node->now_ns;
     suspension->probed = 0;
     suspension->left_ns = node->config.majority_wait_ns;
@@ -152,9 +150,7 @@ static void finish_return(struct node *node, struct command *command, struct mes
     struct suspension *suspension = &node->suspension;
     if (!suspension->is_on || command->wait != suspension->number)
         return;
-    if (answer->tm_done.status < 0) /* the level has fallen */
-        suspension->must_rejoin = true;
-    else if (detect_may_act(node->detect))
+    if (detect_may_act(node->detect))
         resume_tasks(node);
 }
 
@@ -163,7 +159,6 @@ void suspend_run(struct node *node)
     struct suspension *suspension = &node->suspension;
     if (!suspension->is_on)
         return;
-    suspension->must_rejoin |= !level_has(node->level, RULE_SUSPENSION);
     if (suspension->must_rejoin || suspension->has_asked || !detect_may_act(node->detect))
         return;
     const struct command_ask ask = {

@@ -18,9 +18,6 @@
  * - j > i, and the same leader appended i after T0. The message from X ended that inquiry, so j
  *   rests on a later one. return_apply() cancels a removal that was decided but not proposed.
  *
- * The last case needs a master that knows CMD_RETURN. Below RULE_SUSPENSION a host therefore never
- * resumes: it ends its tasks and rejoins.
- *
  * Votes are only in memory, so a dead majority never returns. A host that is certain of that stops.
  * Otherwise it waits for config.majority_wait_ns of running time, then logs the reason and stops.
  *

@@ -223,7 +223,7 @@ void conn_send_fds(struct node *node, struct conn *conn, const struct message *m
     struct frame frame = {.kind = FRAME_CONTROL,
                           .source = node_daemon_tid(node),
                           .destination = conn->task->tid,
-                          .body = node_encode_for(conn, message)};
+                          .body = node_encode(message)};
 
     if (!frame.body.buf)
         node_fatal(node, "no memory");

@@ -242,7 +242,7 @@ void flow_send_output(struct node *node, uint64_t peer, const struct message *ou
 {
     if (!peer_find(node, peer))
         return;
-    struct slice bytes = node_encode_at(node->level, output);
+    struct slice bytes = node_encode(output);
     struct flow *flow = bytes.buf ? flow_get(node, peer, 0, 0) : NULL;
     const struct flow_run run = {.bytes = bytes.length, .kind = FLOW_READ};
     if (!flow || flow_add(node, flow, &run) < 0) {

@@ -82,11 +82,6 @@ static void refuse_unknown(struct node *node, struct mcast *mcast, const struct 
     }
 }
 
-static bool is_closing(const struct mcast *mcast)
-{
-    return mcast->is_fence && mcast->entries[0].sequence == 0;
-}
-
 /* Sends a fragment or an abort to each receiver on this host or on an unknown one. */
 static void deliver_here(struct node *node, const struct mcast *mcast, const struct frame *frame,
                          struct slice body, struct credit *credit)
@@ -123,8 +118,7 @@ static void handle_fragment(struct node *node, struct mcast *mcast, const struct
     struct credit *shared = credit && must_keep_credit(node, mcast) ? credit_hold(credit)
                                                                     : credit_create(0, 0, 0, 0);
     deliver_here(node, mcast, frame, rest, shared);
-    if (!is_closing(mcast) || level_has(node->level, RULE_FENCES))
-        mcast_forward(node, mcast, frame, rest, shared);
+    mcast_forward(node, mcast, frame, rest, shared);
     credit_drop(node, shared);
     mcast_keep(node, mcast, frame, rest, credit);
     mcast->seen++;

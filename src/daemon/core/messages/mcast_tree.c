@@ -64,8 +64,6 @@ size_t mcast_default_width(size_t hosts)
 static size_t count_chains(const struct node *node, struct mcast *mcast, uint64_t length,
                            size_t width)
 {
-    if (!level_has(node->level, RULE_CHAINS))
-        return 0;
     if (node->config.mcast_chains || length < CHAIN_BYTES_MIN)
         return node->config.mcast_chains;
     const struct chain_question question = {

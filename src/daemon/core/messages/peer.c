@@ -26,7 +26,6 @@ void peer_destroy(struct node *node, struct peer *peer)
 {
     timer_stop(node, &peer->timer);
     map_remove(&node->peers, peer->epoch);
-    node->negotiation.is_due = true;
     mem_free(peer);
 }
 

@@ -6,7 +6,7 @@
 #define CORE_MESSAGES_PEER_H
 
 #include "core/state/timer.h"
-#include "wire/level.h"
+#include "wire/msgs.h"
 
 enum peer_role {
     PEER_HOST,     /* in the table */
@@ -36,8 +36,7 @@ struct peer {
     uint64_t direct_until_ns;   /* multicasts go to it directly: core/messages/mcast.h */
     uint64_t bytes_per_s;       /* as core/messages/flow.h measures them; 0 = unknown */
     uint64_t trip_ns;
-    struct version version; /* known only to a master: core/replicated/negotiate.h */
-    struct timer timer;     /* TIMER_PEER: parting */
+    struct timer timer; /* TIMER_PEER: parting */
 };
 
 /* Adds a peer whose link does not use the virtual machine's key. It knows us as |self| (0 = our

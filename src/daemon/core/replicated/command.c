@@ -135,41 +135,20 @@ static void open_queued(struct commands *commands, enum command_lane lane)
 }
 
 static bool accept_request(struct node *node, const struct command_id *id, struct slice request);
-static struct command *close_open(struct node *node, const struct command_id *id);
 
-/* Encodes the request again, since the level may have changed while it waited. False if the level
- * does not allow it; the request has then failed. */
-static bool encode_for_level(struct node *node, struct command *command, struct slice *body)
+/* True when it went into our own log, so that further requests may be ready. */
+static bool propose_request(struct node *node, uint64_t master, struct command *command)
 {
-    struct message request, refusal = {.type = TM_DONE};
-    *body = (struct slice){0};
-    if (node->level == LEVEL_NEWEST) {
-        *body = slice_hold(command->body);
-        return true;
-    }
-    if (message_decode(command->body.data, command->body.length, &node->scratch, &request) < 0)
-        return true;
-    if (level_allows(node->level, &request)) {
-        *body = node_encode_at(node->level, &request);
-        return true;
-    }
-    const bool is_put = request.type == CMD_MBOX_PUT;
-    refusal.tm_done.status = is_put ? STATUS_NO_MEM : STATUS_BAD_VERSION;
-    negotiate_explain(node, &(struct asker){.conn = command->conn, .wait = command->wait},
-                      is_put ? "a mailbox message of more than 2 MiB" : "this request");
-    command_finish(node, close_open(node, &command->id), &refusal);
-    return false;
-}
-
-/* True when it went into our own log. */
-static bool send_request(struct node *node, uint64_t master, struct command *command,
-                         struct slice body)
-{
+    const struct slice body = command->body;
     struct command_id id = command->id;
     id.floor = floor_of(&node->commands, id.lane);
     command->is_sent = true;
-    if (master == node->config.epoch)
-        return accept_request(node, &id, body);
+    if (master == node->config.epoch) {
+        struct slice held = slice_hold(body); /* accepting it may finish the command */
+        const bool is_appended = accept_request(node, &id, held);
+        slice_drop(&held);
+        return is_appended;
+    }
     struct message message = {.type = DM_PROPOSE,
                               .dm_propose = {.lane = (uint8_t)id.lane,
                                              .number = id.number,
@@ -177,19 +156,6 @@ static bool send_request(struct node *node, uint64_t master, struct command *com
                                              .request = {body.data, body.length}}};
     node_send(node, master, &message);
     return false;
-}
-
-/* True when it went into our own log or failed, so that further requests may be ready. */
-static bool propose_request(struct node *node, uint64_t master, struct command *command)
-{
-    struct slice body;
-    if (!encode_for_level(node, command, &body))
-        return true;
-    if (!body.buf)
-        node_fatal(node, "no memory for a command");
-    const bool appended = body.buf && send_request(node, master, command, body);
-    slice_drop(&body);
-    return appended;
 }
 
 bool commands_run(struct node *node)
@@ -266,7 +232,7 @@ void propose_again_message(struct node *node, uint64_t peer, const struct messag
 
 uint64_t command_propose(struct node *node, const struct message *command)
 {
-    struct slice bytes = node_encode_at(negotiate_log_level(node), command);
+    struct slice bytes = node_encode(command);
     uint64_t index = bytes.buf ? log_propose(node->log, bytes.data, bytes.length) : 0;
     slice_drop(&bytes);
     return index;
@@ -325,7 +291,7 @@ uint64_t command_append(struct node *node, const struct command_id *id,
     struct slice said = {0};
     uint64_t index = 0;
     if (command)
-        what = node_encode_at(negotiate_log_level(node), command);
+        what = node_encode(command);
     if (answer)
         said = node_encode(answer);
     if ((command && !what.buf) || (answer && !said.buf))
@@ -364,15 +330,10 @@ static bool accept_request(struct node *node, const struct command_id *id, struc
         node->counters.peer_malformed++;
         return false;
     }
-    /* The requester may not know the level yet. Once it does, it refuses the request itself. */
-    const uint8_t level = negotiate_log_level(node);
-    if (!level_allows(level, &message) ||
-        map_put2(&commands->in_work, id->asker, work_key(id), node) < 0)
+    if (map_put2(&commands->in_work, id->asker, work_key(id), node) < 0)
         request_retry(node, id);
     else if (rule->work)
         rule->work(node, id, &message);
-    else if (message.level != level)
-        command_append(node, id, &message, NULL);
     else
         append_request(node, id, bytes_of(request), (struct wire_bytes){NULL, 0});
     return log_last_index(node->log) != last;

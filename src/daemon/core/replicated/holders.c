@@ -160,13 +160,6 @@ void holders_spawned(struct node *node, const struct task *parent, const struct 
 {
     if (!parent || parent->hold != TASK_IS_GUEST || !is_temporary(node))
         return;
-    if (!level_has(node->level, RULE_GUESTS)) { /* nobody might report the ends of these tasks */
-        const struct message unmark = delete_command(HOLDERS_TEMPORARY, 0, 0);
-        node_log(node, LOG_LEVEL_INFO, "the virtual machine stays, for the tasks that t%x spawned",
-                 parent->tid);
-        command_submit(node, parent->tid, &unmark);
-        return;
-    }
     for (size_t i = 0; i < tids->count && tids->items[i] > 0; i++)
         enter_guest(node, (uint32_t)tids->items[i], parent->tid);
 }
@@ -385,8 +378,7 @@ static void answer_waiters(struct node *node)
     node->holders.has_waiters = false;
     TASKS_EACH(task, &node->tasks) {
         if (task->awaits_halt)
-            node_answer_done(node, task->conn, task->halt_wait,
-                             level_has(node->level, RULE_GUESTS));
+            node_answer_done(node, task->conn, task->halt_wait, 1);
         task->awaits_halt = false;
     }
 }
@@ -418,13 +410,11 @@ const char *holders_run(struct node *node)
         answer_waiters(node);
     if (holders->is_closing)
         return close_or_reopen(node, must_halt);
-    /* An older master does not know the rule, so then each daemon applies it. */
-    if (!holders->is_temporary || holders->is_asking ||
-        (!node_is_master(node) && level_has(node->level, RULE_GUESTS)))
+    if (!holders->is_temporary || holders->is_asking || !node_is_master(node))
         return NULL;
     if (must_halt)
         ask_log(node, put_command(HOLDERS_CLOSING, node_daemon_tid(node)), closing_applied);
-    else if (node_is_master(node))
+    else
         review_away(node);
     return NULL;
 }

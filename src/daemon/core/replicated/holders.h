@@ -9,8 +9,8 @@
  *   away      a host that was removed for silence while it had USERS, until it rejoins, and for
  *             config.majority_wait_ns at most
  *
- * All are mailbox entries (wire/holders.h), so they outlive the master at every level. When no
- * holder is left, a daemon puts an entry into CLOSING. Once that entry is applied, the daemon halts
+ * All are mailbox entries (wire/holders.h), so they outlive the master. When no holder is left,
+ * the master puts an entry into CLOSING. Once that entry is applied, the master halts
  * the machine if there is still no holder. A new holder puts its own entry, and then waits until
  * CLOSING is empty. The log orders the two puts, so no holder that has seen CLOSING empty is
  * halted.

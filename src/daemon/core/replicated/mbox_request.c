@@ -170,10 +170,6 @@ static void tell_if_full(struct node *node, const struct command *own, int32_t s
     if (!own || status != STATUS_NO_MEM)
         return;
     const struct asker asker = {.conn = own->conn, .wait = own->wait};
-    if (node->mboxes.are_small) {
-        negotiate_explain(node, &asker, "keeping more than 8 MiB in mailboxes");
-        return;
-    }
     reason_tell(node, &asker,
                 "the mailboxes have no room for this: messages take %u of %d MiB, names and "
                 "entries %u of %d MiB; delete entries with pvm_delinfo()",

@@ -8,7 +8,7 @@
  * offer what it has borrowed itself, because the user may have updated a library since.
  *
  * The question is a DM_COPY_READ at an offset of base/program.h, and the piece is the offer. An
- * empty piece, which older releases send too, means none. */
+ * empty piece means none. */
 #ifndef CORE_STATE_LENDERS_H
 #define CORE_STATE_LENDERS_H
 

@@ -85,13 +85,6 @@ struct slice node_encode(const struct message *message)
     return node_take_bytes(&wr);
 }
 
-struct slice node_encode_at(uint8_t level, const struct message *message)
-{
-    struct message copy = *message;
-    copy.level = level;
-    return node_encode(&copy);
-}
-
 int node_copy_message(struct arena *arena, struct message *copy, const struct message *message)
 {
     struct slice bytes = node_encode(message);
@@ -108,11 +101,7 @@ void node_send(struct node *node, uint64_t peer, const struct message *message)
     if (!to || (to->role == PEER_LOST && message->type != DM_REJOINED &&
                 message->type != DM_REMOVED && message->type != DM_HALT))
         return;
-    if (!level_allows(node->level, message))
-        return;
-    /* A snapshot keeps the level at which it was taken. */
-    struct slice bytes =
-        node_encode_at(message->type == DM_SNAPSHOT ? message->level : node->level, message);
+    struct slice bytes = node_encode(message);
     if (!bytes.buf) {
         node_fatal(node, "no memory");
         return;
@@ -126,19 +115,13 @@ void node_send(struct node *node, uint64_t peer, const struct message *message)
                         message->type == DM_APPEND || message->type == DM_WELCOME;
 }
 
-struct slice node_encode_for(const struct conn *conn, const struct message *message)
-{
-    const bool has_codes = conn->protocol >= PROTOCOL_TASK_CODES;
-    return node_encode_at(has_codes ? LEVEL_NEWEST : RULE_REASON_CODES - 1, message);
-}
-
 void node_answer(struct node *node, struct conn *conn, const struct message *message)
 {
     if (!conn)
         return;
     struct frame frame = {.kind = FRAME_CONTROL, .source = node_daemon_tid(node)};
     frame.destination = conn->task ? conn->task->tid : 0;
-    frame.body = node_encode_for(conn, message);
+    frame.body = node_encode(message);
     if (!frame.body.buf)
         node_fatal(node, "no memory");
     else

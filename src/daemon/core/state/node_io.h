@@ -25,8 +25,7 @@ struct wire_address *node_addresses(struct node *node, const struct wire_address
 
 /* NULL if |epoch| is not a peer. */
 struct peer *peer_find(const struct node *node, uint64_t epoch);
-/* Sends |message| to another daemon in the layout of the current level. Does nothing if |peer| is
- * unknown or the level does not allow the message (wire/levels.def). */
+/* Sends |message| to another daemon. Does nothing if |peer| is unknown. */
 void node_send(struct node *node, uint64_t peer, const struct message *message);
 /* Send |message|, or a TM_DONE, to the task on |conn|; do nothing if |conn| is NULL. */
 void node_answer(struct node *node, struct conn *conn, const struct message *message);
@@ -38,9 +37,6 @@ void node_signal(struct node *node, uint32_t pid, int32_t signal);
 struct slice node_take_bytes(struct wr *wr);
 /* Encodes |message|. The result is as that of node_take_bytes(). */
 struct slice node_encode(const struct message *message);
-struct slice node_encode_at(uint8_t level, const struct message *message);
-/* With the fields that the task of |conn| knows. */
-struct slice node_encode_for(const struct conn *conn, const struct message *message);
 /* Makes a deep copy of |message| in |arena|. Returns 0, or a negative number without memory. */
 int node_copy_message(struct arena *arena, struct message *copy, const struct message *message);
 void node_log(const struct node *node, enum log_level level, const char *format, ...)

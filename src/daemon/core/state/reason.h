@@ -25,8 +25,7 @@ void reason_tell_as(struct node *node, const struct asker *asker, enum reason_co
 void reason_tell_wait_as(struct node *node, uint32_t number, enum reason_code code,
                          const char *text);
 /* For the tasks of the host |epoch| that are in pvm_addhosts(). That request goes through the log
- * and has no wait record, so its DM_REASON has the number 0, which earlier releases
- * ignore. */
+ * and has no wait record, so its DM_REASON has the number 0. */
 void reason_tell_adders(struct node *node, uint64_t epoch, enum reason_code code, const char *text);
 /* DM_REASON. */
 peer_handler reason_message;

@@ -21,7 +21,6 @@
 #include "core/hosts/laptop.h"
 #include "core/tables/lost.h"
 #include "core/hosts/master.h"
-#include "core/replicated/negotiate.h"
 #include "core/hosts/suspend.h"
 #include "core/messages/conn.h"
 #include "core/messages/peer.h"
@@ -149,8 +148,6 @@ struct node {
     uint64_t chain;           /* hash over all commands applied */
     uint64_t master;          /* by the last CMD_NOOP applied; 0 = none yet */
     uint64_t master_term;
-    uint8_t level;            /* replicated: core/replicated/negotiate.h */
-    bool is_mixed;            /* replicated: the hosts' releases may differ */
     struct lost lost;         /* failed hosts that may ask to rejoin */
     bool was_deleted[HOST_NUMBER_MAX + 1]; /* by number: its last host was deleted */
     struct map losses;        /* core/hosts/losses.h */
@@ -216,7 +213,6 @@ struct node {
     struct adding adding;           /* core/add/addjob.h */
     struct leaving leaving;         /* core/hosts/leave.h */
     struct all_applied all_applied; /* core/replicated/all_applied.h */
-    struct negotiation negotiation; /* core/replicated/negotiate.h */
     struct laptop laptop;           /* core/hosts/laptop.h */
     struct alive alive;             /* core/hosts/alive.h */
     struct suspension suspension;   /* core/hosts/suspend.h */

@@ -171,13 +171,13 @@ static int read_addresses(const char *text, size_t length, struct wire_address *
 
 void answer_write(struct strbuf *text, const struct host_answer *answer)
 {
+    const uint32_t protocol = answer->version.protocol;
     char key[2 * WIRE_KEY_BYTES + 1];
     str_to_hex(key, answer->public_key, WIRE_KEY_BYTES);
-    strbuf_addf(text, "ddpro<%" PRIu32 "> arch<%s> dsig<%" PRIu32 "> key<%s>", answer->protocol,
+    strbuf_addf(text, "ddpro<%" PRIu32 "> arch<%s> dsig<%" PRIu32 "> key<%s>", protocol,
                 answer->arch, answer->signature, key);
-    if (answer->version.newest)
-        strbuf_addf(text, " oldest<%" PRIu32 "> newest<%" PRIu32 "> release<%s>",
-                    answer->version.oldest, answer->version.newest, answer->version.release);
+    strbuf_addf(text, " oldest<%" PRIu32 "> newest<%" PRIu32 "> release<%s>", protocol, protocol,
+                answer->version.release);
     if (answer->carry)
         strbuf_addf(text, " carry<%" PRIu32 ">", answer->carry);
     strbuf_addf(text, " addr<");
@@ -242,19 +242,20 @@ static bool is_arch(const char *text, size_t length)
     return length > 0 && strspn(text, allowed) == length;
 }
 
-/* Unknown unless the line has all three fields. */
-static struct version parse_version(const char *line)
+/* The line of PVM 3.4 has only ddpro<>. Returns 0 or -1. */
+static int parse_version(const char *line, struct version *version)
 {
-    uint32_t oldest, newest;
+    uint32_t protocol;
     size_t length;
     const char *release = find_value(line, "release", &length);
-    if (!release || find_number(line, "oldest", &oldest) < 0 ||
-        find_number(line, "newest", &newest) < 0)
-        return (struct version){0};
-    return version_make(oldest, newest, release);
+    if (find_number(line, "ddpro", &protocol) < 0)
+        return -1;
+    (void)find_number(line, "newest", &protocol);
+    *version = version_make(protocol, release ? release : "");
+    return 0;
 }
 
-/* Only for the protocols that we speak: another one may have other fields. */
+/* Only for our own protocol: another one may have other fields. */
 static int parse_rest(const char *line, struct host_answer *answer,
                       struct wire_address addresses[ANSWER_ADDRESSES_MAX], uint8_t ips[][IP_BYTES])
 {
@@ -282,11 +283,9 @@ int answer_parse(const char *line, struct host_answer *answer,
     memset(answer, 0, sizeof(*answer));
     if (!str_has_prefix(line, "ddpro<"))
         return parse_error_name(line, status);
-    if (find_number(line, "ddpro", &answer->protocol) < 0)
+    if (parse_version(line, &answer->version) < 0)
         return -1;
-    answer->version = parse_version(line);
-    const struct version version = version_or_protocol(&answer->version, answer->protocol);
-    if (version.newest < LEVEL_OLDEST || version.oldest > LEVEL_NEWEST)
+    if (answer->version.protocol != PROTOCOL_VERSION)
         return 0;
     return parse_rest(line, answer, addresses, ips);
 }

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Writes and parses the two texts exchanged when a daemon is started (DMN-2, DMN-4): the answer
  * line that it prints, and its command line. They contain only public keys, so ssh, a hoster or a
- * person may carry them (docs/decisions/0003).
+ * person may carry them (docs/decisions/0003). The answer line is frozen: its three numbers are the
+ * protocol, and any release can read them.
  *
- *   ddpro<4> arch<LINUX64> dsig<4230209> key<64 hex digits> oldest<3> newest<7> release<4.0.0>
+ *   ddpro<15> arch<LINUX64> dsig<4230209> key<64 hex digits> oldest<15> newest<15> release<5.0.0>
  *       carry<1> addr<[::ffff:10.0.0.7]:40123,...>
  *   pvmd -s -nNAME -v VMID -j NUMBER:EPOCH -m EPOCH:KEY:ADDR[,ADDR...] */
 #ifndef CORE_TABLES_ANSWER_H
@@ -17,8 +18,8 @@ enum { ANSWER_ADDRESSES_MAX = 8 };
 
 /* Appends the answer line, without newline. */
 void answer_write(struct strbuf *text, const struct host_answer *answer);
-/* Parses |line|; |answer| then points into |addresses| and |ips|. Without a common protocol only
- * the versions are set. Returns 0; -1 for an invalid line; -2 for an error name such as
+/* Parses |line|; |answer| then points into |addresses| and |ips|. For another protocol only
+ * the version is set. Returns 0; -1 for an invalid line; -2 for an error name such as
  * PvmDupHost, with its code in |*status|. */
 int answer_parse(const char *line, struct host_answer *answer,
                  struct wire_address addresses[ANSWER_ADDRESSES_MAX],

@@ -14,7 +14,7 @@
 #include "base/program.h"
 #include "pool/pool.h"
 #include "wire/frame.h"
-#include "wire/level.h"
+#include "wire/version.h"
 
 enum event_kind {
     EVENT_START,        /* exactly once, before all others */
@@ -121,9 +121,8 @@ struct share_offer {
 
 /* The answer line of a new daemon (`ddpro<...> arch<...> ...`), parsed by core/tables/answer.h. */
 struct host_answer {
-    uint32_t protocol;      /* the only one that a master before RULE_NEGOTIATION looks at */
-    struct version version; /* unknown for a daemon before that rule */
-    uint32_t carry;         /* the version of carriers that it takes; 0 = none */
+    struct version version;
+    uint32_t carry; /* the version of carriers that it takes; 0 = none */
     char arch[32];
     uint32_t signature;
     uint8_t public_key[WIRE_KEY_BYTES];

@@ -341,24 +341,6 @@ int groups_pass(struct groups *groups, const struct wire_cmd_group_pass *pass, u
     return pass->step == VIEW_OPENS && answered == group->size ? view_open(group, index) : 0;
 }
 
-bool groups_have_views(const struct groups *groups)
-{
-    LIST_EACH_ENTRY(struct group, group, &groups->all, link) {
-        if (group->view.state != VIEW_ENDED)
-            return true;
-    }
-    return false;
-}
-
-void groups_forget_views(struct groups *groups)
-{
-    LIST_EACH_ENTRY(struct group, group, &groups->all, link) {
-        view_fini(&group->view);
-        for (size_t i = 0; i < group->seat_count; i++)
-            group_set_viewing(group, i, false);
-    }
-}
-
 /* ---- snapshots ---- */
 
 static int save_group(const struct group *group, struct arena *arena, struct wire_group *record)

@@ -131,10 +131,6 @@ void groups_host_gone(struct groups *groups, uint32_t number);
 /* Records the result of the calls in |pass|, except those of former members, and makes its step
  * in the view. |index| is that of the command. Returns 0 or -1. */
 int groups_pass(struct groups *groups, const struct wire_cmd_group_pass *pass, uint64_t index);
-/* True if a view has not ended. */
-bool groups_have_views(const struct groups *groups);
-/* Drops all that a level below RULE_VIEWS does not have. */
-void groups_forget_views(struct groups *groups);
 
 /* Write and read the group fields of a snapshot. Saved fields point into |groups| and |arena|. Both
  * return 0, or -1 without memory or for an invalid snapshot. */

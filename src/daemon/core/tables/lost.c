@@ -31,14 +31,6 @@ void lost_forget_key(struct lost *lost, const struct wire_key *key)
     }
 }
 
-void lost_forget_deleted(struct lost *lost)
-{
-    for (size_t i = lost->count; i-- > 0;) {
-        if (lost->hosts[i].reason != REMOVAL_FAILED)
-            drop(lost, i);
-    }
-}
-
 const struct wire_lost *lost_find(const struct lost *lost, uint64_t epoch)
 {
     ARRAY_EACH(host, lost->hosts, lost->count) {

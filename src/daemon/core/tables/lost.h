@@ -19,8 +19,6 @@ struct lost {
 void lost_note(struct lost *lost, uint64_t epoch, const struct wire_key *key, int32_t reason);
 /* Removes the entry with |key|, whose daemon is in the host table again. */
 void lost_forget_key(struct lost *lost, const struct wire_key *key);
-/* Removes the entries of deleted hosts. */
-void lost_forget_deleted(struct lost *lost);
 const struct wire_lost *lost_find(const struct lost *lost, uint64_t epoch);
 /* Replaces the list with at most LOST_MAX entries of a snapshot. */
 void lost_restore(struct lost *lost, const struct wire_lost_list *list);

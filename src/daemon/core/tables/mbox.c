@@ -341,10 +341,8 @@ static uint64_t whole_length(const struct wire_cmd_mbox_put *put)
     return (uint64_t)put->offset + put->message.length + put->left;
 }
 
-static bool within_limits(const struct mboxes *mboxes, uint64_t table_bytes, uint64_t body_bytes)
+static bool within_limits(uint64_t table_bytes, uint64_t body_bytes)
 {
-    if (mboxes->are_small)
-        return table_bytes + body_bytes <= MBOX_SMALL_BYTES_MAX;
     return table_bytes <= MBOX_TABLES_BYTES_MAX && body_bytes <= MBOX_BODIES_BYTES_MAX;
 }
 
@@ -358,7 +356,7 @@ static bool has_room(const struct mboxes *mboxes, const struct mbox_class *class
     if (replaced && replaced->body->references == 1 && !put->left)
         body_bytes -= replaced->body->length;
     return whole_length(put) <= WIRE_MBOX_BYTES_MAX &&
-           within_limits(mboxes, table_bytes, body_bytes);
+           within_limits(table_bytes, body_bytes);
 }
 
 /* The index that |put| would get now, or an error. |begun| has the pieces before it, or is NULL. */
@@ -460,7 +458,7 @@ int mboxes_put(struct mboxes *mboxes, const struct wire_cmd_mbox_put *put, int32
 static enum mbox_read wait_for(struct mboxes *mboxes, const struct mbox_asker *asker,
                                const char *name, int32_t index, uint32_t flags, int32_t *status)
 {
-    if (!within_limits(mboxes, mboxes->table_bytes + item_bytes(name), mboxes->body_bytes)) {
+    if (!within_limits(mboxes->table_bytes + item_bytes(name), mboxes->body_bytes)) {
         *status = STATUS_NO_MEM;
         return MBOX_FAILED;
     }

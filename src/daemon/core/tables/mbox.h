@@ -22,7 +22,6 @@ enum {
     MBOX_BODIES_BYTES_MAX = 512 * 1024 * 1024,
     /* names and items; a snapshot writes them in one step */
     MBOX_TABLES_BYTES_MAX = 32 * 1024 * 1024,
-    MBOX_SMALL_BYTES_MAX = 8 * 1024 * 1024, /* both together, while mboxes.are_small */
     MBOX_ITEM_BYTES = 64 /* charged for each entry, class, waiter and taken record */
 };
 
@@ -103,7 +102,6 @@ struct mboxes {
     struct map uploads;    /* (tid, request) -> struct mbox_body */
     uint64_t table_bytes;  /* charged against the limits */
     uint64_t body_bytes;
-    bool are_small;        /* below RULE_LARGE_MAILBOXES: wire/levels.def */
     size_t entry_count;
     uint64_t changes;      /* counts changes of entries; not replicated */
 };

@@ -95,11 +95,9 @@ static int save_bodies(const struct mboxes *mboxes, struct arena *arena,
         return -1;
     list->items = records;
     LIST_EACH_ENTRY(const struct mbox_body, body, &mboxes->bodies, link) {
-        const struct slice *first = &body->pieces.items[0];
         records[list->count++] =
             (struct wire_mbox_body){body->number, (uint32_t)body->length,
-                                    (uint32_t)body->pieces.count, body->uploader, body->upload,
-                                    {first->data, first->length}};
+                                    (uint32_t)body->pieces.count, body->uploader, body->upload};
     }
     return 0;
 }
@@ -181,19 +179,8 @@ int mboxes_save(const struct mboxes *mboxes, struct arena *arena, struct wire_cm
                : 0;
 }
 
-bool mboxes_fit_small(const struct mboxes *mboxes)
-{
-    LIST_EACH_ENTRY(struct mbox_body, body, &mboxes->bodies, link) {
-        if (body->pieces.count > 1 || body->uploader)
-            return false;
-    }
-    return mboxes->table_bytes + mboxes->body_bytes <= MBOX_SMALL_BYTES_MAX;
-}
-
 int mboxes_save_pieces(const struct mboxes *mboxes, struct slices *pieces)
 {
-    if (mboxes->are_small)
-        return 0; /* the records hold the bytes */
     LIST_EACH_ENTRY(struct mbox_body, body, &mboxes->bodies, link) {
         const struct slices *own = &body->pieces;
         if (slices_add(pieces, own->items, own->count) < 0)
@@ -208,8 +195,6 @@ static int restore_pieces(struct mboxes *mboxes, struct mbox_body *body,
                           const struct wire_mbox_body *record, const struct slices *pieces,
                           size_t used)
 {
-    if (mboxes->are_small)
-        return slices_add_copy(&body->pieces, record->bytes.data, record->bytes.length);
     if (record->pieces == 0 || record->pieces > pieces->count - used ||
         slices_add(&body->pieces, pieces->items + used, record->pieces) < 0)
         return -1;
@@ -225,8 +210,7 @@ static int restore_bodies(struct mboxes *mboxes, const struct wire_mbox_body_lis
     ARRAY_EACH(record, list->items, list->count) {
         if (record->number == 0 || map_get(bodies, record->number))
             return -1;
-        const size_t length = mboxes->are_small ? record->bytes.length : record->length;
-        struct mbox_body *body = mbox_body_create(mboxes, record->number, length);
+        struct mbox_body *body = mbox_body_create(mboxes, record->number, record->length);
         if (!body)
             return -1;
         if (map_put(bodies, record->number, body) < 0) {
@@ -290,9 +274,7 @@ int mboxes_restore(struct mboxes *mboxes, const struct wire_cmd_state *state,
                    const struct slices *pieces)
 {
     struct map bodies = {0};
-    const bool are_small = mboxes->are_small;
     mboxes_fini(mboxes);
-    mboxes->are_small = are_small;
     mboxes->last_body = state->mbox_last_body;
     int failed = restore_bodies(mboxes, &state->mbox_bodies, pieces, &bodies);
     if (failed == 0)

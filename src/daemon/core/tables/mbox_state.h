@@ -22,7 +22,5 @@ int mboxes_restore(struct mboxes *mboxes, const struct wire_cmd_state *state,
 /* Appends references to the bytes of all stored messages, which mboxes_save() leaves out and
  * mboxes_restore() needs as |pieces|. 0, -1 without memory. */
 int mboxes_save_pieces(const struct mboxes *mboxes, struct slices *pieces);
-/* True if mboxes.are_small may be set. */
-bool mboxes_fit_small(const struct mboxes *mboxes);
 
 #endif

@@ -25,6 +25,7 @@ const char *occupant_reason(enum occupant_verdict verdict)
         [OCCUPANT_HAS_TASKS] = "which has tasks",
         [OCCUPANT_HAS_FOUNDER] = "whose first host is still up",
         [OCCUPANT_IS_SILENT] = "which does not say whether it holds a job or tasks",
+        [OCCUPANT_DIFFERS] = "which runs another release of PVM and may hold a job",
     };
     return reasons[verdict];
 }

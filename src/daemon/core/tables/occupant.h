@@ -29,6 +29,7 @@ enum occupant_verdict {
     OCCUPANT_HAS_TASKS,
     OCCUPANT_HAS_FOUNDER,
     OCCUPANT_IS_SILENT,
+    OCCUPANT_DIFFERS, /* has another protocol, so that it cannot be asked */
     OCCUPANT_VERDICTS
 };
 

@@ -8,6 +8,9 @@
 #include "core/tasks/life.h"
 #include "core/tasks/manager.h"
 #include "core/tasks/notify.h"
+#include "wire/version.h"
+
+enum { PROTOCOL_WITH_NOTES = 6, PROTOCOL_OF_5_0 = 15 };
 
 static enum reason_code code_of_refusal(const struct node *node)
 {
@@ -22,7 +25,7 @@ static void refuse_enrolment(struct node *node, struct conn *conn, int32_t statu
 {
     struct message answer = {
         .type = TM_ENROLLED,
-        .tm_enrolled = {.status = status, .error = why, .version = PROTOCOL_TASK_VERSION,
+        .tm_enrolled = {.status = status, .error = why, .version = PROTOCOL_VERSION,
                         .share_index = code_of_refusal(node)}};
     node_answer(node, conn, &answer);
     if (node->state == NODE_RUNNING)
@@ -31,20 +34,33 @@ static void refuse_enrolment(struct node *node, struct conn *conn, int32_t statu
         conn_dismiss(node, conn, why); /* the log has the cause already */
 }
 
-static const char *describe_version(struct node *node, uint32_t version)
+/* A library explains the refusal itself, except one from before 5.0.0. That shows our words only
+ * if PvmAutoErr is on, but it always prints a note. */
+static void refuse_version(struct node *node, struct conn *conn, uint32_t protocol)
 {
-    const char *words = arena_format(&node->scratch,
-                                     "the program's library speaks version %u of the task "
-                                     "protocol, this daemon version %u; link the program again",
-                                     version, PROTOCOL_TASK_VERSION);
-    return words ? words : "the program's library speaks another version of the task protocol";
+    char own[VERSION_WORDS_BYTES], advice[LOG_LINE_BYTES_MAX];
+    version_words(version_own(), own);
+    str_format(advice, sizeof(advice),
+               "this program has the library of a PVM before 5.0.0, and the daemon is %s; link a "
+               "static program again, or reinstall the Python package",
+               own);
+    const bool is_before_5_0 = protocol < PROTOCOL_OF_5_0;
+    if (is_before_5_0 && protocol >= PROTOCOL_WITH_NOTES)
+        node_answer(node, conn, &(struct message){.type = TM_NOTE, .tm_note = {advice}});
+    const struct message answer = {.type = TM_ENROLLED,
+                                   .tm_enrolled = {.status = STATUS_BAD_VERSION,
+                                                   .error = is_before_5_0 ? advice : own,
+                                                   .version = PROTOCOL_VERSION,
+                                                   .share_index = REASON_DAEMON_DIFFERS}};
+    node_answer(node, conn, &answer);
+    conn_close(node, conn, "its library is of another release of PVM");
 }
 
 static void answer_enrolled(struct node *node, struct conn *conn, const struct task *task)
 {
     struct message answer = {
         .type = TM_ENROLLED,
-        .tm_enrolled = {.version = conn->protocol,
+        .tm_enrolled = {.version = PROTOCOL_VERSION,
                         .tid = task->tid,
                         .parent = task->parent ? task->parent : STATUS_NO_PARENT,
                         .sinks = {.count = ARRAY_LEN(task->sinks), .items = task->sinks},
@@ -120,8 +136,8 @@ void enrol_request(struct node *node, struct conn *conn, const struct message *m
         conn_close(node, conn, "it enrolled twice");
         return;
     }
-    if (enrol->version < PROTOCOL_TASK_OLDEST) {
-        refuse_enrolment(node, conn, STATUS_BAD_VERSION, describe_version(node, enrol->version));
+    if (enrol->version != PROTOCOL_VERSION) {
+        refuse_version(node, conn, enrol->version);
         return;
     }
     if (node->state != NODE_RUNNING) {
@@ -152,7 +168,7 @@ void enrol_request(struct node *node, struct conn *conn, const struct message *m
         task->pid = conn->pid;
     task->conn = conn;
     conn->task = task;
-    conn->protocol = MIN_OF(enrol->version, (uint32_t)PROTOCOL_TASK_VERSION);
+    conn->protocol = enrol->version;
     conn->is_timed = node->time.monotonic_ns && conn->protocol >= PROTOCOL_TASK_TIMES &&
                      !conn->is_far && enrol->signature == node->config.signature;
     life_advance(node, task, TASK_ENROLS);

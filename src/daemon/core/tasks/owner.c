@@ -396,7 +396,7 @@ void owner_joined(struct node *node, const char *name, uint32_t tid)
     const struct member joiner = member_of(node, tid);
     if (joiner.owner)
         search_group(node, name, joiner, 0);
-    else if (node_is_own_tid(node, tid) && level_has(node->level, RULE_ORPHANS))
+    else if (node_is_own_tid(node, tid))
         check_group(node, name, joiner);
 }
 

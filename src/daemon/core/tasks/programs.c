@@ -170,27 +170,13 @@ static void ask_shell(struct node *node, struct wait *wait, enum effect_kind kin
     effect->query = query;
 }
 
-/* Daemons from before RULE_PROGRAMS take no description. A task gets this line once. */
-static void warn_of_older_hosts(struct node *node, uint32_t tid)
-{
-    if (node->config.has_files && !level_has(node->level, RULE_PROGRAMS))
-        terminal_tell(node, tid,
-                      "your program is neither compared nor copied, because some hosts run an "
-                      "older PVM, so each host runs its own file; update the older hosts in "
-                      "`pvm conf` to %s",
-                      node->config.version.release);
-}
-
-bool programs_describe(struct node *node, struct wait *spawn, bool has_other_hosts)
+bool programs_describe(struct node *node, struct wait *spawn, bool is_for_others)
 {
     const struct wire_tm_spawn *request = &spawn->request.tm_spawn;
-    const bool is_for_others = has_other_hosts && level_has(node->level, RULE_PROGRAMS);
     const bool has_caller = start_find_variable(&request->environment, PROGRAM_CALLER) != NULL;
 
     if (spawn->program.state == PROGRAM_ASKED)
         return true;
-    if (has_other_hosts && (script_of(spawn) || program_needs_look(request->file, false, true, 1)))
-        warn_of_older_hosts(node, (uint32_t)spawn->parent);
     if (!node->config.has_files || spawn->program.description.length > 0 ||
         (spawn->program.state == PROGRAM_KNOWN && !is_for_others))
         return false;
@@ -273,7 +259,6 @@ void program_request(struct node *node, struct conn *conn, const struct message 
         ask_shell(node, wait, EFFECT_PROGRAM_PROVIDE, false);
         return;
     }
-    warn_of_older_hosts(node, conn->task->tid);
     ask_shell(node, wait, EFFECT_PROGRAM_DESCRIBE, true);
 }
 

@@ -21,7 +21,7 @@
 #include "core/state/wait.h"
 
 /* Each returns true if the wait must rest: until spawn_described(), or start_provided(). */
-bool programs_describe(struct node *node, struct wait *spawn, bool has_other_hosts);
+bool programs_describe(struct node *node, struct wait *spawn, bool is_for_others);
 bool programs_provide(struct node *node, struct wait *start);
 /* Gets the program of the asking task into this host's cache. Returns false if there is nothing to
  * wait for. Else |stored| is called later, also after a failure, with the message that is being

@@ -109,8 +109,6 @@ static void take_held(struct node *node, const struct wire_u32s *held)
 
 static int ask_hosts(struct node *node, struct wait *wait, const struct message *question)
 {
-    if (!level_allows(node->level, question))
-        return 0;
     HOSTS_EACH(host, &node->hosts) {
         const uint64_t epoch = host->info.epoch;
         if (epoch == node->config.epoch)

@@ -9,8 +9,7 @@
  *   quiet     each daemon drops its counts and has its tasks forget it (core/messages/contact.h);
  *             until it is no task's contact, parent or sink, and in no group
  *
- * Then it is free. If somebody uses a tid that has no task, it retires again. Below level 6 a round
- * asks this host alone. */
+ * Then it is free. If somebody uses a tid that has no task, it retires again. */
 #ifndef CORE_TASKS_RETIRE_H
 #define CORE_TASKS_RETIRE_H
 

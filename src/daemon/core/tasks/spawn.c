@@ -114,27 +114,11 @@ static void send_parts(struct node *node, struct wait *wait, int32_t status)
     wait->is_started = was_started;
 }
 
-/* An older daemon finds the copy only by the spawn's directory, or by the table of an owner. */
-static void warn_of_folder(struct node *node, const struct wait *wait)
-{
-    const struct wire_tm_spawn *request = &wait->request.tm_spawn;
-    if (level_has(node->level, RULE_FOLDERS) || *place_directory(request->where))
-        return;
-    const char *folder = start_find_variable(&request->environment, FOLDER_VARIABLE "=");
-    if (folder && *folder && !start_find_variable(&request->environment, OWNER_VARIABLE "="))
-        terminal_tell(node, (uint32_t)wait->parent,
-                      "on a host with an older PVM, the new tasks get no copy of your folder; "
-                      "update the older hosts in `pvm conf` to %s",
-                      node->config.version.release);
-}
-
 static void describe_and_send(struct node *node, struct wait *wait)
 {
     bool has_other_hosts = false;
     ARRAY_EACH(part, wait->parts, wait->part_count)
         has_other_hosts |= is_due(part) && part->host != node->config.epoch;
-    if (has_other_hosts)
-        warn_of_folder(node, wait);
     if (!programs_describe(node, wait, has_other_hosts))
         send_parts(node, wait, STATUS_OK);
 }

@@ -363,7 +363,7 @@ void start_finish(struct node *node, struct wait *wait)
     const struct message traced = {
         .type = DM_SPAWNED_TRACED,
         .dm_spawned_traced = {asker->wait, tids, wait->first, wait->tracer, after}};
-    if (after && asker->peer != node->config.epoch && level_allows(node->level, &traced))
+    if (after && asker->peer != node->config.epoch)
         node_send(node, asker->peer, &traced);
     else
         answer_spawner(node, asker, wait->first, &tids);

@@ -5,7 +5,6 @@
 #include "base/check.h"
 #include "base/each.h"
 #include "base/mem.h"
-#include "wire/level.h"
 #include "wire/status.h"
 
 #include <string.h>
@@ -33,11 +32,6 @@ static void leave_groups(struct teams *teams, struct team *team)
     team->arrived = 0;
 }
 
-static void set_code(const struct teams *teams, struct team *team, enum reason_code code)
-{
-    team->info.code = level_has(*teams->level, RULE_REASON_CODES) ? code : REASON_UNCODED;
-}
-
 static PRINTF_LIKE(4, 5) void fail_team(struct teams *teams, struct team *team, int32_t status,
                                         const char *format, ...)
 {
@@ -48,7 +42,7 @@ static PRINTF_LIKE(4, 5) void fail_team(struct teams *teams, struct team *team, 
     str_format_args(team->reason, sizeof(team->reason), format, args);
     va_end(args);
     team->info.status = status;
-    set_code(teams, team, REASON_OTHER);
+    team->info.code = REASON_OTHER;
     leave_groups(teams, team);
     set_state(teams, team, TEAM_FAILED);
 }
@@ -59,7 +53,7 @@ static void give_up(struct teams *teams, struct team *team, const char *cause)
         return;
     fail_team(teams, team, STATUS_OUT_OF_RES, TEAM_FRUITLESS_FORMAT, cause, team->info.limit);
     if (team->info.limit == 0)
-        set_code(teams, team, REASON_TEAM_AT_LOSS);
+        team->info.code = REASON_TEAM_AT_LOSS;
 }
 
 static void break_up(struct teams *teams, struct team *team, const char *cause)
@@ -93,7 +87,7 @@ static int form_group(struct teams *teams, struct team *team)
 {
     struct group *group = NULL;
     const struct group *other = group_find(teams->groups, team->name);
-    if (other && (other->state == GROUP_OPEN || !level_has(*teams->level, RULE_NAMESAKES))) {
+    if (other && other->state == GROUP_OPEN) {
         fail_by_name(teams, team);
         return 0;
     }
@@ -380,8 +374,7 @@ static int found_team(struct teams *teams, const struct wire_team_call *join, bo
                                                                .limit = join->limit,
                                                                .seats = {size, seats}});
     mem_free(seats);
-    const bool may_share = is_launched && level_has(*teams->level, RULE_NAMESAKES);
-    if (team && !may_share && team_named(teams, team->name) != team)
+    if (team && !is_launched && team_named(teams, team->name) != team)
         fail_by_name(teams, team);
     for (uint32_t i = 0; team && i < size; i++) {
         if (!host_by_tid(teams->hosts, team->seats[i].tid))

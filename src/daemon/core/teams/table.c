@@ -7,10 +7,9 @@
 
 #include <string.h>
 
-void teams_init(struct teams *teams, struct groups *groups, const struct host_table *hosts,
-                const uint8_t *level)
+void teams_init(struct teams *teams, struct groups *groups, const struct host_table *hosts)
 {
-    *teams = (struct teams){.groups = groups, .hosts = hosts, .level = level};
+    *teams = (struct teams){.groups = groups, .hosts = hosts};
     list_init(&teams->all);
 }
 
@@ -89,16 +88,6 @@ struct group *teams_find_group(const struct teams *teams, uint32_t tid, const ch
     if (!team || !str_equal(team->name, name))
         team = team_named(teams, name);
     return team ? group_by_id(teams->groups, team->info.group) : group;
-}
-
-bool teams_have_namesakes(const struct teams *teams)
-{
-    bool has_any = false;
-    LIST_EACH_ENTRY(const struct team, team, &teams->all, link)
-        has_any |= !team_is_over(&team->info) && team_named(teams, team->name) != team;
-    LIST_EACH_ENTRY(struct group, group, &teams->groups->all, link)
-        has_any |= group_find(teams->groups, group->name) != group;
-    return has_any;
 }
 
 /* ---- teams ---- */

@@ -2,8 +2,8 @@
 /* The table of teams (wire/team.h). Only log commands change it (core/teams/rules.h), so it is
  * equal on all hosts. A team lives while a seat has a task, and a task has at most one seat.
  *
- * From RULE_NAMESAKES on, the team of a `pvm PROGRAM` may have the name of an older team. To its
- * members the name means their own group, and to all other tasks the group of the oldest team. */
+ * The team of a `pvm PROGRAM` may have the name of an older team. To its members the name means
+ * their own group, and to all other tasks the group of the oldest team. */
 #ifndef CORE_TEAMS_TABLE_H
 #define CORE_TEAMS_TABLE_H
 
@@ -34,14 +34,12 @@ struct teams {
     /* The rest is not replicated. */
     struct groups *groups;
     const struct host_table *hosts;
-    const uint8_t *level;
     uint64_t last_revision;
     bool has_changed;   /* teams_react() clears it */
     struct map spawned; /* the attempts that this host has made: core/groups/team_call.h */
 };
 
-void teams_init(struct teams *teams, struct groups *groups, const struct host_table *hosts,
-                const uint8_t *level);
+void teams_init(struct teams *teams, struct groups *groups, const struct host_table *hosts);
 void teams_fini(struct teams *teams);
 
 /* The team in which |tid| has a seat, or NULL. |seat| may be NULL. */
@@ -51,8 +49,6 @@ struct team *team_of_task(const struct teams *teams, uint32_t tid, uint32_t *sea
 struct team *team_named(const struct teams *teams, const char *name);
 /* The group that the task |tid| means by |name|, or NULL. */
 struct group *teams_find_group(const struct teams *teams, uint32_t tid, const char *name);
-/* True if two teams or two groups have one name. */
-bool teams_have_namesakes(const struct teams *teams);
 
 /* Adds a copy of |info|. NULL without memory, or if one of its tasks has a seat already. */
 struct team *team_create(struct teams *teams, const struct wire_team *info);

@@ -35,6 +35,7 @@
 #include "system/filesystem.h"
 #include "system/self.h"
 #include "wire/status.h"
+#include "wire/version.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -92,7 +93,8 @@ static struct {
     uint64_t lease_until_ns;
     uint32_t cpus_per_task, gpus_per_task;
     uint64_t ending_since_ns;
-    bool is_welcome, is_congested, is_ending;
+    struct version daemon_version;
+    bool is_refused, is_welcome, is_congested, is_ending;
     bool shares_job; /* with its daemon */
     bool is_orphan;  /* the daemon is gone */
 } agent = {.dir = {.lock_fd = -1}};
@@ -428,25 +430,31 @@ static void got_locate(const struct wire_nm_locate *question)
 
 static void got_message(void *context, const struct message *message)
 {
-    if (message->type == NM_WELCOME)
+    if (message->type == DM_VERSION)
+        agent.daemon_version = version_of_message(message);
+    if (agent.daemon_version.protocol != PROTOCOL_VERSION) {
+        agent.is_refused = true;
+        loop_stop(agent.loop);
+    } else if (message->type == NM_WELCOME) {
         got_welcome(&message->nm_welcome);
-    else if (message->type == NM_LEASE)
+    } else if (message->type == NM_LEASE) {
         got_lease(message->nm_lease.left_ns);
-    else if (message->type == NM_START && !map_get(&agent.tasks, message->nm_start.ticket))
+    } else if (message->type == NM_START && !map_get(&agent.tasks, message->nm_start.ticket)) {
         task_start(&message->nm_start);
-    else if (message->type == NM_SIGNAL)
+    } else if (message->type == NM_SIGNAL) {
         got_signal(&message->nm_signal);
-    else if (message->type == NM_NOTICE)
+    } else if (message->type == NM_NOTICE) {
         got_notice(&message->nm_notice);
-    else if (message->type == NM_LOCATE)
+    } else if (message->type == NM_LOCATE) {
         got_locate(&message->nm_locate);
-    else if (message->type == NM_LOCATED)
+    } else if (message->type == NM_LOCATED) {
         body_sender_take_location(agent.conns.sender, &message->nm_located);
-    else if (message->type == NM_PAUSE)
+    } else if (message->type == NM_PAUSE) {
         got_pause(&message->nm_pause);
-    else if (message->type == NM_OUTPUT)
+    } else if (message->type == NM_OUTPUT) {
         child_send_input(agent.children, message->nm_output.ticket, message->nm_output.text.data,
                          message->nm_output.text.length);
+    }
 }
 
 /* The tunnel passes the close on, and control_ended() follows when the daemon has closed too. */
@@ -598,6 +606,18 @@ static int open_directory(char error[DIR_ERROR_BYTES])
                            NULL);
 }
 
+static const char *explain_versions(char error[DIR_ERROR_BYTES])
+{
+    char ours[VERSION_WORDS_BYTES], theirs[VERSION_WORDS_BYTES] = "a PVM before 5.0.0";
+    if (agent.daemon_version.protocol)
+        version_words(agent.daemon_version, theirs);
+    str_format(error, DIR_ERROR_BYTES,
+               "this node has %s, and its daemon runs %s; install that release on the nodes, or "
+               "collect your results and start the virtual machine again",
+               version_words(version_own(), ours), theirs);
+    return error;
+}
+
 /* Returns NULL or an error message. */
 static const char *run_agent(char error[DIR_ERROR_BYTES])
 {
@@ -622,6 +642,8 @@ static const char *run_agent(char error[DIR_ERROR_BYTES])
     agent.channel = node_channel_open(agent.loop, &channel, &fd);
     if (!agent.channel)
         return error;
+    const struct message version = version_own_message();
+    node_channel_send(agent.channel, &version);
     if (!node_dial(&agent.dialer, agent.loop, fd, &agent.dialer.secret, 0, &tunnel))
         return "this node cannot reach the daemon by TCP; start PVM in a batch job, or set "
                "PVM_PORTS to ports that the firewall lets through";
@@ -630,6 +652,8 @@ static const char *run_agent(char error[DIR_ERROR_BYTES])
     if (!agent.children)
         return error;
     loop_run(agent.loop);
+    if (agent.is_refused)
+        return explain_versions(error);
     return agent.is_welcome ? NULL : "the daemon did not accept this node";
 }
 

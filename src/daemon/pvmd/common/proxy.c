@@ -196,7 +196,7 @@ static int enrol(int fd)
 {
     const char *cookie = settings_text(SETTING_PVMEPID);
     struct message message = {.type = TM_ENROL,
-                              .tm_enrol = {.version = PROTOCOL_TASK_OLDEST,
+                              .tm_enrol = {.version = PROTOCOL_VERSION,
                                            .cookie = strtoull(cookie ? cookie : "", NULL, 10),
                                            .pid = (uint32_t)getpid(),
                                            .name = "proxy"}};

@@ -15,7 +15,6 @@
 #include "pvmd/hosts/bundle_cache.h"
 #include "pvmd/hosts/deploy.h"
 #include "pvmd/hosts/lookup.h"
-#include "pvmd/hosts/old_master.h"
 #include "pvmd/hosts/own_addresses.h"
 #include "pvmd/carry/login.h"
 #include "pvmd/nodes/batch.h"
@@ -54,7 +53,7 @@ static void report_failure(void *context, uint64_t ticket, const char *words)
     report_failure_as(context, ticket, REASON_HOST_NOT_ADDED, words);
 }
 
-/* |line| is "PvmDupHost PID REASON"; an older daemon leaves out the last word or two. */
+/* |line| is "PvmDupHost PID REASON", where the last word or two may be missing. */
 static void explain_duplicate(const struct daemon *daemon, const char *line, struct event *event,
                               char words[STARTER_WORDS_BYTES])
 {
@@ -255,19 +254,19 @@ static void write_arguments(const struct daemon *daemon, const struct host_start
         add_option(arguments, CONFIG_TWINS, start->twins);
     if (start->starter != HOST_STARTER_MANUAL) /* a person would have to copy it */
         add_option(arguments, CONFIG_LOGIN, start->record);
-    add_option(arguments, CONFIG_SETUP, host_spec_setup(spec)); /* an older daemon refuses it */
+    add_option(arguments, CONFIG_SETUP, host_spec_setup(spec));
     if (spec->python && *spec->python)
         add_option(arguments, CONFIG_PYTHON, spec->python);
     add_option(arguments, CONFIG_LOAD, spec->load);
     add_option(arguments, CONFIG_MEMFREE, spec->memfree);
-    if (spec->nodes) { /* an older daemon refuses the policy, and so runs no task on a login host */
+    if (spec->nodes) {
         strbuf_addf(arguments, " --slurm %s -policy parts", spec->nodes);
         add_option(arguments, "-s:SALLOC_PARTITION=", spec->partition);
         add_option(arguments, "-s:SALLOC_ACCOUNT=", spec->account);
         add_option(arguments, "-s:SALLOC_TIMELIMIT=", spec->time);
         add_option(arguments, "-s:PVM_SALLOC=", spec->salloc);
     }
-    strbuf_addf(arguments, " -a%g", old_master_dead_after_s(config));
+    strbuf_addf(arguments, " -a%g", (double)config->dead_after_ns / 1e9);
     join_args_write(&join, &told);
     for (char *word, *rest = join.text; (word = strsep(&rest, " "));)
         add_option(arguments, "", *word ? word : NULL);
@@ -282,7 +281,7 @@ static void write_token_options(const struct daemon *daemon, const struct host_s
 {
     const struct config *config = daemon->config;
     const char *vmid = vmid_of(config, start);
-    strbuf_addf(options, "-n%s\n-a%g\n", start->spec->name, old_master_dead_after_s(config));
+    strbuf_addf(options, "-n%s\n-a%g\n", start->spec->name, (double)config->dead_after_ns / 1e9);
     if (vmid)
         strbuf_addf(options, "-v%s\n", vmid);
     if (start->spec->python && *start->spec->python)

@@ -153,9 +153,9 @@ static int send_answer(struct attempt *attempt)
 {
     const struct host_answer *answer = attempt->answer;
     struct message message = {.type = DM_ARRIVED};
-    const struct message version = version_to_message(&answer->version);
+    const struct message version = version_own_message();
     message.dm_arrived = (struct wire_dm_arrived){
-        .version = answer->protocol,
+        .version = answer->version.protocol,
         .epoch = attempt->config->join.epoch,
         .arch = answer->arch,
         .signature = answer->signature,

@@ -36,6 +36,7 @@ enum { WAS_SPAWNED = 2 }; /* in ti_flag, CST-14 */
 struct visit {
     int fd;
     bool is_closed;
+    bool has_other_protocol;
     const char *adder;
     uint32_t host_tid;
     uint32_t wait;
@@ -100,14 +101,15 @@ static bool exchange_request(struct visit *visit, struct message request, enum m
 static bool enrol_visitor(struct visit *visit)
 {
     const struct message request = {.type = TM_ENROL,
-                                    .tm_enrol = {.version = PROTOCOL_TASK_OLDEST,
+                                    .tm_enrol = {.version = PROTOCOL_VERSION,
                                                  .signature = arch_signature(),
                                                  .pid = (uint32_t)getpid(),
                                                  .name = TASK_NAME}};
     if (!exchange_request(visit, request, TM_ENROLLED, OWN_HOST_NS))
         return false;
     visit->host_tid = tid_of_host(tid_host_number(visit->answer.tm_enrolled.tid));
-    visit->is_closed = visit->answer.tm_enrolled.status < 0;
+    visit->has_other_protocol = visit->answer.tm_enrolled.version != PROTOCOL_VERSION;
+    visit->is_closed = visit->answer.tm_enrolled.status < 0 || visit->has_other_protocol;
     return !visit->is_closed;
 }
 
@@ -124,7 +126,6 @@ static const char *get_report(struct visit *visit, const char *topic)
 
 /* ---- facts ---- */
 
-/* An earlier release tells of jobs only if its machine is temporary. */
 static bool learn_state(struct visit *visit, struct occupant *occupant)
 {
     bool is_told = false;
@@ -196,6 +197,8 @@ static enum occupant_verdict visit_run(const struct host_dir *dir, const char *a
     visit.is_closed = visit.fd < 0;
     const enum occupant_verdict verdict = enrol_visitor(&visit) ? judge_occupant(&visit)
                                                                 : OCCUPANT_IS_SILENT;
+    if (visit.has_other_protocol)
+        return OCCUPANT_DIFFERS;
     if (visit.is_closed)
         return OCCUPANT_IS_ENDING;
     if (verdict == OCCUPANT_HALTS) /* it answers by closing */

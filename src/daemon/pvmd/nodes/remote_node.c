@@ -374,11 +374,26 @@ static void got_signal(struct remote_node *node, int number)
         daemon_event(node->remotes->daemon, &(struct event){.kind = EVENT_JOB_ENDING});
 }
 
+static void refuse_agent(struct remote_node *node)
+{
+    char ours[VERSION_WORDS_BYTES], theirs[VERSION_WORDS_BYTES] = "a PVM before 5.0.0";
+    if (node->version.protocol)
+        version_words(node->version, theirs);
+    str_format(node->launch.why, sizeof(node->launch.why),
+               "its agent is %s, and this daemon %s; install this release on the nodes", theirs,
+               version_words(version_own(), ours));
+    set_state(node, REMOTE_GONE);
+}
+
 static void got_message(void *context, const struct message *message)
 {
     struct remote_node *node = context;
     struct remote_task *task = task_of(node, message);
-    if (message->type == NM_READY && message->nm_ready.cpus) {
+    if (message->type == DM_VERSION)
+        node->version = version_of_message(message);
+    if (node->version.protocol != PROTOCOL_VERSION) {
+        refuse_agent(node);
+    } else if (message->type == NM_READY && message->nm_ready.cpus) {
         node->cpus = message->nm_ready.cpus;
         set_state(node, REMOTE_UP);
     } else if (message->type == NM_READY) {
@@ -483,6 +498,8 @@ static int agent_connected(void *context, int remote)
     tunnel_keep_alive(remote, daemon->config->dead_after_ns);
     tunnel_limit_unacked(remote, daemon->config->dead_after_ns);
     node->channel = node_channel_open(daemon->loop, &handler, &fd);
+    const struct message version = version_own_message();
+    node_channel_send(node->channel, &version);
     send_welcome(node);
     send_lease(node);
     return fd;

@@ -12,6 +12,7 @@
 #include "pvmd/common/node_channel.h"
 #include "pvmd/nodes/node_launcher.h"
 #include "system/netif.h"
+#include "wire/version.h"
 
 enum remote_state {
     REMOTE_STARTING,
@@ -37,6 +38,7 @@ struct remote_node {
     struct remotes *remotes;
     struct node_token token;
     struct node_channel *channel;
+    struct version version; /* of its agent */
     struct net_address address, dialed; /* its end of the control connection, and ours */
     int signal;             /* the last that its agent has got; SIGTERM stays */
     uint64_t first_task_ns; /* 0 = it has had none */

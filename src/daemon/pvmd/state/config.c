@@ -28,7 +28,7 @@ const char config_help[] = USAGE
     "  -dMASK    enable debug logging, and keep the log\n"
     "  -nNAME    set this host's name\n"
     "  -P PORTS  listen on this port, or within FIRST-LAST, on every host\n"
-    "  -t        print the protocol versions and the arguments, and exit\n"
+    "  -t        print the protocol and the arguments, and exit\n"
     "  -J FILE   join a virtual machine with the token in FILE; -f stays in the foreground\n"
     "  -sz, -pn, -pool, -policy   run tasks on compute nodes: man pvm-mpp\n"
     "All options: man pvmd. All variables: man pvm-settings\n";

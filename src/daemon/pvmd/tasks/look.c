@@ -231,8 +231,7 @@ static const char *setting_in_force(const struct config *config, enum setting se
         {SETTING_PVM_FABRIC, *pool->fabric ? pool->fabric : NULL, 0},
         {SETTING_PVM_SIZE, NULL, pool->size},
         {SETTING_PVMDDEBUG, NULL, config->debug_mask},
-        /* In whole milliseconds, which drops the signal of hosts/old_master.h. */
-        {SETTING_PVM_DEAD_AFTER, NULL, (double)((config->dead_after_ns + 500000) / 1000000) / 1e3},
+        {SETTING_PVM_DEAD_AFTER, NULL, (double)config->dead_after_ns / 1e9},
         {SETTING_PVM_MAJORITY_WAIT, NULL, (double)majority_wait_ns / 1e9},
     };
     ARRAY_EACH(row, known, ARRAY_LEN(known)) {

@@ -3,7 +3,7 @@
  * Every message of msgs.def: filled, encoded, decoded, encoded again; cut at every length; without
  * memory. The filling is expanded from the same table.
  */
-#include "wire/level.h"
+#include "wire/msgs.h"
 
 #include "base/mem.h"
 #include "tap.h"
@@ -104,14 +104,14 @@ static bool cut_is_refused(const struct wr *wr)
     bool refused = true;
     for (size_t cut = 0; cut < wr->length; cut++) {
         arena_reset(&arena);
-        refused &= message_decode_at(wr->level, wr->bytes, cut, &arena, &message) < 0 &&
+        refused &= message_decode(wr->bytes, cut, &arena, &message) < 0 &&
                    message.type == MESSAGE_NONE;
     }
     arena_fini(&arena);
     return refused;
 }
 
-static void check_message(enum message_type type, uint8_t level)
+static void check_message(enum message_type type)
 {
     struct message message;
     struct message back;
@@ -122,7 +122,6 @@ static void check_message(enum message_type type, uint8_t level)
     wr_init(&wr);
     wr_init(&again);
     fill(&message, type);
-    message.level = level;
     message_encode(&wr, &message);
     int result = message_decode(wr.bytes, wr.length, &arena, &back);
     message_encode(&again, &back);
@@ -146,10 +145,8 @@ static void check_message(enum message_type type, uint8_t level)
 
 static void test_every_message(void)
 {
-#define CHECK_MESSAGE(TYPE, member, number) check_message(TYPE, level);
-    for (uint8_t level = LEVEL_OLDEST; level <= LEVEL_NEWEST; level++) {
-        MSG_TABLE(CHECK_MESSAGE)
-    }
+#define CHECK_MESSAGE(TYPE, member, number) check_message(TYPE);
+    MSG_TABLE(CHECK_MESSAGE)
 }
 
 static void test_numbers_are_unique(void)

@@ -3,7 +3,10 @@
 #include "resources/account.h"
 
 #include "base/rng.h"
+#include "base/str.h"
 #include "tap.h"
+
+#include <string.h>
 
 enum { CPUS = 8, GPUS = 4, MEMORY = 16, BIDDERS_MAX = 5, HALF = GPU_PARTS / 2 };
 
@@ -323,8 +326,41 @@ static void drawn(int seeds)
     OK(!fault, "nothing is given twice, nothing idles without reason, and no run starves");
 }
 
+/* Other releases on the computer read and write the same file, so these bytes never change. */
+static void frozen_bytes(void)
+{
+    static const char hex[] =
+        "00000001 0000000000000009 00000001 " /* format, clock, bidders */
+        "0000000000000002 0000000000000003 "  /* id, run */
+        "413d31 0000000000000000000000000000000000000000000000 "
+        "0000000000000000000000000000000000000000000000 " /* mark */
+        "01 0000000000000002 00 00000005 00 "             /* for life, avoided GPUs, priority */
+        "00000000 0007a120 0000000000000004 "             /* needs */
+        "0000000000000010 00000001 00 "                   /* memory, limit, leaving */
+        "0000000000000000 0000000000000007 "              /* ticket, since */
+        "00000001 00000001 0006 00000000000000aa "        /* its processors and GPUs */
+        "00000001 0000000000000008 0000000000000001 0000004d 0000000000000063 "; /* a grant */
+    uint8_t bytes[sizeof(hex) / 2];
+    size_t length = 0;
+    for (const char *at = hex; *at; at += at[2] == ' ' ? 3 : 2)
+        (void)str_from_hex(&bytes[length++], 1, at);
+    struct account stored = {0};
+    struct wr again = {0};
+    OK(account_read(&stored, rd_init(bytes, length)), "the account of 4.5.0 is read");
+    const struct bidder *bidder = account_find(&stored, 2);
+    OK(bidder && bidder->run == 3 && bidder->priority == 5 && bidder->needs.gpu_parts == HALF &&
+           bidder->gpu_keys[0] == 0xaa && bidder->grants[0].gpus == 1 &&
+           bidder->grants[0].leader == 77,
+       "with its meaning");
+    account_write(&stored, &again);
+    OK(again.length == length && memcmp(again.bytes, bytes, length) == 0, "and written the same");
+    wr_fini(&again);
+    account_fini(&stored);
+}
+
 int main(int argc, char **argv)
 {
+    TEST(frozen_bytes);
     TEST(packing);
     TEST(placing);
     TEST(placing_starves_nobody);

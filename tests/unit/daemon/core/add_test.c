@@ -103,11 +103,11 @@ static void test_starts_that_fail(void)
     fake->host_start_status = STATUS_CANT_START;
     EQUAL(add_one(fake, a, "b"), STATUS_CANT_START, "a daemon that does not start");
     fake->host_start_status = 0;
-    fake->version = version_make(98, 99, "7.0.0");
+    fake->version = version_make(99, "7.0.0");
     EQUAL(add_one(fake, a, "c"), STATUS_BAD_VERSION, "one of another version");
-    OK(fake_logged(fake, "it runs PVM 7.0.0 (protocols 98 to 99) and host \"alpha\" runs") &&
-       fake_logged(fake, "update PVM on \"alpha\""), "in words");
-    fake->version = version_make(LEVEL_OLDEST, LEVEL_NEWEST, "");
+    OK(fake_logged(fake, "its pvmd is PVM 7.0.0 (protocol 99), which cannot join") &&
+       fake_logged(fake, PROTOCOL_WORDS "; install PVM"), "with both versions and the remedy");
+    fake->version = version_own();
     fake->hosts_are_silent = true;
     EQUAL(add_one(fake, a, "d"), -99, "one that never says a word");
     fake_advance(fake, 100 * second);
@@ -229,27 +229,32 @@ static void test_same_name_again(void)
     fake_destroy(fake);
 }
 
-/* The DM_ARRIVED of daemon |index| with |token|. */
-static void arrive(struct fake *fake, int index, uint64_t token, uint64_t epoch)
+static void send_by_token(struct fake *fake, uint64_t token, const struct message *message)
 {
-    uint8_t ip[16] = {[10] = 0xff, [11] = 0xff, 10, 0, 0, 9};
-    struct wire_address address = {.ip = {ip, sizeof(ip)}, .port = 4001};
-    struct message message = {.type = DM_ARRIVED};
-    message.dm_arrived = (struct wire_dm_arrived){.version = fake->version.newest,
-                                                  .epoch = epoch,
-                                                  .arch = "LINUX64",
-                                                  .signature = 0x00408c41,
-                                                  .addresses = {1, &address}};
-    memcpy(message.dm_arrived.public_key.bytes, fake->nodes[index].key, WIRE_KEY_BYTES);
     struct wr wr;
     wr_init(&wr);
-    message_encode(&wr, &message);
+    message_encode(&wr, message);
     struct event event = {
         .kind = EVENT_PEER_MESSAGE, .peer = token, .bytes = slice_copy(wr.bytes, wr.length)};
     wr_fini(&wr);
     fake_event(fake, 0, &event);
     slice_drop(&event.bytes);
     fake_run(fake);
+}
+
+/* The DM_ARRIVED of daemon |index| with |token|. */
+static void arrive(struct fake *fake, int index, uint64_t token, uint64_t epoch)
+{
+    uint8_t ip[16] = {[10] = 0xff, [11] = 0xff, 10, 0, 0, 9};
+    struct wire_address address = {.ip = {ip, sizeof(ip)}, .port = 4001};
+    struct message message = {.type = DM_ARRIVED};
+    message.dm_arrived = (struct wire_dm_arrived){.version = fake->version.protocol,
+                                                  .epoch = epoch,
+                                                  .arch = "LINUX64",
+                                                  .signature = 0x00408c41,
+                                                  .addresses = {1, &address}};
+    memcpy(message.dm_arrived.public_key.bytes, fake->nodes[index].key, WIRE_KEY_BYTES);
+    send_by_token(fake, token, &message);
 }
 
 static void ask_by_token(struct fake *fake, struct fake_task *task, const char *name)
@@ -295,6 +300,12 @@ static void test_token_not_used(void)
     arrive(fake, 2, fake->token, fake->nodes[2].epoch + 1);
     EQUAL(fake_answer(fake, a).tm_added.hosts.items[0].result, STATUS_CANT_START,
           "one that was changed is given up");
+    ask_by_token(fake, a, "d so=tk:20");
+    send_by_token(fake, fake->token, &(struct message){DM_VERSION, .dm_version = {3, 14, "4.5.0"}});
+    arrive(fake, 3, fake->token, fake->nodes[3].epoch);
+    OK(fake_answer(fake, a).tm_added.hosts.items[0].result == STATUS_BAD_VERSION &&
+           fake_logged(fake, "its pvmd is PVM 4.5.0 (protocol 14)"),
+       "and one with another protocol is refused");
     fake_destroy(fake);
 }
 

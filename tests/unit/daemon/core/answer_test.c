@@ -60,8 +60,8 @@ static void test_address_there_and_back(void)
 static void write_answer(struct strbuf *text, uint32_t protocol)
 {
     struct wire_address addresses[2] = {{{v4, 16}, 40123, 0}, {{v6, 16}, 1, 2}};
-    struct host_answer answer = {.protocol = protocol, .arch = "LINUX64", .signature = 4230209,
-                                 .addresses = addresses, .address_count = 2};
+    struct host_answer answer = {.version = {protocol, "9.1.0"}, .arch = "LINUX64",
+                                 .signature = 4230209, .addresses = addresses, .address_count = 2};
     memset(answer.public_key, 0xab, sizeof(answer.public_key));
     strbuf_init(text);
     answer_write(text, &answer);
@@ -74,8 +74,8 @@ static void test_answer(void)
     struct wire_address addresses[ANSWER_ADDRESSES_MAX];
     uint8_t ips[ANSWER_ADDRESSES_MAX][16];
     int32_t status;
-    write_answer(&text, 4);
-    OK(str_has_prefix(strbuf_text(&text), "ddpro<4> arch<LINUX64> dsig<4230209> key<abab"),
+    write_answer(&text, PROTOCOL_VERSION);
+    OK(strstr(strbuf_text(&text), "> arch<LINUX64> dsig<4230209> key<abab"),
        "the line begins as it ever did");
     EQUAL(answer_parse(strbuf_text(&text), &answer, addresses, ips, &status), 0, "it is read");
     SAME_TEXT(answer.arch, "LINUX64", "the architecture");
@@ -90,15 +90,17 @@ static void test_answer(void)
             OK(false, "a cut line is damaged");
     }
     strbuf_fini(&text);
-    EQUAL(answer_parse("ddpro<4> arch<L key<0> dsig<1>", &answer, addresses, ips, &status), -1,
+    strbuf_addf(&text, "ddpro<%d> arch<L key<0> dsig<1>", PROTOCOL_VERSION);
+    EQUAL(answer_parse(text.text, &answer, addresses, ips, &status), -1,
           "an architecture is a name");
-    write_answer(&text, PROTOCOL_DAEMON_VERSION + 1);
+    strbuf_fini(&text);
+    write_answer(&text, PROTOCOL_VERSION + 1);
     EQUAL(answer_parse(strbuf_text(&text), &answer, addresses, ips, &status), 0, "a newer one");
-    EQUAL(answer.protocol, PROTOCOL_DAEMON_VERSION + 1, "is told by its number");
-    strbuf_addf(&text, " oldest<%d> newest<99> release<9.1.0\033> more<1>", LEVEL_NEWEST);
-    EQUAL(answer_parse(strbuf_text(&text), &answer, addresses, ips, &status), 0, "with a range");
-    OK(answer.version.newest == 99 && answer.address_count == 2, "that has ours it is read");
-    SAME_TEXT(answer.version.release, "9.1.0", "and the release is printable");
+    EQUAL(answer.version.protocol, PROTOCOL_VERSION + 1, "is told by its number");
+    answer_parse("ddpro<4> oldest<3> newest<14> release<4.5.0\033> more<1>", &answer, addresses,
+                 ips, &status);
+    EQUAL(answer.version.protocol, 14, "an older one by its newest");
+    SAME_TEXT(answer.version.release, "4.5.0", "and the release is printable");
     strbuf_fini(&text);
 }
 

@@ -15,7 +15,7 @@ static void test_versions(void)
     fake_event(fake, 0, &opened);
     struct message answer = fake_request(fake, task, &enrol);
     EQUAL(answer.tm_enrolled.status, STATUS_BAD_VERSION, "another version is refused");
-    OK(strstr(answer.tm_enrolled.error, "version 1"), "in words with both numbers");
+    OK(strstr(answer.tm_enrolled.error, PROTOCOL_WORDS "; link a static"), "with the remedy");
     OK(!task->is_open, "and the connection is closed");
     OK(!fake_logged(fake, "it sent"), "without a complaint");
     fake_destroy(fake);
@@ -55,7 +55,7 @@ static void test_enrol_again(void)
     struct message exit = {.type = TM_EXIT};
     fake_request(fake, task, &exit);
     struct message enrol = {.type = TM_ENROL,
-                            .tm_enrol = {.version = PROTOCOL_TASK_VERSION, .name = ""}};
+                            .tm_enrol = {.version = PROTOCOL_VERSION, .name = ""}};
     struct message answer = fake_request(fake, task, &enrol);
     EQUAL(answer.tm_enrolled.tid, 0x40002, "who comes back gets a new tid");
     fake_ask(fake, task, &enrol);

@@ -238,7 +238,6 @@ struct fake_node *fake_node_new(struct fake *fake, const char *name, uint64_t ep
     config->name = node->name;
     config->arch = node->index == 2 ? "LINUX" : "LINUX64";
     config->signature = 0x00408c41;
-    config->version = fake->version;
     config->speed = 1000;
     config->epoch = epoch;
     memcpy(config->public_key, node->key, sizeof(node->key));
@@ -269,7 +268,7 @@ struct fake *fake_create_unstarted(void)
     struct fake *fake = calloc(1, sizeof(*fake));
     fake->flow_window_bytes = 1024 * 1024;
     fake->queue_bytes_max = 64 * 1024 * 1024;
-    fake->version = version_make(LEVEL_OLDEST, LEVEL_NEWEST, "");
+    fake->version = version_own();
     fake->dead_after_ns = UINT64_C(5000000000);
     fake->next_pid = 1000;
     fake->next_conn = 1;
@@ -470,13 +469,11 @@ struct fake_task *fake_task(struct fake *fake, int node, uint32_t pid, uint64_t 
     opened->event.conn = task->conn;
     opened->event.pid = task->pid;
     struct message enrol = {.type = TM_ENROL};
-    enrol.tm_enrol = (struct wire_tm_enrol){.version = PROTOCOL_TASK_VERSION,
+    enrol.tm_enrol = (struct wire_tm_enrol){.version = PROTOCOL_VERSION,
                                             .signature = fake->signature ? fake->signature
                                                                          : 0x00408c41,
                                             .pid = task->pid,
                                             .cookie = cookie, .name = ""};
-    if (fake->task_protocol)
-        enrol.tm_enrol.version = fake->task_protocol;
     struct message answer = fake_request(fake, task, &enrol);
     if (answer.type == TM_SERVICES) {
         task->services = answer.tm_services;

@@ -152,14 +152,13 @@ struct fake {
     uint32_t mcast_chains;
     uint32_t tasks_max;
     uint32_t signature;        /* of the next tasks; 0 = the daemon's */
-    uint32_t task_protocol;    /* of the next tasks; 0 = the newest */
     bool is_temporary;
     bool is_mobile;            /* the next daemons */
     bool shares_memory;
     int32_t share_status;      /* of the daemon's side of pairs */
     int32_t start_status;      /* of the next children */
     int32_t host_start_status; /* of the next hosts */
-    struct version version;    /* of the next daemons */
+    struct version version;    /* in the answers of the next daemons */
     uint64_t token;            /* of the last host that is to come by one */
     bool hosts_are_silent;     /* new daemons never run */
     bool holds_starts;         /* children neither start nor fail for now */

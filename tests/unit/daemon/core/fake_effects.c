@@ -260,7 +260,6 @@ static void perform_host_start(struct fake *fake, int index, const struct effect
     item->event.status = node ? 0 : fake->host_start_status ? fake->host_start_status : -29;
     if (!node)
         return;
-    item->event.answer.protocol = fake->version.oldest;
     item->event.answer.version = fake->version;
     item->event.answer.signature = 0x00408c41;
     str_copy(item->event.answer.arch, sizeof(item->event.answer.arch),

@@ -441,14 +441,13 @@ enum { INVITED_AT = 8 };
 
 /* Three members on three hosts pass barriers in memory, and answer TM_ROUNDS. Returns how many were
  * invited. */
-static int offer_rounds(struct fake *fake, struct fake_task **tasks, uint32_t last_protocol)
+static int offer_rounds(struct fake *fake, struct fake_task **tasks)
 {
     int invited = 0;
     fake->shares_memory = true;
     fake_start(fake);
     tasks[0] = fake_machine(fake, 3);
     tasks[1] = fake_task(fake, 1, 0, 0);
-    fake->task_protocol = last_protocol;
     tasks[2] = fake_task(fake, 2, 0, 0);
     for (int i = 0; i < 3; i++)
         join(fake, tasks[i], "g");
@@ -467,18 +466,6 @@ static int offer_rounds(struct fake *fake, struct fake_task **tasks, uint32_t la
     return invited;
 }
 
-static void test_older_library_keeps_the_rounds_of_the_daemons(void)
-{
-    struct fake *fake = fake_create_unstarted();
-    struct fake_task *tasks[3];
-    EQUAL(offer_rounds(fake, tasks, PROTOCOL_TASK_VIEWS), 2, "it is not invited");
-    for (int i = 0; i < 3; i++)
-        OK(fake->nodes[i].shm_barrier_generation == INVITED_AT + 1 &&
-               !fake->nodes[i].shm_barrier_view,
-           "so no host hands over");
-    fake_destroy(fake);
-}
-
 static void report_closed(struct fake *fake, int node, uint64_t arrivals)
 {
     fake_event(fake, node,
@@ -493,7 +480,7 @@ static void test_call_among_tasks_sets_the_count(void)
     enum { PASSED = 2 * (INVITED_AT + 5) }; /* a member and the daemon's part in each */
     struct fake *fake = fake_create_unstarted();
     struct fake_task *tasks[3];
-    EQUAL(offer_rounds(fake, tasks, 0), 3, "all are invited");
+    EQUAL(offer_rounds(fake, tasks), 3, "all are invited");
     OK(fake->nodes[0].shm_barrier_view && fake->nodes[2].shm_barrier_view, "the hosts hand over");
     call(fake, tasks[1], GROUP_CALL_BARRIER, 1);
     report_closed(fake, 1, PASSED);
@@ -776,7 +763,6 @@ int main(void)
     TEST(test_member_leaves_long_before_its_host_is_lost);
     TEST(test_member_passes_and_leaves_before_its_host_is_lost);
     TEST(test_barriers_of_a_released_library_stay_in_the_log);
-    TEST(test_older_library_keeps_the_rounds_of_the_daemons);
     TEST(test_call_among_tasks_sets_the_count);
     TEST(test_list);
     TEST(test_contexts);

@@ -162,21 +162,6 @@ static void test_descendants_of_a_guest(void)
     fake_destroy(fake);
 }
 
-static void test_older_hosts(void)
-{
-    struct fake_task *a;
-    struct fake *fake = temporary(1, &a);
-    fake->version = version_make(LEVEL_OLDEST, 5, "old");
-    fake_addhosts(fake, a, (const char *[]){"local"}, 1);
-    EQUAL(fake_request(fake, a, &(struct message){.type = TM_AWAIT_HALT}).tm_done.status, 0,
-          "with an older host, a task hears that not all guests are known");
-    struct fake_task *console = fake_task(fake, 0, 0, 0);
-    fake_spawn(fake, console, 0, "", 2);
-    EQUAL(mboxes_class(&fake->nodes[0].node->mboxes, HOLDERS_TEMPORARY) == NULL, 1,
-          "and a guest that spawns makes the machine stay");
-    fake_destroy(fake);
-}
-
 static void test_lost_master(void)
 {
     struct fake_task *a;
@@ -267,7 +252,6 @@ int main(void)
     TEST(test_marked_by_a_task);
     TEST(test_jobs);
     TEST(test_descendants_of_a_guest);
-    TEST(test_older_hosts);
     TEST(test_lost_master);
     TEST(test_silent_host);
     TEST(test_disowned);

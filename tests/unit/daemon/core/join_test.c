@@ -34,19 +34,6 @@ static void test_nobody_calls(void)
     fake_destroy(fake);
 }
 
-static void test_other_version(void)
-{
-    struct fake *fake = half_joined();
-    struct message welcome = {.type = DM_WELCOME, .dm_welcome = {.version = 99}};
-    fake_peer_message(fake, 1, 0, &welcome);
-    fake_run(fake);
-    OK(fake->nodes[1].is_stopped, "a master of another version is none");
-    OK(fake_logged(fake, "the master speaks version 99"), "in words");
-    EQUAL(fake_answer(fake, &fake->tasks[0]).tm_added.hosts.items[0].result, STATUS_BAD_VERSION,
-          "which the one who asked for the host gets to hear as well");
-    fake_destroy(fake);
-}
-
 static void test_master_goes(void)
 {
     struct fake *fake = half_joined();
@@ -68,7 +55,6 @@ static void test_bad_configurations(void)
 int main(void)
 {
     TEST(test_nobody_calls);
-    TEST(test_other_version);
     TEST(test_master_goes);
     TEST(test_bad_configurations);
     EQUAL(buf_live_count(), 0, "no buffer is left");

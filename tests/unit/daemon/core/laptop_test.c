@@ -116,18 +116,6 @@ static void test_busy_master(void)
     fake_destroy(fake);
 }
 
-static void test_older_host(void)
-{
-    struct fake *fake = create(false, 3);
-    fake->version = version_make(LEVEL_OLDEST, RULE_LAPTOP - 1, "4.0.0");
-    add_one(fake, fake_task(fake, 0, 0, 0), "old");
-    fake->version = fake->nodes[0].node->config.version;
-    struct fake_task *a = sleep_and_rejoin(fake);
-    OK(add_one(fake, a, "b") > 0, "at an older level the add does not wait");
-    OK(fake_master(fake) != 0, "and the master stays");
-    fake_destroy(fake);
-}
-
 int main(void)
 {
     TEST(test_tie);
@@ -135,6 +123,5 @@ int main(void)
     TEST(test_who_starts);
     TEST(test_all_places_taken);
     TEST(test_busy_master);
-    TEST(test_older_host);
     return tap_done();
 }

@@ -9,7 +9,7 @@ foreach name : ['answer', 'hostfile', 'host', 'place', 'task', 'sender', 'enrol'
                 'mcast', 'flow', 'notify', 'output', 'info', 'add', 'delete', 'member', 'halt',
                 'join', 'machine', 'memory', 'share', 'mbox', 'command', 'mailbox',
                 'voters', 'lost', 'leave', 'group', 'pending_barrier', 'groups', 'context',
-                'service', 'tracing', 'inquiry', 'negotiate', 'holders', 'owner', 'node_state',
+                'service', 'tracing', 'inquiry', 'holders', 'owner', 'node_state',
                 'laptop', 'addresses', 'occupant', 'team', 'sources', 'demands']
   if fs.exists(name + '_test.c')
     test('core_' + name, executable('core_' + name + '_test', name + '_test.c',

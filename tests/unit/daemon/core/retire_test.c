@@ -157,16 +157,6 @@ static void test_parent(void)
     fake_destroy(machine.fake);
 }
 
-static void test_older_library(void)
-{
-    struct machine machine = begin();
-    conn_find(node_of(&machine, 0), machine.master->conn)->protocol = PROTOCOL_TASK_OLDEST;
-    send_one(&machine, machine.master, machine.tid);
-    fake_close(machine.fake, machine.worker);
-    OK(go_round(&machine) && machine.master->answer_count == 0, "an older library holds no tid");
-    fake_destroy(machine.fake);
-}
-
 static void test_shortage(void)
 {
     struct machine machine = begin();
@@ -211,7 +201,6 @@ int main(void)
     TEST(test_frames_under_way);
     TEST(test_watchers_are_dropped);
     TEST(test_parent);
-    TEST(test_older_library);
     TEST(test_shortage);
     TEST(test_host_numbers);
     return tap_done();

@@ -68,20 +68,6 @@ static void test_no_index(void)
     fake_destroy(fake);
 }
 
-static void test_clocks(void)
-{
-    struct fake *fake = sharing();
-    struct fake_task *recent = fake_task(fake, 0, 0, 0);
-    fake->task_protocol = PROTOCOL_TASK_MONOTONIC - 1;
-    struct fake_task *old = fake_task(fake, 0, 0, 0), *other = fake_task(fake, 0, 0, 0);
-    fake_attach(fake, recent, old->tid, 4096, 3);
-    EQUAL(next(fake, recent).tm_fences.state, FENCES_BLIND, "a task hears of older libraries");
-    EQUAL(next(fake, recent).tm_peer.status, STATUS_NOT_IMPL, "no pair reads two clocks");
-    fake_attach(fake, old, other->tid, 4096, 3);
-    EQUAL(next(fake, other).tm_peer.tid, old->tid, "older libraries share with each other");
-    fake_destroy(fake);
-}
-
 static void test_all_indexes(void)
 {
     struct fake *fake = sharing();
@@ -318,7 +304,7 @@ static void test_asker_gone_meanwhile(void)
     fake_close(fake, a);
     struct message exit = {.type = TM_EXIT}, enrol = {.type = TM_ENROL};
     fake_request(fake, b, &exit);
-    enrol.tm_enrol = (struct wire_tm_enrol){.version = PROTOCOL_TASK_VERSION,
+    enrol.tm_enrol = (struct wire_tm_enrol){.version = PROTOCOL_VERSION,
                                             .signature = 0x00408c41, .name = ""};
     fake_request(fake, b, &enrol);
     struct fake_task *child = fake_enrol_child(fake, fake_child_of(fake, 0));
@@ -435,7 +421,6 @@ int main(void)
 {
     TEST(test_indexes);
     TEST(test_no_index);
-    TEST(test_clocks);
     TEST(test_all_indexes);
     TEST(test_relay);
     TEST(test_crossing);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Teams beside older hosts, and the errors of their replacements. sim/team.h has the losses. */
+/* Teams with one name, and the errors of their replacements. sim/team.h has the losses. */
 #include "core/state/state.h"
 #include "core/tasks/child.h"
 #include "fake.h"
@@ -9,16 +9,12 @@
 
 enum { SIZE = 2 };
 
-static const struct version current = {LEVEL_OLDEST, LEVEL_NEWEST, "4.0.0"};
-static const struct version older = {LEVEL_OLDEST, RULE_TEAMS - 1, "4.0.0"};
-
 static struct fake *fake;
 static struct fake_task *launcher, *members[SIZE];
 static uint32_t roster[SIZE];
 
-static int32_t add(const char *name, struct version version)
+static int32_t add(const char *name)
 {
-    fake->version = version;
     const struct message answer = fake_addhosts(fake, launcher, &name, 1);
     return answer.type == TM_ADDED ? answer.tm_added.hosts.items[0].result : 0;
 }
@@ -67,25 +63,6 @@ static const struct wire_team *team_of(int seat)
     return &team_of_task(&fake->nodes[0].node->teams, roster[seat], NULL)->info;
 }
 
-static void older_hosts(void)
-{
-    start();
-    const char *name = "old";
-    OK(add(name, older) > 0 && join(0) == STATUS_BAD_VERSION, "an older host forbids a team");
-    fake_delhosts(fake, launcher, &name, 1);
-    fake_advance(fake, 3 * NS_PER_S);
-    OK(join(0) == 0 && join(1) == 0 && team_of(0)->state == TEAM_RESTORING, "until it is gone");
-    OK(add(name, older) == STATUS_BAD_VERSION && fake_logged(fake, "which knows no teams"),
-       "and then the team forbids the host");
-    fake_crash(fake, fake->node_count - 1); /* the refused daemon has a table of its own */
-    OK(add("new", current) > 0 && fake_tables_agree(fake), "a new host gets the team");
-    for (int seat = 0; seat < SIZE; seat++)
-        call(members[seat], (struct wire_team_call){.kind = TEAM_LEAVE});
-    EQUAL(join(0), STATUS_ALREADY, "a task has one team in its life");
-    OK(add(name, older) > 0 && fake_tables_agree(fake), "after its end an older host may come");
-    fake_destroy(fake);
-}
-
 static void name_is_taken(void)
 {
     start();
@@ -109,7 +86,6 @@ static void launch_team(void)
 
 static void namesakes(void)
 {
-    const struct version single = {LEVEL_OLDEST, RULE_NAMESAKES - 1, "4.0.0"};
     start();
     join(0);
     join(1);
@@ -121,20 +97,10 @@ static void namesakes(void)
            first->id != team_of(0)->group,
        "its members find their own group");
     OK(teams_find_group(teams, launcher->tid, "t") == first, "and other tasks that of the first");
-    OK(add("old", single) == STATUS_BAD_VERSION && fake_logged(fake, "no two teams of one name"),
-       "an older host is refused meanwhile");
-    fake_crash(fake, fake->node_count - 1);
-    OK(add("new", current) > 0 && fake_tables_agree(fake), "a new host gets both");
+    OK(add("new") > 0 && fake_tables_agree(fake), "a new host gets both");
     call(members[0], (struct wire_team_call){.kind = TEAM_SETTLE});
     call(members[0], (struct wire_team_call){.kind = TEAM_REVOKE, .text = ""});
     OK(!teams_find_group(teams, roster[0], "t"), "a broken team finds no group");
-    fake_destroy(fake);
-
-    start();
-    add("old", single);
-    join(0);
-    launch_team();
-    EQUAL(team_of(0)->status, STATUS_DUP_GROUP, "beside an older host the name is taken");
     fake_destroy(fake);
 }
 
@@ -169,7 +135,6 @@ static void invalid_calls(void)
 
 int main(void)
 {
-    TEST(older_hosts);
     TEST(name_is_taken);
     TEST(namesakes);
     TEST(replacement_fails);

@@ -173,12 +173,11 @@ struct far {
     struct fake_task *spawner, *tracer;
 };
 
-static struct far far_begin(uint32_t level_of_other)
+static struct far far_begin(void)
 {
     struct far far = {.fake = fake_create_unstarted()};
     far.fake->flow_window_bytes = 20000;
     fake_start(far.fake);
-    far.fake->version = version_make(LEVEL_OLDEST, level_of_other, "");
     far.spawner = fake_machine(far.fake, 3);
     far.tracer = fake_task(far.fake, 0, 0, 0);
     far.fake->nodes[0].lacks_frames = true;
@@ -230,7 +229,7 @@ static bool is_told_a_life(struct fake_task *tracer)
 
 static void test_the_order_between_hosts(void)
 {
-    struct far far = far_begin(LEVEL_NEWEST);
+    struct far far = far_begin();
     EQUAL(far_spawn(&far, far.tracer->tid), 0, "a spawn waits for the event of another host");
     fake_exit(far.fake, fake_child_of(far.fake, 0));
     far_let_frames_come(&far);
@@ -244,7 +243,7 @@ static void test_the_order_between_hosts(void)
 
 static void test_spawns_that_do_not_wait(void)
 {
-    struct far far = far_begin(LEVEL_NEWEST);
+    struct far far = far_begin();
     OK(far_spawn(&far, 0) > 0, "a spawn without a tracer does not wait");
     OK(far_spawn(&far, far.tracer->tid + 100) > 0, "nor one whose tracer does not exist");
     OK(far_spawn(&far, fake_task(far.fake, 2, 0, 0)->tid) > 0, "or is on a third host");
@@ -256,15 +255,11 @@ static void test_spawns_that_do_not_wait(void)
         fake_print(far.fake, fake_child_of(far.fake, 3), "output\n");
     OK(far_spawn(&far, far.tracer->tid) > 0, "nor one whose flow is full, so that it may drop");
     fake_destroy(far.fake);
-
-    far = far_begin(9);
-    OK(far_spawn(&far, far.tracer->tid) > 0, "nor one at level 9");
-    fake_destroy(far.fake);
 }
 
 static void test_a_tracer_that_ends_or_lags(void)
 {
-    struct far far = far_begin(LEVEL_NEWEST);
+    struct far far = far_begin();
     EQUAL(far_spawn(&far, far.tracer->tid), 0, "a spawn waits");
     fake_close(far.fake, far.tracer);
     far_let_frames_come(&far);
@@ -282,7 +277,7 @@ static void test_a_tracer_that_ends_or_lags(void)
 
 static void test_events_that_never_come(void)
 {
-    struct far far = far_begin(LEVEL_NEWEST);
+    struct far far = far_begin();
     EQUAL(far_spawn(&far, far.tracer->tid), 0, "a spawn waits");
     fake_advance(far.fake, far.fake->dead_after_ns);
     OK(far_result(&far) > 0, "but not for ever");

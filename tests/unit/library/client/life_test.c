@@ -35,7 +35,7 @@ static void enrolment(void)
     struct client *task = new_client();
     const struct client_identity *identity = client_identity(task);
     OK(identity->tid == 0 && identity->parent == PvmNoParent, "at first nobody");
-    EQUAL(client_enrol(task, PROTOCOL_TASK_VERSION, 77, 0x1234, "name"), 0, "asks");
+    EQUAL(client_enrol(task, 77, 0x1234, "name"), 0, "asks");
     struct frame frame;
     struct message message;
     struct arena arena;
@@ -44,13 +44,13 @@ static void enrolment(void)
     message_decode(frame.body.data, frame.body.length, &arena, &message);
     OK(message.type == TM_ENROL && message.tm_enrol.pid == 77 &&
            message.tm_enrol.cookie == 0x1234 && strcmp(message.tm_enrol.name, "name") == 0 &&
-           message.tm_enrol.version == PROTOCOL_TASK_VERSION,
+           message.tm_enrol.version == PROTOCOL_VERSION,
        "the first frame says who it is");
     frame_drop(&frame);
     arena_fini(&arena);
     EQUAL(client_enrolled(task, &error), 0, "no answer yet");
     const struct message yes = {.type = TM_ENROLLED,
-                                .tm_enrolled = {.version = PROTOCOL_TASK_VERSION,
+                                .tm_enrolled = {.version = PROTOCOL_VERSION,
                                                 .tid = 0x40005,
                                                 .parent = 0x40001,
                                                 .host_name = "node",
@@ -72,7 +72,7 @@ static void refused(int status, uint32_t version, uint32_t tid, int wanted)
 {
     const char *error = NULL;
     struct client *task = new_client();
-    client_enrol(task, PROTOCOL_TASK_VERSION, 1, 0, NULL);
+    client_enrol(task, 1, 0, NULL);
     const struct message no = {
         .type = TM_ENROLLED,
         .tm_enrolled = {.status = status, .error = "because", .version = version, .tid = tid}};
@@ -84,9 +84,9 @@ static void refused(int status, uint32_t version, uint32_t tid, int wanted)
 
 static void refusals(void)
 {
-    refused(-14, PROTOCOL_TASK_VERSION, 0, -14);
-    refused(0, PROTOCOL_TASK_VERSION + 1, 0x40001, PvmBadVersion);
-    refused(0, PROTOCOL_TASK_VERSION, 0x40000, PvmSysErr);
+    refused(-14, PROTOCOL_VERSION, 0, -14);
+    refused(0, PROTOCOL_VERSION + 1, 0x40001, PvmBadVersion);
+    refused(0, PROTOCOL_VERSION, 0x40000, PvmSysErr);
 }
 
 static void no_memory(void)
@@ -101,7 +101,7 @@ static void no_memory(void)
     int status = -1;
     for (uint64_t nth = 1; nth < 20 && status < 0; nth++) {
         mem_fail_at(nth, 0);
-        status = client_enrol(task, PROTOCOL_TASK_VERSION, 1, 0, "x");
+        status = client_enrol(task, 1, 0, "x");
         mem_fail_at(0, 0);
         wrong += status < 0 && status != CLIENT_PvmNoMem;
     }

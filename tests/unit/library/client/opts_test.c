@@ -82,9 +82,9 @@ static void inherited(void)
     const struct wire_sink from_parent[2] = {{.tid = 0x80005, .context = 3, .tag = 4}};
     const struct client_config config = {.signature = client_signature_native()};
     struct client *child = client_create(&config);
-    client_enrol(child, PROTOCOL_TASK_VERSION, 1, 0, NULL);
+    client_enrol(child, 1, 0, NULL);
     const struct message answer = {.type = TM_ENROLLED,
-                                   .tm_enrolled = {.version = PROTOCOL_TASK_VERSION,
+                                   .tm_enrolled = {.version = PROTOCOL_VERSION,
                                                    .tid = ROOM_TID,
                                                    .sinks = {2, from_parent}}};
     input_control(child, &answer);

@@ -48,11 +48,11 @@ static inline void enrol(struct client *client, int tid, int parent)
 {
     static const struct wire_sink sinks[2];
     struct frame frame;
-    client_enrol(client, PROTOCOL_TASK_VERSION, 1, 0, "");
+    client_enrol(client, 1, 0, "");
     if (client_pull(client, &frame) == 1)
         frame_drop(&frame);
     const struct message answer = {.type = TM_ENROLLED,
-                                   .tm_enrolled = {.version = PROTOCOL_TASK_VERSION,
+                                   .tm_enrolled = {.version = PROTOCOL_VERSION,
                                                    .tid = (uint32_t)tid,
                                                    .parent = parent,
                                                    .host_name = "here",

@@ -55,7 +55,7 @@ static void serve_output(struct fake_conn *conn)
     int asked = 0;
     sequence = 0;
     fake_hear(conn);
-    fake_enrolled(conn, PROTOCOL_TASK_VERSION, 0);
+    fake_enrolled(conn, PROTOCOL_VERSION, 0);
     while ((message = fake_hear(conn)).type != MESSAGE_NONE) {
         if (message.type == TM_PSTAT && ++asked == 1) {
             tell_mark(conn, ONE, -2);
@@ -122,7 +122,7 @@ static void serve_siblings(struct fake_conn *conn)
     sequence = 0;
     fake_hear(conn);
     const struct message answer = {.type = TM_ENROLLED,
-                                   .tm_enrolled = {.version = PROTOCOL_TASK_VERSION,
+                                   .tm_enrolled = {.version = PROTOCOL_VERSION,
                                                    .tid = (uint32_t)conn->tid,
                                                    .parent = 0x40001,
                                                    .host_name = "fake",

@@ -19,7 +19,7 @@ static void serve_well(struct fake_conn *conn)
 {
     struct message message;
     fake_hear(conn);
-    fake_enrolled(conn, PROTOCOL_TASK_VERSION, 0);
+    fake_enrolled(conn, PROTOCOL_VERSION, 0);
     while ((message = fake_hear(conn)).type != MESSAGE_NONE)
         if (message.type == TM_EXIT || message.type == TM_PSTAT)
             fake_done(conn, message.tm_done.wait, 0);
@@ -76,22 +76,13 @@ static void both_full(void)
 static void serve_no_room(struct fake_conn *conn)
 {
     fake_hear(conn);
-    fake_enrolled(conn, PROTOCOL_TASK_VERSION, PvmOutOfRes);
+    fake_enrolled(conn, PROTOCOL_VERSION, PvmOutOfRes);
 }
 
 static void serve_other_version(struct fake_conn *conn)
 {
     fake_hear(conn);
-    fake_enrolled(conn, PROTOCOL_TASK_VERSION + 9, 0);
-}
-
-/* As a daemon of 0.1.0. */
-static void serve_oldest_version(struct fake_conn *conn)
-{
-    const bool is_known = fake_hear(conn).tm_enrol.version == PROTOCOL_TASK_OLDEST;
-    fake_enrolled(conn, PROTOCOL_TASK_OLDEST, is_known ? 0 : PvmBadVersion);
-    if (is_known)
-        fake_hear(conn);
+    fake_enrolled(conn, PROTOCOL_VERSION + 9, 0);
 }
 
 static void serve_nothing(struct fake_conn *conn)
@@ -124,16 +115,9 @@ static void refusal(void (*serve)(struct fake_conn *), int code, const char *wor
 static void refusals(void)
 {
     refusal(serve_no_room, PvmSysErr, "the daemon refused: no room");
-    refusal(serve_other_version, PvmBadVersion, "speaks another version");
+    refusal(serve_other_version, PvmBadVersion, "link a static program again");
     refusal(serve_nothing, PvmSysErr, "pvm_mytid(): Can't contact local daemon");
     refusal(serve_nonsense, PvmSysErr, "pvm_mytid(): Can't contact local daemon");
-    struct fake fake;
-    fake_start(&fake, serve_oldest_version);
-    OK(pvm_mytid() > 0, "a daemon that refuses the newest task protocol gets the oldest");
-    fake_stop(&fake);
-    capture_begin(&capture);
-    pvm_exit();
-    capture_end(&capture);
     setenv("PVMSOCK", "/nonexistent/sock", 1);
     capture_begin(&capture);
     const int status = pvm_mytid();
@@ -146,7 +130,7 @@ static void refusals(void)
 static void serve_then_die(struct fake_conn *conn)
 {
     fake_hear(conn);
-    fake_enrolled(conn, PROTOCOL_TASK_VERSION, 0);
+    fake_enrolled(conn, PROTOCOL_VERSION, 0);
     fake_hear(conn);
 }
 
