@@ -195,7 +195,6 @@ struct pvmjobs_summary {
     const struct pvmjobs_note *excluded;
     size_t excluded_count;
 };
-#define PVMJOBS_HAS_EXCLUDED 1 /* those two members; since 4.5.0 */
 
 /* Each function may be NULL. The texts that one gives must last until the next is called. */
 struct pvmjobs_run_config {

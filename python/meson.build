@@ -65,7 +65,7 @@ else
 endif
 python_core_inc = include_directories(pvm_source / 'src/common')
 foreach name : ['common/base/arena', 'common/base/elf', 'common/base/program',
-                'common/base/map', 'common/base/word_list', 'common/wire/reason',
+                'common/base/map', 'common/base/word_list',
                 'common/base/check', 'common/base/mem', 'common/base/str', 'common/wire/rw',
                 'common/system/disk', 'common/system/self',
                 'common/system/proctable', 'common/system/rand', 'compute/resources/account',

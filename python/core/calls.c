@@ -10,7 +10,6 @@
 #include "system/disk.h"
 #include "system/memfile.h"
 #include "team/image.h"
-#include "wire/reason.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -31,10 +31,8 @@ static PyObject *core_setting(PyObject *module, PyObject *args)
     if (!PyArg_ParseTuple(args, "s", &name))
         return NULL;
     const long length = pvmi_setting(name, NULL, 0);
-    if (length < 0) { /* the host may have loaded an older libpvm3, which lacks this setting */
-        const char *given = getenv(name);
-        return PyUnicode_DecodeFSDefault(given ? given : "");
-    }
+    if (length < 0)
+        return PyErr_Format(PyExc_KeyError, "%s", name);
     char *text = PyMem_Malloc((size_t)length + 1);
     if (!text)
         return PyErr_NoMemory();

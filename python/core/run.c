@@ -74,10 +74,8 @@ static void summarise(void *context, struct pvmjobs_summary *summary)
             &run->resting, take_hosts, &run->excluded);
     summary->resting = run->resting.items;
     summary->resting_count = run->resting.count;
-#ifdef PVMJOBS_HAS_EXCLUDED /* the installed PVM may be older than this package */
     summary->excluded = run->excluded.items;
     summary->excluded_count = run->excluded.count;
-#endif
     summary->done = done;
     summary->total = total;
     summary->is_total_final = flags[0];

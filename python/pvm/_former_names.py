@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Lets modules be imported under the names that they had in earlier releases.
 
-Stored jobs are pickles that contain these names. A task is also started by the former name of its
-module, so that a host with any release can say which one it has.
+Stored jobs are pickles that contain these names.
 """
 import sys
 from importlib import import_module
@@ -14,12 +13,11 @@ from typing import Any
 MODULES = {
     "_adoption": "_serialize._module_merge", "_by_value": "_serialize._by_value",
     "_call": "_pool._call", "_cargo": "_serialize._object_refs",
-    "_failure": "_api._failure", "_launch": "_base._launch", "_leader": "_job._leader",
+    "_failure": "_api._failure",
     "_logs": "_base._logs", "_mirror": "_serialize._remote_main", "_modules": "_serialize._modules",
     "_origin": "_worker._origin", "_pickling": "_api._pickling",
     "_porter": "_objects._object_cache", "_protocol": "_api._protocol",
-    "_reducers": "_serialize._reducers", "_sources": "_serialize._sources", "_store": "_job._store",
-    "_supply": "_deploy._installer"}
+    "_reducers": "_serialize._reducers", "_sources": "_serialize._sources", "_store": "_job._store"}
 
 
 class _Finder:

@@ -101,29 +101,14 @@ class Meaning(NamedTuple):
 
     name: str  # empty if the master does not know the line
     is_there: bool  # or being added
-    is_by_name: bool  # the daemon is of a release that knows hosts only by their names
 
 
 def meaning_of(wanted: Wanted) -> Meaning:
     if wanted.name in _host_marks.KINDS:
-        return Meaning(wanted.name, True, False)
-    try:
-        records = _session.inquire("line " + wanted.line, 0)
-    except errors.NotFound:
-        return Meaning(wanted.name, True, True)
+        return Meaning(wanted.name, True)
+    records = _session.inquire("line " + wanted.line, 0)
     record = records[0] if records else {}
-    return Meaning(record.get("host", ""), "tid" in record or bool(record.get("adding")), False)
-
-
-def _refuse_namesakes(wanted: list[Wanted]) -> None:
-    """An older daemon would serve two lines that differ only in their login with one computer."""
-    stated: dict[tuple[str, str], str] = {}
-    for host in wanted:
-        for option, value in re.findall(r" (lo|ip|port|via)=(\S+)", host.line):
-            if stated.setdefault((host.name, option), value) != value and \
-                    meaning_of(host).is_by_name:
-                raise errors.BadParam(f"the running daemon is too old for two hosts with the name "
-                                      f"{host.name}; run `pvm halt` first", "addhosts")
+    return Meaning(record.get("host", ""), "tid" in record or bool(record.get("adding")))
 
 
 def explain_unknown(name: str) -> str:
@@ -184,7 +169,6 @@ def _add_hosts(wanted: list[Wanted], job: str | None = None,
                is_exclusive: bool = False) -> Table[Host]:
     """With `is_exclusive` the new hosts get marks (_host_marks.py); otherwise they lose them."""
     _lifetime.hold_until_exit(unless_held=True)
-    _refuse_namesakes(wanted)
     lines = [host.line for host in wanted]
     with _host_marks.adding({host.name for host in wanted}) if is_exclusive else nullcontext():
         codes, reasons, error = _change_hosts(lib.addhosts, lines)

@@ -70,7 +70,7 @@ def test_failed_items_run_again_on_request(vm):
         assert [bool(future.exception(60)) for future in futures] == [False, True, True]
         vm.write("a", "x"), vm.write("b", "b")
         assert read() == "a??" and read(retry_failed=True) == "ab?"  # by the leader that runs
-    wait_until(lambda: not vm.started("pvm._leader"), "the leader's end")
+    wait_until(lambda: not vm.started("pvm._job._leader"), "the leader's end")
     vm.write("b", "x"), vm.write("c", "c")
     assert read() == "ab?" and read(retry_failed=True) == read() == "abc"
     with pytest.raises(ValueError, match="needs job="):
@@ -81,8 +81,8 @@ class Fatal(_store.Batch):
     """Ends the leader that reads it."""
 
     def __reduce__(self):
-        return eval, ("__import__('os')._exit(3) if 'pvm._leader' in __import__('sys').orig_argv "
-                      "else batch", {"batch": _store.Batch(*self)})
+        return eval, ("__import__('os')._exit(3) if 'pvm._job._leader' in "
+                      "__import__('sys').orig_argv else batch", {"batch": _store.Batch(*self)})
 
 
 def test_a_leader_that_always_crashes_is_given_up(vm):
@@ -100,7 +100,7 @@ def test_standbys_give_up_too(vm):
             if len(work.runs("a")) > len(killed) and leader not in killed:
                 killed.append(leader)
                 pvm.Task(leader).signal(9)
-        return not vm.running("pvm._leader")
+        return not vm.running("pvm._job._leader")
 
     killed = []
     with pvm.Executor(1, job="j", store="store") as ex:
@@ -118,13 +118,13 @@ def test_it_goes_on_without_client_leader_and_the_clients_files(vm):
     client, _ = vm.background(script)
     wait_until(lambda: work.runs("a"), "it runs")
     hosts = {task.pid: task.host for task in pvm.tasks()}
-    assert sorted(hosts[pid] for pid in vm.started("pvm._leader")) == ["h0-1", "h0-2"]
+    assert sorted(hosts[pid] for pid in vm.started("pvm._job._leader")) == ["h0-1", "h0-2"]
     client.kill()
     module.rename("hidden")
     pvm.Task(pvm.mailbox["pvm.job.j.leader"]).signal(9)
     wait_until(lambda: len(work.runs("a")) == 2, "the standby runs it again")
     vm.write("go", "")
-    wait_until(lambda: not vm.running("pvm._leader"), "the job ends")
+    wait_until(lambda: not vm.running("pvm._job._leader"), "the job ends")
     os.rename("hidden", module)
     assert len(work.runs("b")) == 1 and vm.python(script) == "a b\n" and len(work.runs("b")) == 1
 
@@ -162,7 +162,7 @@ def test_a_reset_removes_results_that_the_client_has_just_read_again(vm):
         last = ex.submit(work.hold, "a", "go")
         vm.await_file("a")
         with mock.patch.object(_leader.Candidates, "spawn", spawn_after_reset):
-            leaders = vm.started("pvm._leader")
+            leaders = vm.started("pvm._job._leader")
             for number in signal.SIGSTOP, signal.SIGKILL:
                 for pid in leaders:
                     end_pid(pid, number)
@@ -198,7 +198,7 @@ def test_a_damaged_result_is_named_and_made_again(vm, caplog):
     with (pytest.raises(pvm.Error, match="results.0 of job 'j' is damaged; run the script"),
           pvm.Executor(1, job="j", store="store") as ex):
         run(ex)
-    wait_until(lambda: not vm.started("pvm._leader"), "the leader's end")
+    wait_until(lambda: not vm.started("pvm._job._leader"), "the leader's end")
     with pvm.Executor(1, job="j", store="store") as ex:
         run(ex)
     assert "results.0 of job 'j' is damaged; its items run again" in caplog.text

@@ -112,6 +112,7 @@ def test_kill(box, case):
         seen = []
     seen += iter(lines.next, "ended")
     assert seen == [str(i * i) for i in range(COUNT)] and client.wait(60) == 0
-    wait_until(lambda: not box.running("pvm.worker") + box.running("pvm._leader"), "the tasks end")
+    wait_until(lambda: not box.running("pvm.worker") + box.running("pvm._job._leader"),
+               "the tasks end")
     if "job" in case.options:
         pvm.forget("j", case.options["store"])

@@ -238,7 +238,7 @@ def test_workers_that_are_ended_on_purpose_have_not_failed(gpus):
 @only_in_full
 def test_a_later_run_of_a_job_corrects_the_needs_of_a_call(gpus, caplog):
     def run(count):
-        wait_until(lambda: not gpus.running("pvm._leader"), "the last run has ended")
+        wait_until(lambda: not gpus.running("pvm._job._leader"), "the last run has ended")
         with pvm.Executor(1, job="sweep", retry_failed=True) as ex:
             return ex.options(gpus=count).submit(os.getenv, "PVM_GPUS")
 

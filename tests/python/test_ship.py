@@ -204,7 +204,7 @@ def test_an_interrupted_copy(box, victim):
         wait_until(lambda: not list(cache.glob("new.*")), "the draft is removed")
         assert not environments(cache) and ship(box) == "1\n"
     else:
-        os.kill(*box.started("pvm._supply"), signal.SIGKILL)
+        os.kill(*box.started("pvm._deploy._installer"), signal.SIGKILL)
         client.send_signal(signal.SIGCONT)
         assert client.communicate()[0] == b"1\n"
     assert len(environments(cache)) == 1 and not list(cache.glob("new.*"))
@@ -220,8 +220,8 @@ def test_two_clients_at_once_send_one_copy(box):
         "second.py", NO_MIRROR + "    import logging; logging.basicConfig(level='INFO')" + SHIPS)])
 
     def locks():
-        return [path for pid in box.started("pvm._supply") for path, _ in pvmtest.open_files(pid)
-                if path.endswith(".lock")]
+        return [path for pid in box.started("pvm._deploy._installer")
+                for path, _ in pvmtest.open_files(pid) if path.endswith(".lock")]
 
     wait_until(lambda: len(locks()) == 2, "the second receiver waits")
     first.send_signal(signal.SIGCONT)

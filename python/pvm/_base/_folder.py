@@ -90,11 +90,6 @@ def names_of(folder: str) -> tuple[str, ...]:
     return tuple(dict.fromkeys(names))
 
 
-def explain_old_host() -> str:
-    return (f"the PVM of {os.uname().nodename} is too old to give this task a copy of the folder; "
-            "upgrade it, or leave that host out")
-
-
 def adopt(names: Iterable[str]) -> None:
     """Takes the names_of() the folder in the process that has started this one."""
     paths = dict.fromkeys(os.path.expanduser(name) for name in [*names, os.environ[ORIGIN]])

@@ -22,7 +22,7 @@ PYTHON_NAME = f"python{PYTHON}{sys.abiflags}"
 # Any Python can run this far. It prefers this copy of the package, if the host sees it. Opening
 # the folders that lead to the client's folder and to a script makes NFS look for new names.
 # If the package or the version is missing, the client looks for it and tries again. So that start
-# ends with status 0, or `pvm why` would list a failed task. Only a script (pvm._launch) is not
+# ends with status 0, or `pvm why` would list a failed task. Only a script, run by main(), is not
 # tried again.
 _BOOTSTRAP = """import os, sys
 _, module, folder, home, wanted = sys.argv[:5]
@@ -46,7 +46,7 @@ try:
     del sys.path[0]
     main = __import__(module, fromlist=["main"]).main
 except ImportError as error:
-    if module == "pvm._launch" or not str(error).startswith("No module named 'pvm"):
+    if module == "pvm._base._launch" or not str(error).startswith("No module named 'pvm"):
         raise
     print(error)
 else:
@@ -104,7 +104,7 @@ def python_option(host: str) -> str:
     """The command of its python=, or empty. Asks the host."""
     for row in _session.host_table():
         if row.hi_name == host:
-            with suppress(errors.Error):  # the host has left, or its daemon is too old
+            with suppress(errors.Error):  # the host has left
                 return str(_session.inquire("host", row.hi_tid)[0].get("python", ""))
     return ""
 
@@ -251,10 +251,7 @@ def _enter_folder(folders: str) -> None:
     import json
     from ._stray_paths import Guard
     current, *names = json.loads(folders)
-    if _folder.top():
-        _folder.adopt(names)
-    else:
-        print("pvm:", _folder.explain_old_host(), file=sys.stderr)
+    _folder.adopt(names)
     _folder.enter(current)
     if _folder.other_names:
         Guard().screen("an argument", sys.argv[1:])

@@ -24,8 +24,3 @@ class Reason(NamedTuple):
 def of_last_call() -> list[Reason]:
     lines = _core.calls["reason"]().split("\n")[:-1]
     return [Reason(_core.calls["reason_code"](index), line) for index, line in enumerate(lines)]
-
-
-def code_of(code: int, text: str) -> int:
-    """`code` is 0 if the daemon is of an earlier release."""
-    return int(_core.calls["reason_code_of"](code, text))

@@ -116,10 +116,6 @@ def _enrol() -> None:
         _core.send_parts(state.enrolment, context, tid, WAKE_TAG, (b"",))
     if lib.parent() == lib.PvmNoParent:
         daemon, = inquire("host", tid)
-        if "socket" not in daemon:
-            lib.exit()
-            raise errors.Error("the running daemon is older than this package; end it by "
-                               "`pvm halt`", "mytid", lib.PvmBadVersion)
         state.socket, state.daemon_pid = daemon["socket"], daemon["pid"]
         os.putenv("PVMSOCK", state.socket)
         if "SLURM_JOB_ID" not in os.environ:

@@ -232,8 +232,7 @@ class FolderEngine(Engine):
             variables.append(f"{_folder.WATCHED}=1".encode())
         return self.origin._replace(variables=self.origin.variables + variables,
                                     folder_names=self._names, is_watched=is_watched,
-                                    result_log=service.log if service else None,
-                                    top=service.paths.get(host, "") if service else "")
+                                    result_log=service.log if service else None)
 
     def handle_common(self, message: Message) -> None:
         if message.tag == p.READS and self.copies:

@@ -60,7 +60,7 @@ _NO_USER_PACKAGES = b"PYTHONNOUSERSITE=1"
 
 log = logging.getLogger("pvm")
 IsWanted = Callable[[], object]
-MODULE = "pvm._supply"  # _former_names.py
+MODULE = __name__
 
 
 class Unfit(errors.Error):

@@ -77,8 +77,8 @@ def _ask_for_copy(service: subprocess.Popen[bytes], host: str, check: Callable[[
 
 @contextmanager
 def copy_on(host: str, archive: Archive, check: Callable[[], None]) -> Iterator[str]:
-    """Gives the host's folder with the files, or "" if the host takes none, as with a daemon before
-    4.2.0. An exception of `check` ends the transfer."""
+    """Gives the host's folder with the files, or "" if the host takes none. An exception of
+    `check` ends the transfer."""
     with _held_folder(archive) as folder:
         _link_files(archive, folder)
         with subprocess.Popen([_folder_service.program(), *OPTIONS], cwd=folder,

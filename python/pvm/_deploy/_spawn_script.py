@@ -57,7 +57,7 @@ def spawn_script(script: str, args: list[str], where: str | None, count: int,
     top = service.folder if (service := _folder.beside()) else _folder.top()
 
     def spawn(place: Place, host: str | None, share: int) -> list[int]:
-        words = _launch.python_arguments("pvm._launch", script, *args, python="",
+        words = _launch.python_arguments(_launch.__name__, script, *args, python="",
                                          home=place.home, folder="" if top else None)
         return _launch.spawn(*place.call(words), host, share, sink, variables)
 

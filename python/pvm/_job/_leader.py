@@ -112,7 +112,7 @@ class Candidates:
             try:
                 self._place = place = self._installer.provide(self._host)
                 arguments = _launch.python_arguments(
-                    "pvm._leader", *self._arguments, "standby" if is_standby else "leader",
+                    __name__, *self._arguments, "standby" if is_standby else "leader",
                     *self._mark, home=place.home)
                 tid, = place.spawn(self._channel, arguments, self._host, flags=lib.PvmMppFront)
                 self._succession.started(tid)

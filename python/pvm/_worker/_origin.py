@@ -12,7 +12,6 @@ from contextlib import suppress
 from typing import NamedTuple
 
 from .. import _core
-from .._admission import _thresholds
 from .._base import _accounts, _folder, _launch, _memory
 from .._base._imported import on_import, own_path
 from ._needs import Needs, size_of
@@ -47,7 +46,7 @@ class Origin(NamedTuple):
     allowance: bytes = b""  # its affinity and cgroups
     folder_remedy: str = ""  # for a host that does not share the folder
     folder_names: tuple[str, ...] = ()  # if a folder follows the workers: _folder.names_of() it
-    top: str = ""  # that folder on the worker's host, if the client knows it
+    top: str = ""  # unused, but stored jobs have the fields in this order
     is_watched: bool = False  # see _folder.py
     result_log: tuple[str, str, str] | None = None  # a _result_log.Log
 
@@ -130,12 +129,6 @@ def enter_allowance(origin: Origin) -> tuple[bytes, str]:
 
 
 def _enter_folder(origin: Origin) -> None:
-    if not _folder.top():  # a daemon of 4.2.0 sets no variables
-        if not origin.top:
-            sys.exit(_folder.explain_old_host())
-        os.environ.update({_folder.HERE: origin.top, _folder.ORIGIN: origin.folder_names[0]})
-        if not _folder.is_same(origin.top, origin.folder_names[0]):
-            os.environ[_folder.COPY] = origin.top
     _folder.is_watched = origin.is_watched
     _folder.adopt(origin.folder_names)
     _folder.enter(origin.folder)
@@ -167,8 +160,6 @@ def _by_name(variables: list[bytes]) -> Variables:
 
 def _merge(brought: list[bytes], is_same_computer: bool) -> Variables:
     merged = _by_name(_core.calls["merge_environment"](brought, is_same_computer))
-    if (name := _thresholds.VARIABLE.encode()) in os.environb:  # the libpvm3 of 4.3.0 drops it
-        merged[name] = os.environb[name]
     clients = _by_name(brought)
     with suppress(KeyError, OSError):
         if os.path.samefile(clients[b"PWD"], "."):

@@ -18,7 +18,7 @@ def _mark(folder: str) -> str:
 
 
 def _ask(tid: int, *words: str) -> str:
-    with suppress(errors.Error, ValueError):  # an older daemon, or a name that is not UTF-8
+    with suppress(errors.Error, ValueError):  # a lost host, or a name that is not UTF-8
         return lib.inquire(_SEPARATOR.join(words), lib.tidtohost(tid), 0)
     return ""
 
@@ -32,7 +32,7 @@ def explain(origin: Origin, hosts: dict[int, str]) -> str:
         for tid, host in hosts.items():
             text = _ask(tid, *topic)
             code = text and _ask(tid, f"folder-code {folder}", _mark(folder))
-            if _reasons.code_of(int(code or 0), text) == _reasons.FOLDER_NOT_COMPARED:
+            if int(code or 0) == _reasons.FOLDER_NOT_COMPARED:
                 inventory = inventory or _ask(lib.mytid(), f"inventory {folder}", *sys.argv[1:])
                 text = _ask(tid, *topic, inventory) or text
             if text and f"{host} {folder} {text}" not in _logs.told:

@@ -21,7 +21,6 @@
 #include "wire/rw.h"
 
 #define RUNS_MAILBOX "pvm.runs"
-#define ACTORS_MAILBOX "pvm.actors" /* where earlier releases enter their actors, to be drained */
 #define DRAINS_MAILBOX "pvm.drains" /* questions with ORDER_DRAIN, for runs that begin later */
 #define RUN_ALL_JOBS UINT64_MAX
 #define RUN_UNKNOWN_US UINT64_MAX

@@ -42,7 +42,7 @@ bool tenure_is_idle(const struct tenure *tenure, uint32_t idle_s, uint64_t now_u
 /* The earliest time at which the time limit may end the worker, or UINT64_MAX. */
 uint64_t tenure_limit_us(const struct tenure *tenure);
 /* A job that began at |job_us| was cut, or has ended with its worker. |taken| is all zeros if
- * nobody has told of it, as under a daemon of release 4.2.0. */
+ * nobody has told of it. */
 enum tenure_verdict tenure_judge(const struct tenure *tenure, const struct taken *taken,
                                  uint64_t job_us, uint64_t now_us);
 

@@ -18,7 +18,7 @@ struct drained_host {
 };
 
 struct pvmjobs_drain {
-    struct viewer viewers[2]; /* of RUNS_MAILBOX and ACTORS_MAILBOX */
+    struct viewer viewer;
     struct strbuf text;
     int count;
     struct drained_host hosts[];
@@ -35,19 +35,15 @@ static int host_enter(struct drained_host *host, const char *name)
 /* Tells the runs that are listed now that the drain begins, or ends. */
 static int tell_all(struct pvmjobs_drain *drain, bool begins)
 {
-    int status = 0;
-    drain->viewers[1].mailbox = ACTORS_MAILBOX;
-    for (size_t which = 0; which < ARRAY_LEN(drain->viewers) && status == 0; which++) {
-        struct viewer *viewer = &drain->viewers[which];
-        status = viewer_look(viewer, false, begins ? ANSWER_US : 0);
-        for (int k = 0; k < drain->count && drain->hosts[k].index >= 0; k++) {
-            const struct drained_host *host = &drain->hosts[k];
-            const enum run_order end = host_table_tid(host->name) == host->tid ? ORDER_UNDRAIN
-                                                                               : ORDER_DELETED;
-            for (size_t i = 0; i < viewer->count; i++)
-                if (viewer->runs[i]->contact <= CONTACT_SILENT)
-                    post_order(&viewer->runs[i]->entry, begins ? ORDER_DRAIN : end, host->tid);
-        }
+    struct viewer *viewer = &drain->viewer;
+    const int status = viewer_look(viewer, false, begins ? ANSWER_US : 0);
+    for (int k = 0; k < drain->count && drain->hosts[k].index >= 0; k++) {
+        const struct drained_host *host = &drain->hosts[k];
+        const enum run_order end = host_table_tid(host->name) == host->tid ? ORDER_UNDRAIN
+                                                                           : ORDER_DELETED;
+        for (size_t i = 0; i < viewer->count; i++)
+            if (viewer->runs[i]->contact <= CONTACT_SILENT)
+                post_order(&viewer->runs[i]->entry, begins ? ORDER_DRAIN : end, host->tid);
     }
     return status;
 }
@@ -125,10 +121,9 @@ static int look_at(struct pvmjobs_drain *drain, struct viewer *viewer)
 int pvmjobs_drain_look(struct pvmjobs_drain *drain, const char **lines)
 {
     strbuf_fini(&drain->text);
-    const int runs = look_at(drain, &drain->viewers[0]);
-    const int actors = runs < 0 ? runs : look_at(drain, &drain->viewers[1]);
+    const int awaited = look_at(drain, &drain->viewer);
     *lines = strbuf_text(&drain->text);
-    return actors < 0 ? actors : runs + actors;
+    return awaited;
 }
 
 /* The entries go first, so that no run reads one after the list was taken. */
@@ -140,8 +135,7 @@ void pvmjobs_drain_close(struct pvmjobs_drain *drain)
         if (host->index >= 0)
             pvm_delinfo(DRAINS_MAILBOX, host->index, 0);
     tell_all(drain, false);
-    viewer_close(&drain->viewers[0]);
-    viewer_close(&drain->viewers[1]);
+    viewer_close(&drain->viewer);
     strbuf_fini(&drain->text);
     mem_free(drain);
 }

@@ -46,11 +46,6 @@ static struct watched *watched_of(const struct viewer *viewer, uint64_t id)
 
 /* ---- the list ---- */
 
-static char *mailbox_of(const struct viewer *viewer)
-{
-    return (char *)(viewer->mailbox ? viewer->mailbox : RUNS_MAILBOX);
-}
-
 static struct watched *add_watched(struct viewer *viewer)
 {
     const int status = mem_grow((void **)&viewer->runs, &viewer->capacity, viewer->count + 1,
@@ -110,7 +105,7 @@ static int read_entry(struct viewer *viewer, int index, int owner)
     struct run_entry entry;
     if (is_known(viewer, index, owner))
         return 0;
-    const int message = pvm_recvinfo(mailbox_of(viewer), index, PvmMboxDefault);
+    const int message = pvm_recvinfo(RUNS_MAILBOX, index, PvmMboxDefault);
     int status = message < 0 ? message : post_unpack(message, &bytes);
     const enum run_reading reading = run_entry_read(rd_init(bytes.bytes, bytes.length), &texts,
                                                     &entry);
@@ -145,12 +140,12 @@ static int list_runs(struct viewer *viewer)
 {
     struct pvmmboxinfo *classes;
     int count = 0;
-    int status = pvm_getmboxinfo(mailbox_of(viewer), &count, &classes);
+    int status = pvm_getmboxinfo(RUNS_MAILBOX, &count, &classes);
     for (size_t i = 0; i < viewer->count; i++)
         watched_at(viewer, i)->is_listed = false;
     for (int i = 0; i < count && status >= 0; i++)
         for (int k = 0; k < classes[i].mi_nentries && status >= 0; k++)
-            if (str_equal(classes[i].mi_name, mailbox_of(viewer)))
+            if (str_equal(classes[i].mi_name, RUNS_MAILBOX))
                 status = read_entry(viewer, classes[i].mi_indices[k], classes[i].mi_owners[k]);
     for (size_t i = 0; i < viewer->count && status >= 0; i++) {
         struct watched *run = watched_at(viewer, i);

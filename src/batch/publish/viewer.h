@@ -33,7 +33,6 @@ struct seen_run {
 };
 
 struct viewer {
-    const char *mailbox;    /* NULL = RUNS_MAILBOX */
     struct seen_run **runs; /* in the order in which they were found */
     size_t count, capacity;
     int context;

@@ -17,7 +17,6 @@
 #include "run/controller/host_folders.h"
 #include "run/copies/agent.h"
 #include "run/copies/entry.h"
-#include "run/copies/hold.h"
 #include "run/copies/service.h"
 #include "run/copies/visit.h"
 #include "run/files/rollback.h"
@@ -313,11 +312,6 @@ static int as_folder_service(char **words)
     return service_main(words + 1);
 }
 
-static int as_folder_holder(char **words)
-{
-    return hold_main(words[2]);
-}
-
 static int as_rollback(char **words)
 {
     return rollback_main();
@@ -409,7 +403,6 @@ static const struct role {
     {MOUNTED_OPTION, 2, ANY, SETUP_PROCESS, as_mounter},
     {AGENT_OPTION, 0, 0, SETUP_COMMAND, as_folder_agent},
     {FOLDER_SERVICE_OPTION, 0, ANY, SETUP_COMMAND, as_folder_service},
-    {HOLD_OPTION, 2, 2, SETUP_COMMAND, as_folder_holder},
     {ROLLBACK_OPTION, 0, 0, SETUP_TASK, as_rollback},
 
     {"--worker", 1, 1, SETUP_WORKER, as_worker},

@@ -4,7 +4,7 @@
  * A deadlock is a cycle of receives that each name their sender and have no time limit, and of
  * barriers that need all members. The answers come at different times, so they prove one only if
  * all the waits overlap, and each task has got all messages of the task that it waits for. Tasks
- * count their messages above all routes. Those of 4.0.0 tell no counts, so the overlap must do. */
+ * count their messages above all routes. For a task that tells no counts, the overlap must do. */
 #ifndef HEALTH_WAITS_H
 #define HEALTH_WAITS_H
 

@@ -16,7 +16,7 @@ struct address {
     char socket[1024];
     char computer[256];
     char token[SECRET_TEXT_BYTES];
-    char admits_strangers; /* as in web/access.h; earlier releases do not send it */
+    char admits_strangers; /* as in web/access.h */
 };
 
 /* Returns 0 if we are the first, 1 with the first one's |address|, or -1 after printing why not. */

@@ -208,8 +208,8 @@ static const char *examine_daemon(int tid)
     str_copy(daemon_folder, sizeof(daemon_folder), facts_text(&facts, "socket", ""));
     facts_fini(&facts);
     char *slash = strrchr(daemon_folder, '/');
-    if (!slash || pvm_inquire("tasks", tid, 1, NULL) < 0)
-        return "the daemon runs an older release; halt and start it again";
+    if (!slash)
+        return "the daemon does not say where its socket is; see `pvm status`";
     *slash = '\0';
     return NULL;
 }

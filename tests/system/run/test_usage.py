@@ -110,7 +110,7 @@ def test_own_line(corner, line, out, status, err):
 
 @pytest.mark.parametrize("words", [
     "--worker 5", "--worker-of-copy 5", "--rollback", "--folder-agent", "--folder-service",
-    "--folder-visit 1", "--with-view a b", "--hold -S a", "--borrow a b", "--probe a b c",
+    "--folder-visit 1", "--with-view a b", "--borrow a b", "--probe a b c",
     "--load-plan a b c", "--load /bin/sh a b", "--controller a 1 b", "--courier a 1 b", "--runs a",
     "--find-runs", "--clean=0", "--user-words echo ::: a"])
 def test_no_command_line_selects_an_internal_role(corner, words):

@@ -165,7 +165,7 @@ static void tell_once(const struct dispatch *dispatch, bool *is_told, const char
     *is_told |= *text != '\0';
 }
 
-/* |id| is 0 if no worker is to drain, also when a daemon of 4.4.0 has undone a drain. */
+/* |id| is 0 if no worker is to drain. */
 static void drain(struct dispatch *dispatch, struct cluster *cluster, uint64_t id)
 {
     struct remote *remote = map_get(&dispatch->workers, id);

@@ -372,6 +372,7 @@ static void remote_add(struct dispatch *dispatch, struct record *record)
     remote->site.index = rd_u32(&record->body);
     remote->site.is_own = rd_u8(&record->body);
     remote->site.name = keep_name(dispatch, record->body.at, rd_left(&record->body));
+    remote->site.descriptions = dispatch->program.bytes;
     remote->site.is_late = dispatch->folders.has_first_hosts;
     dispatch->preparing_count++;
     sender_init(&remote->site.sender);
@@ -469,7 +470,6 @@ static void take_hello(struct dispatch *dispatch, struct remote *remote)
     const struct options *options = dispatch->options;
     struct site *site = &remote->site;
     const bool is_here = site->hello.computer == dispatch->plan->computer;
-    struct strbuf problem = {0};
     dispatch->has_other_computers |= site->hello.node || !is_here;
     site->entry = host_states_came(&dispatch->host_states, site->name, site->is_own, is_here);
     pacing_greet(&dispatch->pacing, remote);
@@ -481,8 +481,6 @@ static void take_hello(struct dispatch *dispatch, struct remote *remote)
     if ((!options->copies && remotes_have_node_of(&dispatch->workers, remote)) ||
         (options->is_nonall && !site->entry))
         dispatch_retire(dispatch, remote);
-    else if (!remote_is_able(remote, dispatch->plan, dispatch->display, &problem))
-        remote_unfit(dispatch, remote, problem);
 }
 
 void dispatch_admit(struct dispatch *dispatch, struct remote *remote)
@@ -519,7 +517,7 @@ static void take_room(struct dispatch *dispatch, struct remote *remote, uint64_t
 static void take_adopted(struct dispatch *dispatch, struct remote *remote, uint32_t slots)
 {
     take_hello(dispatch, remote);
-    if (!(remote->site.abilities & ABLE_LIMITS) || needs_any(&dispatch->options->needs))
+    if (needs_any(&dispatch->options->needs))
         remote->site.slots = MAX_OF(slots, 1);
     dispatch_admit(dispatch, remote);
     remote->is_old = false;
@@ -572,7 +570,6 @@ static void take_record(struct dispatch *dispatch, struct remote *remote,
         if (remote->is_old && hello_read(record->body, &remote->site.hello))
             take_adopted(dispatch, remote, (uint32_t)record->number);
         break;
-    case RECORD_ABILITIES: remote_take_abilities(remote, record, dispatch->program.bytes); break;
     case RECORD_CLAIM:
         if (dispatch->store->adopt && remote->state == READY)
             dispatch->store->adopt(dispatch->store->self, remote, *record);

@@ -27,6 +27,7 @@
 #include "run/protocol/live_run.h"
 #include "run/util/system.h"
 #include "run/util/termseq.h"
+#include "wire/msgs.h"
 #include "wire/tid.h"
 
 #include <fcntl.h>
@@ -389,7 +390,7 @@ static void take_demand(struct gateway *gateway, int recruiter)
 static void take_join(struct gateway *gateway, int tid)
 {
     const int spawned = unpack_int();
-    if (unpack_int() != RUN_PROTOCOL_VERSION) {
+    if (unpack_int() != PROTOCOL_DAEMON_VERSION) {
         member_of(gateway, spawned)->is_foreign = true;
         pvm_kill(tid);
         return;
@@ -475,7 +476,7 @@ static void describe_program(struct gateway *gateway, const struct record *recor
     char **words = words_array(&body);
     const uint64_t question = record->number; /* comes back in the answer */
     struct pvmi_program program = {0};
-    if (pvmi_has_programs() && pvmi_program(&program, words[0], 0, words + 1) < 0)
+    if (pvmi_program(&program, words[0], 0, words + 1) < 0)
         channel_say(&gateway->channel, RECORD_NOTE, "each host runs its own program: %s",
                     program.text);
     record_put(&gateway->channel.out, RECORD_PROGRAM, question, program.description,

@@ -7,7 +7,7 @@
 
 #include <inttypes.h>
 
-enum { HOLD_US_MAX = 600 * US_PER_S }; /* the fetcher of an older release reports only at the end */
+enum { HOLD_US_MAX = 600 * US_PER_S }; /* in case the fetcher never reports */
 enum { TOLD_MAX = 10 };
 
 struct held {
@@ -16,8 +16,7 @@ struct held {
 
 static bool works_in_place(const struct plan *plan, const struct site *site)
 {
-    return plan_sees_folder(plan, site) && !plan_uses_scratch(plan, site) &&
-           site->abilities & ABLE_CHANGES;
+    return plan_sees_folder(plan, site) && !plan_uses_scratch(plan, site);
 }
 
 void handover_ask(const struct handover *handover, const struct map *remotes, bool expects_workers)

@@ -6,7 +6,6 @@
 #include "os/ssh_keys.h"
 #include "run/files/read_only_advice.h"
 #include "run/util/first_names.h"
-#include "run/files/intake.h"
 #include "run/files/partial_copy.h"
 #include "run/files/stale.h"
 #include "run/storing/result_log.h"
@@ -203,22 +202,13 @@ static void describe_copy(const struct options *options, const struct strbuf *in
                   options->description.has_checkpoints ? "" : ", or pass --same-path");
 }
 
-/* Returns why |site| gets no inventory, or NULL. */
-static const char *find_obstacle(const struct plan *plan, const struct site *site)
-{
-    if (!(site->abilities & (plan->options->copies_folder ? ABLE_COPY_FOLDER : ABLE_FOLDER)))
-        return "that host has an older release of PVM";
-    if (plan->options->has_same_path && !(site->abilities & ABLE_SAME_PATH))
-        return "--same-path needs PVM 4.3.0 on that host; update it, or use --copy-folder instead";
-    return plan->is_of_older_release ? "an older release of PVM has started the run" : NULL;
-}
-
 bool host_folders_decide(struct host_folders *folders, struct site *site)
 {
     const struct plan *plan = folders->snapshot.plan;
     const bool has_own = site->hello.folder != 0;
     const bool wants_copy = plan_wants_copy(plan, has_own);
-    const char *obstacle = find_obstacle(plan, site);
+    const char *obstacle =
+        plan->is_of_older_release ? "an older release of PVM has started the run" : NULL;
     strbuf_fini(&site->remark);
     if (site->shortage.length > 0) {
         text_append(&site->remark, &site->shortage);
@@ -237,9 +227,6 @@ bool host_folders_decide(struct host_folders *folders, struct site *site)
             return false;
         obstacle = "the run cannot read it now";
     }
-    if (!obstacle && wants_copy && !(site->abilities & ABLE_MIRROR) &&
-        inventory_is_partial(&folders->copies.inventory))
-        obstacle = "it is large, and that host has an older release of PVM; use --copy-folder";
     site->is_late = false;
     site->inventory = obstacle ? NULL : inventory_for(folders, site, wants_copy);
     site->upload.source = folders->supplier.files;
@@ -286,8 +273,6 @@ int host_folders_renew(struct host_folders *folders, struct site *site, const st
     log_outputs(plan, site, job, 0);
     folders->has_jobs_here |= plan_sees_folder(plan, site);
     folders->has_jobs_away |= plan_uses_scratch(plan, site) || !plan_sees_folder(plan, site);
-    if (site->has_copy && !(site->abilities & ABLE_OPENED))
-        host_folders_take_opened(folders, &(struct record){.body = rd_init("", 1)});
     if (!site->has_copy || plan->root)
         return 0;
     if (!folders->has_jobs_in_copy)
@@ -345,17 +330,13 @@ static void send_check(const struct host_folders *folders, struct site *site)
 
 /* The answer to an earlier inventory is passed over, because a further answer follows. */
 static void take_answer(struct host_folders *folders, struct site *site,
-                        const struct record *record, struct strbuf *problem)
+                        const struct record *record)
 {
     if (site->unanswered_count == 0 || --site->unanswered_count > 0 || !site->inventory)
         return;
     struct strbuf body = record_text(record);
-    if (!record->number)
-        describe_own(folders->snapshot.plan->options, site->inventory, &body, &site->remark);
-    else if (!intake_send_whole(site->inventory, &body, &site->upload.source, &site->sender))
-        text_fail(problem, "its release of PVM cannot wait for the folder's files; update it");
-    if (problem->length == 0)
-        send_check(folders, site);
+    describe_own(folders->snapshot.plan->options, site->inventory, &body, &site->remark);
+    send_check(folders, site);
     strbuf_fini(&body);
 }
 
@@ -374,7 +355,7 @@ bool host_folders_take(struct host_folders *folders, struct site *site, const st
 {
     struct map *followed = folders->snapshot.plan->root ? NULL : &folders->followed;
     if (record->type == RECORD_FOLDER) {
-        take_answer(folders, site, record, problem);
+        take_answer(folders, site, record);
         return false;
     }
     const size_t followed_count = folders->followed.count;
@@ -561,7 +542,7 @@ static void show_copy(const struct strbuf *inventory, struct display *display)
 void host_folders_show(const struct plan *plan, struct display *display)
 {
     struct host_folders folders = {.snapshot = {.plan = plan, .run_us = NEVER}, .display = display};
-    struct site site = {.abilities = ABLE_FOLDER | ABLE_COPY_FOLDER | ABLE_SAME_PATH | ABLE_MIRROR};
+    struct site site = {0};
     if (plan_concerns_folder(plan, &site))
         list_folder(&folders, &folders.copies.inventory, NULL);
     folders.is_fresh = true;

@@ -44,8 +44,8 @@ struct host_folders {
     struct strbuf progress; /* the line about the transfers of this turn */
     struct transfer_timer timer;
     bool has_long_transfer;  /* that is under way, and was told; nothing is to wait for its hosts */
-    size_t unanswered_count; /* of the hosts that may yet want its files; the caller sets it */
     size_t key_count;        /* of os/ssh_keys.h, at the last look */
+    size_t unanswered_count; /* of the comparisons that are under way; the caller sets it */
     bool is_outdated;        /* the inventory is to be read or made anew */
     bool is_late;            /* set by a detached run: the inventory cannot come just now */
     bool has_jobs_here, has_jobs_away, has_jobs_in_copy; /* so far */

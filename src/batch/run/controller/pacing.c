@@ -84,14 +84,8 @@ void pacing_limit(struct pacing *pacing, const struct limits *limits)
     pacing->limits = *limits;
     pvmjobs_limit(pacing->queue, limits->max_running);
     MAP_EACH(struct remote, remote, pacing->workers) {
-        if (remote->state == UNFIT || remote->is_old || !remote->site.slots)
-            continue;
-        if (remote->site.abilities & ABLE_LIMITS)
+        if (remote->state != UNFIT && !remote->is_old && remote->site.slots)
             send_limits(pacing, &remote->site);
-        else
-            display_say(pacing->display,
-                        "%s keeps its -j and priority, because its release of PVM is older",
-                        remote->site.name);
     }
 }
 

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Asks where workers are, what their releases can do, and which results they keep. */
+/* Asks where workers are, and which results they keep. */
 #include "run/controller/remote.h"
 
 #include "base/mem.h"
 #include "run/protocol/launch_job.h"
-#include "system/machine.h"
 #include "wire/tid.h"
 
 #include <unistd.h>
@@ -57,47 +56,8 @@ size_t remotes_count_hosts(const struct map *remotes)
     return count;
 }
 
-void remote_take_abilities(struct remote *remote, const struct record *record,
-                           const struct strbuf *descriptions)
-{
-    struct site *site = &remote->site;
-    site->abilities = record->number;
-    string_of_rest(site->folder_mark, sizeof(site->folder_mark), record->body);
-    site->descriptions = site->abilities & ABLE_PROGRAM ? descriptions : NULL;
-}
-
-static bool has_thresholds(const struct options *options, const struct site *site)
-{
-    const bool has_own = site->entry && (*site->entry->load || *site->entry->memfree);
-    return !site->hello.node && (has_own || thresholds_any(&options->thresholds));
-}
-
-bool remote_is_able(const struct remote *remote, const struct plan *plan, struct display *display,
-                    struct strbuf *problem)
-{
-    const struct site *site = &remote->site;
-    const uint64_t abilities = site->abilities;
-    const struct allowance *caller = &plan->allowance;
-    if (!(abilities & ABLE_GPU_KIND) && gpu_kind_is_given(&plan->options->needs.gpu_kind))
-        text_fail(problem, "its release of PVM knows no --gpu-model and --gpu-memory; update it");
-    else if (!(abilities & ABLE_LAUNCH) && plan->options->launch)
-        text_fail(problem, "its release of PVM knows no `pvm --detach`; update it");
-    else if (!(abilities & ABLE_NICE) && plan->options->nice)
-        text_fail(problem, "its release of PVM knows no --nice; update it");
-    else if (!(abilities & ABLE_THRESHOLDS) && has_thresholds(plan->options, site))
-        text_fail(problem, "its release of PVM knows no --load and --memfree; update it");
-    else if (!(abilities & ABLE_ALLOWANCE) && site->hello.computer == plan->computer &&
-             !site->hello.node &&
-             allowance_processors(caller, caller) <
-                 MIN_OF(site->hello.processors, machine_cpus_online()))
-        display_warn(display, site->name,
-                     "its older release of PVM does not keep jobs to your processors; "
-                     "`pvm halt` first");
-    return problem->length == 0;
-}
-
 /* The controller of a detached run may leave the user's computer at any moment, so its launcher
- * asks instead. A worker of an older release repeats its first answer. */
+ * asks instead. */
 bool remote_asks_for_proof(struct remote *remote, const struct plan *plan)
 {
     struct site *site = &remote->site;
@@ -105,7 +65,7 @@ bool remote_asks_for_proof(struct remote *remote, const struct plan *plan)
     const bool has_answered = remote->proof.length > 0;
     const bool is_doubtful = plan_sees_folder(plan, site) && site->hello.folder != plan->folder &&
                              (folder_mark_needs_proof(plan->folder_mark) ||
-                              folder_mark_needs_proof(site->folder_mark));
+                              folder_mark_needs_proof(site->hello.folder_mark));
     remove_proof(remote);
     if (has_answered || !is_doubtful || plan->options->locator)
         return false;

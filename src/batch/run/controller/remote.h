@@ -37,12 +37,6 @@ struct remote {
 };
 
 void remote_free(struct remote *remote);
-/* Takes a RECORD_ABILITIES. The |descriptions| of the programs must stay. */
-void remote_take_abilities(struct remote *remote, const struct record *record,
-                           const struct strbuf *descriptions);
-/* False with |problem| if a worker of an older release cannot serve the run. */
-bool remote_is_able(const struct remote *remote, const struct plan *plan, struct display *display,
-                    struct strbuf *problem);
 /* After each hello. Returns true if the worker has to show first that it shares the folder
  * (system/folder_mark.h), and will say hello again. */
 bool remote_asks_for_proof(struct remote *remote, const struct plan *plan);

@@ -45,8 +45,6 @@ static void follow_first(struct dispatch *dispatch, struct remote *standby,
     standby->followed = first->id;
     if (shares_folder != plan_sees_folder(dispatch->plan, &standby->site))
         text_fail(&standby->standby_problem, "only one of the two hosts shares your directory");
-    else if (!shares_folder && !(first->site.abilities & standby->site.abilities & ABLE_STANDBY))
-        text_fail(&standby->standby_problem, "one of the two hosts has an older PVM");
     else if (!shares_folder)
         record_put(sender_tail(&standby->site.sender), RECORD_STANDBY, 0, first->site.name,
                    strlen(first->site.name));

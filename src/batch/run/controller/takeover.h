@@ -12,8 +12,8 @@
  * first host.
  *
  * Without those options a lost job would begin anew, or from files that no checkpoint vouches for.
- * The run then stops, and `resume` is the user's consent. As in PVM 4.4.0, `pvm -np` does go on if
- * its host is back at once, or if the controller has outlived that host.
+ * The run then stops, and `resume` is the user's consent. `pvm -np` does go on if its host is
+ * back at once, or if the controller has outlived that host.
  *
  * These calls do nothing for other runs.
  */

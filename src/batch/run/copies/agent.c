@@ -53,8 +53,7 @@ static void answer(struct agent *agent, int type, const char *text)
     if (problem->length > 0)
         copy_put(&agent->sender.batch, RECORD_UNFIT, 0, problem->text);
     else
-        copy_put(&agent->sender.batch, type, type == COPY_PLACE ? ABLE_MIRROR | ABLE_REPORT : 0,
-                 text);
+        copy_put(&agent->sender.batch, type, 0, text);
 }
 
 /* ---- the folder comes ---- */
@@ -231,17 +230,8 @@ static void take_record(struct agent *agent, const struct record *record)
     case COPY_BEGIN:
         begin(agent, record);
         break;
-    case RECORD_FOLDER:
     case RECORD_MIRROR:
         take_folder(agent, record);
-        break;
-    case RECORD_FILE_DATA:
-        copy_put(&agent->sender.batch, RECORD_ACK, rd_left(&record->body), "");
-        scratch_take(&agent->place.scratch, record);
-        break;
-    case RECORD_FILE_BEGIN:
-    case RECORD_FILE_END:
-        scratch_take(&agent->place.scratch, record);
         break;
     case RECORD_CHECK:
         complete_copy(agent, record->number != 0);
@@ -359,7 +349,7 @@ int agent_serve(int service)
     agent.tree.place = place;
     sender_init(&agent.sender);
     place->batch = &agent.sender.batch;
-    place->setup.returns_new_files = place->setup.keeps_copy = true;
+    place->setup.returns_new_files = place->is_of_agent = true;
     place->scratch = (struct scratch){
         .path = agent.scratch_path, .problem = &place->problem, .lock_fd = -1};
     agent.is_over = pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &service) < 0;

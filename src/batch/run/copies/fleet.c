@@ -2,11 +2,9 @@
 /* One listing of the folder serves the copies that are made at the same time. */
 #include "run/copies/fleet.h"
 
-#include "base/facts.h"
 #include "os/inventory.h"
 #include "publish/host_table.h"
 #include "run/copies/agent.h"
-#include "run/copies/old_worker.h"
 #include "run/copies/part.h"
 #include "run/files/partial_copy.h"
 #include "run/protocol/machine.h"
@@ -18,16 +16,6 @@
 enum { TRANSFER_LOOK_MS = 100 };
 
 /* ---- agents ---- */
-
-bool fleet_is_mixed(void)
-{
-    char *report = NULL;
-    bool is_mixed = false;
-    pvm_inquire("host", pvm_tidtohost(pvm_mytid()), 0, &report);
-    FACTS_EACH(facts, report)
-        is_mixed |= facts_number(&facts, "level", FOLDER_LEVEL) < FOLDER_LEVEL;
-    return is_mixed;
-}
 
 static struct host_copy *find_copy(const struct fleet *fleet, int host_tid, uint64_t computer)
 {
@@ -59,27 +47,20 @@ static void greet_agent(struct fleet *fleet, struct host_copy *copy, int tid)
     pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &tid);
     struct site_plan plan = fleet->hub.plan;
     plan.site = (uint32_t)copy->arrivals.job.binding.number;
-    if (!copy->is_old && plan.site_count > 0)
+    if (plan.site_count > 0)
         copy_put(&copy->sender.batch, COPY_RECORD, site_plan_pack(plan), "");
-    if (copy->is_old)
-        old_worker_begin(copy);
-    else
-        copy_put_words(&copy->sender.batch, COPY_BEGIN, &fleet->hub.greeting);
+    copy_put_words(&copy->sender.batch, COPY_BEGIN, &fleet->hub.greeting);
     copy_put_words(&copy->sender.batch, RECORD_READ_ONLY, &fleet->hub.read_only.names);
 }
 
-struct host_copy *fleet_provide(struct fleet *fleet, int host_tid, bool is_old)
+struct host_copy *fleet_provide(struct fleet *fleet, int host_tid)
 {
-    char self[16];
-    char *of_agent[] = {AGENT_OPTION, NULL}, *of_worker[] = {"--worker", self, NULL};
     struct host_copy *copy = find_copy(fleet, host_tid, 0);
     int tid;
     if (copy)
         return copy;
     copy = add_copy(fleet, host_tid, 0);
-    copy->is_old = is_old;
-    str_format(self, sizeof(self), "%d", pvm_mytid());
-    if (pvm_spawn(WORKER_PROGRAM, is_old ? of_worker : of_agent, PvmTaskHost | PvmMppFront,
+    if (pvm_spawn(WORKER_PROGRAM, (char *[]){AGENT_OPTION, NULL}, PvmTaskHost | PvmMppFront,
                   copy->host, 1, &tid) == 1) {
         greet_agent(fleet, copy, tid);
     } else {
@@ -102,7 +83,7 @@ static void take_wish(struct fleet *fleet, int tid)
         return;
     }
     struct host_copy *copy = wish.computer ? find_copy(fleet, host_tid, wish.computer)
-                                           : fleet_provide(fleet, host_tid, false);
+                                           : fleet_provide(fleet, host_tid);
     if (copy) {
         struct copy_waiter *waiter = entry_make(&copy->waiters, (uint32_t)tid, sizeof(*waiter));
         *waiter = (struct copy_waiter){tid, wish};
@@ -117,12 +98,8 @@ static void take_batch(struct host_copy *copy)
     struct strbuf inbox = {0};
     struct record record;
     batch_unpack(&inbox);
-    for (struct rd batch = text_reader(&inbox); record_next(&batch, &record);) {
-        if (copy->is_old)
-            old_worker_take(copy, &record);
-        else
-            host_copy_take(copy, &record);
-    }
+    for (struct rd batch = text_reader(&inbox); record_next(&batch, &record);)
+        host_copy_take(copy, &record);
     strbuf_fini(&inbox);
 }
 

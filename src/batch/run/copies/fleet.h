@@ -19,10 +19,8 @@ struct fleet {
 
 #define FLEET_EACH(copy, fleet) MAP_EACH(struct host_copy, copy, &(fleet)->copies)
 
-/* True if a host may be of a release without agents. */
-bool fleet_is_mixed(void);
 /* Returns the copy of that daemon's host, after starting its agent if it has none. */
-struct host_copy *fleet_provide(struct fleet *fleet, int host_tid, bool is_old);
+struct host_copy *fleet_provide(struct fleet *fleet, int host_tid);
 /* Serves agents and entries until no agent is busy, and |fd| is -1 or has input. */
 void fleet_serve(struct fleet *fleet, int fd);
 /* Prints the |line| about a long transfer, if that is due. Returns false if the launcher no longer

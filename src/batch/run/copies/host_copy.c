@@ -3,7 +3,6 @@
 #include "run/copies/host_copy.h"
 
 #include "os/clock.h"
-#include "run/files/intake.h"
 #include "run/protocol/machine.h"
 #include "run/util/tree.h"
 #include "system/folder_mark.h"
@@ -45,26 +44,7 @@ void host_copy_send_folder(struct host_copy *copy)
         return;
     }
     copy->listing_count++;
-    if (copy->abilities & ABLE_MIRROR) {
-        mirror_upload_begin(&copy->upload, &offer->inventory, &copy->sender.batch);
-        return;
-    }
-    text_cut(&copy->inventory, 0);
-    text_append(&copy->inventory, &offer->inventory);
-    copy_put_words(&copy->sender.batch, RECORD_FOLDER, &copy->inventory);
-}
-
-static void send_check(struct host_copy *copy)
-{
-    copy_put(sender_tail(&copy->sender), RECORD_CHECK,
-             !copy->is_old && copy->listing_count < LISTINGS_MAX, "");
-}
-
-static void send_wanted(struct host_copy *copy, const struct strbuf *keys)
-{
-    intake_send_whole(&copy->inventory, keys, &copy->upload.source, &copy->sender);
-    strbuf_fini(&copy->inventory);
-    send_check(copy);
+    mirror_upload_begin(&copy->upload, &offer->inventory, &copy->sender.batch);
 }
 
 static void take_mirror(struct host_copy *copy, const struct record *record)
@@ -73,7 +53,8 @@ static void take_mirror(struct host_copy *copy, const struct record *record)
     const enum upload_event event = mirror_upload_take(&copy->upload, record, &copy->sender.batch,
                                                        &offer->followed, &copy->failure);
     if (event == UPLOAD_DONE) {
-        send_check(copy);
+        copy_put(sender_tail(&copy->sender), RECORD_CHECK,
+                 copy->listing_count < LISTINGS_MAX ? 1 : 0, "");
     } else if (event == UPLOAD_REFUSED) {
         copy->is_busy = false;
     } else if (event == UPLOAD_WANTS_LINKS) {
@@ -95,7 +76,7 @@ void host_copy_abandon(struct host_copy *copy)
 
 bool host_copy_ask_report(struct host_copy *copy)
 {
-    if (copy->hub->plan.site_count == 0 || !(copy->abilities & ABLE_REPORT))
+    if (copy->hub->plan.site_count == 0)
         return false;
     copy->asked_us = clock_wall_us();
     copy_put(&copy->sender.batch, COPY_REPORT, 0, "");
@@ -123,11 +104,10 @@ void host_copy_recall(struct host_copy *copy, unsigned flags)
     copy_put(&copy->sender.batch, COPY_RECALL, copy->recall_flags, "");
 }
 
-void host_copy_store(struct host_copy *copy, bool is_damaged, const char *failure)
+static void store_arrivals(struct host_copy *copy)
 {
-    arrivals_store(&copy->arrivals, is_damaged, &copy->failure);
+    arrivals_store(&copy->arrivals, copy->is_damaged, &copy->failure);
     copy->hub->read_us = clock_wall_us();
-    text_fail(&copy->failure, "%s", failure);
     WORDS_EACH(name, &copy->arrivals.names)
         hub_answer(copy->hub, FOLDER_BACK, copy->host, name);
     strbuf_fini(&copy->arrivals.names);
@@ -157,7 +137,7 @@ static void end_recall(struct host_copy *copy)
 void host_copy_store_pending(struct host_copy *copy)
 {
     copy->pending = PENDING_NONE;
-    host_copy_store(copy, copy->is_damaged, "");
+    store_arrivals(copy);
     end_recall(copy);
 }
 
@@ -186,13 +166,9 @@ static void take_text(struct host_copy *copy, const struct record *record,
     switch ((int)record->type) {
     case COPY_PLACE:
         text_append(&copy->shared, body);
-        copy->abilities = record->number;
         copy->is_busy = false;
         if (!*text)
             host_copy_send_folder(copy);
-        break;
-    case RECORD_FOLDER:
-        send_wanted(copy, body);
         break;
     case COPY_READY:
         if (copy->hub->watches_copies && copy->place.length == 0)

@@ -47,10 +47,8 @@ struct host_copy {
     uint64_t computer; /* of a node that has it alone; else 0 */
     char host[256];
     struct sender sender;
-    uint64_t abilities; /* of its agent */
     struct mirror_upload upload;
-    struct strbuf inventory; /* that is on its way to an agent without ABLE_MIRROR */
-    unsigned listing_count;  /* of the folder, for the present order */
+    unsigned listing_count; /* of the folder, for the present order */
     struct arrivals arrivals;
     struct site_report report;        /* the latest */
     uint64_t asked_us;                /* for the next one, since 1970 */
@@ -63,7 +61,6 @@ struct host_copy {
     unsigned recall_flags;
     enum pending pending;
     bool is_damaged; /* by COPY_RECALLED */
-    bool is_old;     /* run/copies/old_worker.h */
     bool is_busy;
     bool has_own_folder, is_announced;
     bool is_entered, has_unwatched;
@@ -85,12 +82,10 @@ void host_copy_send_folder(struct host_copy *copy);
 void host_copy_abandon(struct host_copy *copy);
 /* |flags| are of enum recall_flag. After the last, the agent quits. */
 void host_copy_recall(struct host_copy *copy, unsigned flags);
-/* Returns false if its agent makes no reports. */
+/* Returns false if the service keeps no records of sites. */
 bool host_copy_ask_report(struct host_copy *copy);
 /* For COPY_LIST, COPY_SEND_HELD and COPY_QUIT. */
 void host_copy_order(struct host_copy *copy, int type);
-/* Stores the files that have come. */
-void host_copy_store(struct host_copy *copy, bool is_damaged, const char *failure);
 /* Stores the changes that are PENDING_HERE. */
 void host_copy_store_pending(struct host_copy *copy);
 void host_copy_take(struct host_copy *copy, const struct record *record);

@@ -77,16 +77,12 @@ static void note_user(void *context, pid_t pid)
     users->is_busy |= users->last.state == 'R' || users->last.state == 'D';
 }
 
-/* The tasks of a launcher of 4.2.0 have only PWD. */
 static struct users find_users(const char *folder)
 {
-    static const char *const names[] = {FOLDER_COPY, "PWD"};
     struct users users = {0};
     char variable[PATH_BYTES];
-    ARRAY_EACH(name, names, ARRAY_LEN(names)) {
-        path_format(variable, "%s=%s", *name, folder);
-        proctable_find((const char *const[]){variable, variable}, note_user, &users);
-    }
+    path_format(variable, FOLDER_COPY "=%s", folder);
+    proctable_find((const char *const[]){variable, variable}, note_user, &users);
     return users;
 }
 

@@ -5,7 +5,6 @@
 #include "os/clock.h"
 #include "publish/host_table.h"
 #include "run/copies/fleet.h"
-#include "run/copies/old_worker.h"
 #include "run/copies/part.h"
 #include "run/copies/versions.h"
 #include "run/protocol/ask.h"
@@ -84,15 +83,12 @@ static void answer_place(struct fleet *fleet, const struct host_copy *copy)
 static void prepare_hosts(struct fleet *fleet, char *hosts)
 {
     struct map asked = {0};
-    const bool is_mixed = fleet_is_mixed();
     for (char *rest, *name = strtok_r(hosts, " ", &rest); name; name = strtok_r(NULL, " ", &rest)) {
         const int tid = host_table_tid(name);
-        if (tid == pvm_tidtohost(fleet->hub.tid)) {
+        if (tid == pvm_tidtohost(fleet->hub.tid))
             hub_answer(&fleet->hub, FOLDER_PLACE, name, fleet->hub.address.source);
-        } else if (tid > 0) {
-            const bool is_old = is_mixed && old_worker_is_needed(tid);
-            need_memory(map_put(&asked, (uint32_t)tid, fleet_provide(fleet, tid, is_old)) == 0);
-        }
+        else if (tid > 0)
+            need_memory(map_put(&asked, (uint32_t)tid, fleet_provide(fleet, tid)) == 0);
     }
     fleet_serve(fleet, -1);
     MAP_EACH(const struct host_copy, copy, &asked)
@@ -129,7 +125,7 @@ static void list_edits(const struct service *service, struct strbuf *edits)
 static void answer_changes(struct fleet *fleet)
 {
     FLEET_EACH(copy, fleet)
-    if (host_copy_is_open(copy) && !copy->is_old)
+    if (host_copy_is_open(copy))
         host_copy_order(copy, COPY_LIST);
     fleet_serve(fleet, -1);
 }
@@ -210,10 +206,7 @@ static void recall_copies(struct fleet *fleet, unsigned flags)
 {
     FLEET_EACH(copy, fleet)
     {
-        if (host_copy_is_open(copy) && copy->is_old)
-            add_failure(fleet, "%s returns its files only at the end: " OLD_WORKER_REFUSAL,
-                        copy->host);
-        else if (host_copy_is_open(copy))
+        if (host_copy_is_open(copy))
             host_copy_recall(copy, flags);
     }
     fleet_serve(fleet, -1);
@@ -244,7 +237,7 @@ static void renew_copies(struct service *service)
     strbuf_fini(&offer->base);
     FLEET_EACH(copy, fleet)
     {
-        if (!host_copy_is_open(copy) || copy->is_old || copy->failure.length > 0)
+        if (!host_copy_is_open(copy) || copy->failure.length > 0)
             continue;
         arrivals_note_sync(&copy->arrivals);
         copy_put_words(&copy->sender.batch, COPY_GONE, &gone);
@@ -268,7 +261,7 @@ static void sync_copies(struct service *service, const char *hosts)
             hub_answer(&service->fleet.hub, FOLDER_CLASH, copy->host, name);
         strbuf_fini(&copy->arrivals.clashes);
         copy->is_home |= copy->has_ended;
-        if (host_copy_is_open(copy) && !copy->is_old && copy->ended_count == copy->user_count)
+        if (host_copy_is_open(copy) && copy->ended_count == copy->user_count)
             copy->has_unwatched = false;
     }
 }
@@ -391,9 +384,7 @@ static void end_copies(struct service *service, const char *hosts)
     {
         if (copy->has_ended)
             continue;
-        if (copy->is_old)
-            old_worker_end(copy);
-        else if (host_copy_is_open(copy))
+        if (host_copy_is_open(copy))
             host_copy_recall(copy, RECALL_LAST);
         else
             host_copy_order(copy, COPY_QUIT);

@@ -4,7 +4,6 @@
  *
  *     on the user's computer   service (requests), fleet (messages), host_copy, offer, arrivals
  *     on a host                entry, visit; agent, live_tree, held_files
- *     for release 4.2.0        old_worker, hold
  */
 #ifndef RUN_COPIES_SERVICE_H
 #define RUN_COPIES_SERVICE_H

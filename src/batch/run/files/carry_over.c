@@ -465,7 +465,7 @@ const char *carry_over_send(struct carry_over *carry, struct site *site, const s
     spool_clear(&carry->changes, &attempts->changes.spool);
     if (attempts->host && !str_equal(attempts->host, site->name))
         withhold_empty_files(attempts);
-    if (!plan_uses_scratch(carry->plan, site) || !(site->abilities & ABLE_RENEWAL))
+    if (!plan_uses_scratch(carry->plan, site))
         return attempts->stored.length > 0 || job->kept_result
                    ? find_gap(carry, attempts, &job->binding)
                    : "";

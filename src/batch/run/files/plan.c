@@ -379,9 +379,9 @@ bool plan_describe(const struct plan *plan, size_t index, struct strbuf *words)
 /* True if the daemons would copy program |index| of the PLAN_PROGRAMS to a host that lacks it. */
 static bool is_brought(const struct site *site, size_t index)
 {
-    const struct strbuf *description = site->descriptions ? &site->descriptions[index] : NULL;
+    const struct strbuf *description = &site->descriptions[index];
     struct program program;
-    return description && program_read(&program, description->text, description->length) &&
+    return program_read(&program, description->text, description->length) &&
            program_decide(&program, PROGRAM_ABSENT, program.kind, true) == PROGRAM_RUN_COPY;
 }
 
@@ -407,14 +407,14 @@ static bool shares_folder(const struct plan *plan, const struct site *site)
     return site->hello.folder == plan->folder && (!workdir || str_equal(workdir, "."));
 }
 
-/* Also through a file server. An older worker gives no mark. The marks of the user's own computer
- * change when that boots again. */
+/* Also through a file server. The marks of the user's own computer change when that boots again. */
 bool plan_sees_folder(const struct plan *plan, const struct site *site)
 {
     return site->hello.folder &&
            (site->hello.folder == plan->folder ||
             (site->is_own && !site->hello.node && !plan->view) ||
-            (*site->folder_mark && !folder_marks_differ(plan->folder_mark, site->folder_mark)));
+            (*site->hello.folder_mark &&
+             !folder_marks_differ(plan->folder_mark, site->hello.folder_mark)));
 }
 
 bool plan_concerns_folder(const struct plan *plan, const struct site *site)
@@ -680,7 +680,7 @@ void plan_send_inventory(struct site *site)
 {
     if (!site->inventory)
         return;
-    if (site->has_copy && site->abilities & ABLE_MIRROR) {
+    if (site->has_copy) {
         mirror_upload_begin(&site->upload, site->inventory, sender_tail(&site->sender));
         return;
     }
@@ -717,11 +717,10 @@ int plan_send_files(const struct plan *plan, struct site *site, struct strbuf *p
     const bool takes_any_build = plan->named_code.length > 0 &&
                                  (program_is_in_system(path) || program_interpreter_folder(path)) &&
                                  !program_files_belong_to_user(path, getenv("HOME"));
-    if (site->descriptions && !sends_itself)
+    if (!sends_itself)
         record_put(sender_tail(&site->sender), RECORD_PROGRAM, takes_any_build,
                    site->descriptions->text, site->descriptions->length);
-    if (site->descriptions)
-        send_named_code(plan, site);
+    send_named_code(plan, site);
     return text_status(problem);
 }
 

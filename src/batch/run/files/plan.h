@@ -54,17 +54,15 @@ struct plan {
 /* A worker, as far as the plan depends on it. */
 struct site {
     struct hello hello;
-    uint64_t abilities;
     const char *name;                /* of its host */
     const struct listed_host *entry; /* NULL if the options do not name it */
     bool is_own;                     /* the gateway is on that host */
     uint32_t index;                  /* with -n, of its copy */
     uint32_t slots;
-    const struct strbuf *descriptions; /* of the PLAN_PROGRAMS, maybe empty; NULL = takes none */
+    const struct strbuf *descriptions; /* of the PLAN_PROGRAMS, each maybe empty */
     struct sender sender;
     const struct map *withheld; /* from the job that is being sent: run/files/carry_over.h */
     /* For run/controller/host_folders.h. */
-    char folder_mark[FOLDER_MARK_BYTES];
     const struct strbuf *inventory; /* that it is to get; NULL = none */
     struct strbuf part;             /* a partial inventory for this host alone */
     struct strbuf shortage;         /* why it has declined the whole one */

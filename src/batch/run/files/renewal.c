@@ -21,7 +21,6 @@ struct search {
     const struct plan *plan;
     const struct binding *job;
     bool is_common;             /* all jobs have the name that is being looked at */
-    bool has_links;             /* the host keeps those of run/util/outward_links.h */
     struct map seen;            /* path_key() of names */
     const struct map *withheld; /* as in struct site */
     struct sender *sender;
@@ -111,7 +110,7 @@ static bool add_outward(const struct search *search, const struct inventory_entr
     const char *real = inventory_followed(entry, NULL), *folder = search->plan->folders.text;
     char path[PATH_BYTES], name[PATH_BYTES], text[PATH_BYTES] = "";
     struct inventory_entry sent;
-    if (!real || entry->kind != INVENTORY_FILE || !search->has_links)
+    if (!real || entry->kind != INVENTORY_FILE)
         return false;
     if (search->is_common && placement_has_name(path_from(folder, real, name)))
         return true;
@@ -285,7 +284,6 @@ int renewal_send(struct renewal *renewal, const struct plan *plan, struct site *
     struct sender sender;
     struct search search = {
         .renewal = renewal, .plan = plan, .job = job, .sender = &sender, .problem = problem};
-    search.has_links = site->abilities & ABLE_CHANGES;
     search.withheld = site->withheld;
     sender_init(&sender);
     WORDS_EACH(value, &job->values) {
@@ -298,10 +296,6 @@ int renewal_send(struct renewal *renewal, const struct plan *plan, struct site *
         if (strpbrk(word, SEPARATORS))
             compare_pieces(&search, word, compare_pattern);
     }
-    if (!list_is_empty(&sender.files) && !(site->abilities & ABLE_RENEWAL))
-        text_fail(problem,
-                  "a file that it names has changed since %s got its copy; update PVM there",
-                  site->name);
     if (problem->length == 0)
         sender_take_over(&site->sender, &sender);
     sender_fini(&sender);

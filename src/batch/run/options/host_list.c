@@ -45,17 +45,6 @@ bool host_list_is_here(const struct listed_host *host)
            (str_equal(strbuf_text(&host->name), "localhost") && host_list_is_bare(host));
 }
 
-bool host_list_conflict(const struct listed_host *a, const struct listed_host *b)
-{
-    if (!str_equal(a->name.text, b->name.text))
-        return false;
-    struct host_spec of_a = spec_of(a), of_b = spec_of(b);
-    const bool conflicts = host_specs_conflict(&of_a, &of_b);
-    host_spec_fini(&of_a);
-    host_spec_fini(&of_b);
-    return conflicts;
-}
-
 static bool have_same_key(const struct listed_host *a, const struct listed_host *b)
 {
     struct host_spec of_a = spec_of(a), of_b = spec_of(b);

@@ -46,8 +46,6 @@ bool host_list_has_option(const struct listed_host *host, const char *option);
 bool host_list_is_bare(const struct listed_host *host);
 /* True for ":", and for a plain "localhost". */
 bool host_list_is_here(const struct listed_host *host);
-/* True if both have one name, and state different logins, ports or gateways. */
-bool host_list_conflict(const struct listed_host *a, const struct listed_host *b);
 /* Says that the entry |index| means the host |name|, or with ":" the user's own. Its |spec| then
  * brings that host back under this name; a bare name takes the way there from |line|, unless that
  * is empty. Returns true if the entry has changed. */

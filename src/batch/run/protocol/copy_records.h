@@ -10,14 +10,11 @@
  *     RECORD_MIRROR: run/mirror/messages.h          RECORD_MIRROR, or RECORD_UNFIT
  *     RECORD_CHECK                                  COPY_READY, COPY_AGAIN or RECORD_UNFIT
  *     COPY_RECALL                                   the changed files, COPY_RECALLED
- *     COPY_RECALL with RECALL_HOLD                  COPY_HELD; without room or in 4.3.0 as above
+ *     COPY_RECALL with RECALL_HOLD                  COPY_HELD; without room as above
  *     COPY_SEND_HELD                                the changed files, COPY_RECALLED
  *     COPY_LIST                                     COPY_NAME for each change, COPY_READY
- *     COPY_REPORT                                   COPY_REPORT, if it has ABLE_REPORT
+ *     COPY_REPORT                                   COPY_REPORT
  *     COPY_QUIT                                     its end
- *
- * The number of an agent's COPY_PLACE has its abilities (enum ability). Without ABLE_MIRROR the
- * folder travels as in release 4.3.0: run/files/intake.h.
  *
  * Below, each type is followed by the meaning of its number and of its body.
  */
@@ -53,18 +50,16 @@ enum {
     COPY_IDLE,      /* All announced tasks have ended. */
     COPY_UNCHANGED, /* They have ended, no process uses the copy, and no file has to go back. */
     COPY_ENDED,     /* This many had ended when the agent began to return files. */
-    /* From PVM 4.4.0. */
+    /* For checkpoints: run/copies/held_files.h. */
     COPY_HELD, /* from an agent: the tasks may write again */
     COPY_SEND_HELD,
-    /* After PVM 4.4.0: run/copies/site.h. */
+    /* See run/copies/site.h. */
     COPY_RECORD, /* to an agent, before COPY_BEGIN: its struct site_plan */
     COPY_REPORT, /* from an agent: -; the report of its site */
-    /* After PVM 4.4.0: run/copies/first_change.h. */
+    /* See run/copies/first_change.h. */
     COPY_WATCH, /* to an agent whose copy is made: send COPY_CHANGED at its first change */
     COPY_CHANGED
 };
-
-enum { ABLE_REPORT = 1 << 30 }; /* only an agent has it */
 
 enum recall_flag {
     RECALL_LAST = 1, /* wait a little for the processes in the copy */

@@ -13,7 +13,7 @@ struct host_meaning {
     int tid;                            /* 0 if the host is not present */
     bool is_adding;
     bool is_sure;    /* submitting the line would change nothing */
-    bool is_by_name; /* the daemon is of a release that knows hosts only by their names */
+    bool is_by_name; /* the entry has no line, or the daemon is that of PVM 3.4 */
 };
 
 /* For the entry |index| of |list|, which is LISTED_NAMED. */

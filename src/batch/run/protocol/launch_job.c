@@ -83,8 +83,8 @@ static bool ask_host(int host, const char *topic, struct facts *facts)
            facts_next(facts, &(const char *){answer});
 }
 
-/* Asks whether Slurm would accept |tasks| tasks, without submitting a job. An older daemon ignores
- * test_tasks, and requests one processor instead. With 0 |jobs| it ends the test. */
+/* Asks whether Slurm would accept |tasks| tasks, without submitting a job. With 0 |jobs| it ends
+ * the test. */
 static bool state_test(int host, uint32_t jobs, unsigned long tasks, struct facts *facts)
 {
     const struct demand_size size = {

@@ -180,8 +180,7 @@ int machine_join(struct machine *machine, enum machine_entry entry)
     if (problem)
         channel_say(machine->channel, RECORD_FATAL, "%s", problem);
     else
-        record_put(&machine->channel->out, RECORD_CONNECTED,
-                   machine_has_entry(HOLDERS_TEMPORARY) || machine_has_entry(RUN_OLD_TEMPORARY),
+        record_put(&machine->channel->out, RECORD_CONNECTED, machine_has_entry(HOLDERS_TEMPORARY),
                    NULL, 0);
     return problem ? -1 : 0;
 }

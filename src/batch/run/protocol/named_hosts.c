@@ -169,26 +169,6 @@ static void add_named_hosts(const struct named_hosts *hosts)
     strbuf_fini(&names);
 }
 
-/* An older daemon would serve two lines of one name with one computer, and cannot say how it has
- * logged in to a host that |was_present|. */
-static void check_by_name(const struct named_hosts *hosts, size_t index, bool was_present)
-{
-    const struct listed_host *host = &hosts->list->hosts[index];
-    ARRAY_EACH(earlier, hosts->list->hosts, index) {
-        if (!host_list_conflict(earlier, host))
-            continue;
-        say_line(hosts, REASON_HOST_DIFFERS,
-                 "the running daemon is too old to tell \"%s\" from \"%s\"; run `pvm halt` first",
-                 strbuf_text(&host->line), strbuf_text(&earlier->line));
-        return;
-    }
-    if (was_present && host->line.length > 0 && !host_list_is_bare(host))
-        say_line(hosts, REASON_OTHER,
-                 "the running daemon is too old to check that its host %s is \"%s\". If it may be "
-                 "another, run `pvm halt` first",
-                 host->name.text, host->line.text);
-}
-
 /* The journal of a detached run knows its hosts by their names, so these cannot change. */
 static void refuse_displaced(const struct named_hosts *hosts, const struct listed_host *host,
                              const struct host_meaning *meaning)
@@ -203,7 +183,7 @@ static void refuse_displaced(const struct named_hosts *hosts, const struct liste
 }
 
 /* Another run, or a console, may have asked for the same host a moment before us. */
-static void bind_host(const struct named_hosts *hosts, size_t index, const struct strbuf *before)
+static void bind_host(const struct named_hosts *hosts, size_t index)
 {
     struct host_meaning meaning;
     host_meaning_ask(hosts->list, index, &meaning);
@@ -215,8 +195,6 @@ static void bind_host(const struct named_hosts *hosts, size_t index, const struc
     if (was_adding && !meaning.tid)
         say_line(hosts, REASON_OTHER,
                  "host \"%s\" was being added, but has not joined; see `pvm log`", meaning.name);
-    if (meaning.is_by_name)
-        check_by_name(hosts, index, words_have(before, meaning.name));
     refuse_displaced(hosts, &hosts->list->hosts[index], &meaning);
     if (host_meaning_bind(hosts->list, index, &meaning) && hosts->bound)
         hosts->bound(hosts->context, index, hosts->list->hosts[index].name.text, meaning.line);
@@ -271,7 +249,7 @@ static void add_all(struct named_hosts *hosts, bool is_new)
     list_hosts(&came, &before);
     for (size_t i = 0; i < hosts->list->count; i++) {
         if (hosts->list->hosts[i].kind == LISTED_NAMED && !is_own_origin(&hosts->list->hosts[i]))
-            bind_host(hosts, i, &before);
+            bind_host(hosts, i);
     }
     WORDS_EACH(name, &came) {
         if (may_be_ours(hosts->list, name))
@@ -368,17 +346,12 @@ static enum users other_users(void)
 static bool free_hosts(const struct named_hosts *hosts)
 {
     const struct strbuf *added = &hosts->added;
-    const bool ends = machine_has_entry(RUN_OLD_TEMPORARY);
     enum users users;
-    if ((!ends && added->length == 0) || !take_lock())
+    if (added->length == 0 || !take_lock())
         return false;
     for (int tries = 0; (users = other_users()) == USERS_TASKS && tries < QUERY_TASK_TRIES; tries++)
         poll(NULL, 0, PAUSE_MS);
-    if (users == USERS_TASKS) {
-        pvm_delinfo((char *)RUN_OLD_TEMPORARY, 0, PvmMboxDefault);
-    } else if (users == USERS_NONE && ends) {
-        pvm_halt();
-    } else if (users == USERS_NONE) {
+    if (users == USERS_NONE) {
         char **names = words_array(added);
         pvm_delhosts(names, (int)words_count(added), NULL);
         mem_free(names);

@@ -10,7 +10,6 @@
 #include "wire/reason.h"
 
 #define RUN_TASK_NAME "pvm run"
-#define RUN_OLD_TEMPORARY "pvm.run.temporary" /* a mailbox: earlier runs halt such a machine */
 
 struct named_hosts {
     const struct host_list *list;

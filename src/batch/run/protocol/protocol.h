@@ -13,6 +13,7 @@
 #include "base/thresholds.h"
 #include "resources/capacity.h"
 #include "run/options/template.h"
+#include "system/folder_mark.h"
 #include "wire/reason.h"
 #include "wire/rw.h"
 
@@ -20,27 +21,6 @@
 #define CANCELLED_REASON "cancelled by `pvm runs`"
 #define CUT_REASON "cut by a signal of Slurm"
 
-/* A worker of another revision is named and left out; TAG_JOIN is the same in all. */
-enum { RUN_PROTOCOL_VERSION = 3 };
-/* Workers of that revision differ in these. Older ones pass over unknown records and the end of a
- * setup. */
-enum ability {
-    ABLE_ALLOWANCE = 1,
-    ABLE_GPU_KIND = 2,
-    ABLE_PROGRAM = 4, /* its daemon brings it */
-    ABLE_LIMITS = 8,
-    ABLE_FOLDER = 16,
-    ABLE_RENEWAL = 32,     /* run/files/renewal.h */
-    ABLE_COPY_FOLDER = 64, /* the option; an INVENTORY_OUTSIDE */
-    ABLE_NICE = 128,
-    ABLE_OPENED = 256, /* that record */
-    ABLE_SAME_PATH = 512,
-    ABLE_THRESHOLDS = 1 << 24,
-    ABLE_LAUNCH = 1 << 20,
-    ABLE_STANDBY = 1 << 21, /* that record */
-    ABLE_MIRROR = 1 << 16, /* that record */
-    ABLE_CHANGES = 1024    /* that record; run/util/outward_links.h */
-};
 /* Controller and worker read no more output or files while this much is unacknowledged. */
 enum { WINDOW_BYTES = 1 << 20 };
 /* Streams of a job. The last holds the files that go back, as the records of run/files/sender.h. */
@@ -49,7 +29,7 @@ enum { STREAM_CHANGES = STREAM_COUNT }; /* is not stored: run/files/in_place.h *
 
 enum run_tag {
     TAG_BATCH = 1, /* records */
-    TAG_JOIN,      /* worker to gateway: the tid under which it was spawned, its version */
+    TAG_JOIN,      /* worker to gateway: the tid under which it was spawned, its protocol */
     TAG_QUIT,      /* gateway to worker: end the jobs and exit */
     TAG_SPAWNED,   /* recruiter to gateway: run/controller/recruit.h */
     TAG_TASK_EXIT, /* notice */
@@ -84,7 +64,7 @@ enum record_type {
     RECORD_BLOCK,   /* job; struct delivery of run/protocol/block.h */
     RECORD_CANCEL,  /* job, which is returned or ended */
     RECORD_DEMAND,  /* offers that are declined; whether jobs wait (1): run/worker/grants.h */
-    RECORD_SAFE,    /* how many OUTPUT and RESULT records are stored; it also ends keeps_copy */
+    RECORD_SAFE,    /* how many OUTPUT and RESULT records are stored */
     /* Worker to controller. */
     RECORD_HELLO,    /* -; struct hello */
     RECORD_READY,    /* how many jobs fit at a time */
@@ -120,8 +100,6 @@ enum record_type {
     RECORD_DESCRIBE, /* to the gateway: any; word list of its path, then variables */
     RECORD_PROGRAM,  /* the answer: the same; its description, or none. To a worker: 1 if any
                         that the host has will do; the description */
-    /* Worker to controller, before its hello. */
-    RECORD_ABILITIES, /* a bit for each; the mark of its folder: system/folder_mark.h */
     /* Controller to worker, before the probe. */
     RECORD_ALLOWANCE, /* -; the caller's, as text: system/allowance.h */
     /* Controller to worker. */
@@ -129,9 +107,8 @@ enum record_type {
     RECORD_LIMITS,     /* its slots; struct worker_limits. The first comes before the setup. */
     /* Worker to controller. */
     RECORD_SLOTS, /* that other runs leave it; whether it has forgotten the demand (1) */
-    /* Older workers send the two types between. To a worker: -; an inventory. Its answer: 1; a word
-     * list of the keys that it wants, or 0; its differences: run/controller/host_folders.h. */
-    RECORD_FOLDER = RECORD_SLOTS + 3,
+    /* To a worker in a directory of its own: -; an inventory. Its answer: -; the differences. */
+    RECORD_FOLDER,
     /* Worker to controller, before RECORD_READY. */
     RECORD_ROOM, /* the number of copies that fit; a byte if it waits for a new inventory */
     /* To the controller: a recruiter; its host (4), whether workers fail to start there (1), the
@@ -155,17 +132,17 @@ enum record_type {
     /* Worker to controller, before RECORD_ROOM: the key of a disk that it shares with others. */
     RECORD_DISK,
     /* Both ways, in place of RECORD_FOLDER for a copy: run/mirror/messages.h. */
-    RECORD_MIRROR = 90,
+    RECORD_MIRROR,
     /* To a worker, after the setup, unless the options of its host do not hold for the run: -; a
      * word list of the load= and memfree= with which the run names the host, each perhaps empty. */
-    RECORD_HOST_THRESHOLDS = 100,
+    RECORD_HOST_THRESHOLDS,
     /* Worker to controller, first before RECORD_READY: -; struct admission_report. */
     RECORD_ADMISSION,
     /* From the gateway: a place in the host list; the name and line of host_list_bind(). */
-    RECORD_BOUND = 130,
+    RECORD_BOUND,
     /* To the gateway, or to the worker of a standby host: -; the name of the first host. From that
      * worker: enum standby_state; the reason, if it has just become unable. */
-    RECORD_STANDBY = 140
+    RECORD_STANDBY
 };
 
 struct record {
@@ -178,6 +155,7 @@ struct hello {
     uint64_t computer, folder; /* identities (run/util/system.h); folder 0 = it is missing */
     uint32_t processors;
     uint32_t node; /* 1 + the number of its compute node; 0 = none */
+    char folder_mark[FOLDER_MARK_BYTES];
     char name[256];
 };
 
@@ -206,7 +184,6 @@ struct setup {
     bool returns_new_files; /* from there */
     bool has_private_tmp;
     bool returns_in_place; /* also files that are where they belong, for a journal */
-    bool keeps_copy;       /* the copy of a job outlives the worker, unless RECORD_SAFE comes */
     bool keeps_results;    /* RECORD_KEPT */
     bool has_same_path;    /* run/util/same_path.h */
     bool offers_folder;    /* run/worker/job_folder.h */
@@ -217,12 +194,8 @@ struct setup {
     uint64_t tree_entries, basefile_bytes, read_only_bytes;
 };
 
-/* Released workers read the setup, so the fields that protocol.c lists never change. A new one gets
- * the last row here, as X(type on the wire, member). It is 0 in the setup of an older controller.
- * An older worker passes it over; if its jobs would then be wrong, add to enum ability too. */
 #define SETUP_ADDITIONS(X)                                                                         \
     X(u8, returns_in_place)                                                                        \
-    X(u8, keeps_copy)                                                                              \
     X(u8, keeps_results)                                                                           \
     X(u8, has_same_path)                                                                           \
     X(u8, offers_folder)                                                                           \

@@ -6,7 +6,7 @@
 #include "run/util/text.h"
 
 void rollback_send(int tid, const struct wr *files, const struct wr *tails);
-/* Returns false if |tid| ends without a message. |tails| stays empty if |tid| is of PVM 4.3.0. */
+/* Returns false if |tid| ends without a message. */
 bool rollback_receive(int tid, struct strbuf *files, struct strbuf *tails);
 
 #endif

@@ -69,7 +69,7 @@ void guard_clean(struct guard *guard)
 {
     guard_signal(guard, 0, 0, SIGKILL);
     memset(guard->sessions, 0, sizeof(guard->sessions));
-    if (*guard->scratch && !guard->keeps_scratch)
+    if (*guard->scratch)
         scratch_remove(guard->scratch);
     if (*guard->private)
         scratch_remove(guard->private);

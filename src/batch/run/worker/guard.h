@@ -19,7 +19,6 @@
 struct guard {
     pid_t pid;
     bool adopts_orphans;       /* the worker does */
-    bool keeps_scratch;        /* it has files that no other host will make again */
     char mark[48];             /* NAME=value for the environment of each job */
     char scratch[PATH_BYTES];  /* "" = none */
     char private[PATH_BYTES];  /* the same for --private-tmp */

@@ -11,25 +11,11 @@
 
 #define ASSIGNMENT FOLDER_VARIABLE "="
 
-/* The library of an earlier release passes on only what is exported. */
-static void export_variable(struct workplace *place)
-{
-    static struct strbuf exported;
-    const char *names = workplace_variable(place, "PVM_EXPORT=");
-    text_addf(&exported, "PVM_EXPORT=");
-    if (names)
-        text_addf(&exported, "%s:", names);
-    text_addf(&exported, FOLDER_VARIABLE);
-    workplace_set_variable(place, exported.text);
-}
-
 /* The environment borrows its strings, and outlives the job. */
 static void set_variable(struct workplace *place, const struct strbuf *variable)
 {
     static struct strbuf lent;
     struct strbuf former = lent;
-    if (former.length == 0)
-        export_variable(place);
     lent = (struct strbuf){0};
     text_append(&lent, variable);
     workplace_set_variable(place, lent.text);

@@ -150,7 +150,6 @@ static int execute_program(struct slot *slot, char *path, char **words)
         return failure;
     }
     spill_pipes(slot);
-    slot->place->guard->keeps_scratch = setup->keeps_copy;
     if (setup->has_blocks)
         stdin_pipe_start(&slot->stdin_pipe, slot->job.number, &slot->outbox->batch);
     return 0;
@@ -557,12 +556,7 @@ static void give_up_waiting(struct slot *slot, const struct job_processes *proce
     const char *name = *processes->name ? processes->name : "a process";
     struct strbuf *batch = &slot->outbox->batch;
     drain_pipes(slot);
-    if (slot->place->setup.keeps_copy)
-        record_put_note(batch,
-                        "%s still runs in the copy, so its further files stay there, in %s; let "
-                        "your program wait for it",
-                        name, slot->place->own[OWN_PWD]);
-    else if (is_detached)
+    if (is_detached)
         record_put_note(batch, "a job has detached %s; %s", name, remedy);
     else
         record_put_note(batch,
@@ -573,16 +567,13 @@ static void give_up_waiting(struct slot *slot, const struct job_processes *proce
 }
 
 /* The session of a process that some job has detached, or 0. The search is made only while no other
- * job runs, because it would find that job's processes too. A copy that release 4.2.0 holds has
- * the processes of others, which began with its path as their PWD. */
+ * job runs, because it would find that job's processes too. */
 static pid_t detached_session(const struct slot *slot)
 {
     const struct guard *guard = slot->place->guard;
     for (uint32_t i = 0; i < slot->place->setup.slots; i++)
         if (guard->sessions[i] && guard->sessions[i] != slot->session)
             return 0;
-    if (slot->place->setup.keeps_copy)
-        return job_processes_session_with(slot->place->own[OWN_PWD]);
     if (slot->outbox->has_given_up)
         return 0;
     const struct strbuf *of_tasks = &slot->folder.variable;
@@ -651,10 +642,10 @@ static void send_changes(struct slot *slot)
 static void send_result(struct slot *slot)
 {
     const bool is_wanted = !slot->result.is_cut || slot->outbox->eviction.hands_back;
-    if (is_wanted)
+    if (is_wanted) {
         result_put(&slot->outbox->batch, slot->job.number, &slot->result);
-    if (is_wanted && !slot->place->setup.keeps_copy)
         scratch_release(&slot->place->scratch, slot->job.number);
+    }
     grants_end_job(&slot->place->grants, &slot->place->setup, &slot->job, &slot->result);
     if (result_is_success(&slot->result))
         collection_settle(&slot->collection);

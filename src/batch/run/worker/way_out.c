@@ -127,7 +127,7 @@ static void warn_of_outside(struct workplace *place, const char *text)
         record_put_note(place->batch,
                         "%.200s lies outside the copy, so jobs read and write that host's own, "
                         "and nothing comes back from there; use a path in this folder%s",
-                        path, place->setup.keeps_copy ? "" : ", or --return");
+                        path, place->is_of_agent ? "" : ", or --return");
     }
 }
 

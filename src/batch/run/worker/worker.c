@@ -33,6 +33,7 @@
 #include "settings/settings.h"
 #include "system/children.h"
 #include "system/proctable.h"
+#include "wire/msgs.h"
 
 #include <pvm3.h>
 #include <signal.h>
@@ -281,12 +282,7 @@ static void take_setup(struct worker *worker, const struct record *record)
 
 static void say_hello(struct worker *worker, enum record_type type, uint64_t number)
 {
-    record_put(&worker->outbox.batch, RECORD_ABILITIES,
-               ABLE_ALLOWANCE | ABLE_GPU_KIND | ABLE_LIMITS | ABLE_FOLDER | ABLE_RENEWAL |
-                   ABLE_COPY_FOLDER | ABLE_NICE | ABLE_OPENED | ABLE_SAME_PATH | ABLE_CHANGES |
-                   ABLE_MIRROR | ABLE_LAUNCH | ABLE_THRESHOLDS | ABLE_STANDBY |
-                   (pvmi_has_programs() ? ABLE_PROGRAM : 0),
-               worker->place.mark, strlen(worker->place.mark));
+    str_copy(worker->hello.folder_mark, sizeof(worker->hello.folder_mark), worker->place.mark);
     hello_put(&worker->outbox.batch, type, number, &worker->hello);
 }
 
@@ -394,7 +390,6 @@ static void take_record(struct worker *worker, const struct record *record)
     case RECORD_ACK: worker->outbox.unacknowledged_bytes -= record->number; break;
     case RECORD_KEPT: scratch_drop_results(&place->scratch, record->number); break;
     case RECORD_SAFE:
-        place->guard->keeps_scratch &= worker->outbox.has_given_up;
         worker->outbox.unacknowledged_bytes -= reattach_release(&worker->reattach, record->number);
         break;
     default: break;
@@ -653,7 +648,7 @@ static int join_gateway(int gateway, bool is_of_copy, struct reattach *reattach)
         return -1;
     pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &gateway);
     pvm_initsend(PvmDataDefault);
-    pvm_pkint((int[]){is_of_copy ? (int)spawned : tid, RUN_PROTOCOL_VERSION}, 2, 1);
+    pvm_pkint((int[]){is_of_copy ? (int)spawned : tid, PROTOCOL_DAEMON_VERSION}, 2, 1);
     return pvm_send(gateway, TAG_JOIN);
 }
 
@@ -714,8 +709,8 @@ static void finish_worker(struct worker *worker)
             remains_leave(&slot->collection);
     if (worker->state == WORKING || worker->state == DISMISSED)
         terminate_jobs(worker);
-    if (worker->busy_count == 0 && !worker->place.guard->keeps_scratch &&
-        !worker->place.scratch.has_left && !worker->outbox.has_given_up)
+    if (worker->busy_count == 0 && !worker->place.scratch.has_left &&
+        !worker->outbox.has_given_up)
         folder_copy_keep_links(&worker->place.copy);
     mirror_download_fini(&worker->place.copy.download);
     scratch_close(&worker->place.scratch);

@@ -6,7 +6,6 @@
 #include "console/check/check_facts.h"
 #include "console/common/inquire.h"
 #include "console/common/out.h"
-#include "pool/slurm.h"
 #include "wire/reason.h"
 
 #include <string.h>
@@ -209,8 +208,7 @@ static void judge_mounts(const struct check_text *text)
     if (number_of(text, "mounts") > 0)
         print_step(text, "mount", RESULT_OK, "it allows --same-path");
     else
-        print_step(text, "mount", RESULT_NOTE, "%s",
-                   facts_text(text->facts, "no_mount", "--same-path needs PVM 4.3.0 there"));
+        print_step(text, "mount", RESULT_NOTE, "%s", text_of(text, "no_mount"));
 }
 
 static void judge_probe(const struct check_text *text)
@@ -230,24 +228,12 @@ static void judge_probe(const struct check_text *text)
         print_step(text, steps[i], RESULT_NOTE, "not tried either");
 }
 
-/* The probe of PVM 4.2.0 only makes a trial, whose last line has the verdict. */
-static bool judge_slurm_trial(const struct check_text *text)
-{
-    const char *line = text_of(text, "slurm");
-    const bool takes = number_of(text, "slurm_takes") > 0;
-    for (const char *end; (end = strchr(line, '\n')) && end[1];)
-        line = end + 1;
-    return !*line || print_step(text, "slurm", takes ? RESULT_OK : RESULT_FAILED, "%.*s%s",
-                                (int)strcspn(line, "\n"), line,
-                                takes ? " (a trial; nothing was submitted)" : slurm_advice(line));
-}
-
 static bool judge_slurm(const struct check_text *text)
 {
     const char *refusal = facts_text(text->facts, "node_refusal", NULL);
     const char *queue = text_of(text, "node_queue"), *place = text_of(text, "place");
     if (!refusal)
-        return judge_slurm_trial(text);
+        return true;
     if (*refusal)
         return print_step(text, "slurm", RESULT_FAILED, "%s", refusal);
     if (number_of(text, "node_granted") > 0)

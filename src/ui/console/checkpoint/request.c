@@ -20,8 +20,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#pragma weak pvmi_has_programs /* the original's library lacks these */
-#pragma weak pvmi_program
+#pragma weak pvmi_program /* the original's library lacks it */
 
 extern char **environ;
 
@@ -85,7 +84,7 @@ static uint64_t identify_program(const struct checkpoint_request *request)
                                     make_absolute(&arena, folder, script));
     if (strchr(file, '/'))
         file = make_absolute(&arena, folder, file);
-    const bool is_described = (script || !program_is_in_system(file)) && pvmi_has_programs() &&
+    const bool is_described = (script || !program_is_in_system(file)) &&
                               pvmi_program(&answer, file, 0, variables) == 0 &&
                               program_read(&program, answer.description, answer.length);
     arena_fini(&arena);

@@ -136,7 +136,7 @@ static void take_outcome(struct pass *pass, struct output_file *file, const char
         explain_file(pass, file, "", words);
 }
 
-/* The receive fails if the helper ends without an answer, as that of an older PVM does. */
+/* The receive fails if the helper ends without an answer. */
 static void take_answer(struct pass *pass, const char *host, int helper)
 {
     struct strbuf answer_bytes = {0}, tail_bytes = {0};

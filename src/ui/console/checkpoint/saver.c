@@ -45,7 +45,6 @@ enum {
     LEAD_FACTOR = 3,    /* and earlier by so many times the last one's time */
     RETRY_MS = 1000,    /* the least pause after a failure */
     SILENCE_MS = 20000, /* without a piece, until a hurry ends; Slurm's SIGKILL comes after 30 s */
-    LEVEL_WITH_MARKS = 11, /* of the daemons, for the topic `marked` */
     MISSES_MAX = 24,
     COMPARED_COMMITS = 3 /* as in team/member.c */
 };
@@ -82,7 +81,7 @@ struct saver {
     bool hurries_next; /* a signal has come while the draft was full */
     bool stops;        /* this hurry does: base/checkpoint.h */
     bool was_hurried, has_advanced;
-    bool is_failing, has_refused, has_warned_of_regions, has_warned_of_library;
+    bool is_failing, has_refused, has_warned_of_regions;
     uint8_t bytes[CHECKPOINT_PIECE_BYTES];
 };
 
@@ -159,9 +158,8 @@ struct saver *saver_open(const struct checkpoint_request *request, int size)
     if (*saver->store.mark)
         out_explain(
             "the last pvm in %s has not seen the end of its job; that job was not found, but "
-            "only the present hosts were asked%s",
-            request->folder,
-            inquire_level() < LEVEL_WITH_MARKS ? ", and none while one runs PVM 4.0.0" : "");
+            "only the present hosts were asked",
+            request->folder);
     store_mark(&saver->store, getenv(CHECKPOINT_VARIABLE));
     store_explain(&saver->store, "warning: ");
     job_files_open(&saver->files, &saver->store, request->arguments);
@@ -549,12 +547,6 @@ static void bring_files_home(struct saver *saver)
     const bool all_wait = saver->holds.waiting.count == saver->job.size;
     if (all_wait && saver->holds.kind == CHECKPOINT_HOLD_IN_COMMIT)
         job_files_note_hold(&saver->files);
-    if (!all_wait && !saver->has_warned_of_library) {
-        saver->has_warned_of_library = true;
-        out_explain("warning: a member has the library of an older PVM, so a file that it "
-                    "overwrites in a copy may come back torn with a checkpoint; update PVM on "
-                    "the hosts, and link a static program again");
-    }
     const bool goes_on = !saver->last && !saver->is_last && !saver->stops;
     const int64_t asked_ms = clock_monotonic_ms();
     const bool is_held = request->ask_copies(goes_on ? "hold *" : "take *", error);

@@ -12,7 +12,6 @@
 #include "console/status/reach.h"
 #include "console/commands/syntax.h"
 #include "console/common/shared_hosts.h"
-#include "console/common/versions.h"
 #include "publish/host_table.h"
 #include "hostfile/hostspec.h"
 #include "hostfile/ssh_options.h"
@@ -33,13 +32,9 @@ int command_conf(struct console *console, int argc, char **argv)
         out_say("conf: %s\n", pvm_text(result));
         return 1;
     }
-    struct versions versions;
-    versions_ask(&versions, console);
-    const bool differ = versions.by_host.count > 0;
     out_head("%d host%s, %d data format%s\n", host_count, host_count == 1 ? "" : "s", format_count,
              format_count == 1 ? "" : "s");
-    out_head("%24s %8s %8s%8s %10s%s\n", "HOST", "DTID", "ARCH", "SPEED", "DSIG",
-             differ ? "  VERSION" : "");
+    out_head("%24s %8s %8s%8s %10s\n", "HOST", "DTID", "ARCH", "SPEED", "DSIG");
     out_list("hosts");
     ARRAY_EACH(host, hosts, host_count) {
         out_row();
@@ -48,12 +43,9 @@ int command_conf(struct console *console, int argc, char **argv)
         out_text("arch", " %8s", host->hi_arch);
         out_number("speed", "%8d", host->hi_speed);
         out_number("dsig", " 0x%08x", host->hi_dsig);
-        if (differ)
-            out_text("version", "  %s", versions_of(&versions, host->hi_tid));
         out_row_end();
     }
     out_list_end();
-    versions_fini(&versions);
     return 0;
 }
 
@@ -258,7 +250,7 @@ static void suggest_check(const struct additions *list)
     }
 }
 
-/* Another task may be trying the same hosts, and an older master takes one request at a time. */
+/* Another task may be trying the same hosts, and PVM 3.4's master takes one request at a time. */
 static int add_in_turn(const struct additions *list)
 {
     int added = pvm_addhosts(list->names.words, list->names.count, list->results);

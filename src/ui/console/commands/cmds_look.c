@@ -8,7 +8,6 @@
 #include "base/str.h"
 #include "console/status/overview.h"
 #include "console/status/reach.h"
-#include "console/common/versions.h"
 #include "health/waits.h"
 #include "publish/host_table.h"
 #include "system/clock.h"
@@ -24,6 +23,7 @@ enum {
     STATUS_FAILURES_MAX = 4,
     STATUS_ASKS_S = 2, /* for so long it asks waiting tasks */
     WHY_ASKS_S = 20,
+    UP_WIDTH = 13, /* of that column, if PATH follows */
     HOLDERS_TEXT_BYTES = 160
 };
 
@@ -34,13 +34,8 @@ static const char *bare_tid(struct facts *facts, const char *name)
     return *tid == 't' ? tid + 1 : tid;
 }
 
-/* The widths of the columns UP and VERSION, which depend on those that follow. */
-struct widths {
-    int up, version;
-};
-
 /* The hosts of |paths| that have not answered. */
-static void show_absent_hosts(const char *paths, const char *report, struct widths widths)
+static void show_absent_hosts(const char *paths, const char *report)
 {
     char path[PATH_TEXT_BYTES];
     out_list("paths");
@@ -49,9 +44,8 @@ static void show_absent_hosts(const char *paths, const char *report, struct widt
         path_describe(&facts, path);
         out_facts(&facts);
         if (!reach_lists(report, name))
-            out_head("%24s %8s %7s %6s %4s %6s %7s %8s  %-*s%-*s%s\n", name, "-", "-", "-", "-",
-                     "-", "-", "-", widths.up, "-", widths.version, widths.version ? "-" : "",
-                     path);
+            out_head("%24s %8s %7s %6s %4s %6s %7s %8s  %-*s%s\n", name, "-", "-", "-", "-", "-",
+                     "-", "-", UP_WIDTH, "-", path);
     }
     out_list_end();
 }
@@ -61,13 +55,9 @@ static void show_hosts(const char *report, const char *paths, int own_host)
 {
     char up[DURATION_BYTES], path[PATH_TEXT_BYTES] = "";
     int rows = 0;
-    struct versions versions;
-    versions_read(&versions, report);
-    const bool has_versions = versions.by_host.count > 0;
-    const struct widths widths = {has_versions || paths ? 13 : 0, has_versions && paths ? 16 : 0};
-    out_head("%24s %8s %7s %6s %4s %6s %7s %8s  %-*s%-*s%s\n", "HOST", "DTID", "ROLE", "LOAD",
-             "CPUS", "TASKS", "ENDED", "QUEUED", widths.up, "UP", widths.version,
-             has_versions ? "VERSION" : "", paths ? "PATH" : "");
+    const int up_width = paths ? UP_WIDTH : 0;
+    out_head("%24s %8s %7s %6s %4s %6s %7s %8s  %-*s%s\n", "HOST", "DTID", "ROLE", "LOAD", "CPUS",
+             "TASKS", "ENDED", "QUEUED", up_width, "UP", paths ? "PATH" : "");
     out_list("hosts");
     FACTS_EACH(facts, report) {
         const int tid = facts_tid(&facts, "tid");
@@ -77,19 +67,17 @@ static void show_hosts(const char *report, const char *paths, int own_host)
             str_copy(path, sizeof(path), "-");
         out_facts(&facts);
         if (rows++ < STATUS_HOSTS_MAX)
-            out_head("%24s %8s %7s %6.2f %4.0f %6.0f %7.0f %7.0fK  %-*s%-*s%s\n",
+            out_head("%24s %8s %7s %6.2f %4.0f %6.0f %7.0f %7.0fK  %-*s%s\n",
                      facts_text(&facts, "host", "-"), bare_tid(&facts, "tid"),
                      facts_text(&facts, "role", "-"), facts_number(&facts, "load", 0),
                      facts_number(&facts, "cpus", 0), facts_number(&facts, "tasks", 0),
                      facts_number(&facts, "ended", 0),
-                     facts_number(&facts, "queued_bytes", 0) / 1024, widths.up,
-                     duration_text(facts_number(&facts, "up", 0), up), widths.version,
-                     has_versions ? versions_of(&versions, tid) : "", path);
+                     facts_number(&facts, "queued_bytes", 0) / 1024, up_width,
+                     duration_text(facts_number(&facts, "up", 0), up), path);
     }
-    versions_fini(&versions);
     out_list_end();
     if (paths)
-        show_absent_hosts(paths, report, widths);
+        show_absent_hosts(paths, report);
     if (rows > STATUS_HOSTS_MAX)
         out_head("%24s and %d more hosts: conf lists them\n", "", rows - STATUS_HOSTS_MAX);
 }
@@ -171,7 +159,7 @@ static void show_rescued_output(const char *report)
 
 static void show_teams(int own_host)
 {
-    const char *report = inquire_quietly("teams", own_host); /* an older daemon lacks the topic */
+    const char *report = inquire_quietly("teams", own_host);
     out_list("teams");
     FACTS_EACH(facts, report) {
         struct strbuf text = {0};

@@ -221,7 +221,7 @@ static int children_kill(const struct console *console, const char *word)
         if (task->ti_ptid == parent && task->ti_tid > 0 && task->ti_tid != console->tid)
             status |= pvm_kill(task->ti_tid) < 0;
     }
-    HOST_TABLE_EACH(host) /* one by one, because an older daemon refuses the question */
+    HOST_TABLE_EACH(host)
         status |= kill_owned_tasks(console, parent, host->hi_tid, &is_known);
     /* A run has printed this command, but the tasks may have ended since. */
     is_known = is_known || strstr(inquire_quietly("owner", parent), "killed 1");

@@ -3,7 +3,7 @@
 #include "console/common/versions.h"
 
 #include "base/each.h"
-#include "base/mem.h"
+#include "base/map.h"
 #include "base/version.h"
 #include "console/common/console.h"
 #include "console/common/inquire.h"
@@ -13,45 +13,7 @@
 #include <limits.h>
 #include <stdio.h>
 
-/* Its daemons do not report a version. */
-static const char first_release[] = "0.1.0";
-
-/* Initialises |facts| in any case. */
-static bool ask_host_of(int tid, const char *topic, struct facts *facts)
-{
-    const char *report = tid > 0 ? inquire_quietly(topic, tid) : "";
-    facts_init(facts);
-    return facts_next(facts, &report);
-}
-
 /* ---- all hosts ---- */
-
-void versions_read(struct versions *versions, const char *report)
-{
-    struct map *all = &versions->by_host;
-    bool differ = false;
-    map_init(all);
-    FACTS_EACH(facts, report) {
-        char *release = mem_strdup(facts_text(&facts, "version", first_release));
-        if (release && map_put(all, (uint64_t)facts_tid(&facts, "tid"), release) == 0)
-            differ |= !str_equal(release, all->entries[0].value);
-        else
-            mem_free(release);
-    }
-    if (!differ)
-        versions_fini(versions);
-}
-
-void versions_ask(struct versions *versions, const struct console *console)
-{
-    struct facts own;
-    if (!ask_host_of(console->tid, "mixed", &own)) /* the first release */
-        versions_read(versions, inquire_quietly("host", 0));
-    else
-        versions_read(versions,
-                      facts_number(&own, "mixed", 0) > 0 ? inquire_quietly("versions", 0) : "");
-    facts_fini(&own);
-}
 
 /* Puts the tids of the hosts in |report| into |hosts|. Returns false if not all were asked. */
 static bool read_answered(const char *report, struct map *hosts)
@@ -85,30 +47,6 @@ void versions_explain_silent(void)
     map_fini(&answered);
 }
 
-void versions_fini(struct versions *versions)
-{
-    map_free_values(&versions->by_host);
-}
-
-const char *versions_of(const struct versions *versions, int host_tid)
-{
-    const char *release = map_get(&versions->by_host, (uint64_t)host_tid);
-    return release ? release : "?";
-}
-
-void versions_explain_no_status(int tid)
-{
-    static bool is_explained;
-    struct facts host;
-    if (is_explained)
-        return;
-    is_explained = ask_host_of(tid, "host", &host) && !facts_text(&host, "version", NULL);
-    if (is_explained)
-        out_explain("host \"%s\" runs PVM %s, which does not report exit statuses; `pvm ps -ae` "
-                    "shows them", facts_text(&host, "host", "?"), first_release);
-    facts_fini(&host);
-}
-
 /* ---- this host ---- */
 
 /* Leaves |text| alone unless the package has left a line beside the |program|. */
@@ -130,7 +68,7 @@ static void read_installed_by(const char *program, char *text, int bytes)
 
 static void describe_daemon(struct facts *daemon)
 {
-    const char *release = facts_text(daemon, "version", first_release);
+    const char *release = facts_text(daemon, "version", "");
     const char *program = facts_text(daemon, "program", "");
     out_text("daemon_release", "", release);
     out_text("daemon_program", "", program);
@@ -145,7 +83,7 @@ static void describe_daemon(struct facts *daemon)
 void versions_describe(const struct console *console)
 {
     char program[PATH_MAX] = "", installed_by[256] = "built from source; make install";
-    struct facts daemon;
+    struct facts daemon = {0};
     self_program(program, sizeof(program));
     read_installed_by(program, installed_by, sizeof(installed_by));
     out_text("release", "", PVM_RELEASE);
@@ -153,7 +91,8 @@ void versions_describe(const struct console *console)
     out_text("installed_by", "", installed_by);
     if (!out_is_json())
         out_explain("console " PVM_RELEASE ", %s (%s)", program, installed_by);
-    if (ask_host_of(console->tid, "host", &daemon))
+    const char *report = console->tid > 0 ? inquire_quietly("host", console->tid) : "";
+    if (facts_next(&daemon, &report))
         describe_daemon(&daemon);
     facts_fini(&daemon);
 }

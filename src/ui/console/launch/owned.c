@@ -409,7 +409,7 @@ struct owned_task *owned_replace(struct owned *owned, int lost, int tid, int ind
 static void got_end(struct owned *owned, struct owned_task *task)
 {
     struct launch *launch = owned->launch;
-    const int how = ends_unpack(task->tid);
+    const int how = ends_unpack();
     (void)pvm_upkint(&task->has_left, 1, 1);
     task->is_cut = allocations_take_end(launch, job_exit_status(how));
     launch->has_loss |= task->is_cut && calls_for_restart(owned, task);

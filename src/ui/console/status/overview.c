@@ -58,7 +58,7 @@ static struct overview_task *add_task(struct gathering *gathering, int tid, cons
     return task;
 }
 
-/* The daemon knows without waking them which tasks do not wait, unless it is an old one. */
+/* The daemon knows without waking them which tasks do not wait. */
 static void take_states(struct gathering *gathering, int host_tid)
 {
     const char *report = inquire_quietly("tasks", host_tid);

@@ -15,7 +15,7 @@ enum { RETURN_TRIES = 100, RETURN_PAUSE_MS = 100 }; /* as long as a login may ta
 
 char *reach_paths(int tid)
 {
-    const char *report = inquire_quietly("paths", pvm_tidtohost(tid)); /* older daemons lack it */
+    const char *report = inquire_quietly("paths", pvm_tidtohost(tid));
     return *report ? mem_strdup(report) : NULL;
 }
 

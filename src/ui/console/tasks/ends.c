@@ -5,7 +5,6 @@
 #include "base/each.h"
 #include "console/common/console.h"
 #include "console/common/out.h"
-#include "console/common/versions.h"
 
 #include <signal.h>
 #include <string.h>
@@ -29,13 +28,11 @@ static const char *signal_remedy(int number)
     }
 }
 
-int ends_unpack(int tid)
+int ends_unpack(void)
 {
     int how, is_node_lost;
-    if (pvm_upkint(&how, 1, 1) < 0) {
-        versions_explain_no_status(tid);
+    if (pvm_upkint(&how, 1, 1) < 0)
         return JOB_END_UNKNOWN;
-    }
     return pvm_upkint(&is_node_lost, 1, 1) == 0 && is_node_lost ? JOB_END_NODE_LOST : how;
 }
 

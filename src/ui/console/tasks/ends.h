@@ -6,7 +6,7 @@
 struct console;
 
 /* Reads the rest of a TO_EOF of |tid| in the active receive buffer. Returns how the task ended. */
-int ends_unpack(int tid);
+int ends_unpack(void);
 /* Prints |how| (console/common/job.h) task |tid| ended, unless it succeeded. |context| is the
  * console, so that this can serve as job_set.task_ended. */
 void ends_print(void *context, int tid, int how);

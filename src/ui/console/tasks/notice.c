@@ -151,7 +151,7 @@ static int output_apply(struct console *console, struct job *job, int tid, int o
                         const char *bytes)
 {
     if (op == JOB_OUTPUT_EOF)
-        return job_task_ended(&console->jobs, job, tid, ends_unpack(tid));
+        return job_task_ended(&console->jobs, job, tid, ends_unpack());
     if (op < 0)
         notice_watch_host(console, tid);
     return job_output(&console->jobs, job, tid, op, bytes);

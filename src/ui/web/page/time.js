@@ -106,7 +106,7 @@ function blockedCall(task) {
 function remark(task) {
   if (blockedCall(task)) return "";
   if (task.traced) return "Another tracer records this task, so it is left alone.";
-  return rows.has(task.id) ? "" : "No new call yet, or its library is from an older release.";
+  return rows.has(task.id) ? "" : "No new call yet.";
 }
 
 /** @param {Pen} pen @param {Task} task @param {number} y @param {number} grain pixels for a bar */
