@@ -125,6 +125,28 @@ def test_a_later_fetch_leaves_log_and_table_untouched_but_all_undoes_changes(des
         assert {path: path.read_bytes() for path in files} == files
 
 
+def test_follow_prints_a_line_once_that_a_worker_sends_to_the_next_controller_again(desk):
+    """The standby gets the line, but cannot confirm it, so the worker retains it."""
+    desk.shut("say")
+    desk.script("late", ": >ready; %s; echo first-$1; exec ./hold $1" % desk.passing("say"))
+    desk.sh(THREE + "./late ::: a")
+    desk.wait_for("ready")
+    hosts = places(desk, "s")
+    controller, standby = (with_role(desk, *ROLES)[host] for host in hosts)
+    leading, copy = (next(path for path in journals(desk) if path.stem == host) for host in hosts)
+    pvmtest.wait_until(lambda: copy.read_bytes() == leading.read_bytes(), "the copy is current")
+    os.kill(standby, signal.SIGSTOP)
+    try:
+        desk.go("say")
+        pvmtest.wait_until(lambda: b"first-a" in leading.read_bytes(), "the line is in the journal")
+        pvmtest.end_pid(controller)
+        pvmtest.await_end(controller)
+    finally:
+        os.kill(standby, signal.SIGCONT)
+    desk.go()
+    desk.sh("pvm runs s follow", "first-a\na\n")
+
+
 def test_follow_shows_each_progress_line_with_its_tag_while_the_job_runs(desk):
     desk.sh(DETACH + "--tag --results out 'printf \"1%%\\r2%%\\r\"; ./hold {}' ::: a")
     follower = desk.begin("pvm runs s follow")

@@ -206,7 +206,7 @@ static void discard_attempt(const struct dispatch *dispatch, struct job *job)
     dispatch->store->discard(dispatch->store->self, job);
     strbuf_fini(&job->result.reason);
     job->result = (struct result){0};
-    job->position = 0;
+    job->position = job->stored_end = 0;
     job->sent_bytes = job->block ? block_sent_bytes(job->block) : 0;
 }
 

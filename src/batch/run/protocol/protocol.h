@@ -76,7 +76,8 @@ enum record_type {
     RECORD_RETURNED, /* job */
     RECORD_WANT,     /* job; struct want of run/protocol/block.h */
     RECORD_ADOPTED,  /* its slots; struct hello. It answers TAG_ADOPT, and is ready. */
-    RECORD_CLAIM,    /* a job that it has then; where its retained output begins (8) */
+    RECORD_CLAIM,    /* a job that it has then; where its retained output begins (8), whether
+                          an earlier attempt may have had output (1) */
     /* Both ways. */
     RECORD_ACK, /* bytes of OUTPUT or FILE_DATA that were taken */
     /* Between controller and gateway. */

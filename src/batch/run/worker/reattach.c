@@ -91,6 +91,7 @@ void reattach_claim(const struct reattach *reattach, uint64_t job, struct strbuf
 {
     struct wr body = {0};
     wr_u64(&body, retention_position(&reattach->retention, job));
+    wr_u8(&body, map_get_flags(&reattach->repeated, job) ? 1 : 0);
     record_put_written(batch, RECORD_CLAIM, job, &body);
 }
 

@@ -97,6 +97,8 @@ static void add_to_backlog(struct worker *worker, const struct record *record)
     waiting->job = (struct binding){.values = record_text(record), .number = record->number};
     waiting->job.attempt = MAX_OF(worker->next_attempt, 1);
     worker->next_attempt = 0;
+    if (waiting->job.attempt > 1 && worker->reattach.locator.id)
+        set_add(&worker->reattach.repeated, record->number);
     list_push_back(&worker->backlog, &waiting->link);
     worker->refill_count = ++worker->backlog_count / 2;
 }

@@ -108,7 +108,10 @@ static void take_output(void *self, struct job *job, uint32_t stream, struct rd 
 {
     struct journal_store *run = self;
     struct job_stream *files = &job->streams[STREAM_FILES];
-    primary_put_output(run->primary, job, stream, bytes);
+    if (job->position < job->stored_end)
+        job->position += rd_left(&bytes);
+    else
+        primary_put_output(run->primary, job, stream, bytes);
     if (stream == STREAM_FILES && run->dispatch->options->tries > 1 && !files->has_gap)
         files->has_gap = spool_add(&run->spools, &files->spool, bytes.at, rd_left(&bytes)) < 0;
 }
@@ -165,12 +168,16 @@ static void acknowledge_records(void *self, struct remote *remote)
     primary_acknowledge(run->primary, &remote->receipt, &remote->site.sender.batch);
 }
 
-/* After the loss of both journals a worker may be ahead of the older journal that is left. Such a
+/* The worker sends again all output that was not confirmed to it, though the journal may have it.
+ * Written at position 0, it would begin a new attempt, whose lines `follow` prints again.
+ *
+ * After the loss of both journals a worker may be ahead of the older journal that is left. Such a
  * worker is killed, and the gateway starts another. */
 static void adopt_job(void *self, struct remote *remote, struct record claim)
 {
     struct journal_store *run = self;
     const uint64_t number = claim.number, position = rd_u64(&claim.body);
+    const bool is_repeated = rd_u8(&claim.body);
     const struct catalog_job *entry = catalog_job(run->catalog, number);
     struct job *job = NULL;
     if (entry && entry->state == CATALOG_OPEN && !entry->is_taken)
@@ -179,6 +186,7 @@ static void adopt_job(void *self, struct remote *remote, struct record claim)
         job = dispatch_adopt(run->dispatch, remote, number);
     if (job) {
         job->position = position;
+        job->stored_end = !is_repeated && entry->worker == remote->id ? entry->output_bytes : 0;
         job->streams[STREAM_FILES].has_gap = position > 0;
     } else if (!entry || entry->state == CATALOG_OPEN) {
         dispatch_retire(run->dispatch, remote);
