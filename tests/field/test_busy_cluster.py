@@ -424,3 +424,12 @@ def test_nothing_changes_in_the_users_own_allocation(vm, slurm):
     slurm.write("busy/c1", "11")
     assert not vm.sh("SLURM_JOB_ID=11 SLURM_JOB_NODELIST=c1 pvm run --cpus 2 --shell "
                      "'echo $SLURM_JOB_ID $SLURM_CPUS_ON_NODE $SLURM_EXACT' ::: a", "11 4 a\n").err
+
+
+def test_a_small_allocation_gets_no_more_jobs_than_it_has_processors(vm, slurm):
+    large_request_waits(slurm, idle=1)
+    vm.write("job", """
+        #!/bin/sh
+        mkdir alone && sleep 0.3 && rmdir alone
+    """)
+    vm.sh(f"pvm run -j 4 {THERE} ./job ::: 1 2 3 4")

@@ -256,13 +256,6 @@ void clusters_answer(struct dispatch *dispatch, struct record *record, struct st
     strbuf_fini(&words);
 }
 
-void clusters_greet(struct dispatch *dispatch, uint64_t id)
-{
-    struct remote *remote = map_get(&dispatch->workers, id);
-    if (map_get(&dispatch->clusters.by_host, tid_host_number((uint32_t)id)))
-        record_put(&remote->site.sender.batch, RECORD_TAKEN, 0, NULL, 0);
-}
-
 /* Slurm's cause for this loss is not known yet, so that of the job's last loss counts. */
 static void suspect_jobs(struct dispatch *dispatch, const struct remote *remote,
                          const uint64_t *ids, size_t count)

@@ -21,8 +21,6 @@
 
 /* Takes a RECORD_CLUSTER, and appends the records for the gateway to |out|. */
 void clusters_answer(struct dispatch *dispatch, struct record *record, struct strbuf *out);
-/* Worker |id| is new. */
-void clusters_greet(struct dispatch *dispatch, uint64_t id);
 /* Worker |id| has ended. If Slurm has taken its node, it counts as dismissed, and the jobs that it
  * still has as cut. */
 void clusters_take_end(struct dispatch *dispatch, uint64_t id);

@@ -174,8 +174,6 @@ static bool take_records(struct controller *run)
             if (record.type == RECORD_WORKER_END)
                 clusters_take_end(&run->dispatch, record.number);
             dispatch_take(&run->dispatch, &record);
-            if (record.type == RECORD_WORKER_NEW)
-                clusters_greet(&run->dispatch, record.number);
             break;
         }
     }

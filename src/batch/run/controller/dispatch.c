@@ -15,6 +15,7 @@
 #include "os/clock.h"
 #include "run/controller/cuts.h"
 #include "run/output/last_output.h"
+#include "wire/tid.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -377,10 +378,13 @@ static void remote_add(struct dispatch *dispatch, struct record *record)
     dispatch->preparing_count++;
     sender_init(&remote->site.sender);
     remote->is_old = record->type == RECORD_WORKER_OLD;
-    if (remote->is_old)
+    if (remote->is_old) {
         dispatch->adopting_count++;
-    else
-        plan_send_probe(dispatch->plan, &remote->site);
+        return;
+    }
+    if (map_get(&dispatch->clusters.by_host, tid_host_number((uint32_t)remote->id)))
+        record_put(&remote->site.sender.batch, RECORD_TAKEN, 0, NULL, 0);
+    plan_send_probe(dispatch->plan, &remote->site);
 }
 
 static void remote_remove(struct dispatch *dispatch, struct remote *remote, bool is_loss)

@@ -55,6 +55,19 @@ static void tell_little_room(struct pacing *pacing, const struct site *site)
 
 /* ---- limits ---- */
 
+/* Slurm may grant fewer processors than a number of -j has asked for, and the memory goes with
+ * them. A relative -j, such as 200%, holds for any size. */
+static uint32_t slots_of(const struct pacing *pacing, const struct site *site, uint32_t processors)
+{
+    const struct options *options = pacing->plan->options;
+    const struct hello *hello = &site->hello;
+    if (!hello->is_allocated)
+        return limits_slots(&pacing->limits, options, processors);
+    const uint32_t granted = MAX_OF(hello->processors, 1);
+    const uint32_t slots = limits_slots(&pacing->limits, options, MIN_OF(processors, granted));
+    return pacing->limits.slots.percent ? slots : MIN_OF(slots, granted);
+}
+
 /* A run inside a job of another run borrows that job's processor, or it could wait for ever for a
  * free one. The processor is on the run's own host; a run that may need other hosts gets a loan on
  * each. */
@@ -64,7 +77,7 @@ static void send_limits(struct pacing *pacing, struct site *site)
     const uint32_t given = site->entry ? site->entry->processors : 0;
     const bool needs_others = options->no_local || options->only_hosts || options->tries > 1;
     const uint32_t processors = given ? given : site->hello.processors;
-    site->slots = limits_slots(&pacing->limits, options, processors);
+    site->slots = slots_of(pacing, site, processors);
     const uint64_t room = site->room ? MAX_OF(room_left(pacing, site), 1) : site->slots;
     if (room < site->slots) {
         site->slots = (uint32_t)room;

@@ -102,6 +102,7 @@ void hello_put(struct strbuf *batch, enum record_type type, uint64_t number,
     wr_u64(&wr, hello->folder);
     wr_u32(&wr, hello->processors);
     wr_u32(&wr, hello->node);
+    wr_u8(&wr, hello->is_allocated);
     wr_bytes(&wr, hello->folder_mark, FOLDER_MARK_BYTES - 1);
     wr_bytes(&wr, hello->name, strlen(hello->name));
     record_put_written(batch, type, number, &wr);
@@ -113,6 +114,7 @@ bool hello_read(struct rd body, struct hello *hello)
     hello->folder = rd_u64(&body);
     hello->processors = rd_u32(&body);
     hello->node = rd_u32(&body);
+    hello->is_allocated = rd_u8(&body);
     const uint8_t *mark = rd_bytes(&body, FOLDER_MARK_BYTES - 1);
     if (mark)
         memcpy(hello->folder_mark, mark, FOLDER_MARK_BYTES - 1);

@@ -156,6 +156,7 @@ struct hello {
     uint64_t computer, folder; /* identities (run/util/system.h); folder 0 = it is missing */
     uint32_t processors;
     uint32_t node; /* 1 + the number of its compute node; 0 = none */
+    bool is_allocated; /* PVM has asked Slurm for its |processors|, for a host with slurm= */
     char folder_mark[FOLDER_MARK_BYTES];
     char name[256];
 };

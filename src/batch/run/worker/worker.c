@@ -285,6 +285,7 @@ static void take_setup(struct worker *worker, const struct record *record)
 static void say_hello(struct worker *worker, enum record_type type, uint64_t number)
 {
     str_copy(worker->hello.folder_mark, sizeof(worker->hello.folder_mark), worker->place.mark);
+    worker->hello.is_allocated = worker->outbox.eviction.hands_back;
     hello_put(&worker->outbox.batch, type, number, &worker->hello);
 }
 
