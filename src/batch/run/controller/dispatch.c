@@ -198,7 +198,7 @@ static void tell_health(void *context, const struct health_event *event)
         record_put(sender_tail(&idle->site.sender), RECORD_RECALL, 0, NULL, 0);
     if (event->kind != HEALTH_YIELD)
         notes_tell_health(dispatch->display, event,
-                          event->kind == HEALTH_REST ? NULL : job_of(dispatch, event->job));
+                          event->job ? job_of(dispatch, event->job) : NULL);
 }
 
 static void discard_attempt(const struct dispatch *dispatch, struct job *job)
@@ -503,7 +503,7 @@ void dispatch_admit(struct dispatch *dispatch, struct remote *remote)
                                    options_pin_jobs(options) ? remote->site.index + 1 : 0) == 0);
     /* Copies belong to their hosts, and a halt must not wait for a verdict. */
     if (!options_pin_jobs(options) && (!options->halt.count || options->halt.counts_successes))
-        health_add(&dispatch->health, remote->id, remote->site.name, slots);
+        health_add(&dispatch->health, remote->id, remote->site.name, slots, now_us());
     display_host(dispatch->display, "host", remote->site.name, "slots", slots, NULL);
 }
 

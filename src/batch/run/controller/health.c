@@ -3,16 +3,17 @@
 #include "run/controller/health.h"
 
 #include "base/mem.h"
+#include "jobs/failure_rule.h"
 #include "run/util/system.h"
 
 enum {
-    SUSPICIOUS_STREAK = 3,
     TRIALS_MAX = 2,
     ERROR_BYTES = 300,
     ASIDE_MAX = 256, /* then a suspect gets no jobs until the verdict */
     ASIDE_US = 5 * US_PER_S,
     LATE_WORKER_US = 5 * US_PER_S,
     SHORT_PAUSES = 3,
+    UNBACKED_STREAK = 16,  /* up to which a failing worker gets no backlog */
     PAUSE_FACTOR_MAX = 10, /* 10! seconds are six weeks */
     REST_US = 60 * US_PER_S,
     REST_DOUBLINGS_MAX = 6
@@ -29,7 +30,7 @@ struct standing {
     bool lacks_trial;     /* its last failure has left traces */
     bool is_fresh;        /* it had a success since the last review, so it is about to get a job */
     bool has_just_rested; /* it had none since its rest */
-    uint64_t streak;      /* failures since its last success */
+    uint64_t streak;      /* failures since its last success or new chance */
     uint64_t tolerance;   /* the streak that makes it a suspect */
     uint64_t *aside;      /* jobs, the oldest first */
     size_t aside_count, aside_capacity;
@@ -42,6 +43,11 @@ struct standing {
     unsigned witnessed;      /* later jobs that have succeeded elsewhere while it yielded */
     uint64_t newest_failure; /* job */
     uint64_t yield_end_us;
+    uint64_t joined_us;
+    struct failure_streak failures; /* but for |usual| */
+    struct map others;              /* by worker: struct meanwhile, for these failures */
+    unsigned free_pauses;           /* |pause_count| when it was last not slowed */
+    bool is_slowed, has_told_slow;
     uint64_t due_us;         /* the end of its rest, or of the wait for more failures */
     char error[ERROR_BYTES]; /* its last */
 };
@@ -49,8 +55,6 @@ struct standing {
 /* The workers as a whole, as far as a verdict depends on them. */
 struct jury {
     size_t hopeful_count, awake_count;
-    size_t promising_count; /* sound, and not on probation */
-    size_t proven_count;    /* awake, and they have had a success */
     const struct standing *witness;
     bool is_idle; /* no further result will come */
 };
@@ -64,11 +68,6 @@ static bool is_suspect(const struct standing *worker)
 static bool is_sound(const struct standing *worker)
 {
     return worker->state == AWAKE && !is_suspect(worker);
-}
-
-static bool is_promising(const struct standing *worker)
-{
-    return is_sound(worker) && worker->pause_count == 0;
 }
 
 /* A new suspect may only have met some bad inputs, and yet become a witness. */
@@ -148,7 +147,7 @@ static void convict(struct health *health, struct standing *worker, uint64_t wit
         pause_us, (uint64_t)REST_US << MIN_OF(worker->rest_count, REST_DOUBLINGS_MAX));
     health->tell(health->context,
                  &(struct health_event){HEALTH_REST, worker->host, 0, worker->aside_count, rest_us,
-                                        worker->counted, worker->aside, worker->id});
+                                        worker->counted, worker->aside, .worker = worker->id});
     for (size_t i = worker->aside_count; i-- > 0;)
         repeat(health, worker, worker->aside[i], worker->needs_tree ? witness : 0);
     close_case(health, worker);
@@ -191,48 +190,94 @@ static void give_new_chance(struct health *health, struct standing *worker)
     wake(health, worker);
 }
 
-/* Tells the suspects of a result of |witness|. A witness without a success may be broken too. */
+/* Tells the workers whose jobs fail of a result of |witness|. */
 static void testify(struct health *health, const struct standing *witness,
                     const struct attempt *attempt)
 {
     MAP_EACH(struct standing, worker, &health->workers) {
-        if (worker == witness || (worker->state != YIELDING && worker->witnessed == 0))
+        if (worker == witness || worker->failures.length == 0 || worker->state == GONE)
             continue;
-        if (attempt->has_succeeded && attempt->job > worker->newest_failure) {
-            if (++worker->witnessed >= SUSPICIOUS_STREAK)
-                give_new_chance(health, worker);
-        } else if (!attempt->has_succeeded && witness->has_succeeded) {
-            give_new_chance(health, worker);
-            worker->witnessed = 0;
+        struct meanwhile *tally = entry_make(&worker->others, witness->id, sizeof(*tally));
+        if (!attempt->has_succeeded) {
+            tally->failures++;
+            if (witness->has_succeeded) /* else it may be broken too */
+                worker->witnessed = 0;
+            continue;
         }
+        tally->successes++;
+        if ((worker->state == YIELDING || worker->witnessed > 0) &&
+            attempt->job > worker->newest_failure && ++worker->witnessed >= SUSPICIOUS_STREAK)
+            give_new_chance(health, worker);
     }
 }
 
-/* True if jobs are more likely to succeed elsewhere. Workers that are still to come are awaited
- * only briefly. */
-static bool has_better(const struct health *health, const struct standing *worker,
-                       const struct jury *jury)
+static struct meanwhile meanwhile_of(const struct standing *worker, const struct standing *other,
+                                     uint64_t now_us)
+{
+    const struct meanwhile *tally = map_get(&worker->others, other->id);
+    struct meanwhile meanwhile = tally ? *tally : (struct meanwhile){0};
+    meanwhile.failures = MAX_OF(meanwhile.failures, other->failures.length);
+    meanwhile.age_us = now_us - other->joined_us;
+    return meanwhile;
+}
+
+/* Returns a worker that takes jobs, and on which they fail clearly less often; or NULL. */
+static const struct standing *find_better(const struct health *health,
+                                          const struct standing *worker, uint64_t now_us)
+{
+    struct failure_streak streak = worker->failures;
+    streak.usual = health->usual_streak;
+    if (streak.length < SUSPICIOUS_STREAK || !worker->lacks_trial || worker->state == GONE)
+        return NULL;
+    MAP_EACH(const struct standing, other, &health->workers)
+        if (other != worker && other->state == AWAKE && !other->is_slowed &&
+            !pvmjobs_worker_is_withheld(health->queue, other->id) &&
+            fails_clearly_more(streak, meanwhile_of(worker, other, now_us)))
+            return other;
+    return NULL;
+}
+
+/* A worker that only fails, and quickly, waits briefly for those that are still to come. */
+static bool awaits_others(const struct health *health, const struct standing *worker)
 {
     const unsigned ended_pauses = worker->pause_count - (worker->state == YIELDING ? 1 : 0);
-    const bool is_awaited = health->expects_workers &&
-                            (worker->pause_count == 0 || ended_pauses < SHORT_PAUSES);
-    return jury->promising_count > (is_promising(worker) ? 1 : 0) ||
-           (!worker->has_succeeded && (jury->proven_count > 0 || is_awaited));
+    return health->expects_workers && !worker->has_succeeded &&
+           worker->failures.run_us < LATE_WORKER_US &&
+           (worker->pause_count == 0 || ended_pauses < SHORT_PAUSES);
 }
 
 /* A backlog would be spoiled before the next failure is heard of, so the first one ends it. */
-static uint32_t ration_of(const struct standing *worker)
+static uint32_t ration_of(const struct health *health, const struct standing *worker)
 {
-    if (worker->pause_count > 0)
+    const uint64_t length = worker->failures.length;
+    if (worker->is_slowed)
         return 1;
-    return worker->streak > 0 && worker->lacks_trial ? worker->slots : 0;
+    const bool has_others = health->workers.count > 1 || health->expects_workers;
+    return length > 0 && length < UNBACKED_STREAK && worker->lacks_trial && has_others
+               ? worker->slots
+               : 0;
+}
+
+/* The first pauses may only be a precaution, which the next results end. */
+static void tell_slow(struct health *health, struct standing *worker, const struct standing *better,
+                      uint64_t now_us)
+{
+    const bool has_proof = meanwhile_of(worker, better, now_us).successes >= SUSPICIOUS_STREAK;
+    const bool is_sure = worker->pause_count - worker->free_pauses > (has_proof ? 1 : SHORT_PAUSES);
+    if (worker->has_told_slow || !is_sure)
+        return;
+    worker->has_told_slow = true;
+    health->tell(health->context, &(struct health_event){.kind = HEALTH_SLOW,
+                                                         .host = worker->host,
+                                                         .count = worker->failures.length,
+                                                         .better = better->host});
 }
 
 /* Returns when the next review of |worker| is due. */
-static uint64_t review_untried(struct health *health, struct standing *worker,
-                               const struct jury *jury, uint64_t now_us)
+static uint64_t review_untried(struct health *health, struct standing *worker, uint64_t now_us)
 {
-    const bool has_hope = has_better(health, worker, jury);
+    const struct standing *better = find_better(health, worker, now_us);
+    const bool has_hope = better || awaits_others(health, worker);
     const bool is_accused = worker->state == AWAKE && worker->lacks_trial && is_suspect(worker);
     const bool is_refuted = worker->witnessed >= SUSPICIOUS_STREAK &&
                             worker->pause_count >= SHORT_PAUSES;
@@ -240,11 +285,16 @@ static uint64_t review_untried(struct health *health, struct standing *worker,
         wake(health, worker);
     else if (worker->state == YIELDING && now_us >= worker->yield_end_us)
         give_new_chance(health, worker);
-    else if (is_accused && has_hope && is_refuted)
+    else if (is_accused && better && is_refuted)
         convict(health, worker, 0, now_us);
     else if (is_accused && has_hope)
         begin_yielding(health, worker, now_us + next_pause_us(worker));
-    pvmjobs_worker_ration(health->queue, worker->id, has_hope ? ration_of(worker) : 0);
+    worker->is_slowed = has_hope && worker->pause_count > 0;
+    if (!worker->is_slowed)
+        worker->free_pauses = worker->pause_count;
+    else if (better)
+        tell_slow(health, worker, better, now_us);
+    pvmjobs_worker_ration(health->queue, worker->id, ration_of(health, worker));
     return worker->state == YIELDING ? worker->yield_end_us : NEVER;
 }
 
@@ -277,8 +327,11 @@ static void take_success(struct health *health, struct standing *worker, struct 
     worker->has_succeeded = worker->is_fresh = true;
     give_new_chance(health, worker);
     worker->has_just_rested = false;
-    worker->pause_count = worker->witnessed = 0;
+    worker->pause_count = worker->free_pauses = worker->witnessed = 0;
     worker->streak = worker->counted = 0;
+    health->usual_streak = usual_streak_after(health->usual_streak, worker->failures.length);
+    worker->failures.length = 0;
+    map_free_values(&worker->others);
     if (accuser && accuser->state != RESTING && is_suspect(accuser))
         convict(health, accuser, worker->id, now_us);
 }
@@ -309,6 +362,8 @@ enum verdict health_take(struct health *health, const struct attempt *attempt, u
     if (worker->streak == 0)
         worker->first_failure_us = now_us;
     worker->last_failure_us = now_us;
+    worker->failures.length++;
+    worker->failures.run_us = attempt->run_us;
     if (worker->state != RESTING)
         worker->streak++;
     const bool is_last = status->failures >= status->job.retries;
@@ -369,10 +424,6 @@ static struct jury jury_of(struct health *health)
             continue;
         if (worker->state != RESTING && worker->state != GONE)
             jury.awake_count++;
-        if (is_promising(worker))
-            jury.promising_count++;
-        if (worker->state == AWAKE && worker->has_succeeded)
-            jury.proven_count++;
         if (is_hopeful(worker))
             jury.hopeful_count++;
         if (is_sound(worker) && can_testify(health, worker, jury.is_idle) &&
@@ -443,10 +494,11 @@ uint64_t health_review(struct health *health, uint64_t now_us)
     const struct jury jury = jury_of(health);
     health->has_doubts = false;
     MAP_EACH(struct standing, worker, &health->workers) {
-        const uint64_t untried_us = review_untried(health, worker, &jury, now_us);
+        const uint64_t untried_us = review_untried(health, worker, now_us);
         const uint64_t next_us = review(health, worker, &jury, now_us);
         due_us = MIN_OF(due_us, MIN_OF(untried_us, next_us));
-        health->has_doubts |= worker->streak > 0 || worker->pause_count > 0 ||
+        health->has_doubts |= (worker->failures.length > 0 && worker->state != GONE) ||
+                              worker->streak > 0 || worker->pause_count > 0 ||
                               worker->state == YIELDING || worker->state == RESTING;
     }
     return due_us;
@@ -455,13 +507,18 @@ uint64_t health_review(struct health *health, uint64_t now_us)
 /* ---- workers ---- */
 
 /* A virtual machine that was started anew gives the old numbers again. */
-void health_add(struct health *health, uint64_t id, const char *host, uint32_t slots)
+void health_add(struct health *health, uint64_t id, const char *host, uint32_t slots,
+                uint64_t now_us)
 {
     struct standing *worker = entry_make(&health->workers, id, sizeof(*worker));
     settle_all(health, worker);
     mem_free(worker->aside);
-    *worker = (struct standing){
-        .id = id, .host = host, .slots = slots, .tolerance = SUSPICIOUS_STREAK};
+    map_free_values(&worker->others);
+    *worker = (struct standing){.id = id,
+                                .host = host,
+                                .slots = slots,
+                                .tolerance = SUSPICIOUS_STREAK,
+                                .joined_us = now_us};
 }
 
 void health_remove(struct health *health, uint64_t id)
@@ -491,8 +548,10 @@ size_t health_list_resting(const struct health *health, struct pvmjobs_note *hos
 
 void health_fini(struct health *health)
 {
-    MAP_EACH(struct standing, worker, &health->workers)
+    MAP_EACH(struct standing, worker, &health->workers) {
         mem_free(worker->aside);
+        map_free_values(&worker->others);
+    }
     map_free_values(&health->workers);
     map_fini(&health->accusers);
 }

@@ -14,10 +14,11 @@
  *
  * If all other workers are suspects too, the failures wait until those have failed for a while.
  *
- * Any other failure counts at once, and the next jobs take the place of the trial. The suspect gets
- * one job at a time until one succeeds, and after each failure it yields to the other workers for a
- * longer pause. The pause ends early if a job fails there too, or once three have succeeded. If the
- * suspect fails three more jobs although these have succeeded, it rests.
+ * Any other failure counts at once, and the next jobs take the place of the trial. While a suspect
+ * fails clearly more often than some other worker (jobs/failure_rule.h), it gets one job
+ * at a time, and after each failure it yields to the others for a longer pause. The pause ends
+ * early once three jobs in a row have succeeded there. If that has happened by its third pause and
+ * the suspect fails again, it rests.
  *
  * A repetition by --retries serves as a trial too, unless it has got the files of the failure.
  */
@@ -28,7 +29,7 @@
 #include "jobs/steering.h"
 
 struct health_event {
-    enum { HEALTH_TRIAL, HEALTH_REPEAT, HEALTH_YIELD, HEALTH_REST } kind;
+    enum { HEALTH_TRIAL, HEALTH_REPEAT, HEALTH_YIELD, HEALTH_SLOW, HEALTH_REST } kind;
     const char *host;
     uint64_t job;         /* that runs again */
     uint64_t count;       /* of failures in a row, or for a rest of jobs that run again */
@@ -36,6 +37,7 @@ struct health_event {
     uint64_t counted;     /* for a rest: failures since its last success that stay failures */
     const uint64_t *jobs; /* for a rest: the jobs that run again */
     uint64_t worker;      /* that yields or rests */
+    const char *better;   /* for HEALTH_SLOW, which comes once: the host that fails less often */
 };
 
 struct health {
@@ -46,6 +48,7 @@ struct health {
     bool has_reserve;     /* the same: a delayed worker gets jobs once the others only fail */
     struct map workers;
     struct map accusers; /* job that runs again -> the worker on which it failed */
+    double usual_streak; /* jobs/failure_rule.h */
     bool has_doubts;     /* else there is nothing to review */
 };
 
@@ -64,7 +67,8 @@ enum repute { REPUTE_GOOD, REPUTE_JUST_FAILED, REPUTE_SUSPECT /* or it yields or
 
 void health_fini(struct health *health);
 /* The results of a worker that was not added count at once. |host| must stay valid. */
-void health_add(struct health *health, uint64_t id, const char *host, uint32_t slots);
+void health_add(struct health *health, uint64_t id, const char *host, uint32_t slots,
+                uint64_t now_us);
 /* The worker is lost, or gets no more jobs. */
 void health_remove(struct health *health, uint64_t id);
 enum repute health_repute(const struct health *health, uint64_t id);

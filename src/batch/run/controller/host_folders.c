@@ -207,8 +207,8 @@ bool host_folders_decide(struct host_folders *folders, struct site *site)
     const struct plan *plan = folders->snapshot.plan;
     const bool has_own = site->hello.folder != 0;
     const bool wants_copy = plan_wants_copy(plan, has_own);
-    const char *obstacle =
-        plan->is_of_older_release ? "an older release of PVM has started the run" : NULL;
+    const char *obstacle = plan->is_of_older_release ? "an older release of PVM has started the run"
+                                                     : NULL;
     strbuf_fini(&site->remark);
     if (site->shortage.length > 0) {
         text_append(&site->remark, &site->shortage);

@@ -125,6 +125,14 @@ void notes_tell_health(struct display *display, const struct health_event *event
         tell_rest(display, event);
         return;
     }
+    if (event->kind == HEALTH_SLOW) {
+        display_say(display,
+                    "%s has failed %" PRIu64 " jobs in a row, far more than %s, so it gets one job "
+                    "at a time until one succeeds; if the inputs are right, check its files and "
+                    "programs",
+                    event->host, event->count, event->better);
+        return;
+    }
     last_output_complaint(job, &said);
     display_retry(display, job);
     if (event->kind == HEALTH_TRIAL)

@@ -34,7 +34,7 @@ struct job {
     const char *host;
     uint32_t worker;
     uint64_t position; /* in a journal: the bytes of all its streams */
-    uint64_t stored_end; /* of those that the journal had when this controller adopted the job */
+    uint64_t stored_end;  /* of those that the journal had when this controller adopted the job */
     uint64_t kept_result; /* in a journal: the last result with files for the next attempt; or 0 */
     uint64_t sent_bytes;
     uint64_t assigned_us; /* since 1970; the start in a result is by its host's clock */

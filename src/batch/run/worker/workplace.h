@@ -52,7 +52,7 @@ struct workplace {
     struct strbuf kept_paths; /* word list: may lead out of the copy, as to a compared program */
     unsigned outside_count;   /* of the places outside the copy that were named */
     bool awaits_check;        /* files of the copy may still come */
-    bool is_of_agent; /* it serves tasks, and no jobs: run/copies/agent.h */
+    bool is_of_agent;         /* it serves tasks, and no jobs: run/copies/agent.h */
     char mark[FOLDER_MARK_BYTES]; /* of this host's own folder */
     char here[PATH_BYTES];        /* the worker's working directory */
     char program[PATH_BYTES];     /* that every job executes; "" = each job names its own */

@@ -66,7 +66,7 @@ static void play(struct story story)
     pvmjobs_withhold(queue, is_drained, NULL);
     for (uint64_t host = 1; host <= story.host_count; host++) {
         pvmjobs_worker_add(queue, host, 1, 0);
-        health_add(&health, host, "host", 1);
+        health_add(&health, host, "host", 1, 0);
     }
     for (uint64_t job = 1; job <= JOBS; job++)
         pvmjobs_add(queue, &(struct pvmjobs_job){.id = job, .retries = story.retries});
@@ -206,7 +206,7 @@ static void test_one_job_at_a_time(void)
     uint64_t job;
     for (uint64_t host = 1; host <= 2; host++) {
         pvmjobs_worker_add(queue, host, 4, 0);
-        health_add(&health, host, "host", 4);
+        health_add(&health, host, "host", 4, 0);
     }
     for (job = 1; job <= JOBS; job++)
         pvmjobs_add(queue, &(struct pvmjobs_job){.id = job, .loss_retries = 1});

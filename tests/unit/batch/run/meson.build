@@ -1,5 +1,5 @@
-run_units = ['baseline', 'channel', 'cutter', 'group', 'health', 'host_choice', 'host_list',
-             'display', 'joblog_index', 'launch_description',
+run_units = ['baseline', 'channel', 'cutter', 'failure_rule', 'group', 'health', 'host_choice',
+             'host_list', 'display', 'joblog_index', 'launch_description',
              'median', 'mirror', 'pacing', 'placement_facts', 'placement_rule', 'script',
              'spelling', 'stale_rule', 'termseq', 'tree']
 foreach name : is_variable('run_dep') ? run_units : []
