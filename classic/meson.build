@@ -9,12 +9,8 @@ if get_option('classic')
   root = get_option('prefix') / 'lib/pvm3'
   install_data('aimk', install_dir: root / 'lib', install_mode: 'rwxr-xr-x')
   install_symlink('aimk', install_dir: get_option('bindir'), pointing_to: '../lib/pvm3/lib/aimk')
-  old_c = '' # aimk explains these options
-  if cc.get_id() == 'gcc' and cc.version().version_compare('>=14')
-    old_c = cc.version().version_compare('>=15') ? '-std=gnu17 -fpermissive' : '-fpermissive'
-  endif
   configure_file(input: 'arch.def.in', output: arch + '.def',
-                 configuration: {'PVM_ARCH': arch, 'OLD_C': old_c, 'ARCHLIB': system_libraries,
+                 configuration: {'PVM_ARCH': arch, 'ARCHLIB': system_libraries,
                                  'SHARED': is_darwin ? '-dynamiclib' : '-shared'},
                  install_dir: root / 'conf')
   programs += executable('pvmgs', 'pvmgs.c', include_directories: src_inc, kwargs: program_options)

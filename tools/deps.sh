@@ -139,7 +139,7 @@ cmd  flake8         flake8              lint?
 cmd  mypy           mypy                lint?
 cmd  yamllint       yamllint            lint?
 cmd  mandoc         mandoc              lint?
-cmd  clang-22       clang-22 fuzz cross agents all? | the builds with clang, and fuzzing
+cmd  clang-22       clang-22 fuzz cross agents ci? | the builds and tests with clang, and fuzzing
 file /usr/lib/llvm-22/lib/clang/*/lib/*/libclang_rt.asan*.a libclang-rt-22-dev fuzz?
 cmd  ld.lld-22      lld-22              cross       | the builds for macOS and the BSDs
 cmd  llvm-ar-22     llvm-22             cross

@@ -10,11 +10,18 @@ from computers import SYSTEM_PATH
 
 pytestmark = pytest.mark.newer
 
-# It refuses everything without the options that gcc 15 needs for old C.
-LIKE_GCC_15 = """#!/bin/sh
-case " $* " in *" -std=gnu17 -fpermissive "*) exec cc -w "$@" ;; esac
-exit 1
+# Compilers of the nineties took all of this.
+OLD_C = """
+    int work();
+    stop() { return; }
+    main() { char *text = 1; int *number = text; return work(1, 2) + undeclared(); }
 """
+OLD_RULE = "\nold:\n\t$(CC) $(ARCHCFLAGS) -fsyntax-only $(HOME)/project/old.c\n"
+
+
+def need(compiler):
+    if not shutil.which(compiler, path=SYSTEM_PATH):
+        pytest.skip(f"{compiler} is not installed")
 
 
 @pytest.fixture(autouse=True)
@@ -52,15 +59,29 @@ def test_the_project_is_built_and_runs(vm, arch):
         pytest.skip(" or ".join(others) + " is not installed")
 
 
-@pytest.mark.parametrize("setting, arguments, builds", [
-    ("", "CC=$PWD/gcc-15 old", True),
-    ("CC = ../gcc-15 $(ARCHLIB)", "", True),
-    ("CC = ../gcc-15", "ARCHOLDC=", False)], ids=["argument", "makefile", "without_the_options"])
-def test_a_newer_compiler_gets_the_options_for_old_c(vm, setting, arguments, builds):
-    vm.write("gcc-15", LIKE_GCC_15)
-    vm.write("old.c", "int work();\nmain() { return work(1, 2); }\n")
-    vm.write("Makefile.aimk", setting.replace("..", str(vm.folder))
-             + "\nold:\n\t$(CC) $(ARCHCFLAGS) -c ../old.c\n")
+@pytest.mark.parametrize("compiler", ["gcc", "gcc-12", "clang-22"])
+def test_each_compiler_builds_old_c_and_gets_no_option_of_another(vm, arch, compiler):
+    need(compiler)
+    vm.write("old.c", OLD_C)
+    with open(vm.folder / "Makefile.aimk", "a") as makefile:
+        makefile.write(OLD_RULE)
+    assert "-fpermissive" not in vm.sh(f"aimk CC={compiler} old master worker").err
+    vm.sh("pvm", text="quit\n")
+    vm.sh(f"~/pvm3/bin/{arch}/master", "3 workers, sum 30, done\n", None)
+    vm.sh("pvm halt")
+
+
+@pytest.mark.parametrize("makefile, setting, arguments, builds", [
+    ("Makefile.aimk", "CC = gcc-12", "CC=clang-22 old", True),
+    ("Makefile.aimk", "CC = clang-22 $(ARCHCFLAGS)", "", True),
+    ("Makefile", "include $(PVM_ROOT)/conf/$(PVM_ARCH).def\nCC = clang-22", "-here", True),
+    ("Makefile.aimk", "CC = clang-22", "ARCHOLDC=", False)],
+    ids=["argument", "makefile", "included", "without_the_options"])
+def test_the_options_are_those_of_the_compiler_that_make_uses(
+        vm, makefile, setting, arguments, builds):
+    need("clang-22")
+    vm.write("old.c", OLD_C)
+    vm.write(makefile, setting + OLD_RULE)
     for make in filter(shutil.which, ["make", "bmake"]):
         assert (vm.sh(f"MAKE={make} aimk {arguments}", status=None).status == 0) == builds
 
