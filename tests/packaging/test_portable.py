@@ -6,6 +6,7 @@ import json
 import os
 import pathlib
 import re
+import shlex
 import subprocess
 
 import pytest
@@ -13,6 +14,7 @@ import pytest
 import pvmtest
 from computer import SOURCE
 from echoes import Echoes
+from elf_needs import elf_files, needs_of_the_compiler
 from forms import OPENSSL_WITH_VAES, openssl_in
 
 DIST = pathlib.Path(pvmtest.setting("DIST", str(SOURCE / "dist"))).resolve()
@@ -100,6 +102,14 @@ def test_mpi_libraries_need_no_more_than_that_and_are_among_the_agents(trees, pr
         said = sh(f"readelf -dV {folder}/{name} {agents}/{name}")
         assert all(int(minor) <= 17 for minor in re.findall(r"GLIBC_2\.(\d+)", said)), said
         assert not re.search(r"PATH.*[\[:]/|NEEDED.*(/|crypto|libgfortran)", said), said
+
+
+@on_each_processor
+def test_nothing_needs_the_compiler_or_a_feature_of_a_newer_loader(trees, processor):
+    files = elf_files(trees[processor])
+    assert f"pvmd-{processor}" in {path.name for path in files}
+    assert not needs_of_the_compiler(files)
+    assert "GLIBC_ABI_" not in sh(shlex.join(["readelf", "-V", *map(str, files)]))
 
 
 @on_each_processor

@@ -10,6 +10,7 @@ import pytest
 
 import pvmtest
 from computers import SYSTEM_PATH
+from elf_needs import elf_files, needs_of_the_compiler
 
 pytestmark = [pytest.mark.newer, pytest.mark.generic]
 
@@ -64,6 +65,39 @@ def test_everything_is_there(prefix, libraries):
     assert not [path for path in paths if not path.exists()]
 
 
+def test_nothing_needs_a_library_or_a_directory_of_the_compiler(vm, prefix):
+    """Hosts get these files, and have no compiler."""
+    if vm.build.is_sanitized():
+        pytest.skip("the sanitizers are libraries of the compiler")
+    files = elf_files(prefix)
+    assert {"pvmd", "pvm", "libpvm3.so.3.4.6"} <= {path.name for path in files}
+    assert not needs_of_the_compiler(files)
+
+
+@pytest.mark.parametrize("option, need", [
+    ("-Wl,--no-as-needed,-lgcc_s", "libgcc_s.so.1"), ("-Wl,-rpath,'$ORIGIN:/opt/cc'", "/opt/cc")])
+def test_such_a_need_is_found(vm, option, need):
+    vm.sh(f"echo 'int main(void) {{}}' | cc -xc - {option}")
+    assert ("a.out", need) in needs_of_the_compiler(elf_files(vm.folder))
+
+
+@pytest.mark.parametrize("command", [
+    "cc -std=c89", "cc -std=c23", "c++ -std=c++98", "c++ -std=c++26",
+    "gcc-12 -std=c89", "gcc-12 -std=c2x", "g++-12 -std=c++98", "g++-12 -std=c++23"])
+def test_each_header_compiles_alone_in_the_oldest_and_the_newest_standard(vm, prefix, command):
+    program = command.split()[0]
+    if not shutil.which(program):
+        pytest.skip(f"{program} is not installed")
+    headers = [*prefix.glob("include/pvm*.h"), *prefix.glob("**/mpi/include/mpi.h")]
+    assert {"pvm3.h", "pvmteam.h"} <= {header.name for header in headers}
+    for header in headers:
+        # The times in a trace have 64 bits, for which the oldest standards have no type.
+        exception = '#pragma GCC diagnostic ignored "-Wlong-long"\n' * (header.name == "pvmtrc.h")
+        vm.write(header.stem + ".c", f'{exception}#include "{header}"\nextern int own;\n')
+    vm.sh(f"{command} -x {'c++' if '++' in program else 'c'} -I {prefix}/include -pedantic -Wall "
+          "-Wextra -Werror -fsyntax-only *.c")
+
+
 @pytest.mark.skipif(not shutil.which("zsh"), reason="zsh is not installed")
 def test_zsh_finds_the_completion_by_the_line_of_the_manual_also_through_a_link(vm, prefix):
     line = re.search(r"(?m)^fpath.*", (prefix / "share/man/man1/pvm.1").read_text())[0]
@@ -93,6 +127,19 @@ def test_a_program_is_compiled_with_pkg_config_and_runs(compiler, user, librarie
     if is_static:
         words[words.index("-lpvm3")] = f"{libraries}/libpvm3.a"
     assert "1 hosts" in user.sh(f"${{CC-cc}} {HOSTS_C} {' '.join(words)} && ./a.out").out
+
+
+@pytest.mark.parametrize("c_compiler", ["cc", "gcc-12"])
+def test_the_mpi_wrappers_join_c_and_fortran_of_different_compilers(
+        compiler, user, libraries, c_compiler):
+    if not (libraries / "pvm3/mpi/include/mpi.mod").exists() or not shutil.which(c_compiler):
+        pytest.skip(f"built without MPI or gfortran, or {c_compiler} is not installed")
+    user.write("size.c", "#include <mpi.h>\n"
+                         "void count_ranks_(int *n) { MPI_Comm_size(MPI_COMM_WORLD, n); }")
+    user.write("main.f90", "use mpi; call MPI_Init(i); call count_ranks(n); print '(i0)', n\n"
+                           "call MPI_Finalize(i); end\n")
+    user.sh(f"OMPI_CC={c_compiler} pvm mpicc -c size.c && pvm mpifort main.f90 size.o && "
+            "pvm mpirun --oversubscribe -np 2 ./a.out", "2\n2\n")
 
 
 def test_a_fortran_program_is_compiled_and_runs(compiler, user, prefix):
