@@ -25,6 +25,9 @@ add_project_arguments(warnings, language: 'c')
 if get_option('buildtype') == 'debugoptimized' and get_option('debug')
   add_project_arguments('-g1', language: 'c')
 endif
+if cc.get_id() == 'clang' # it would fuse a * b + c on aarch64, and hosts would round differently
+  add_project_arguments('-ffp-contract=off', language: 'c')
+endif
 if get_option('fuzz') # so that libFuzzer sees which paths an input takes in the layers too
   add_project_arguments('-fsanitize=fuzzer-no-link', language: 'c')
 endif

@@ -15,12 +15,15 @@ aarch64) processor=x86_64 arch=amd64 ;;
 esac
 triple=$processor-linux-gnu root=$dir/root build=$dir/build
 
-if ! command -v "$triple-gcc" >/dev/null; then
-    echo "$triple-gcc is missing; tools/deps.sh agents installs it"
-    exit 77
-fi
-[ -e "$root/complete" ] || echo "fetching libuv, OpenSSL, libedit and Python's headers for $arch"
-tools/sysroot.sh $arch "$dir" libuv1-dev libssl-dev libedit-dev libpython3-dev
+# Debian's cross compiler is too old for the source. clang takes its linker and its libraries.
+for program in clang-22 "$triple-gcc"; do
+    if ! command -v "$program" >/dev/null; then
+        echo "$program is missing; tools/deps.sh agents installs it"
+        exit 77
+    fi
+done
+[ -e "$root/complete" ] || echo "fetching the libraries and Python's headers for $arch"
+tools/sysroot.sh $arch "$dir" libuv1-dev libssl-dev libedit-dev libxxhash-dev libpython3-dev
 # The C library is the cross compiler's, and so are its headers, since the root's may be newer.
 # Debian's scripts for the linker have absolute paths.
 rm -f "$root/usr/lib/$triple"/lib[cm].so "$root/usr/lib/$triple"/lib[cm].a
@@ -30,7 +33,7 @@ rm -f "$root/usr/lib/$triple"/lib[cm].so "$root/usr/lib/$triple"/lib[cm].a
 c_args = ['-isystem/usr/$triple/include', '-isystem$root/usr/include',
           '-idirafter$root/usr/include/$triple']
 [binaries]
-c = [$(! command -v ccache >/dev/null || echo "'ccache',") '$triple-gcc']
+c = [$(! command -v ccache >/dev/null || echo "'ccache',") 'clang-22', '--target=$triple']
 ar = '$triple-ar'
 ld = '$triple-ld'
 objcopy = '$triple-objcopy'

@@ -23,6 +23,7 @@ from points import Points
 
 SOURCE = Path(__file__).resolve().parent.parent
 ZIG = "zig=0.15.2"
+CLANG, CLANG_TIDY = "clang-22", "clang-tidy-22"
 
 
 class Target(NamedTuple):
@@ -34,12 +35,12 @@ class Target(NamedTuple):
     zig_triple: str = ""
 
 
-# clang before 15 has no _Float16 on x86. zig has taken the versions out of the BSDs' headers.
+# zig has taken the versions out of the BSDs' headers.
 TARGETS = {
     "macos-arm64": Target("darwin", "aarch64", "arm64-apple-macos13", "DARWINARM64",
                           "-mlinker-version=609"),
     "macos-x86_64": Target("darwin", "x86_64", "x86_64-apple-macos13", "DARWIN64",
-                           "-mlinker-version=609 -D_Float16=float"),
+                           "-mlinker-version=609"),
     "freebsd": Target("freebsd", "x86_64", "x86_64-unknown-freebsd14.0", "FREEBSD64",
                       "-D__FreeBSD_version=1400500", "x86_64-freebsd.14.0"),
     "netbsd": Target("netbsd", "x86_64", "x86_64-unknown-netbsd10.1", "NETBSD64",
@@ -47,7 +48,8 @@ TARGETS = {
 }
 # The names in pkg-config, and their headers.
 LIBRARIES = {"libuv": ["uv.h", "uv"], "libcrypto": ["openssl"], "libfabric": ["rdma"],
-             "libedit": ["histedit.h", "editline"], "libmicrohttpd": ["microhttpd.h"]}
+             "libedit": ["histedit.h", "editline"], "libmicrohttpd": ["microhttpd.h"],
+             "libxxhash": ["xxhash.h"]}
 # The compiler's runtime and the start of a program, as far as the linker asks for them.
 RUNTIME = '__attribute__((visibility("hidden"))) unsigned __cpu_model[4];'
 START = "char **environ, *__progname; int main(); void _start(void) { main(); }"
@@ -64,9 +66,9 @@ def run(*command: str | Path, text: str = "", folder: Path | None = None) -> str
 
 def llvm_tool(name: str) -> str:
     """Debian has some of them only in the folder of clang."""
-    path = shutil.which("clang") and shutil.which(run("clang", "-print-prog-name=" + name).strip())
+    path = shutil.which(CLANG) and shutil.which(run(CLANG, "-print-prog-name=" + name).strip())
     if not path:
-        raise Missing(f"{name} is not installed (Debian: clang, lld and llvm)")
+        raise Missing(f"{name} is not installed (Debian: clang-22, lld-22 and llvm-22)")
     return path
 
 
@@ -93,7 +95,7 @@ class Root:
         headers = (["any-macos-any"] if self.is_darwin else
                    [f"{target.processor}-{target.system}-none", f"generic-{target.system}"])
         self.compiler = [
-            "clang", "--target=" + target.triple, f"--sysroot={folder}", "-Qunused-arguments",
+            CLANG, "--target=" + target.triple, f"--sysroot={folder}", "-Qunused-arguments",
             "-fuse-ld=lld", f"-L{self.lib}", *target.options.split(),
             *(f"-isystem{self.libc}/include/{name}" for name in headers)]
 
@@ -147,7 +149,7 @@ class Root:
         """Its configuration is that of Linux, without the feature macros."""
         folder = self.include / "python"
         shutil.copytree(sysconfig.get_path("include"), folder)
-        text = run("clang", "-E", "-dM", "-undef", "-D__linux__", "-D__LP64__",
+        text = run(CLANG, "-E", "-dM", "-undef", "-D__linux__", "-D__LP64__",
                    f"-D__{os.uname().machine}__", folder / "pyconfig.h")
         (folder / "pyconfig.h").write_text("".join(
             re.findall(r"(?m)^#define (?!_[A-Z_]+SOURCE|__)\w+ .*\n", text)))
@@ -192,13 +194,13 @@ def build(target: Target, folder: Path) -> list[str]:
         run("ninja", "-C", tree, "build.ninja")
         jobs = ["-j" + os.environ["JOBS"]] if os.environ.get("JOBS") else []
         said = run("ninja", "-C", tree, "--quiet", "-k0", *jobs, "all", "python-package")
-        if shutil.which("clang-tidy"):  # the lint of this system lacks their headers
+        if shutil.which(CLANG_TIDY):  # the lint of this system lacks their headers
             own = SOURCE / "src/common/system" / ("darwin" if target.system == "darwin" else "bsd")
-            run("clang-tidy", "--quiet", f"-p={tree}", *own.glob("*.c"))
+            run(CLANG_TIDY, "--quiet", f"-p={tree}", *own.glob("*.c"))
     except subprocess.CalledProcessError as failure:
         said = failure.output + "failed\n"
     complaints = [line[:300] for line in said.splitlines()
-                  if not re.match(r"ninja: (Entering|no work)|\S*clang ", line)]
+                  if not re.match(rf"ninja: (Entering|no work)|\S*{CLANG} ", line)]
     if not complaints and not (tree / f"classic/{target.arch}.def").exists():
         return [f"its PVM_ARCH is not {target.arch}"]
     return complaints

@@ -49,7 +49,7 @@ target = ['--target=$triple', '--sysroot=$root']
 c_args = [$compile]
 c_link_args = [$link]
 [binaries]
-c = ['clang'] + target
+c = ['clang-22'] + target
 ar = 'ar'
 strip = 'true'
 pkgconfig = 'pkg-config'
@@ -75,12 +75,13 @@ exec${emulator:+ $emulator} "\$@"
 END
 }
 
-need clang clang
+need clang-22 clang-22 # Debian 12 and 13 have no GCC 16 for these processors
 if [ "$emulator" ]; then
     need "$triple-ld" "binutils-$triple"
     need "qemu-$arch" qemu-user
 fi
-"$source/tools/sysroot.sh" "$arch" "$dir" libc6-dev libgcc-12-dev libuv1-dev libssl-dev
+"$source/tools/sysroot.sh" "$arch" "$dir" libc6-dev libgcc-12-dev libuv1-dev libssl-dev \
+    libxxhash-dev
 [ "$emulator" ] || "$root"/lib/ld-linux.so.2 --version >/dev/null 2>&1 ||
     missing "the system here runs no programs for $arch"
 [ -e "$dir/run" ] || { write_runner >"$dir/run" && chmod +x "$dir/run"; }

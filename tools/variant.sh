@@ -92,15 +92,16 @@ generic)
     PVM_TEST_LINUX_BUILD=$(realpath "$plain") LD_PRELOAD=$shim tools/check.py "$build" "$@" ;;
 musl)
     command -v musl-gcc >/dev/null || { echo "make: musl-gcc is not installed" >&2; exit 1; }
+    export REALGCC=gcc # musl-gcc would call the system's own, which may be too old
     CC=musl-gcc setup -Ddaemon=disabled -Dconsole=disabled -Dplatform=generic
     tools/check.py "$build" --suite unit --suite sim --patience 2 "$@" ;;
 clang)
-    command -v clang >/dev/null || { echo "clang is not installed"; exit 77; }
-    CC=clang setup -Dwerror=true -Doptimization=0 # its warnings do not depend on the optimiser
+    command -v clang-22 >/dev/null || { echo "clang-22 is not installed"; exit 77; }
+    CC=clang-22 setup -Dwerror=true -Doptimization=0 # its warnings do not depend on the optimiser
     tools/compile.py "$plain" sim/pvmsim
     PVM_TEST_OTHER_BUILD=$(realpath "$plain") tools/check.py "$build" --all sim/runs_alike ;;
 fuzz)
-    CC=clang setup -Dfuzz=true -Db_sanitize=address,undefined -Db_lundef=false
+    CC=clang-22 setup -Dfuzz=true -Db_sanitize=address,undefined -Db_lundef=false
     found=0
     for fuzzer in "$build"/tests/fuzz/fuzz_*; do
         if [ ! -f "$fuzzer" ] || [ ! -x "$fuzzer" ]; then continue; fi
