@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # Tries the commit HEAD as a newcomer does: on a bare Debian (minbase, make, git, sudo), in a fresh
 # clone, as a user who has sudo for apt-get alone. Prints each step's time and installed megabytes.
+# GCC 16, CMake 4.4 and Node.js 26 come from toolchain.sh, and are not counted.
 #
 #   debian.sh [12|13 [STEP...]]    Debian 13 by default; the steps:
 #
@@ -15,9 +16,9 @@
 #           folder, clang-tidy borrows its stamps (clang_tidy.py)
 #
 # A warning of the compiler fails its step.
-# It needs root, and ends with 77 and the reason where it cannot try. The bare root and the fetched
-# packages stay in PVM_RELEASE_CACHE (packaging/root.sh); each run works in a copy, and leaves no
-# mount and no process. The logs are in build-debianRELEASE/.
+# It needs root and micromamba, and ends with 77 and the reason where it cannot try. The bare root
+# and the fetched packages stay in PVM_RELEASE_CACHE (packaging/root.sh); each run works in a copy,
+# and leaves no mount and no process. The logs are in build-debianRELEASE/.
 set -eu
 
 NEWER='--suite newer --suite abi --suite xport --suite anywhere conformance/sample'
@@ -74,7 +75,7 @@ for step; do
     case $step in demo | build | check | newer | readme | ci) ;; *) suite= ;; esac
 done
 if [ -z "$suite" ]; then
-    sed -n '3,20s/^# \?//p' "$0" >&2
+    sed -n '3,21s/^# \?//p' "$0" >&2
     exit 2
 fi
 
@@ -82,10 +83,11 @@ cd "$(dirname "$0")/.."
 [ "$(id -u)" = 0 ] || cannot "only root can make a Debian root; use sudo"
 unshare --mount --pid --fork true || cannot "this system gives root no namespaces"
 tools/deps.sh debian || cannot "debootstrap or git is missing"
+command -v micromamba >/dev/null || cannot "micromamba is not in PATH"
 
 root=packaging/root.sh name=bare-$suite logs=$PWD/build-debian$release
 bare=$($root path "$name")
-copy=$bare.copy
+copy=$bare.copy toolchain=$bare.toolchain
 umask 022
 mkdir -p "$bare.archives"
 exec 9>"$bare.lock"
@@ -125,7 +127,9 @@ stoppable env DEBIAN_SUITE="$suite" $root make "$name" make git sudo >"$logs/roo
     tail -n 20 "$logs/root.log"
     exit 1
 }
+stoppable tools/toolchain.sh "$toolchain" all >/dev/null
 cp -a "$bare" "$copy"
+ln -s "$toolchain"/bin/* "$copy/usr/local/bin"
 mkdir -p "$copy/home/user" "$copy/dev/net"
 [ ! -c /dev/net/tun ] || cp -a /dev/net/tun "$copy/dev/net" # debootstrap makes only a few devices
 # Not a local clone: git refuses the repository of another user.
@@ -136,5 +140,5 @@ if [ -n "${PVM_TEST_BUILD:-}" ] && [ -e "$PVM_TEST_BUILD/stamps/to-lend.json" ];
         "$copy/home/user/pvm/build/stamps/borrowed.json"
 fi
 cp tools/debian.sh "$logs"
-stoppable $root fetch -b "$logs:/logs" -b "$bare.archives:/var/cache/apt/archives" "$name.copy" \
-    /logs/debian.sh inside "$@"
+stoppable $root fetch -b "$logs:/logs" -b "$bare.archives:/var/cache/apt/archives" \
+    -b "$toolchain:$toolchain" "$name.copy" /logs/debian.sh inside "$@"

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # Each job is a make target, which installs what it needs. The containers are Debian 12, which has
-# the original PVM; they are privileged because tests make network namespaces.
+# the original PVM; they are privileged because tests make network namespaces. No system here
+# has GCC 16 or clang 22 by default, so each job fetches its compiler first.
 ---
 name: check
 
@@ -27,6 +28,10 @@ jobs:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+      - run: tools/toolchain.sh /opt/toolchain all && ln -s /opt/toolchain/bin/* /usr/local/bin
       - run: make check-ci
 
   sanitizers:
@@ -36,6 +41,10 @@ jobs:
       options: --init --privileged --shm-size=2g
     steps:
       - uses: actions/checkout@v4
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+      - run: tools/toolchain.sh /opt/toolchain && ln -s /opt/toolchain/bin/* /usr/local/bin
       - run: make check-sanitizers
 
   debian13:
@@ -45,6 +54,9 @@ jobs:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
       - run: sudo make check-debian13
 
   macos:
@@ -52,9 +64,9 @@ jobs:
     runs-on: macos-latest
     steps:
       - uses: actions/checkout@v4
-      - run: brew install meson ninja pkgconf libuv openssl@3 libmicrohttpd
+      - run: brew install llvm meson ninja pkgconf libuv openssl@3 xxhash libmicrohttpd
       - run: python3 -m pip install --user --break-system-packages pytest
-      - run: .ci/elsewhere
+      - run: CC=$(brew --prefix llvm)/bin/clang .ci/elsewhere
 
   freebsd:
     name: FreeBSD
@@ -65,6 +77,6 @@ jobs:
         with:
           copyback: false
           prepare: >-
-            pkg install -y meson ninja pkgconf python3 devel/py-pytest
-            libuv libedit libmicrohttpd
-          run: .ci/elsewhere
+            pkg install -y llvm22 meson ninja pkgconf python3 devel/py-pytest
+            libuv libedit xxhash libmicrohttpd
+          run: env CC=clang22 .ci/elsewhere
