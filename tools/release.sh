@@ -48,9 +48,11 @@ in_source() { # root, command
         "$@"' "$folder" "$@"
 }
 
+# Debian 12 has no GCC 16, so conda-forge's compiles against the root's headers and libraries.
 build_form() {
     [ "$1" = archive ] && name=archive || name=forms
-    in_source "$name" "packaging/$1/build.sh" /dist "$folder/work"
+    in_source "$name" env CC='/opt/compilers/bin/x86_64-conda-linux-gnu-gcc --sysroot=/' \
+        "packaging/$1/build.sh" /dist "$folder/work"
 }
 
 step_conda() { packaging/conda/build.sh "$dist" "$work"; }

@@ -1,7 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: BSD-3-Clause
-# Writes the archives that run on any Linux. Debian's compilers make the static programs; those of
-# conda-forge, in /opt/compilers, make the libraries for glibc 2.17. prepare.sh has filled /opt/pvm.
+# Writes the archives that run on any Linux. The static programs have Debian's C library, and the
+# libraries are built against conda-forge's glibc 2.17, in /opt/compilers. prepare.sh has filled
+# /opt/pvm.
 #
 #   build.sh DIST WORK
 set -eu
@@ -10,11 +11,24 @@ processors='x86_64 aarch64' extension=python/pvm/_core.abi3.so
 
 tree_of() { echo "$work/pvm-$VERSION-linux-$1"; }
 
+# Prints the compiler that goes with these tools, as a list for Meson. conda-forge has GCC 16 only
+# for x86_64. For aarch64, clang takes the linker and the runtime of an older GCC.
+compiler_for() { # prefix of the tools
+    case $processor:$1 in
+    "x86_64:$debian") echo "'$conda-gcc', '--sysroot=/'" ;;
+    "x86_64:$conda") echo "'$conda-gcc'" ;;
+    "aarch64:$debian") echo "'clang-22', '--target=$debian'" ;;
+    "aarch64:$conda")
+        echo "'clang-22', '--target=${conda##*/}', '--gcc-toolchain=/opt/compilers'," \
+            "'--sysroot=/opt/compilers/${conda##*/}/sysroot'" ;;
+    esac
+}
+
 configure() { # folder, prefix of the tools, folders for pkg-config, linker flags, meson options
     folder=$1
     cat >"$folder.ini" <<END
 [binaries]
-c = '$2-gcc'
+c = [$(compiler_for "$2")]
 ar = '$2-ar'
 ld = '$2-ld'
 objcopy = '$2-objcopy'
@@ -56,12 +70,12 @@ offer() { # a library's name, version and linker arguments
         >"$build/$1.pc"
 }
 
-# The modules see OpenSSL, and Debian's libfabric and Python, but nothing else of Debian.
+# The libraries see OpenSSL, and Debian's libfabric, xxHash and Python, but nothing else of Debian.
 offer_dependencies() {
     fabric=/opt/pvm/$processor/libfabric/usr
     mkdir -p "$build/include/$debian"
     cp -R "/usr/include/$debian"/python3.* "$build/include/$debian"
-    cp -R "$openssl/include/openssl" "$fabric/include/rdma" "$build/include"
+    cp -R "$openssl/include/openssl" "$fabric/include/rdma" /usr/include/xxhash.h "$build/include"
     offer libcrypto "$(pkg-config --modversion "$openssl/lib/pkgconfig/libcrypto.pc")" \
         "$openssl/lib/libcrypto.a -ldl -pthread -Wl,--no-undefined,-z,nodelete"
     offer libfabric "$(sed -n 's/^Version: //p' "$fabric/lib/$debian/pkgconfig/libfabric.pc")" \

@@ -2,7 +2,7 @@
 """The package for Spack. Run Spack in the folder that holds the source archive."""
 import os
 
-from spack.package import depends_on, license, variant, version
+from spack.package import conflicts, depends_on, license, variant, version
 from spack_repo.builtin.build_systems.meson import MesonPackage
 
 
@@ -21,11 +21,15 @@ class Pvm(MesonPackage):
     variant("fortran", default=True, description="The Fortran module pvm3, for gfortran")
     variant("web", default=False, description="The command pvm web")
 
+    conflicts("%gcc@:15", msg="PVM needs GCC 16 or clang 22")
+    conflicts("%clang@:21", msg="PVM needs GCC 16 or clang 22")
+
     depends_on("c", type="build")
     depends_on("fortran", type="build", when="+fortran")
     depends_on("meson@1:", type="build")
     depends_on("pkgconfig", type="build")
     depends_on("python@3:", type="build")
+    depends_on("xxhash@0.8:")
     depends_on("libedit")
     depends_on("libuv")
     depends_on("openssl@3:")

@@ -30,6 +30,10 @@ requirements:
     - libmicrohttpd
     - libuv
     - openssl
+    - xxhash
+  ignore_run_exports:
+    from_package:
+      - xxhash  # only its header is used
   run_exports:
     - ${{ pin_subpackage('pvm', upper_bound='x') }}
 

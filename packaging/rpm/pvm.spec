@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # The files of the binary archive under /usr, so that one package serves glibc 2.17 and newer.
+# Nothing is compiled here; building the archive needs GCC 16 and clang 22.
 %global debug_package %{nil}
 %global __os_install_post %{nil}
 %global _build_id_links none

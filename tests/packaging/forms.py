@@ -18,7 +18,7 @@ MACHINE = os.uname().machine
 ARCHIVE = f"{DIST}/pvm-*-linux-{MACHINE}.tar.gz"
 DEBIANS = "pvm pvm-dev libpvm3"
 TOOLS = {"deb": "gfortran", "rpm": "rpm", "image": "bubblewrap skopeo umoci",
-         "source": "make meson xz-utils libuv1-dev libssl-dev libedit-dev",
+         "source": "clang-22 make meson xz-utils libuv1-dev libssl-dev libedit-dev libxxhash-dev",
          "wheel": "python3-venv python3-cloudpickle"}
 WHEEL_LIBRARIES = {"libbsd": "libbsd0", "libcrypto": "libssl3", "libedit": "libedit2",
                    "libmd": "libmd0", "libmicrohttpd": "libmicrohttpd12", "libtinfo": "libtinfo6",
@@ -281,7 +281,8 @@ def source():
     before = files()
     step("an ordinary user compiles and installs it")
     user(f"tar xf {DIST}/pvm-*.tar.xz; "
-         "make -C pvm-*/ install PREFIX=~/.local OFFLINE=1 MESON_OPTIONS=--buildtype=plain")
+         "make -C pvm-*/ install CC=clang-22 PREFIX=~/.local OFFLINE=1 "
+         "MESON_OPTIONS=--buildtype=plain")
     use_prefix(HOME / ".local")
     run_programs(HOME / ".local", "lib", "source")
     run_service(HOME / ".local/share/systemd/user/pvm@.service")
