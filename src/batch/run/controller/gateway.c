@@ -390,7 +390,7 @@ static void take_demand(struct gateway *gateway, int recruiter)
 static void take_join(struct gateway *gateway, int tid)
 {
     const int spawned = unpack_int();
-    if (unpack_int() != PROTOCOL_DAEMON_VERSION) {
+    if (unpack_int() != PROTOCOL_VERSION) {
         member_of(gateway, spawned)->is_foreign = true;
         pvm_kill(tid);
         return;

@@ -651,7 +651,7 @@ static int join_gateway(int gateway, bool is_of_copy, struct reattach *reattach)
         return -1;
     pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &gateway);
     pvm_initsend(PvmDataDefault);
-    pvm_pkint((int[]){is_of_copy ? (int)spawned : tid, PROTOCOL_DAEMON_VERSION}, 2, 1);
+    pvm_pkint((int[]){is_of_copy ? (int)spawned : tid, PROTOCOL_VERSION}, 2, 1);
     return pvm_send(gateway, TAG_JOIN);
 }
 
