@@ -8,7 +8,7 @@
  *
  * Prints the processor time of both.
  */
-#include "base/digest.h"
+#include "os/digest.h"
 #include "direct/record.h"
 #include "world.h"
 
@@ -39,13 +39,13 @@ static void send_file(const char *path)
 {
     const int fd = open(path, O_RDONLY);
     expect(fd >= 0, path);
-    struct digest digest = digest_begin(0);
+    struct hasher hasher = hasher_begin();
     for (ssize_t got; (got = read(fd, piece, sizeof(piece))) > 0;)
-        digest_update(&digest, piece, (size_t)got);
-    memcpy(piece, &digest, sizeof(digest));
+        hasher_add(&hasher, piece, (size_t)got);
+    memcpy(piece, &hasher, sizeof(hasher));
     world_put(1, 0, piece, sizeof(piece)); /* the receiver would spin for a short message */
-    for (uint64_t sent = 0; sent < digest.length; sent += sizeof(piece)) {
-        const size_t bytes = piece_bytes(digest.length - sent);
+    for (uint64_t sent = 0; sent < hasher.length; sent += sizeof(piece)) {
+        const size_t bytes = piece_bytes(hasher.length - sent);
         expect(pread(fd, piece, bytes, (off_t)sent) == (ssize_t)bytes, path);
         world_put(1, 0, piece, bytes);
     }
@@ -56,16 +56,17 @@ static void receive_file(const char *path)
 {
     const int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC, 0600);
     expect(fd >= 0, path);
-    struct digest offered, digest = digest_begin(0);
+    struct hasher offered, hasher = hasher_begin();
     world_get(0, 0, piece, sizeof(piece));
     memcpy(&offered, piece, sizeof(offered));
-    while (digest.length < offered.length) {
-        const size_t bytes = piece_bytes(offered.length - digest.length);
+    while (hasher.length < offered.length) {
+        const size_t bytes = piece_bytes(offered.length - hasher.length);
         world_get(0, 0, piece, bytes);
-        digest_update(&digest, piece, bytes);
+        hasher_add(&hasher, piece, bytes);
         expect(write(fd, piece, bytes) == (ssize_t)bytes, path);
     }
-    expect(close(fd) == 0 && digest_value(&digest) == digest_value(&offered), "the copy");
+    expect(close(fd) == 0 && digest_equal(hasher_digest(&hasher), hasher_digest(&offered)),
+           "the copy");
 }
 
 static double processor_s(int who)

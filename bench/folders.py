@@ -156,7 +156,7 @@ def floor_of_transfer(player: Any, files: large_folders.Project) -> dict[str, fl
         os.chown(folder, os.geteuid(), -1)  # the floor runs as the caller, not as the hosts' user
         command, environment = stack.enter_context(network.by_tcp(
             player, network.Network(stack, 2, player), "floor_transfer", "floor_transfer.c",
-            "../src/common/base/digest.c"))
+            "../src/common/os/digest.c", "../src/common/os/old_digest.c"))
         text = run([*command, folder / "data/0/0", folder / "copy"],
                    env={**environment, **network.with_cipher(player)})
     return dict(values(text))

@@ -2,7 +2,6 @@
 /* Reads, compares and shrinks an inventory. inventory_listing.c makes it. */
 #include "os/inventory.h"
 
-#include "base/digest.h"
 #include "base/each.h"
 #include "base/hash.h"
 #include "base/mem.h"
@@ -13,40 +12,11 @@
 #include "system/folder_mark.h"
 
 #include <ctype.h>
-#include <fcntl.h>
 #include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #define PARTIAL_ENDING " (" REMEDY ")"
-
-enum { PIECE_BYTES = 32768 };
-
-/* ---- digests ---- */
-
-uint64_t inventory_digest_start(const char *path, uint64_t length)
-{
-    char bytes[PIECE_BYTES];
-    struct digest digest = digest_begin(length);
-    ssize_t got;
-    const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    if (fd < 0)
-        return 0;
-    while ((got = read(fd, bytes, (size_t)MIN_OF(length - digest.length, sizeof(bytes)))) > 0)
-        digest_update(&digest, bytes, (size_t)got);
-    close(fd);
-    return got < 0 ? 0 : digest_value(&digest);
-}
-
-uint64_t inventory_digest(const char *path, const struct stat *status)
-{
-    char target[PATH_BYTES];
-    const ssize_t got = S_ISLNK(status->st_mode) ? readlink(path, target, sizeof(target)) : -1;
-    if (got >= 0)
-        return hash_bytes(HASH_BEGIN, target, (size_t)got);
-    return S_ISREG(status->st_mode) ? inventory_digest_start(path, (uint64_t)status->st_size) : 0;
-}
 
 bool inventory_is_current(const struct inventory_entry *entry, const char *path,
                           struct stat *status)
@@ -59,12 +29,11 @@ bool inventory_is_current(const struct inventory_entry *entry, const char *path,
 }
 
 void inventory_set_digest(struct strbuf *inventory, const struct inventory_entry *entry,
-                          uint64_t digest)
+                          struct digest digest)
 {
-    char digits[DIGEST_DIGITS + 1];
-    str_format(digits, sizeof(digits), "%016" PRIx64, digest);
-    memcpy(inventory->text + (entry->name - inventory->text) - sizeof(digits), digits,
-           DIGEST_DIGITS);
+    char digits[DIGEST_TEXT_BYTES];
+    memcpy(inventory->text + (entry->name - inventory->text) - sizeof(digits),
+           digest_format(digest, digits), DIGEST_DIGITS);
 }
 
 /* ---- reading ---- */
@@ -137,8 +106,7 @@ static const char *read_number(const char *at, uint64_t *number)
 
 bool inventory_next(const struct strbuf *inventory, struct inventory_entry *entry)
 {
-    uint64_t *const numbers[] = {&entry->permissions, &entry->size_bytes, &entry->mtime_ns,
-                                 &entry->digest};
+    uint64_t *const numbers[] = {&entry->permissions, &entry->size_bytes, &entry->mtime_ns};
     const size_t start = entry->end ? entry->end : entries_start(inventory);
     if (start >= inventory->length)
         return false;
@@ -147,6 +115,7 @@ bool inventory_next(const struct strbuf *inventory, struct inventory_entry *entr
     at++;
     for (size_t i = 0; i < ARRAY_LEN(numbers); i++)
         at = read_number(at, numbers[i]);
+    at = digest_parse(*at == ' ' ? at + 1 : at, &entry->digest);
     if (*at != ' ' || at + strlen(at) >= inventory->text + inventory->length)
         return false;
     entry->name = at + 1;
@@ -244,7 +213,7 @@ static bool is_equal(const struct inventory_entry *entry, const char *path,
     if (entry->kind == INVENTORY_FOLDER)
         return S_ISDIR(status->st_mode);
     return (uint64_t)status->st_size == entry->size_bytes &&
-           (!entry->digest || inventory_digest(path, status) == entry->digest);
+           (!digest_is_known(entry->digest) || file_has_digest(path, status, entry->digest));
 }
 
 /* True for a checkpoint, and for the copies NAME.commitN and NAME.failedN. */

@@ -18,6 +18,7 @@
 #define OS_INVENTORY_H
 
 #include "base/map.h"
+#include "os/file_digest.h"
 #include "system/walk.h"
 
 struct inventory_size {
@@ -46,7 +47,7 @@ struct inventory_entry {
     /* Of a link; for one to the outside the folder_mark(), then the real path. For a file with hard
      * links it is the first of its names in the inventory. See also inventory_followed(). */
     const char *target;
-    uint64_t digest; /* 0 = only the size is known */
+    struct digest digest; /* if it is unknown, only the size is compared */
     uint64_t permissions, size_bytes, mtime_ns;
     size_t end; /* its end in the inventory */
 };
@@ -107,7 +108,7 @@ bool inventory_exceeds(const struct strbuf *inventory, struct inventory_size lim
 /* True if it has a link to the outside whose content is not listed. */
 bool inventory_has_bare_link(const struct strbuf *inventory);
 void inventory_set_digest(struct strbuf *inventory, const struct inventory_entry *entry,
-                          uint64_t digest);
+                          struct digest digest);
 /* Moves |entry|, which begins as zeros, to the next one. False at the end. */
 bool inventory_next(const struct strbuf *inventory, struct inventory_entry *entry);
 #define INVENTORY_EACH(entry, inventory)                                                           \
@@ -132,9 +133,5 @@ void inventory_choose_links(const struct strbuf *inventory, struct strbuf *chose
 /* Continues the sentence |text| with the entries that differ in |folder| or are missing, and with
  * why the inventory is not whole. Appends nothing if it is whole and all entries are equal. */
 void inventory_compare(const struct strbuf *inventory, const char *folder, struct strbuf *text);
-/* A hash of the content of a file, or of the target of a link. 0 for all else, and on failure. */
-uint64_t inventory_digest(const char *path, const struct stat *status);
-/* The digest that the regular file |path| would have with only its first |length| bytes. */
-uint64_t inventory_digest_start(const char *path, uint64_t length);
 
 #endif

@@ -11,7 +11,7 @@
 #define LIST_END "//"
 #define LIMIT_FORMAT "%" PRIu64 " MiB or %" PRIu64 " files"
 
-enum { NAMED_MAX = 5, DIGEST_DIGITS = 16, PATH_BYTES = WALK_PATH_BYTES };
+enum { NAMED_MAX = 5, PATH_BYTES = WALK_PATH_BYTES };
 
 static inline bool is_above(struct inventory_size size, struct inventory_size limit)
 {

@@ -425,7 +425,7 @@ static void add_digests(struct strbuf *inventory, const char *folder)
         if (total_bytes > INVENTORY_SMALL.bytes || entry.kind == INVENTORY_OUTSIDE ||
             !inventory_is_current(&entry, path, &status))
             continue;
-        const uint64_t digest = inventory_digest(path, &status);
+        const struct digest digest = file_digest(path, &status);
         if (inventory_is_current(&entry, path, &status))
             inventory_set_digest(inventory, &entry, digest);
     }

@@ -18,7 +18,8 @@
 #include <unistd.h>
 
 struct own_state {
-    uint64_t stamp, digest;
+    uint64_t stamp;
+    struct digest digest;
     bool is_synced;
 };
 
@@ -76,7 +77,7 @@ static void note_own(struct arrivals *arrivals, const char *path, bool has_old_b
     if (lstat(path, &status) == 0)
         *own = (struct own_state){.is_synced = own->is_synced && has_old_bytes,
                                   .stamp = file_stamp(&status),
-                                  .digest = inventory_digest(path, &status)};
+                                  .digest = file_digest(path, &status)};
 }
 
 /* True for a database of SQLite whose write-ahead log this copy has brought, and for the files
@@ -168,7 +169,7 @@ static void adapt_note(struct arrivals *arrivals, struct file_note *note)
     if (lstat(path, &ours) < 0 || own_kinship(arrivals, path, &ours) == KIN_UNKNOWN)
         return;
     const struct own_state *own = map_get(&arrivals->own, path_key(path));
-    const bool is_edited = own->digest != inventory_digest(path, &ours);
+    const bool is_edited = !file_has_digest(path, &ours, own->digest);
     note->sent_mtime_ns = is_edited ? 0 : file_mtime_ns(&ours);
     if (is_edited)
         mem_free(map_remove(&arrivals->own, path_key(path)));
@@ -200,7 +201,7 @@ static void begin_file(struct arrivals *arrivals, struct rd body, struct strbuf 
             set_add(&arrivals->origin->returned, hash_text(0, note.name.text));
         if (note.role == FILE_REMOVED || !S_ISDIR(note.mode))
             words_add(&arrivals->names, note.name.text);
-        arrivals->is_in_end = note.start_digest != 0;
+        arrivals->is_in_end = digest_is_known(note.start_digest);
         if (!arrivals->is_in_end) {
             adapt_note(arrivals, &note);
             weigh_change(arrivals, &note);
@@ -235,7 +236,7 @@ static int open_to_append(const struct appending *appending)
     struct stat ours;
     if (lstat(path, &ours) < 0 || !S_ISREG(ours.st_mode) || ours.st_nlink > 1 ||
         (uint64_t)ours.st_size != note->start_bytes || open_file_is_written(path) ||
-        inventory_digest(path, &ours) != note->start_digest)
+        !file_has_digest(path, &ours, note->start_digest))
         return -1;
     if (own_kinship(appending->arrivals, path, &ours) == KIN_UNKNOWN &&
         replaced_keep_copy(path) < 0)

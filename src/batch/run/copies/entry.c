@@ -113,10 +113,10 @@ static void enter_directory(struct entry *entry)
 
 /* ---- the program ---- */
 
-static uint64_t digest_of(const char *path)
+static struct digest digest_of(const char *path)
 {
     struct stat status;
-    return stat(path, &status) == 0 ? inventory_digest(path, &status) : 0;
+    return stat(path, &status) == 0 ? file_digest(path, &status) : (struct digest){0};
 }
 
 /* True if the daemon has provided |word| for the user's file FOLDER_PROGRAM. */
@@ -146,7 +146,7 @@ static void choose_file(const struct entry *entry, char **word)
     if (!rest || access(path_format(path, "%s%s", entry->real, rest), F_OK) < 0)
         return;
     if (!path_lies_in(*word, entry->real) && access(*word, F_OK) == 0 &&
-        digest_of(unfitted(*word, sent)) != digest_of(path))
+        !digest_equal(digest_of(unfitted(*word, sent)), digest_of(path)))
         return;
     *word = mem_strdup(path_format(path, "%s%s", entry->seen, rest));
     need_memory(*word != NULL);

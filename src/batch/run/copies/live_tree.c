@@ -75,7 +75,7 @@ static void accept_entry(struct baseline *baseline, const char *path, const stru
     }
     const bool has_stamp = baseline->has_stamps && is_settled(path, status);
     baseline_forget(baseline, below);
-    known = baseline_note(baseline, below, status, inventory_digest(path, status));
+    known = baseline_note(baseline, below, status, file_digest(path, status));
     if (!has_stamp)
         known->state = 0;
 }
@@ -110,7 +110,7 @@ static bool has_only_grown(const struct known *known, const char *path, const st
 {
     return known && known->looks && S_ISREG(status->st_mode) && known->mode == status->st_mode &&
            status->st_nlink == 1 && known->size_bytes < (uint64_t)status->st_size &&
-           inventory_digest_start(path, known->size_bytes) == known->digest;
+           file_begins_with(path, known->size_bytes, known->digest);
 }
 
 static bool admit_entry(void *context, const char *path, const struct stat *status,
@@ -129,7 +129,7 @@ static bool admit_entry(void *context, const char *path, const struct stat *stat
     }
     note->end_bytes = (uint64_t)status->st_size;
     note->may_vanish = true;
-    note->source = note->start_digest ? path_key(path + baseline->top.length) : 0;
+    note->source = digest_is_known(note->start_digest) ? path_key(path + baseline->top.length) : 0;
     outward_links_remove(&tree->slot->links, path + baseline->top.length);
     accept_entry(baseline, path, status);
     return true;
@@ -231,7 +231,7 @@ static bool is_served(const struct live_tree *tree, const struct inventory_entry
     if (!known || entry->kind != INVENTORY_FILE)
         return false;
     const uint64_t permissions = known->is_read_only ? read_only_mode(entry) : entry->permissions;
-    return known->digest == entry->digest && known->mtime_ns == entry->mtime_ns &&
+    return digest_equal(known->digest, entry->digest) && known->mtime_ns == entry->mtime_ns &&
            (known->mode & 0777) == permissions;
 }
 

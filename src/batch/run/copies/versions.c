@@ -20,7 +20,8 @@ enum { NAMED_MAX = 4 };
 struct version {
     struct author author; /* without a host if the user has written it */
     uint64_t number;      /* of its copy, or 0 */
-    uint64_t size_bytes, digest;
+    uint64_t size_bytes;
+    struct digest digest;
     char path[PATH_BYTES];
 };
 
@@ -43,7 +44,7 @@ static struct version *add_version(struct versions *versions, const char *path)
     need_memory(MEM_GROW(&versions->items, &versions->capacity, versions->count + 1) == 0);
     struct version *version = &versions->items[versions->count++];
     *version = (struct version){.size_bytes = (uint64_t)status.st_size,
-                                .digest = inventory_digest(path, &status)};
+                                .digest = file_digest(path, &status)};
     str_copy(version->path, sizeof(version->path), path);
     return version;
 }
@@ -88,8 +89,8 @@ static struct versions find_versions(const struct usage *usage, const char *name
 
 static bool is_repeat(const struct version *version, const struct version *of)
 {
-    return version->size_bytes == of->size_bytes && version->digest == of->digest &&
-           of->digest != 0;
+    return version->size_bytes == of->size_bytes && digest_equal(version->digest, of->digest) &&
+           digest_is_known(of->digest);
 }
 
 static void warn_of_piece(struct hub *hub, const char *name)

@@ -30,10 +30,10 @@ static uint64_t looks_of(const struct stat *status)
     return hash_number(hash_number(hash, file_mtime_ns(status)), status->st_mode);
 }
 
-static uint64_t digest_of(const char *path, const struct stat *status)
+static struct digest digest_of(const char *path, const struct stat *status)
 {
     const bool is_linked = status->st_size > COPIED_BYTES_MAX && !(status->st_mode & S_IWUSR);
-    return is_linked ? 0 : inventory_digest(path, status);
+    return is_linked ? (struct digest){0} : file_digest(path, status);
 }
 
 struct known *baseline_find(const struct baseline *baseline, const char *name)
@@ -72,7 +72,7 @@ void baseline_begin(struct baseline *baseline, const char *top, struct changes *
 }
 
 struct known *baseline_note(struct baseline *baseline, const char *name, const struct stat *status,
-                            uint64_t digest)
+                            struct digest digest)
 {
     const char *slash = strrchr(name, '/');
     struct known *known = entry_make(&baseline->known, path_key(name),
@@ -178,7 +178,7 @@ bool baseline_is_unchanged(const struct known *known, const char *path, const st
         return known->looks == looks_of(status);
     return known->state == state_of(status) ||
            (known->looks == looks_of(status) &&
-            known->digest == (known->digest ? inventory_digest(path, status) : 0));
+            (!digest_is_known(known->digest) || file_has_digest(path, status, known->digest)));
 }
 
 static bool can_come_back(void *context, const char *path, const char *below,
@@ -297,7 +297,7 @@ static void expose_rewritten(const struct baseline *baseline)
         const struct known *known = baseline_find_path(baseline, path);
         if (known && known->is_read_only && set_add(&done, path_key(path)) &&
             lstat(path, &status) == 0 && known->looks == looks_of(&status) &&
-            known->digest != inventory_digest(path, &status))
+            !file_has_digest(path, &status, known->digest))
             utimensat(AT_FDCWD, path, NULL, 0);
     }
     map_fini(&done);
@@ -349,9 +349,10 @@ void baseline_fini(struct baseline *baseline)
 
 static void add_entries(const struct known *known, struct strbuf *words)
 {
-    text_addf(words, "%x %" PRIx64 " %" PRIx64 ",%" PRIx64 " %s%c", (unsigned)known->mode,
-              known->looks, known->is_read_only ? 0 : known->digest, known->mtime_ns, known->name,
-              0);
+    char digits[DIGEST_TEXT_BYTES];
+    digest_format(known->is_read_only ? (struct digest){0} : known->digest, digits);
+    text_addf(words, "%x %" PRIx64 " %s,%" PRIx64 " %s%c", (unsigned)known->mode, known->looks,
+              digits, known->mtime_ns, known->name, 0);
     LIST_EACH_ENTRY(const struct known, child, &known->children, link)
         add_entries(child, words);
 }
@@ -373,7 +374,8 @@ static bool load_entry(struct baseline *baseline, const char *word)
     char *rest;
     const struct stat status = {.st_mode = (mode_t)strtoul(word, &rest, 16)};
     const uint64_t looks = strtoull(rest, &rest, 16);
-    const uint64_t digest = strtoull(rest, &rest, 16);
+    struct digest digest;
+    rest += digest_parse(rest + strspn(rest, " "), &digest) - rest;
     const uint64_t mtime_ns = *rest == ',' ? strtoull(rest + 1, &rest, 16) : 0; /* from 4.4.0 */
     if (*rest != ' ' || baseline_find(baseline, rest + 1))
         return false;

@@ -6,6 +6,7 @@
 #define RUN_FILES_BASELINE_H
 
 #include "base/list.h"
+#include "os/digest.h"
 #include "run/util/tree.h"
 #include "system/changes.h"
 
@@ -16,7 +17,8 @@ struct known {
     struct list link, children;
     uint64_t state; /* moves with each change, but also with a new link; 0 = it may not */
     uint64_t looks; /* size, time and mode */
-    uint64_t digest, size_bytes;
+    struct digest digest;
+    uint64_t size_bytes;
     uint64_t mtime_ns; /* of the user's file */
     uint64_t seen_in;  /* the last comparison that found it */
     mode_t mode;
@@ -55,7 +57,7 @@ struct known *baseline_find(const struct baseline *baseline, const char *name);
 struct known *baseline_find_path(const struct baseline *baseline, const char *path);
 /* Notes a new entry, after its folder. */
 struct known *baseline_note(struct baseline *baseline, const char *name, const struct stat *status,
-                            uint64_t digest);
+                            struct digest digest);
 /* Notes all entries at and below |name| that are not known yet. */
 void baseline_note_all(struct baseline *baseline, const char *name);
 /* Forgets |name| and all below it. */

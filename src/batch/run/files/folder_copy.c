@@ -274,7 +274,7 @@ static void note_entry(const struct folder_copy *copy, struct baseline *baseline
 {
     const bool is_as_listed = entry->kind == INVENTORY_FILE &&
                               !map_get_flags(&copy->missing, entry->end);
-    const uint64_t digest = is_as_listed ? entry->digest : inventory_digest(path, status);
+    const struct digest digest = is_as_listed ? entry->digest : file_digest(path, status);
     struct known *known = baseline_note(baseline, path + baseline->top.length, status, digest);
     known->mtime_ns = entry->mtime_ns;
     known->is_listed = true;

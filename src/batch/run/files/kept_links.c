@@ -110,7 +110,7 @@ void kept_links_take(struct kept_links *links, const char *scratch, const char *
         return;
     chmod(folder, mode & 07777);
     baseline_forget(baseline, name);
-    baseline_note(baseline, name, &(struct stat){.st_mode = mode}, 0);
+    baseline_note(baseline, name, &(struct stat){.st_mode = mode}, (struct digest){0});
     sift_folder(&(struct sifting){links, baseline, strlen(folder)}, folder);
 }
 

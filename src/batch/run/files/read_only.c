@@ -275,7 +275,7 @@ bool read_only_restore(const struct inventory_entry *entry, const char *path)
     if ((status.st_mode & 07777) == read_only_mode(entry) &&
         (uint64_t)status.st_size == entry->size_bytes && has_time_of(entry, &status))
         return true;
-    if (inventory_digest(path, &status) != entry->digest)
+    if (!file_has_digest(path, &status, entry->digest))
         return false;
     chmod(path, read_only_mode(entry));
     utimensat(AT_FDCWD, path, (struct timespec[]){time, time}, 0);

@@ -30,7 +30,9 @@ enum { LOOKS_MAX = 2000, CLOCK_TICK_US = 10 * US_PER_MS, DAY_S = 86400 };
 
 struct lent {
     size_t users;
-    uint64_t stamp, digest, mtime_ns;
+    uint64_t stamp;
+    struct digest digest;
+    uint64_t mtime_ns;
 };
 
 /* The texts are word lists. */
@@ -339,7 +341,7 @@ static bool is_edited(struct scratch *scratch, const char *path)
 {
     const struct lent *lent = map_get(&scratch->lent, path_key(path));
     struct stat status;
-    return lstat(path, &status) == 0 && inventory_digest(path, &status) != lent->digest;
+    return lstat(path, &status) == 0 && !file_has_digest(path, &status, lent->digest);
 }
 
 /* As file_receiver_offer(). But a lent file for all jobs is replaced unless a job has edited it,
@@ -374,7 +376,7 @@ static int lend_file(struct scratch *scratch)
     struct lent *lent = entry_make(&scratch->lent, path_key(path), sizeof(*lent));
     if (outcome == 0)
         *lent = (struct lent){lent->users, add_to_account(scratch, path),
-                              inventory_digest(path, &status), note->mtime_ns};
+                              file_digest(path, &status), note->mtime_ns};
     lent->users++;
     words_add(&loan->paths, path);
     return 0;

@@ -4,7 +4,6 @@
 #include "run/mirror/chunker.h"
 
 #include "base/check.h"
-#include "base/hash.h"
 #include "base/str.h"
 
 enum { MEAN_BYTES_MIN = 1024, CHUNKS_MAX = 65536, LONGEST_IN_MEANS = 3 };
@@ -13,11 +12,8 @@ static uint64_t gears[UINT8_MAX + 1];
 
 static void make_gears(void)
 {
-    for (size_t i = 0; i < ARRAY_LEN(gears); i++) {
-        struct digest digest = digest_begin(i);
-        digest_update(&digest, "", 1);
-        gears[i] = digest_value(&digest);
-    }
+    for (size_t i = 0; i < ARRAY_LEN(gears); i++)
+        gears[i] = digest_of_bytes(&(uint8_t){(uint8_t)i}, 1).low;
 }
 
 /* The square root of the size balances the signature against the chunks that an edit costs. */
@@ -28,14 +24,13 @@ struct chunker chunker_begin(uint64_t size_bytes)
         mean_bytes *= 2;
     if (!gears[0])
         make_gears();
-    return (struct chunker){.mean_bytes = mean_bytes, .digest = digest_begin(0)};
+    return (struct chunker){.mean_bytes = mean_bytes, .hasher = hasher_begin()};
 }
 
 struct chunk chunker_cut(struct chunker *chunker)
 {
-    const struct digest *digest = &chunker->digest;
-    const struct chunk chunk = {hash_number(digest_value(digest), digest->length), digest->length};
-    *chunker = (struct chunker){.mean_bytes = chunker->mean_bytes, .digest = digest_begin(0)};
+    const struct chunk chunk = {hasher_digest(&chunker->hasher).low, chunker->hasher.length};
+    *chunker = (struct chunker){.mean_bytes = chunker->mean_bytes, .hasher = hasher_begin()};
     return chunk;
 }
 
@@ -43,7 +38,7 @@ bool chunker_next(struct chunker *chunker, struct rd *bytes, struct chunk *chunk
 {
     const uint64_t quarter = chunker->mean_bytes / 4, threshold = UINT64_MAX / quarter;
     const uint64_t shortest = 3 * quarter, longest = LONGEST_IN_MEANS * chunker->mean_bytes;
-    const uint64_t length = chunker->digest.length;
+    const uint64_t length = chunker->hasher.length;
     const size_t end = (size_t)MIN_OF(rd_left(bytes), longest - length);
     size_t count = (size_t)MIN_OF(end, shortest - MIN_OF(length, shortest));
     uint64_t rolling = chunker->rolling;
@@ -53,8 +48,8 @@ bool chunker_next(struct chunker *chunker, struct rd *bytes, struct chunk *chunk
         is_cut = rolling < threshold;
     }
     chunker->rolling = rolling;
-    digest_update(&chunker->digest, rd_bytes(bytes, count), count);
-    if (!is_cut && chunker->digest.length < longest)
+    hasher_add(&chunker->hasher, rd_bytes(bytes, count), count);
+    if (!is_cut && chunker->hasher.length < longest)
         return false;
     *chunk = chunker_cut(chunker);
     return true;

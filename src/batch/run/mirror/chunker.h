@@ -3,12 +3,13 @@
  * Cuts a file into chunks at places that its content chooses. So two versions of a file have most
  * chunks in common, also if bytes were inserted or removed. No I/O.
  *
- * A signature lists the chunks of a file, each as its hash (8) and its length (varint).
+ * A signature lists the chunks of a file, each as its hash (8) and its length (varint). Half a
+ * digest is enough there, since the digest of the whole file checks the result.
  */
 #ifndef RUN_MIRROR_CHUNKER_H
 #define RUN_MIRROR_CHUNKER_H
 
-#include "base/digest.h"
+#include "os/digest.h"
 #include "run/mirror/pair_table.h"
 #include "wire/rw.h"
 
@@ -19,7 +20,7 @@ struct chunk {
 struct chunker {
     uint64_t mean_bytes;  /* of a chunk */
     uint64_t rolling;     /* a hash of the last 64 bytes */
-    struct digest digest; /* of the present chunk */
+    struct hasher hasher; /* of the present chunk */
 };
 
 /* Both sides name the size of the version that the host has. */

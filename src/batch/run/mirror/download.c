@@ -28,7 +28,7 @@ static void send_message(const struct mirror_download *download, struct mirror_m
 static void drop_files(struct mirror_download *download)
 {
     ARRAY_EACH(file, download->files, download->count)
-        mem_free(file->base);
+        incoming_fini(file);
     mem_free(download->files);
     download->files = NULL;
     download->count = download->capacity = download->prepared_count = download->ended_count = 0;
@@ -57,7 +57,8 @@ static void add_if_lacking(struct mirror_download *download, const struct invent
     need_memory(MEM_GROW(&download->files, &download->capacity, download->count + 1) == 0);
     struct incoming *file = &download->files[download->count++];
     *file = (struct incoming){.entry = *entry,
-                              .takes_any_size = download->is_repeated || !entry->digest};
+                              .takes_any_size = download->is_repeated ||
+                                                !digest_is_known(entry->digest)};
     download->progress.total_bytes += entry->size_bytes;
     if (download->has_inventory && !download->is_repeated && download->find_base &&
         download->find_base(download->context, entry, base)) {
@@ -330,7 +331,7 @@ static void acknowledge(struct mirror_download *download, struct strbuf *batch)
                                  .offset = download->progress.done_bytes,
                                  .total = download->progress.total_bytes};
     if (download->ended_count < download->count)
-        ack.offset += download->files[download->ended_count].digest.length;
+        ack.offset += incoming_bytes(&download->files[download->ended_count]);
     send_message(download, ack, batch);
     download->taken_weight = 0;
 }

@@ -21,7 +21,9 @@ enum {
     STAT_BYTES = 2048              /* a look at a file takes this much of a slice */
 };
 
-bool hashing_read(struct digest *digest, const char *path, uint64_t end_bytes,
+enum { HIGH_HALF, LOW_HALF };
+
+bool hashing_read(struct hasher *hasher, const char *path, uint64_t end_bytes,
                   int64_t *budget_bytes)
 {
     char bytes[CHUNK_BYTES];
@@ -29,10 +31,10 @@ bool hashing_read(struct digest *digest, const char *path, uint64_t end_bytes,
     const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0)
         return false;
-    while (got > 0 && digest->length < end_bytes && *budget_bytes > 0) {
-        got = pread(fd, bytes, (size_t)MIN_OF(end_bytes - digest->length, sizeof(bytes)),
-                    (off_t)digest->length);
-        digest_update(digest, bytes, (size_t)MAX_OF(got, 0));
+    while (got > 0 && hasher->length < end_bytes && *budget_bytes > 0) {
+        got = pread(fd, bytes, (size_t)MIN_OF(end_bytes - hasher->length, sizeof(bytes)),
+                    (off_t)hasher->length);
+        hasher_add(hasher, bytes, (size_t)MAX_OF(got, 0));
         *budget_bytes -= got;
     }
     close(fd);
@@ -105,16 +107,23 @@ static bool has_ctime(struct hashing *hashing, const char *path, const struct st
     return hashing->has_ctime;
 }
 
+static void keep_digest(struct hashing *hashing, uint64_t stamp, struct digest digest)
+{
+    pair_table_add(&hashing->present, hash_number(stamp, HIGH_HALF), digest.high);
+    pair_table_add(&hashing->present, hash_number(stamp, LOW_HALF), digest.low);
+}
+
 /* Sets the entry's digest if an earlier run has read the file with this |stamp|. */
 static bool recall_digest(struct hashing *hashing, uint64_t stamp)
 {
-    const uint64_t known = pair_table_get(&hashing->earlier, stamp);
-    if (known) {
-        inventory_set_digest(hashing->inventory, &hashing->entry, known);
-        pair_table_add(&hashing->present, stamp, known);
-        hashing->count.done_bytes += hashing->entry.size_bytes;
-    }
-    return known != 0;
+    const struct digest known = {pair_table_get(&hashing->earlier, hash_number(stamp, HIGH_HALF)),
+                                 pair_table_get(&hashing->earlier, hash_number(stamp, LOW_HALF))};
+    if (!known.high || !known.low)
+        return false;
+    inventory_set_digest(hashing->inventory, &hashing->entry, known);
+    keep_digest(hashing, stamp, known);
+    hashing->count.done_bytes += hashing->entry.size_bytes;
+    return true;
 }
 
 /* The entry's stamp from the listing, if it is on the last file system and that has a real ctime;
@@ -133,17 +142,18 @@ static void begin_entry(struct hashing *hashing, const char *path)
 {
     const struct inventory_entry *entry = &hashing->entry;
     struct stat status;
-    if (entry->digest || (entry->kind != INVENTORY_FILE && entry->kind != INVENTORY_LINK))
+    if (digest_is_known(entry->digest) ||
+        (entry->kind != INVENTORY_FILE && entry->kind != INVENTORY_LINK))
         return;
     const uint64_t listed = listed_stamp(hashing);
     if ((listed && recall_digest(hashing, listed)) || !inventory_is_current(entry, path, &status))
         return;
     const uint64_t stamp = stamp_of(entry->name, &status);
     if (entry->kind == INVENTORY_LINK) {
-        inventory_set_digest(hashing->inventory, entry, inventory_digest(path, &status));
+        inventory_set_digest(hashing->inventory, entry, file_digest(path, &status));
     } else if (!has_ctime(hashing, path, &status) || !recall_digest(hashing, stamp)) {
         hashing->stamp = stamp;
-        hashing->digest = digest_begin(entry->size_bytes);
+        hashing->hasher = hasher_begin();
         hashing->is_at_rest = hashing->has_ctime && is_at_rest(path, &status);
     }
 }
@@ -151,17 +161,17 @@ static void begin_entry(struct hashing *hashing, const char *path)
 static void read_entry(struct hashing *hashing, const char *path, int64_t *budget_bytes)
 {
     const struct inventory_entry *entry = &hashing->entry;
-    struct digest *digest = &hashing->digest;
+    struct hasher *hasher = &hashing->hasher;
     struct stat status;
-    const uint64_t start_bytes = digest->length;
-    const bool is_read = hashing_read(digest, path, entry->size_bytes, budget_bytes);
-    hashing->count.done_bytes += digest->length - start_bytes;
-    if (is_read && digest->length < entry->size_bytes)
+    const uint64_t start_bytes = hasher->length;
+    const bool is_read = hashing_read(hasher, path, entry->size_bytes, budget_bytes);
+    hashing->count.done_bytes += hasher->length - start_bytes;
+    if (is_read && hasher->length < entry->size_bytes)
         return;
     if (is_read && inventory_is_current(entry, path, &status)) {
-        inventory_set_digest(hashing->inventory, entry, digest_value(digest));
+        inventory_set_digest(hashing->inventory, entry, hasher_digest(hasher));
         if (hashing->is_at_rest)
-            pair_table_add(&hashing->present, hashing->stamp, digest_value(digest));
+            keep_digest(hashing, hashing->stamp, hasher_digest(hasher));
         hashing->has_news |= hashing->is_at_rest;
     }
     hashing->stamp = 0;

@@ -9,7 +9,6 @@
 #ifndef RUN_MIRROR_HASHING_H
 #define RUN_MIRROR_HASHING_H
 
-#include "base/digest.h"
 #include "os/inventory.h"
 #include "run/mirror/pair_table.h"
 #include "run/mirror/progress.h"
@@ -18,11 +17,11 @@
 struct hashing {
     const char *folder;
     struct strbuf *inventory;           /* NULL = it is not at work */
-    struct pair_table earlier, present; /* stamp -> digest */
+    struct pair_table earlier, present; /* the halves of each digest, by its stamp */
     struct pair_table listed;           /* hashing_note_listed() */
     bool has_news;
     struct inventory_entry entry;
-    struct digest digest; /* of that entry */
+    struct hasher hasher; /* of that entry */
     uint64_t stamp;       /* of its file, while that is being read; else 0 */
     bool is_at_rest;      /* the next write is sure to change that stamp */
     dev_t device;         /* of the last file */
@@ -47,9 +46,9 @@ void hashing_describe(const struct hashing *hashing, struct strbuf *line);
 bool hashing_run(const char *folder, struct strbuf *inventory,
                  bool (*tell)(void *context, const struct strbuf *line), void *context);
 
-/* Continues |digest| with the file |path| up to |end_bytes|, or as far as |*budget_bytes| go, which
+/* Continues |hasher| with the file |path| up to |end_bytes|, or as far as |*budget_bytes| go, which
  * it lowers. Returns false if the file ends before that, or cannot be read. */
-bool hashing_read(struct digest *digest, const char *path, uint64_t end_bytes,
+bool hashing_read(struct hasher *hasher, const char *path, uint64_t end_bytes,
                   int64_t *budget_bytes);
 
 #endif

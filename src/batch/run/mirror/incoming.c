@@ -21,10 +21,36 @@ static const char *part_of(const struct incoming *file, const struct incoming_co
                        context->offer);
 }
 
-static bool is_as_listed(const struct incoming *file)
+static struct hasher *hasher_of(struct incoming *file)
 {
-    return file->digest.length == file->entry.size_bytes &&
-           digest_value(&file->digest) == file->entry.digest;
+    if (!file->hasher) {
+        file->hasher = allocate(1, sizeof(*file->hasher));
+        *file->hasher = hasher_begin_like(file->entry.digest, file->entry.size_bytes);
+    }
+    return file->hasher;
+}
+
+static void drop_hasher(struct incoming *file)
+{
+    mem_free(file->hasher);
+    file->hasher = nullptr;
+}
+
+uint64_t incoming_bytes(const struct incoming *file)
+{
+    return file->hasher ? file->hasher->length : 0;
+}
+
+void incoming_fini(struct incoming *file)
+{
+    drop_hasher(file);
+    mem_free(file->base);
+}
+
+static bool is_as_listed(struct incoming *file)
+{
+    return incoming_bytes(file) == file->entry.size_bytes &&
+           digest_equal(hasher_digest(hasher_of(file)), file->entry.digest);
 }
 
 /* ---- the wish ---- */
@@ -34,15 +60,15 @@ void incoming_check(struct incoming *file, struct incoming_context *context, int
     const uint64_t size_bytes = file->entry.size_bytes;
     char path[PATH_BYTES];
     struct stat status;
-    if (file->state == INCOMING_NEW)
-        file->digest = digest_begin(size_bytes);
     const bool is_read = lstat(mirror_path(&context->mirror, &file->entry, path), &status) == 0 &&
                          (uint64_t)status.st_size == size_bytes &&
-                         hashing_read(&file->digest, path, size_bytes, budget_bytes);
-    if (is_read && file->digest.length < size_bytes)
+                         hashing_read(hasher_of(file), path, size_bytes, budget_bytes);
+    if (is_read && incoming_bytes(file) < size_bytes) {
         file->state = INCOMING_CHECKING;
-    else
-        file->state = is_read && is_as_listed(file) ? INCOMING_DONE : INCOMING_ABSENT;
+        return;
+    }
+    file->state = is_read && is_as_listed(file) ? INCOMING_DONE : INCOMING_ABSENT;
+    drop_hasher(file);
     if (file->state == INCOMING_DONE)
         mirror_approve(&context->mirror, &file->entry);
 }
@@ -65,7 +91,6 @@ static void begin_signing(struct incoming *file, struct incoming_context *contex
 static void take_over_part(struct incoming *file, struct incoming_context *context)
 {
     char found[PATH_BYTES], part[PATH_BYTES];
-    file->digest = digest_begin(file->entry.size_bytes);
     if (mirror_find_part(&context->mirror, &context->stock, &file->entry, found) &&
         rename(found, part_of(file, context, part)) == 0)
         file->state = INCOMING_RESUMING;
@@ -77,7 +102,7 @@ static void read_part(struct incoming *file, struct incoming_context *context,
                       int64_t *budget_bytes)
 {
     char part[PATH_BYTES];
-    if (!hashing_read(&file->digest, part_of(file, context, part), UINT64_MAX, budget_bytes))
+    if (!hashing_read(hasher_of(file), part_of(file, context, part), UINT64_MAX, budget_bytes))
         begin_signing(file, context);
 }
 
@@ -105,7 +130,7 @@ static bool sign_base(const char *base, struct incoming_context *context, int64_
 
 static void send_wish(struct incoming *file, struct incoming_context *context, struct strbuf *batch)
 {
-    const uint64_t offset = file->digest.length, size_bytes = file->entry.size_bytes;
+    const uint64_t offset = incoming_bytes(file), size_bytes = file->entry.size_bytes;
     const size_t start = batch->length;
     signature_add(&context->signature, chunker_cut(&context->chunker));
     const struct mirror_message wish = {
@@ -138,7 +163,7 @@ void incoming_prepare(struct incoming *file, struct incoming_context *context,
 static int open_part(const struct incoming *file, struct incoming_context *context,
                      const char *part)
 {
-    const off_t offset = (off_t)file->digest.length;
+    const off_t offset = (off_t)incoming_bytes(file);
     if (context->has_open_part)
         return access(part, F_OK);
     context->part_fd = open(part, O_WRONLY | O_CLOEXEC | (offset ? 0 : O_CREAT | O_TRUNC),
@@ -158,7 +183,7 @@ static int close_part(struct incoming_context *context)
 
 static int add_bytes(struct incoming *file, int fd, const void *bytes, size_t length)
 {
-    digest_update(&file->digest, bytes, length);
+    hasher_add(hasher_of(file), bytes, length);
     return write_all(fd, bytes, length);
 }
 
@@ -186,6 +211,7 @@ static int end_part(struct incoming *file, struct incoming_context *context, con
         rename(part, mirror_path(&context->mirror, &file->entry, path)) < 0)
         return -1;
     file->state = is_as_listed(file) ? INCOMING_DONE : INCOMING_CHANGED;
+    drop_hasher(file);
     if (file->state == INCOMING_DONE)
         mirror_approve(&context->mirror, &file->entry);
     return 0;

@@ -27,9 +27,9 @@ enum incoming_state {
 struct incoming {
     struct inventory_entry entry;
     enum incoming_state state;
-    bool takes_any_size;  /* else a file that has grown since its listing comes as it was listed */
-    struct digest digest; /* of its bytes so far */
-    char *base;           /* a path, or NULL */
+    bool takes_any_size;   /* else a file that has grown since its listing comes as it was listed */
+    struct hasher *hasher; /* of its bytes so far; most files wait without one */
+    char *base;            /* a path, or NULL */
     size_t wish_bytes;
 };
 
@@ -45,6 +45,9 @@ struct incoming_context {
     int part_fd;
 };
 
+/* How many of its bytes were read or have come. */
+uint64_t incoming_bytes(const struct incoming *file);
+void incoming_fini(struct incoming *file);
 /* Does some of step 1, which ends with INCOMING_DONE or INCOMING_ABSENT. */
 void incoming_check(struct incoming *file, struct incoming_context *context, int64_t *budget_bytes);
 /* Does some of steps 2 and 3, which end with the wish in |batch|. */

@@ -4,12 +4,7 @@
 
 #define NUMBER_MAX (UINT64_MAX >> 2) /* of a varint; no file or disk is larger */
 
-enum { HEAD_BYTES_MAX = 33, END_WEIGHT = 256, COPIED_BYTES_PER_WEIGHT = 32 };
-
-static bool has_key(enum mirror_kind kind)
-{
-    return kind == MIRROR_OFFER || kind == MIRROR_WISH;
-}
+enum { HEAD_BYTES_MAX = 41, END_WEIGHT = 256, COPIED_BYTES_PER_WEIGHT = 32 };
 
 /* Puts all of |message| but its |length| bytes. */
 static void put_head(struct strbuf *batch, uint64_t offer, struct mirror_message message,
@@ -19,7 +14,9 @@ static void put_head(struct strbuf *batch, uint64_t offer, struct mirror_message
     struct wr head;
     wr_init_fixed(&head, bytes, sizeof(bytes));
     wr_u8(&head, (uint8_t)message.kind);
-    if (has_key(message.kind))
+    if (message.kind == MIRROR_OFFER)
+        digest_write(&head, message.digest);
+    if (message.kind == MIRROR_WISH)
         wr_u64(&head, message.key);
     wr_varint(&head, MIN_OF(message.offset, NUMBER_MAX));
     wr_varint(&head, MIN_OF(message.length, NUMBER_MAX));
@@ -43,7 +40,9 @@ char *mirror_data_put(struct strbuf *batch, uint64_t offer, size_t length)
 struct mirror_message mirror_message_read(struct rd body)
 {
     struct mirror_message message = {.kind = (enum mirror_kind)rd_u8(&body)};
-    message.key = has_key(message.kind) ? rd_u64(&body) : 0;
+    if (message.kind == MIRROR_OFFER)
+        message.digest = digest_read(&body);
+    message.key = message.kind == MIRROR_WISH ? rd_u64(&body) : 0;
     message.offset = rd_varint(&body);
     message.length = rd_varint(&body);
     message.total = rd_varint(&body);
@@ -65,6 +64,6 @@ struct inventory_entry mirror_offered_inventory(const struct mirror_message *off
     return (struct inventory_entry){.kind = INVENTORY_FILE,
                                     .name = "",
                                     .target = "",
-                                    .digest = offer->key,
+                                    .digest = offer->digest,
                                     .size_bytes = offer->length};
 }

@@ -3,7 +3,7 @@
  * The messages between an upload (run/mirror/upload.h) and a download (run/mirror/download.h).
  *
  * Each is a RECORD_MIRROR whose number names the offer; those of an earlier offer are passed over.
- * The body is a kind (1), a key (8) if that kind has one, three varints, and bytes.
+ * The body is a kind (1), the key (8) or digest (16) of that kind, three varints, and bytes.
  *
  * The host first wishes for the inventory, as for a file, and then for the files that it lacks.
  * Wishes are answered in their order.
@@ -25,7 +25,7 @@ enum { MIRROR_SLICE_BYTES = 8 << 20, MIRROR_OPEN_BYTES = 16 << 10 };
 /* Each with the members that it uses. */
 enum mirror_kind {
     /* To the host. */
-    /* key, length: the inventory's digest and size; total: of its files; offset: 1 if the host may
+    /* digest, length: of the inventory; total: of its files; offset: 1 if the host may
      * answer MIRROR_DECLINED */
     MIRROR_OFFER = 1,
     MIRROR_DATA, /* bytes: the next of the file */
@@ -47,6 +47,7 @@ enum mirror_kind {
 
 struct mirror_message {
     enum mirror_kind kind;
+    struct digest digest;
     uint64_t key, offset, length, total;
     struct rd bytes;
 };

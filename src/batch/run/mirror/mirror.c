@@ -61,16 +61,23 @@ static mode_t version_mode(const struct inventory_entry *entry)
     return ((mode_t)entry->permissions & 0555) | S_IRUSR;
 }
 
+/* Journals name the files of old digests by such keys too. */
+static uint64_t hash_digest(uint64_t hash, struct digest digest)
+{
+    hash = hash_number(hash, digest.low);
+    return digest.high ? hash_number(hash, digest.high) : hash;
+}
+
 uint64_t mirror_key(const struct inventory_entry *entry)
 {
-    const uint64_t content = hash_number(name_hash(entry), entry->digest);
+    const uint64_t content = hash_digest(name_hash(entry), entry->digest);
     return hash_number(hash_number(content, entry->mtime_ns), version_mode(entry));
 }
 
 const char *folder_key(const struct inventory_entry *entry, char key[FOLDER_KEY_BYTES])
 {
     str_format(key, FOLDER_KEY_BYTES, "%016" PRIx64,
-               hash_number(path_key(entry->name), entry->digest));
+               hash_digest(path_key(entry->name), entry->digest));
     return key;
 }
 
@@ -78,7 +85,7 @@ const char *mirror_path(const struct mirror *mirror, const struct inventory_entr
                         char path[PATH_BYTES])
 {
     return path_format(path, "%s" FILES "/%016" PRIx64 "-%016" PRIx64 "-%016" PRIx64, mirror->path,
-                       name_hash(entry), entry->digest, mirror_key(entry));
+                       name_hash(entry), entry->digest.low, mirror_key(entry));
 }
 
 const char *mirror_files(const struct mirror *mirror, char path[PATH_BYTES])
@@ -530,7 +537,8 @@ static bool find_indexed(const struct mirror *mirror, const struct map *index, u
 bool mirror_find_part(const struct mirror *mirror, const struct mirror_stock *stock,
                       const struct inventory_entry *entry, char path[PATH_BYTES])
 {
-    return entry->digest && find_indexed(mirror, &stock->parts, mirror_key(entry), path);
+    return digest_is_known(entry->digest) &&
+           find_indexed(mirror, &stock->parts, mirror_key(entry), path);
 }
 
 /* The digest finds a file that was renamed. The last resort is the cache of an older release. */
@@ -538,7 +546,7 @@ bool mirror_find_base(const struct mirror *mirror, const struct mirror_stock *st
                       const struct inventory_entry *entry, char path[PATH_BYTES])
 {
     char key[FOLDER_KEY_BYTES];
-    return find_indexed(mirror, &stock->by_digest, entry->digest, path) ||
+    return find_indexed(mirror, &stock->by_digest, entry->digest.low, path) ||
            file_mode(returned_path(mirror, entry->name, path)) ||
            find_indexed(mirror, &stock->by_name, name_hash(entry), path) ||
            file_mode(path_format(path, "%s/%s", mirror->path, folder_key(entry, key)));

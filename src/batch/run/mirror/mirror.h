@@ -13,8 +13,8 @@
  *     turn                         run/mirror/turn.h
  *     OLDKEY                       a file of a release before 4.4.0, by its folder_key()
  *
- * NAME is a hash of the file's name. Nothing is synchronised with the disk. Instead a stamp holds
- * only until the host boots again.
+ * NAME is a hash of the file's name. DIGEST is the low half of its digest; KEY covers the rest.
+ * Nothing is synchronised with the disk. Instead a stamp holds only until the host boots again.
  */
 #ifndef RUN_MIRROR_MIRROR_H
 #define RUN_MIRROR_MIRROR_H

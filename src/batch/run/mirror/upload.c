@@ -75,7 +75,8 @@ static void begin_file(struct mirror_upload *upload)
     if (file->is_inventory || !find_entry(upload, wish.key, &file->entry))
         file->entry = mirror_offered_inventory(&wish); /* which has no name */
     else
-        file->is_checked = file->entry.digest && file->end == file->entry.size_bytes;
+        file->is_checked = digest_is_known(file->entry.digest) &&
+                           file->end == file->entry.size_bytes;
 }
 
 enum file_place file_source_locate(const struct file_source *source,
@@ -144,9 +145,9 @@ static ssize_t compare_chunks(struct mirror_upload *upload, struct strbuf *batch
     struct chunker *chunker = &file->chunker;
     struct chunk chunk;
     char bytes[CHUNK_BYTES];
-    const ssize_t got = read_at(upload, file->data_end + chunker->digest.length,
+    const ssize_t got = read_at(upload, file->data_end + chunker->hasher.length,
                                 MIN_OF(2 * chunker->mean_bytes, sizeof(bytes)), bytes);
-    if (got == 0 && chunker->digest.length > 0) {
+    if (got == 0 && chunker->hasher.length > 0) {
         take_chunk(upload, chunker_cut(chunker), batch);
         return 1;
     }
@@ -284,13 +285,12 @@ struct rd mirror_resolve_references(struct rd batch, struct strbuf *room)
 void mirror_upload_begin(struct mirror_upload *upload, const struct strbuf *inventory,
                          struct strbuf *batch)
 {
-    struct digest digest = digest_begin(inventory->length);
-    digest_update(&digest, inventory->text, inventory->length);
-    const struct mirror_message offer = {.kind = MIRROR_OFFER,
-                                         .key = digest_value(&digest),
-                                         .offset = upload->may_be_declined ? 1 : 0,
-                                         .length = inventory->length,
-                                         .total = inventory_bytes(inventory)};
+    const struct mirror_message offer = {
+        .kind = MIRROR_OFFER,
+        .digest = digest_of_bytes(inventory->text, inventory->length),
+        .offset = upload->may_be_declined ? 1 : 0,
+        .length = inventory->length,
+        .total = inventory_bytes(inventory)};
     const struct inventory_entry entry = mirror_offered_inventory(&offer);
     mirror_upload_end(upload);
     upload->offer = rand_u64() | 1;

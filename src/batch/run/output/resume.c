@@ -67,7 +67,8 @@ static void add_mark(const struct options *options, const struct binding *bindin
                      const struct block *block, struct strbuf *command)
 {
     if (block)
-        text_addf(command, BLOCK_MARK "%016" PRIx64, block->digest);
+        text_addf(command, BLOCK_MARK "%s",
+                  digest_format(block->digest, (char[DIGEST_TEXT_BYTES]){0}));
     else if (hides_input(options, binding, strbuf_text(command)))
         text_addf(command, INPUT_MARK "%016" PRIx64,
                   hash_bytes(HASH_BEGIN, binding->values.text, binding->values.length));
@@ -91,8 +92,19 @@ static void keep_failure(struct resume *resume, const struct joblog_line *line, 
     words_add(&failure->command, line->command);
 }
 
+static void note_old_block(struct resume *resume, const char *command)
+{
+    struct digest digest;
+    for (const char *mark = command; (mark = strstr(mark, BLOCK_MARK)); mark++) {
+        digest_parse(mark + strlen(BLOCK_MARK), &digest);
+        if (digest_is_old(digest))
+            set_add(&resume->old_blocks, digest.low);
+    }
+}
+
 static void index_line(struct resume *resume, const struct joblog_line *line)
 {
+    note_old_block(resume, line->command);
     uint64_t key = joblog_index_key(line->command);
     if (options_have_blocks(resume->options) && !strstr(line->command, BLOCK_MARK))
         key = hash_number(key, line->sent_bytes);
@@ -498,11 +510,21 @@ static bool is_in_log(struct resume *resume, struct binding *binding, const stru
     return entry && !entry->is_taken && use_entry(resume, entry, binding);
 }
 
-bool resume_skips(struct resume *resume, struct binding *binding, const struct block *block)
+/* A block that the log knows by an old digest keeps that, so its next line can mend a failure. */
+static void adopt_old_digest(struct resume *resume, struct block *block)
+{
+    const uint64_t old = block_old_digest(block, resume->log->error);
+    if (map_get_flags(&resume->old_blocks, old))
+        block->digest = (struct digest){.low = old};
+}
+
+bool resume_skips(struct resume *resume, struct binding *binding, struct block *block)
 {
     const struct options *options = resume->options;
     if (!options->resumes || options->retries_failed)
         return false;
+    if (block && resume->old_blocks.count > 0)
+        adopt_old_digest(resume, block);
     if (options->log)
         return is_in_log(resume, binding, block);
     const struct earlier_result earlier = results_find(options, binding);
@@ -584,6 +606,7 @@ void resume_close(struct resume *resume)
     for (size_t i = 0; i < resume->failure_count; i++)
         strbuf_fini(&resume->failures[i].command);
     map_fini(&resume->loans);
+    map_fini(&resume->old_blocks);
     map_free_values(&resume->log_numbers);
     mem_free(resume->failures);
     joblog_index_fini(&resume->index);

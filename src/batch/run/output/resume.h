@@ -27,6 +27,7 @@ struct resume {
 
     struct joblog_index index;
     struct joblog_entry last; /* of a last line without its end; number 0 = none */
+    struct map old_blocks;    /* the old digests in the log: os/digest.h */
     struct map loans;         /* by the number of the line that is borrowed */
     struct map log_numbers;   /* of jobs whose failure is logged under another number */
     uint32_t highest_slot;
@@ -50,7 +51,7 @@ void resume_close(struct resume *resume);
 /* True if the log has jobs of earlier runs that count. */
 bool resume_goes_on(const struct resume *resume);
 /* True if the job need not run. Else |binding| may have become that of a borrower. */
-bool resume_skips(struct resume *resume, struct binding *binding, const struct block *block);
+bool resume_skips(struct resume *resume, struct binding *binding, struct block *block);
 /* For --retry-failed: gives the next command that failed as the only value. False at the end. */
 bool resume_next_failure(struct resume *resume, struct binding *binding);
 /* Writes the job's line, which replaces that of its earlier failure. 0 or -1. */

@@ -96,8 +96,28 @@ static int block_read(const struct block *block, uint64_t offset, size_t length,
     return 0;
 }
 
-/* Takes eight bytes at a time, as hash_bytes() is slower than a pipe. Logs hold the result. */
-static uint64_t digest_add(uint64_t digest, const struct strbuf *text)
+/* Replaces |text| by the piece at |offset|. False at the end, or with |error|. */
+static bool read_piece(const struct block *block, uint64_t offset, struct strbuf *text,
+                       struct strbuf *error)
+{
+    text_cut(text, 0);
+    return offset < block->length &&
+           block_read(block, offset, (size_t)MIN_OF(block->length - offset, CHUNK_BYTES), text,
+                      error) == 0;
+}
+
+int block_digest(struct block *block, struct strbuf *error)
+{
+    struct strbuf text = {0};
+    struct hasher hasher = hasher_begin();
+    while (read_piece(block, hasher.length, &text, error))
+        hasher_add(&hasher, text.text, text.length);
+    block->digest = hasher_digest(&hasher);
+    strbuf_fini(&text);
+    return text_status(error);
+}
+
+static uint64_t add_to_old_digest(uint64_t digest, const struct strbuf *text)
 {
     const uint8_t *at = (const uint8_t *)text->text, *end = at + text->length;
     for (; end - at >= 8; at += 8) {
@@ -110,20 +130,14 @@ static uint64_t digest_add(uint64_t digest, const struct strbuf *text)
     return hash_bytes(digest, at, (size_t)(end - at));
 }
 
-int block_digest(struct block *block, struct strbuf *error)
+uint64_t block_old_digest(const struct block *block, struct strbuf *error)
 {
     struct strbuf text = {0};
-    int status = 0;
-    block->digest = hash_number(HASH_BEGIN, block->length);
-    for (uint64_t at = 0; at < block->length && status == 0; at += CHUNK_BYTES) {
-        text_cut(&text, 0);
-        status = block_read(block, at, (size_t)MIN_OF(block->length - at, CHUNK_BYTES), &text,
-                            error);
-        if (status == 0)
-            block->digest = digest_add(block->digest, &text);
-    }
+    uint64_t digest = hash_number(HASH_BEGIN, block->length);
+    for (uint64_t at = 0; read_piece(block, at, &text, error); at += text.length)
+        digest = add_to_old_digest(digest, &text);
     strbuf_fini(&text);
-    return status;
+    return error->length > 0 ? 0 : digest;
 }
 
 /* ---- records ---- */

@@ -29,7 +29,7 @@ struct block {
     struct block_file *file;
     struct range parts[2]; /* in |file|: header and records */
     uint64_t length;
-    uint64_t digest; /* 0 until block_digest() */
+    struct digest digest; /* unknown until block_digest() */
 };
 
 /* The body of RECORD_WANT. */
@@ -56,6 +56,8 @@ void block_release(struct block *block);
 void block_free(struct block *block);
 /* Reads the whole block to set its digest. 0, or -1 with |error|. */
 int block_digest(struct block *block, struct strbuf *error);
+/* The same for the digest that a log of 4.5.0 or earlier has. It returns that, or 0. */
+uint64_t block_old_digest(const struct block *block, struct strbuf *error);
 /* For the column Send of the log, in which GNU parallel does not count parts of files. */
 uint64_t block_sent_bytes(const struct block *block);
 /* Puts the answer to the RECORD_WANT |record| into |batch|, or sets |error|. */

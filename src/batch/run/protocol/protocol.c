@@ -297,6 +297,18 @@ void result_describe(const struct result *result, struct strbuf *text)
         text_addf(text, "exit status %d", result->exit_status);
 }
 
+void digest_write(struct wr *out, struct digest digest)
+{
+    wr_u64(out, digest.high);
+    wr_u64(out, digest.low);
+}
+
+struct digest digest_read(struct rd *in)
+{
+    const uint64_t high = rd_u64(in);
+    return (struct digest){high, rd_u64(in)};
+}
+
 void file_note_put(struct strbuf *batch, uint64_t job, const struct file_note *note)
 {
     struct wr wr = {0};
@@ -309,13 +321,13 @@ void file_note_put(struct strbuf *batch, uint64_t job, const struct file_note *n
     wr_u8(&wr, note->is_common);
     write_text(&wr, &note->name);
     wr_u8(&wr, note->is_in_place);
-    if (note->sent_mode || note->linked.length > 0 || note->start_digest) {
+    if (note->sent_mode || note->linked.length > 0 || digest_is_known(note->start_digest)) {
         wr_u32(&wr, note->sent_mode);
         write_text(&wr, &note->linked);
     }
-    if (note->start_digest) {
+    if (digest_is_known(note->start_digest)) {
         wr_u64(&wr, note->start_bytes);
-        wr_u64(&wr, note->start_digest);
+        digest_write(&wr, note->start_digest);
     }
     record_put_written(batch, RECORD_FILE_BEGIN, job, &wr);
 }
@@ -335,6 +347,6 @@ bool file_note_read(struct rd body, struct file_note *note)
     if (rd_left(&body) > 0)
         read_text(&body, &note->linked);
     note->start_bytes = rd_left(&body) > 0 ? rd_u64(&body) : 0;
-    note->start_digest = rd_left(&body) > 0 ? rd_u64(&body) : 0;
+    note->start_digest = rd_left(&body) > 0 ? digest_read(&body) : (struct digest){0};
     return rd_ok(&body) && note->role <= FILE_OF_FOLDER && note->name.length > 0;
 }

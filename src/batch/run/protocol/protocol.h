@@ -11,6 +11,7 @@
 #define RUN_PROTOCOL_PROTOCOL_H
 
 #include "base/thresholds.h"
+#include "os/digest.h"
 #include "resources/capacity.h"
 #include "run/options/template.h"
 #include "system/folder_mark.h"
@@ -254,7 +255,8 @@ struct file_note {
      * link of run/util/outward_links.h, its real path. */
     struct strbuf linked;
     /* For a file that is still being written: run/copies/live_tree.h. */
-    uint64_t start_bytes, start_digest; /* of its beginning, which is not sent */
+    uint64_t start_bytes; /* of its beginning, which is not sent */
+    struct digest start_digest;
     uint64_t end_bytes;                 /* the sender stops there; 0 = at the file's end */
 };
 
@@ -307,5 +309,8 @@ bool result_lacks_program(const struct result *result);
 void result_describe(const struct result *result, struct strbuf *text);
 void file_note_put(struct strbuf *batch, uint64_t job, const struct file_note *note);
 bool file_note_read(struct rd body, struct file_note *note);
+
+void digest_write(struct wr *out, struct digest digest);
+struct digest digest_read(struct rd *in);
 
 #endif

@@ -214,7 +214,7 @@ static bool is_as_listed(const struct packing *packing, const struct inventory_e
 {
     char path[PATH_BYTES];
     struct stat status;
-    return entry->digest &&
+    return digest_is_known(entry->digest) &&
            inventory_is_current(entry, name_of(packing, entry->name, path), &status);
 }
 

@@ -114,7 +114,7 @@ static bool is_right(const struct transfer *run)
         const char *file = is_lacking ? entry.name
                                       : mirror_path(&run->download.shared.mirror, &entry, path);
         if (is_lacking ==
-            (lstat(file, &status) == 0 && inventory_digest(file, &status) == entry.digest))
+            (lstat(file, &status) == 0 && file_has_digest(file, &status, entry.digest)))
             return false;
     }
     return run->download.state == DOWNLOAD_DONE;

@@ -1,5 +1,5 @@
 if have_os
-  foreach name : ['cache', 'child', 'clock', 'dir', 'expand', 'limits', 'logfile', 'loop',
+  foreach name : ['cache', 'child', 'clock', 'digest', 'dir', 'expand', 'limits', 'logfile', 'loop',
                   'errand', 'spill', 'starter', 'stream', 'udp', 'unixsock']
     test_program = executable('os_' + name + '_test', name + '_test.c',
       include_directories: tap_inc, dependencies: [os_dep, o0],

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Mixes little-endian words; zeros fill the last word. */
-#include "base/digest.h"
+#include "os/old_digest.h"
 
 #include "base/hash.h"
 
@@ -13,7 +13,7 @@ static uint64_t mix_word(uint64_t state, uint64_t word)
     return state ^ state >> 29;
 }
 
-static void add_byte(struct digest *digest, uint8_t byte)
+static void add_byte(struct old_digest *digest, uint8_t byte)
 {
     digest->tail |= (uint64_t)byte << (digest->length % WORD_BYTES * 8);
     if (++digest->length % WORD_BYTES > 0)
@@ -22,7 +22,7 @@ static void add_byte(struct digest *digest, uint8_t byte)
     digest->tail = 0;
 }
 
-static void add_words(struct digest *digest, const uint8_t *bytes, size_t count)
+static void add_words(struct old_digest *digest, const uint8_t *bytes, size_t count)
 {
     uint64_t state = digest->state, word;
     for (size_t i = 0; i < count; i++) {
@@ -36,12 +36,12 @@ static void add_words(struct digest *digest, const uint8_t *bytes, size_t count)
     digest->length += count * WORD_BYTES;
 }
 
-struct digest digest_begin(uint64_t seed)
+struct old_digest old_digest_begin(uint64_t seed)
 {
-    return (struct digest){.state = hash_number(HASH_BEGIN, seed)};
+    return (struct old_digest){.state = hash_number(HASH_BEGIN, seed)};
 }
 
-void digest_update(struct digest *digest, const void *bytes, size_t length)
+void old_digest_update(struct old_digest *digest, const void *bytes, size_t length)
 {
     const uint8_t *at = bytes;
     for (; length > 0 && digest->length % WORD_BYTES > 0; length--)
@@ -51,7 +51,7 @@ void digest_update(struct digest *digest, const void *bytes, size_t length)
         add_byte(digest, at[i]);
 }
 
-uint64_t digest_value(const struct digest *digest)
+uint64_t old_digest_value(const struct old_digest *digest)
 {
     return digest->length % WORD_BYTES > 0 ? mix_word(digest->state, digest->tail) : digest->state;
 }
