@@ -566,8 +566,7 @@ bool scratch_find_left(struct scratch *scratch, uint64_t job, uint64_t start_us,
 static bool is_lent(const struct scratch *scratch)
 {
     const struct file_note *note = &scratch->receiver.note;
-    return note->role != FILE_PROGRAM && note->role != FILE_OF_FOLDER &&
-           (!scratch->folder || *strbuf_text(&note->name) == '/');
+    return note->role != FILE_PROGRAM && (!scratch->folder || *strbuf_text(&note->name) == '/');
 }
 
 static void note_mode(struct scratch *scratch, const char *path)
@@ -609,14 +608,12 @@ static int begin_file(struct scratch *scratch)
     }
     if (note->role == FILE_PROGRAM)
         str_format(path, sizeof(path), "%s/bin/%s", scratch_top(scratch), name);
-    else if (note->role == FILE_OF_FOLDER)
-        str_format(path, sizeof(path), "%s/%s", scratch->cache, name);
     else
         str_format(path, sizeof(path), "%s%s/%s",
                    scratch_tree(scratch, scratch->receiving_job, top), scratch->folder, name);
     if (note->role == FILE_REMOVED) /* run/files/renewal.h */
         return make_parents(path) < 0 || (mkfifo(path, S_IRUSR) < 0 && errno != EEXIST) ? -1 : 0;
-    if (note->role != FILE_OF_FOLDER && !S_ISDIR(note->mode))
+    if (!S_ISDIR(note->mode))
         scratch_age_decoy(scratch, note->mtime_ns);
     if (S_ISDIR(note->mode))
         note_mode(scratch, path);

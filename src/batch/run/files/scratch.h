@@ -50,7 +50,7 @@ struct scratch {
     struct map jobs;         /* job -> struct loan */
     struct map ways;         /* stamps of the folders that lead to lent files */
     struct map journaled;    /* stamps: run/files/collect.h */
-    char cache[PATH_BYTES];  /* for each FILE_OF_FOLDER: run/files/intake.h */
+    char cache[PATH_BYTES];  /* the mirror's files: run/files/intake.h */
     bool has_left;           /* it has SCRATCH_LEFT */
     struct scratch *private; /* holds the folders of --private-tmp; or NULL */
 };

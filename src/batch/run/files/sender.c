@@ -189,8 +189,7 @@ static void send_chunk(struct sender *sender, struct upload *upload, struct strb
         upload->offset += got;
         return;
     }
-    const bool may_vanish = upload->note.role == FILE_MATCHED ||
-                            upload->note.role == FILE_OF_FOLDER || upload->note.may_vanish;
+    const bool may_vanish = upload->note.role == FILE_MATCHED || upload->note.may_vanish;
     if (got == 0)
         record_put(&sender->batch, RECORD_FILE_END, 0, NULL, 0);
     if (got == 0 || (may_vanish && errno == ENOENT))

@@ -334,7 +334,7 @@ static void read_pin(void *kept, const char *path, const char *name, const struc
         unlink(path);
 }
 
-/* Files of other names are on their way from an older release. Returns how many have gone. */
+/* Returns how many have gone. A file of another name is a draft, which may still be in use. */
 static size_t remove_files(const char *mirror, const struct pair_table *kept, uint64_t until_us)
 {
     char path[PATH_BYTES];
@@ -405,26 +405,6 @@ void mirror_prune(const char *mirror)
     prune_until(mirror, NEVER);
 }
 
-static void note_if_old(void *paths, const char *path, const char *name, const struct stat *status)
-{
-    if (S_ISREG(status->st_mode) && strspn(name, "0123456789abcdef") == FOLDER_KEY_BYTES - 1)
-        words_add(paths, path);
-}
-
-/* Workers of older releases have no pins, so their files go only if nobody else is here. */
-static void remove_old_cache(const struct mirror *mirror)
-{
-    struct strbuf paths = {0};
-    file_each(mirror->path, note_if_old, &paths);
-    if (paths.length == 0)
-        return;
-    if (flock(mirror->used_fd, LOCK_EX | LOCK_NB) == 0)
-        WORDS_EACH(path, &paths)
-            unlink(path);
-    flock(mirror->used_fd, LOCK_SH);
-    strbuf_fini(&paths);
-}
-
 void mirror_keep_coming(const struct mirror *mirror)
 {
     char path[PATH_BYTES];
@@ -441,7 +421,6 @@ void mirror_commit(struct mirror *mirror, bool is_partial, uint64_t until_us)
     pair_table_save(&mirror->pinned, path);
     file_remove_tree(path_format(path, "%s" RETURNED, mirror->path));
     record_growth(mirror, 0);
-    remove_old_cache(mirror);
     prune_until(mirror->path, until_us);
     cache_trim_large(mirror->path, 0);
 }
@@ -541,15 +520,13 @@ bool mirror_find_part(const struct mirror *mirror, const struct mirror_stock *st
            find_indexed(mirror, &stock->parts, mirror_key(entry), path);
 }
 
-/* The digest finds a file that was renamed. The last resort is the cache of an older release. */
+/* The digest finds a file that was renamed. */
 bool mirror_find_base(const struct mirror *mirror, const struct mirror_stock *stock,
                       const struct inventory_entry *entry, char path[PATH_BYTES])
 {
-    char key[FOLDER_KEY_BYTES];
     return find_indexed(mirror, &stock->by_digest, entry->digest.low, path) ||
            file_mode(returned_path(mirror, entry->name, path)) ||
-           find_indexed(mirror, &stock->by_name, name_hash(entry), path) ||
-           file_mode(path_format(path, "%s/%s", mirror->path, folder_key(entry, key)));
+           find_indexed(mirror, &stock->by_name, name_hash(entry), path);
 }
 
 void mirror_stock_fini(struct mirror_stock *stock)

@@ -11,7 +11,6 @@
  *                                  the mirror, and some for the next run
  *     links/                       run/files/kept_links.h
  *     turn                         run/mirror/turn.h
- *     OLDKEY                       a file of a release before 4.4.0, by its folder_key()
  *
  * NAME is a hash of the file's name. DIGEST is the low half of its digest; KEY covers the rest.
  * Nothing is synchronised with the disk. Instead a stamp holds only until the host boots again.
@@ -48,7 +47,7 @@ struct mirror_stock {
 
 /* The key of the version that |entry| lists. All names of a file with hard links have one key. */
 uint64_t mirror_key(const struct inventory_entry *entry);
-/* Writes and returns the name of a file's content in a journal, and in releases before 4.4.0. */
+/* Writes and returns the name of a file's content in a journal. */
 const char *folder_key(const struct inventory_entry *entry, char key[FOLDER_KEY_BYTES]);
 
 /* Opens the mirror in the first place that has room for |total_bytes|, or else below the folder

@@ -348,5 +348,5 @@ bool file_note_read(struct rd body, struct file_note *note)
         read_text(&body, &note->linked);
     note->start_bytes = rd_left(&body) > 0 ? rd_u64(&body) : 0;
     note->start_digest = rd_left(&body) > 0 ? digest_read(&body) : (struct digest){0};
-    return rd_ok(&body) && note->role <= FILE_OF_FOLDER && note->name.length > 0;
+    return rd_ok(&body) && note->role <= FILE_REMOVED && note->name.length > 0;
 }

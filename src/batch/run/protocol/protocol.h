@@ -230,9 +230,7 @@ enum file_role {
     FILE_MATCHED,   /* by its pattern or folder, so it may be another job's */
     FILE_UNCHANGED, /* either, but as it was sent */
     FILE_NEW,       /* without --return */
-    FILE_REMOVED,   /* from a copy of the folder; it travels as an empty folder */
-    /* To a worker. */
-    FILE_OF_FOLDER /* without RECORD_MIRROR; the name is a folder_key() */
+    FILE_REMOVED    /* from a copy of the folder; it travels as an empty folder */
 };
 
 /* As |sent_mtime_ns|: the job had the folder without its files, so this replaces none. */
