@@ -31,7 +31,7 @@ if have_os
     'protocol/copy_records.c', 'protocol/live_run.c', 'protocol/protocol.c',
     'mirror/chunker.c', 'mirror/download.c', 'mirror/hashing.c', 'mirror/incoming.c',
     'mirror/messages.c', 'mirror/mirror.c', 'mirror/pair_table.c', 'mirror/progress.c',
-    'mirror/turn.c', 'mirror/upload.c', 'files/intake.c',
+    'mirror/spares.c', 'mirror/turn.c', 'mirror/upload.c', 'files/intake.c',
     'storing/backup_expiry.c', 'storing/backup_place.c', 'storing/failed_files.c',
     'storing/file_receiver.c', 'storing/folder_modes.c', 'storing/placement.c',
     'storing/placement_facts.c', 'storing/placement_rule.c', 'storing/replaced.c',

@@ -5,7 +5,9 @@
 #include "base/mem.h"
 #include "base/program.h"
 #include "os/clock.h"
+#include "run/mirror/spares.h"
 #include "system/file.h"
+#include "system/open_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -196,10 +198,16 @@ static bool link_shared(const struct folder_copy *copy, const struct inventory_e
     return link(source, path) == 0 || link_to_other_tree(copy, entry, path);
 }
 
+static const char *spares_of(const struct slot_tree *tree, char set[PATH_BYTES])
+{
+    return path_format(set, "%s.spares", tree->baseline.top.text);
+}
+
 /* A program that the daemon has brought is in tree 0, and takes the place of the cached file.
  * Returns as file_copy_part(). */
-static int place_file(struct folder_copy *copy, const struct inventory_entry *entry,
-                      const char *path, struct copy_progress *progress)
+static int place_file(struct folder_copy *copy, const struct slot_tree *tree,
+                      const struct inventory_entry *entry, const char *path,
+                      struct copy_progress *progress)
 {
     char common[PATH_BYTES], source[PATH_BYTES];
     mode_t mode = (mode_t)entry->permissions;
@@ -212,6 +220,11 @@ static int place_file(struct folder_copy *copy, const struct inventory_entry *en
         if (progress->done_bytes == 0 && link_shared(copy, entry, source, path))
             return 0;
         mode = read_only_mode(entry);
+    } else if (tree->has_spares && progress->done_bytes == 0 &&
+               !map_get_flags(&copy->missing, entry->end) &&
+               spares_use_file(spares_of(tree, common), path + tree->baseline.top.length, entry,
+                               path)) {
+        return 0;
     }
     return file_copy_part(source, path, mode, entry->mtime_ns, progress);
 }
@@ -355,7 +368,7 @@ static bool place_entry(struct folder_copy *copy, struct slot_tree *tree,
     else if (entry->kind == INVENTORY_OUTSIDE)
         outcome = symlink(entry->target + strcspn(entry->target, "/"), path);
     else if (!place_hard_link(copy, tree, entry, path))
-        outcome = place_file(copy, entry, path, progress);
+        outcome = place_file(copy, tree, entry, path, progress);
     if (outcome == COPY_UNFINISHED)
         return false;
     if (outcome == 0 && lstat(path, &status) == 0)
@@ -402,6 +415,9 @@ static void begin_tree(struct folder_copy *copy, struct slot_tree *tree, uint32_
     tree_make(path_format(folder, "%s%s", top, copy->scratch->folder));
     baseline_note_all(&tree->baseline, "");
     kept_links_take(&copy->kept_links, copy->scratch->path, folder, &tree->baseline);
+    file_remove_tree(spares_of(tree, folder));
+    tree->has_spares = copy->keeps_spares &&
+                       spares_take_set(tree->mirror, copy->scratch->parent, folder);
 }
 
 bool folder_copy_prepare(struct folder_copy *copy, uint32_t slot)
@@ -424,14 +440,62 @@ bool folder_copy_prepare(struct folder_copy *copy, uint32_t slot)
     add_common_files(copy, tree);
     tree->edition = copy->edition;
     tree->begun_edition = 0;
-    if (!(copy->sharing & SHARES_BLOCKS))
+    if (tree->has_spares)
+        file_remove_tree(spares_of(tree, (char[PATH_BYTES]){0}));
+    else if (!(copy->sharing & SHARES_BLOCKS))
         copy->untold_copies++;
+    tree->has_spares = false;
     return true;
 }
 
-void folder_copy_keep_links(struct folder_copy *copy)
+/* ---- after the last job ---- */
+
+struct gathering {
+    const struct slot_tree *tree;
+    char set[PATH_BYTES];
+    char common[PATH_BYTES]; /* tree 0, whose files may stand in for the listed ones */
+};
+
+/* A job may have left a process that still writes. */
+static void gather_file(void *context, const char *path, const char *name,
+                        const struct stat *status)
+{
+    const struct gathering *gathering = context;
+    const struct known *known = baseline_find(&gathering->tree->baseline, name);
+    if (mode_is_closed(status->st_mode))
+        chmod(path, S_IRWXU);
+    if (S_ISREG(status->st_mode) && status->st_nlink == 1 && known && known->is_listed &&
+        !known->is_read_only && digest_is_known(known->digest) &&
+        !file_exists_in(gathering->common, name) && !open_file_is_written(path) &&
+        baseline_is_unchanged(known, path, status))
+        spares_add_file(gathering->set, name, known->digest, path);
+}
+
+/* It follows no link, since a job may have moved a part of its tree to a place of its own. */
+static void keep_spares(struct folder_copy *copy)
+{
+    const struct mirror *mirror = &copy->download.shared.mirror;
+    spares_prune(mirror, copy->scratch->parent, &copy->inventory);
+    uint64_t bytes = 0;
+    INVENTORY_EACH(entry, &copy->inventory)
+        bytes += room_of_entry(copy, &entry);
+    if (bytes < SPARES_BYTES_MIN)
+        return;
+    MAP_EACH(const struct slot_tree, tree, &copy->trees) {
+        struct gathering gathering = {.tree = tree};
+        scratch_tree(copy->scratch, 0, gathering.common);
+        mkdir(spares_of(tree, gathering.set), S_IRWXU);
+        walk_tree(&(struct walk){.visit = gather_file, .context = &gathering},
+                  tree->baseline.top.text);
+        spares_keep_set(mirror, copy->scratch->parent, gathering.set);
+    }
+}
+
+void folder_copy_keep(struct folder_copy *copy)
 {
     char folder[PATH_BYTES];
+    if (copy->scratch && copy->keeps_spares && !(copy->sharing & SHARES_BLOCKS))
+        keep_spares(copy);
     if (!(copy->sharing & SHARES_INODES) || !kept_links_are_many(&copy->kept_links))
         return;
     MAP_EACH(const struct slot_tree, tree, &copy->trees)

@@ -9,7 +9,8 @@
  * changed is put back. The system tells what that is (run/files/baseline.h), because a search of
  * the tree would cost more than a short job. A venv of a job that has succeeded stays for the next.
  *
- * The copies are reflinks where the disk has them. Trees share only run/files/read_only.h.
+ * The copies are reflinks where the disk has them, or else come from the last run if that has kept
+ * them (run/mirror/spares.h). Trees share only run/files/read_only.h.
  * Files that were sent with a job (run/files/renewal.h) take the place of the copy's for that job.
  *
  * A call that fails sets the problem of the scratch folder.
@@ -37,6 +38,7 @@ struct slot_tree {
     uint64_t begun_edition;
     size_t placed_end; /* of the last entry that it has */
     struct copy_progress progress;
+    bool has_spares;
 };
 
 /* Begins as zeros. */
@@ -56,6 +58,7 @@ struct folder_copy {
     struct changes changes;
     uint64_t room_bytes, room_files; /* for all trees */
     struct read_only read_only;      /* the caller sets it */
+    bool keeps_spares;               /* the same */
     struct kept_links kept_links;
     unsigned sharing;       /* between cache and trees: tree_try_sharing() */
     uint64_t untold_copies; /* the number for the next RECORD_OPENED */
@@ -89,7 +92,7 @@ struct slot_tree *folder_copy_furnish(struct folder_copy *copy, uint32_t slot, u
  * the job has listed a folder that is only partly there. */
 void folder_copy_tell_opened(struct folder_copy *copy, const struct slot_tree *tree,
                              struct strbuf *batch);
-/* After the last job, when no tree is needed any more: run/files/kept_links.h. */
-void folder_copy_keep_links(struct folder_copy *copy);
+/* After the last job, when no tree is needed any more: keeps what the next run can use. */
+void folder_copy_keep(struct folder_copy *copy);
 
 #endif

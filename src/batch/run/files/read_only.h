@@ -11,8 +11,7 @@
 #include "os/inventory.h"
 #include "wire/rw.h"
 
-/* Begins the words among the names that stand for such a file. To a host of an older release they
- * are names that match nothing. */
+/* Begins the words among the names that stand for such a file. */
 #define READ_ONLY_ADDED "\x1e"
 
 /* Begins as zeros. */

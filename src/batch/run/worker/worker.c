@@ -713,7 +713,7 @@ static void finish_worker(struct worker *worker)
     if (worker->state == WORKING || worker->state == DISMISSED)
         terminate_jobs(worker);
     if (worker->busy_count == 0 && !worker->place.scratch.has_left && !worker->outbox.has_given_up)
-        folder_copy_keep_links(&worker->place.copy);
+        folder_copy_keep(&worker->place.copy);
     mirror_download_fini(&worker->place.copy.download);
     scratch_close(&worker->place.scratch);
     guard_clean(worker->place.guard);

@@ -167,6 +167,9 @@ static void choose_place_of_trees(struct workplace *place)
 {
     struct strbuf refusals = {0};
     place->tree_place = tree_place_choose(&place->scratch, &place->setup, &refusals);
+    /* Elsewhere they would use up a quota, or be out of the reach of `pvm clean`. */
+    place->copy.keeps_spares = place->tree_place == TREES_ON_HOST && !place->setup.has_tmpdir &&
+                               !place->setup.is_launch;
     if (place->tree_place == TREES_ON_SHARED_DISK)
         record_put(place->batch, RECORD_DISK, tree_place_key(place->scratch.parent), NULL, 0);
     if (place->tree_place == TREES_NOWHERE)

@@ -6,6 +6,7 @@
 #include "base/logtext.h"
 #include "os/cache.h"
 #include "run/files/folder_copy.h"
+#include "run/mirror/spares.h"
 #include "run/util/folder.h"
 #include "run/util/same_path.h"
 #include "run/util/tree.h"
@@ -164,15 +165,6 @@ static void take_scratch(struct sweep *sweep, const char *path)
         sweep_take(sweep, thing, fd);
 }
 
-/* Other programs make folders in TMPDIR too, so a folder without a lock is not even reported. */
-static void visit_temporary(struct sweep *sweep, const char *path, const char *name)
-{
-    if (str_has_prefix(name, PACKAGE_PREFIX) && has_entry(path, "lock"))
-        take_copy(sweep, "python", path);
-    else if (str_has_prefix(name, SCRATCH_PREFIX))
-        take_scratch(sweep, path);
-}
-
 /* False if the place has no folder |name|. */
 static bool sweep_folder(struct sweep *sweep, const struct place *place, const char *name,
                          sweep_visit_f visit)
@@ -184,6 +176,25 @@ static bool sweep_folder(struct sweep *sweep, const struct place *place, const c
     sweep_each(sweep, path, visit);
     sweep_prune(sweep, path);
     return true;
+}
+
+static void sweep_spares(struct sweep *sweep, const char *path)
+{
+    struct place place;
+    spares_find_place(parent_of(path, (char[PATH_BYTES]){0}), &place);
+    if (path_lies_in(place.path, path) && sweep_folder(sweep, &place, "", visit_folder))
+        sweep_prune(sweep, path);
+}
+
+/* Other programs make folders in TMPDIR too, so a folder without a lock is not even reported. */
+static void visit_temporary(struct sweep *sweep, const char *path, const char *name)
+{
+    if (str_has_prefix(name, PACKAGE_PREFIX) && has_entry(path, "lock"))
+        take_copy(sweep, "python", path);
+    else if (str_has_prefix(name, SCRATCH_PREFIX))
+        take_scratch(sweep, path);
+    else if (str_has_prefix(name, SPARES_PREFIX))
+        sweep_spares(sweep, path);
 }
 
 static void sweep_launcher(struct sweep *sweep)
