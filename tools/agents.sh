@@ -25,15 +25,16 @@ done
 [ -e "$root/complete" ] || echo "fetching the libraries and Python's headers for $arch"
 tools/sysroot.sh $arch "$dir" libuv1-dev libssl-dev libedit-dev libxxhash-dev libpython3-dev
 # The C library is the cross compiler's, and so are its headers, since the root's may be newer.
+# Meson would drop their directory from c_args, so it is a part of the command.
 # Debian's scripts for the linker have absolute paths.
 rm -f "$root/usr/lib/$triple"/lib[cm].so "$root/usr/lib/$triple"/lib[cm].a
 
 [ -e "$build/build.ninja" ] || cat >"$dir/cross.ini" <<END
 [built-in options]
-c_args = ['-isystem/usr/$triple/include', '-isystem$root/usr/include',
-          '-idirafter$root/usr/include/$triple']
+c_args = ['-isystem$root/usr/include', '-idirafter$root/usr/include/$triple']
 [binaries]
-c = [$(! command -v ccache >/dev/null || echo "'ccache',") 'clang-22', '--target=$triple']
+c = [$(! command -v ccache >/dev/null || echo "'ccache',") 'clang-22', '--target=$triple',
+     '-isystem/usr/$triple/include']
 ar = '$triple-ar'
 ld = '$triple-ld'
 objcopy = '$triple-objcopy'
