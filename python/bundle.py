@@ -118,6 +118,7 @@ def make_runtime(build: Path, target: Path, files: dict[str, str] = FILES) -> No
         output_of("strip", "--strip-unneeded", target / name)
         if not name.endswith(".a"):
             make_self_contained(target / name, target)
+    copy_licence("libxxhash.pc", target / "licenses")  # it is compiled in from its header
     if (build / "stage" / MPI).is_dir():
         copy_mpi(build / "stage" / MPI, target / MPI)
 

@@ -70,12 +70,12 @@ offer() { # a library's name, version and linker arguments
         >"$build/$1.pc"
 }
 
-# The libraries see OpenSSL, and Debian's libfabric, xxHash and Python, but nothing else of Debian.
+# The modules see OpenSSL, and Debian's libfabric and Python, but nothing else of Debian.
 offer_dependencies() {
     fabric=/opt/pvm/$processor/libfabric/usr
     mkdir -p "$build/include/$debian"
     cp -R "/usr/include/$debian"/python3.* "$build/include/$debian"
-    cp -R "$openssl/include/openssl" "$fabric/include/rdma" /usr/include/xxhash.h "$build/include"
+    cp -R "$openssl/include/openssl" "$fabric/include/rdma" "$build/include"
     offer libcrypto "$(pkg-config --modversion "$openssl/lib/pkgconfig/libcrypto.pc")" \
         "$openssl/lib/libcrypto.a -ldl -pthread -Wl,--no-undefined,-z,nodelete"
     offer libfabric "$(sed -n 's/^Version: //p' "$fabric/lib/$debian/pkgconfig/libfabric.pc")" \

@@ -22,7 +22,10 @@ PREPARED = Path("/opt/pvm")  # prepare.sh builds the source NAME in PROCESSOR/NA
 LICENCES = {"gcc": "GPL-3.0-or-later WITH GCC-exception-3.1", "glibc": "LGPL-2.1-or-later",
             "libbsd": "BSD-2-Clause AND BSD-3-Clause AND ISC", "libedit": "BSD-3-Clause",
             "libmicrohttpd": "LGPL-2.1-or-later", "libuv1": "MIT",
-            "ncurses": "X11-distribute-modifications-variant", "openssl": "Apache-2.0"}
+            "ncurses": "X11-distribute-modifications-variant", "openssl": "Apache-2.0",
+            "xxhash": "BSD-2-Clause"}
+# No map shows a library that is compiled in from its header, so a file of its package stands in.
+COMPILED_IN = {Path("/usr/lib/x86_64-linux-gnu/pkgconfig/libxxhash.pc")}
 
 
 class Part(NamedTuple):
@@ -92,7 +95,7 @@ def document(parts: list[Part], version: str, epoch_s: int) -> dict[str, object]
 
 
 def main(work: Path, licences: Path) -> None:
-    parts = sorted({part_of(archive) for archive in linked_archives(work)})
+    parts = sorted({part_of(archive) for archive in linked_archives(work) | COMPILED_IN})
     if changed := {part.name for part in parts} ^ set(LICENCES):
         sys.exit(f"sbom.py: LICENCES and the linker's maps differ in {changed}; update LICENCES")
     licences.mkdir()

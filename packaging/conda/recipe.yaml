@@ -46,5 +46,5 @@ about:
   description: >-
     PVM joins a set of computers into one. Programs start tasks on any host, exchange messages
     and are notified of failures.
-  license: BSD-3-Clause
+  license: BSD-3-Clause AND BSD-2-Clause  # the second is that of xxHash
   license_file: LICENSE

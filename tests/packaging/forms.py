@@ -309,7 +309,7 @@ def wheel():
     brought = {path.name.partition("-pvm")[0] for path in runtime.glob("lib/*-pvm.so*")}
     assert brought == set(WHEEL_LIBRARIES), brought
     assert openssl_in(user(f"{runtime}/bin/pvmd -t")) >= OPENSSL_WITH_VAES
-    for name in *WHEEL_LIBRARIES.values(), "Apache-2.0", "LGPL-2.1":
+    for name in *WHEEL_LIBRARIES.values(), "libxxhash-dev", "Apache-2.0", "LGPL-2.1":
         assert (runtime / f"licenses/{name}.txt").stat().st_size
     metadata, = runtime.parents[1].glob("pvm-*.dist-info/METADATA")
     assert "LGPL-2.1-or-later" in metadata.read_text()
