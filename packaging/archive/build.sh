@@ -43,7 +43,7 @@ cpu_family = '$processor'
 cpu = '$processor'
 endian = 'little'
 END
-    link_args="$4 -Wl,-z,relro,-z,now,-Map=%.linked" # sbom.py reads the maps
+    link_args="$4 -Wl,--build-id,-z,relro,-z,now,-Map=%.linked" # sbom.py reads the maps
     shift 4
     # __FILE__ is relative to the build folder.
     names="-ffile-prefix-map=$(realpath -m --relative-to="$folder" .)=/usr/src/pvm"
