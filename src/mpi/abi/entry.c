@@ -7,8 +7,9 @@
 #include "runtime/comm.h"
 #include "runtime/error.h"
 #include "runtime/error_codes.h"
-#include "runtime/launcher.h"
+#include "runtime/world.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -53,15 +54,19 @@ static _Noreturn void end_run(int code, const char *call, const char *descriptio
     launcher_abort(is_predefined ? code : MPI_ERR_OTHER, cause);
 }
 
+static struct errhandler *handler_of(enum object_kind kind, void *culprit)
+{
+    if (library.phase != LIBRARY_RUNNING)
+        return &errors_are_fatal;
+    return kind == OBJECT_FILE ? *file_errhandler(culprit) : ((struct comm *)culprit)->errhandler;
+}
+
 static void invoke_handler(int code, const char *call, enum object_kind kind, void *culprit)
 {
     const char *description = error_take_description();
-    if (library.phase != LIBRARY_RUNNING)
-        end_run(code, call, description);
     if (kind == OBJECT_COMM && !culprit)
         culprit = &comm_world;
-    struct errhandler *handler = kind == OBJECT_FILE ? *file_errhandler(culprit)
-                                                     : ((struct comm *)culprit)->errhandler;
+    struct errhandler *handler = handler_of(kind, culprit);
     if (handler == &errors_are_fatal)
         end_run(code, call, description);
     if (handler->invoke)
@@ -90,10 +95,25 @@ static void describe_missing(const char *feature)
                    feature);
 }
 
+/* A program that ignores the error would otherwise fail later, without a cause. */
+static void report_first_refusal(const char *call, const char *feature)
+{
+    static bool has_reported;
+    if (has_reported)
+        return;
+    has_reported = true;
+    describe_missing(feature);
+    fprintf(stderr, "pvm: %s failed in rank %d: %s\n", call, world.rank, error_take_description());
+}
+
 int entry_refuse(const char *call, const char *feature, struct comm *comm)
 {
+    library_lock();
+    if (handler_of(OBJECT_COMM, comm ? comm : &comm_world) != &errors_are_fatal)
+        report_first_refusal(call, feature);
     describe_missing(feature);
     entry_fail(MPI_ERR_UNSUPPORTED_OPERATION, call, OBJECT_COMM, comm);
+    library_unlock();
     return MPI_ERR_UNSUPPORTED_OPERATION;
 }
 

@@ -4,6 +4,7 @@
 
 #include <mpi.h>
 #include <string.h>
+#include <unistd.h>
 
 static char calls[64]; /* a letter for each callback that has run */
 static int callback_result = MPI_SUCCESS;
@@ -166,10 +167,12 @@ static void check_handlers(void)
     MPI_Send("long", 4, MPI_CHAR, 0, 0, copy);
     EXPECT(MPI_Wait(&request, MPI_STATUS_IGNORE) == MPI_ERR_TRUNCATE && blamed == copy);
 
-    MPI_Win window;
-    EXPECT(MPI_Win_create(calls, 1, 1, MPI_INFO_NULL, copy, &window) ==
-           MPI_ERR_UNSUPPORTED_OPERATION);
-    EXPECT(raised == MPI_ERR_UNSUPPORTED_OPERATION && blamed == copy);
+    MPI_Comm joined;
+    const int errors = dup(STDERR_FILENO);
+    close(STDERR_FILENO); /* the first refusal is printed */
+    const int refusal = MPI_Comm_connect("port", MPI_INFO_NULL, 0, copy, &joined);
+    dup2(errors, STDERR_FILENO);
+    EXPECT(refusal == MPI_ERR_UNSUPPORTED_OPERATION && raised == refusal && blamed == copy);
 
     MPI_File file;
     MPI_File_create_errhandler(note_file_error, &handler);

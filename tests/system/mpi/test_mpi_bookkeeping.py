@@ -20,6 +20,10 @@ MISTAKES = """
         if (!strcmp(argv[1], "join")) MPI_Comm_join(0, &comm);
         if (!strcmp(argv[1], "tool")) MPI_T_cvar_get_num(&number);
         if (!strcmp(argv[1], "session")) MPI_Session_init();
+        if (!strcmp(argv[1], "ignored")) {
+            MPI_Comm_set_errhandler(MPI_COMM_WORLD, MPI_ERRORS_RETURN);
+            if (!MPI_Comm_join(0, &comm) || !MPI_Session_init()) return 1;
+        }
         if (!strcmp(argv[1], "own")) {
             MPI_Add_error_class(&number);
             MPI_Add_error_string(number, "the mesh is folded");
@@ -58,6 +62,13 @@ def test_the_calls_keep_their_books(built, part):
     ("own", 16, "MPI_Comm_call_errhandler", "the mesh is folded")])
 def test_a_fatal_error_names_its_call_and_cause(built, mistake, status, call, cause):
     assert cause in built.sh(f"./mistakes {mistake}", status=status, err=f"{call} failed").err
+
+
+def test_the_first_refusal_is_printed_once_also_if_errors_return(built):
+    [line] = built.sh("./mistakes ignored").err.splitlines()
+    assert line.startswith("pvm: MPI_Comm_join failed in rank 0: PVM does not support dynamic")
+    assert "another MPI" in line
+    assert len(built.sh("./mistakes join", status=52).err.splitlines()) == 1
 
 
 def test_a_profiler_sees_the_calls_of_the_program_and_no_others(built):
