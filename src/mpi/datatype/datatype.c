@@ -9,7 +9,7 @@
 
 #define ALWAYS_INLINE inline __attribute__((always_inline))
 
-enum { RELAY_BYTES = 16 * 1024 };
+enum { RELAY_BYTES = 4096 }; /* on the stack of a thread, which may have only 32 KiB */
 
 void datatype_release(struct datatype *type)
 {

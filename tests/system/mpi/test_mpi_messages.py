@@ -20,6 +20,28 @@ FORBID_READING = """
     long process_vm_readv(void) { errno = EPERM; return -1; }
 """
 
+# Runs a whole program, whose main() has another name, on a thread with little stack.
+SMALL_STACK = """
+    #include <limits.h>
+    #include <pthread.h>
+    #include <stdlib.h>
+    #undef main
+    int inner_main(int argc, char **argv);
+    static int count;
+    static void *run(void *words) { exit(inner_main(count, words)); }
+    int main(int argc, char **argv)
+    {
+        pthread_t thread;
+        pthread_attr_t small;
+        count = argc;
+        pthread_attr_init(&small);
+        pthread_attr_setstacksize(&small, PTHREAD_STACK_MIN > 32768 ? PTHREAD_STACK_MIN : 32768);
+        pthread_create(&thread, &small, run, argv);
+        pthread_join(thread, 0);
+        return 1;
+    }
+"""
+
 
 def build(vm, name):
     wrapper = library_of(vm.build) / "bin/mpicc"
@@ -50,6 +72,15 @@ def test_modes_errors_probes_and_threads(vm, where):
     vm.sh(f"pvm mpirun {where} -n 2 ./promises synchronous truncated cancelled probed buffered "
           "disconnected")
     vm.sh(f"pvm mpirun {where} {SCRUB} -n 3 ./promises threads freed_in_messages freed_in_scan")
+
+
+@pytest.mark.parametrize("name, words", [("drawn", "0 4"), ("datatypes", "0 100")])
+def test_a_thread_with_a_small_stack_can_call_mpi(vm, name, words):
+    copy_sources(vm, f"{name}.c")
+    vm.write("small.c", SMALL_STACK)
+    vm.sh(f"{library_of(vm.build)}/bin/mpicc -pthread -Dmain=inner_main {name}.c small.c")
+    for where in HOSTS.values():
+        assert vm.sh(f"pvm mpirun {where} -n 2 ./a.out {words}").out
 
 
 def test_short_blocks_of_a_root_travel_by_host(vm):

@@ -73,15 +73,16 @@ static uint64_t lowest_above(const char *mount, const char *group,
 }
 
 /* The lowest limit of |controller| over all hierarchies; |of1| and |of2| read it from a folder of
- * version 1 and 2. */
+ * version 1 and 2. The library calls it on the program's threads, whose stacks may be small. */
 static uint64_t cgroup_limit(const char *root, const char *controller,
                              uint64_t (*of1)(const char *), uint64_t (*of2)(const char *))
 {
-    char text[FILE_BYTES], mount[PATH_BYTES];
     uint64_t lowest = UINT64_MAX;
-    if (!text_file_readf(text, sizeof(text), "%s/proc/self/cgroup", root))
+    char *text = malloc(FILE_BYTES + PATH_BYTES);
+    if (!text)
         return lowest;
-    char *saved = NULL;
+    char *mount = text + FILE_BYTES, *saved = NULL;
+    text_file_readf(text, FILE_BYTES, "%s/proc/self/cgroup", root);
     for (char *line = strtok_r(text, "\n", &saved); line; line = strtok_r(NULL, "\n", &saved)) {
         /* number:controllers:path */
         const char *names = strchr(line, ':');
@@ -93,14 +94,15 @@ static uint64_t cgroup_limit(const char *root, const char *controller,
         group++;
         uint64_t limit = UINT64_MAX;
         if (length == 0) {
-            str_format(mount, sizeof(mount), "%s/sys/fs/cgroup", root);
+            str_format(mount, PATH_BYTES, "%s/sys/fs/cgroup", root);
             limit = lowest_above(mount, group, of2);
         } else if (list_has(names, length, controller)) {
-            str_format(mount, sizeof(mount), "%s/sys/fs/cgroup/%s", root, controller);
+            str_format(mount, PATH_BYTES, "%s/sys/fs/cgroup/%s", root, controller);
             limit = lowest_above(mount, group, of1);
         }
         lowest = MIN_OF(lowest, limit);
     }
+    free(text);
     return lowest;
 }
 
