@@ -30,14 +30,14 @@ fortran_entries_lib = static_library('fortran_entries', fortran_entries, mpi_h, 
   override_options: ['optimization=1', 'debug=false'], build_by_default: false)
 
 # The library is not linked with -Bsymbolic, because executables hold copies of its predefined
-# handles.
+# handles. It has a DT_RPATH, so that no search path can lead it to the libpvm3 of PVM 3.4.
 mpi_rpaths = {'build_rpath': '$ORIGIN:$ORIGIN/../..', 'install_rpath': '$ORIGIN:$ORIGIN/../..'}
 libmpi = shared_library('mpi', mpi_pure_sources, mpi_runtime_sources, mpi_fileio_sources,
   mpi_calls_sources, mpi_abi_sources, mpi_h, api_h, link_whole: mpi_op_lib,
   objects: fortran_entries_lib.extract_all_objects(recursive: false),
   include_directories: mpi_inc, dependencies: [pvm3_dep, settings_dep, system_dep, wire_dep],
   c_args: os_args + lto_args + load_args, gnu_symbol_visibility: 'hidden',
-  link_args: lto_args + ['-Wl,--exclude-libs,ALL'],
+  link_args: lto_args + ['-Wl,--exclude-libs,ALL', '-Wl,--disable-new-dtags'],
   soversion: '40', install: true, install_dir: mpi_dir, kwargs: mpi_rpaths)
 mpi_staged += {'libmpi': [libmpi, '.']}
 

@@ -3,8 +3,8 @@
  * MPI libraries, defines no symbol of MPI, and loads nothing into a process that does not use Open
  * MPI. It does three things:
  *
- *   - If a DT_RPATH has led the program to Open MPI's libraries, it starts the program again with
- *     PVM's libraries preloaded. The program's children do not inherit that.
+ *   - If a DT_RPATH or a changed search path has led the program to Open MPI's libraries, it starts
+ *     the program again with PVM's libraries preloaded. The program's children do not inherit that.
  *   - It loads PVM's libraries before a dlopen() that would be led to Open MPI's.
  *   - It makes the C library's stdout line-buffered while that is the rank's own output.
  *

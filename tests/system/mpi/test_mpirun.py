@@ -112,6 +112,52 @@ def test_nor_does_that_of_a_library_for_dlopen(vm):
     vm.sh("pvm mpirun -n 2 ./loader ./module.so", out="size 2 sum 1\n")
 
 
+@pytest.mark.parametrize("path", ["$HOME/other:$LD_LIBRARY_PATH", "$HOME/other"])
+def test_nor_does_a_search_path_that_a_script_has_changed(vm, path):
+    """module.so needs the library directly, and outer.so through another one. The directory has
+    another libpvm3 too, as /usr/lib may."""
+    build_for_other_library(vm, "program")
+    vm.write("loader.c", LOADER)
+    vm.sh(f"""set -e; cc -w loader.c -o loader -ldl
+        cc -I{library_of(vm.build)}/include -shared -fPIC rank.c ~/other/libmpi.so.40 -o module.so
+        cp module.so ~/other/libinner.so
+        cc -shared -xc /dev/null -Wl,-soname,libpvm3.so.3 -o ~/other/libpvm3.so.3
+        cc -shared -xc /dev/null -Wl,--no-as-needed -L ~/other -linner -o outer.so""")
+    for module in "./module.so", "./outer.so", "libinner.so":
+        script = f"sh -c 'LD_LIBRARY_PATH={path} ./loader {module}'"
+        vm.sh(script, out="decoy\n")
+        vm.sh(f"pvm mpirun -n 2 {script}", out="size 2 sum 1\n")
+
+
+def test_a_module_keeps_its_own_functions_and_fortran_its_special_arguments(vm):
+    need("gfortran")
+    vm.write("loader.c", LOADER)
+    vm.write("own.c", """
+        #include <mpi.h>
+        int mpi_comm_rank(void) { return 0; }
+        int main(void) { return MPI_Init(0, 0) + mpi_comm_rank() + MPI_Finalize(); }
+    """)
+    vm.write("sum.f90", """
+        use mpi
+        call MPI_Init(ierr)
+        n = 2
+        call MPI_Allreduce(MPI_IN_PLACE, n, 1, MPI_INTEGER, MPI_SUM, MPI_COMM_WORLD, ierr)
+        if (n /= 4) error stop
+        call MPI_Finalize(ierr)
+        end
+    """)
+    vm.sh("cc -w loader.c -o loader -ldl && pvm mpicc -shared -fPIC own.c -o own.so && "
+          "pvm mpifort -shared -fPIC sum.f90 -o sum.so")
+    for module in "own", "sum":
+        vm.sh(f"pvm mpirun -n 2 sh -c 'LD_LIBRARY_PATH= ./loader ./{module}.so'")
+
+
+def test_a_program_that_the_loader_starts_gets_the_library_too(vm):
+    build_for_other_library(vm, "program")
+    loader = re.search(r"interpreter: (.*)]", vm.sh("readelf -l program").out)[1]
+    vm.sh(f"pvm mpirun -n 2 {loader} --library-path /nowhere ./program", out="size 2 sum 1\n")
+
+
 def test_other_programs_of_a_rank_load_no_mpi_and_the_compiler_of_open_mpi_works(vm):
     need("mpicc.openmpi")
     vm.sh("pvm mpirun -n 1 grep -c 'libmpi\\|libpvm3' /proc/self/maps", out="0\n", status=1)

@@ -15,18 +15,21 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/auxv.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
 #define AS(name) __asm__(name) __attribute__((visibility("default")))
 #define OWN_PROGRAM "/proc/self/exe"
+#define LOADER_CACHE "/etc/ld.so.cache"
 
 void *hook_dlopen(const char *path, int flags) AS("dlopen");
 const char *hook_sanitizer_options(void) AS("__asan_default_options");
 
-enum { LIST_BYTES = 8 * PATH_MAX, DEPTH_MAX = 6, VISITS_MAX = 256 };
+enum { LIST_BYTES = 8 * PATH_MAX, DEPTH_MAX = 8, VISITS_MAX = 1024 };
 
 static char directory[PATH_MAX], own_mpi[PATH_MAX]; /* "" until the constructor has run */
+static const char *library_path;                    /* LD_LIBRARY_PATH, as the loader has read it */
 static void *(*next_dlopen)(const char *path, int flags);
 
 static const char *last_name(const char *path)
@@ -56,7 +59,35 @@ static void find_next_dlopen(void)
     memcpy((void *)&next_dlopen, (const void *)&symbol, sizeof(symbol));
 }
 
+/* True after `ld.so PROGRAM`. OWN_PROGRAM is the loader then. */
+static bool is_started_by_loader(void)
+{
+    return getauxval(AT_BASE) == 0;
+}
+
 /* ---- the start of a program ---- */
+
+/* Returns the command line with the loader's own arguments, which the program does not get, or NULL
+ * on failure. It is never freed, since an exec follows. */
+static char **read_command_line(void)
+{
+    const size_t room = (size_t)sysconf(_SC_ARG_MAX);
+    char *text = malloc(room);
+    const int fd = text ? open("/proc/self/cmdline", O_RDONLY | O_CLOEXEC) : -1;
+    size_t length = 0, count = 0;
+    for (ssize_t got; fd >= 0 && (got = read(fd, text + length, room - length)) > 0;)
+        length += (size_t)got;
+    if (fd >= 0)
+        close(fd);
+    char **words = length > 0 ? (char **)calloc(length + 1, sizeof(*words)) : NULL;
+    if (!words) {
+        free(text);
+        return NULL;
+    }
+    for (size_t at = 0; at < length; at += strlen(text + at) + 1)
+        words[count++] = text + at;
+    return words;
+}
 
 static int add_overridden(struct dl_phdr_info *object, size_t size_bytes, void *context)
 {
@@ -80,7 +111,9 @@ static void preload_ours(char **argv)
         if (strcmp(list, given) == 0 || setenv(RANK_HOOK_PRELOAD, given, 1) < 0)
             return;
         setenv("LD_PRELOAD", list, 1);
-        execv(read_link(OWN_PROGRAM, program, sizeof(program)), argv);
+        char **words = is_started_by_loader() ? read_command_line() : argv;
+        if (words)
+            execv(read_link(OWN_PROGRAM, program, sizeof(program)), words);
         earlier = getenv(RANK_HOOK_PRELOAD);
     }
     if (earlier)
@@ -105,6 +138,7 @@ __attribute__((constructor)) static void begin(int argc, char **argv)
 {
     Dl_info self;
     find_next_dlopen();
+    library_path = getenv("LD_LIBRARY_PATH");
     if (dladdr(directory, &self) && last_name(self.dli_fname) > self.dli_fname)
         snprintf(directory, sizeof(directory), "%.*s",
                  (int)(last_name(self.dli_fname) - self.dli_fname - 1), self.dli_fname);
@@ -137,16 +171,33 @@ struct object {
     int depth;
 };
 
-static bool object_open(struct object *object, const struct object *parent, const char *path)
+/* The state of one dlopen(). It is too large for the stack of a small thread. */
+struct search {
+    bool is_passed_over; /* the search path leads to another MPI library, or to none */
+    const char *cache;   /* LOADER_CACHE, or MAP_FAILED */
+    size_t cache_bytes;
+    int visit_count;
+    char visited[VISITS_MAX][NAME_MAX + 1];
+    char paths[DEPTH_MAX + 2][PATH_MAX]; /* by depth */
+};
+
+/* Returns MAP_FAILED on failure. */
+static void *map_file(const char *path, size_t *length)
 {
-    *object = (struct object){.parent = parent, .path = path, .bytes = MAP_FAILED};
     const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0)
-        return false;
-    const off_t length = lseek(fd, 0, SEEK_END);
-    object->length = length > 0 ? (size_t)length : 0;
-    object->bytes = mmap(NULL, object->length, PROT_READ, MAP_PRIVATE, fd, 0);
+        return MAP_FAILED;
+    const off_t end = lseek(fd, 0, SEEK_END);
+    *length = end > 0 ? (size_t)end : 0;
+    void *bytes = mmap(NULL, *length, PROT_READ, MAP_PRIVATE, fd, 0);
     close(fd);
+    return bytes;
+}
+
+static bool object_open(struct object *object, const struct object *parent, const char *path)
+{
+    *object = (struct object){.parent = parent, .path = path};
+    object->bytes = map_file(path, &object->length);
     if (object->bytes == MAP_FAILED || !elf_open(&object->elf, object->bytes, object->length))
         return false;
     object->overrides = parent && parent->overrides;
@@ -165,24 +216,48 @@ static void object_close(struct object *object)
         munmap(object->bytes, object->length);
 }
 
-/* Searches the run paths of |object| and its parents. The system's directories are left out. */
-static bool find_needed(const struct object *object, const char *name, char path[PATH_MAX])
+/* Searches the directories in |list|, which may be NULL. $ORIGIN is that of the file |owner|. */
+static bool find_in_list(const char *list, const char *owner, const char *name, char path[PATH_MAX])
 {
-    for (; object; object = object->parent) {
-        const int origin_length = (int)(last_name(object->path) - object->path);
-        for (const char *at = object->run_path; at && *(at += strspn(at, ":"));) {
-            const bool is_relative = *at == '$';
-            if (is_relative)
-                at += strcspn(at, "/:");
-            const int length = (int)strcspn(at, ":");
-            snprintf(path, PATH_MAX, "%.*s%s%.*s/%s", is_relative ? origin_length : 0, object->path,
-                     is_relative ? "." : "", length, at, name);
-            if (access(path, R_OK) == 0)
-                return true;
-            at += length;
-        }
+    const int origin_length = (int)(last_name(owner) - owner);
+    for (const char *at = list; at && *(at += strspn(at, ":"));) {
+        const bool is_relative = *at == '$';
+        if (is_relative)
+            at += strcspn(at, "/:");
+        const int length = (int)strcspn(at, ":");
+        snprintf(path, PATH_MAX, "%.*s%s%.*s/%s", is_relative ? origin_length : 0, owner,
+                 is_relative ? "." : "", length, at, name);
+        if (access(path, R_OK) == 0)
+            return true;
+        at += length;
     }
     return false;
+}
+
+/* In every format, the cache has the whole path of each library as a string. */
+static bool find_in_cache(const struct search *search, const char *name, char path[PATH_MAX])
+{
+    if (search->cache == MAP_FAILED)
+        return false;
+    snprintf(path, PATH_MAX, "/%s", name);
+    const char *found = memmem(search->cache, search->cache_bytes, path, strlen(path) + 1);
+    if (!found)
+        return false;
+    while (found > search->cache && found[-1] != '\0')
+        found--;
+    return snprintf(path, PATH_MAX, "%s", found) < PATH_MAX;
+}
+
+/* Searches the run paths of |object| and its parents. A library elsewhere matters only if the
+ * search path would lead it astray. */
+static bool find_needed(const struct search *search, const struct object *object, const char *name,
+                        char path[PATH_MAX])
+{
+    for (; object; object = object->parent)
+        if (find_in_list(object->run_path, object->path, name, path))
+            return true;
+    return search->is_passed_over &&
+           (find_in_list(library_path, "", name, path) || find_in_cache(search, name, path));
 }
 
 static bool is_loaded(const char *name)
@@ -193,34 +268,70 @@ static bool is_loaded(const char *name)
     return handle != NULL;
 }
 
-/* The loader then knows our libraries by their names, and does not search for others. They are
- * global so that Fortran code and they agree on the address of MPI_IN_PLACE. */
-static void load_ours_for(const struct object *parent, const char *file, int *visits)
+static bool is_first_visit(struct search *search, const char *name)
 {
-    char path[PATH_MAX];
+    for (int i = 0; i < search->visit_count; i++)
+        if (strcmp(search->visited[i], name) == 0)
+            return false;
+    if (search->visit_count == VISITS_MAX)
+        return false;
+    snprintf(search->visited[search->visit_count++], sizeof(*search->visited), "%s", name);
+    return true;
+}
+
+/* Fortran code and our libraries must agree on the address of MPI_IN_PLACE, so for such code they
+ * are global. Other code may have its own function with a name such as mpi_send. */
+static int scope_for(const struct object *object)
+{
+    static const char prefix[] = "mpi_fortran_";
+    const uint64_t at = object->elf.strings, bytes = elf_entry(&object->elf, ELF_STRINGS_BYTES);
+    const bool is_fortran = at <= object->length && bytes <= object->length - at &&
+                            memmem(object->elf.bytes + at, bytes, prefix, strlen(prefix));
+    return is_fortran ? RTLD_GLOBAL : RTLD_LOCAL;
+}
+
+/* The loader then knows our libraries by their names, and does not search for others. */
+static void load_ours_for(struct search *search, const struct object *parent, const char *file)
+{
     struct object object;
     const bool is_open = object_open(&object, parent, file);
+    char *path = search->paths[object.depth + 1];
     for (struct elf_name name = {0}; is_open && elf_next_name(&object.elf, &name);) {
         if (name.tag != ELF_NEEDED)
             continue;
         if (find_ours(name.text, path)) {
-            if (object.overrides)
-                next_dlopen(path, RTLD_LAZY | RTLD_GLOBAL);
-        } else if (object.depth < DEPTH_MAX && *visits < VISITS_MAX &&
-                   find_needed(&object, name.text, path) && !is_loaded(name.text)) {
-            ++*visits;
-            load_ours_for(&object, path, visits);
+            if (object.overrides || search->is_passed_over)
+                next_dlopen(path, RTLD_LAZY | scope_for(&object));
+        } else if (object.depth < DEPTH_MAX && find_needed(search, &object, name.text, path) &&
+                   is_first_visit(search, name.text) && !is_loaded(name.text)) {
+            load_ours_for(search, &object, path);
         }
     }
     object_close(&object);
 }
 
+static void search_from(struct search *search, const char *file)
+{
+    struct object program;
+    char *own = search->paths[0], *found = search->paths[1];
+    search->is_passed_over = is_started_by_loader() ||
+                             !find_in_list(library_path, "", RANK_HOOK_MPI, found) ||
+                             strcmp(found, own_mpi) != 0;
+    search->cache = search->is_passed_over ? map_file(LOADER_CACHE, &search->cache_bytes)
+                                           : MAP_FAILED;
+    const bool is_open = object_open(&program, NULL, read_link(OWN_PROGRAM, own, PATH_MAX));
+    if (is_open && strchr(file, '/'))
+        load_ours_for(search, &program, file);
+    else if (is_open && find_needed(search, &program, file, found))
+        load_ours_for(search, &program, found);
+    object_close(&program);
+    if (search->cache != MAP_FAILED)
+        munmap((void *)search->cache, search->cache_bytes);
+}
+
 /* Returns the file to load in place of |file|. */
 __attribute__((noinline)) static const char *prepare_load(const char *file, int flags)
 {
-    char own[PATH_MAX], found[PATH_MAX];
-    struct object program;
-    int visits = 0;
     if (!next_dlopen)
         find_next_dlopen();
     if (!file || !*own_mpi)
@@ -229,12 +340,12 @@ __attribute__((noinline)) static const char *prepare_load(const char *file, int 
         return own_mpi;
     if (flags & RTLD_NOLOAD)
         return file;
-    const bool is_open = object_open(&program, NULL, read_link(OWN_PROGRAM, own, sizeof(own)));
-    if (is_open && strchr(file, '/'))
-        load_ours_for(&program, file, &visits);
-    else if (is_open && find_needed(&program, file, found))
-        load_ours_for(&program, found, &visits);
-    object_close(&program);
+    struct search *search = mmap(NULL, sizeof(*search), PROT_READ | PROT_WRITE,
+                                 MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    if (search != MAP_FAILED) {
+        search_from(search, file);
+        munmap(search, sizeof(*search));
+    }
     return file;
 }
 
