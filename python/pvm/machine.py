@@ -117,12 +117,12 @@ def explain_unknown(name: str) -> str:
 
 
 def _explain_refusal(line: str, code: int, reasons: str) -> str:
-    name = line.split()[0]
+    name, *options = line.split()
     found = re.search(rf'^host "{re.escape(name)}":? (.*?)(?=^host "|\Z)', reasons, re.M | re.S)
     reason = (found[1] if found else reasons).strip()
     if code == lib.PvmNoHost:
         return explain_unknown(name)
-    if code == lib.PvmBadParam and "commas between hosts" in reason:  # that is for a hostfile
+    if code == lib.PvmBadParam and name != "ssh" and options and "=" not in options[0]:
         return f"{line}: write a list, as in ['h1', 'h2 lo=name'], with no blank around ="
     if refusal := re.search(r"Permission denied \(.*?\)|Host key verification failed", reason):
         return f'{name}: ssh says "{refusal[0]}"; try: ssh {name} pvmd -t'

@@ -71,6 +71,7 @@ struct inventory_source {
     bool follows_links;          /* as if all were in |followed| */
     bool is_for_copy;  /* if it is whole, the caller adds its digests: inventory_set_digest() */
     bool may_be_home;  /* the home is listed, but for its hidden entries that are no |results| */
+    bool omits_option; /* a refusal for the size does not advise `pvm run --copy-folder` */
     bool has_any_size; /* the limits only decide about links to the outside */
 };
 

@@ -436,7 +436,7 @@ static void explain_size(const struct listing *listing, struct strbuf *text)
     strbuf_addf(text, "it is above the limit of " LIMIT_FORMAT " (list parts in .pvmignore%.400s)",
                 listing->limit.bytes >> 20, listing->limit.count,
                 strbuf_text(&listing->large_parts));
-    if (listing->source->is_for_copy)
+    if (listing->source->is_for_copy && !listing->source->omits_option)
         strbuf_addf(text, "; " REMEDY);
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Lists of reasons, and the sentences of releases that send no codes. */
+/* Lists of reasons, and the sentences of journals that have no codes. */
 #include "wire/reason.h"
 
 #include "base/check.h"
@@ -10,54 +10,26 @@
 /* There is room for the refusal of every host that a virtual machine can have. */
 enum { LINES_BYTES_MAX = 64 * 1024, REFUSALS_BYTES_MAX = 8 * 1024 * 1024 };
 
-#define TEAM_ADVICE ", after 0 recoveries"
-
-/* The first row that fits counts. */
-static const struct released_text {
+/* As PVM 4.2.0 and earlier have stored them. */
+static const struct stored_text {
     enum reason_code code;
-    const char *start, *words, *more_words;
-} released_texts[] = {
-    {REASON_TEAM_AT_LOSS, "", TEAM_ADVICE, ""},
-    {REASON_WAITING, "waiting: ", "", ""},
-    {REASON_DAEMON_HALTS, "the virtual machine is halting", "", ""},
-    {REASON_DAEMON_REJOINS, "", "asks to join it again", ""},
-    {REASON_HOST_DIFFERS, "", "slurm= cannot take effect, because this host is in", ""},
-    {REASON_HOST_IS_PRESENT, "", "this name is in the virtual machine already", ""},
-    {REASON_HOST_IS_BESIDE_JOB, "", ". It was added beside", "a job"},
-    {REASON_HOST_IS_BESIDE, "", ". It was added beside", ""},
-    {REASON_HOST_IS_OCCUPIED, "", "in another virtual machine", ""},
-    {REASON_HOST_NOT_ADDED, "", "\" was not added: ", ""},
-    {REASON_HOST_HAS_NO_LOGIN, "", "ssh exited with 255", ""},
-    {REASON_HOST_HAS_NO_LOGIN, "", " gave no answer for ", ""},
-    {REASON_HOST_HAS_NO_LOGIN, "", "the login swallows commands", ""},
-    {REASON_HOST_HAS_NO_LOGIN, "", "ssh cannot be started", ""},
-    {REASON_HOST_HAS_NO_LOGIN, "", "ssh was ended", ""},
-    {REASON_HOST_WARNS, "host \"", "\": warning: ", ""},
-    {REASON_DAEMON_WAS_FASTER, "", "already runs here", ""},
-    {REASON_RUN_CANCELLED, "it was cancelled", "", ""},
-    {REASON_RUN_HALTED, "--halt-on-error has stopped it", "", ""},
-    {REASON_JOB_CANCELLED, "cancelled by `pvm runs`", "", ""},
-    {REASON_DROP_FAILED, "drop ", " has failed: ", ""},
-    {REASON_FOLDER_NOT_COMPARED, "", "the folder is not compared", ""},
+    const char *start, *words;
+} stored_texts[] = {
+    {REASON_RUN_CANCELLED, "it was cancelled", ""},
+    {REASON_RUN_HALTED, "--halt-on-error has stopped it", ""},
+    {REASON_JOB_CANCELLED, "cancelled by `pvm runs`", ""},
+    {REASON_DROP_FAILED, "drop ", " has failed: "},
 };
 
 enum reason_code reason_code_of(uint64_t code, const char *text)
 {
     if (code != REASON_UNCODED)
         return code <= UINT8_MAX ? (enum reason_code)code : REASON_OTHER;
-    ARRAY_EACH(row, released_texts, ARRAY_LEN(released_texts)) {
-        if (text && str_has_prefix(text, row->start) && strstr(text, row->words) &&
-            strstr(text, row->more_words))
+    ARRAY_EACH(row, stored_texts, ARRAY_LEN(stored_texts)) {
+        if (text && str_has_prefix(text, row->start) && strstr(text, row->words))
             return row->code;
     }
     return REASON_OTHER;
-}
-
-void reason_cut_advice(char *text)
-{
-    char *advice = strstr(text, TEAM_ADVICE);
-    if (advice)
-        *advice = '\0';
 }
 
 /* ---- lists ---- */

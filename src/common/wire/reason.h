@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* A reason is a sentence for the user, with a code for programs. Only the code may decide what a
- * program does. PVM 4.2.0 and earlier send no code, and read our sentences instead. So the words
- * that reason.c lists must stay in them. */
+ * program does. */
 #ifndef WIRE_REASON_H
 #define WIRE_REASON_H
 
@@ -11,7 +10,7 @@
 
 /* The numbers are sent and stored, so they never change. */
 enum reason_code {
-    REASON_UNCODED = 0, /* see reason_code_of() */
+    REASON_UNCODED = 0, /* only in old journals, and behind the last line of a list */
     REASON_OTHER = 1,
     REASON_WAITING = 2, /* no failure; the library prints it at once */
 
@@ -44,8 +43,8 @@ enum reason_code {
     REASON_FOLDER_NOT_COMPARED = 50 /* the host needs the caller's inventory */
 };
 
-/* Returns the code that came with |text|. For REASON_UNCODED it recognises the sentences of earlier
- * releases; no other function does that. */
+/* Returns the code that a journal has stored with |text|. For REASON_UNCODED it recognises the
+ * sentences of old journals; no other function does that. */
 enum reason_code reason_code_of(uint64_t code, const char *text);
 
 static inline bool reason_refuses_host(enum reason_code code)
@@ -53,8 +52,9 @@ static inline bool reason_refuses_host(enum reason_code code)
     return code >= REASON_HOST_NOT_ADDED && code <= REASON_HOST_IS_OCCUPIED;
 }
 
-/* Cuts the advice from a sentence with REASON_TEAM_AT_LOSS, and leaves the cause. */
-void reason_cut_advice(char *text);
+/* Before a code in decimal, in a line of its own on the standard error of a pvmd that does not
+ * start. The library takes that line out. */
+#define REASON_LINE "pvm-reason "
 
 /* It begins as zeros. */
 struct reason_lines {

@@ -74,8 +74,7 @@ static inline bool team_is_over(const struct wire_team *team)
 
 static inline bool team_is_at_loss(const struct wire_team *team)
 {
-    return team->state == TEAM_FAILED &&
-           reason_code_of(team->code, team->reason) == REASON_TEAM_AT_LOSS;
+    return team->state == TEAM_FAILED && team->code == REASON_TEAM_AT_LOSS;
 }
 
 #endif

@@ -221,20 +221,30 @@ static enum dir_result open_when_free(struct parts *parts, char error[DIR_ERROR_
     }
 }
 
-/* Refuses to be a second master if any daemon of this virtual machine runs here. Prints that
- * daemon's socket, so that the program that started us connects there. */
+/* Prints the |socket| of the daemon that runs, if it has one yet, so that the program that started
+ * us connects there. That comes last, because the library then stops reading. */
+static int give_way(const char *words, const char *socket)
+{
+    if (!isatty(STDERR_FILENO))
+        fprintf(stderr, REASON_LINE "%d\n", REASON_DAEMON_WAS_FASTER);
+    complain(words);
+    if (socket)
+        printf("%s\n", socket);
+    fflush(stdout);
+    return -1;
+}
+
+/* Refuses to be a second master if any daemon of this virtual machine runs here. */
 static int refuse_second(const struct parts *parts)
 {
     char path[DIR_PATH_BYTES_MAX], words[2 * DIR_PATH_BYTES_MAX];
     if (parts->config.is_new_host || !dir_find_living(&parts->dir, path))
         return 0;
-    printf("%s\n", path);
-    fflush(stdout);
     str_format(words, sizeof(words),
                "a pvmd of this virtual machine already runs here: %s; use it, halt it from the "
                "console, or set PVM_VMID for a second virtual machine",
                path);
-    return complain(words);
+    return give_way(words, path);
 }
 
 /* With -w: the master itself runs the command. */
@@ -266,8 +276,8 @@ static int open_directory(struct parts *parts)
                parts->occupant_reason ? parts->occupant_reason : "");
     else if (result == DIR_TAKEN && config->is_new_host)
         printf("PvmDupHost\n"); /* the literal name that a starter understands, DMN-4 */
-    else if (result == DIR_TAKEN && !dir_lacks(&parts->dir, "sock"))
-        printf("%s\n", parts->dir.sock_path); /* as refuse_second() does */
+    else if (result == DIR_TAKEN)
+        return give_way(error, dir_lacks(&parts->dir, "sock") ? NULL : parts->dir.sock_path);
     fflush(stdout);
     return complain(error);
 }

@@ -206,8 +206,7 @@ int life_enrolled(struct client *client, const struct wire_tm_enrolled *answer)
     }
     if (answer->version != PROTOCOL_VERSION)
         return refuse_version(client, answer);
-    client->enrol_code =
-        answer->status < 0 ? reason_code_of(answer->share_index, answer->error) : REASON_OTHER;
+    client->enrol_code = answer->status < 0 ? answer->share_index : REASON_OTHER;
     if (answer->status < 0)
         return enrol_refused(client, answer->status, answer->error);
     if (!tid_is_task((int)answer->tid))

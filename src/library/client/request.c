@@ -338,9 +338,8 @@ int request_answered(struct client *client, const struct slice *body)
         struct request *request = map_get(&client->requests, wait);
         if (request && message.type == TM_REASON) {
             const struct wire_tm_reason *reason = &message.tm_reason;
-            const enum reason_code code = reason_code_of(reason->code, reason->text);
-            if (code != REASON_WAITING)
-                reason_lines_add(&request->reasons, code, reason->text);
+            if (reason->code != REASON_WAITING)
+                reason_lines_add(&request->reasons, reason->code, reason->text);
             else if (client->config.show_waiting)
                 client->config.show_waiting(reason->text);
         } else if (request && !request->is_answered) {

@@ -512,10 +512,8 @@ void checkpoint_stop(const char *text, bool is_at_loss)
                          pvm_initsend(PvmDataDefault) >= 0 &&
                          pvm_pkbyte(reason, sizeof(reason), 1) == 0 &&
                          pvm_pkint(&code, 1, 1) == 0 && pvm_send(saver, OWNER_TAG_STOPPED) == 0;
-    if (is_at_loss) {
-        reason_cut_advice(reason);
+    if (is_at_loss)
         pvm_recv(saver, OWNER_TAG_STOPPED); /* it fails when the saver is gone */
-    }
     (void)fflush(stdout);
     if (is_told)
         checkpoint_finish();

@@ -135,8 +135,6 @@ static _Noreturn void stop_for(const char *reason, bool is_at_loss)
     if (!ranks || (is_at_loss && checkpoint_restarts()))
         checkpoint_stop(reason, is_at_loss);
     str_format(line, sizeof(line), "%.*s", (int)strcspn(reason, "\n"), reason);
-    if (is_at_loss)
-        reason_cut_advice(line);
     if (!atomic_flag_test_and_set(&has_failed))
         ranks->fail(line);
     _Exit(1);

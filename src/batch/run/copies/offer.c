@@ -52,6 +52,7 @@ static void begin_listing(struct listing *listing, const struct offer *offer)
                                            .follows_links = offer->follows_links,
                                            .is_for_copy = true,
                                            .may_be_home = offer->may_be_home,
+                                           .omits_option = true,
                                            .has_any_size = !offer->is_limited}};
     if (offer->is_limited)
         listing->source.limit = INVENTORY_LIMIT;
@@ -106,9 +107,6 @@ const char *offer_list(struct offer *offer)
         if (!*offer->inventory.text)
             note_inventory(offer);
     }
-    char *remedy = offer->is_limited ? strstr(offer->inventory.text, "; to send") : NULL;
-    if (remedy) /* it is for `pvm run` */
-        *remedy = '\0';
     offer->is_fresh = true;
     return *offer->inventory.text ? offer->inventory.text : NULL;
 }

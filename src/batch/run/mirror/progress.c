@@ -39,11 +39,6 @@ const char *transfer_announcement(const char *host, uint64_t bytes, char line[TR
     return line;
 }
 
-bool transfer_is_announcement(const char *line)
-{
-    return strstr(line, ADVICE) != NULL;
-}
-
 void transfer_describe(struct strbuf *line, const char *host, const char *verb,
                        struct transfer_count count)
 {

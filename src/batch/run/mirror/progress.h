@@ -26,8 +26,6 @@ const char *size_text(uint64_t bytes, char text[SIZE_TEXT_BYTES]);
 bool transfer_is_large(struct transfer_count count);
 /* Writes and returns the |line| that precedes a large first transfer. */
 const char *transfer_announcement(const char *host, uint64_t bytes, char line[TRANSFER_LINE_BYTES]);
-/* True for such a line, and false for a line of progress. */
-bool transfer_is_announcement(const char *line);
 /* Adds a large transfer to the |line|, as in "north has 1.5 GiB of 20.0 GiB". */
 void transfer_describe(struct strbuf *line, const char *host, const char *verb,
                        struct transfer_count count);

@@ -47,6 +47,7 @@ void found_put(struct strbuf *batch, const struct found *found)
     journal_put_text(&body, found->progress.text, found->progress.length);
     journal_put_text(&body, found->voters.text, found->voters.length);
     journal_put_text(&body, found->elsewhere.text, found->elsewhere.length);
+    wr_u64(&body, found->announced_bytes);
     record_put_written(batch, (enum record_type)ANSWER_FOUND, found->finding, &body);
 }
 
@@ -74,6 +75,7 @@ void found_read(const struct record *record, struct found *found)
     text_add_rest(&found->progress, journal_read_text(&body));
     text_add_rest(&found->voters, journal_read_text(&body));
     text_add_rest(&found->elsewhere, journal_read_text(&body));
+    found->announced_bytes = rd_u64(&body);
 }
 
 void found_fini(struct found *found)

@@ -29,6 +29,7 @@ enum request_type {
     REQUEST_CHECKPOINT, /* runs/query/checkpoint_request.h */
     REQUEST_FORWARD,    /* -; a computer for all further requests. ANSWER_DONE if it is reached */
     REQUEST_UNLOCK,     /* replaces the locked journal by a copy. ANSWER_DONE or ANSWER_FAILED */
+    REQUEST_ANNOUNCE,   /* the new bytes of a large push that begins. ANSWER_DONE */
 
     ANSWER_FOUND = 120, /* enum finding; struct found */
     ANSWER_PIECE,       /* the offset behind it; the safe length (8), records of the journal */
@@ -73,6 +74,7 @@ struct found {
     char source[LOCATOR_HOST_BYTES]; /* the host after which the journal is named */
     struct strbuf path, remark;
     struct strbuf progress; /* of a long transfer of the folder */
+    uint64_t announced_bytes; /* of that: REQUEST_ANNOUNCE */
     struct strbuf sources;  /* word list: the same for all journals in that folder */
     struct locator locator;
     /* Of the computer that answers, unless it has found the run in a machine. */

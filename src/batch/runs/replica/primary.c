@@ -339,6 +339,7 @@ static void answer_find(struct primary *primary, struct strbuf *answer)
                           .needs_origin = primary->has_workers && primary->needs_origin,
                           .remark = primary->trouble,
                           .progress = primary->folder.progress,
+                          .announced_bytes = primary->folder.announced_bytes,
                           .locator = primary->locator};
     found.is_bridged = found.is_settled && is_bridged(primary);
     locator_update(&found.locator, catalog_of(primary));
@@ -422,6 +423,9 @@ static void take_request(struct primary *primary, int source)
         answer_find(primary, &answer);
     } else if (request_is(&request, REQUEST_PUSH)) {
         answer_push(primary, &request, &answer);
+    } else if (request_is(&request, REQUEST_ANNOUNCE)) {
+        primary->folder.announced_bytes = request.number;
+        request_put(&answer, ANSWER_DONE, 0, NULL, 0);
     } else if (request_is(&request, REQUEST_STORED)) {
         primary->stored_count = request.number;
     } else if (request_is(&request, REQUEST_APPEND) && must_hold(primary, request.body)) {

@@ -82,6 +82,7 @@ static void read_inventory(void *context, struct strbuf *inventory)
     if (inventory->length > 0) {
         drop_pushes(folder, silent_since_us());
         strbuf_fini(&folder->progress);
+        folder->announced_bytes = 0;
     }
 }
 

@@ -25,6 +25,7 @@ struct staged_folder {
     bool lacks_files;      /* that a worker waits for */
     struct strbuf failure; /* they cannot come; the caller stops the run, and clears this */
     struct strbuf progress;
+    uint64_t announced_bytes; /* REQUEST_ANNOUNCE; 0 once the directory has come */
     struct map pushes; /* by the number of their next request */
 };
 

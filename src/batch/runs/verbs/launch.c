@@ -27,6 +27,7 @@
 #include "runs/query/remote_query.h"
 #include "runs/results/answer.h"
 #include "runs/results/fetch.h"
+#include "runs/verbs/push.h"
 #include "settings/settings.h"
 #include "system/machine.h"
 #include "system/rand.h"
@@ -354,6 +355,22 @@ static void discard_new_run(struct run_client *client)
     strbuf_fini(&ignored);
 }
 
+/* Prints what is not in the word list |told|, and adds it. */
+static void tell_transfer(const struct found *found, struct display *display, struct strbuf *told)
+{
+    char line[TRANSFER_LINE_BYTES];
+    const char *progress = strbuf_text(&found->progress);
+    if (found->announced_bytes &&
+        !words_have(told, transfer_announcement(PUSH_HOST, found->announced_bytes, line))) {
+        display_say(display, "%s", line);
+        words_add(told, line);
+    }
+    if (*progress && !words_have(told, progress)) {
+        display_step(display, progress);
+        words_add(told, progress);
+    }
+}
+
 void launch_settle(struct run_client *client, const struct options *options, struct strbuf *error)
 {
     struct replay replay = {.client = client, .brief_until = NEVER};
@@ -380,14 +397,8 @@ void launch_settle(struct run_client *client, const struct options *options, str
                 fprintf(stderr, "pvm run: %s\n", note);
             words_add(&told, note);
         }
-        const char *progress = strbuf_text(&client->found.progress);
-        if (*progress && !words_have(&told, progress) && !(options && options->is_quiet)) {
-            if (transfer_is_announcement(progress))
-                display_say(&display, "%s", progress);
-            else
-                display_step(&display, progress);
-            words_add(&told, progress);
-        }
+        if (!(options && options->is_quiet))
+            tell_transfer(&client->found, &display, &told);
         poll(NULL, 0, is_last ? 0 : PAUSE_MS);
     }
     strbuf_fini(&told);

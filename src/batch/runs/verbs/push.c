@@ -61,14 +61,14 @@ static enum push_answer take_records(struct mirror_upload *upload, enum push_ans
 static void announce_push(const struct push *push, struct mirror_upload *upload)
 {
     char text[TRANSFER_LINE_BYTES];
-    struct strbuf line = {0};
-    text_addf(&line, "%s", transfer_announcement("the controller's host", upload->new_bytes, text));
-    if (push->is_of_packer)
-        ask_controller(push, 0, &line, &(struct record){0});
-    else
-        fprintf(stderr, "pvm run: %s\n", text);
+    struct strbuf request = {0};
+    if (push->is_of_packer) {
+        request_put(&request, REQUEST_ANNOUNCE, upload->new_bytes, NULL, 0);
+        run_client_ask(push->client, &request, &(struct record){0}, push->packing->error);
+    } else {
+        fprintf(stderr, "pvm run: %s\n", transfer_announcement(PUSH_HOST, upload->new_bytes, text));
+    }
     upload->new_bytes = 0;
-    strbuf_fini(&line);
 }
 
 static enum push_answer push_inventory(void *context, const struct strbuf *inventory,

@@ -8,6 +8,8 @@
 #include "runs/journal/stage.h"
 #include "runs/query/run_client.h"
 
+#define PUSH_HOST "the controller's host"
+
 struct push {
     /* Set by the caller. */
     struct run_client *client;

@@ -51,9 +51,12 @@ static void give_up(struct teams *teams, struct team *team, const char *cause)
 {
     if (team->info.state == TEAM_FAILED)
         return;
-    fail_team(teams, team, STATUS_OUT_OF_RES, TEAM_FRUITLESS_FORMAT, cause, team->info.limit);
-    if (team->info.limit == 0)
-        team->info.code = REASON_TEAM_AT_LOSS;
+    if (team->info.limit > 0) {
+        fail_team(teams, team, STATUS_OUT_OF_RES, TEAM_FRUITLESS_FORMAT, cause, team->info.limit);
+        return;
+    }
+    fail_team(teams, team, STATUS_OUT_OF_RES, "%s", cause);
+    team->info.code = REASON_TEAM_AT_LOSS;
 }
 
 static void break_up(struct teams *teams, struct team *team, const char *cause)

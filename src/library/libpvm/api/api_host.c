@@ -99,8 +99,8 @@ static int add_hosts(char **names, int count, int *results)
         if (one > 0)
             added++;
         if (one < 0)
-            explain_host(str_has_prefix(names[i], "ssh ") ? host->name : names[i],
-                         reason_code_of(host->code, host->error), host->error);
+            explain_host(str_has_prefix(names[i], "ssh ") ? host->name : names[i], host->code,
+                         host->error);
     }
     return added;
 }

@@ -199,6 +199,18 @@ static void explain_warnings(const char *said, enum reason_code code)
     }
 }
 
+/* Removes the REASON_LINE from |said|, and returns its code. */
+static enum reason_code take_code(char *said)
+{
+    char *line = strstr(said, REASON_LINE), *rest;
+    if (!line)
+        return REASON_OTHER;
+    const unsigned long code = strtoul(line + strlen(REASON_LINE), &rest, 10);
+    rest += strspn(rest, "\n");
+    memmove(line, rest, strlen(rest) + 1);
+    return (enum reason_code)code;
+}
+
 /* Starts argv[0] and points PVMSOCK to it. Returns 0 or an error; PvmBadVersion means that it was
  * another PVM's daemon and has been stopped. */
 static int try_program(char **argv)
@@ -217,7 +229,7 @@ static int try_program(char **argv)
             kill(launch.pid, SIGTERM);
         return PvmBadVersion;
     }
-    const enum reason_code code = reason_code_of(REASON_UNCODED, launch.said);
+    const enum reason_code code = take_code(launch.said);
     if (*launch.line) {
         explain_warnings(launch.said, code);
         return find_set_daemon(launch.line) < 0 ? PvmNoMem : 0;

@@ -75,8 +75,7 @@ static bool judge_name(const struct check_text *text)
 /* Without an error the login is still under way. */
 static bool login_has_failed(const struct check_text *text)
 {
-    const char *error = text_of(text, "error");
-    return !*error || reason_code_of(number_of(text, "code"), error) == REASON_HOST_HAS_NO_LOGIN;
+    return !*text_of(text, "error") || number_of(text, "code") == REASON_HOST_HAS_NO_LOGIN;
 }
 
 static bool judge_login(const struct check_text *text)

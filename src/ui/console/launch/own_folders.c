@@ -30,7 +30,7 @@ static const char *compare_host(const struct owned *owned, int host, struct strb
     text_addf(&question, "folder-code %s" FOLDER_SEPARATOR "%s", folder, mark);
     const uint64_t code = *brief ? strtoul(inquire_quietly(question.text, host), NULL, 10) : 0;
     strbuf_fini(&question);
-    if (reason_code_of(code, brief) != REASON_FOLDER_NOT_COMPARED) {
+    if (code != REASON_FOLDER_NOT_COMPARED) {
         text_cut(topic, 0);
         return brief;
     }

@@ -517,13 +517,11 @@ static void got_stopped(struct owned *owned, int tid)
         return;
     task->is_replaced = true;
     reason[sizeof(reason) - 1] = '\0';
-    int code = REASON_UNCODED;
+    int code = REASON_OTHER;
     (void)pvm_upkint(&code, 1, 1);
-    const bool is_at_loss = reason_code_of((uint32_t)code, reason) == REASON_TEAM_AT_LOSS;
-    if (is_at_loss) {
-        reason_cut_advice(reason);
+    const bool is_at_loss = code == REASON_TEAM_AT_LOSS;
+    if (is_at_loss)
         owned->launch->has_loss = true;
-    }
     if (is_at_loss || !*owned->stop_reason)
         str_copy(owned->stop_reason, sizeof(owned->stop_reason), reason);
 }
