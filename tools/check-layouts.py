@@ -3,7 +3,8 @@
 """Checks that src/common/wire has the layouts that are recorded for its protocol. Prints TAP.
 
 tests/abi/protocol.layouts has the protocol, and then the number and the kinds of fields of each
-message. `--write` records them again, unless the last release has the same protocol.
+message, and the members of each record of `pvm run`. `--write` records them again, unless the last
+release has the same protocol.
 """
 import pathlib
 import re
@@ -14,6 +15,7 @@ from points import Points
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 HEADER = "src/common/wire/msgs.h"
+TABLES = "src/common/wire/msgs.def", "src/batch/run/protocol/records.def"
 RECORD = ROOT / "tests" / "abi" / "protocol.layouts"
 
 
@@ -23,7 +25,7 @@ def protocol_of(header: str) -> str:
 
 
 def present_lines() -> list[str]:
-    text = (ROOT / "src" / "common" / "wire" / "msgs.def").read_text()
+    text = "".join((ROOT / table).read_text() for table in TABLES)
     code = re.sub(r"/\*.*?\*/|\\\n", " ", text, flags=re.S)
     bodies = dict(re.findall(r"#define (?:MSG|RECORD)_(\w+)\(F\)(.*)", code))
 
@@ -34,7 +36,9 @@ def present_lines() -> list[str]:
     rows = sorted((int(number), name)
                   for name, number in re.findall(r"\bM\(\w+, (\w+), (\d+)\)", code))
     return [f"protocol {protocol_of((ROOT / HEADER).read_text())}",
-            *(f"{number} {name.upper()} {layout(name)}" for number, name in rows)]
+            *(f"{number} {name.upper()} {layout(name)}" for number, name in rows),
+            *(" ".join(["run", name, *re.findall(r"F\(([\w.]+)\)", body)])
+              for name, body in re.findall(r"#define BODY_(\w+)\(F\)(.*)", code))]
 
 
 def released_protocol() -> str:

@@ -162,7 +162,7 @@ static void try_body(struct rd body)
     strbuf_fini(&note.name);
     strbuf_fini(&note.linked);
     result_read(body, &result);
-    if (setup_read(body, &setup))
+    if (setup_read(body, &setup) && (setup.template.is_shell || setup.template.words.length > 0))
         try_template(&setup.template, "a,b");
     setup_fini(&setup);
     strbuf_fini(&result.reason);

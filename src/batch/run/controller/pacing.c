@@ -89,7 +89,7 @@ static void send_limits(struct pacing *pacing, struct site *site)
                                          .shares = limits_share(&pacing->limits, options),
                                          .has_loan = pacing->plan->is_nested &&
                                                      (site->is_own || needs_others)};
-    worker_limits_put(sender_tail(&site->sender), &limits);
+    worker_limits_put(sender_tail(&site->sender), RECORD_LIMITS, 0, &limits);
 }
 
 void pacing_limit(struct pacing *pacing, const struct limits *limits)

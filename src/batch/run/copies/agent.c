@@ -249,7 +249,7 @@ static void take_record(struct agent *agent, const struct record *record)
         set_add(&agent->tree.spared, record->number);
         break;
     case COPY_RECORD:
-        agent->plan = site_plan_unpack(record->number);
+        site_plan_read(record->body, &agent->plan);
         break;
     case COPY_REPORT:
         send_report(agent);

@@ -48,7 +48,7 @@ static void greet_agent(struct fleet *fleet, struct host_copy *copy, int tid)
     struct site_plan plan = fleet->hub.plan;
     plan.site = (uint32_t)copy->arrivals.job.binding.number;
     if (plan.site_count > 0)
-        copy_put(&copy->sender.batch, COPY_RECORD, site_plan_pack(plan), "");
+        site_plan_put(&copy->sender.batch, (enum record_type)COPY_RECORD, 0, &plan);
     copy_put_words(&copy->sender.batch, COPY_BEGIN, &fleet->hub.greeting);
     copy_put_words(&copy->sender.batch, RECORD_READ_ONLY, &fleet->hub.read_only.names);
 }

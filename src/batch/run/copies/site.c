@@ -21,20 +21,7 @@
 #include <unistd.h>
 
 /* Two clocks drift apart by less than this part of the time. */
-enum { DRIFT_DIVISOR = 1000, COUNT_BITS = 16 };
-
-uint64_t site_plan_pack(struct site_plan plan)
-{
-    return (uint64_t)plan.site << 32 | (plan.wants_hook ? 1U << COUNT_BITS : 0) |
-           MIN_OF(plan.site_count, (uint32_t)OPEN_RECORD_SITES_MAX);
-}
-
-struct site_plan site_plan_unpack(uint64_t number)
-{
-    return (struct site_plan){.site = (uint32_t)(number >> 32),
-                              .site_count = number & ((1U << COUNT_BITS) - 1),
-                              .wants_hook = (number & 1U << COUNT_BITS) != 0};
-}
+enum { DRIFT_DIVISOR = 1000 };
 
 /* ---- the record ---- */
 
@@ -58,7 +45,8 @@ void site_open(struct site *site, struct site_plan plan, const char *address, co
     site->record = record_file_create(site->path);
     if (!site->record)
         return;
-    open_record_init(site->record, plan.site, plan.site_count);
+    open_record_init(site->record, plan.site,
+                     MIN_OF(plan.site_count, (uint32_t)OPEN_RECORD_SITES_MAX));
     site->record->wants_hook = plan.wants_hook;
 }
 

@@ -6,16 +6,8 @@
 #define RUN_COPIES_SITE_H
 
 #include "run/copies/stale_rule.h"
+#include "run/protocol/copy_records.h"
 #include "run/util/file.h"
-
-/* It travels as the number of COPY_RECORD. */
-struct site_plan {
-    uint32_t site, site_count; /* a count of 0 means no record */
-    bool wants_hook;
-};
-
-uint64_t site_plan_pack(struct site_plan plan);
-struct site_plan site_plan_unpack(uint64_t number);
 
 /* Begins as zeros. */
 struct site {

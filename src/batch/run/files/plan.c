@@ -654,7 +654,7 @@ static void send_setup(const struct plan *plan, struct site *site)
     add_named_variables(plan, site, &setup.named_variables);
     text_addf(&setup.workdir, "%s", named_workdir(options) ? options->workdir : "");
     text_addf(&setup.term_seq, "%s", options->term_seq ? options->term_seq : "");
-    setup_put(sender_tail(&site->sender), &setup);
+    setup_put(sender_tail(&site->sender), RECORD_SETUP, 0, &setup);
     if (!options_pin_jobs(options) && !options->launch)
         send_host_thresholds(site);
     record_put(sender_tail(&site->sender), RECORD_READ_ONLY, 0, plan->read_only.names.text,

@@ -10,8 +10,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { RANGE_BYTES = 16 };
-
 void block_file_release(struct block_file *file)
 {
     if (!file || --file->users > 0)
@@ -142,23 +140,6 @@ uint64_t block_old_digest(const struct block *block, struct strbuf *error)
 
 /* ---- records ---- */
 
-void want_put(struct strbuf *batch, uint64_t job, const struct want *want)
-{
-    struct wr body = {0};
-    wr_u64(&body, want->offset);
-    wr_u32(&body, want->length);
-    wr_u64(&body, want->computer);
-    record_put_written(batch, RECORD_WANT, job, &body);
-}
-
-static bool want_read(struct rd body, struct want *want)
-{
-    want->offset = rd_u64(&body);
-    want->length = rd_u32(&body);
-    want->computer = rd_u64(&body);
-    return rd_ok(&body);
-}
-
 static bool is_this_computer(uint64_t computer)
 {
     static uint64_t own;
@@ -167,27 +148,25 @@ static bool is_this_computer(uint64_t computer)
     return computer == own;
 }
 
-/* Writes where the block is filed from |offset| on, if |is_told|. Returns the offset after that. */
-static uint64_t write_ranges(struct wr *body, const struct block *block, uint64_t offset,
-                             bool is_told)
+/* Tells in |delivery| where the rest of the block is filed, and writes its |ranges|. Returns the
+ * offset behind them. */
+static uint64_t refer_to_file(const struct block *block, struct delivery *delivery,
+                              struct wr *ranges)
 {
-    struct stat status = {0};
-    struct wr ranges = {0};
-    is_told = is_told && offset < filed_bytes(block) && fstat(descriptor_of(block), &status) == 0;
-    while (is_told && offset < filed_bytes(block)) {
+    struct stat status;
+    uint64_t offset = delivery->offset;
+    if (offset >= filed_bytes(block) || fstat(descriptor_of(block), &status) < 0)
+        return offset;
+    while (offset < filed_bytes(block)) {
         const struct range range = range_at(block, offset);
-        wr_u64(&ranges, range.offset);
-        wr_u64(&ranges, range.length);
+        wr_u64(ranges, range.offset);
+        wr_u64(ranges, range.length);
         offset += range.length;
     }
-    need_memory(!ranges.bad);
-    wr_u32(body, (uint32_t)getpid());
-    wr_u32(body, (uint32_t)descriptor_of(block));
-    wr_u64(body, status.st_ino);
-    wr_u32(body, (uint32_t)(ranges.length / RANGE_BYTES));
-    if (is_told)
-        wr_bytes(body, ranges.bytes, ranges.length);
-    wr_fini(&ranges);
+    delivery->pid = (uint32_t)getpid();
+    delivery->fd = (uint32_t)descriptor_of(block);
+    delivery->inode = status.st_ino;
+    delivery->ranges = written_reader(ranges);
     return offset;
 }
 
@@ -195,35 +174,19 @@ void block_answer(const struct block *block, const struct record *record, struct
                   struct strbuf *error)
 {
     struct want want;
-    struct wr head = {0};
-    struct strbuf body = {0};
+    struct wr ranges = {0};
+    struct strbuf bytes = {0};
     if (!want_read(record->body, &want) || want.offset >= block->length)
         return;
-    wr_u64(&head, want.offset);
-    wr_u64(&head, block->length);
-    const uint64_t offset = write_ranges(&head, block, want.offset,
-                                         is_this_computer(want.computer));
+    struct delivery delivery = {.offset = want.offset, .block_length = block->length};
+    const uint64_t offset = is_this_computer(want.computer)
+                                ? refer_to_file(block, &delivery, &ranges)
+                                : want.offset;
     const size_t length = (size_t)MIN_OF(block->length - offset, MIN_OF(want.length, WINDOW_BYTES));
-    need_memory(!head.bad);
-    text_add(&body, head.bytes, head.length);
-    if (block_read(block, offset, length, &body, error) == 0)
-        record_put(batch, RECORD_BLOCK, record->number, body.text, body.length);
-    wr_fini(&head);
-    strbuf_fini(&body);
-}
-
-bool delivery_read(struct rd body, struct delivery *delivery)
-{
-    delivery->offset = rd_u64(&body);
-    delivery->block_length = rd_u64(&body);
-    delivery->pid = rd_u32(&body);
-    delivery->fd = rd_u32(&body);
-    delivery->inode = rd_u64(&body);
-    const size_t length = (size_t)rd_count(&body, RANGE_BYTES) * RANGE_BYTES;
-    const uint8_t *ranges = rd_bytes(&body, length);
-    if (!rd_ok(&body))
-        return false;
-    delivery->ranges = rd_init(ranges, length);
-    delivery->bytes = body;
-    return true;
+    if (block_read(block, offset, length, &bytes, error) == 0) {
+        delivery.bytes = text_reader(&bytes);
+        delivery_put(batch, RECORD_BLOCK, record->number, &delivery);
+    }
+    wr_fini(&ranges);
+    strbuf_fini(&bytes);
 }

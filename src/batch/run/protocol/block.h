@@ -39,8 +39,6 @@ struct want {
     uint64_t computer; /* of the worker; 0 = it cannot read the controller's files */
 };
 
-enum { DELIVERY_HEAD_BYTES = 36 }; /* so many zeros deliver an empty block */
-
 /* The body of RECORD_BLOCK. The block goes on at |offset| with |ranges| and then |bytes|. */
 struct delivery {
     uint64_t offset, block_length;
@@ -63,9 +61,5 @@ uint64_t block_sent_bytes(const struct block *block);
 /* Puts the answer to the RECORD_WANT |record| into |batch|, or sets |error|. */
 void block_answer(const struct block *block, const struct record *record, struct strbuf *batch,
                   struct strbuf *error);
-
-void want_put(struct strbuf *batch, uint64_t job, const struct want *want);
-/* False if the body is invalid. */
-bool delivery_read(struct rd body, struct delivery *delivery);
 
 #endif

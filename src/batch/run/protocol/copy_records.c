@@ -19,15 +19,10 @@ void copy_put_words(struct strbuf *batch, int type, const struct strbuf *words)
 
 int copy_wish_send(int tid, const struct copy_wish *wish)
 {
-    struct wr body = {0};
-    wr_u64(&body, wish->address_key);
-    wr_u64(&body, wish->computer);
-    wr_u32(&body, wish->pid);
-    wr_u8(&body, wish->is_watched);
-    wr_u8(&body, wish->is_on_node);
-    need_memory(!body.bad);
-    batch_pack(body.bytes, body.length);
-    wr_fini(&body);
+    struct strbuf batch = {0};
+    copy_wish_put(&batch, (enum record_type)COPY_WISH, 0, wish);
+    batch_pack(batch.text, batch.length);
+    strbuf_fini(&batch);
     return pvm_send(tid, TAG_COPY_WANTED);
 }
 
@@ -35,13 +30,11 @@ struct copy_wish copy_wish_unpack(void)
 {
     struct strbuf bytes = {0};
     struct copy_wish wish;
+    struct record record;
     batch_unpack(&bytes);
-    struct rd body = text_reader(&bytes);
-    wish.address_key = rd_u64(&body);
-    wish.computer = rd_u64(&body);
-    wish.pid = rd_u32(&body);
-    wish.is_watched = rd_u8(&body);
-    wish.is_on_node = rd_u8(&body);
+    struct rd batch = text_reader(&bytes);
+    if (!record_next(&batch, &record) || !copy_wish_read(record.body, &wish))
+        wish = (struct copy_wish){0};
     strbuf_fini(&bytes);
     return wish;
 }

@@ -54,11 +54,12 @@ enum {
     COPY_HELD, /* from an agent: the tasks may write again */
     COPY_SEND_HELD,
     /* See run/copies/site.h. */
-    COPY_RECORD, /* to an agent, before COPY_BEGIN: its struct site_plan */
+    COPY_RECORD, /* to an agent, before COPY_BEGIN: -; its struct site_plan */
     COPY_REPORT, /* from an agent: -; the report of its site */
     /* See run/copies/first_change.h. */
     COPY_WATCH, /* to an agent whose copy is made: send COPY_CHANGED at its first change */
-    COPY_CHANGED
+    COPY_CHANGED,
+    COPY_WISH /* the one record of TAG_COPY_WANTED: -; struct copy_wish */
 };
 
 enum recall_flag {
@@ -68,6 +69,12 @@ enum recall_flag {
     RECALL_CHECKPOINT = 8, /* the files must be those of this moment */
     RECALL_HOLD = 16,      /* and the tasks want to go on: run/copies/held_files.h */
     RECALL_AGAIN = 32      /* after a RECALL_CHECKPOINT: only the files of COPY_WHOLE */
+};
+
+/* See run/copies/site.h. */
+struct site_plan {
+    uint32_t site, site_count; /* a count of 0 means no record */
+    bool wants_hook;
 };
 
 struct copy_wish {

@@ -14,6 +14,7 @@
 #include "os/digest.h"
 #include "resources/capacity.h"
 #include "run/options/template.h"
+#include "run/protocol/records.def"
 #include "system/folder_mark.h"
 #include "wire/reason.h"
 #include "wire/rw.h"
@@ -106,7 +107,7 @@ enum record_type {
     RECORD_ALLOWANCE, /* -; the caller's, as text: system/allowance.h */
     /* Controller to worker. */
     RECORD_NAMED_CODE, /* its place among those of run/files/named_code.h; it, its description */
-    RECORD_LIMITS,     /* its slots; struct worker_limits. The first comes before the setup. */
+    RECORD_LIMITS,     /* -; struct worker_limits. The first comes before the setup. */
     /* Worker to controller. */
     RECORD_SLOTS, /* that other runs leave it; whether it has forgotten the demand (1) */
     /* To a worker in a directory of its own: -; an inventory. Its answer: -; the differences. */
@@ -197,23 +198,6 @@ struct setup {
     uint64_t tree_entries, basefile_bytes, read_only_bytes;
 };
 
-#define SETUP_ADDITIONS(X)                                                                         \
-    X(u8, returns_in_place)                                                                        \
-    X(u8, keeps_results)                                                                           \
-    X(u8, has_same_path)                                                                           \
-    X(u8, offers_folder)                                                                           \
-    X(u8, has_tmpdir)                                                                              \
-    X(u8, has_retries)                                                                             \
-    X(u64, tree_bytes)                                                                             \
-    X(u64, tree_entries)                                                                           \
-    X(u64, basefile_bytes)                                                                         \
-    X(u64, read_only_bytes)                                                                        \
-    X(u8, is_launch)                                                                               \
-    X(u32, thresholds.load_percent)                                                                \
-    X(u32, thresholds.load_offset)                                                                 \
-    X(u64, thresholds.memfree_bytes)                                                               \
-    X(u32, tries)
-
 struct worker_limits {
     uint32_t slots;
     int32_t priority;
@@ -284,27 +268,23 @@ bool record_next(struct rd *batch, struct record *record);
 /* A copy of the rest of the body, which the caller frees. */
 struct strbuf record_text(const struct record *record);
 
-/* The readers return false for an invalid body. The caller frees the texts in either case. */
-void hello_put(struct strbuf *batch, enum record_type type, uint64_t number,
-               const struct hello *hello);
-bool hello_read(struct rd body, struct hello *hello);
-void setup_put(struct strbuf *batch, const struct setup *setup);
-bool setup_read(struct rd body, struct setup *setup);
-void worker_limits_put(struct strbuf *batch, const struct worker_limits *limits);
-bool worker_limits_read(const struct record *record, struct worker_limits *limits);
-struct admission_report;
-void admission_report_put(struct strbuf *batch, const struct admission_report *report);
-bool admission_report_read(struct rd body, struct admission_report *report);
-void result_put(struct strbuf *batch, uint64_t job, const struct result *result);
-bool result_read(struct rd body, struct result *result);
+/* For each struct NAME of records.def. NAME_put() appends a record with that body. NAME_read()
+ * returns false for an invalid body; the caller frees the texts in either case. */
+#define DECLARE_CODEC(name)                                                                        \
+    struct name;                                                                                   \
+    void name##_put(struct strbuf *batch, enum record_type type, uint64_t number,                  \
+                    const struct name *value);                                                     \
+    bool name##_read(struct rd body, struct name *value);
+BODY_TABLE(DECLARE_CODEC)
+#undef DECLARE_CODEC
+
 enum reason_code result_code(const struct result *result);
-/* Call when |result| has its reason. */
-void result_take_code(struct result *result, uint8_t code);
 bool result_is_success(const struct result *result);
 /* True for the status with which a shell tells that it cannot find or run a program. */
 bool result_lacks_program(const struct result *result);
 /* Appends how the job failed. */
 void result_describe(const struct result *result, struct strbuf *text);
+/* Journals store these two, so they are not in records.def. */
 void file_note_put(struct strbuf *batch, uint64_t job, const struct file_note *note);
 bool file_note_read(struct rd body, struct file_note *note);
 

@@ -257,7 +257,7 @@ void grants_report(struct grants *grants, const struct admitted *jobs, struct st
     const bool are_words_due = has_new_words && (now >= grants->words_us || !grants->report_us);
     if (report.allowed == told->allowed && report.advised == told->advised && !are_words_due)
         return;
-    admission_report_put(batch, &report);
+    admission_report_put(batch, RECORD_ADMISSION, 0, &report);
     grants->told = report;
     grants->words_us = now + WORDS_US;
 }

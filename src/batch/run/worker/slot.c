@@ -643,7 +643,7 @@ static void send_result(struct slot *slot)
 {
     const bool is_wanted = !slot->result.is_cut || slot->outbox->eviction.hands_back;
     if (is_wanted) {
-        result_put(&slot->outbox->batch, slot->job.number, &slot->result);
+        result_put(&slot->outbox->batch, RECORD_RESULT, slot->job.number, &slot->result);
         scratch_release(&slot->place->scratch, slot->job.number);
     }
     grants_end_job(&slot->place->grants, &slot->place->setup, &slot->job, &slot->result);

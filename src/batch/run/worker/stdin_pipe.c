@@ -87,7 +87,7 @@ static void ask_for_bytes(struct stdin_pipe *stdin_pipe)
 {
     const struct want want = {stdin_pipe->received_bytes, stdin_pipe->window_bytes,
                               computer_to_tell()};
-    want_put(stdin_pipe->batch, stdin_pipe->job, &want);
+    want_put(stdin_pipe->batch, RECORD_WANT, stdin_pipe->job, &want);
     stdin_pipe->is_waiting = true;
 }
 

@@ -247,9 +247,21 @@ static void grow_slots(struct worker *worker, uint32_t count)
     worker->place.setup.slots = worker->slot_count;
 }
 
+static bool is_slot_count(uint32_t count)
+{
+    return count > 0 && count <= SLOTS_MAX;
+}
+
+static bool is_setup_valid(const struct setup *setup)
+{
+    return is_slot_count(setup->slots) && needs_are_valid(&setup->needs) &&
+           (setup->template.is_shell || setup->template.words.length > 0);
+}
+
 static void take_limits(struct worker *worker, const struct record *record)
 {
-    if (!worker_limits_read(record, &worker->limits)) {
+    if (!worker_limits_read(record->body, &worker->limits) ||
+        !is_slot_count(worker->limits.slots)) {
         worker->state = DISMISSED;
         return;
     }
@@ -262,7 +274,8 @@ static void take_limits(struct worker *worker, const struct record *record)
 static void take_setup(struct worker *worker, const struct record *record)
 {
     struct workplace *place = &worker->place;
-    if (worker->slots || !setup_read(record->body, &place->setup)) {
+    if (worker->slots || !setup_read(record->body, &place->setup) ||
+        !is_setup_valid(&place->setup)) {
         worker->state = DISMISSED;
         return;
     }

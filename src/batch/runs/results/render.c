@@ -109,7 +109,8 @@ static void copy_result(struct assembly *assembly, const struct journal_result *
                                   .slot = result->slot};
     if (rd_left(&result->reason) > 0)
         text_add_rest(&job->result.reason, result->reason);
-    result_take_code(&job->result, result->code);
+    job->result.is_cancelled = reason_code_of(result->code, job->result.reason.text) ==
+                               REASON_JOB_CANCELLED;
 }
 
 /* True if the result has to do without its output. Counts those whose output was wanted. */

@@ -1,6 +1,6 @@
 run_units = ['baseline', 'channel', 'cutter', 'failure_rule', 'group', 'health', 'host_choice',
              'host_list', 'display', 'joblog_index', 'launch_description',
-             'median', 'mirror', 'pacing', 'placement_facts', 'placement_rule', 'script',
+             'median', 'mirror', 'pacing', 'placement_facts', 'placement_rule', 'records', 'script',
              'spelling', 'stale_rule', 'termseq', 'tree']
 foreach name : is_variable('run_dep') ? run_units : []
   test('run_' + name, executable('run_' + name + '_test', name + '_test.c',
