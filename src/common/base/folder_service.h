@@ -84,8 +84,6 @@
 /* The path of a copy ends with this, and then with the real path of the user's folder. */
 #define FOLDER_COPY_TOP "/slot0"
 
-enum { FOLDER_LEVEL = 13 }; /* from which all daemons know FOLDER_VARIABLE */
-
 /* A pair is a host's name, or "" for the folder itself, FOLDER_SEPARATOR, and a path. */
 enum folder_answer {
     FOLDER_FAILURE = 'E', /* with cause and remedy */

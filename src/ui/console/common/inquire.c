@@ -29,11 +29,3 @@ const char *inquire_quietly(const char *topic, int tid)
     pvm_setopt(PvmAutoErr, auto_error);
     return result >= 0 && text ? text : "";
 }
-
-int inquire_level(void)
-{
-    const char *report = inquire_quietly("host", pvm_tidtohost(pvm_mytid()));
-    FACTS_EACH(facts, report)
-        return (int)facts_number(&facts, "level", 0);
-    return 0;
-}

@@ -13,8 +13,6 @@ const char *inquire(const char *command, const char *topic, int tid, int limit, 
 /* The same without a message: "" on failure. Threads that call it at the same time must have
  * switched PvmAutoErr off. */
 const char *inquire_quietly(const char *topic, int tid);
-/* The protocol that all daemons speak (wire/level.h), or 0 if they do not tell. */
-int inquire_level(void);
 /* Takes a text of duration_text() and the job. */
 #define TIME_LEFT_FORMAT "Time left: %s in Slurm job %s\n"
 
