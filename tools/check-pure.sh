@@ -21,7 +21,7 @@ floor ceil sqrt log exp pow fabs
 
 _GLOBAL_OFFSET_TABLE_ __stack_chk_fail __stack_chk_guard
 __tls_get_addr bcmp
-__addtf3 __extendxftf2 __gttf2 __lttf2 __multf3 __subtf3 __trunctfxf2
+__extendhfsf2 __truncsfhf2 __addtf3 __extendxftf2 __gttf2 __lttf2 __multf3 __subtf3 __trunctfxf2
 __memcpy_chk __memmove_chk __memset_chk __vsnprintf_chk
 __isoc23_strtol __isoc23_strtoll __isoc23_strtoul __isoc23_strtoull __isoc23_strtoumax
 __ctype_b_loc __ctype_tolower_loc __ctype_toupper_loc isdigit isspace isxdigit isalnum isalpha

@@ -41,23 +41,18 @@ libmpi = shared_library('mpi', mpi_pure_sources, mpi_runtime_sources, mpi_fileio
   soversion: '40', install: true, install_dir: mpi_dir, kwargs: mpi_rpaths)
 mpi_staged += {'libmpi': [libmpi, '.']}
 
-# Programs built with Open MPI also ask for these libraries. Most are empty and lead to another one:
-# libmpi itself has the bindings for Fortran.
-companions = {'mpi': libmpi}
-foreach name, parts : {
-    'mpi_cxx': [files('abi/cxx.c'), 'mpi'],
-    'mpi_mpifh': [files('abi/empty.c'), 'mpi'],
-    'mpi_mpifh-gfortran': [files('abi/empty.c'), 'mpi'],
-    'mpi_usempif08': [f08_refusals, 'mpi'],
-    'mpi_usempi_ignore_tkr': [files('abi/empty.c'), 'mpi_usempif08'],
-    'mpi_usempi_ignore_tkr-gfortran': [files('abi/empty.c'), 'mpi_usempif08'],
-    'mpi_usempif08-gfortran': [files('abi/empty.c'), 'mpi_usempif08']}
-  symbol = parts[1] == 'mpi' ? 'ompi_mpi_comm_world' : 'ompi_f08_mpi_comm_world'
-  companions += {name: shared_library(name, parts[0], mpi_h, link_with: companions[parts[1]],
-    include_directories: mpi_inc, c_args: os_args + ('-DNEEDED_SYMBOL=' + symbol),
+# Programs built with Open MPI also ask for these libraries. Those for Fortran are empty, and lead to
+# libmpi, which has the bindings.
+companions = {'mpi_cxx': 'abi/cxx.c'}
+foreach name : ['mpi_mpifh', 'mpi_usempif08', 'mpi_usempi_ignore_tkr']
+  companions += {name: 'abi/empty.c', name + '-gfortran': 'abi/empty.c'}
+endforeach
+foreach name, source : companions
+  companion = shared_library(name, source, mpi_h, link_with: libmpi,
+    include_directories: mpi_inc, c_args: os_args + '-DNEEDED_SYMBOL=ompi_mpi_comm_world',
     gnu_symbol_visibility: 'hidden', override_options: ['optimization=0', 'debug=false'],
-    soversion: '40', install: true, install_dir: mpi_dir, kwargs: mpi_rpaths)}
-  mpi_staged += {'lib' + name: [companions[name], '.']}
+    soversion: '40', install: true, install_dir: mpi_dir, kwargs: mpi_rpaths)
+  mpi_staged += {'lib' + name: [companion, '.']}
 endforeach
 # These would break Open MPI's own tools, so only hosts that lack the real ones search for them.
 foreach name : ['open-rte', 'open-pal']

@@ -57,14 +57,18 @@ static void null_conversion(void)
 {
 }
 FORTRAN_SPELLINGS(null_conversion, "mpi_conversion_fn_null", "MPI_CONVERSION_FN_NULL");
+F08_CALLBACK(null_conversion, conversion_fn_null);
 
 /* An executable that is not position-independent has its own address for that function, which only
  * a reference by the exported name yields. */
 __attribute__((visibility("default"))) procedure mpi_conversion_fn_null_;
+EXPORTED procedure f08_conversion_fn_null __asm__("__mpi_f08_callbacks_MOD_mpi_conversion_fn_null");
 
 static procedure *conversion_or_null(procedure *function)
 {
-    return function == null_conversion || function == mpi_conversion_fn_null_ ? NULL : function;
+    const bool is_null = function == null_conversion || function == mpi_conversion_fn_null_ ||
+                         function == f08_conversion_fn_null;
+    return is_null ? NULL : function;
 }
 
 int api_fortran_register_datarep(const char *name, procedure *read, procedure *write,

@@ -41,6 +41,8 @@ static void do_nothing(void *argument)
 }
 FORTRAN_NAMES(do_nothing, pcontrol, PCONTROL, Pcontrol);
 FORTRAN_NAMES(do_nothing, f_sync_reg, F_SYNC_REG, F_sync_reg);
+F08_NAMES(do_nothing, pcontrol);
+F08_NAMES(do_nothing, f_sync_reg);
 
 static MPI_Aint aint_add(const MPI_Aint *base, const MPI_Aint *disp)
 {
@@ -48,6 +50,7 @@ static MPI_Aint aint_add(const MPI_Aint *base, const MPI_Aint *disp)
 }
 FORTRAN_NAMES(aint_add, aint_add, AINT_ADD, Aint_add);
 FORTRAN_SPELLINGS(aint_add, "mpi_aint_add_f90", "MPI_AINT_ADD_F90");
+F08_NAMES(aint_add, aint_add);
 
 static MPI_Aint aint_diff(const MPI_Aint *first, const MPI_Aint *second)
 {
@@ -55,6 +58,7 @@ static MPI_Aint aint_diff(const MPI_Aint *first, const MPI_Aint *second)
 }
 FORTRAN_NAMES(aint_diff, aint_diff, AINT_DIFF, Aint_diff);
 FORTRAN_SPELLINGS(aint_diff, "mpi_aint_diff_f90", "MPI_AINT_DIFF_F90");
+F08_NAMES(aint_diff, aint_diff);
 
 /* Programs ask these whether they may pass buffers on a GPU, and else copy them first. */
 static int lacks_support(void)

@@ -122,8 +122,3 @@ void pvm_mpi_refuse_fatally(const char *call, const char *feature)
     describe_missing(feature);
     end_run(MPI_ERR_UNSUPPORTED_OPERATION, call, error_take_description());
 }
-
-int pvm_mpi_refuse(const char *call, const char *feature)
-{
-    return entry_refuse(call, feature, NULL);
-}

@@ -22,8 +22,6 @@ COLD int entry_invalid(int class, const char *parameter);
 COLD void entry_fail(int code, const char *call, enum object_kind kind, void *culprit);
 /* Is the whole of a call that needs the missing |feature|. */
 COLD int entry_refuse(const char *call, const char *feature, struct comm *comm);
-/* The same, for the libraries beside this one. */
-EXPORTED int pvm_mpi_refuse(const char *call, const char *feature);
 /* Ends the run whatever the error handler is, for a call that cannot return an error. */
 EXPORTED void pvm_mpi_refuse_fatally(const char *call, const char *feature);
 

@@ -29,8 +29,8 @@ COMMON_BLOCK(argvs_null, ARGVS_NULL, 1);
 
 MPI_Fint *MPI_F_STATUS_IGNORE = (void *)mpi_fortran_status_ignore_;
 MPI_Fint *MPI_F_STATUSES_IGNORE = (void *)mpi_fortran_statuses_ignore_;
-EXPORTED void *MPI_F08_STATUS_IGNORE = mpi_fortran_status_ignore_;
-EXPORTED void *MPI_F08_STATUSES_IGNORE = mpi_fortran_statuses_ignore_;
+MPI_F08_status *MPI_F08_STATUS_IGNORE = (void *)mpi_fortran_status_ignore_;
+MPI_F08_status *MPI_F08_STATUSES_IGNORE = (void *)mpi_fortran_statuses_ignore_;
 
 void *fortran_buffer(const void *buffer)
 {
@@ -70,7 +70,7 @@ void fortran_write_string(char *string, int length, const char *text)
 
 int api_status_c2f(const MPI_Status *c_status, MPI_Fint *f_status)
 {
-    if (fortran_ignores(f_status))
+    if (!f_status || fortran_ignores(f_status))
         return entry_invalid(MPI_ERR_ARG, "f_status");
     fortran_copy_statuses(f_status, c_status, 1);
     return MPI_SUCCESS;
@@ -84,6 +84,30 @@ int api_status_f2c(const MPI_Fint f_status[], MPI_Status *c_status)
     return MPI_SUCCESS;
 }
 
+int api_status_c2f08(const MPI_Status *c_status, MPI_F08_status f08_status[])
+{
+    return api_status_c2f(c_status, (MPI_Fint *)f08_status);
+}
+
+int api_status_f082c(const MPI_F08_status f08_status[], MPI_Status *c_status)
+{
+    return api_status_f2c((const MPI_Fint *)f08_status, c_status);
+}
+
+int api_status_f082f(const MPI_F08_status f08_status[], MPI_Fint f_status[])
+{
+    MPI_Status status;
+    TRY(api_status_f082c(f08_status, &status));
+    return api_status_c2f(&status, f_status);
+}
+
+int api_status_f2f08(const MPI_Fint f_status[], MPI_F08_status f08_status[])
+{
+    MPI_Status status;
+    TRY(api_status_f2c(f_status, &status));
+    return api_status_c2f08(&status, f08_status);
+}
+
 int api_fortran_init(void)
 {
     return api_init(NULL, NULL);
@@ -94,7 +118,7 @@ int api_fortran_init_thread(int required, int *provided)
     return api_init_thread(NULL, NULL, required, provided);
 }
 
-/* Fortran cannot receive the address. */
+/* Only mpi_f08 can receive the address. */
 int api_fortran_buffer_detach(void *buffer, int *size)
 {
     void *address;

@@ -29,6 +29,20 @@
 #define FORTRAN_NAMES(function, lower, upper, mixed)                                               \
     FORTRAN_PREFIXED(function, "mpi_", "MPI_", #lower, #upper, #mixed);                            \
     FORTRAN_PREFIXED(function, "pmpi_", "PMPI_", #lower, #upper, #mixed)
+/* The same for the module mpi_f08, and for one of its predefined callbacks. */
+#define F08_NAMES(function, lower)                                                                 \
+    ALIAS(function, "mpi_" #lower "_f08_");                                                        \
+    ALIAS(function, "pmpi_" #lower "_f08_")
+#define F08_CALLBACK(function, lower) ALIAS(function, "__mpi_f08_callbacks_MOD_mpi_" #lower)
+
+/* gfortran's description of a derived type. */
+struct fortran_type {
+    int hash;
+    size_t bytes;
+    void *parent, *initial;
+    void (*copy)(const void *from, void *to);
+    void *finalize, *deallocate;
+};
 
 /* These translate special arguments such as MPI_IN_PLACE, and return all others unchanged. */
 void *fortran_buffer(const void *buffer);

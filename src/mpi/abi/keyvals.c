@@ -153,6 +153,9 @@ FORTRAN_SPELLINGS(null_copy, "mpi_null_copy_fn", "MPI_NULL_COPY_FN");
 FORTRAN_SPELLINGS(null_copy, "mpi_comm_null_copy_fn", "MPI_COMM_NULL_COPY_FN");
 FORTRAN_SPELLINGS(null_copy, "mpi_type_null_copy_fn", "MPI_TYPE_NULL_COPY_FN");
 FORTRAN_SPELLINGS(null_copy, "mpi_win_null_copy_fn", "MPI_WIN_NULL_COPY_FN");
+F08_CALLBACK(null_copy, comm_null_copy_fn);
+F08_CALLBACK(null_copy, type_null_copy_fn);
+F08_CALLBACK(null_copy, win_null_copy_fn);
 
 static void null_delete(MPI_Fint *owner, MPI_Fint *keyval, void *value, void *state,
                         MPI_Fint *ierror)
@@ -163,6 +166,9 @@ FORTRAN_SPELLINGS(null_delete, "mpi_null_delete_fn", "MPI_NULL_DELETE_FN");
 FORTRAN_SPELLINGS(null_delete, "mpi_comm_null_delete_fn", "MPI_COMM_NULL_DELETE_FN");
 FORTRAN_SPELLINGS(null_delete, "mpi_type_null_delete_fn", "MPI_TYPE_NULL_DELETE_FN");
 FORTRAN_SPELLINGS(null_delete, "mpi_win_null_delete_fn", "MPI_WIN_NULL_DELETE_FN");
+F08_CALLBACK(null_delete, comm_null_delete_fn);
+F08_CALLBACK(null_delete, type_null_delete_fn);
+F08_CALLBACK(null_delete, win_null_delete_fn);
 
 static void dup_integer(MPI_Fint *owner, MPI_Fint *keyval, void *state, void *in, void *out,
                         MPI_Fint *flag, MPI_Fint *ierror)
@@ -183,3 +189,6 @@ static void dup_address(MPI_Fint *owner, MPI_Fint *keyval, void *state, void *in
 FORTRAN_SPELLINGS(dup_address, "mpi_comm_dup_fn", "MPI_COMM_DUP_FN");
 FORTRAN_SPELLINGS(dup_address, "mpi_type_dup_fn", "MPI_TYPE_DUP_FN");
 FORTRAN_SPELLINGS(dup_address, "mpi_win_dup_fn", "MPI_WIN_DUP_FN");
+F08_CALLBACK(dup_address, comm_dup_fn);
+F08_CALLBACK(dup_address, type_dup_fn);
+F08_CALLBACK(dup_address, win_dup_fn);

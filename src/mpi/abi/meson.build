@@ -2,7 +2,5 @@ mpi_abi_sources = files('callbacks.c', 'datareps.c', 'direct.c', 'entry.c', 'for
                         'keyvals.c')
 mpi_abi_sources += custom_target(output: ['c_entries.c', 'predefined.c'], command: generate,
                                  depend_files: generator_files)
-fortran_entries = custom_target(output: 'fortran_entries.c', command: generate,
+fortran_entries = custom_target(output: ['fortran_entries.c', 'f08_objects.c'], command: generate,
                                 depend_files: generator_files)
-f08_refusals = custom_target(output: 'f08_refusals.c', command: generate,
-                             depend_files: generator_files)

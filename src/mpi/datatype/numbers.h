@@ -1,10 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Numbers of 16 bytes. Where the compiler has none, these types are smaller, and the datatypes that
- * need them can be sent, but neither reduced nor converted. */
+/* Numbers of 2 and of 16 bytes. Where the compiler has none, these types have another size, and the
+ * datatypes that need them can be sent, but not reduced. */
 #ifndef DATATYPE_NUMBERS_H
 #define DATATYPE_NUMBERS_H
 
 enum { QUAD_BYTES = 16 };
+
+#if defined(__FLT16_MAX__)
+__extension__ typedef _Float16 half;
+#else
+typedef float half;
+#endif
 
 #if defined(__SIZEOF_FLOAT128__)
 __extension__ typedef __float128 quad;

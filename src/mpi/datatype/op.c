@@ -86,6 +86,7 @@ INTEGER_LOOPS(16, int16_t, uint16_t)
 INTEGER_LOOPS(32, int32_t, uint32_t)
 INTEGER_LOOPS(64, int64_t, uint64_t)
 INTEGER_LOOPS(128, widest_int, widest_unsigned)
+REAL_LOOPS(half, half)
 REAL_LOOPS(float, float)
 REAL_LOOPS(double, double)
 REAL_LOOPS(extended, long double)
@@ -136,6 +137,7 @@ static const struct arithmetic arithmetics[] = {
     INTEGER_ROWS(128, sizeof(widest_int)),
     REAL_ROWS(extended, FAMILY_EXTENDED, sizeof(long double)),
     REAL_ROWS(quad, FAMILY_REAL, sizeof(quad)),
+    REAL_ROWS(half, FAMILY_REAL, sizeof(half)),
 };
 
 static const struct {

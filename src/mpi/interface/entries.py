@@ -244,7 +244,8 @@ def refused_in_fortran(symbol: str, feature: str) -> str:
     name = symbol.lower()
     return (function(f"static void fortran_{name}(void)",
                      [f'pvm_mpi_refuse_fatally("{symbol}", "{feature}");']) +
-            f'\nALIAS(fortran_{name}, "{name}_");\nALIAS(fortran_{name}, "p{name}_");\n')
+            "".join(f'\nALIAS(fortran_{name}, "{prefix}{name}{suffix}");'
+                    for prefix in ("", "p") for suffix in ("_", "_f08_")) + "\n")
 
 
 def sizeof_entry(name: str, size: int) -> str:
@@ -261,9 +262,14 @@ def fortran_entry(call: Call) -> str:
     parameters = [*map(fortran_declaration, call.parameters), "MPI_Fint *ierror",
                   *(f"int {p.name}_length" for p in call.parameters if p.type == "string")]
     name = call.name.lower()
-    return (function(f"static void fortran_{name}({', '.join(parameters)})",
-                     FortranEntry(call).body() + ["if (ierror) *ierror = error;"]) +
-            f"\nFORTRAN_NAMES(fortran_{name}, {name}, {name.upper()}, {call.name});\n")
+    own = ("fortran_" if call.in_fortran else "f08_") + name
+    lines = [function(f"static void {own}({', '.join(parameters)})",
+                      FortranEntry(call).body() + ["if (ierror) *ierror = error;"])]
+    if call.in_fortran:
+        lines.append(f"FORTRAN_NAMES({own}, {name}, {name.upper()}, {call.name});")
+    if call.in_f08:
+        lines.append(f"F08_NAMES({own}, {name});")
+    return "\n".join([*lines, ""])
 
 
 def source(entries: list[str]) -> str:
@@ -279,6 +285,7 @@ def c_entries() -> str:
 
 def fortran_entries() -> str:
     refused = table.refused_symbols() | {"MPI_Info_get_string": "this call in Fortran"}
-    return source([*(fortran_entry(call) for call in table.calls() if call.in_fortran),
+    return source([*(fortran_entry(call) for call in table.calls()
+                     if call.in_fortran or call.in_f08),
                    *(refused_in_fortran(*entry) for entry in refused.items()),
                    *(sizeof_entry(name, size) for name, (_, size) in table.SIZEOF_TYPES.items())])

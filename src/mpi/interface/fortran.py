@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Writes mpif.h, the module mpi, and the library that refuses the module mpi_f08."""
-import itertools
+"""Writes mpif.h and the module mpi."""
 from collections.abc import Iterator
 
 import table
@@ -22,8 +21,6 @@ SPECIAL_ARGUMENTS = {
 }
 CALLBACKS = [f"{kind}{name}_FN" for kind in ("", "COMM_", "TYPE_", "WIN_")
              for name in ("NULL_COPY", "NULL_DELETE", "DUP")] + ["CONVERSION_FN_NULL"]
-# The modules that define the types of mpi_f08 in Open MPI 4 and 5. `use mpi` imports the second.
-TYPE_MODULES = "mpi_f08_types", "mpi_types"
 ADDRESS = "integer(kind=MPI_ADDRESS_KIND)"
 FUNCTIONS = {"WTIME": ("double precision", ()), "WTICK": ("double precision", ()),
              "AINT_ADD": (ADDRESS, ("base", "disp")), "AINT_DIFF": (ADDRESS, ("addr1", "addr2"))}
@@ -31,20 +28,31 @@ TYPES = {"bool": "logical", "string": "character(len=*)", "Aint": ADDRESS,
          "Offset": "integer(kind=MPI_OFFSET_KIND)", "Count": "integer(kind=MPI_COUNT_KIND)"}
 
 
-def constants() -> Iterator[str]:
-    """Statements that are valid in fixed and in free form, and in Fortran 77 as far as possible."""
+def numbers() -> Iterator[str]:
     integers = {name: value - 1 if name.startswith("MAX_") else value  # no NUL ends a string
                 for name, value in table.integers().items() if not name.startswith("T_")}
     integers |= OWN_INTEGERS
-    integers |= {handle.name: handle.number for handle in table.handles() if handle.name}
     for name, value in integers.items():
         type_ = "integer(kind=8)" if name == "DISPLACEMENT_CURRENT" else "integer"
         yield from (f"{type_} MPI_{name}", f"parameter (MPI_{name}={value})")
     for name in ("SUBARRAYS_SUPPORTED", "ASYNC_PROTECTS_NONBLOCKING"):
         yield from (f"logical MPI_{name}", f"parameter (MPI_{name}=.false.)")
-    for name, declaration in SPECIAL_ARGUMENTS.items():
+
+
+def special_arguments(overrides: dict[str, str]) -> Iterator[str]:
+    for name, declaration in (SPECIAL_ARGUMENTS | overrides).items():
         yield declaration.format("MPI_" + name)
         yield f"common /mpi_fortran_{name.lower()}/ MPI_{name}"
+
+
+def constants() -> Iterator[str]:
+    """Statements that are valid in fixed and in free form, and in Fortran 77 as far as possible."""
+    yield from numbers()
+    for handle in table.handles():
+        if handle.name:
+            yield f"integer MPI_{handle.name}"
+            yield f"parameter (MPI_{handle.name}={handle.number})"
+    yield from special_arguments({})
     yield from (f"external MPI_{name}" for name in CALLBACKS)
 
 
@@ -62,7 +70,7 @@ def unchecked(name: str) -> list[str]:
 
 
 def declaration(p: Parameter) -> list[str]:
-    if p.type in ("buffer", "pointer", "arguments", "strings"):
+    if p.type in ("buffer", "pointer", "arguments", "strings", "F08_status"):
         return unchecked(p.name)
     if p.is_function:
         return [f"external {p.name}"]
@@ -92,6 +100,13 @@ def interfaces(prefix: str) -> Iterator[str]:
     for call in table.calls():
         if call.in_fortran:
             yield from subroutine(prefix, call)
+    yield "end interface"
+    yield from other_interfaces(prefix, "integer ierror")
+
+
+def other_interfaces(prefix: str, ierror: str) -> Iterator[str]:
+    """For the calls that are not in the table. |ierror| declares that argument."""
+    yield "interface"
     for name, (type_, arguments) in FUNCTIONS.items():
         yield from procedure("function", prefix + name, list(arguments),
                              [f"{type_} {', '.join((prefix + name, *arguments))}"])
@@ -100,7 +115,7 @@ def interfaces(prefix: str) -> Iterator[str]:
     yield from ("end interface", f"interface {prefix}Sizeof")
     for name, (type_, _) in table.SIZEOF_TYPES.items():
         yield from procedure("subroutine", f"{prefix}sizeof_{name}_scalar", ["x", "size", "ierror"],
-                             [f"{type_} x(..)", "integer size, ierror"])
+                             [f"{type_} x(..)", "integer size", ierror])
     yield "end interface"
 
 
@@ -109,37 +124,3 @@ def module() -> str:
         "! The Message Passing Interface 3.1, as PVM implements it. See pvm-mpi(7).",
         "module mpi", "implicit none", *constants(), *interfaces("MPI_"), *interfaces("PMPI_"),
         "end module mpi", ""])
-
-
-def f08_refusals() -> str:
-    """Has the symbols that a program with `use mpi_f08` imports, so that it can start and fail."""
-    types = "__mpi_f08_types_MOD_"
-    lines = ["/* Generated from interface/calls.txt. */", '#include "abi/fortran.h"']
-    counts = {call.name: len(call.parameters) for call in table.calls() if call.in_fortran}
-    for name, count in counts.items():
-        parameters = "".join(f"void *p{i}, " for i in range(count))
-        lines += [f"static void refuse_{name}({parameters}MPI_Fint *ierror)", "{",
-                  f'    int error = pvm_mpi_refuse("MPI_{name}", "the module mpi_f08");',
-                  "    if (ierror) *ierror = error;", "}"]
-        lines += [f'ALIAS(refuse_{name}, "{prefix}_{name.lower()}_f08_");'
-                  for prefix in ("mpi", "pmpi")]
-    lines += ['static void refuse(void)',
-              '{ pvm_mpi_refuse_fatally("A call", "the module mpi_f08"); }']
-    lines += [f'ALIAS(refuse, "{prefix}_{name}_f08_");' for prefix in ("mpi", "pmpi")
-              for name in ("aint_add", "aint_diff", "f_sync_reg", "pcontrol")]
-    lines += [f'ALIAS(refuse, "__mpi_f08_callbacks_MOD_mpi_{name.lower()}");' for name in CALLBACKS]
-    for name, operator in ("eq", "=="), ("ne", "!="):
-        lines.append(f"static int {name}(MPI_Fint *a, MPI_Fint *b) {{ return *a {operator} *b; }}")
-        lines += [f'ALIAS({name}, "__{owner}_MOD_ompi_{kind.lower()}_op_{name}");'
-                  for owner in TYPE_MODULES for kind in table.KINDS]
-    for handle in table.handles():
-        if handle.name:
-            name = handle.name.lower()
-            lines += [f"EXPORTED MPI_Fint {symbol} = {handle.number};" for symbol in
-                      ("ompi_f08_mpi_" + name.removesuffix("_t"), f"{types}mpi_{name}")]
-    for owner, kind in itertools.product(TYPE_MODULES, (*table.KINDS, "Status")):
-        prefix, name = f"__{owner}_MOD___", f"{owner}_Mpi_{kind.lower()}"
-        lines += [f"EXPORTED void *{prefix}vtab_{name}[7];",
-                  f"EXPORTED MPI_Fint {prefix}def_init_{name}[{6 if kind == 'Status' else 1}];",
-                  f'ALIAS(refuse, "{prefix}copy_{name}");']
-    return "\n".join([*lines, ""])

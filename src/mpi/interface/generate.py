@@ -8,6 +8,7 @@ import pathlib
 import sys
 
 import entries
+import f08
 import fortran
 import headers
 
@@ -19,7 +20,8 @@ WRITERS = {
     "fortran_entries.c": entries.fortran_entries,
     "mpif.h": fortran.mpif_h,
     "mpi.f90": fortran.module,
-    "f08_refusals.c": fortran.f08_refusals,
+    "mpi_f08.f90": f08.module,
+    "f08_objects.c": f08.objects_c,
 }
 
 

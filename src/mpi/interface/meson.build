@@ -1,22 +1,23 @@
 generate = [find_program('python3'), '-B', files('generate.py'), '@OUTPUT@']
-generator_files = files('calls.txt', 'constants.txt', 'mpi.h.in', 'entries.py', 'fortran.py',
-                        'headers.py', 'table.py')
+generator_files = files('calls.txt', 'constants.txt', 'mpi.h.in', 'entries.py', 'f08.py',
+                        'fortran.py', 'headers.py', 'table.py')
 mpi_h = custom_target(output: 'mpi.h', command: generate, depend_files: generator_files,
                       install: true, install_dir: mpi_dir / 'include')
 mpif_h = custom_target(output: 'mpif.h', command: generate, depend_files: generator_files,
                        install: true, install_dir: mpi_dir / 'include')
-mpi_f90 = custom_target(output: 'mpi.f90', command: generate, depend_files: generator_files,
-                        install: true, install_dir: mpi_dir / 'include')
-foreach name, file : {'mpi.h': mpi_h, 'mpif.h': mpif_h, 'mpi.f90': mpi_f90}
-  mpi_staged += {name: [file, 'include']}
+mpi_staged += {'mpi.h': [mpi_h, 'include'], 'mpif.h': [mpif_h, 'include']}
+# The modules need no object files, because libmpi has all their symbols.
+foreach name : ['mpi', 'mpi_f08']
+  source = custom_target(output: name + '.f90', command: generate, depend_files: generator_files,
+                         install: true, install_dir: mpi_dir / 'include')
+  mpi_staged += {name + '.f90': [source, 'include']}
+  if fortran.found()
+    module = custom_target(input: source, output: name + '.mod',
+                           command: [fortran, '-fsyntax-only', '-J', '@OUTDIR@', '@INPUT@'],
+                           install: true, install_dir: mpi_dir / 'include')
+    mpi_staged += {name + '.mod': [module, 'include']}
+  endif
 endforeach
-# The module has only constants and interfaces, and so no code.
-if fortran.found()
-  mpi_mod = custom_target(input: mpi_f90, output: 'mpi.mod',
-                          command: [fortran, '-fsyntax-only', '-J', '@OUTDIR@', '@INPUT@'],
-                          install: true, install_dir: mpi_dir / 'include')
-  mpi_staged += {'mpi.mod': [mpi_mod, 'include']}
-endif
 
 # For pvm_state(3). PVM's own directory for headers may hold those of other packages too.
 team_files = {}

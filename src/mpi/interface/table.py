@@ -105,11 +105,15 @@ class Call:
 
     @property
     def in_c(self) -> bool:
-        return "fortran" not in self.properties
+        return not self.properties & {"fortran", "f08"}
 
     @property
     def in_fortran(self) -> bool:
-        return "c" not in self.properties
+        return not self.properties & {"c", "f08"}
+
+    @property
+    def in_f08(self) -> bool:
+        return not self.properties & {"c", "old"}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -178,7 +182,7 @@ def handles() -> list[Handle]:
             continue
         name, number, symbol, address = (*line.split(), "")[:4]
         if name == "-":
-            found.append(Handle(kind, "", -1, symbol, address))
+            found.append(Handle(kind, "", -1 if number == "-" else int(number), symbol, address))
             continue
         if not address and not name.endswith("_NULL"):
             address = f"&{kind.lower()}_predefined[{kind.upper()}_{name}]"

@@ -78,12 +78,14 @@ answer() {
     esac
 }
 
-# An installation that was built without gfortran has only the source of the module.
-compile_module() {
-    if [ ! -e "$libdir/include/mpi.mod" ] && [ -w "$libdir/include" ]; then
-        # shellcheck disable=SC2086 # as below
-        (cd "$libdir/include" && $compiler -fsyntax-only mpi.f90) >/dev/null 2>&1 || true
-    fi
+# An installation that was built without gfortran has only the sources of the modules.
+compile_modules() {
+    for module in mpi mpi_f08; do
+        if [ ! -e "$libdir/include/$module.mod" ] && [ -w "$libdir/include" ]; then
+            # shellcheck disable=SC2086 # as below
+            (cd "$libdir/include" && $compiler -fsyntax-only $module.f90) >/dev/null 2>&1 || true
+        fi
+    done
 }
 
 case $name in
@@ -96,7 +98,7 @@ if [ "$*" = --help ]; then
     print_usage
     exit
 fi
-[ "$variable" != OMPI_FC ] || compile_module
+[ "$variable" != OMPI_FC ] || compile_modules
 
 action=exec links=true has_input=false
 for word; do

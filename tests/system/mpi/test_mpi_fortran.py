@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""mpif.h and `use mpi`, in programs built with PVM and with Open MPI."""
+"""mpif.h, `use mpi` and `use mpi_f08`, in programs built with PVM and with Open MPI."""
 import pytest
 
 from mpi_tools import copy_sources, library_of, need, open_mpi_library
@@ -101,14 +101,22 @@ def test_a_call_of_mpi_4_ends_the_run_even_if_errors_return(vm, ours):
     vm.sh(f"{ours}/bin/mpifort four.f90 && ./a.out", status=52, err="MPI_Pready failed")
 
 
-def test_a_program_with_mpi_f08_starts_and_is_refused(vm, ours):
+def test_mpi_f08_translates_every_kind_of_argument(vm, ours):
+    copy_sources(vm, "modern.F90")
+    vm.sh(f"{ours}/bin/mpifort -DWITH_CONVERSIONS -w -ffree-line-length-none modern.F90")
+    vm.sh("pvm mpirun -n 3 --oversubscribe ./a.out", out="right\n", err="")
+
+
+@pytest.mark.parametrize("options", ["", pytest.param("-fno-pie -no-pie", marks=pytest.mark.full)])
+def test_a_program_built_with_the_mpi_f08_of_open_mpi_passes_with_both(vm, ours, options):
     open_mpi_library(vm)
-    vm.write("new.f90", """
-        use mpi_f08
-        if (MPI_COMM_WORLD /= MPI_COMM_SELF) call MPI_Init()
-        call MPI_Finalize()
-        end
-    """)
-    seen = vm.sh(f"mpifort.openmpi new.f90 && LD_BIND_NOW=1 LD_LIBRARY_PATH={ours} ./a.out",
-                 status=52, err="does not support the module mpi_f08")
-    assert "MPI_Init failed" in seen.err
+    copy_sources(vm, "modern.F90")
+    vm.sh(f"mpifort.openmpi {options} -w -ffree-line-length-none modern.F90")
+    vm.sh("OMPI_MCA_ess_singleton_isolated=1 OMPI_MCA_pml=ob1 OMPI_MCA_btl=self "
+          "OMPI_MCA_osc=pt2pt,sm ./a.out", out="right\n")
+    vm.sh("LD_BIND_NOW=1 pvm mpirun -n 3 --oversubscribe ./a.out", out="right\n", err="")
+
+
+def test_mpi_f08_refuses_a_handle_of_another_kind(vm, ours):
+    vm.write("wrong.f90", "use mpi_f08\ncall MPI_Barrier(MPI_INTEGER)\nend\n")
+    vm.sh(f"{ours}/bin/mpifort -c wrong.f90", status=1, err="no specific subroutine")

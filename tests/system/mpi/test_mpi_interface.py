@@ -49,8 +49,8 @@ def test_every_public_symbol_exists_with_its_size(vm, ours, theirs):
 
 def test_only_the_interface_is_exported(vm, ours):
     names = symbols_of(vm, *ours.glob("libmpi.so.40"))
-    assert [name for name in names if not re.match(r"(?i)[op]?mpix?_|pompi_", name)] == [
-        "pvm_mpi_refuse", "pvm_mpi_refuse_fatally"]
+    assert [name for name in names if not re.match(r"(?i)([op]|po|__)?mpix?_", name)] == [
+        "pvm_mpi_refuse_fatally"]
 
 
 def test_the_symbols_of_mpi_f08_exist(vm, ours, theirs):
@@ -108,7 +108,7 @@ def test_the_prototypes_agree(vm, ours, theirs):
     """The compiler refuses a second declaration of another type."""
     prototypes = [line for line in re.findall(r"(?m)^\w+ MPI_\w+\(.*;$",
                                               (ours / "include/mpi.h").read_text())
-                  if not re.search(rf" {REMOVED}\(", line)]
+                  if not re.search(rf" {REMOVED}\(|MPI_F08_status", line)]  # Open MPI 4 lacks both
     vm.write("again.c", "\n".join(["#include <mpi.h>", *prototypes]))
     assert len(prototypes) > 400
     vm.sh("mpicc.openmpi -w -fsyntax-only again.c")
