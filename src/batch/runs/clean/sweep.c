@@ -30,8 +30,6 @@ void sweep_report(struct sweep *sweep, struct sweep_thing thing, const char *sta
     text_addf(&sweep->report, "%s%c%s%c%" PRIu64 "%c", state, 0, thing.kind, 0, bytes, 0);
     words_add(&sweep->report, thing.path);
     words_add(&sweep->report, thing.reason ? thing.reason : "");
-    if (sweep->is_brief)
-        return;
     words_add(&sweep->report, thing.owner ? thing.owner : "");
     words_add(&sweep->report, thing.results ? thing.results : "");
 }

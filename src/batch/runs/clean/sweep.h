@@ -16,7 +16,6 @@ enum sweep_word {
     SWEEP_BYTES, /* on the disk, in decimal */
     SWEEP_PATH,
     SWEEP_REASON, /* why it stays, or "" */
-    /* The answer to a REQUEST_CLEAN lacks these two. */
     SWEEP_OWNER,   /* as in os/cache.h */
     SWEEP_RESULTS, /* a folder with files that exist nowhere else, or "" */
     SWEEP_WORDS
@@ -46,7 +45,6 @@ struct sweep_thing {
 
 struct sweep {
     uint64_t flags;
-    bool is_brief; /* for a REQUEST_CLEAN */
     bool is_dry;
     bool keeps_daemon; /* a daemon that was copied here is running */
     struct strbuf report;

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The requests of a standby or a user to a detached run, and their answers. Each is one record
- * (run/protocol/protocol.h), and goes between tasks as a TAG_BATCH. A run may outlast a release, so
- * the numbers stay, and fields are only added at the end.
+ * (run/protocol/protocol.h), and goes between tasks as a TAG_BATCH.
  */
 #ifndef RUNS_JOURNAL_REQUEST_H
 #define RUNS_JOURNAL_REQUEST_H
@@ -19,13 +18,13 @@ enum request_type {
     REQUEST_ERASE,      /* the run's folder on this host. ANSWER_DONE */
     REQUEST_HALT,       /* the run's daemon there, if that waits for a majority. ANSWER_DONE */
     REQUEST_LIST,       /* ANSWER_DONE with the runs that are known: runs/journal/known_runs.h */
-    REQUEST_CLEAN,  /* -; those of all computers. ANSWER_DONE with runs/clean/sweep.h's report */
     REQUEST_RETURN, /* adds the lost holders to the run's virtual machine. ANSWER_DONE, with
                      * the number 1 if one has refused the login */
     REQUEST_REPORT, /* ANSWER_DONE with that of jobs/run_report.h; empty if it gives none */
     REQUEST_STORED, /* results whose files the fetcher has stored. It has no answer */
     REQUEST_PUSH,   /* runs/verbs/push.h. ANSWER_DONE with an enum push_answer as its number */
-    REQUEST_SWEEP,  /* enum sweep_flag; else as REQUEST_CLEAN, which it replaces since 4.4.0 */
+    REQUEST_SWEEP,  /* enum sweep_flag; the runs of all computers. ANSWER_DONE with the report of
+                     * runs/clean/sweep.h */
     REQUEST_CHECKPOINT, /* runs/query/checkpoint_request.h */
     REQUEST_FORWARD,    /* -; a computer for all further requests. ANSWER_DONE if it is reached */
     REQUEST_UNLOCK,     /* replaces the locked journal by a copy. ANSWER_DONE or ANSWER_FAILED */
@@ -49,7 +48,7 @@ enum push_answer {
     PUSH_UNNEEDED, /* the run is over; only for the number 0 */
     PUSH_DONE,
     PUSH_CHANGED,  /* done, but the folder has to be listed anew */
-    PUSH_DECLINED, /* an older release takes part, so the files must enter the journal */
+    PUSH_DECLINED, /* the mirror does not take the files, so they must enter the journal */
     PUSH_REFUSED   /* the body says why */
 };
 
@@ -80,7 +79,7 @@ struct found {
     /* Of the computer that answers, unless it has found the run in a machine. */
     enum daemon_state daemon;
     struct strbuf table;  /* word list: the hosts of a daemon that waits */
-    struct strbuf voters; /* that daemon's report; empty before 4.4.0 */
+    struct strbuf voters; /* that daemon's report */
     bool has_rebooted;    /* since it was last a holder */
     /* Word list: each holder that has run on another computer with this home, and that computer. */
     struct strbuf elsewhere;

@@ -418,9 +418,7 @@ static void answer_list(struct strbuf *answer)
 static void answer_clean(const struct record *request, struct strbuf *answer)
 {
     struct map runs = {0};
-    struct sweep sweep = {.flags = request->number,
-                          .is_brief = request_is(request, REQUEST_CLEAN),
-                          .is_dry = (request->number & SWEEP_DRY) != 0};
+    struct sweep sweep = {.flags = request->number, .is_dry = (request->number & SWEEP_DRY) != 0};
     known_runs_read(request->body, &runs);
     ended_runs_sweep(&sweep, &runs);
     leftovers_sweep(&sweep);
@@ -507,7 +505,6 @@ static void answer_request(struct query_server *server, struct rd bytes, struct 
     case REQUEST_LIST:
         answer_list(answer);
         return;
-    case REQUEST_CLEAN:
     case REQUEST_SWEEP:
         answer_clean(&request, answer);
         return;

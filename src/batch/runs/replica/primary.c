@@ -373,19 +373,6 @@ void primary_release_cancel(struct primary *primary)
     primary->canceller = 0;
 }
 
-/* Such a standby could not go on with a folder that lies in the mirror. */
-static bool has_old_standby(const struct primary *primary)
-{
-    char *report = NULL;
-    bool is_old = false;
-    if (primary->leader.standby.tid > 0)
-        pvm_inquire("host", pvm_tidtohost(primary->leader.standby.tid), 0, &report);
-    FACTS_EACH(facts, report)
-        is_old |= str_has_any_prefix(facts_text(&facts, "version", ""),
-                                     NAMES("4.0.", "4.1.", "4.2.", "4.3."));
-    return is_old;
-}
-
 static void answer_push(struct primary *primary, const struct record *request,
                         struct strbuf *answer)
 {
@@ -394,8 +381,6 @@ static void answer_push(struct primary *primary, const struct record *request,
     enum push_answer outcome;
     if (leader_holds_back(&primary->leader))
         outcome = PUSH_AGAIN;
-    else if (staged_folder_is_offer(request) && !folder->lacks_files && has_old_standby(primary))
-        outcome = PUSH_DECLINED;
     else
         outcome = staged_folder_take(folder, request, &body);
     if (outcome == PUSH_DONE && !folder->lacks_files) /* so a later packer starts at once */

@@ -385,12 +385,7 @@ void steer_drop(struct session *session)
         order_drop(client, fetched.result_count, session->error) < 0 ||
         replay_catch_up(&session->replay, session->error) < 0)
         return;
-    if (catalog->drop_count == fetched.drop_count)
-        text_fail(session->error,
-                  "the controller of %s runs an older release, which cannot drop "
-                  "results",
-                  client->name);
-    else if (catalog->has_drop_failed)
+    if (catalog->has_drop_failed)
         text_fail(session->error, "%s", catalog->note.text);
     if (session->error->length > 0)
         return;

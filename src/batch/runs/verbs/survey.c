@@ -71,14 +71,13 @@ static bool ask_endpoint(struct survey *survey, size_t endpoint, const struct st
 {
     const char *host = survey->client.endpoints[endpoint].host;
     struct record answer;
-    if (!run_client_exchange(&survey->client, endpoint, request, &answer, &survey->error)) {
+    if (!run_client_exchange(&survey->client, endpoint, request, &answer, &survey->error) ||
+        !request_is(&answer, ANSWER_DONE)) {
         print_problem(survey, host, "pvm-run has ended without an answer; repeat the command");
         return false;
     }
     *body = answer.body;
-    if (!request_is(&answer, ANSWER_DONE))
-        print_problem(survey, host, "its own PVM is too old for this; update it");
-    return request_is(&answer, ANSWER_DONE);
+    return true;
 }
 
 static void gather_runs(struct survey *survey)
@@ -145,74 +144,27 @@ static const char *login_of(const struct survey *survey, const char *host)
     return host;
 }
 
-/* Each thing in |body| has |word_count| words. */
-static void print_report(const struct survey *survey, const char *host, struct rd body,
-                         size_t word_count)
+static void print_report(const struct survey *survey, const char *host, struct rd body)
 {
     struct strbuf report = {0};
     size_t count = 0;
     text_add_rest(&report, body);
     WORDS_EACH(word, &report) {
-        if (count++ % word_count == 0)
+        if (count++ % SWEEP_WORDS == 0)
             printf("%s%c%s%c", host, 0, login_of(survey, host), 0);
         printf("%s%c", word, 0);
-        for (size_t i = word_count; count % word_count == 0 && i < SWEEP_WORDS; i++)
-            putchar(0);
     }
     strbuf_fini(&report);
-}
-
-static bool has_unused_scratch(struct rd body)
-{
-    struct strbuf report = {0};
-    const char *before = "";
-    bool is_found = false;
-    text_add_rest(&report, body);
-    WORDS_EACH(word, &report) {
-        is_found |= str_equal(before, SWEEP_UNUSED) && str_equal(word, SWEEP_SCRATCH);
-        before = word;
-    }
-    strbuf_fini(&report);
-    return is_found;
-}
-
-static bool ask_older_host(struct survey *survey, size_t endpoint, uint64_t flags, struct rd *body)
-{
-    struct strbuf request = {0};
-    known_runs_put(&request, REQUEST_CLEAN, flags, &survey->runs);
-    const bool is_done = ask_endpoint(survey, endpoint, &request, body);
-    strbuf_fini(&request);
-    return is_done;
-}
-
-/* A release before 4.4.0 would remove the only copies of results too. */
-static void clean_older_host(struct survey *survey, size_t endpoint, uint64_t flags)
-{
-    const char *host = survey->client.endpoints[endpoint].host;
-    struct rd body;
-    if (!ask_older_host(survey, endpoint, SWEEP_DRY, &body))
-        return;
-    const bool removes = !(flags & SWEEP_DRY);
-    if (removes && !(flags & SWEEP_FORCE) && has_unused_scratch(body))
-        print_problem(survey, host,
-                      "nothing is removed, because its older PVM cannot spare results; look into "
-                      "each scratch folder, and then give --force");
-    else if (removes && !ask_older_host(survey, endpoint, 0, &body))
-        return;
-    print_report(survey, host, body, SWEEP_OWNER);
 }
 
 static void clean_host(struct survey *survey, size_t endpoint, uint64_t flags)
 {
     struct strbuf request = {0};
-    struct record answer;
+    struct rd body;
     known_runs_put(&request, REQUEST_SWEEP, flags | (endpoint == 0 ? SWEEP_HERE : 0),
                    &survey->runs);
-    if (run_client_exchange(&survey->client, endpoint, &request, &answer, &survey->error) &&
-        request_is(&answer, ANSWER_DONE))
-        print_report(survey, survey->client.endpoints[endpoint].host, answer.body, SWEEP_WORDS);
-    else
-        clean_older_host(survey, endpoint, flags);
+    if (ask_endpoint(survey, endpoint, &request, &body))
+        print_report(survey, survey->client.endpoints[endpoint].host, body);
     strbuf_fini(&request);
 }
 
