@@ -23,11 +23,17 @@ extern char **environ;
 enum { AGENT_PATH_BYTES_MAX = 255 }; /* more than any sun_path */
 enum { PROGRAM_BYTES = 4096 };
 
+static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+                            "_-./:,=@%+";
+
+bool shell_is_plain(const char *word)
+{
+    return word[0] && strspn(word, plain) == strlen(word);
+}
+
 void shell_quote(struct strbuf *text, const char *word)
 {
-    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
-                                "_-./:,=@%+";
-    if (word[0] && strspn(word, plain) == strlen(word)) {
+    if (shell_is_plain(word)) {
         strbuf_add(text, word, strlen(word));
         return;
     }
@@ -41,6 +47,35 @@ void shell_quote(struct strbuf *text, const char *word)
     strbuf_add(text, "'", 1);
 }
 
+void starter_escape(struct strbuf *text, const char *word)
+{
+    for (; *word; word++) {
+        if (*word != '%' && strchr(plain, *word))
+            strbuf_add(text, word, 1);
+        else
+            strbuf_addf(text, "%%%02x", (unsigned char)*word);
+    }
+}
+
+/* The rest is cleared, since ps shows all bytes of an argument. */
+static void unescape_word(char *word)
+{
+    const char *from = word;
+    for (; *from; from++, word++) {
+        uint8_t byte = (uint8_t)*from;
+        if (*from == '%' && from[1] && from[2] && str_from_hex(&byte, 1, from + 1) == 0)
+            from += 2;
+        *word = (char)byte;
+    }
+    memset(word, 0, (size_t)(from - word));
+}
+
+void starter_unescape(int argc, char **argv)
+{
+    for (int i = 2; i < argc && str_equal(argv[1], STARTER_ESCAPED); i++)
+        unescape_word(argv[i]);
+}
+
 void starter_remote_command(struct strbuf *text, const struct starter_target *target)
 {
     if (target->daemon && target->daemon[0]) {
@@ -50,9 +85,7 @@ void starter_remote_command(struct strbuf *text, const struct starter_target *ta
     }
     /* Try our own path first, as most clusters share their files; then PATH. */
     struct strbuf script = {0};
-    strbuf_addf(&script, "%s%s%sp=", target->forbids_copy ? "export PVM_COPY=0; " : "",
-                target->forbids_carry ? "export PVM_CARRY=0; " : "",
-                target->allows_root ? "export PVM_ALLOW_ROOT=1; " : "");
+    strbuf_addf(&script, "p=");
     shell_quote(&script, target->own_path);
     strbuf_addf(&script, "; test -x \"$p\" || p=pvmd; exec \"$p\" \"$@\"");
     strbuf_addf(text, "sh -c ");
@@ -409,8 +442,7 @@ const char *starter_advice(const char *last_error)
 {
     static const char *const advice[][2] = {
         {"pvmbailout", " (that is the pvmd of PVM 3.4, which cannot join: " WHICH_PVMD},
-        {"unknown option; usage: pvmd",
-         " (that pvmd is too old for PVM_PORTS, setup= or python=; update it)"},
+        {"unknown option; usage: pvmd", " (that pvmd is of another release: " WHICH_PVMD},
         {"not found", " (" WHICH_PVMD},
         {"pvmd: No such file", " (" WHICH_PVMD},
         {JUMP_ASKS, " (ssh may not prompt here: install a key on the jump host with ssh-copy-id, "

@@ -20,12 +20,9 @@ struct starter_target {
     const char *options;  /* of ssh, between blanks; a backslash quotes a character. NULL = none */
     const char *control_path; /* the socket of a connection that logins share; NULL = none */
     bool opens_control;   /* this login becomes that connection, unless there is one */
-    bool allows_root;     /* export PVM_ALLOW_ROOT=1 */
     const char *daemon;   /* dx= or PVM_DPATH: a command for the shell there; NULL = look for it */
     const char *own_path; /* absolute path of this daemon's program */
     const char *arguments; /* of the new daemon, quoted for a shell, starting with a blank */
-    bool forbids_copy;     /* export PVM_COPY=0, for a daemon that ignores its argument for that */
-    bool forbids_carry;    /* likewise PVM_CARRY=0 */
 };
 
 /* argv of the ssh, or of |rsh| (PVM_RSH: words separated by blanks; NULL or "" = ssh), freed by
@@ -70,5 +67,15 @@ void starter_remote_command(struct strbuf *text, const struct starter_target *ta
 char **starter_local_argv(const struct starter_target *target);
 /* Appends |word| so that a shell (sh, csh or fish) reads it as one word. */
 void shell_quote(struct strbuf *text, const char *word);
+/* True if that takes no quotes. */
+bool shell_is_plain(const char *word);
+
+/* A hoster may split its command at blanks, or pass it through any number of shells. So no word may
+ * need quotes. If this is a daemon's first argument, the others have %XX for each such byte. */
+#define STARTER_ESCAPED "-s:escaped"
+/* Appends |word| in that form. */
+void starter_escape(struct strbuf *text, const char *word);
+/* Restores such arguments in place. */
+void starter_unescape(int argc, char **argv);
 
 #endif

@@ -4,11 +4,12 @@
 
 #include "base/ranks.h"
 #include "base/str.h"
+#include "base/version.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define MAGIC "pvm-bundle-"
+#define MAGIC "pvm-bundle-3 "
 #define DIGITS "0123456789"
 #define PROCESSOR_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_-" DIGITS
 #define NAME_CHARACTERS PROCESSOR_CHARACTERS ".+"
@@ -43,21 +44,6 @@ const struct bundle_member bundle_members[BUNDLE_MEMBERS] = {
     FOR_RANKS(RANKS_STUBS "/libopen-pal.so.40"),
     FOR_RANKS(RANKS_STUBS "/libopen-rte.so.40"),
 };
-
-/* By the version of an index, the number of its members. */
-static const size_t member_counts[] = {0, BUNDLE_CONSOLE, BUNDLE_FIRST_MPI, BUNDLE_MEMBERS};
-
-/* The static daemon of an earlier release comes without the later members, and reads only its own
- * version. So a bundle has the first version that can list it. */
-static size_t version_of(const struct bundle *bundle)
-{
-    size_t version = 1;
-    for (size_t i = 0; i < BUNDLE_MEMBERS; i++) {
-        while (bundle->member_bytes[i] > 0 && i >= member_counts[version])
-            version++;
-    }
-    return version;
-}
 
 bool bundle_name_processor(char name[BUNDLE_PROCESSOR_BYTES], const char *system,
                            const char *machine)
@@ -112,15 +98,9 @@ bool bundle_next_part(const struct bundle *bundle, struct bundle_part *part)
     return true;
 }
 
-static size_t index_bytes(const struct bundle *bundle)
-{
-    const bool is_long = bundle->need_count || member_counts[version_of(bundle)] > BUNDLE_FIRST_MPI;
-    return is_long ? BUNDLE_INDEX_BYTES_MAX : BUNDLE_INDEX_BYTES;
-}
-
 size_t bundle_bytes(const struct bundle *bundle)
 {
-    size_t bytes = index_bytes(bundle);
+    size_t bytes = BUNDLE_INDEX_BYTES;
     for (size_t i = 0; i < BUNDLE_MEMBERS; i++)
         bytes += bundle->member_bytes[i];
     for (size_t i = 0; i < bundle->need_count; i++)
@@ -131,22 +111,20 @@ size_t bundle_bytes(const struct bundle *bundle)
 /* With needs, the shell first makes a copy of all parts. */
 size_t bundle_disk_bytes(const struct bundle *bundle)
 {
-    const size_t parts = bundle_bytes(bundle) - index_bytes(bundle);
+    const size_t parts = bundle_bytes(bundle) - BUNDLE_INDEX_BYTES;
     return bundle_bytes(bundle) + (bundle->need_count ? 2 : 1) * parts - bundle->member_bytes[0];
 }
 
-size_t bundle_index_write(const struct bundle *bundle, char index[BUNDLE_INDEX_BYTES_MAX])
+void bundle_index_write(const struct bundle *bundle, char index[BUNDLE_INDEX_BYTES])
 {
-    const size_t size = index_bytes(bundle);
+    const size_t size = BUNDLE_INDEX_BYTES;
     memset(index, 0, size);
-    const size_t version = version_of(bundle);
-    size_t at = str_format(index, size, MAGIC "%zu %s", version, bundle->processor);
-    for (size_t i = 0; i < member_counts[version]; i++)
+    size_t at = str_format(index, size, MAGIC "%s", bundle->processor);
+    for (size_t i = 0; i < BUNDLE_MEMBERS; i++)
         at += str_format(index + at, size - at, " %zu", bundle->member_bytes[i]);
     for (const struct bundle_need *need = bundle->needs; need < bundle->needs + bundle->need_count;
          need++)
         at += str_format(index + at, size - at, " %s %zu", need->name, need->bytes);
-    return size;
 }
 
 /* Reads a blank and the size of a part of |bundle|. Returns the rest, or NULL. */
@@ -166,16 +144,12 @@ static int parse_index(struct bundle *bundle, const char *text)
     if (!str_has_prefix(text, MAGIC))
         return -1;
     text += strlen(MAGIC);
-    const size_t version = (size_t)(*text - '0');
-    if (version == 0 || version >= ARRAY_LEN(member_counts) || text[1] != ' ')
-        return -1;
-    text += 2;
     size_t length = strspn(text, PROCESSOR_CHARACTERS);
     if (length == 0 || length >= sizeof(bundle->processor))
         return -1;
     memcpy(bundle->processor, text, length);
     text += length;
-    for (size_t i = 0; text && i < member_counts[version]; i++)
+    for (size_t i = 0; text && i < BUNDLE_MEMBERS; i++)
         text = parse_size(bundle, text, &bundle->member_bytes[i]);
     while (text && *text == ' ') {
         length = strcspn(++text, " ");
@@ -189,18 +163,32 @@ static int parse_index(struct bundle *bundle, const char *text)
     return !text || *text || bundle->member_bytes[0] == 0 ? -1 : 0;
 }
 
-static bool has_index(struct bundle *bundle, const char *file, size_t file_bytes, size_t size)
-{
-    return file_bytes >= size && file[file_bytes - 1] == '\0' &&
-           parse_index(bundle, file + file_bytes - size) == 0 && index_bytes(bundle) == size &&
-           bundle_bytes(bundle) == file_bytes;
-}
-
 int bundle_index_read(struct bundle *bundle, const char *file, size_t file_bytes)
 {
-    const bool is_found = has_index(bundle, file, file_bytes, BUNDLE_INDEX_BYTES) ||
-                          has_index(bundle, file, file_bytes, BUNDLE_INDEX_BYTES_MAX);
+    const bool is_found = file_bytes >= BUNDLE_INDEX_BYTES && file[file_bytes - 1] == '\0' &&
+                          parse_index(bundle, file + file_bytes - BUNDLE_INDEX_BYTES) == 0 &&
+                          bundle_bytes(bundle) == file_bytes;
     return is_found ? 0 : -1;
+}
+
+/* The daemon's answer to --version is "pvmd RELEASE, compatible with ...". Its other strings with
+ * these words have no release. Only the first two numbers can come with another protocol. */
+bool bundle_is_stale(const char *file, size_t file_bytes, char release[BUNDLE_RELEASE_BYTES])
+{
+    static const char head[] = "pvmd ", tail[] = ", compatible with PVM";
+    const char *end = file + file_bytes;
+    const size_t series = strlen(PVM_RELEASE) - strlen(strrchr(PVM_RELEASE, '.') + 1);
+    for (const char *at = file; (at = memchr(at, *head, (size_t)(end - at))); at++) {
+        if (!str_has_prefix(at, head))
+            continue;
+        const char *number = at + strlen(head);
+        const size_t length = strspn(number, DIGITS ".");
+        if (length > 0 && str_has_prefix(number + length, tail)) {
+            str_format(release, BUNDLE_RELEASE_BYTES, "%.*s", (int)length, number);
+            return strncmp(release, PVM_RELEASE, series) != 0;
+        }
+    }
+    return false;
 }
 
 static bool begins_with_hash(const char *text, char following)

@@ -16,14 +16,14 @@
 
 enum {
     BUNDLE_MEMBERS = 19,
-    BUNDLE_CONSOLE = 6,   /* an index of version 1 ends before this member, */
-    BUNDLE_FIRST_MPI = 7, /* and one of version 2 before the libraries for ranks (base/ranks.h) */
+    BUNDLE_CONSOLE = 6,
+    BUNDLE_FIRST_MPI = 7, /* the rest are the libraries for ranks (base/ranks.h) */
     BUNDLE_BYTES_MAX = 1 << 30,
     BUNDLE_NEEDS_MAX = 24,
     BUNDLE_NAME_BYTES = 48,
     BUNDLE_BLOCK_BYTES = 4096,
-    BUNDLE_INDEX_BYTES = 128, /* without needs and libraries for ranks */
-    BUNDLE_INDEX_BYTES_MAX = 2048,
+    BUNDLE_INDEX_BYTES = 2048,
+    BUNDLE_RELEASE_BYTES = 16,
     BUNDLE_HASH_DIGITS = 16,
     BUNDLE_PROCESSOR_BYTES = 32,
     BUNDLES_MAX = 16
@@ -81,10 +81,13 @@ bool bundle_next_part(const struct bundle *bundle, struct bundle_part *part);
 /* The size of the file, and the space that it takes while it is unpacked. */
 size_t bundle_bytes(const struct bundle *bundle);
 size_t bundle_disk_bytes(const struct bundle *bundle);
-/* Writes the index: one line of text without a line end, padded with NUL. Returns its size. */
-size_t bundle_index_write(const struct bundle *bundle, char index[BUNDLE_INDEX_BYTES_MAX]);
+/* Writes the index: one line of text without a line end, padded with NUL. */
+void bundle_index_write(const struct bundle *bundle, char index[BUNDLE_INDEX_BYTES]);
 /* Reads the index at the end of |file|. Returns 0, or -1 unless it describes exactly that file. */
 int bundle_index_read(struct bundle *bundle, const char *file, size_t file_bytes);
+/* True if the daemon in |file|, which a NUL follows, is of a |release| that may have another
+ * protocol. */
+bool bundle_is_stale(const char *file, size_t file_bytes, char release[BUNDLE_RELEASE_BYTES]);
 /* Takes a line "HASH INDEX", "none PROBLEM", "libc PROCESSOR" or "agents COMMAND". Returns 0, or -1
  * for another or a full list. */
 int bundles_add(struct bundles *bundles, const char *line);

@@ -5,6 +5,7 @@
 #include "base/each.h"
 #include "base/loader.h"
 #include "base/processor.h"
+#include "base/version.h"
 
 #include <string.h>
 
@@ -32,6 +33,14 @@ static const char *skip_word(const char *line, const char *word)
     return *line ? NULL : line;
 }
 
+static bool take_once(char *field, size_t size_bytes, const char *text)
+{
+    if (!text || !*text || *field)
+        return false;
+    str_copy(field, size_bytes, text);
+    return true;
+}
+
 static enum dialog_line take_line_of_search(struct dialog *dialog, const char *line)
 {
     const char *machine = skip_word(line, "pvm-agent?");
@@ -40,18 +49,10 @@ static enum dialog_line take_line_of_search(struct dialog *dialog, const char *l
         dialog->state = DIALOG_ASKED;
     } else if (str_equal(line, "pvm-gzip") && !dialog->has_gzip) {
         dialog->has_gzip = true;
-    } else {
+    } else if (!take_once(dialog->other, sizeof(dialog->other), skip_word(line, "pvm-other"))) {
         return DIALOG_OTHER;
     }
     return DIALOG_PROGRESS;
-}
-
-static bool take_once(char *field, size_t size_bytes, const char *text)
-{
-    if (!text || !*text || *field)
-        return false;
-    str_copy(field, size_bytes, text);
-    return true;
 }
 
 static bool take_received(struct dialog *dialog, const char *text)
@@ -151,8 +152,8 @@ static void explain_absence(const struct dialog *dialog, const char *processor,
         return;
     }
     if (has_none)
-        strbuf_addf(words, "pvmd was not found on %s, and this installation has none to copy (%s); "
-                           OR_STATIC, dialog->host, *problem ? problem : "see `pvm log`");
+        strbuf_addf(words, "%s has no pvmd of this release, and this installation has none to copy "
+                           "(%s); " OR_STATIC, dialog->host, *problem ? problem : "see `pvm log`");
     else
         strbuf_addf(words, "%s is a %s; " INSTALL, dialog->host,
                     of_linux ? of_linux : dialog->machine);
@@ -180,6 +181,9 @@ static bool choose_bundle(struct dialog *dialog, struct strbuf *words)
             return true;
         }
     }
+    if (*dialog->other)
+        strbuf_addf(words, "it has PVM %s, but needs " PVM_RELEASE ", which cannot be sent: ",
+                    dialog->other);
     if (*dialog->machine)
         explain_absence(dialog, processor, words);
     else

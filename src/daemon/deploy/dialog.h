@@ -3,7 +3,8 @@
  * chooses a bundle, and explains a failure.
  *
  *   pvm-gzip                     the host can decompress
- *   pvm-agent? SYSTEM PROCESSOR  it has no daemon
+ *   pvm-other RELEASE at PATH    it passes over a daemon of another protocol
+ *   pvm-agent? SYSTEM PROCESSOR  it has no daemon of ours
  *   pvm-refused [CACHE: REASON]  it tries the next row of base/places.def
  *   pvm-folder FOLDER            it begins to receive
  *   pvm-received BYTES           in total
@@ -29,6 +30,7 @@ struct dialog {
     bool wants_libc; /* the bundle has arrived, and the next or present copy is the C library */
     size_t received_bytes;
     size_t refusal_count; /* the rows that are used up */
+    char other[256];      /* the first such daemon */
     char machine[64], folder[256], write_error[128], run_error[256], refusals[1024];
 };
 

@@ -662,6 +662,7 @@ int main(int argc, char **argv)
     const char *answer = version_or_help(argc, argv, VERSION_LINE, config_help);
     if (answer)
         return fputs(answer, stdout) < 0 ? 1 : 0;
+    starter_unescape(argc, argv);
     if (!profile_read(config_read_site(argc, argv)))
         return 1;
     if (config_read(&parts.config, argc, argv, error) < 0) {

@@ -39,6 +39,12 @@ test "$1" = -s || { echo >"$HOME/started"; exit; }
 echo "[pvmd pid7] slave_config: bad args" >&2; echo "[pvmd pid7] pvmbailout(0)" >&2
 """
 
+PVMD_4_5 = """#!/bin/sh
+test "$2" = --version || echo >"$HOME/started"
+echo "pvmd 4.5.0, compatible with PVM 3.4.6"
+"""
+PVMD_LATER = PVMD_4_5.replace("4.5.0", "99.0.0").replace("3.4.6", "3.4.6 (protocol 1500)")
+
 
 class Host:
     def __init__(self, machine, name, setup="", compresses=pvmtest.FULL):
@@ -181,12 +187,24 @@ def test_a_daemon_at_the_same_path_that_cannot_run_there_is_passed_over(machine)
     Host(machine, "foreign").join(2).leave()
 
 
-def test_the_daemon_of_pvm_3_4_is_passed_over_at_the_same_path_and_in_path(machine):
-    host = Host(machine, "older")
-    for folder in machine.tmp / "absent", host.folder:
-        write(folder / "bin/pvmd", PVMD_3_4)
+@pytest.mark.parametrize("daemon", [PVMD_3_4, PVMD_4_5, PVMD_LATER], ids=["3.4", "4.5", "later"])
+def test_a_daemon_of_another_protocol_is_passed_over_in_all_three_places(machine, daemon):
+    host = Host(machine, "other")
+    for folder in machine.tmp / "absent", host.folder, host.folder / "home/.local":
+        write(folder / "bin/pvmd", daemon)
     host.join(2).leave()
     assert not (host.folder / "home/started").exists()
+
+
+def test_where_no_daemon_can_be_sent_both_releases_are_named(machine):
+    ours = machine.sh("pvmd --version").out.split()[1].rstrip(",")
+    mac = Host(machine, "mac").pretend("Darwin arm64")
+    other = write(mac.folder / "bin/pvmd", PVMD_4_5)
+    said = mac.add()
+    assert f"it has PVM 4.5.0 at {other}, but needs {ours}" in said and "install pvm there" in said
+    write(machine.travelling / "pvmd-m68k", PVMD_4_5)
+    said = Host(machine, "stale").pretend("Linux m68k").add()
+    assert f"pvmd-m68k is of PVM 4.5.0; replace it with that of {ours}" in said
 
 
 def test_hosts_that_share_a_home_and_start_together_keep_one_copy(machine):

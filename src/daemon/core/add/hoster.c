@@ -3,6 +3,7 @@
 #include "core/add/hoster.h"
 
 #include "base/each.h"
+#include "base/version.h"
 #include "core/add/add.h"
 #include "core/add/addjob.h"
 #include "core/tables/answer.h"
@@ -10,6 +11,9 @@
 #include "core/replicated/service.h"
 
 #include <string.h>
+
+#define NEEDS_RELEASE                                                                              \
+    "; that host needs PVM " PVM_RELEASE " at the same path as here, or at that of dx="
 
 bool hoster_wants(const struct node *node, const struct add_item *item)
 {
@@ -120,7 +124,8 @@ static void take_line(struct node *node, const struct add_item *item, const char
         event.status = STATUS_CANT_START;
     if (found < 0)
         event.text = arena_format(&node->scratch, "the hoster t%x gave no answer of a new pvmd, "
-                                  "but \"%.*s\"", item->hoster, (int)strcspn(line, "\r\n"), line);
+                                  "but \"%.*s\"%s", item->hoster, (int)strcspn(line, "\r\n"), line,
+                                  event.status == STATUS_CANT_START ? NEEDS_RELEASE : "");
     add_started(node, &event);
 }
 

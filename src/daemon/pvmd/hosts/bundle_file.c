@@ -79,7 +79,7 @@ static void list_one(const char *own_path, const char *processor)
 {
     struct strbuf content = {0}, problem = {0};
     struct bundle bundle;
-    char index[BUNDLE_INDEX_BYTES_MAX];
+    char index[BUNDLE_INDEX_BYTES];
     if (!assemble(&content, own_path, processor, &problem)) {
         printf("none %s\n", strbuf_text(&problem));
     } else if (describe(&bundle, &content)) {

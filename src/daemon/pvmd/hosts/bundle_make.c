@@ -5,6 +5,7 @@
 #include "base/each.h"
 #include "base/elf.h"
 #include "base/program.h"
+#include "base/version.h"
 #include "deploy/portable.h"
 #include "system/file.h"
 #include "system/library.h"
@@ -55,8 +56,16 @@ static bool find_static(const struct making *making, size_t member, char path[PA
 static bool add_static(struct making *making, char path[PATH_MAX])
 {
     struct bundle whole;
+    char release[BUNDLE_RELEASE_BYTES];
     if (!add_file(making, path, &making->bundle.member_bytes[0]))
         return false;
+    if (bundle_is_stale(strbuf_text(making->content), making->content->length, release)) {
+        strbuf_addf(making->problem,
+                    "its lib/pvm3/agent/%s is of PVM %s; replace it with that of " PVM_RELEASE
+                    ", or run `make agents` again",
+                    program_last_name(path), release);
+        return false;
+    }
     if (bundle_index_read(&whole, making->content->text, making->content->length) == 0) {
         if (!str_equal(whole.processor, making->bundle.processor))
             strbuf_addf(making->problem, "%s must be named pvmd-%s", path, whole.processor);
@@ -197,7 +206,7 @@ bool bundle_make(struct strbuf *content, const char *own_path, const char *proce
                  struct strbuf *problem)
 {
     struct making making = {.own_path = own_path, .content = content, .problem = problem};
-    char path[PATH_MAX], index[BUNDLE_INDEX_BYTES_MAX], own[BUNDLE_PROCESSOR_BYTES];
+    char path[PATH_MAX], index[BUNDLE_INDEX_BYTES], own[BUNDLE_PROCESSOR_BYTES];
     str_copy(making.bundle.processor, sizeof(making.bundle.processor), processor);
     const bool is_static = find_static(&making, 0, path);
     if (!is_static && (!bundle_own_processor(own) || !str_equal(own, processor))) {
@@ -206,8 +215,10 @@ bool bundle_make(struct strbuf *content, const char *own_path, const char *proce
             strbuf_addf(problem, ", and this computer's kind is %s", own);
         return false;
     }
-    if (is_static ? add_static(&making, path) : add_own(&making))
-        strbuf_add(content, index, bundle_index_write(&making.bundle, index));
+    if (is_static ? add_static(&making, path) : add_own(&making)) {
+        bundle_index_write(&making.bundle, index);
+        strbuf_add(content, index, sizeof(index));
+    }
     if (content->failed && problem->length == 0)
         strbuf_addf(problem, "%s", strerror(ENOMEM));
     return problem->length == 0 && !problem->failed;

@@ -81,8 +81,7 @@ static char **script_argv(struct starter_target target, const char *script,
                           const struct strbuf *arguments)
 {
     struct strbuf whole = {0};
-    strbuf_addf(&whole, "%s%s%s", target.forbids_carry ? "export PVM_CARRY=0; " : "",
-                target.allows_root ? "export PVM_ALLOW_ROOT=1; " : "", script);
+    deploy_script(&whole, script);
     struct strbuf command = {.failed = arguments->failed || whole.failed};
     strbuf_addf(&command, "sh -c ");
     shell_quote(&command, strbuf_text(&whole));
@@ -119,8 +118,8 @@ static int start_search(struct daemon *daemon, const struct deploy *deploy)
     again.arguments = LOGIN_ARGUMENTS;
     again.opens_control = false;
     const bool carries = logins_expect(daemon, deploy->ticket, deploy->dialog.host,
-                                       script_argv(again, deploy_find_script, &arguments));
-    if (run_script(daemon, deploy, (const char *[]){NULL}, deploy_find_script, &arguments) < 0)
+                                       script_argv(again, DEPLOY_FIND, &arguments));
+    if (run_script(daemon, deploy, (const char *[]){NULL}, DEPLOY_FIND, &arguments) < 0)
         return -1;
     if (carries)
         starters_keep_input(
@@ -153,7 +152,7 @@ static int start_copy(struct daemon *daemon, struct deploy *deploy)
                     part.bytes / BUNDLE_BLOCK_BYTES);
     strbuf_addf(&arguments, "' %zu %s", deploy->dialog.refusal_count, step_of(&deploy->dialog));
     const char *const wrapper[] = {"/bin/sh", "-c", pipeline, daemon->own_path, NULL};
-    return run_script(daemon, deploy, wrapper, deploy_store_script, &arguments);
+    return run_script(daemon, deploy, wrapper, DEPLOY_STORE, &arguments);
 }
 
 static void report_progress(struct daemon *daemon, uint64_t ticket)

@@ -199,14 +199,20 @@ static const char *vmid_of(const struct config *config, const struct host_start 
     return is_in_job ? config->machine : config->vmid;
 }
 
-static void add_option(struct strbuf *arguments, const char *option, const char *value)
+/* The arguments of a new daemon, each behind a blank. */
+struct arguments {
+    struct strbuf text;
+    void (*add_word)(struct strbuf *text, const char *word);
+};
+
+static void add_option(struct arguments *arguments, const char *option, const char *value)
 {
     char word[HOST_LINE_BYTES_MAX];
     if (!value)
         return;
     str_format(word, sizeof(word), "%s%s", option, value);
-    strbuf_add(arguments, " ", 1);
-    shell_quote(arguments, word);
+    strbuf_add(&arguments->text, " ", 1);
+    arguments->add_word(&arguments->text, word);
 }
 
 /* A user who asks for a login as root has consented. */
@@ -218,11 +224,11 @@ static bool allows_root(const struct host_start *start)
 
 /* Writes the new daemon's arguments: those of core/tables/answer.h and the inherited settings. */
 static void write_arguments(const struct daemon *daemon, const struct host_start *start,
-                            struct strbuf *arguments)
+                            struct arguments *arguments)
 {
     const struct config *config = daemon->config;
     const struct host_spec *spec = start->spec;
-    struct strbuf join = {0};
+    struct strbuf *text = &arguments->text, join = {0};
     struct facing facing;
     struct host_start told = *start;
     own_addresses_facing(start, &facing);
@@ -231,25 +237,30 @@ static void write_arguments(const struct daemon *daemon, const struct host_start
     /* A daemon that we start ourselves detects our death when its stdout closes (-w). */
     const bool is_ours =
         start->starter != HOST_STARTER_MANUAL && start->starter != HOST_STARTER_HOSTER;
-    strbuf_addf(arguments, start->starter == HOST_STARTER_MANUAL ? " -S" : " -s");
-    strbuf_addf(arguments, is_ours ? " -w" : "");
+    arguments->add_word = shell_quote;
+    if (start->starter == HOST_STARTER_HOSTER) {
+        arguments->add_word = starter_escape;
+        strbuf_addf(text, " " STARTER_ESCAPED);
+    }
+    strbuf_addf(text, start->starter == HOST_STARTER_MANUAL ? " -S" : " -s");
+    strbuf_addf(text, is_ours ? " -w" : "");
     if (config->debug_mask)
-        strbuf_addf(arguments, " -d0x%x", config->debug_mask);
+        strbuf_addf(text, " -d0x%x", config->debug_mask);
     add_option(arguments, "-n", spec->name);
     add_option(arguments, "-v", vmid_of(config, start));
     add_option(arguments, "-e", config->seal_name);
     add_option(arguments, "-P", config->ports_text);
     if (!settings_is_on(SETTING_PVM_COPY))
-        strbuf_addf(arguments, " " CONFIG_NO_COPY);
+        strbuf_addf(text, " " CONFIG_NO_COPY);
     if (!settings_is_on(SETTING_PVM_CARRY))
-        strbuf_addf(arguments, " " CONFIG_NO_CARRY);
+        strbuf_addf(text, " " CONFIG_NO_CARRY);
     if (config->starter)
-        strbuf_addf(arguments, " " CONFIG_STARTER "%" PRIx64 ".%" PRIx64, config->starter,
+        strbuf_addf(text, " " CONFIG_STARTER "%" PRIx64 ".%" PRIx64, config->starter,
                     config->starters_machine);
     if (start->starter == HOST_STARTER_SSH && !logins_know_host(daemon, spec->name))
         add_option(arguments, CONFIG_ADDER, daemon->name);
     if (allows_root(start))
-        strbuf_addf(arguments, " " CONFIG_ALLOW_ROOT);
+        strbuf_addf(text, " " CONFIG_ALLOW_ROOT);
     if (start->starter == HOST_STARTER_SSH && start->twins && *start->twins)
         add_option(arguments, CONFIG_TWINS, start->twins);
     if (start->starter != HOST_STARTER_MANUAL) /* a person would have to copy it */
@@ -260,17 +271,17 @@ static void write_arguments(const struct daemon *daemon, const struct host_start
     add_option(arguments, CONFIG_LOAD, spec->load);
     add_option(arguments, CONFIG_MEMFREE, spec->memfree);
     if (spec->nodes) {
-        strbuf_addf(arguments, " --slurm %s -policy parts", spec->nodes);
+        strbuf_addf(text, " --slurm %s -policy parts", spec->nodes);
         add_option(arguments, "-s:SALLOC_PARTITION=", spec->partition);
         add_option(arguments, "-s:SALLOC_ACCOUNT=", spec->account);
         add_option(arguments, "-s:SALLOC_TIMELIMIT=", spec->time);
         add_option(arguments, "-s:PVM_SALLOC=", spec->salloc);
     }
-    strbuf_addf(arguments, " -a%g", (double)config->dead_after_ns / 1e9);
+    strbuf_addf(text, " -a%g", (double)config->dead_after_ns / 1e9);
     join_args_write(&join, &told);
     for (char *word, *rest = join.text; (word = strsep(&rest, " "));)
         add_option(arguments, "", *word ? word : NULL);
-    arguments->failed |= join.failed;
+    text->failed |= join.failed;
     strbuf_fini(&join);
 }
 
@@ -371,7 +382,7 @@ static char **remote_argv(const struct daemon *daemon, const struct starter_targ
 static bool may_copy(const struct daemon *daemon, const struct starter_target *target)
 {
     const bool is_named = target->daemon && *target->daemon;
-    return !is_named && !target->forbids_copy && !node_for_srun(daemon, target);
+    return !is_named && settings_is_on(SETTING_PVM_COPY) && !node_for_srun(daemon, target);
 }
 
 /* Returns the path to try on another computer. A bundle outside the home lies in a place such as
@@ -409,13 +420,13 @@ static int start_daemon(struct daemon *daemon, const struct effect *effect, cons
         .port = spec->port,
         .via = spec->via,
         .options = spec->ssh,
-        .allows_root = allows_root(start),
         .daemon = daemon_command(start),
         .own_path = is_local ? daemon->own_path : path_elsewhere(daemon),
         .arguments = arguments,
-        .forbids_copy = !settings_is_on(SETTING_PVM_COPY),
-        .forbids_carry = !settings_is_on(SETTING_PVM_CARRY),
     };
+    /* A search would take a script, which needs quotes. */
+    if (start->starter == HOST_STARTER_HOSTER && !(target.daemon && *target.daemon))
+        target.daemon = shell_is_plain(target.own_path) ? target.own_path : "pvmd";
     if (start->starter == HOST_STARTER_MANUAL || start->starter == HOST_STARTER_HOSTER)
         return hand_out_command(daemon, effect, &target);
     if (spec->via && lookup_gateway_keys(daemon, effect->ticket, spec) < 0)
@@ -434,7 +445,7 @@ static int start_daemon(struct daemon *daemon, const struct effect *effect, cons
 
 void perform_host_start(struct daemon *daemon, struct effect *effect)
 {
-    struct strbuf arguments = {0};
+    struct arguments arguments = {0};
     const char *refusal = crypto_openssl_refusal();
     if (refusal) {
         report_failure(daemon, effect->ticket, refusal);
@@ -445,8 +456,10 @@ void perform_host_start(struct daemon *daemon, struct effect *effect)
         return;
     }
     write_arguments(daemon, &effect->start, &arguments);
-    int result = arguments.failed ? -1 : start_daemon(daemon, effect, strbuf_text(&arguments));
-    strbuf_fini(&arguments);
+    const int result = arguments.text.failed
+                           ? -1
+                           : start_daemon(daemon, effect, strbuf_text(&arguments.text));
+    strbuf_fini(&arguments.text);
     if (result < 0)
         report_failure(daemon, effect->ticket, "no memory to start a daemon");
 }

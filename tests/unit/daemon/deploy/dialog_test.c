@@ -2,7 +2,12 @@
 /* The master's decisions and messages while it brings a daemon to a host. */
 #include "deploy/dialog.h"
 
+#include "base/version.h"
+#include "deploy/scripts.h"
 #include "tap.h"
+
+#define HASH "0123456789abcdef"
+#define REST " 0 0 0 0 0 0 0 0 0 0 0 0 0" /* the sizes from the console on */
 
 static const struct bundles two = {
     .items = {{.processor = "x86_64", .member_bytes = {5000000}},
@@ -42,16 +47,38 @@ static void test_choice(void)
     OK(strstr(ask(&two, "pvm-agent?"), "nor uname"), "an unknown system");
     OK(strstr(ask(&none, "pvm-agent? Linux x86_64"), "has none to copy"), "nothing to send");
     static struct bundles some;
-    bundles_add(&some, "0123456789abcdef pvm-bundle-1 x86_64 5 0 0 0 0 0");
+    bundles_add(&some, HASH " pvm-bundle-3 x86_64 5 0 0 0 0 0" REST);
     OK(strstr(ask(&some, "pvm-agent? Linux aarch64"), "a release's pvmd-aarch64"), "a remedy");
     bundles_add(&some, "agents make agents PREFIX=/p");
     OK(strstr(ask(&some, "pvm-agent? Linux aarch64"), "`make agents PREFIX=/p`"), "a command");
-    bundles_add(&some, "0123456789abcdef pvm-bundle-1 NetBSD-amd64 5 0 0 0 0 0");
+    bundles_add(&some, HASH " pvm-bundle-3 NetBSD-amd64 5 0 0 0 0 0" REST);
     SAME_TEXT(ask(&some, "pvm-agent? NetBSD amd64"), "NetBSD-amd64", "another system");
     OK(strstr(ask(&some, "pvm-agent? FreeBSD amd64"), "put pvmd-FreeBSD-amd64"), "a third");
     bundles_add(&some, "none libuv is gone");
     OK(strstr(ask(&some, "pvm-agent? Linux aarch64"), "(libuv is gone); build"), "the cause");
     SAME_TEXT(ask(&two, "Welcome"), "ssh ended", "other failures keep their words");
+}
+
+static void test_other_release(void)
+{
+    dialog = (struct dialog){.host = "north", .bundles = &two};
+    dialog_line(&dialog, "pvm-other 4.5.0 at /opt/pvmd");
+    EQUAL(dialog_line(&dialog, "pvm-other 4.4.0 at /bin/pvmd"), DIALOG_OTHER, "the first counts");
+    dialog_line(&dialog, "pvm-agent? Darwin arm64");
+    SAME_TEXT(outcome(),
+              "it has PVM 4.5.0 at /opt/pvmd, but needs " PVM_RELEASE ", which cannot be sent: "
+              "north is a Darwin arm64; install pvm there, or name it by dx=", "both releases");
+}
+
+static void test_scripts(void)
+{
+    static const char *const parts[] = {DEPLOY_FIND, DEPLOY_STORE};
+    for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
+        struct strbuf text = {0};
+        deploy_script(&text, parts[i]);
+        OK(text.length < 8000 && !strchr(text.text, '\n'), "csh takes it as one word");
+        strbuf_fini(&text);
+    }
 }
 
 static void test_copy(void)
@@ -62,9 +89,9 @@ static void test_copy(void)
     OK(strstr(outcome(), "pass its input on"), "no byte arrives");
     EQUAL(dialog_line(&dialog, "pvm-received 9"), DIALOG_PROGRESS, "more bytes are progress");
     EQUAL(dialog_line(&dialog, "pvm-received 9"), DIALOG_OTHER, "the same number is none");
-    EQUAL(dialog_line(&dialog, "pvm-received 5000129"), DIALOG_OTHER, "nor is too large a one");
-    OK(strstr(outcome(), "stopped after 9 of 5000128 bytes (ssh ended)"), "a cut connection");
-    dialog_line(&dialog, "pvm-received 5000128");
+    EQUAL(dialog_line(&dialog, "pvm-received 5002049"), DIALOG_OTHER, "nor is too large a one");
+    OK(strstr(outcome(), "stopped after 9 of 5002048 bytes (ssh ended)"), "a cut connection");
+    dialog_line(&dialog, "pvm-received 5002048");
     OK(strstr(outcome(), "north:/a b does not run"), "a whole file that fails");
     dialog_line(&dialog, "pvm-unwritten Disk quota exceeded");
     SAME_TEXT(outcome(), "aarch64", "without room it is sent again");
@@ -95,7 +122,7 @@ static void test_unfit(void)
 static void test_libc(void)
 {
     static struct bundles dynamic;
-    bundles_add(&dynamic, "0123456789abcdef pvm-bundle-1 x86_64 4096 0 0 0 0 0 libuv.so.1 4096");
+    bundles_add(&dynamic, HASH " pvm-bundle-3 x86_64 4096 0 0 0 0 0" REST " libuv.so.1 4096");
     bundles_add(&dynamic, "libc x86_64");
     ask(&dynamic, "pvm-agent? Linux x86_64");
     dialog_line(&dialog, "pvm-unfit status 127: not found");
@@ -125,6 +152,8 @@ static void test_refusals(void)
 int main(void)
 {
     TEST(test_choice);
+    TEST(test_other_release);
+    TEST(test_scripts);
     TEST(test_copy);
     TEST(test_unfit);
     TEST(test_libc);
