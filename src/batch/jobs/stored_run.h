@@ -13,7 +13,8 @@ enum stored_source {
     STORED_LOCATOR, /* as it was last seen; without failures, notes and the path of its results */
     STORED_JOURNAL, /* a journal that nobody writes */
     STORED_BUSY,    /* a journal whose virtual machine waits for a majority */
-    STORED_LIVE     /* the journal of a controller */
+    STORED_LIVE,    /* the journal of a controller */
+    STORED_FOREIGN  /* a journal that a virtual machine of another protocol writes */
 };
 
 struct stored_run {

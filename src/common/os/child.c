@@ -14,6 +14,8 @@
 
 #include "base/arena.h"
 #include "base/check.h"
+#include "base/command_words.h"
+#include "base/environment.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/str.h"
@@ -586,6 +588,20 @@ static enum child_result starting_find(struct starting *starting)
 }
 
 /* The part of a start that may block. */
+static void starting_adapt_libraries(struct starting *starting)
+{
+    char *const *old = starting->plan.environment;
+    const char *given = environment_value((const char *const *)old, LOADER_PATH);
+    const char *const variable[] = {
+        starting->request.library_path(&starting->arena, starting->path, given), NULL};
+    const char *const *const lists[] = {variable};
+    char **environment = *variable ? spawn_environment(old, lists, 1, NULL) : NULL;
+    if (!environment)
+        return;
+    starting->plan.environment = environment;
+    mem_free((void *)old);
+}
+
 static void starting_work(struct errand *errand)
 {
     struct starting *starting = CONTAINER_OF(errand, struct starting, errand);
@@ -600,6 +616,8 @@ static void starting_work(struct errand *errand)
     starting->result = starting_find(starting);
     if (starting->result != CHILD_STARTED)
         return;
+    if (request->library_path)
+        starting_adapt_libraries(starting);
     errand->path = request->directory;
     if (!check_directory(&starting->plan, request)) {
         starting->result = CHILD_NO_FILE;

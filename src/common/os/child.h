@@ -12,6 +12,7 @@
 #ifndef OS_CHILD_H
 #define OS_CHILD_H
 
+#include "base/arena.h"
 #include "base/buf.h"
 #include "base/log.h"
 #include "base/program.h"
@@ -65,6 +66,9 @@ struct child_request {
      * result then comes by the handler's started(). */
     struct errands *errands;
     void (*prepare)(void); /* that errand calls it first; may be NULL */
+    /* May be NULL. It gets the program's path and the value of LD_LIBRARY_PATH, if any, and returns
+     * a variable to replace that, or NULL. */
+    const char *(*library_path)(struct arena *arena, const char *program, const char *given);
     /* The spawn comes from another host, which may have changed the files (os/revalidate.h). */
     bool is_from_afar;
     bool is_on_node; /* so its daemon has asked another loader than ours about the program */

@@ -361,6 +361,9 @@ static void keep_cleaners_out(struct host_dir *dir)
 
 static void remove_side_files(const struct host_dir *dir)
 {
+    static const char *const links[] = {DIR_LIBRARY_LINKS};
+    for (size_t i = 0; i < ARRAY_LEN(links); i++)
+        remove_file(dir, links[i]);
     dir_remove_carry(dir);
     remove_prefixed(dir, "starter-");
     remove_prefixed(dir, "told-");

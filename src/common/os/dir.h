@@ -19,6 +19,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* The links through which tasks may reach this daemon's libraries (pvmd/tasks/own_library.h). */
+#define DIR_LIBRARY_LINKS "libpvm3.so.3", "libgpvm3.so.3", "libfpvm3.so.3", "pvm3"
+
 enum { DIR_PATH_BYTES_MAX = 4096, DIR_ERROR_BYTES = 1024 };
 
 struct host_dir {

@@ -2,6 +2,7 @@
 /* Prepares a child between its start (system/start.h) and its exec, and finds programs. */
 #include "os/spawn.h"
 
+#include "base/arena.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/str.h"
@@ -20,6 +21,8 @@
 #include <sys/stat.h>
 #include <sys/utsname.h>
 #include <unistd.h>
+
+extern char **environ;
 
 enum { SIGNALS_MAX = 65 };
 
@@ -354,6 +357,23 @@ static bool is_named(const char *entry, const char *const *names)
         if (same_name(entry, *names))
             return true;
     return false;
+}
+
+void spawn_put_variable(char *variable)
+{
+    static struct arena lists; /* an earlier one may still be read */
+    const size_t length = strcspn(variable, "=") + 1;
+    size_t count = 0;
+    while (environ[count] && strncmp(environ[count], variable, length) != 0)
+        count++;
+    char **list = environ[count] ? environ : arena_calloc(&lists, count + 2, sizeof(*list));
+    if (!list)
+        return;
+    if (list != environ)
+        memcpy(list, environ, count * sizeof(*list));
+    list[count] = variable;
+    atomic_thread_fence(memory_order_release);
+    environ = list;
 }
 
 void spawn_environment_drop(char **environment, const char *prefix)

@@ -75,6 +75,8 @@ int spawn_find_any(const char *file, const char *search, char *path, size_t size
  * copied. Returns NULL if out of memory. */
 char **spawn_environment(char *const *base, const char *const *const *lists, size_t count,
                          const char *const *without);
+/* As putenv(), but it moves and frees nothing, so other threads may be in getenv(). */
+void spawn_put_variable(char *variable);
 /* Removes the variables that begin with |prefix| from such a list. */
 void spawn_environment_drop(char **environment, const char *prefix);
 

@@ -6,10 +6,10 @@
 #include "base/mem.h"
 #include "base/program.h"
 #include "base/word_list.h"
+#include "os/spawn.h"
 #include "system/self.h"
 
 #include <signal.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -376,26 +376,14 @@ bool starter_agent_replaces(const char *socket, const char *present)
     return access(socket, F_OK) == 0 || access(present, F_OK) != 0;
 }
 
-/* A resolver's thread may be in getenv(), so setenv() must not move or free anything. */
 void starter_use_agent(const char *socket)
 {
     static const char name[] = "SSH_AUTH_SOCK=";
     static char variable[sizeof(name) + AGENT_PATH_BYTES_MAX] = "SSH_AUTH_SOCK=";
-    static char **own_environ;
     if (strlen(socket) > AGENT_PATH_BYTES_MAX)
         return;
     str_copy(variable + strlen(name), AGENT_PATH_BYTES_MAX + 1, socket);
-    size_t count = 0;
-    while (environ[count] && !str_has_prefix(environ[count], name))
-        count++;
-    if (environ[count]) {
-        environ[count] = variable;
-    } else if (!own_environ && (own_environ = mem_calloc(count + 2, sizeof(*environ)))) {
-        memcpy(own_environ, environ, count * sizeof(*environ));
-        own_environ[count] = variable;
-        atomic_thread_fence(memory_order_release);
-        environ = own_environ;
-    }
+    spawn_put_variable(variable);
 }
 
 #define WHICH_PVMD                                                                                 \

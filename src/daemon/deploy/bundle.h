@@ -16,6 +16,7 @@
 
 enum {
     BUNDLE_MEMBERS = 19,
+    BUNDLE_LIBRARY = 2,
     BUNDLE_CONSOLE = 6,
     BUNDLE_FIRST_MPI = 7, /* the rest are the libraries for ranks (base/ranks.h) */
     BUNDLE_BYTES_MAX = 1 << 30,

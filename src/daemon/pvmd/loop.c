@@ -21,6 +21,7 @@
 #include "pvmd/tasks/look.h"
 #include "pvmd/tasks/programs.h"
 #include "pvmd/tasks/tasks.h"
+#include "pvmd/upgrade.h"
 #include "system/filesystem.h"
 
 #include <signal.h>
@@ -57,6 +58,22 @@ static void perform_lease(struct daemon *daemon, struct effect *effect)
     remotes_send_lease(daemon->remotes);
 }
 
+/* These effects look for the files of this daemon's installation, or run them. */
+static void perform_with_own_files(struct daemon *daemon, struct effect *effect)
+{
+    static performer *const users[EFFECT_KINDS] = {
+        [EFFECT_CHILD_START] = perform_child_start,
+        [EFFECT_CHILD_FIND] = perform_child_find,
+        [EFFECT_PROGRAM_DESCRIBE] = perform_program,
+        [EFFECT_PROGRAM_PROVIDE] = perform_program,
+        [EFFECT_HOST_START] = perform_host_start,
+        [EFFECT_POOL_OPEN] = perform_pool_open,
+        [EFFECT_POOL_ALLOCATE] = perform_pool_allocate,
+    };
+    upgrade_check(daemon);
+    users[effect->kind](daemon, effect);
+}
+
 static performer *const performers[EFFECT_KINDS] = {
     [EFFECT_PEER_ADD] = perform_peer_add,
     [EFFECT_PEER_PSK] = perform_peer_psk,
@@ -78,17 +95,17 @@ static performer *const performers[EFFECT_KINDS] = {
     [EFFECT_SHM_BARRIER_MAKE] = perform_shm_barrier_make,
     [EFFECT_SHM_BARRIER_OPEN] = perform_shm_barrier_open,
     [EFFECT_SHM_BARRIER_CLOSE] = perform_shm_barrier_close,
-    [EFFECT_CHILD_START] = perform_child_start,
+    [EFFECT_CHILD_START] = perform_with_own_files,
     [EFFECT_CHILD_SIGNAL] = perform_child_signal,
     [EFFECT_CHILD_PAUSE] = perform_child_pause,
     [EFFECT_CHILD_DRAIN] = perform_child_drain,
     [EFFECT_SWEEP] = perform_sweep,
     [EFFECT_LOOK] = perform_look,
-    [EFFECT_POOL_OPEN] = perform_pool_open,
-    [EFFECT_POOL_ALLOCATE] = perform_pool_allocate,
+    [EFFECT_POOL_OPEN] = perform_with_own_files,
+    [EFFECT_POOL_ALLOCATE] = perform_with_own_files,
     [EFFECT_POOL_FREE] = perform_pool_free,
     [EFFECT_RESOLVE] = perform_resolve,
-    [EFFECT_HOST_START] = perform_host_start,
+    [EFFECT_HOST_START] = perform_with_own_files,
     [EFFECT_HOST_WANTED] = perform_host_wanted,
     [EFFECT_HOST_CANCEL] = perform_host_cancel,
     [EFFECT_AGENT] = perform_agent,
@@ -98,9 +115,9 @@ static performer *const performers[EFFECT_KINDS] = {
     [EFFECT_REJOIN] = perform_rejoin,
     [EFFECT_STOP] = perform_stop,
     [EFFECT_CHILD_INPUT] = perform_child_input,
-    [EFFECT_CHILD_FIND] = perform_child_find,
-    [EFFECT_PROGRAM_DESCRIBE] = perform_program,
-    [EFFECT_PROGRAM_PROVIDE] = perform_program,
+    [EFFECT_CHILD_FIND] = perform_with_own_files,
+    [EFFECT_PROGRAM_DESCRIBE] = perform_with_own_files,
+    [EFFECT_PROGRAM_PROVIDE] = perform_with_own_files,
     [EFFECT_PROGRAM_READ] = perform_program,
     [EFFECT_PROGRAM_STORE] = perform_program,
 };

@@ -43,6 +43,7 @@
 #include "pvmd/state/daemonize.h"
 #include "pvmd/state/own_scope.h"
 #include "pvmd/succession.h"
+#include "pvmd/upgrade.h"
 #include "pvmd/watchdog/watchdog.h"
 #include "settings/settings.h"
 #include "system/machine.h"
@@ -683,6 +684,8 @@ int main(int argc, char **argv)
     name_bad_settings(NULL);
     if (bundle_cache_enter(parts.own_path, parts.config.machine) < 0 || open_resources(&parts) < 0)
         return clean_up(&parts, 1);
+    if (!bundle_cache_is_entered())
+        upgrade_hold_files(parts.own_path);
     limits_raise_files();
     limits_keep_heap();
     scheduling_short_slices();

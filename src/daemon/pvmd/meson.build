@@ -26,9 +26,11 @@ if have_pvmd
     'tasks/descendants.c', 'tasks/folder_entry.c',
   'tasks/kept_file.c', 'tasks/look.c', 'tasks/owned.c',
     'tasks/program_cache.c', 'tasks/program_search.c', 'tasks/programs.c', 'tasks/samples.c',
+    'tasks/own_library.c',
     'tasks/offers.c', 'tasks/rank_libraries.c', 'tasks/other_build.c', 'tasks/sent_locales.c',
     'tasks/program_fit.c', 'tasks/program_lend.c', 'tasks/program_question.c', 'tasks/tasks.c',
-    'daemon_signals.c', 'loop.c', 'names.c', 'profile.c', 'rejoin.c', 'succession.c')
+    'daemon_signals.c', 'loop.c', 'names.c', 'profile.c', 'rejoin.c', 'succession.c',
+    'upgrade.c')
   pvmd_args = os_args + (platform == 'linux' ? [] : ['-D_DEFAULT_SOURCE'])
   pvmd_deps = [base_dep, wire_dep, link_dep, carry_dep, log_dep, core_dep, crypto_dep, os_dep,
                direct_dep, deploy_dep, settings_dep, share_dep, accounting_dep]

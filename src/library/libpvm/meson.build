@@ -6,7 +6,7 @@ libpvm_sources = files('control.c', 'daemon_route.c', 'handler.c', 'output.c', '
   'api/api_info.c', 'api/api_mbox.c', 'api/api_msg.c', 'api/api_opt.c', 'api/api_proc.c',
   'api/api_packet.c',
   'api/api_service.c', 'api/api_team.c',
-  'api/environment.c', 'api/error.c', 'api/helpers.c', 'api/hold.c',
+  'api/environment.c', 'api/error.c', 'api/halt_other.c', 'api/helpers.c', 'api/hold.c',
   'api/start.c', 'api/traced.c', 'common/clock.c', 'common/moment.c',
   'common/conn.c', 'common/data.c',
   'common/find.c', 'common/latch.c', 'common/lock.c', 'common/quota.c', 'common/row.c',

@@ -8,12 +8,16 @@
 #include <stddef.h>
 #include <stdint.h>
 
+extern const char pvmi_protocol_15;
+
 struct timeval;
 
 /* ---- the console and `pvm run` ---- */
 
 /* Adds the hosts of the file that are not there yet. How many, or an error. */
 int pvmi_hostfile(const char *path);
+/* As pvm_halt(), for a daemon that has refused us with PvmBadVersion. It prints nothing. */
+int pvmi_halt_other(void);
 /* The code (wire/reason.h) of a line of pvm_reason(), counted from 0; 0 behind the last. */
 int pvmi_reason_code(int line);
 /* True if a line has |code|. */

@@ -441,6 +441,20 @@ static bool is_daemon_there(void)
            has_reason(REASON_DAEMON_REJOINS);
 }
 
+#pragma weak pvmi_halt_other
+
+/* The daemon sends SIGTERM to all its tasks, and this process is one meanwhile. */
+static enum startup_result halt_other_release(void)
+{
+    sigaction(SIGTERM, &(struct sigaction){.sa_handler = SIG_IGN}, NULL);
+    if (pvmi_halt_other() == 0)
+        return STARTUP_DONE;
+    out_explain("the daemon is of another release, and has not halted; find it with `pgrep -au "
+                "%lu pvmd`, and end it with `kill`",
+                (unsigned long)geteuid());
+    return STARTUP_FAILED;
+}
+
 static void ignore_suspension(void)
 {
 }
@@ -494,7 +508,9 @@ static enum startup_result start_for_command(struct startup *startup, struct con
         return start_and_enrol(startup, console, false) == 0 ? STARTUP_READY : STARTUP_FAILED;
     if (enrol_console(console, true) == 0)
         return check_options(startup, console) == 0 ? STARTUP_READY : STARTUP_FAILED;
-    if (is_daemon_there()) {
+    if (console->tid == PvmBadVersion && command->function == command_halt && pvmi_halt_other)
+        return halt_other_release();
+    if (console->tid == PvmBadVersion || is_daemon_there()) {
         reasons_explain();
         return STARTUP_FAILED;
     }

@@ -185,7 +185,7 @@ static void take_jobs(struct kept_run *kept, const struct seen_run *run)
 static uint32_t orders_of(const struct stored_run *run)
 {
     const struct run_report *report = &run->report;
-    if (run->source == STORED_BUSY ||
+    if (run->source == STORED_BUSY || run->source == STORED_FOREIGN ||
         (run->source == STORED_LOCATOR && report->phase < PHASE_FINISHED))
         return 0;
     if (run->source == STORED_LIVE && report->phase < PHASE_FINISHED)

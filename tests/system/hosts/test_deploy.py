@@ -196,6 +196,13 @@ def test_a_daemon_of_another_protocol_is_passed_over_in_all_three_places(machine
     assert not (host.folder / "home/started").exists()
 
 
+def test_the_library_of_a_copy_goes_before_that_of_another_protocol(machine):
+    host = Host(machine, "module", "export LD_LIBRARY_PATH=/first:$host/lib")
+    write(host.folder / "lib/libpvm3.so.3", "of another release")
+    said = host.join(2).shell("echo =$LD_LIBRARY_PATH=")
+    assert f"=/first:{host.bundle()}/lib:{host.folder}/lib:" in said
+
+
 def test_where_no_daemon_can_be_sent_both_releases_are_named(machine):
     ours = machine.sh("pvmd --version").out.split()[1].rstrip(",")
     mac = Host(machine, "mac").pretend("Darwin arm64")

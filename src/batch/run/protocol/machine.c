@@ -144,6 +144,8 @@ static int join_or_start(struct machine *machine)
     return -1;
 }
 
+#pragma weak pvm_reason /* the console also starts with the library of PVM 3.4.6 */
+
 static const char *enter_machine(struct machine *machine, enum machine_entry entry)
 {
     const bool has_hosts = machine->options->hostfile || machine->options->hosts.length > 0;
@@ -160,6 +162,8 @@ static const char *enter_machine(struct machine *machine, enum machine_entry ent
                    "host, or name the hosts with -H";
     }
     const int started = join_or_start(machine);
+    if (started < 0 && pvm_mytid() == PvmBadVersion)
+        return pvm_reason();
     if (started < 0)
         return "no virtual machine could be started; `pvm` tries the same by hand";
     if (has_hosts)

@@ -15,7 +15,7 @@ enum sweep_word {
     SWEEP_KIND,  /* as in pvm(1) */
     SWEEP_BYTES, /* on the disk, in decimal */
     SWEEP_PATH,
-    SWEEP_REASON, /* why it stays, or "" */
+    SWEEP_REASON,  /* why it stays, or "" */
     SWEEP_OWNER,   /* as in os/cache.h */
     SWEEP_RESULTS, /* a folder with files that exist nowhere else, or "" */
     SWEEP_WORDS

@@ -18,12 +18,12 @@ enum request_type {
     REQUEST_ERASE,      /* the run's folder on this host. ANSWER_DONE */
     REQUEST_HALT,       /* the run's daemon there, if that waits for a majority. ANSWER_DONE */
     REQUEST_LIST,       /* ANSWER_DONE with the runs that are known: runs/journal/known_runs.h */
-    REQUEST_RETURN, /* adds the lost holders to the run's virtual machine. ANSWER_DONE, with
+    REQUEST_RETURN,     /* adds the lost holders to the run's virtual machine. ANSWER_DONE, with
                      * the number 1 if one has refused the login */
-    REQUEST_REPORT, /* ANSWER_DONE with that of jobs/run_report.h; empty if it gives none */
-    REQUEST_STORED, /* results whose files the fetcher has stored. It has no answer */
-    REQUEST_PUSH,   /* runs/verbs/push.h. ANSWER_DONE with an enum push_answer as its number */
-    REQUEST_SWEEP,  /* enum sweep_flag; the runs of all computers. ANSWER_DONE with the report of
+    REQUEST_REPORT,     /* ANSWER_DONE with that of jobs/run_report.h; empty if it gives none */
+    REQUEST_STORED,     /* results whose files the fetcher has stored. It has no answer */
+    REQUEST_PUSH,       /* runs/verbs/push.h. ANSWER_DONE with an enum push_answer as its number */
+    REQUEST_SWEEP, /* enum sweep_flag; the runs of all computers. ANSWER_DONE with the report of
                      * runs/clean/sweep.h */
     REQUEST_CHECKPOINT, /* runs/query/checkpoint_request.h */
     REQUEST_FORWARD,    /* -; a computer for all further requests. ANSWER_DONE if it is reached */
@@ -61,8 +61,14 @@ enum finding {
     FOUND_LIVE
 };
 
-/* Whether a computer has a daemon that may be the run's. With DAEMON_WAITS it lacks a majority. */
-enum daemon_state { DAEMON_UNKNOWN, DAEMON_NONE, DAEMON_PRESENT, DAEMON_WAITS };
+/* Whether a computer has a daemon that may be the run's. */
+enum daemon_state {
+    DAEMON_UNKNOWN,
+    DAEMON_NONE,
+    DAEMON_PRESENT,
+    DAEMON_FOREIGN, /* it has another protocol */
+    DAEMON_WAITS    /* it lacks a majority */
+};
 
 struct found {
     enum finding finding;
@@ -72,9 +78,9 @@ struct found {
     bool needs_origin;               /* no other computer takes jobs */
     char source[LOCATOR_HOST_BYTES]; /* the host after which the journal is named */
     struct strbuf path, remark;
-    struct strbuf progress; /* of a long transfer of the folder */
+    struct strbuf progress;   /* of a long transfer of the folder */
     uint64_t announced_bytes; /* of that: REQUEST_ANNOUNCE */
-    struct strbuf sources;  /* word list: the same for all journals in that folder */
+    struct strbuf sources;    /* word list: the same for all journals in that folder */
     struct locator locator;
     /* Of the computer that answers, unless it has found the run in a machine. */
     enum daemon_state daemon;

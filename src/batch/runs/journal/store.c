@@ -256,6 +256,12 @@ static int load_catalog(struct store *store, enum store_mode mode)
     return scan_file(store, size, false);
 }
 
+bool store_has_writer(const struct store *store)
+{
+    struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+    return fcntl(store->fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+}
+
 enum store_opening store_open(struct store *store, const char *path, enum store_mode mode,
                               struct strbuf *error)
 {
@@ -283,8 +289,7 @@ enum store_opening store_open(struct store *store, const char *path, enum store_
         fail_to_write(error, path);
         return STORE_FAILED;
     }
-    const bool is_busy = mode == STORE_READ && fcntl(store->fd, F_GETLK, &lock) == 0 &&
-                         lock.l_type != F_UNLCK;
+    const bool is_busy = mode == STORE_READ && store_has_writer(store);
     store->is_writer = mode != STORE_READ;
     if (store->is_writer)
         index_remove(path);

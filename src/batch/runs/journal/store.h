@@ -40,6 +40,8 @@ enum store_opening { STORE_OPEN, STORE_FAILED, STORE_BUSY };
 enum store_opening store_open(struct store *store, const char *path, enum store_mode mode,
                               struct strbuf *error);
 void store_close(struct store *store);
+/* True if another process has the journal open for writing. */
+bool store_has_writer(const struct store *store);
 /* Applies |records|, and appends those that have an effect. */
 void store_add(struct store *store, struct rd records);
 /* The same for the bytes of another copy, which are all appended. False if they are damaged. */

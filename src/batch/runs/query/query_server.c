@@ -40,7 +40,8 @@ enum { LOOK_S = 5 }; /* for the list of one machine */
 struct query_server {
     struct query query;
     struct locator locator;
-    bool is_live; /* the locator is in the machine of which we are a task */
+    bool is_live;            /* the locator is in the machine of which we are a task */
+    bool has_foreign_daemon; /* at the last look */
     int controller;
     int user_fd;        /* of the channel */
     struct store store; /* without |is_live|: the best journal of this computer, if it is open */
@@ -169,16 +170,17 @@ static bool try_all_machines(struct query_server *server)
 
 /* Returns DAEMON_WAITS with this process as its task. A daemon with a majority may be the run's
  * although it does not have it any more. */
-static enum daemon_state join_if_waiting(const struct query_server *server, const char *machine,
-                                         bool is_named)
+static enum daemon_state join_if_waiting(const struct query_server *server, const char *machine)
 {
     pvm_exit();
     choose_machine(machine);
     if (query_server_join_quietly(false))
         return DAEMON_PRESENT;
-    /* Mailboxes cannot be read without a majority, so the daemon is asked. A daemon of an earlier
-     * release does not tell, and is taken to have the run if the locator names its machine. */
-    if (pvm_mytid() > 0 && machine_lists("absent", "runs", server->query.name, is_named))
+    const int tid = pvm_mytid();
+    if (tid == PvmBadVersion)
+        return DAEMON_FOREIGN;
+    /* Mailboxes cannot be read without a majority, so the daemon is asked. */
+    if (tid > 0 && machine_lists("absent", "runs", server->query.name, false))
         return DAEMON_WAITS;
     return DAEMON_NONE;
 }
@@ -188,11 +190,11 @@ static enum daemon_state join_own_daemon(const struct query_server *server)
 {
     const char *named = server->locator.id ? server->locator.machine : server->query.machine;
     struct strbuf machines = {0};
-    enum daemon_state state = join_if_waiting(server, named, true);
+    enum daemon_state state = join_if_waiting(server, named);
     registry_list_machines(&machines);
     WORDS_EACH(machine, &machines) {
         if (state != DAEMON_WAITS && str_has_prefix(machine, HOLDERS_BESIDE)) {
-            const enum daemon_state beside = join_if_waiting(server, machine, false);
+            const enum daemon_state beside = join_if_waiting(server, machine);
             state = MAX_OF(state, beside);
         }
     }
@@ -373,8 +375,11 @@ static void answer_find(struct query_server *server, struct rd request, bool wan
                         struct strbuf *answer)
 {
     struct found found = {0};
-    if (!server->is_live)
+    if (server->has_foreign_daemon && store_has_writer(&server->store))
+        found.daemon = DAEMON_FOREIGN; /* a verb polls, and need not enrol each time */
+    else if (!server->is_live)
         look_here(server, &found);
+    server->has_foreign_daemon = found.daemon == DAEMON_FOREIGN;
     if (server->is_live && !wants_stored && ask_controller(server, request, answer)) {
         found_fini(&found);
         return;

@@ -8,6 +8,8 @@
 #include <stdio.h>
 
 enum { PAUSE_MS_MIN = 20, PAUSE_MS_MAX = 250 };
+/* Each look at a run of another protocol reads its whole journal. */
+enum { FOREIGN_PAUSE_MS = 1000 };
 
 static int read_piece(struct replay *replay, struct strbuf *error)
 {
@@ -104,7 +106,8 @@ int replay_catch_up(struct replay *replay, struct strbuf *error)
 
 bool replay_goes_on(const struct replay *replay)
 {
-    return run_client_is_live(replay->client) && !catalog_is_over(&replay->catalog);
+    return (run_client_is_live(replay->client) || run_client_is_foreign(replay->client)) &&
+           !catalog_is_over(&replay->catalog);
 }
 
 void replay_explain(struct replay *replay, struct strbuf *error)
@@ -114,7 +117,8 @@ void replay_explain(struct replay *replay, struct strbuf *error)
         fprintf(stderr, "pvm run: %s is paused; waiting for `pvm runs %s resume`\n", client->name,
                 client->name);
     replay->has_told_pause = replay->catalog.is_paused;
-    if (replay->pause_ms < PAUSE_MS_MAX || run_client_refresh(client, error) < 0)
+    const bool is_due = replay->pause_ms >= PAUSE_MS_MAX || run_client_is_foreign(client);
+    if (!is_due || run_client_refresh(client, error) < 0)
         return;
     if (client->found.remark.length > 0 && !replay->has_told_remark)
         fprintf(stderr, "pvm run: %s\n", client->found.remark.text);
@@ -124,7 +128,7 @@ void replay_explain(struct replay *replay, struct strbuf *error)
 void replay_pause(struct replay *replay)
 {
     replay->pause_ms = MIN_OF(replay->pause_ms + PAUSE_MS_MIN, PAUSE_MS_MAX);
-    poll(NULL, 0, replay->pause_ms);
+    poll(NULL, 0, run_client_is_foreign(replay->client) ? FOREIGN_PAUSE_MS : replay->pause_ms);
 }
 
 bool replay_has(struct run_client *client, uint64_t term_id, uint64_t length, struct strbuf *error)

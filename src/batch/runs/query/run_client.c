@@ -71,6 +71,28 @@ bool run_client_is_live(const struct run_client *client)
     return client->found.finding == FOUND_LIVE;
 }
 
+bool run_client_is_foreign(const struct run_client *client)
+{
+    enum daemon_state state = DAEMON_UNKNOWN;
+    ARRAY_EACH(endpoint, client->endpoints, client->count)
+        state = MAX_OF(state, endpoint->daemon);
+    return client->found.finding == FOUND_BUSY && state == DAEMON_FOREIGN;
+}
+
+void run_client_explain_foreign(const struct run_client *client, struct strbuf *text)
+{
+    const char *machine = client->found.locator.machine;
+    text_fail(text,
+              "%s is in a virtual machine of another release, which takes no orders from this one; "
+              "`pvm runs %s wait` and `fetch` still work. To stop it, run `%s%s%spvm halt` on %s. "
+              "That keeps its finished jobs, and `pvm runs %s resume` then continues it with this "
+              "release. The halt also interrupts the other runs there, and destroys the results of "
+              "Python jobs without store=, so first collect those with the Python package that "
+              "started them",
+              client->name, client->name, *machine ? "PVM_VMID=" : "", machine, *machine ? " " : "",
+              run_client_host(client), client->name);
+}
+
 static bool is_better(const struct found *a, const struct found *b)
 {
     if (a->finding != b->finding)
@@ -360,7 +382,8 @@ int run_client_refresh(struct run_client *client, struct strbuf *error)
 {
     found_fini(&client->found);
     probe_endpoint(client, client->best, error);
-    return run_client_is_live(client) ? 0 : run_client_find(client, error);
+    const bool is_there = run_client_is_live(client) || run_client_is_foreign(client);
+    return is_there ? 0 : run_client_find(client, error);
 }
 
 void run_client_close(struct run_client *client)

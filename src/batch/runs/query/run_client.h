@@ -67,6 +67,11 @@ bool run_client_request(struct run_client *client, size_t index, enum request_ty
                         uint64_t number, struct record *answer, struct strbuf *error);
 /* True if the run was found with a controller. */
 bool run_client_is_live(const struct run_client *client);
+/* True if a virtual machine of another protocol still writes the journal. That can be read, but the
+ * run takes no requests. */
+bool run_client_is_foreign(const struct run_client *client);
+/* Appends what the user can do with such a run. */
+void run_client_explain_foreign(const struct run_client *client, struct strbuf *text);
 /* Asks all endpoints for the run's state again, without new logins. */
 void run_client_probe(struct run_client *client, struct strbuf *error);
 /* True if the run's daemon on this computer waits for a majority. */

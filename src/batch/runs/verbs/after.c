@@ -190,6 +190,8 @@ void after_update(struct session *session)
 {
     const struct predecessors *all = &session->replay.catalog.predecessors;
     struct wr records = {0};
+    if (run_client_is_foreign(&session->client))
+        return;
     for (size_t i = 0; i < all->count && replay_goes_on(&session->replay); i++) {
         struct predecessor seen = all->items[i];
         struct look look;

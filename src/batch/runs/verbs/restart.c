@@ -79,7 +79,7 @@ static bool may_go_on(const struct run_client *client, bool has_halted)
     /* Sites kill daemons on login hosts, which leaves no trace. */
     bool has_restarted = has_halted || locator_has_cluster(locator);
     ARRAY_EACH(endpoint, client->endpoints, client->count) {
-        if (endpoint->daemon == DAEMON_WAITS)
+        if (endpoint->daemon == DAEMON_WAITS || endpoint->daemon == DAEMON_FOREIGN)
             return false;
         has_restarted |= endpoint->has_rebooted;
     }

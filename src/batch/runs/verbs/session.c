@@ -34,6 +34,10 @@ int session_read_into(struct session *session, struct strbuf *error)
     if (run_client_find(&session->client, error) < 0 ||
         replay_catch_up(&session->replay, error) < 0)
         return -1;
+    if (session->is_order && run_client_is_foreign(&session->client)) {
+        run_client_explain_foreign(&session->client, session->error);
+        return -1;
+    }
     session->client.dropped_count = session->replay.catalog.dropped_count;
     if (session->job &&
         session_fit(session, &(struct job_range){session->job, session->job, true}, error) < 0)

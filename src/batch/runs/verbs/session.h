@@ -18,7 +18,8 @@ struct session {
     struct spec spec;
     char **words; /* behind the verb and its flag */
     bool has_flag, has_renewed;
-    uint64_t job; /* of follow; 0 = none is named */
+    bool is_order; /* the verb changes the run */
+    uint64_t job;  /* of follow; 0 = none is named */
     int status;
     uint64_t after_us, after_pause_us; /* of after_attend() */
 };

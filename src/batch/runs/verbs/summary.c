@@ -154,17 +154,21 @@ static void put_journal(const struct replay *replay, const struct spec *spec, co
     struct arena arena = {0};
     struct stored_run run;
     locator_update(&locator, catalog);
-    locator.is_paused &= found->finding == FOUND_LIVE;
+    const bool is_foreign = run_client_is_foreign(replay->client);
+    locator.is_paused &= found->finding == FOUND_LIVE || is_foreign;
     take_locator(&run, &locator);
     run.source = found->finding == FOUND_BUSY ? STORED_BUSY : STORED_JOURNAL;
     run.source = found->finding == FOUND_LIVE ? STORED_LIVE : run.source;
     struct strbuf trouble = {0};
     const char *unreached = locator_is_over(&locator) ? NULL : run_client_unreached(replay->client);
-    if (unreached) {
+    if (is_foreign) {
+        run.source = STORED_FOREIGN;
+        run_client_explain_foreign(replay->client, &trouble);
+    } else if (unreached) {
         run.source = STORED_BUSY;
         run_client_explain_missing(replay->client, unreached, &trouble);
     }
-    run.trouble = strbuf_text(unreached ? &trouble : &found->remark);
+    run.trouble = strbuf_text(trouble.length > 0 ? &trouble : &found->remark);
     run.notes = escape_text(notes, true, &arena);
     run.report.command = escape_text(locator.command, false, &arena);
     run.report.remark = run.is_stopped ? strbuf_text(&catalog->reason) : "";

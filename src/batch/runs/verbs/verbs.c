@@ -299,7 +299,8 @@ static void verb_remove(struct session *session)
         locator_fini(&here);
     if (failure.length > 0 && !(session->has_flag && client->found.locator.id))
         text_fail(session->error, "%s", failure.text);
-    else if (!session->has_flag && run_client_outwait(client, false, session->error) == 0)
+    else if (!session->has_flag && session->error->length == 0 &&
+             run_client_outwait(client, false, session->error) == 0)
         check_removal(session);
     if (session->error->length == 0 && !end_controller(client))
         text_fail(session->error, "%s; or end the run by `pvm halt`, and remove it then",
@@ -397,6 +398,7 @@ static int run_verb(const struct verb *verb, const char *name, char **words, str
     struct session session;
     struct strbuf failure = {0};
     session_open(&session, name, 0, verb->aim, &failure);
+    session.is_order = verb->aim != RESTART_NOTHING && verb->aim != RESTART_JOBS;
     if (verb->aim == RESTART_RETURN) /* these are the orders that a run takes after its end */
         session.client.relaunch = relaunch_run;
     if (verb->aim == RESTART_PAUSED && *words) /* cancelling one job must not hold up the others */

@@ -9,6 +9,7 @@
 #include "deploy/bundle.h"
 #include "os/cache.h"
 #include "os/fds.h"
+#include "os/spawn.h"
 #include "pvmd/hosts/bundle_file.h"
 #include "pvmd/hosts/launcher.h"
 #include "settings/places.h"
@@ -19,6 +20,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -26,7 +28,8 @@
 
 #define LIBRARY_PATH "LD_LIBRARY_PATH"
 
-static char folder[PATH_MAX]; /* CACHE/HASH; "" if this program is no bundle */
+static char folder[PATH_MAX]; /* CACHE/HASH */
+static atomic_bool is_entered; /* threads read |folder| and |members| only after this is set */
 static char libc_folder[PATH_MAX];
 static int used_fd = -1;
 
@@ -87,7 +90,7 @@ static pthread_mutex_t mending = PTHREAD_MUTEX_INITIALIZER; /* also guards |used
 
 void bundle_cache_mend(void)
 {
-    if (is_whole())
+    if (!is_entered || is_whole())
         return;
     pthread_mutex_lock(&mending);
     if (make_folder()) {
@@ -135,6 +138,21 @@ static const char *append_libraries(struct strbuf *text, const char *search)
     return text->failed ? NULL : text->text;
 }
 
+static void take_folder(const char *path, bool is_held)
+{
+    static struct strbuf variable;
+    const char *given = getenv(LIBRARY_PATH);
+    str_format(folder, sizeof(folder), "%.*s", (int)(program_last_name(path) - path) - 1, path);
+    if (is_held) {
+        used_fd = cache_hold(folder, true);
+        walk_tree(&(struct walk){.visit = open_member}, folder);
+    }
+    strbuf_addf(&variable, LIBRARY_PATH "=");
+    if (append_libraries(&variable, given ? given : ""))
+        spawn_put_variable(variable.text);
+    is_entered = true;
+}
+
 int bundle_cache_enter(const char *own_path, const char *machine)
 {
     char path[PATH_MAX];
@@ -142,28 +160,30 @@ int bundle_cache_enter(const char *own_path, const char *machine)
     const int unpacked = bundle_file_unpack(original);
     if (unpacked <= 0)
         return unpacked;
-    str_copy(folder, sizeof(folder), original);
-    *strrchr(folder, '/') = '\0';
+    const bool is_held = !str_has_prefix(machine, COPY_CLEANING_MACHINE);
+    take_folder(original, is_held);
     if (original != own_path)
         str_format(libc_folder, sizeof(libc_folder), "%s/" LOADER_LIBC_FOLDER, folder);
-    if (!str_has_prefix(machine, COPY_CLEANING_MACHINE)) {
-        used_fd = cache_hold(folder, true);
+    if (is_held) {
         expire_others();
-        walk_tree(&(struct walk){.visit = open_member}, folder);
         launcher_install(folder);
     }
-
-    struct strbuf search = {0};
-    const char *given = getenv(LIBRARY_PATH);
-    if (append_libraries(&search, given ? given : ""))
-        setenv(LIBRARY_PATH, search.text, 1);
-    strbuf_fini(&search);
     return 0;
+}
+
+void bundle_cache_adopt(const char *path)
+{
+    take_folder(path, true);
 }
 
 bool bundle_cache_is_entered(void)
 {
-    return *folder != '\0';
+    return is_entered;
+}
+
+const char *bundle_cache_folder(void)
+{
+    return is_entered ? folder : NULL;
 }
 
 const char *bundle_cache_libc(void)
@@ -180,7 +200,7 @@ void bundle_cache_renew(void)
 
 const char *bundle_cache_library_path(const char *const *environment, struct strbuf *variable)
 {
-    for (const char *const *at = environment; *folder && at && *at; at++) {
+    for (const char *const *at = environment; is_entered && at && *at; at++) {
         if (str_has_prefix(*at, LIBRARY_PATH "=") && !strstr(*at, folder)) {
             strbuf_addf(variable, LIBRARY_PATH "=");
             return append_libraries(variable, *at + strlen(LIBRARY_PATH "="));

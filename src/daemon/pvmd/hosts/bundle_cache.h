@@ -13,7 +13,11 @@
  * LD_LIBRARY_PATH. Unless |machine| is that of `pvm clean`, it also marks it as used, removes
  * expired ones and offers its console. Returns 0, or -1 after a message. */
 int bundle_cache_enter(const char *own_path, const char *machine);
+/* The same for a running daemon that has just stored its own bundle at |path|. */
+void bundle_cache_adopt(const char *path);
 bool bundle_cache_is_entered(void);
+/* CACHE/HASH, or NULL. Any thread may call it. */
+const char *bundle_cache_folder(void);
 /* The folder of the C library that was sent for this daemon; NULL if it runs with the host's. */
 const char *bundle_cache_libc(void);
 /* Writes the files of the bundle again if the user has deleted them. The daemon keeps them open for

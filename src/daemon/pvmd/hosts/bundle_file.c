@@ -245,17 +245,40 @@ static int unpack_and_fit(const char *bundle, const char *libc)
     return failure ? 1 : 0;
 }
 
+/* Writes the |path| of the daemon. Returns 0 or an errno value. */
+static int store_bundle(const struct bundle *bundle, const struct strbuf *content,
+                        const char *folder, char path[PATH_MAX])
+{
+    str_format(path, PATH_MAX, "%s/pvmd", folder);
+    cache_mark(folder);
+    const int failure = unpack_member(path, "pvmd", content->text, content->length);
+    return failure ? failure : unpack_all(path, bundle, content->text);
+}
+
+bool bundle_file_store(const struct bundle_originals *originals, char path[PATH_MAX],
+                       struct strbuf *problem)
+{
+    char folder[PLACE_PATH_BYTES];
+    struct strbuf content = {0};
+    struct bundle bundle;
+    size_t place = 0;
+    int failure = ENOENT;
+    if (bundle_make_of(&content, originals, problem) && describe(&bundle, &content) &&
+        places_make(PLACE_COPIES, &place, bundle.hash, bundle_disk_bytes(&bundle), folder, problem))
+        failure = store_bundle(&bundle, &content, folder, path);
+    if (failure && problem->length == 0)
+        strbuf_addf(problem, "%s", strerror(failure));
+    strbuf_fini(&content);
+    return !failure;
+}
+
 /* Returns 0 or an errno value. A static daemon needs no C library. */
 static int store_with_libc(const char *own_path, const struct bundle *bundle,
                            const struct strbuf *content, const char *folder)
 {
     char path[PATH_MAX], libc[PATH_MAX];
     const bool is_dynamic = bundle->need_count > 0;
-    str_format(path, sizeof(path), "%s/pvmd", folder);
-    cache_mark(folder);
-    int failure = unpack_member(path, "pvmd", content->text, content->length);
-    if (!failure)
-        failure = unpack_all(path, bundle, content->text);
+    int failure = store_bundle(bundle, content, folder, path);
     if (!failure && is_dynamic && !file_exists_in(folder, COPY_FITTED "/pvmd")) {
         failure = bundle_libc_copy(bundle_beside(path, LOADER_LIBC_FOLDER, libc), own_path);
         if (!failure)

@@ -4,6 +4,8 @@
 #ifndef PVMD_BUNDLE_FILE_H
 #define PVMD_BUNDLE_FILE_H
 
+#include "pvmd/hosts/bundle_make.h"
+
 #include <limits.h>
 
 /* Runs `pvmd -bundle WORDS` and returns the exit status.
@@ -18,6 +20,10 @@ int bundle_file_main(const char *own_path, char *const *words);
 /* If this program is a bundle in its cache, checks it, restores missing members and returns 1.
  * Returns 0 if it is none, or -1 after a message on stderr. A damaged bundle removes itself. */
 int bundle_file_unpack(const char *own_path);
+/* Stores a bundle of the |originals| in this host's cache, and writes the |path| of its daemon.
+ * Returns false with the cause in |problem|. */
+bool bundle_file_store(const struct bundle_originals *originals, char path[PATH_MAX],
+                       struct strbuf *problem);
 /* If this program is the fitted copy of a bundle, writes the |path| of that bundle and returns it.
  * Otherwise it returns |own_path|. */
 const char *bundle_file_original(const char *own_path, char path[PATH_MAX]);

@@ -21,6 +21,7 @@
 
 struct making {
     const char *own_path;
+    const struct bundle_originals *originals; /* NULL = the files are read */
     struct bundle bundle;
     struct strbuf *content, *problem;
 };
@@ -86,7 +87,7 @@ bool bundle_own_processor(char name[BUNDLE_PROCESSOR_BYTES])
     return uname(&host) >= 0 && bundle_name_processor(name, host.sysname, host.machine);
 }
 
-static bool find_own(const struct making *making, size_t member, char path[PATH_MAX])
+bool bundle_find_member(const char *own_path, size_t member, char path[PATH_MAX])
 {
     /* Where an installation or a wheel has the members, from the folder of this program. */
     static const char *const folders[] = {"", PVM_LIBDIR_FROM_BIN "/pvm3/", PVM_LIBDIR_FROM_BIN "/",
@@ -96,24 +97,78 @@ static bool find_own(const struct making *making, size_t member, char path[PATH_
                                                   : program_last_name(wanted->unpacked);
     char name[PATH_MAX];
     if (member == 0)
-        return str_copy(path, PATH_MAX, making->own_path) == 0;
+        return str_copy(path, PATH_MAX, own_path) == 0;
     for (size_t i = 0; i < ARRAY_LEN(folders); i++) {
         str_format(name, sizeof(name), "%s%s", folders[i], file);
-        if (access(bundle_beside(making->own_path, name, path), F_OK) == 0)
+        if (access(bundle_beside(own_path, name, path), F_OK) == 0)
             return true;
     }
     return false;
 }
 
-static bool add_blocks(struct making *making, const char *path, size_t *bytes)
+void bundle_originals_open(struct bundle_originals *originals, const char *own_path)
+{
+    char path[PATH_MAX];
+    *originals = (struct bundle_originals){.own_path = own_path};
+    for (size_t i = 0; i < BUNDLE_MEMBERS; i++)
+        if (bundle_find_member(own_path, i, path) && stat(path, &originals->statuses[i]) == 0)
+            originals->files[i] = mapped_file_open(path);
+}
+
+void bundle_originals_close(struct bundle_originals *originals)
+{
+    for (size_t i = 0; i < BUNDLE_MEMBERS; i++)
+        mapped_file_close(&originals->files[i]);
+}
+
+/* As by `cp`. The mapping then shows the new bytes, or none. */
+static bool is_overwritten(const char *path, const struct stat *original)
+{
+    struct stat now;
+    return stat(path, &now) == 0 && now.st_dev == original->st_dev &&
+           now.st_ino == original->st_ino &&
+           (now.st_size != original->st_size || now.st_mtime != original->st_mtime);
+}
+
+/* Appends the |member| to |content|, unless the installation lacks it. Returns 0 or an errno
+ * value, with the file in |path|. */
+static int read_member(const struct making *making, size_t member, struct strbuf *content,
+                       char path[PATH_MAX])
+{
+    const struct bundle_originals *originals = making->originals;
+    const bool exists = bundle_find_member(making->own_path, member, path);
+    if (!originals)
+        return exists ? file_read(path, BUNDLE_BYTES_MAX, content) : 0;
+    if (!originals->files[member].bytes)
+        return 0;
+    if (exists && is_overwritten(path, &originals->statuses[member]))
+        return ESTALE;
+    strbuf_add(content, originals->files[member].bytes, originals->files[member].length);
+    return 0;
+}
+
+static bool pad_to_blocks(struct making *making, size_t *bytes)
 {
     static const char zeros[BUNDLE_BLOCK_BYTES];
-    if (!add_file(making, path, bytes))
-        return false;
     const size_t padding = -*bytes % BUNDLE_BLOCK_BYTES;
     strbuf_add(making->content, zeros, padding);
     *bytes += padding;
     return !making->content->failed;
+}
+
+static bool add_members(struct making *making, size_t first, size_t end)
+{
+    char path[PATH_MAX];
+    for (size_t i = first; i < end; i++) {
+        const size_t before = making->content->length;
+        const int failure = read_member(making, i, making->content, path);
+        if (failure)
+            strbuf_addf(making->problem, "%s: %s", path, strerror(failure));
+        making->bundle.member_bytes[i] = making->content->length - before;
+        if (failure || !pad_to_blocks(making, &making->bundle.member_bytes[i]))
+            return false;
+    }
+    return true;
 }
 
 static bool note_needs(struct making *making, size_t offset, size_t bytes)
@@ -133,13 +188,13 @@ static bool add_console(struct making *making)
     char path[PATH_MAX];
     struct strbuf console = {0};
     struct bundle alone = {0};
-    bool can_travel = find_own(making, BUNDLE_CONSOLE, path) &&
-                      file_read(path, BUNDLE_BYTES_MAX, &console) == 0 &&
+    bool can_travel = read_member(making, BUNDLE_CONSOLE, &console, path) == 0 &&
+                      console.length > 0 &&
                       !portable_add_needs(&alone, console.text, console.length);
     ARRAY_EACH(need, alone.needs, alone.need_count)
         can_travel &= library_path(need->name) != NULL;
     strbuf_fini(&console);
-    return !can_travel || add_blocks(making, path, &making->bundle.member_bytes[BUNDLE_CONSOLE]);
+    return !can_travel || add_members(making, BUNDLE_CONSOLE, BUNDLE_CONSOLE + 1);
 }
 
 /* The other members need no library that daemon and console do not. */
@@ -158,8 +213,8 @@ static bool add_needs(struct making *making)
         const char *path = library_path(need->name);
         if (!path)
             strbuf_addf(making->problem, "this system does not tell where %s lies", need->name);
-        if (!path || !add_blocks(making, path, &need->bytes) ||
-            !note_needs(making, offset, need->bytes))
+        if (!path || !add_file(making, path, &need->bytes) ||
+            !pad_to_blocks(making, &need->bytes) || !note_needs(making, offset, need->bytes))
             return false;
     }
     return true;
@@ -178,15 +233,6 @@ static bool rewrite_parts(struct making *making)
     return true;
 }
 
-static bool add_members(struct making *making, size_t first, size_t end)
-{
-    char path[PATH_MAX];
-    for (size_t i = first; i < end; i++)
-        if (find_own(making, i, path) && !add_blocks(making, path, &making->bundle.member_bytes[i]))
-            return false;
-    return true;
-}
-
 static bool add_own(struct making *making)
 {
     struct elf elf;
@@ -202,11 +248,35 @@ static bool add_own(struct making *making)
 
 /* ---- entry points ---- */
 
+/* Appends the index if the parts |are_added|. Returns false if there is a problem. */
+static bool finish_bundle(struct making *making, bool are_added)
+{
+    char index[BUNDLE_INDEX_BYTES];
+    if (are_added) {
+        bundle_index_write(&making->bundle, index);
+        strbuf_add(making->content, index, sizeof(index));
+    }
+    if (making->content->failed && making->problem->length == 0)
+        strbuf_addf(making->problem, "%s", strerror(ENOMEM));
+    return making->problem->length == 0 && !making->problem->failed;
+}
+
+bool bundle_make_of(struct strbuf *content, const struct bundle_originals *originals,
+                    struct strbuf *problem)
+{
+    struct making making = {.own_path = originals->own_path,
+                            .originals = originals,
+                            .content = content,
+                            .problem = problem};
+    return bundle_own_processor(making.bundle.processor) &&
+           finish_bundle(&making, add_own(&making));
+}
+
 bool bundle_make(struct strbuf *content, const char *own_path, const char *processor,
                  struct strbuf *problem)
 {
     struct making making = {.own_path = own_path, .content = content, .problem = problem};
-    char path[PATH_MAX], index[BUNDLE_INDEX_BYTES], own[BUNDLE_PROCESSOR_BYTES];
+    char path[PATH_MAX], own[BUNDLE_PROCESSOR_BYTES];
     str_copy(making.bundle.processor, sizeof(making.bundle.processor), processor);
     const bool is_static = find_static(&making, 0, path);
     if (!is_static && (!bundle_own_processor(own) || !str_equal(own, processor))) {
@@ -215,13 +285,7 @@ bool bundle_make(struct strbuf *content, const char *own_path, const char *proce
             strbuf_addf(problem, ", and this computer's kind is %s", own);
         return false;
     }
-    if (is_static ? add_static(&making, path) : add_own(&making)) {
-        bundle_index_write(&making.bundle, index);
-        strbuf_add(content, index, sizeof(index));
-    }
-    if (content->failed && problem->length == 0)
-        strbuf_addf(problem, "%s", strerror(ENOMEM));
-    return problem->length == 0 && !problem->failed;
+    return finish_bundle(&making, is_static ? add_static(&making, path) : add_own(&making));
 }
 
 void bundle_each_processor(const char *own_path,

@@ -54,7 +54,7 @@ struct deploys {
     struct loop_timer *queue_timer;
     struct word_list control_paths; /* of shared connections that may still take logins */
     struct loop_timer *control_timer;
-    struct loop_timer *renewal; /* only if this daemon is a bundle */
+    struct loop_timer *renewal; /* set only if this daemon is a bundle */
 };
 
 /* ---- commands ---- */
@@ -348,11 +348,16 @@ static void renew_mark(struct path_errand *errand)
     bundle_cache_renew();
 }
 
+void deploys_renew_bundle(struct daemon *daemon)
+{
+    loop_timer_set(daemon->deploys->renewal, clock_now_ns() + S_PER_DAY * NS_PER_S);
+}
+
 static void renew_own_bundle(void *context)
 {
     struct daemon *daemon = context;
     path_errand_submit(daemon, &(struct path_errand){.work = renew_mark}, daemon->own_path);
-    loop_timer_set(daemon->deploys->renewal, clock_now_ns() + S_PER_DAY * NS_PER_S);
+    deploys_renew_bundle(daemon);
 }
 
 int deploys_start(struct daemon *daemon)
@@ -362,14 +367,11 @@ int deploys_start(struct daemon *daemon)
         return -1;
     deploys->queue_timer = loop_timer_open(daemon->loop, serve_queue, daemon);
     deploys->control_timer = loop_timer_open(daemon->loop, close_control_paths, deploys);
-    if (!deploys->queue_timer || !deploys->control_timer)
-        return -1;
-    if (!bundle_cache_is_entered())
-        return 0;
     deploys->renewal = loop_timer_open(daemon->loop, renew_own_bundle, daemon);
-    if (!deploys->renewal)
+    if (!deploys->queue_timer || !deploys->control_timer || !deploys->renewal)
         return -1;
-    loop_timer_set(deploys->renewal, clock_now_ns() + S_PER_DAY * NS_PER_S);
+    if (bundle_cache_is_entered())
+        deploys_renew_bundle(daemon);
     return 0;
 }
 

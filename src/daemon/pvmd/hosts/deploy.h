@@ -18,6 +18,8 @@
 
 int deploys_start(struct daemon *daemon);
 void deploys_destroy(struct daemon *daemon);
+/* From now on, marks this daemon's bundle as used once a day. */
+void deploys_renew_bundle(struct daemon *daemon);
 /* Begins the start of |host|. Copies its arguments. |may_share|: ssh has no ControlPath for this
  * host. Returns 0, or -1 if out of memory. */
 int deploy_begin(struct daemon *daemon, uint64_t ticket, const char *host,

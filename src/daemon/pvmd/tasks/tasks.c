@@ -27,6 +27,7 @@
 #include "pvmd/state/program_holds.h"
 #include "pvmd/state/supervise.h"
 #include "pvmd/tasks/folder_entry.h"
+#include "pvmd/tasks/own_library.h"
 #include "pvmd/tasks/owned.h"
 #include "pvmd/tasks/rank_libraries.h"
 #include "settings/settings.h"
@@ -264,6 +265,7 @@ int tasks_start(struct daemon *daemon)
         return -1;
     find_default_root(daemon->own_path);
     rank_libraries_locate(daemon->own_path);
+    own_library_locate(daemon->own_path, daemon->dir);
     apply_settings(daemon, NULL, NULL, NULL);
     return 0;
 }
@@ -361,6 +363,7 @@ static void start_here(struct daemon *daemon, const struct effect *effect,
         request.environment = (const char *const *)environment;
     request.errands = daemon->errands;
     request.prepare = bundle_cache_mend;
+    request.library_path = own_library_variable;
     char error[CHILD_ERROR_BYTES];
     uint32_t pid = 0;
     const enum child_result result = daemon->config->pool.is_only_node &&

@@ -2,7 +2,12 @@
 /* Checks the daemon's answers, and converts results into memory that the library owns. */
 #include "libpvm/api/api.h"
 
+#include "libpvm/private.h"
+
 #include "pvm3.h"
+
+static_assert(PROTOCOL_VERSION == 15, "the name of this export has the number of the protocol");
+const char pvmi_protocol_15 = PROTOCOL_VERSION;
 
 struct arena *api_memory(enum lock_result result)
 {

@@ -149,7 +149,8 @@ static const char *stored_state(const struct stored_run *run)
 {
     const bool is_unseen = run->source == STORED_LOCATOR ||
                            (run->source == STORED_BUSY && *run->trouble);
-    if (run->report.phase == PHASE_WORKING && run->source != STORED_LIVE)
+    if (run->report.phase == PHASE_WORKING && run->source != STORED_LIVE &&
+        run->source != STORED_FOREIGN)
         return is_unseen ? "unknown" : "interrupted";
     return phases[run->report.phase];
 }
@@ -223,7 +224,7 @@ void run_print_stored(const struct stored_run *run)
                  *report->home.standby ? "its standby on " : "without a standby",
                  report->home.standby);
     if (report->done < report->total && run->source != STORED_BUSY &&
-        (run->source != STORED_LIVE || run->is_stopped))
+        run->source != STORED_FOREIGN && (run->source != STORED_LIVE || run->is_stopped))
         out_say("`pvm runs %s resume` resumes it\n", run->name);
     out_head("the results are kept in %s", report->home.results);
     if (!run->is_fetched)
