@@ -1,4 +1,4 @@
-project('pvm', 'c', version: '4.5.0', license: 'BSD-3-Clause', meson_version: '>=1.0',
+project('pvm', 'c', version: '5.0.0', license: 'BSD-3-Clause', meson_version: '>=1.0',
         default_options: ['c_std=c2x', 'libdir=lib', 'warning_level=3', 'b_ndebug=false',
                           'buildtype=debugoptimized'])
 

@@ -1,6 +1,6 @@
 # The wheel and the source package. With an installed PVM the wheel has only the Python package;
 # without one it is complete, and brings PVM in pvm/_runtime.
-project('pvm', 'c', version: '4.5.0', license: 'BSD-3-Clause', meson_version: '>=1.0',
+project('pvm', 'c', version: '5.0.0', license: 'BSD-3-Clause', meson_version: '>=1.0',
         default_options: ['c_std=c2x'])
 
 fs = import('fs')

@@ -107,7 +107,7 @@ compile() {
 
 pack() {
     cp -R "$work/agent" "$tree/lib/pvm3"
-    cp -R "$work/licenses" README.md CHANGELOG.md docs/upgrading.md LICENSE "$tree/share/doc/pvm"
+    cp -R "$work/licenses" README.md CHANGELOG.md LICENSE "$tree/share/doc/pvm"
     cp "$dist/SBOM.spdx.json" "$tree"
     sed "s/@processor@/$processor/" "$here/install.sh" >"$tree/install.sh"
     chmod +x "$tree/install.sh"

@@ -9,13 +9,13 @@ from spack_repo.builtin.build_systems.meson import MesonPackage
 class Pvm(MesonPackage):
     """PVM (Parallel Virtual Machine) joins a set of computers into one."""
 
-    url = f"file://{os.getcwd()}/pvm-4.5.0.tar.xz"
+    url = f"file://{os.getcwd()}/pvm-5.0.0.tar.xz"
     manual_download = True
 
     license("BSD-3-Clause")
 
     # An archive cannot hold its own checksum: add sha256= from SHA256SUMS.
-    version("4.5.0")
+    version("5.0.0")
 
     variant("fabric", default=False, description="Messages between compute nodes by libfabric")
     variant("fortran", default=True, description="The Fortran module pvm3, for gfortran")

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 package:
   name: pvm
-  version: 4.5.0
+  version: 5.0.0
 
 source:
   path: ../..

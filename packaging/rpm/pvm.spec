@@ -11,7 +11,7 @@
 %global __requires_exclude_from ^/usr/lib(64)?/pvm3/
 
 Name: pvm
-Version: 4.5.0
+Version: 5.0.0
 Release: 1
 Summary: Parallel Virtual Machine
 License: BSD-3-Clause AND BSD-2-Clause AND ISC AND MIT AND X11-distribute-modifications-variant AND Apache-2.0 AND LGPL-2.1-or-later AND GPL-3.0-or-later WITH GCC-exception-3.1

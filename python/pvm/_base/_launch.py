@@ -13,7 +13,7 @@ from .. import _core, errors, lib
 from . import _accounts, _folder, _session
 from ._locks import Lock
 
-VERSION = "4.5.0"
+VERSION = "5.0.0"
 REVISION = 9  # of _protocol.py; the first one does not name itself
 DIALECT = f"{VERSION}+r{REVISION}"  # a worker or a leader must have the client's
 PYTHON = "%d.%d" % sys.version_info[:2]

@@ -65,11 +65,7 @@ GIVENS = {
     "docs/faults.md": {
         "pvm delete laptop-1": Given([until("pvm runs trial", "[-]1 .* until test")]),
     },
-    "docs/upgrading.md": {
-        "pvm delete north && pvm add north": Given(["pvm add north"]),
-    },
 }
-AFTERWARDS = {"docs/upgrading.md": "pvm halt"}
 
 
 def furnish(vm, prefix, ssh=SSH):
@@ -99,7 +95,6 @@ def test_a_page_works_as_it_stands_and_leaves_nothing_running(vm, prefix, page):
     furnish(vm, prefix)
     reader = transcripts.Reader(vm, vm.home / "work")
     reader.follow(page, GIVENS.get(page), test=__file__)
-    reader.run(AFTERWARDS.get(page, ":"))
     reader.expect_nothing_left()
     reader.skip_if_incomplete()
 
