@@ -24,6 +24,11 @@ CLANG_TIDY = "clang-tidy-22"
 INCLUDED_FOLDERS = "include", "src/*", "tests/lib"
 ANALYZER = "clang-analyzer-"
 HEADER = re.compile(r"^\.+ (.*)\n", re.M)  # what -H prints
+DATABASE = "compile_commands.json"
+MACRO = re.compile(r"(?<!\S)'?(-(?:D|U|include) ?\S+)")
+# check-portable.py ensures that these files do not test these macros.
+PORTABLE = re.compile(r"src/(?!common/system/)")
+PLATFORM_MACROS = {"-DPLATFORM_LINUX=1", "-D_GNU_SOURCE"}
 
 
 class ClangTidy:
@@ -38,9 +43,24 @@ class ClangTidy:
                       f"-I{build / 'src/mpi/interface'}"]  # the generated mpi.h
         self.version = self._run("--version").stdout + blob_id(str(root / ".clang-tidy"))
         self.commands: dict[str, list[str]] = collections.defaultdict(list)
-        database = build / "compile_commands.json"
-        for entry in json.loads(database.read_text()) if database.exists() else []:
-            self.commands[os.path.normpath(build / entry["file"])].append(entry["command"])
+        self.database_directory = build
+        if (build / DATABASE).exists():
+            self._choose_commands()
+
+    def _choose_commands(self) -> None:
+        """clang-tidy reads a file once for each of its commands, so it gets a database without
+        those that only repeat another."""
+        chosen: dict[tuple[str, frozenset[str]], dict[str, str]] = {}
+        for entry in json.loads((self.build / DATABASE).read_text()):
+            path = os.path.normpath(self.build / entry["file"])
+            macros = frozenset(MACRO.findall(entry["command"]))
+            if PORTABLE.match(os.path.relpath(path, self.root)):
+                macros -= PLATFORM_MACROS
+            if chosen.setdefault((path, macros), entry) is entry:
+                self.commands[path].append(entry["command"])
+        self.database_directory = self.build / "stamps"
+        self.database_directory.mkdir(exist_ok=True)
+        (self.database_directory / DATABASE).write_text(json.dumps([*chosen.values()]))
 
     def _run(self, *words: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run([CLANG_TIDY, *words], cwd=self.root, text=True, check=False,
@@ -61,7 +81,7 @@ class ClangTidy:
 
         def read(name: str) -> subprocess.CompletedProcess[str]:
             blob_id(str(self.root / name))  # an edit during the run must not get the stamp
-            return self._run("--quiet", f"-p={self.build}", f"--checks={checks}",
+            return self._run("--quiet", f"-p={self.database_directory}", f"--checks={checks}",
                              f"--header-filter=/({shown})$",
                              *(f"--extra-arg={flag}" for flag in self._flags(name)), name)
 

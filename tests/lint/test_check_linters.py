@@ -179,6 +179,28 @@ def test_only_ci_reads_what_is_committed(tree):
     assert tree.objections("shell", lint="") == ["shellcheck finds no fault"]
 
 
+@needs("clang-tidy-22")
+def test_a_file_is_read_with_each_set_of_macros_and_va_start_is_understood(tree):
+    tree.write("src/share.c", """#include <stdarg.h>
+
+int share(int count, ...)
+{
+    va_list list;
+    va_start(list, count);
+    const int number = va_arg(list, int), parts = PARTS;
+    va_end(list);
+    return number / parts;
+}
+""")
+    (tree.root / "build/compile_flags.txt").unlink()
+    for last, findings in ("2", []), ("0", ["clang-tidy-22 finds no fault"]):
+        tree.write("build/compile_commands.json", json.dumps([
+            dict(directory=str(tree.root / "build"), file="../src/share.c",
+                 command=f"cc -std=c2x -w -DPARTS={parts} -c ../src/share.c")
+            for parts in ("2", "2", last)]))
+        assert tree.objections("C") == findings
+
+
 @needs("git")
 def test_the_list_only_shrinks(tree):
     tree.write("src/old.c", CLEAN_C)
