@@ -17,7 +17,7 @@ enum slurm_fact {
 };
 
 /* The numbers travel to tasks (wire/demand.h), so they never change. */
-enum slurm_retry {
+enum slurm_retry : uint8_t {
     SLURM_RETRY_NONE, /* no submission has failed */
     SLURM_RETRY_ENDLESS,
     SLURM_RETRY_LIMITED,

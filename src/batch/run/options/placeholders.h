@@ -9,7 +9,7 @@
 
 enum { LAYERS_MAX = 8 };
 
-enum quoting {
+enum quoting : uint8_t {
     QUOTING_NONE,
     QUOTING_SINGLE,
     QUOTING_DOUBLE,
@@ -23,8 +23,8 @@ enum quoting {
 
 struct place {
     const char *value;
-    const char *problem;        /* NULL, or what follows "{} stands" in a refusal */
-    uint8_t layers[LAYERS_MAX]; /* enum quoting, from the outside in */
+    const char *problem;             /* NULL, or what follows "{} stands" in a refusal */
+    enum quoting layers[LAYERS_MAX]; /* from the outside in */
     unsigned depth;
     uint64_t variable; /* hash of the name that it is assigned to, or 0 */
     bool is_raw;       /* the value is harmless, and quotes would not work here */

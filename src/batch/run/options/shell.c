@@ -60,7 +60,7 @@ static void take_cell(struct scanner *scanner, struct cells *word, enum quoting 
     if (place && place->depth == LAYERS_MAX)
         scanner->placeholders->is_lost = true;
     else if (place)
-        place->layers[place->depth++] = (uint8_t)quoting;
+        place->layers[place->depth++] = quoting;
     cells_add(word, *scanner->at++);
 }
 

@@ -135,7 +135,7 @@ struct demand {
     int tries_left; /* below 0 = |refusal| is final */
     uint64_t lapses_at_ns, retry_at_ns, extra_at_ns;
     uint32_t failed_extras;
-    uint8_t retry; /* enum slurm_retry of |queue| */
+    enum slurm_retry retry; /* of |queue| */
     char queue[512], extra_queue[256], refusal[1024], memory_note[160], shortage[512];
 };
 
