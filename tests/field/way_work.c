@@ -19,25 +19,31 @@
 
 enum { STEPS = 3, TAG = 1, TEXT_BYTES = 4096 };
 
-static void need(int has_worked, const char *what)
+[[noreturn]] static void fail(const char *what)
 {
-    if (has_worked)
-        return;
     fprintf(stderr, "work: %s has failed\n", what);
     exit(1);
+}
+
+static void need(int has_worked, const char *what)
+{
+    if (!has_worked)
+        fail(what);
 }
 
 static void read_word(const char *path, char word[TEXT_BYTES])
 {
     FILE *file = fopen(path, "r");
-    need(file && fscanf(file, "%255s", word) == 1 && fclose(file) == 0, path);
+    if (!file || fscanf(file, "%255s", word) != 1 || fclose(file) != 0)
+        fail(path);
 }
 
 static void arrive(const char *who, int step)
 {
     char host[TEXT_BYTES], path[TEXT_BYTES];
     FILE *file = fopen(GATE "/came", "a");
-    need(file && gethostname(host, sizeof(host)) == 0, GATE);
+    if (!file || gethostname(host, sizeof(host)) != 0)
+        fail(GATE);
     fprintf(file, "%s.%d %s %d %d\n", who, step, host, getpid(), getenv("SLURMD_NODENAME") != NULL);
     fclose(file);
     snprintf(path, sizeof(path), GATE "/%s.%d", who, step);

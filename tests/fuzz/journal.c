@@ -29,8 +29,8 @@ static void read_journal(struct rd in)
     struct journal_record record;
     struct strbuf error = {0};
     struct spec spec;
-    for (const uint8_t *first = in.at; journal_next(&in, &record) == JOURNAL_WHOLE;) {
-        CHECK(catalog_apply(&catalog, &record, (uint64_t)(in.at - first)) != CATALOG_NO_MEMORY);
+    for (const size_t length = rd_left(&in); journal_next(&in, &record) == JOURNAL_WHOLE;) {
+        CHECK(catalog_apply(&catalog, &record, length - rd_left(&in)) != CATALOG_NO_MEMORY);
         check_catalog(&catalog);
     }
     spec_read(&catalog.spec, &spec, &error);

@@ -11,6 +11,7 @@
  */
 #include <poll.h>
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -234,7 +235,8 @@ static void start_members(char **names, int name_count)
              "a spawn");
     pvm_initsend(PvmDataDefault);
     pvm_pkint(tids, MEMBERS_MAX, 1);
-    pvm_pkbyte((char *)&program, (char *)&program.steps[program.step_count] - (char *)&program, 1);
+    pvm_pkbyte((char *)&program,
+               offsetof(struct program, steps) + program.step_count * sizeof(struct step), 1);
     need(pvm_mcast(tids + 1, program.members - 1, TAG_PROGRAM) == 0, "the multicast");
 }
 
@@ -242,7 +244,7 @@ static void receive_program(void)
 {
     need(pvm_recv(pvm_parent(), TAG_PROGRAM) > 0, "a receive");
     pvm_upkint(tids, MEMBERS_MAX, 1);
-    pvm_upkbyte((char *)&program, (char *)program.steps - (char *)&program, 1);
+    pvm_upkbyte((char *)&program, offsetof(struct program, steps), 1);
     pvm_upkbyte((char *)program.steps, program.step_count * sizeof(struct step), 1);
     while (tids[me] != pvm_mytid())
         me++;

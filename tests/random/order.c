@@ -109,6 +109,7 @@ static void read_script(const char *path)
         hosts[i] = read_number(file);
         manners[i] = read_number(file);
     }
+    /* NOLINTNEXTLINE(*TaintedAlloc): the test has written the script itself */
     steps = calloc((size_t)step_count, sizeof(*steps));
     check(steps ? 0 : -1);
     for (struct step *step = steps; step < steps + step_count; step++) {
@@ -391,8 +392,10 @@ static void enrol(int manner)
 
 static void play_task(int task)
 {
+    /* NOLINTBEGIN(*TaintedAlloc): the test has written the script itself */
     received = calloc((size_t)step_count, sizeof(*received));
     body = calloc(1, (size_t)body_bytes_max);
+    /* NOLINTEND(*TaintedAlloc) */
     check(received && body ? 0 : -1);
     enrol(manners[task]);
     for (int i = 0; i < step_count; i++) {

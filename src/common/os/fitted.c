@@ -37,11 +37,14 @@ static int add_library(struct program *all, const char *name, const char *source
 static int complete_libc(struct program *all, struct arena *arena)
 {
     const size_t index = program_find_library(all, libc_parts->name);
+    if (index == 0)
+        return 0;
     const char *libc = all->files[index].source;
+    /* NOLINTNEXTLINE(*NullPointerArithm): only the file at index 0 has no source */
     const int folder_length = (int)(program_last_name(libc) - libc);
     int failure = 0;
     ARRAY_EACH(part, libc_parts, LIBC_PARTS)
-        if (index > 0 && !failure && !program_find_library(all, part->name))
+        if (!failure && !program_find_library(all, part->name))
             failure = add_library(all, part->name,
                                   arena_format(arena, "%.*s%s", folder_length, libc, part->name));
     return failure;

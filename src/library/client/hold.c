@@ -251,8 +251,9 @@ static bool poll_matches(const struct client_poll *poll, int source, uint32_t la
 static bool could_take(const struct client *client, const struct search *search,
                        const struct msg *hold, uint32_t label)
 {
-    ARRAY_EACH(poll, client->thread->polls.items + 1, search->others) {
-        if (poll_matches(poll, hold->source, label) && !precedes(client, hold, all_heard(client)))
+    for (int i = 1; i <= search->others; i++) {
+        if (poll_matches(&client->thread->polls.items[i], hold->source, label) &&
+            !precedes(client, hold, all_heard(client)))
             return true;
     }
     return poll_matches(&search->own, hold->source, label) ||

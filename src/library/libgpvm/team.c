@@ -89,22 +89,25 @@ static void port_warn(void *context, const char *text)
     pvmi_group_warn(line);
 }
 
-/* Returns as fflush(). Flushing all streams would wait for a thread that reads standard input. */
+/* Returns 0 or an errno. Flushing all streams would wait for a thread that reads standard input. */
 static int flush_streams(void)
 {
-    if (ftrylockfile(stdin) != 0)
-        return fflush(stdout) | fflush(stderr);
-    const int status = fflush(NULL);
+    if (ftrylockfile(stdin) != 0) {
+        const int failure = fflush(stdout) == 0 ? 0 : errno;
+        return fflush(stderr) == 0 ? failure : errno;
+    }
+    const int failure = fflush(NULL) == 0 ? 0 : errno;
     funlockfile(stdin);
-    return status;
+    return failure;
 }
 
 /* A replacement resumes behind this version, and never writes the earlier lines again. */
 static int port_flush(void *context, char why[TEAM_REASON_BYTES])
 {
-    if (flush_streams() != 0 && errno != EPIPE && errno != EBADF)
+    const int failure = flush_streams();
+    if (failure != 0 && failure != EPIPE && failure != EBADF)
         return text_put(PvmOutOfRes, why, TEAM_REASON_BYTES, "could not write a file: %s",
-                        strerror(errno));
+                        strerror(failure));
     checkpoint_record_files();
     (void)pvmi_team_ask(&(struct wire_team_call){.kind = TEAM_FLUSH});
     return 0;

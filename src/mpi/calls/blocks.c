@@ -13,6 +13,7 @@ int check_blocks(const struct blocks *blocks, int count)
     if (!blocks->counts || !(blocks->offsets || blocks->long_offsets))
         return FAIL(MPI_ERR_ARG, "the array of counts or of displacements is NULL");
     for (int i = 0; i < count; i++) {
+        /* NOLINTNEXTLINE(*FixedAddressDereference): |blocks| is never MPI_IN_PLACE */
         if (blocks->types && blocks->counts[i] == 0)
             continue;
         /* With a displacement, even MPI_BOTTOM is a place. */

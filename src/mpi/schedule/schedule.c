@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/each.h"
 #include "base/mem.h"
+#include "datatype/strips.h"
 
 struct scratch {
     struct scratch *next;
@@ -84,7 +85,7 @@ static bool is_same_memory(struct region a, struct region b)
     if (region_bytes(a) != region_bytes(b))
         return false;
     if (a.type->is_dense && b.type->is_dense)
-        return a.items + a.type->true_lb == b.items + b.type->true_lb;
+        return address_at(a.items, a.type->true_lb) == address_at(b.items, b.type->true_lb);
     return a.items == b.items && a.type == b.type;
 }
 

@@ -76,7 +76,6 @@ __attribute__((format(printf, 1, 2))) static void note(const char *format, ...)
     va_list arguments;
     va_start(arguments, format);
     int length = snprintf(line, sizeof(line), "%x ", (unsigned)self.tid);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): clang-tidy 14 forgets va_start() */
     length += vsnprintf(line + length, sizeof(line) - 1 - (size_t)length, format, arguments);
     va_end(arguments);
     line[length++] = '\n';

@@ -52,7 +52,8 @@ static bool shares_memory(void)
     char line[512];
     bool found = false;
     FILE *maps = fopen("/proc/self/maps", "r");
-    MUST(maps != NULL);
+    if (!maps)
+        abort();
     while (!found && fgets(line, sizeof(line), maps))
         found = strstr(line, "pvm-segment") != NULL;
     fclose(maps);

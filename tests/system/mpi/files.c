@@ -297,6 +297,8 @@ static int count_threads(void)
 {
     int count = 0;
     DIR *tasks = opendir("/proc/self/task");
+    if (!tasks)
+        abort();
     while (readdir(tasks))
         count++;
     closedir(tasks);

@@ -140,7 +140,9 @@ static int spawn(char *role, int tasks, int *spawned)
 static int lead(void)
 {
     char folder[4096];
-    setenv("LATE_FOLDER", getcwd(folder, sizeof(folder)), 1);
+    if (!getcwd(folder, sizeof(folder)))
+        return 1;
+    setenv("LATE_FOLDER", folder, 1);
     setenv("PVM_EXPORT", "LATE_ROLE:LATE_FOLDER", 1);
     if (spawn("sender", 1, tids) != 1 || spawn("receiver", receivers, tids + 1) != receivers)
         return 1;

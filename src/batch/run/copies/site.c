@@ -113,14 +113,15 @@ static void preload_hook(const char *record_path)
 void site_enter(const char *address, const char *directory)
 {
     char path[PATH_BYTES];
-    const char *rank = getenv(RANKS_VARIABLE) ? getenv(RANKS_VARIABLE)
+    const char *word = getenv(RANKS_VARIABLE) ? getenv(RANKS_VARIABLE)
                                               : settings_text(SETTING_PVM_INDEX);
+    const uint32_t rank = word && *word ? (uint32_t)strtoul(word, nullptr, 10) : UINT32_MAX;
     unsetenv(OPEN_RECORD_VARIABLE);
     struct open_record *record = locate_record(address, directory, path) ? record_file_map(path)
                                                                          : NULL;
     if (!record)
         return;
-    open_record_sign_in(record, rank && *rank ? (uint32_t)strtoul(rank, NULL, 10) : UINT32_MAX);
+    open_record_sign_in(record, rank);
     if (record->wants_hook)
         preload_hook(path);
     record_file_unmap(record);

@@ -160,8 +160,10 @@ static bool copy_into(const char *source, const char *path)
 /* A checkpoint knows a file by its inode, so that must stay. */
 static void fill_empty_name(struct versions *versions)
 {
+    if (versions->count < 2)
+        return;
     struct version *first = versions->items, *other = first + 1;
-    if (versions->count < 2 || first->size_bytes > 0 ||
+    if (first->size_bytes > 0 ||
         !(versions->origin->has_checkpoints ? copy_into(other->path, first->path)
                                             : rename(other->path, first->path) == 0))
         return;
@@ -173,8 +175,10 @@ static void fill_empty_name(struct versions *versions)
 
 static void give_name_to_lowest(struct versions *versions)
 {
+    if (versions->count < 2)
+        return;
     struct version *first = versions->items, *other = first + 1;
-    if (versions->count < 2 || !first->author.host || first->author.rank <= other->author.rank)
+    if (!first->author.host || first->author.rank <= other->author.rank)
         return;
     struct version aside = *first;
     path_format(aside.path, "%s.job%" PRIu64, versions->name, aside.number);

@@ -354,14 +354,14 @@ static size_t ask_helper(const char *option, const char *file, words_t variables
     if (pipe2(ends, O_CLOEXEC) < 0)
         return 0;
     memcpy(argv, words, sizeof(words));
-    /* NOLINTBEGIN(*vfork,*Vfork): the file actions of posix_spawn() would need the heap */
+    /* NOLINTBEGIN(*vfork,*Vfork,*unsafe-functions): posix_spawn()'s actions would need the heap */
     const pid_t child = vfork();
     if (child == 0) {
         dup2(ends[1], STDOUT_FILENO);
         syscall(SYS_execve, helper, argv, variables);
         _exit(1);
     }
-    /* NOLINTEND(*vfork,*Vfork) */
+    /* NOLINTEND(*vfork,*Vfork,*unsafe-functions) */
     close(ends[1]);
     const size_t length = read_all(ends[0], output, size_bytes);
     while (child > 0 && waitpid(child, NULL, 0) < 0 && errno == EINTR)

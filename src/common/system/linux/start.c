@@ -123,7 +123,7 @@ static pid_t clone_child(struct start *start)
                  start);
 }
 
-/* NOLINTBEGIN(clang-analyzer-*fork): |exec| is written for a child in our memory. */
+/* NOLINTBEGIN(*fork,*unsafe-functions): |exec| is written for a child in our memory. */
 static pid_t vfork_child(struct start *start)
 {
     pid_t child = vfork();
@@ -133,7 +133,7 @@ static pid_t vfork_child(struct start *start)
     }
     return child;
 }
-/* NOLINTEND(clang-analyzer-*fork) */
+/* NOLINTEND(*fork,*unsafe-functions) */
 
 static pid_t start_by_slots(struct start *start)
 {

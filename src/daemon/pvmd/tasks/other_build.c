@@ -268,7 +268,7 @@ static void take_offer(const struct program_question *question, const struct pro
         program_write(&build, &answer->description);
         answer->status = PROGRAM_HAS_BUILD;
     } else if (answer->text.length == 0 && str_has_prefix(strbuf_text(offer), OFFER_REFUSAL)) {
-        strbuf_addf(&answer->text, "%s", offer->text + strlen(OFFER_REFUSAL));
+        strbuf_addf(&answer->text, "%s", strbuf_text(offer) + strlen(OFFER_REFUSAL));
     }
     strbuf_fini(offer);
 }

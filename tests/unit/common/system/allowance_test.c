@@ -62,6 +62,7 @@ static void cgroups(void)
     OK(strstr(entering(), "limit of 2 processors and 32 MiB is not enforced"), "outside it is not");
     snprintf(path, sizeof(path), "%s/sys/fs/cgroup/my scope/cgroup.procs", root);
     FILE *file = fopen(path, "r");
+    CHECK(file);
     OK(fgets(joined, sizeof(joined), file) && str_equal(joined, "0"),
        "though it has tried to join");
     fclose(file);
